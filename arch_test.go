@@ -159,8 +159,8 @@ var deterministic = map[string][]string{
 	"internal/message": {},
 }
 
-// impure lists the standard library packages that deterministic packages must not import. Their subpackages are banned
-// too, except for those in purePackages, which only parse data.
+// impure lists the standard library packages that deterministic packages must not import. The ban includes subpackages.
+// The subpackages in purePackages are exempt, because they only parse data.
 var (
 	impure       = []string{"os", "net", "syscall", "log", "math/rand", "crypto/rand", "runtime", "plugin", "database"}
 	purePackages = []string{"net/url", "net/netip"}
@@ -187,7 +187,7 @@ type source struct {
 	tree  *ast.File
 }
 
-// codebase holds the parsed source tree and the test that reports violations.
+// codebase holds the parsed source tree, and the testing.T to which violations are reported.
 type codebase struct {
 	*testing.T
 	fset  *token.FileSet
@@ -271,8 +271,8 @@ func matches(pkg string, patterns []string) bool {
 	})
 }
 
-// isWithin reports whether the import path equals name or starts with name and a slash. A major version suffix
-// therefore matches too.
+// isWithin reports whether an import path is the named package or one of its subpackages. A path with a major version
+// suffix also matches.
 func isWithin(imported, name string) bool {
 	return imported == name || strings.HasPrefix(imported, name+"/")
 }

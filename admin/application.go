@@ -106,9 +106,9 @@ func (s *Service) updateApplication(
 	})
 }
 
-// rotateApplicationSecret generates a new secret for an application and returns it only once. The previous secret stays
-// valid until finishApplicationRotation is called. The error is KindConflict if the application is public or a rotation
-// is already in progress.
+// rotateApplicationSecret generates a new secret for an application. The secret is returned only once. The previous
+// secret stays valid until finishApplicationRotation is called. The error is KindConflict if the application is public
+// or a rotation is already in progress.
 func (s *Service) rotateApplicationSecret(ctx context.Context, call api.Call, _ api.None) (api.CreatedApplication, error) {
 	secret, hash := s.mintApplicationSecret()
 	a, err := s.changeApplication(ctx, call, func(a *directory.Application) error {
@@ -138,8 +138,8 @@ func (s *Service) deleteApplication(ctx context.Context, call api.Call, _ api.No
 	return api.None{}, err
 }
 
-// changeApplication applies change to a copy of the current record and stores the result. It retries on a version
-// conflict.
+// changeApplication calls the change function on a copy of the current record and stores the result. It retries on a
+// version conflict.
 func (s *Service) changeApplication(
 	ctx context.Context, call api.Call, change func(*directory.Application) error,
 ) (api.Application, error) {

@@ -19,8 +19,8 @@ import (
 	"domicile/internal/collections"
 )
 
-// listAudit returns a page of an organization's or the region's audit log, newest first. Rows that are evicted between
-// two page requests are skipped.
+// listAudit returns a page of the audit log of an organization or of the region, newest first. Rows that are evicted
+// between two page requests are skipped.
 func (s *Service) listAudit(ctx context.Context, call api.Call, in api.AuditQuery) (api.Audit, error) {
 	size, older, err := paging.ParseNewestFirst(in.Paging)
 	if err != nil {
@@ -102,7 +102,7 @@ func (s *Service) auditRows(
 	}), nil
 }
 
-// userFilter returns a predicate that matches the rows in which the searched user is the actor or the subject.
+// userFilter returns a predicate that matches a row if its actor or subject is the user being searched for.
 func (l *auditLog) userFilter(query string, rows iter.Seq[*directory.AuditRow]) func(*directory.AuditRow) bool {
 	if l.o == nil { // the region's log identifies actors only by the names stored in the ledger
 		return func(row *directory.AuditRow) bool { return row.Actor == query || row.Subject == query }

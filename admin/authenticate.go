@@ -42,8 +42,8 @@ func (s *Service) CallerByKey(ctx context.Context, secret, ip string) (api.Calle
 	return newKeyCaller(key), nil
 }
 
-// CallerByCookie authenticates the cookie that a browser received when it opened a link, and returns the caller. The
-// error is KindUnauthenticated if the cookie is not valid.
+// CallerByCookie authenticates a link session's cookie and returns the caller. A browser receives this cookie when it
+// opens a link. The error is KindUnauthenticated if the cookie is not valid.
 func (s *Service) CallerByCookie(ctx context.Context, cookie, ip string) (api.Caller, error) {
 	if len(cookie) > maxCredentialLength {
 		return api.Caller{}, invalidKeyError()
@@ -105,9 +105,8 @@ func (s *Service) findKeyBySecret(ctx context.Context, secret string) (*director
 	return s.findKeyByHash(ctx, seal.HashToken(secret))
 }
 
-// findKeyByHash returns the unexpired key with the given hash. It checks the local view first. If the key is missing
-// there, it may just have been created on another node, so the lookup is repeated in a confirmed view, which is more
-// expensive.
+// findKeyByHash returns the unexpired key with the given hash. It checks the local view first. A key that another node
+// has just created may be missing there, so it falls back to a more expensive lookup in a confirmed view.
 func (s *Service) findKeyByHash(ctx context.Context, hash directory.Hash) (*directory.Key, error) {
 	now := directory.Time(s.deps.Now().UnixMicro())
 	for _, freshness := range []state.Freshness{state.Local(), state.Confirmed()} {
@@ -129,7 +128,7 @@ func invalidKeyError() error {
 
 // Link describes a console link or a setup link.
 type Link struct {
-	Once         bool   // true for a console link, which works in only one browser and grants its creator's permissions
+	Once         bool   // true for a console link, which works in only one browser and has the permissions of the link's creator
 	Organization string // slug of the organization that a guest sets up; "" for the region
 	Caller       api.Caller
 }

@@ -19,7 +19,8 @@ func (s *Service) Authorize(operation api.Spec, call api.Call) (api.Handler, err
 // automatically, but handlers may call Allow earlier, before they read a large request body.
 func Allow(call api.Call, need api.Permission) error {
 	region := call.Organization == ""
-	// A key that is limited to some organizations may still list organizations, because the list omits the others.
+	// An API key that is limited to specific organizations may still list organizations. The list contains only those
+	// that the key can access.
 	listsOrganizations := region && need.Scope == "organizations:read"
 	switch {
 	case region && call.Caller.Organization != "":

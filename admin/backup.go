@@ -44,7 +44,8 @@ func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api
 		if view.Level() < command.FifthLevel {
 			return nil
 		}
-		// The backup is valid even if recording it fails. At worst, the operator gets an unnecessary warning.
+		// The backup is valid even if it cannot be recorded in the ledger. At worst, the operator gets an unnecessary
+		// warning.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordBackupTimeout)
 		defer cancel()
 		_, _ = s.Propose(ctx, api.Call{Caller: call.Caller}, &command.NoteBackup{
@@ -99,7 +100,7 @@ func (s *Service) getLastBackup(ctx context.Context, _ api.Call, _ api.None) (ap
 // warningsTimeout is how long a node has to report its warnings.
 const warningsTimeout = 500 * time.Millisecond
 
-// backupWarnings collects the warnings of the nodes that respond.
+// backupWarnings collects backup warnings from every node that responds.
 func (s *Service) backupWarnings(ctx context.Context) []api.BackupWarning {
 	if s.deps.Backups == nil {
 		return nil

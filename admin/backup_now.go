@@ -29,7 +29,8 @@ func (s *Service) createBackup(ctx context.Context, call api.Call, _ api.None) (
 		return api.Download{}, directory.Errorf(directory.KindConflict, "",
 			"cannot create a backup in quiet mode, because the region may have been restored only as a drill; run domicile quiet end first")
 	}
-	// Listing has a short timeout, so an unreachable location fails within seconds.
+	// List the backups first. This call has a short timeout, so an unreachable backup location is detected within
+	// seconds.
 	if _, err := recovery.List(ctx, s.deps.Backups); err != nil {
 		return api.Download{}, err
 	}
@@ -38,7 +39,7 @@ func (s *Service) createBackup(ctx context.Context, call api.Call, _ api.None) (
 	}}, nil
 }
 
-// addBackup creates a backup and streams its progress and result to out.
+// addBackup creates a backup and streams its progress and result to the encoder.
 func (s *Service) addBackup(ctx context.Context, call api.Call, out *json.Encoder) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

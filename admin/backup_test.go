@@ -23,7 +23,8 @@ type downloadBuffer struct {
 
 func (d *downloadBuffer) Close() error { return d.closeErr }
 
-// reentrantWriter calls try on every write, to start a second backup while the first one is in progress.
+// reentrantWriter calls its try function on every write. Tests use it to start a second backup while the first one is
+// in progress.
 type reentrantWriter struct {
 	downloadBuffer
 	try func() error

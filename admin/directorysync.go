@@ -16,7 +16,7 @@ import (
 )
 
 // syncStep is a state transition of a directory sync (SCIM) request. api.DirectorySyncOperations defines who may
-// perform each one.
+// perform each transition.
 type syncStep struct {
 	verb string
 	from []directory.ProvisioningState

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// formSecretLifetime is how long a secret entered in a rejected form remains usable.
+// formSecretLifetime is how long a secret from a rejected form can be reused when the form is resubmitted.
 const formSecretLifetime = time.Hour
 
 // SealFormSecret encrypts a secret that was entered in a form, so that the page can hold the secret until the form is

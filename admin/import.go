@@ -19,8 +19,8 @@ import (
 	"domicile/internal/api"
 )
 
-// importPart imports one part of an organization's data from another service. Rows that cannot be imported are reported
-// in the response.
+// importPart imports one part of the data that an organization exported from another service. Rows that cannot be
+// imported are reported in the response.
 func (s *Service) importPart(ctx context.Context, call api.Call, in api.ImportPart) (out api.ImportOutcomes, err error) {
 	err = ledger.RetryIfStale(func() error {
 		view, err := s.Viewer.View(ctx, state.Confirmed())

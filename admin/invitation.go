@@ -13,8 +13,8 @@ import (
 	"domicile/internal/api"
 )
 
-// inviteUser creates a user manually. The user can sign in but is not visible to the organization's IdP. The error is
-// KindConflict if the email address is already another user's userName.
+// inviteUser creates a manually managed user. The user can sign in but is not visible to the organization's IdP. The
+// error is KindConflict if the email address is already another user's userName.
 func (s *Service) inviteUser(ctx context.Context, call api.Call, in api.NewUser) (api.User, error) {
 	in.Email, in.DisplayName = strings.TrimSpace(in.Email), strings.TrimSpace(in.DisplayName)
 	if err := validateInvitedUser(&in); err != nil {

@@ -22,12 +22,13 @@ const (
 	// consoleLinkLifetime is how long a console link can be redeemed.
 	consoleLinkLifetime = 10 * time.Minute
 
-	// maxCreators limits the length of a key's list of creators. The limit is higher than the number of keys that can
-	// exist at once in a chain, where each key created the next.
+	// maxCreators limits the length of a key's list of creators. Keys form a chain when each key creates the next one.
+	// The limit is higher than the number of keys in a chain that can exist at the same time.
 	maxCreators = 2*directory.MaxKeys + 2
 )
 
-// regionSubjects lists the resource types for which an organization's API key cannot have permissions.
+// regionSubjects lists the region-wide resource types. An organization's API key cannot have permissions for these
+// types.
 var regionSubjects = []string{"region", "backups", "nodes", "applications"}
 
 // createOrganizationKey creates an API key that acts as an owner of the organization, limited to the key's permissions.
@@ -123,9 +124,9 @@ func (s *Service) mintKey(
 	return view, plaintext, err
 }
 
-// inheritedCreators returns the list of creators that a new key inherits from the key that creates it. The creator may
-// be nil. Repeated key rotation would make the list grow without limit, so the oldest revoked key is dropped when the
-// list reaches maxCreators.
+// inheritedCreators returns the list of creators for a new key, based on the key that creates it. The creator may be
+// nil. When the list reaches maxCreators, the oldest revoked key is dropped. Otherwise, repeated key rotation would
+// make the list grow without limit.
 func inheritedCreators(view *state.View, creator *directory.Key) []string {
 	if creator == nil {
 		return nil
@@ -206,8 +207,8 @@ func (s *Service) toAPIKey(view *state.View, k *directory.Key) api.Key {
 	return out
 }
 
-// creatorLostAccess reports whether the creator of k, an owner or an API key, no longer has the access needed to create
-// such a key.
+// creatorLostAccess reports whether the owner or API key that created k has since lost the access needed to create such
+// a key.
 func (s *Service) creatorLostAccess(view *state.View, k *directory.Key) bool {
 	now := directory.Time(s.deps.Now().UnixMicro())
 	if strings.HasPrefix(k.Actor, directory.ActorKeyPrefix) {

@@ -11,7 +11,7 @@ import (
 	"domicile/internal/api"
 )
 
-// Keys and setup links are unchanged after restoring a snapshot, and key usage is recorded by key ID.
+// API keys and setup links are unchanged after a snapshot is restored. Key usage is recorded by key ID.
 func TestKeys_surviveSnapshot(t *testing.T) {
 	h := newHarness(t)
 	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{

@@ -11,8 +11,8 @@ import (
 	"domicile/internal/api"
 )
 
-// keyChain is a test fixture with a chain of keys: a region key created an organization key, which created another
-// organization key, which created a setup link.
+// keyChain is a test fixture in which each key created the next. The chain consists of a region key, two organization
+// keys and a setup link, in that order.
 type keyChain struct {
 	*harness
 	org                      string

@@ -35,7 +35,7 @@ func (s *Service) convertUsers(ctx context.Context, call api.Call, in api.UserCo
 	return api.UserConversionResult{Converted: len(converted)}, err
 }
 
-// maxRenamesListed limits the length of the lists in a rename plan. The plan's counts are not capped.
+// maxRenamesListed limits the length of the lists in a rename plan. The totals in the plan still count every user.
 const maxRenamesListed = 1000
 
 // renameUsers atomically sets each user's userName to their primary email address. The root user is skipped. It returns

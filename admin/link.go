@@ -77,7 +77,7 @@ func (s *Service) findUserLinks(ctx context.Context, call api.Call) (*state.Orga
 	}), nil
 }
 
-// deleteLink unlinks an identity from a user. It also ends the sessions that the user opened through the identity's
+// deleteLink unlinks an identity from a user. It also ends the user's sessions that were opened through that identity's
 // connection. The next sign-in with this identity follows the same linking rules as a first sign-in.
 func (s *Service) deleteLink(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, links, err := s.findUserLinks(ctx, call)
@@ -92,8 +92,8 @@ func (s *Service) deleteLink(ctx context.Context, call api.Call, _ api.None) (ap
 	return api.None{}, s.unlink(ctx, call, links[i])
 }
 
-// deleteLinks is like deleteLink, but unlinks all of a user's identities. A new identity with the user's name or email
-// address can then be linked instead.
+// deleteLinks is like deleteLink, but unlinks all of a user's identities. Afterward, a new identity with the same name
+// or email address can be linked to the user.
 func (s *Service) deleteLinks(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, links, err := s.findUserLinks(ctx, call)
 	if err != nil {

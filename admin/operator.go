@@ -12,17 +12,17 @@ import (
 	"domicile/internal/collections"
 )
 
-// Operator is the interface to cluster management for the operator's commands and pages. It is implemented by
-// cluster.Node. Errors that the caller can act on have the type *directory.Error.
+// Operator provides cluster management for the operator's commands and pages. It is implemented by cluster.Node. Errors
+// that the caller can act on have the type *directory.Error.
 type Operator interface {
 	residency.Nodes
 	// HandOver transfers leadership to the voter with the given ID or node name. If neither is given, it picks any
 	// other voter. It can be called on any node.
 	HandOver(ctx context.Context, to string) error
-	// Remove removes the node with the given ID or name from the region on behalf of actor.
+	// Remove removes the node with the given ID or name from the region, on behalf of the given actor.
 	Remove(ctx context.Context, id, actor string) error
-	// Keep resolves a divergence between nodes when no version of the data has a majority. It keeps the data of the
-	// node with the given ID or name.
+	// Keep resolves a divergence by keeping the data of the node with the given ID or name. It is needed when no
+	// version of the data is held by a majority of the nodes.
 	Keep(ctx context.Context, id, actor string) error
 	// Backup writes an encrypted copy of view to w.
 	Backup(w io.Writer, view *state.View) error
@@ -33,7 +33,7 @@ func (s *Service) listMembers(ctx context.Context, _ api.Call, _ api.None) (api.
 	out := api.Members{Members: collections.Map(s.deps.Operator.Survey(ctx), toAPIMember)}
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
-		return out, nil // the list of nodes is needed most when the cluster is unhealthy
+		return out, nil // do not fail: the operator needs the list of nodes most when the cluster is unhealthy
 	}
 	for node := range view.KnownNodes() {
 		if node.Removed != 0 {

@@ -209,7 +209,7 @@ var organizationIDPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0
 // updateOrganization applies a patch to an organization. Owners can change only some of the fields.
 //
 // It returns the same errors as createOrganization. It also returns KindConflict if directory.ProvisioningState.May
-// forbids the requested SCIM state change, or if the change requires single sign-on and that is not set up yet.
+// forbids the requested change of SCIM state, or if single sign-on must be set up before the change.
 func (s *Service) updateOrganization(
 	ctx context.Context, call api.Call, in api.Patch[api.OrganizationChange],
 ) (api.Organization, error) {
@@ -237,8 +237,8 @@ func (s *Service) updateOrganization(
 			return err
 		}
 		if slices.Contains(in.FieldNames(), "break_glass") {
-			// Validate the addresses only if the patch sets them, so that existing ones remain valid after their domain
-			// is removed.
+			// Validate the break-glass addresses only if the patch sets them. Existing addresses stay valid even after
+			// their domain is removed.
 			if err := directory.ValidateBreakGlass(org.BreakGlass, org.Domains); err != nil {
 				return err
 			}
@@ -277,8 +277,8 @@ func checkOperatorOnlyFields(authority api.Authority, names []string) error {
 	return nil
 }
 
-// endSessionsForRemovedAddresses ends the sessions that were opened with a root or break-glass address that is no longer
-// configured. Both kinds are stored as sessions of the root user.
+// endSessionsForRemovedAddresses ends root and break-glass sessions whose email address is no longer configured. Both
+// kinds of session are stored as sessions of the root user.
 func (s *Service) endSessionsForRemovedAddresses(
 	ctx context.Context, call api.Call, o *state.Organization, next *directory.Organization,
 ) error {

@@ -27,7 +27,7 @@ func grantablePermissions(t *testing.T) []string {
 // operation.
 func TestPermissions_matchOperations(t *testing.T) {
 	grantable := grantablePermissions(t)
-	used := map[string]bool{"owners:write": true} // This permission only extends other permissions.
+	used := map[string]bool{"owners:write": true} // No operation requires this permission by itself; it extends other permissions.
 	for _, o := range protectedOperations() {
 		subject, action, _ := strings.Cut(o.Scope, ":")
 		if !slices.Contains([]string{"read", "set-up", "write"}, action) ||
@@ -66,7 +66,7 @@ func TestPermissions_guestsCanRunOnlySetupOperations(t *testing.T) {
 	}
 }
 
-// The sessions:write permission allows only signing users out. It is implied by people:write.
+// The sessions:write permission lets a key sign users out, and nothing else. The people:write permission includes it.
 func TestPermissions_sessionsWriteOnlyEndsSessions(t *testing.T) {
 	narrow := api.Caller{Authority: api.Operator, Rights: []string{"sessions:write"}}
 	wide := api.Caller{Authority: api.Operator, Rights: []string{"people:write"}}

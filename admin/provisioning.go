@@ -53,8 +53,8 @@ func validateProvisioningChange(settings *directory.Settings, o *state.Organizat
 	return nil
 }
 
-// organizationWithSCIM returns the organization of a call. The error is KindForbidden if its plan does not include
-// SCIM.
+// organizationWithSCIM returns the organization that the call refers to. The error is KindForbidden if the
+// organization's plan does not include SCIM.
 func (s *Service) organizationWithSCIM(ctx context.Context, call api.Call) (*state.Organization, error) {
 	view, o, err := s.Read(ctx, call)
 	if err != nil {

@@ -32,8 +32,8 @@ func (s *Service) getQuiet(ctx context.Context, _ api.Call, _ api.None) (api.Qui
 	return out, nil
 }
 
-// endQuiet ends quiet mode, so that a restored region starts sending again. If the region is not in quiet mode, the
-// call has no effect and drops nothing.
+// endQuiet ends quiet mode, so that a restored region resumes sending emails and webhooks. If the region is not in
+// quiet mode, the call has no effect and discards nothing.
 func (s *Service) endQuiet(ctx context.Context, call api.Call, in api.EndQuiet) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.EndQuiet{Drop: in.Drop})
 	return api.None{}, err

@@ -10,8 +10,8 @@ import (
 	"domicile/internal/api"
 )
 
-// A restored region stays in quiet mode until the operator ends it. Meanwhile, the region reports what is waiting to be
-// sent.
+// A restored region stays in quiet mode until the operator ends that mode. Meanwhile, the region reports what is
+// waiting to be sent.
 func TestQuiet(t *testing.T) {
 	h := newHarness(t)
 	h.PutSettings(t, api.Settings{})

@@ -29,8 +29,8 @@ func toAPISchema(s *directory.Schema) api.ExtensionSchema {
 	}
 }
 
-// putSchema creates or replaces an organization's extension schema. The schema's ID must match the ID in the URL. An
-// existing schema can only be widened, because values may already be stored for it.
+// putSchema creates or replaces an organization's extension schema. The schema's ID must match the ID in the URL.
+// Changes to an existing schema must be backward compatible, because values may already be stored for it.
 //
 // If the document is invalid, the error is KindInvalid and includes the path of the invalid field. The error is
 // KindConflict if the change could invalidate stored values, or if the schema conflicts with another schema.
@@ -65,8 +65,8 @@ func (s *Service) putSchema(ctx context.Context, call api.Call, in api.Extension
 	return api.PutSchema{ExtensionSchema: toAPISchema(put), Created: isNew}, err
 }
 
-// checkSchemaCompatible checks that the new schema only widens the old one. If there is no old schema, it checks that
-// the new one does not conflict with the organization's other schemas for the same resource type.
+// checkSchemaCompatible checks that the new schema is backward compatible with the old one. If there is no old schema,
+// it checks that the new one does not conflict with the organization's other schemas for the same resource type.
 func checkSchemaCompatible(o *state.Organization, old *directory.Schema, next *schema.Schema, resource string) error {
 	if old != nil {
 		previous, err := schema.ParseExtension([]byte(old.Document))

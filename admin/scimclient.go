@@ -14,8 +14,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// toAPISCIMClient converts a client to its API form, which omits the secret. Access tokens are listed before refresh
-// tokens, and both are sorted oldest first.
+// toAPISCIMClient converts a client to its API form, which omits the secret. The client's access tokens are listed
+// first, followed by its refresh tokens. Within each kind, the oldest token comes first.
 func (s *Service) toAPISCIMClient(o *state.Organization, scimclient *directory.SCIMClient) api.ScimClient {
 	tokens := slices.Collect(o.TokensOf(directory.TokenAccess, scimclient.ID))
 	tokens = slices.AppendSeq(tokens, o.TokensOf(directory.TokenRefresh, scimclient.ID))

@@ -15,7 +15,7 @@ import (
 )
 
 // userMatcher finds the log rows about one user. The query can be a user ID, or all or part of a user name or email
-// address. Deleted users are found as long as their name is still in the row or in the directory.
+// address. A deleted user is found if the name is still stored in the row or in the directory.
 type userMatcher struct {
 	o     *state.Organization
 	query string
@@ -43,8 +43,8 @@ func findUserOrDeleted(o *state.Organization, id directory.ResourceID) *director
 	return nil
 }
 
-// matchesExactly reports whether the query equals the user's ID, name or email address. It also checks the given names,
-// which come from the log row itself.
+// matchesExactly reports whether the query equals the user's ID, name or email address. It also compares the query with
+// the names argument, which comes from the log row.
 func (m *userMatcher) matchesExactly(id directory.ResourceID, names ...string) bool {
 	if id != "" && string(id) == m.query {
 		return true
@@ -116,8 +116,8 @@ func periodFilter(p api.Period) (func(directory.Time) bool, error) {
 	return func(at directory.Time) bool { return at >= since && (until == 0 || at < until) }, nil
 }
 
-// parsePeriodTime parses a timestamp or a date. A date means the start of that day in UTC. If end is true, it means the
-// end of that day.
+// parsePeriodTime parses a timestamp or a date. A date means the start of that day in UTC, or the end of that day if
+// the end parameter is true.
 func parsePeriodTime(field, value string, end bool) (directory.Time, error) {
 	normalize := text.ParseSince
 	if end {

@@ -45,14 +45,14 @@ type Deps struct {
 	NewID     func() string    // usually seal.NewID
 	Try       ledger.Try
 	Resources importer.Resources // parses imported resources; nil disables imports
-	// RejectsSecrets reports whether the identity provider rejects a connection's newest client secret, and whether it
-	// rejects all of the connection's secrets.
+	// RejectsSecrets reports which of a connection's client secrets the identity provider rejects. The first result
+	// refers to the newest secret, and the second to all secrets.
 	RejectsSecrets func(context.Context, *directory.Connection) (newest, all bool)
 	Webhooks       *http.Client // delivers webhooks; nil uses Egress
 	Dev            bool         // allows http webhook URLs
 	Now            func() time.Time
 	Logger         *slog.Logger
-	// LocksOut reports whether a user can sign in before a change but not after it.
+	// LocksOut reports whether a change would lock out a user who can currently sign in.
 	LocksOut func(before, after *state.View, organization directory.OrganizationID, user *directory.User,
 		now directory.Time) bool
 	// OnKeyUse is called with the client's IP address whenever a key is used. It must not block. If it is nil, key
@@ -70,7 +70,7 @@ type Service struct {
 	connections *connection.Service
 	recovery    *recovery.Service
 	formSecrets *seal.Box  // seals secrets entered in forms
-	cookies     *seal.Box  // seals the cookies of browsers that opened a link
+	cookies     *seal.Box  // seals the session cookies for console links and setup links
 	backupMu    sync.Mutex // held while a backup is being written
 
 	operations map[string]api.Handler // by operation ID

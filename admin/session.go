@@ -104,7 +104,7 @@ func (p sessionPosition) before(s *directory.Session) bool {
 	return p.created < q.created || p.created == q.created && p.id < q.id
 }
 
-// String formats the position in the only form that parseSessionPosition accepts.
+// String returns the position in the canonical format, which is the only format that parseSessionPosition accepts.
 func (p sessionPosition) String() string { return fmt.Sprintf("%d.%d.%s", p.user, p.created, p.id) }
 
 func parseSessionPosition(text string) (sessionPosition, bool) {

@@ -14,7 +14,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// signInLocal opens a session for an email address without an identity provider, and returns the session ID.
+// signInLocal signs in the given email address without using an identity provider, and returns the session ID.
 func (h *harness) signInLocal(t *testing.T, org, email string) string {
 	t.Helper()
 	id := seal.NewID()

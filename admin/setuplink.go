@@ -15,7 +15,7 @@ import (
 
 const (
 	defaultSetupLinkLifetime = 14 * 24 * time.Hour
-	setupPermissionSuffix    = ":set-up" // appended to the name of a step to form its permission
+	setupPermissionSuffix    = ":set-up" // a setup step's permission is its name plus this suffix
 )
 
 // createSetupLink creates a link that lets an outside administrator configure the organization's identity provider. The

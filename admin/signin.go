@@ -113,7 +113,7 @@ func signInsByOutcome(o *state.Organization, outcome string) iter.Seq[*directory
 	}
 }
 
-// signInFilter returns a predicate that matches sign-ins against the user and the reference in a query.
+// signInFilter returns a predicate that filters sign-ins by the query's user and reference.
 func signInFilter(q *api.SignInQuery, o *state.Organization) func(*directory.SignIn) bool {
 	matchesUser := func(*directory.SignIn) bool { return true }
 	if q.User != "" {

@@ -86,8 +86,8 @@ func (s *Service) syncRows(
 }
 
 // toAPISyncRow converts a sync log row to its API form, without the request document. If the actor was a SCIM token or
-// client, the principal is the name that the organization chose for its identity provider. If the request identified a
-// user or group only by ID, the current name is filled in.
+// client, the principal is the organization's name for its identity provider. If the request had only the ID of a user
+// or group, the current name is added.
 func toAPISyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
 	out := api.SyncRow{
 		ID:         directory.FormatPair(row.Seq, row.Ordinal),
@@ -120,7 +120,7 @@ func toAPISyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
 	return out
 }
 
-// syncRowFilter returns a predicate that matches sync log rows against the outcome, user and group in a query.
+// syncRowFilter returns a predicate that filters sync log rows by the query's outcome, user and group.
 func syncRowFilter(q *api.SyncQuery, o *state.Organization) func(*directory.SyncRow) bool {
 	var filters []func(*directory.SyncRow) bool
 	if q.User != "" {

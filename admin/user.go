@@ -155,9 +155,9 @@ func (q *userQuery) matches(o *state.Organization, u *directory.User, now direct
 		(q.search == "" || u.MatchesSearch(q.search)) && q.Matches(o, u, now)
 }
 
-// usersAfter returns the candidate users for a query, starting after the given cursor. The sort order depends on the
-// query, so it also returns a function that formats a cursor for that order. The caller must still filter the
-// candidates.
+// usersAfter returns the users that might match a query, starting after the given cursor. The caller must still filter
+// these users. The sort order depends on the query, so usersAfter also returns a function that formats cursors for that
+// order.
 func (s *Service) usersAfter(
 	o *state.Organization, q *userQuery, after string,
 ) (iter.Seq[*directory.User], func(*directory.User) string, error) {
@@ -241,8 +241,9 @@ func (s *Service) getUser(ctx context.Context, call api.Call, _ api.None) (api.U
 	return api.UserWithGroups{}, userNotFound(id)
 }
 
-// deleteUser deletes a manually managed user. The user remains restorable for as long as the organization's policy
-// allows, unless erased immediately. The error is KindConflict for the root user and for users that the IdP manages.
+// deleteUser deletes a manually managed user. Unless the request also erases the user, the user can be restored for as
+// long as the organization's policy allows. The error is KindConflict for the root user and for users that the IdP
+// manages.
 func (s *Service) deleteUser(ctx context.Context, call api.Call, in api.UserDeletion) (api.None, error) {
 	method := directory.SyncDelete
 	if in.Erase {
@@ -272,13 +273,13 @@ func (s *Service) deleteUser(ctx context.Context, call api.Call, in api.UserDele
 	})
 }
 
-// isManagedByIdP reports whether only the identity provider may change a user or group with the given source. While
-// SCIM is off, provisioned users and groups can be changed manually.
+// isManagedByIdP reports whether users and groups from the given source can be changed only by the identity provider.
+// While SCIM is off, provisioned users and groups can be changed manually.
 func isManagedByIdP(o *state.Organization, source directory.Source) bool {
 	return source == directory.SourceSCIM && o.Record().SCIM != directory.SCIMOff
 }
 
-// deleteGroup deletes a group that an identity provider left behind. The error is KindConflict unless SCIM is off.
+// deleteGroup deletes a provisioned group after SCIM has been turned off. The error is KindConflict if SCIM is not off.
 func (s *Service) deleteGroup(ctx context.Context, call api.Call, o *state.Organization, _ api.None) (api.None, error) {
 	group, ok := o.Group(directory.ResourceID(call.ID))
 	switch {

@@ -67,8 +67,8 @@ func TestInviteUser(t *testing.T) {
 	}
 }
 
-// callWithAuthority returns a call made by an organization's user with the given authority. The first ID is the
-// organization's, and the rest identify the resources in the path.
+// callWithAuthority returns a call from a user who has the given authority. The first ID is the organization ID. The
+// remaining IDs identify the resources in the path.
 func callWithAuthority(authority api.Authority, ids ...string) api.Call {
 	call := apitest.AsOwner(ids...)
 	call.Authority = authority

@@ -12,8 +12,8 @@ import (
 	"domicile/internal/collections"
 )
 
-// maxSortedUsers limits how many matching users are collected and sorted for one page. If more users match, it is
-// cheaper to scan all users in name order, because a page fills up quickly.
+// maxSortedUsers limits how many matching users are collected and sorted for one page. With more matches, it is cheaper
+// to scan all users in name order and stop when the page is full.
 const maxSortedUsers = 2000
 
 // listUsersByName returns a page of users sorted by name.

@@ -1,4 +1,4 @@
 // Package authserver implements client authentication and error codes (RFC 6749) for the region's two authorization
-// servers: the one for applications (package apps) and the one for SCIM clients (package scim/oauth). It never issues a
-// token.
+// servers. One server is for applications (package apps), and the other is for SCIM clients (package scim/oauth). This
+// package never issues tokens.
 package authserver

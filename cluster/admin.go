@@ -13,12 +13,12 @@ import (
 	"domicile/fsm/wire"
 )
 
-// Remove permanently removes a node from the cluster. id is a node name or a Member.ID, and actor is recorded in the
-// ledger as the requester. The name is then blocked until command.AllowNode is applied. After that, a node can join
-// under the name, but only with an empty data directory.
+// Remove permanently removes a node from the cluster. The id argument is a node name or a Member.ID. The actor is
+// recorded in the ledger as the requester. The node's name stays blocked until command.AllowNode is applied. After
+// that, a node can join under that name, but only with an empty data directory.
 //
-// Remove fails with KindConflict if the remaining voters could not form a working majority, and KindNotFound if the
-// member does not exist.
+// Remove fails with KindConflict if the remaining voters could not form a working majority, and with KindNotFound if
+// the node does not exist.
 func (n *Node) Remove(ctx context.Context, id, actor string) error {
 	var w wire.Writer
 	w.Text(id)
@@ -38,8 +38,8 @@ func (n *Node) Remove(ctx context.Context, id, actor string) error {
 
 // Backup writes an encrypted copy of view to w. It can be called on any node.
 func (n *Node) Backup(w io.Writer, view *state.View) error {
-	// Clone the key ring, so that the backup's label names the key that encrypted it even if the key ring is reloaded
-	// during the write.
+	// Clone the key ring, because it may be reloaded during the write. The backup's label must name the key that
+	// encrypted the backup.
 	if err := storage.WriteBackup(w, view, n.config.Keyring.Clone(), n.identity); err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}

@@ -24,7 +24,7 @@ type skewedCluster struct {
 	logs [3]safeBuffer
 }
 
-// newSkewedCluster starts three nodes with the same clock skew, which none of them can detect.
+// newSkewedCluster starts three nodes whose clocks are all off by the same amount, so none of them can detect the skew.
 func newSkewedCluster(t *testing.T, skew time.Duration) *skewedCluster {
 	c := new(skewedCluster)
 	for i := range c.skew {

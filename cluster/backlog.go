@@ -31,7 +31,7 @@ const (
 	// intervals.
 	idleRatio     = 500
 	idleIntervals = 2
-	// maxSnapshotCost caps the measured cost, because a single disk stall does not predict the cost of the next
+	// maxSnapshotCost caps the measured cost, so that a single disk stall does not distort the estimate for the next
 	// snapshot.
 	maxSnapshotCost = 15 * time.Second
 )
@@ -111,8 +111,8 @@ type throttledSink struct {
 // Write implements io.Writer.
 func (s throttledSink) Write(p []byte) (int, error) { return s.throttled.Write(p) }
 
-// throttledWriter sleeps after each write, so that it barely slows down requests. Each sleep lasts twice as long as it
-// took to produce and write the data. Once the node stops, the writer no longer sleeps.
+// throttledWriter sleeps after each write to minimize the impact on requests. Each sleep lasts twice as long as it took
+// to produce and write the data. Once the node stops, the writer no longer sleeps.
 type throttledWriter struct {
 	writer    io.Writer
 	stopped   <-chan struct{}

@@ -20,9 +20,9 @@ import (
 	"domicile/internal/seal"
 )
 
-// maxInFlight is the maximum number of Raft entries in flight. While one entry is in flight, commands accumulate for
-// the next one, because every entry costs disk flushes and tree copies on every node. An additional entry is started
-// only if enough commands are queued to fill it.
+// maxInFlight is the maximum number of Raft entries in flight. Every entry costs disk flushes and tree copies on every
+// node, so commands accumulate for the next entry while one is in flight. An additional entry is started only if enough
+// commands are queued to fill it.
 const maxInFlight = 4
 
 // These errors mean that this node could not commit a command. After errNotLeader or errUnknown, the node that received
@@ -72,7 +72,7 @@ type batcher struct {
 	closed bool        // guarded by mu
 }
 
-// enqueue adds a command to the queue. Unless it returns an error, the result is delivered to p.responder.
+// enqueue adds a command to the queue. If enqueue succeeds, the command's result is later delivered to p.responder.
 func (b *batcher) enqueue(p *proposal) error {
 	if err := b.checkWritable(); err != nil {
 		return err

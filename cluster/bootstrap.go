@@ -10,7 +10,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// objectionKind is the error kind that a node without data returns from callHello when it objects to bootstrapping.
+// objectionKind is the error kind with which a node objects to bootstrapping. A node without data returns such an error
+// in response to callHello.
 const objectionKind = directory.KindConflict
 
 var errNotChecked = errors.New("the node is still checking whether the region can be bootstrapped")
@@ -33,8 +34,8 @@ type BootstrapCheck struct {
 	blocked   error     // see Err
 }
 
-// Err returns an objection from this node or from a seed, but only if nothing else prevents the bootstrap. Otherwise it
-// returns nil.
+// Err returns the objection of this node or a seed, if that objection is the only thing that prevents the bootstrap.
+// Otherwise it returns nil.
 func (c *BootstrapCheck) Err() error {
 	if c == nil {
 		return nil

@@ -31,7 +31,8 @@ func (f *fakeBootstrapChecks) configure(node int, config *cluster.Config) {
 	config.BootstrapCheck = f.checks[node]
 }
 
-// awaitBlocked waits until every running node reports the objection and has had several more chances to bootstrap.
+// awaitBlocked waits until every running node reports the objection. It then waits long enough for several more
+// bootstrap attempts.
 func (f *fakeBootstrapChecks) awaitBlocked(t *testing.T, c *clustertest.Cluster) {
 	t.Helper()
 	for _, i := range c.Running() {

@@ -56,8 +56,8 @@ func (n *Node) verifyChecksum(ctx context.Context, leader agreement.Checkpoint) 
 		}
 		sum, ok = d.history.At(leader.Index)
 	}
-	// A node that has just installed a later snapshot has no checksum for this index. It compares at the next
-	// confirmation instead.
+	// A node that has just installed a later snapshot has no checksum for this index. The comparison then waits until
+	// the next read is confirmed.
 	if differs := sum != leader.Sum; ok && d.differsFromLeader.Swap(differs) != differs && differs {
 		n.logger.Error(errDiffers.Error(), "entry", leader.Index)
 	}

@@ -16,13 +16,13 @@ import (
 	"domicile/internal/pause"
 )
 
-// The running checksum cannot detect differences that arose before it was introduced, or identical entries that were
+// The running checksum has two blind spots: differences that predate the checksum, and identical entries that were
 // applied differently. The leader therefore also appends markers. At each marker, every node computes a digest of its
 // full state.
 
 const (
 	comparisonInterval = 24 * time.Hour
-	// comparisonRetry is the delay before a comparison is repeated if a node had a different digest.
+	// comparisonRetry is how long to wait before repeating a comparison in which the digests differed.
 	comparisonRetry = 10 * time.Minute
 	// comparisonCheck is how often the leader checks whether a comparison is due.
 	comparisonCheck = 10 * time.Second
@@ -109,7 +109,7 @@ func (n *Node) scheduleComparisons(ctx context.Context) {
 	}
 }
 
-// participants returns the members that are not known to be excluded, with their state and health.
+// participants returns all nodes, with their state and health, except those that are known to be excluded.
 func (n *Node) participants(ctx context.Context) []directory.Member {
 	return slices.DeleteFunc(n.surveyHealth(ctx), func(m directory.Member) bool {
 		return m.Divergence == directory.DivergenceExcluded

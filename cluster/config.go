@@ -28,10 +28,12 @@ type Config struct {
 	// Seeds lists the peer addresses that this node contacts to bootstrap or join the cluster. The list may include
 	// Advertise.
 	Seeds []string
-	// BootstrapExpect is the number of founders, which are the nodes that bootstrap a new cluster. They do so once
+	// BootstrapExpect is the number of founders, which are the nodes that bootstrap a new cluster. Founders wait until
 	// every seed has confirmed that it has no data. The founders are the nodes whose addresses sort first among Seeds
-	// and Advertise, and they must all have the same seeds. If the value is 1, a single node bootstraps the cluster. If
-	// it is 0, the default, the node only joins an existing cluster. A node that has data ignores this field.
+	// and Advertise, and they must all have the same seeds.
+	//
+	// If the value is 1, a single node bootstraps the cluster. If it is 0 (the default), the node only joins an
+	// existing cluster. A node that has data ignores this field.
 	BootstrapExpect int
 	// BootstrapCheck can prevent the region from bootstrapping. By default there is no check.
 	BootstrapCheck *BootstrapCheck
@@ -49,7 +51,8 @@ type Config struct {
 	SnapshotCost time.Duration
 	// SnapshotInterval is how often the node checks whether a snapshot is due. The default is 2 s.
 	SnapshotInterval time.Duration
-	// SnapshotMaxAge is the maximum time between snapshots, provided that anything was written. The default is 6 h.
+	// SnapshotMaxAge is the maximum time between snapshots. It applies only if something was written since the last
+	// snapshot. The default is 6 h.
 	SnapshotMaxAge time.Duration
 	// TrailingLogs is the number of log entries kept after a snapshot for lagging followers. The default is 16,384.
 	TrailingLogs uint64
@@ -73,10 +76,11 @@ type Config struct {
 
 // Timing holds the node's timeouts and intervals. Zero fields get defaults that suit nodes within one region.
 type Timing struct {
-	// a follower without leader contact starts an election after 1–2 times this duration; default 200 ms
+	// A follower starts an election after 1–2 times this duration without contact with the leader. The default is 200
+	// ms.
 	Heartbeat time.Duration
 	Election  time.Duration // a candidate without a majority retries after 1–2 times this duration; default 200 ms
-	Lease     time.Duration // a leader steps down after this long without a majority; not used for reads; defaults to Heartbeat
+	Lease     time.Duration // how long a leader may lack a majority before it steps down; not used for reads; defaults to Heartbeat
 	Commit    time.Duration // an idle leader sends a new commit index after 1–2 times this duration; default 1 ms
 	Cutoff    time.Duration // local views are rejected after this long without a confirmation; default 5 s
 	WriteWait time.Duration // maximum time a write waits for a leader and its response; default 5 s
@@ -93,7 +97,7 @@ type Limits struct {
 	QueueBytes    int // default 16 MiB
 }
 
-// requestLifetime is how far in the future a command's deadline is set. It exceeds WriteWait, so that every retry of a
+// requestLifetime is the time from sending a command until its deadline. It exceeds WriteWait, so that every retry of a
 // request still finds the stored result of the first attempt.
 const requestLifetime = 10 * time.Second
 

@@ -53,10 +53,12 @@ type crashWatch struct {
 // would cost an election timeout.
 const electionStagger = 50 * time.Millisecond
 
-// startFirstElection starts an election shortly after startup, unless a leader is known. After a restart of all nodes
-// there is no leader, and Raft would otherwise wait for a heartbeat timeout first. An existing leader is not disrupted,
-// because the other nodes reject the pre-vote. To trigger the election, the method shortens the heartbeat timeout by 1
-// ns, since any reduction makes Raft check its timer.
+// startFirstElection starts an election shortly after startup, unless a leader is known. After all nodes restart, there
+// is no leader, and Raft would otherwise wait for a heartbeat timeout first. An existing leader is not disrupted,
+// because the other nodes reject the pre-vote.
+//
+// Any reduction of the heartbeat timeout makes Raft check its timer, so the method triggers the election by shortening
+// that timeout by 1 ns.
 func (w *crashWatch) startFirstElection(ctx context.Context) {
 	rank := time.Duration(0)
 	for _, server := range w.raft.GetConfiguration().Configuration().Servers {
@@ -212,7 +214,7 @@ func (w *crashWatch) campaign() {
 
 // crashPoll is the result of polling the other voters about a crashed leader.
 type crashPoll struct {
-	confirmed bool // another voter confirms the crash; otherwise this node might be the one that is cut off
+	confirmed bool // another voter confirms the crash, which rules out that this node is merely cut off
 	ahead     int  // number of voters that are better candidates
 	rank      int  // number of voters with a smaller ID
 }

@@ -153,7 +153,7 @@ func TestDisk_hungFollowerDoesNotStopWrites(t *testing.T) {
 	c.WaitSameDigests()
 }
 
-// setFull fills or frees a node's disk, and waits until the node has noticed.
+// setFull marks a node's disk as full or not full, and waits until the node has noticed.
 func setFull(t *testing.T, node *cluster.Node, disk *cluster.FaultyDisk, full bool) {
 	t.Helper()
 	disk.Full.Store(full)

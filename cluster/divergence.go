@@ -38,8 +38,8 @@ type divergence struct {
 	history      agreement.History
 	pollRequests chan struct{} // capacity 1; triggers a poll of the running checksum
 
-	differsFromLeader atomic.Bool // as of the last confirmation; reads are rejected while it is set
-	// Each of these fields holds the index at which a poll found no majority, or 0 if there is none.
+	differsFromLeader atomic.Bool // result of the last checksum comparison with the leader; reads are rejected while it is set
+	// Each of these fields holds the index at which a poll found no majority. Zero means that there is no such index.
 	disputedAt   atomic.Uint64 // for the running checksum; writes are rejected
 	mismatchedAt atomic.Uint64 // for the full state; only raises an alert
 	exclusion    atomic.Pointer[storage.Exclusion]
@@ -155,8 +155,8 @@ func (n *Node) checkDivergence(ctx context.Context, s subject) {
 var subjectNames = map[subject]string{subjectEntries: "running checksum", subjectState: "full state"}
 
 // findFork returns the lowest index at which all of the given voters are known to differ from this node. The caller
-// passes an index at which they already differ. Any node whose log reaches the returned index has one of the
-// conflicting versions.
+// passes an index at which a difference has already been found. Any node whose log reaches the returned index has one
+// of the conflicting versions.
 func (n *Node) findFork(ctx context.Context, last uint64, differing []string) uint64 {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
@@ -170,9 +170,8 @@ func (n *Node) findFork(ctx context.Context, last uint64, differing []string) ui
 	}))
 }
 
-// pollCheckpoint returns the checkpoint to use in a poll. After a restart, there is no such checkpoint until the node
-// has reapplied the disputed entry. A poll at an earlier entry would be misleading, because the nodes still agree
-// there.
+// pollCheckpoint returns the checkpoint to use in a poll. After a restart, ok is false until the node has reapplied the
+// disputed entry. A poll at an earlier entry would be misleading, because the nodes still agree there.
 func (n *Node) pollCheckpoint(s subject) (own agreement.Checkpoint, ok bool) {
 	own = n.latestCheckpoint(s)
 	return own, own.Index != 0 && own.Index >= n.divergence.splitIndex(s).Load()

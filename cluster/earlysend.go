@@ -9,12 +9,12 @@ import (
 
 // earlySender lets followers write new entries to disk in parallel with the leader. Raft sends entries only after they
 // are on the leader's disk, so a write would take two consecutive flushes. earlySender sends the entries as soon as
-// Raft starts to store them. When Raft later sends the same entries, it is given the response to the early request.
+// Raft starts to store them. When Raft later tries to send the same entries, earlySender returns the response to the
+// early request.
 //
-// Raft still requires the leader's own write before it counts those of the followers. A follower may end up with
-// entries that the leader lost in a crash or a failed write. Such entries are as safe as any others that were sent
-// before a crash: no other node creates entries in that term, and a leader steps down if it fails to store its own
-// entries.
+// Raft counts the followers' writes only after the leader's own write has finished. A follower may end up with entries
+// that the leader lost in a crash or a failed write. Such entries are as safe as any others that were sent before a
+// crash: no other node creates entries in that term, and a leader steps down if it fails to store its own entries.
 //
 // While reads are being served, earlySender also notifies followers of commits immediately; see announce.
 type earlySender struct {
@@ -161,10 +161,11 @@ func (s *earlySender) recordRead() {
 // create operations about 10% more expensive.
 const announceWindow = 25 * time.Millisecond
 
-// announce sends the commit index to a follower immediately. Otherwise Raft would send it on a timer or with the next
-// entries, which the follower must first write to disk. Either would delay reads and revocations. A commit is announced
-// only if it has the same term as the follower's acknowledgment, because a later leader may have replaced the
-// acknowledged entries. The caller must hold mu.
+// announce sends the commit index to a follower immediately. Raft itself sends the index only on a timer or with the
+// next entries, which the follower must first write to disk. Both delays would slow down reads and revocations.
+//
+// A commit is announced only if it has the same term as the follower's acknowledgment, because a later leader may have
+// replaced the acknowledged entries. The caller must hold mu.
 func (s *earlySender) announce(id raft.ServerID, f *followerLog) {
 	index := min(s.committed.index, f.next.PrevLogEntry)
 	if s.committed.term != f.next.Term || index <= f.next.LeaderCommitIndex || time.Since(s.lastRead) > announceWindow {

@@ -23,7 +23,7 @@ type FaultyDisk struct {
 	Full atomic.Bool
 
 	mu   sync.Mutex
-	hang chan struct{} // open while hanging; guarded by mu
+	hang chan struct{} // open while the disk is hung; guarded by mu
 	fail error         // returned after the next write has completed; guarded by mu
 }
 
@@ -77,8 +77,8 @@ func StartWithDisk(ctx context.Context, config Config, disk *FaultyDisk) (*Node,
 	return start(ctx, config, settings)
 }
 
-// ReadIndexFromEmptyState requests a read index from this leader as if its state had applied no committed entries.
-// hasPending reports whether commands are in flight. The call fails when ctx is done.
+// ReadIndexFromEmptyState requests a read index from this leader as if no committed entry had been applied yet. The
+// hasPending function reports whether commands are in flight. The call fails when ctx is done.
 func (n *Node) ReadIndexFromEmptyState(ctx context.Context, hasPending func() bool) error {
 	confirmer := &readConfirmer{
 		onRead: func() {},

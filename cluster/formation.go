@@ -42,7 +42,7 @@ func (s *session) handleHello(_ context.Context, r *wire.Reader, w *wire.Writer)
 	m := s.node.members
 	hello := m.newHelloResponse()
 	if hello.members == 0 {
-		// If any seed returns an error here, no founder bootstraps, not even one that runs an earlier release.
+		// An error from any seed stops all founders from bootstrapping, including founders that run an earlier release.
 		if err := m.config.BootstrapCheck.helloError(); err != nil {
 			return err
 		}
@@ -106,7 +106,7 @@ func markJoining(disk *storage.Storage) (bool, error) {
 		return true, disk.Stable.SetUint64(joiningKey, 1)
 	}
 	mark, err := disk.Stable.GetUint64(joiningKey)
-	return err == nil && mark == 1, nil // Data directories of early releases have no mark.
+	return err == nil && mark == 1, nil // Data directories from early releases do not have the key.
 }
 
 // isRemoved reports whether this node has been removed from its cluster or is being removed.
@@ -115,9 +115,9 @@ func (m *membership) isRemoved() bool {
 	return !m.joining.Load() && len(m.servers()) > 0 && (!member || m.removals.removedAt(m.self.ID) != 0)
 }
 
-// isDetached reports whether this node was removed from its cluster and no longer has a leader. For the duration of
-// Timing.Leave, a removed node still waits for an election like any other node, because load balancers may still send
-// requests to it.
+// isDetached reports whether this node was removed from its cluster and no longer has a leader. A removed node that is
+// still in the Raft configuration is not considered detached until Timing.Leave has passed. Load balancers may still
+// send requests to it during that time, so it waits for elections like any other node.
 func (m *membership) isDetached() bool {
 	if m.leadership.current.Load().isKnown() || !m.isRemoved() {
 		return false
@@ -131,11 +131,11 @@ func (m *membership) rejoinHint() string {
 	return "to let it join again, run domicile member allow " + peer.NodeName(m.self.ID) + " and empty its data directory"
 }
 
-// clearJoining clears joiningKey once this node is a member. It is called before the node reports that it is ready.
-// Otherwise the node could rejoin if it were removed immediately afterwards.
+// clearJoining clears joiningKey once this node is a member. The key must be cleared before the node reports that it is
+// ready. Otherwise a node that is removed right after becoming ready could rejoin.
 //
 // An entry in the node's own log does not prove membership, because the next leader may lack that entry. Being a voter
-// does prove it, because a node is promoted only after its addition is committed.
+// does prove membership, because a node is promoted only after its addition is committed.
 func (m *membership) clearJoining() {
 	if !m.joining.Load() {
 		return
@@ -152,8 +152,8 @@ func (m *membership) clearJoining() {
 // bootstrapOrJoin bootstraps a cluster or joins one, and returns when this node is a member. It does nothing on a
 // removed node, which can rejoin only with an empty data directory.
 func (m *membership) bootstrapOrJoin(ctx context.Context) {
-	// Clear the objection on return. Another founder can make this node a member at any time, and a member must not
-	// keep advising the operator to restore.
+	// Clear the objection on return. Another founder can make this node a member at any time, and the objection's
+	// advice to restore the region is then obsolete.
 	defer m.config.BootstrapCheck.setBlocked(nil, m.logger)
 	level := slog.LevelInfo
 	for ctx.Err() == nil && !m.isRemoved() {
@@ -196,8 +196,8 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 	}
 	objection = cmp.Or(check.run(ctx), objection)
 	if callErr != nil {
-		// Do not report the objection, which advises a restore. The unreachable seed may hold the data, so a restore
-		// could lose writes.
+		// Do not report the objection, because it advises the operator to restore the region. The unreachable seed may
+		// have the data, so a restore could lose writes.
 		check.setBlocked(nil, m.logger)
 		if m.config.BootstrapExpect > 0 {
 			return fmt.Errorf("cannot bootstrap while a seed is unreachable, because it may hold the region's data: %w",

@@ -40,8 +40,8 @@ func (n *Node) HandOver(ctx context.Context, to string) error {
 	return unavailableError(err, "failed to transfer leadership")
 }
 
-// awaitLeader waits until the named node is the leader. This can fail because another node won the election, or because
-// the previous leader ran an early release that ignores the requested name.
+// awaitLeader waits until the named node is the leader. The wait can fail if another node wins the election. It can
+// also fail if the previous leader ran an early release, which ignores the requested name.
 func (n *Node) awaitLeader(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, successorTimeout)
 	defer cancel()

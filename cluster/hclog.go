@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// raftLogger adapts slog to the Raft library's logger interface. Only the library's errors are logged above debug
-// level, because leadership.go and liveness.go already log each state change and each unreachable peer once.
+// raftLogger adapts slog to the Raft library's logger interface. All library messages except errors are logged at debug
+// level, because leadership.go and liveness.go already log state changes and unreachable peers.
 type raftLogger struct {
 	hclog.Logger // provides the methods that are not overridden
 	logger       *slog.Logger

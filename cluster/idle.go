@@ -25,7 +25,7 @@ type idleSuppressor struct {
 
 	mu      sync.Mutex
 	acks    map[raft.ServerID]followerAck // guarded by mu
-	leaving raft.ServerID                 // follower whose requests are never held, see beginRemoval; guarded by mu
+	leaving raft.ServerID                 // follower whose requests are never held (see beginRemoval); guarded by mu
 	waiting int                           // number of held requests; guarded by mu
 	changed chan struct{}                 // closed and replaced to wake held requests; guarded by mu
 }
@@ -54,8 +54,8 @@ func newRequestKey(args *raft.AppendEntriesRequest) requestKey {
 	return requestKey{term: args.Term, entry: args.PrevLogEntry, entryTerm: args.PrevLogTerm, commit: args.LeaderCommitIndex}
 }
 
-// hold blocks as long as the request would tell the follower nothing new. It returns true if the caller should give
-// Raft a synthetic success response, and false if the request must be sent.
+// hold blocks as long as the request contains no new information for the follower. It returns true if the caller should
+// give Raft a synthetic success response, and false if the request must be sent.
 func (s *idleSuppressor) hold(id raft.ServerID, args *raft.AppendEntriesRequest) bool {
 	if len(args.Entries) > 0 || isHeartbeat(args) {
 		return false

@@ -54,7 +54,8 @@ func TestIdleSuppressor_holdsRepeatedRequests(t *testing.T) {
 	if !s.hold("b-1", emptyRequest(7, 6)) {
 		t.Error("a request was held although the commit index had changed")
 	}
-	// A request is not a repetition if the previous one was rejected, went to another follower, or was in another term.
+	// A request does not count as a repeat if the previous request was rejected, went to another follower, or was in
+	// another term.
 	s.recordResponse("b-1", emptyRequest(7, 7), false)
 	s.recordResponse("c-1", emptyRequest(7, 7), true)
 	later := emptyRequest(7, 7)

@@ -10,7 +10,8 @@ import (
 )
 
 // installCounter counts the snapshots that are being received or restored. Raft's main loop does not respond during an
-// installation. With a large ledger, this can take so long that the loop would otherwise be considered hung.
+// installation, which can take a long time with a large ledger. The counter keeps the loop from being considered hung
+// during that time.
 type installCounter struct{ count atomic.Int32 }
 
 // restoringFSM counts the restores in progress.

@@ -16,16 +16,16 @@ import (
 	"domicile/internal/pause"
 )
 
-// catchUpTimeout is how long Keep waits for a running voter to copy the log. It applies only if a majority can be
-// reached without that voter.
+// catchUpTimeout is how long Keep waits for a running voter to copy the log. The timeout applies only if there can be a
+// majority without that voter.
 const catchUpTimeout = 3 * time.Second
 
-// Keep selects which voter's data to keep when nodes have diverged and no version has a majority. id is a node name or
-// a Member.ID. The selected node becomes the leader and demotes other voters until its version has a majority. The
-// nodes with different data then exclude themselves, and the remaining nodes become voters again.
+// Keep selects which voter's data to keep when nodes have diverged and no version has a majority. The id argument is a
+// node name or a Member.ID. The selected node becomes the leader and demotes other voters until its version has a
+// majority. The nodes with different data then exclude themselves, and the remaining nodes become voters again.
 //
-// Keep fails with KindNotFound if the member does not exist, and KindConflict if there is no divergence to resolve or
-// the node cannot be kept.
+// Keep fails with KindNotFound if the node does not exist. It fails with KindConflict if there is no divergence to
+// resolve or the node's data cannot be kept.
 func (n *Node) Keep(ctx context.Context, id, actor string) error {
 	members := n.surveyHealth(ctx)
 	i := slices.IndexFunc(members, func(m directory.Member) bool { return m.ID == id || m.Node == id })
@@ -86,8 +86,8 @@ func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 	if n.divergence.splitIndex(s).Load() == 0 {
 		return nil // An earlier request has already resolved the divergence.
 	}
-	// Log the choice first. Even if this request fails, a voter may now start to copy the log and thereby end the
-	// dispute.
+	// Log the operator's choice first. From now on, a voter may copy the log and end the dispute, even if this request
+	// fails.
 	n.logger.Warn("an operator chose to keep this node's data", "actor", actor)
 	for catchUpDeadline := time.Now().Add(catchUpTimeout); n.divergence.splitIndex(s).Load() != 0; {
 		if err := n.demoteNext(ctx, s, catchUpDeadline); err != nil {
@@ -160,7 +160,7 @@ func (n *Node) demoteNext(ctx context.Context, s subject, catchUpDeadline time.T
 		switch {
 		case !slices.Contains(poll.SilentVoters(), member.ID):
 		case s == subjectState:
-			// If this voter were demoted, it would be promoted again without a comparison, and could later outvote this
+			// Do not demote this voter. It would be promoted again without a comparison, and could later outvote this
 			// node.
 			return directory.Errorf(directory.KindConflict, "",
 				"%s has not been compared yet: if it is running, try again in a minute; "+

@@ -61,8 +61,8 @@ type leadership struct {
 	self    peer.Address
 	logger  *slog.Logger
 	metrics *metrics
-	// transfers watches for rejected barriers, which reveal a stuck leadership transfer. Watching writes is not enough:
-	// without a barrier, no read is confirmed, so requests fail before they attempt a write.
+	// transfers watches for rejected barriers, which reveal a stuck leadership transfer. Watching writes is not enough.
+	// Without a barrier, no read is confirmed, so requests fail before they attempt a write.
 	transfers   *raftfix.TransferWatch
 	hasChecksum func() bool
 
@@ -70,7 +70,7 @@ type leadership struct {
 	// if there is no such term. The value may be stale, so establishedTerm compares it with Raft's current term.
 	// Writers must hold mu.
 	established atomic.Uint64
-	// barrierIndex is an index that had been applied when this node last established its leadership.
+	// barrierIndex is an index up to which all entries had been applied when this node last established its leadership.
 	barrierIndex atomic.Uint64
 	current      atomic.Pointer[leader]
 
@@ -178,8 +178,8 @@ func (l *leadership) commitBarrier(ctx context.Context) error {
 	return await(ctx, appendMarker(l.raft, ""))
 }
 
-// setEstablished sets the established term. It does nothing if ctx is done, so that a finished term cannot overwrite a
-// later one.
+// setEstablished sets the established term. It does nothing if ctx is done, so that a term that has ended cannot
+// overwrite a later one.
 func (l *leadership) setEstablished(ctx context.Context, term uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

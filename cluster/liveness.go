@@ -13,8 +13,8 @@ import (
 // unreachableAfter is how long a node may fail to respond to the leader before it is logged as unreachable.
 const unreachableAfter = 2 * time.Second
 
-// livenessTracker remembers which nodes the leader has logged as unreachable, so that each change is logged once, no
-// matter how often Raft retries.
+// livenessTracker remembers which nodes the leader has logged as unreachable. Each change is therefore logged only
+// once, no matter how often Raft retries.
 type livenessTracker struct {
 	started     time.Time                   // when this node became the leader or resumed after a pause
 	lastCheck   time.Time                   // when logChanges last ran

@@ -44,7 +44,7 @@ type membership struct {
 	stable       raft.StableStore
 	leadership   *leadership
 	removals     *removals
-	disputedAt   func() uint64 // nonzero during a dispute; a new voter would then tip the vote by copying the leader's data
+	disputedAt   func() uint64 // nonzero during a dispute, when a new voter would tip the vote by copying the leader's data
 	logger       *slog.Logger
 
 	joining  atomic.Bool // this node has never been a member
@@ -180,8 +180,8 @@ func (m *membership) reconcileLoop(ctx context.Context) {
 	}
 }
 
-// syncConfiguration updates the peer link with the changes in the Raft configuration. It also logs a warning, once, if
-// this node was removed.
+// syncConfiguration passes changes in the Raft configuration on to the peer link. If this node was removed, it also
+// logs a one-time warning.
 func (m *membership) syncConfiguration() {
 	servers := m.servers()
 	for _, server := range servers {
@@ -284,7 +284,7 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 		}
 		return errNotLeader
 	}
-	step := func() error { return m.removeServer(ctx, servers[i]) } // the only step if the ledger does not record removals
+	step := func() error { return m.removeServer(ctx, servers[i]) } // If the ledger does not record removals, this is the only step.
 	if m.removals.isSupported() {
 		if err := m.removals.block(ctx, servers[i].ID, actor); err != nil {
 			return err

@@ -217,7 +217,7 @@ func (n *Node) startRaft() error {
 	n.stopRaft = sync.OnceValue(func() <-chan struct{} {
 		future, done := n.raft.Shutdown(), make(chan struct{})
 		go func() {
-			_ = future.Error() // It is always nil.
+			_ = future.Error() // The error is always nil.
 			close(done)
 		}()
 		return done
@@ -328,8 +328,7 @@ func (n *Node) run() {
 
 const (
 	// maxClockOffset is the largest clock skew that does not cause a warning. For comparison, other systems typically
-	// tolerate about one minute of skew when they validate our tokens, and we tolerate five minutes when we validate
-	// theirs.
+	// tolerate about one minute of skew in our tokens, and we tolerate five minutes in theirs.
 	maxClockOffset       = 5 * time.Second
 	clockWarningInterval = time.Minute
 )
@@ -389,8 +388,8 @@ func (n *Node) failStalled(reason string, args ...any) {
 	n.fail(ExitStalled, reason, args...)
 }
 
-// fail disconnects the node from its peers, so that they continue without it, and then exits the process. It may be
-// called from any goroutine, including Raft's. It blocks until Config.Exit returns.
+// fail disconnects the node from its peers, so that they can continue on their own, and then exits the process. It may
+// be called from any goroutine, including Raft's. It blocks until Config.Exit returns.
 func (n *Node) fail(code int, reason string, args ...any) {
 	n.link.Fence()
 	n.logger.Error("this node is stopping: "+reason, args...)
@@ -424,7 +423,7 @@ func (g *gate) leave() {
 	}
 }
 
-// close rejects new operations, and returns a channel that is closed when all active operations have left.
+// close rejects new operations, and returns a channel that is closed when all active operations have finished.
 func (g *gate) close() <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -134,7 +134,7 @@ func TestMembership_survivesAddressChanges(t *testing.T) {
 	for name, test := range map[string]struct {
 		nodes int
 		move  []int
-		seeds func(node int, old, now []string) []string // after the move
+		seeds func(node int, old, now []string) []string // returns the seeds to use after the addresses change
 	}{
 		"all at once": {3, []int{0, 1, 2}, func(_ int, _, now []string) []string { return now }},
 		"all, one with old seeds": {

@@ -23,8 +23,8 @@ const (
 
 const (
 	pollTimeout = 500 * time.Millisecond
-	// pollWait is how long a node waits to reach the index that a poll asks about. It is shorter than pollTimeout, to
-	// leave time for the response.
+	// pollWait is how long a polled node waits to reach the requested index. It is shorter than pollTimeout, to leave
+	// time for the response.
 	pollWait = pollTimeout - 100*time.Millisecond
 )
 
@@ -83,7 +83,7 @@ func (n *Node) requestChecksum(ctx context.Context, s subject, own agreement.Che
 	}
 	known := r.Bool()
 	r.Fixed(vote.Sum[:])
-	vote.Known = known && r.Err() == nil // Later releases may send more.
+	vote.Known = known && r.Err() == nil // Later releases may send more fields.
 	return vote
 }
 
@@ -92,8 +92,8 @@ func checkpointFields(f wire.Fields, c *agreement.Checkpoint) {
 	f.Fixed(c.Sum[:])
 }
 
-// handleChecksum serves callChecksum. The request includes the caller's checksum, which is how a diverged leader
-// detects the difference.
+// handleChecksum serves callChecksum. The request includes the caller's checksum, so that a leader can detect that it
+// has diverged.
 func (s *session) handleChecksum(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
 	requested := subject(r.Uint())
 	theirs := wire.Read(r, checkpointFields)

@@ -36,8 +36,9 @@ var (
 // Timing.WriteWait has passed or ctx's deadline is reached. Canceling ctx does not stop a write. If the command revokes
 // access, Propose waits until no node can grant that access anymore; see awaitRevocation.
 //
-// If the ledger rejects the command, its refusal is returned as the error and is also in the result. Other errors have
-// KindTooLarge or KindUnavailable. After KindUnavailable, the command may still be applied until its deadline.
+// If the ledger rejects the command, the refusal is both returned as the error and included in the result. Other errors
+// have KindTooLarge or KindUnavailable. After a KindUnavailable error, the command may still be applied at any time
+// before its deadline.
 func (n *Node) Propose(ctx context.Context, c command.Command) (command.Result, error) {
 	start := time.Now()
 	until := start.Add(n.config.Timing.WriteWait)
@@ -92,7 +93,7 @@ type request struct {
 	level        uint64        // minimum ledger level that the command needs
 	until        time.Time     // when Propose stops retrying
 	lifetime     time.Duration // how far in the future the command's deadline is set
-	setsDeadline bool          // this node sets the deadline, because the caller did not
+	setsDeadline bool          // true if this node sets the deadline because the caller did not
 	maybeApplied bool          // an attempt got no response, so it may have been applied
 	expirations  int           // number of times the ledger rejected the deadline for being in the past or too far ahead
 }
@@ -148,8 +149,8 @@ func (n *Node) proposeWithRetry(ctx context.Context, r *request) (command.Result
 	}
 }
 
-// isDeadlineRejected reports whether the ledger rejected a deadline that this node chose, because it was in the past or
-// too far ahead. This happens when a new leader has a different clock.
+// isDeadlineRejected reports whether the ledger rejected this node's deadline as being in the past or too far ahead.
+// This happens when a new leader has a different clock.
 func (r *request) isDeadlineRejected(result command.Result) bool {
 	return r.setsDeadline && result.Error != nil && result.Error.Kind == directory.KindExpired
 }
@@ -262,8 +263,8 @@ func (n *Node) checkWritable() error {
 }
 
 // checkApplyLag returns an error if the state lags too far behind the commit index, since more writes would only
-// increase the delay. Raft's internal entries do not advance the applied index. All entries up to barrierIndex, which
-// was recorded when this leader was elected, therefore count as applied.
+// increase the delay. Raft's internal entries do not advance the applied index, so all entries up to barrierIndex count
+// as applied. That index was recorded when this leader was elected.
 func checkApplyLag(commit, applied, barrierIndex uint64) error {
 	if reached := max(applied, barrierIndex); commit > reached+maxLag {
 		return unavailableError(nil, "the leader has a backlog of %d entries to apply; try again later", commit-reached)

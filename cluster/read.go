@@ -108,13 +108,13 @@ type readConfirmer struct {
 	mu          sync.Mutex
 	running     bool          // a round is in progress; guarded by mu
 	next        *round        // round for callers that arrive during the current one; guarded by mu
-	confirmedAt time.Duration // start of the last round that the state reflects, relative to started; guarded by mu
+	confirmedAt time.Duration // start of the last round that the state reflects, as an offset from the started field; guarded by mu
 }
 
 // round is one confirmation, shared by all callers that requested it before it started.
 type round struct {
 	done      chan struct{}
-	requested time.Time // time of the first request; the round's timeout counts from here, so callers need no timer
+	requested time.Time // time of the first request; the round's timeout starts then, so callers need no timer of their own
 	started   time.Time
 	readIndex
 	err error
@@ -211,7 +211,7 @@ type readIndex struct {
 	seq    uint64
 	at     directory.Time
 	voters []string // server addresses
-	// checkpoint is sent from level 9 on. Earlier releases reject a longer response.
+	// checkpoint is sent only at level 9 or higher, because earlier releases reject a longer response.
 	checkpoint agreement.Checkpoint
 }
 

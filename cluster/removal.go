@@ -16,8 +16,8 @@ import (
 
 // When an operator removes a node, the ledger blocks the node's name, so that the removal survives disk replacements,
 // restarts and restores. The node is demoted and immediately reports that it is not ready. It keeps following the log
-// for Timing.Leave, because load balancers may still send requests to it. Once the node has stopped or that time has
-// passed, the node is removed from the Raft configuration, and its certificate is no longer accepted.
+// for Timing.Leave, because load balancers may still send requests to it. When that time has passed or the node has
+// stopped, the node is removed from the Raft configuration. Its certificate is then no longer accepted.
 
 // removals reads and writes the ledger's records of removed nodes.
 type removals struct {
@@ -67,7 +67,7 @@ func (m *membership) checkNotRemoved(from peer.Address) error {
 		name, at.Format(time.RFC3339), name)
 }
 
-// activeServers returns the servers that are shown to operators. Servers that are being removed are omitted.
+// activeServers returns the servers to show to operators. It omits servers that are being removed.
 func (m *membership) activeServers() []raft.Server {
 	return slices.DeleteFunc(slices.Clone(m.servers()), func(s raft.Server) bool { return m.removals.removedAt(s.ID) != 0 })
 }

@@ -71,7 +71,7 @@ func TestRemove_blocksRejoinUntilAllowed(t *testing.T) {
 	}
 	checkStaysRemoved("after restarts")
 	rejections := lines.find("rejected a node that was removed", "domicile member allow "+c.Name(removed))
-	if len(rejections) < 1 || len(rejections) > 4 { // two nodes, each before and after its restart
+	if len(rejections) < 1 || len(rejections) > 4 { // two nodes may each log a rejection before and after their restart
 		t.Errorf("%d log lines about the rejection: %q", len(rejections), rejections)
 	}
 	if logged := lines.find("not a member yet", "domicile member allow "+c.Name(removed)); len(logged) == 0 {
@@ -136,8 +136,8 @@ func TestRemove_nodeKeepsServingDuringElection(t *testing.T) {
 	}
 }
 
-// shrinkingLoad sends writes, revocations and reads through each node. The load can be stopped for each node
-// separately.
+// shrinkingLoad sends writes, revocations and reads through each node while the region shrinks. The load can be stopped
+// for each node separately.
 type shrinkingLoad struct {
 	stop []context.CancelFunc
 	work []sync.WaitGroup

@@ -68,8 +68,8 @@ func Restore(ctx context.Context, config Config, backup io.ReadSeeker) (storage.
 	return summary, nil
 }
 
-// withQuietMode returns a copy of a restored view with quiet mode enabled. The mode lasts until an operator confirms
-// the region. See Node.Quiet.
+// withQuietMode returns a copy of a restored view with quiet mode enabled. Quiet mode lasts until an operator confirms
+// that this is the real region. See Node.Quiet.
 func (c Config) withQuietMode(view *state.View) *state.View {
 	return view.WithQuiet(directory.Time(c.Now().UnixMicro()))
 }
@@ -150,8 +150,8 @@ func (c Config) writeRestored(writeLedger func(io.Writer) error) error {
 	return nodeFile.Write(c.DataDir)
 }
 
-// initUnusedDisk is like initFromLedger, but requires a disk without data. It repeats that check under the directory's
-// lock, because a supervisor may have started the node while the backup was being read.
+// initUnusedDisk is like initFromLedger, but requires a disk without data. It checks the disk again while holding the
+// directory's lock, because a supervisor may have started the node while the backup was being read.
 func (c Config) initUnusedDisk(disk *storage.Storage, writeLedger func(io.Writer) error) (storage.NodeFile, error) {
 	next, _, err := disk.NextIndexAndTerm()
 	if err != nil {
@@ -181,8 +181,8 @@ func (c Config) openDisk(dir string) (*storage.Storage, error) {
 }
 
 // initFromLedger stores a ledger as the first snapshot of a new cluster. The only member of that cluster is a new
-// incarnation of this node. The snapshot supersedes all earlier data, and its term is one in which no node can have
-// voted. The log is left empty, so every joining node receives the snapshot.
+// incarnation of this node. The snapshot supersedes all earlier data, and has a term in which no node can have voted.
+// The log is left empty, so every joining node receives the snapshot.
 //
 // initFromLedger returns the contents of node.json. The caller must write that file last, so that no node can start
 // with an incomplete directory.

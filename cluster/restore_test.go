@@ -89,7 +89,7 @@ func TestRestore_recoversTheRegion(t *testing.T) {
 	}
 }
 
-// Two empty nodes that would be enough to bootstrap a cluster must not do so while a seed is unreachable.
+// Two empty nodes must not bootstrap a cluster while a seed is unreachable, even if two founders are enough.
 func TestRestore_foundersWaitForEverySeed(t *testing.T) {
 	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{
 		Configure: func(_ int, config *cluster.Config) { config.BootstrapExpect = 2 },
@@ -170,7 +170,7 @@ func TestRestore_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	wantError(t, config, backup, "only be restored into the cluster that created it")
 }
 
-// After an interrupted restore, the directory can be used neither to start a node nor for another restore.
+// After an interrupted restore, the directory cannot be used to start a node or to run another restore.
 func TestRestore_interruptedDirectoryIsRejected(t *testing.T) {
 	c, backup, _ := newClusterWithBackup(t, 1, clustertest.Options{})
 	killAll(c)

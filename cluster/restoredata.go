@@ -83,8 +83,8 @@ func restoreData(
 	return summary, nodeFile.Write(dir)
 }
 
-// withOnlyCopyWarning wraps an error with a warning not to empty the directory. Storage errors may advise emptying it,
-// which is safe only while other nodes still have the data.
+// withOnlyCopyWarning adds a warning to an error that the directory must not be emptied. Storage errors may advise
+// emptying the directory, which is safe only while other nodes still have the data.
 func withOnlyCopyWarning(dir string, err error) error {
 	return fmt.Errorf("%s may be the only copy of the region's data; do not empty it: %w", dir, err)
 }

@@ -28,7 +28,7 @@ func (n *Node) awaitRevocation(ctx context.Context, seq uint64) {
 			wg.Go(func() { n.awaitMember(ctx, peer.ParseAddress(server.Address), seq) })
 		}
 	}
-	_ = n.fsm.WaitSeq(ctx, seq) // After a timeout, this node is cut off too, and rejects local views.
+	_ = n.fsm.WaitSeq(ctx, seq) // If this times out, this node is also cut off and rejects local views.
 	wg.Wait()
 }
 
@@ -142,8 +142,8 @@ func (s *session) handleConfirmationAge(_ context.Context, r *wire.Reader, w *wi
 	return nil
 }
 
-// confirmations records when this node last confirmed the state of each other node. It covers one term in which this
-// node is the leader.
+// confirmations records when this node, as the leader, last confirmed each other node's state. The records cover a
+// single term.
 type confirmations struct {
 	mu   sync.Mutex
 	term uint64
@@ -156,8 +156,9 @@ func (c *confirmations) record(term uint64, member raft.ServerID) {
 	c.forTerm(term)[member] = time.Now()
 }
 
-// age returns the time since a node was last confirmed. If the node has no confirmation in this term, an earlier leader
-// may have confirmed it just before. Its age is therefore counted from the first call to this method.
+// age returns the time since a node was last confirmed. A node with no confirmation in this term may have been
+// confirmed by the previous leader just before the term began. The age of such a node is therefore counted from the
+// first call to this method.
 func (c *confirmations) age(term uint64, member raft.ServerID) time.Duration {
 	if term == 0 {
 		return 0 // This node is not the leader.
@@ -204,12 +205,13 @@ func (s *session) handleSignOff(_ context.Context, r *wire.Reader, _ *wire.Write
 	if term == 0 {
 		return errNotLeader
 	}
-	s.signedOff.Store(true) // Keep read index requests that are still in flight from recording a new confirmation.
+	s.signedOff.Store(true) // Prevent read index requests that are still in flight from recording a new confirmation.
 	s.node.confirmed.invalidate(term, s.peer.From.ID)
 	return nil
 }
 
-// recordConfirmation records that the peer is receiving a read index now, unless the peer has signed off.
+// recordConfirmation records that the peer's state was just confirmed with a read index. It does nothing if the peer
+// has signed off.
 func (s *session) recordConfirmation(term uint64) {
 	if !s.signedOff.Load() {
 		s.node.confirmed.record(term, s.peer.From.ID)

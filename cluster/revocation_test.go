@@ -95,7 +95,7 @@ func TestPropose_revocationWaitsForTheCutoff(t *testing.T) {
 	if first > 2*cutoff {
 		t.Errorf("the revocation took %s, which is longer than the cutoff", first)
 	}
-	// If the leader has changed, it may not start measuring the node's confirmation age until this revocation.
+	// A new leader may not start measuring the node's confirmation age until it sees this revocation.
 	timePropose(revokeTokenCommand(organization.Organization, 1))
 	time.Sleep(cutoff)
 	propose(t, c.Node(via), createTokenCommand(organization.Organization, 2))

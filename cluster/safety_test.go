@@ -93,8 +93,8 @@ func TestRead_withMinimumSeqWaitsForLocalApply(t *testing.T) {
 	}
 }
 
-// Invariant 9: a partitioned node rejects local views. It does so only after Timing.Cutoff, so that an election does
-// not interrupt them.
+// Invariant 9: a partitioned node rejects local views. The node waits for Timing.Cutoff first, so that local views stay
+// available during an election.
 func TestRead_partitionedNodeRejectsLocalViews(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
 		config.Timing.Cutoff = time.Second
@@ -189,7 +189,7 @@ func TestRestart_recoversFromSnapshotAndCompactedLog(t *testing.T) {
 		found, _ := filepath.Glob(filepath.Join(c.DataDir(c.Leader()), "snapshots", "*"))
 		return len(found) > 0
 	}, nil)
-	c.Start(absent) // The node is too far behind for the log, so it receives a snapshot.
+	c.Start(absent) // The node is too far behind to catch up from the log, so it receives a snapshot.
 	c.WaitReady()
 	if !hasOrganization(t, c.Node(absent), 119) {
 		t.Error("the stopped node did not catch up")

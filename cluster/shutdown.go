@@ -11,7 +11,8 @@ import (
 const raftStopTimeout = 5 * time.Second
 
 // Drain causes Ready to fail, so that load balancers stop sending requests to this node. The node keeps working. To
-// stop a process, call Drain, wait a few seconds for the load balancers, stop the HTTP server, and then call Shutdown.
+// shut down gracefully: call Drain, wait a few seconds for the load balancers, stop the HTTP server, and then call
+// Shutdown.
 func (n *Node) Drain() { n.draining.Store(true) }
 
 // Shutdown stops the node gracefully. It stops accepting forwarded writes, transfers leadership, finishes writes in

@@ -19,8 +19,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// forkLog performs one write through the leader, but each group of followers receives a different entry at that index.
-// All nodes keep the same seq, as in hashicorp/raft issue 695.
+// forkLog performs one write through the leader, but makes each group of followers receive a different entry at that
+// index. All nodes keep the same seq, as in hashicorp/raft issue 695.
 func (w *world) forkLog(groups ...[]*machine) {
 	w.t.Helper()
 	w.expectDivergence.Store(true)
@@ -166,7 +166,7 @@ func TestDivergence_leaderIsExcludedWithinASecond(t *testing.T) {
 	})
 }
 
-// At one index, one node has a command, while the others have the no-op entry that Raft writes in a new term. Nothing
+// One node has a command at an index where the other nodes have the no-op entry that Raft writes in a new term. Nothing
 // is written afterwards.
 func TestDivergence_extraCommandIsFoundInAnIdleRegion(t *testing.T) {
 	simulate(t, 1, func(w *world) {
@@ -192,7 +192,7 @@ func TestDivergence_extraCommandIsFoundInAnIdleRegion(t *testing.T) {
 	})
 }
 
-// The node's checksum comes from its snapshot alone, because it has no later entry.
+// The node has no entries after its snapshot, so its checksum comes from the snapshot alone.
 func TestDivergence_isFoundAfterARestartFromASnapshot(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		_, diverged, _ := w.startThreeNodes()
@@ -301,8 +301,7 @@ func TestDivergence_slowVoterThatHasTheEntryBreaksTheTie(t *testing.T) {
 	})
 }
 
-// The diverged node is down. The majority consists of the node that the operator keeps and a node that never had the
-// entry.
+// The diverged node is down. The node that the operator chooses forms a majority with a node that never had the entry.
 func TestDivergence_keepNeedsOnlyAMajority(t *testing.T) {
 	for _, test := range []struct{ restart, swap bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
 		simulate(t, 1, func(w *world) {

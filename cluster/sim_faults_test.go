@@ -15,7 +15,7 @@ import (
 	"domicile/cluster/storage"
 )
 
-// While a fault is active, it affects the network, Raft's requests or the disks.
+// fault affects the network, Raft's requests or the disks while it is active.
 type fault struct {
 	// latency returns an extra delay for data between two addresses.
 	latency func(from, to string) time.Duration

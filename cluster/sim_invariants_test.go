@@ -83,7 +83,7 @@ func (inv *invariants) checkNode(p *process) {
 	p.seq = seq
 	commit := n.Raft().CommitIndex()
 	if restores := n.FSM().RestoreCount(); restores != p.restores {
-		// The log below an installed snapshot is never applied.
+		// Log entries that precede an installed snapshot are never applied.
 		snapshots, _ := n.Storage().Snapshots.List()
 		p.restores, p.checked = restores, max(p.checked, snapshots[0].Index)
 	}

@@ -28,9 +28,9 @@ const (
 	recoveryLimit = 30 * time.Second
 )
 
-// Each seed selects a cluster size and a set of fault kinds. The test injects those faults while clients write and
-// read. Afterwards, a minority of the nodes may stay down. The others must resume serving, and in the end all nodes
-// must have every acknowledged write.
+// Each random seed selects a cluster size and a set of fault kinds. The test injects those faults while clients write
+// and read. Afterwards, a minority of the nodes may stay down, and the remaining nodes must resume serving. In the end,
+// all nodes must have every acknowledged write.
 func TestSimulation_randomFaults(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -44,7 +44,7 @@ func runRandomFaults(w *world, plan *lockedRand) {
 	trailing := pick(plan, []uint64{0, 0, 8, 32})
 	var faultsStopped atomic.Bool
 	w.configure = func(c *cluster.Config) {
-		if trailing > 0 && !faultsStopped.Load() { // Followers then need snapshots.
+		if trailing > 0 && !faultsStopped.Load() { // With a short log, lagging followers need snapshots.
 			c.TrailingLogs = trailing
 			c.SnapshotThreshold = trailing
 			c.SnapshotInterval = 300 * time.Millisecond

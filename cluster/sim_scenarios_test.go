@@ -39,8 +39,8 @@ func (w *world) elect(m *machine) {
 	w.await(m.name+" leads", time.Second, func() bool { return w.leader() == m })
 }
 
-// The old leader receives its successor's heartbeat, then a forwarded write, and only then all other messages
-// (hashicorp/raft issue 695).
+// The old leader receives messages in this order: its successor's heartbeat, a forwarded write, and then everything
+// else (hashicorp/raft issue 695).
 func TestSimulation_deposedLeaderDoesNotStoreLateWrite(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		old, successor, _ := w.startThreeNodes()
@@ -160,8 +160,8 @@ func TestSimulation_interruptedTransferDoesNotStopTheRegion(t *testing.T) {
 	})
 }
 
-// checkDisk verifies the stored vote after each write, which covers a crash between the two writes of a vote
-// (hashicorp/raft issue 746).
+// checkDisk verifies the stored vote after each write. Storing a vote takes two writes, so this also covers a crash
+// between them (hashicorp/raft issue 746).
 func TestSimulation_voteForAnotherCandidateIsNeverHalfStored(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		_, second, third := w.startThreeNodes()

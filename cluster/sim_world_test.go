@@ -26,8 +26,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// world is a simulation that runs real nodes with a fake clock, an in-memory network and real files. It restarts nodes
-// that exit, like a supervisor. The invariants are checked on every disk write and Raft RPC.
+// world is a simulation that runs real nodes with a fake clock, an in-memory network and real files. Like a supervisor,
+// it restarts any node that exits. The invariants are checked on every disk write and Raft RPC.
 type world struct {
 	*lockedRand
 	*invariants
@@ -38,7 +38,7 @@ type world struct {
 	faults    faults
 	configure func(*cluster.Config)
 	clients   clients
-	releases  []func() // functions that release the requests delayed by hold
+	releases  []func() // each function releases the requests that one call to hold has delayed
 
 	ca      []byte
 	caKey   seal.Secret
@@ -81,7 +81,7 @@ func (m *machine) node() *cluster.Node {
 }
 
 // simulate runs a test in a new world that has no nodes yet. The log is written directly to a file, so that it survives
-// a panic. The file is kept if the test fails. The failure may not be reproducible, because the scheduler and Raft's
+// a panic. If the test fails, the file is kept. A failure may not be reproducible, because the scheduler and Raft's
 // timers are not seeded.
 func simulate(t *testing.T, seed uint64, test func(*world)) {
 	t.Helper()
@@ -211,7 +211,7 @@ func (w *world) config(m *machine) cluster.Config {
 	return config
 }
 
-// start starts the machine's node, unless it is already running or must be kept down.
+// start starts the machine's node, unless the node is already running or must stay down.
 func (w *world) start(m *machine) {
 	p := &process{machine: m}
 	if m.keepDown.Load() || !m.process.CompareAndSwap(nil, p) {

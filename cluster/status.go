@@ -101,7 +101,7 @@ var roleNames = map[raft.RaftState]string{
 	raft.Follower: "follower", raft.Candidate: "candidate", raft.Leader: "leader", raft.Shutdown: "shutdown",
 }
 
-// Members returns the cluster's members as this node knows them. The list is empty until the node has joined.
+// Members returns the cluster members that this node knows of. The list is empty until the node has joined.
 func (n *Node) Members() []directory.Member {
 	leader := n.leadership.current.Load().address.ID
 	members := []directory.Member{}

@@ -8,8 +8,8 @@ import (
 
 // mustWithhold reports whether this leader must hold back entries from a follower whose log ends at followerIndex.
 //
-// A voter that lacks the disputed entry would copy this node's version and give that version a majority. But this node
-// may be the leader only by chance, so the operator must choose the version instead.
+// A voter that lacks the disputed entry would copy this node's version and give that version a majority. This node may
+// have become the leader by chance, so the choice of version is left to the operator.
 func (n *Node) mustWithhold(followerIndex uint64) bool {
 	return followerIndex < n.divergence.disputedAt.Load() && len(n.keeping) == 0
 }

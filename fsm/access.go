@@ -44,8 +44,8 @@ func changeGrants(tx *txn, o *state.Organization, g *command.ChangeGrants) (comm
 	return tx.changedResult(tx.now), nil
 }
 
-// auditGrants records the change in the audit log. The row lists up to two grants of the first user, followed by the
-// number of remaining grants.
+// auditGrants records a change of grants in the audit log. The row lists at most two grants, all for the first user,
+// and counts the rest.
 func (tx *txn) auditGrants(g *command.ChangeGrants) {
 	const maxListed = 2
 	all := slices.Concat(g.Put, g.Drop)
@@ -86,8 +86,8 @@ func checkGrantLimits(o *state.Organization, put []*directory.Grant) *directory.
 	return nil
 }
 
-// removeGrant removes the manual and converted grants that have the same key as the given grant, and reports whether it
-// removed any. If the given grant names a role, only grants of that role are removed.
+// removeGrant removes any manual or converted grant with the same key as the given grant, and reports whether it
+// removed one. If the given grant specifies a role, only grants of that role are removed.
 func (tx *txn) removeGrant(o *state.Organization, grant *directory.Grant) bool {
 	removed := false
 	for _, converted := range []bool{false, true} {
@@ -101,8 +101,8 @@ func (tx *txn) removeGrant(o *state.Organization, grant *directory.Grant) bool {
 	return removed
 }
 
-// addGrant stores grant, replacing any manual or converted grant with the same key, and reports whether anything
-// changed.
+// addGrant stores a grant and reports whether anything changed. The grant replaces any manual or converted grant with
+// the same key.
 func (tx *txn) addGrant(o *state.Organization, grant *directory.Grant) bool {
 	converted := *grant
 	converted.Converted = true
@@ -126,7 +126,7 @@ func (tx *txn) endOverrides(o *state.Organization, lists ...[]*directory.Grant) 
 	}
 }
 
-// resolveGrants looks up the users of a command's grants and returns the grant records. If validate is true, it also
+// resolveGrants converts a command's grants to grant records by looking up their users. If validate is true, it also
 // checks that each grant can be added.
 func (tx *txn) resolveGrants(
 	o *state.Organization, list []command.Grant, validate bool,
@@ -177,11 +177,12 @@ func (tx *txn) validateGrant(o *state.Organization, user *directory.User, grant 
 	return nil
 }
 
-// putAccess replaces the organization's access settings. It leaves memberships and overrides alone, so that restoring
+// putAccess replaces the organization's access settings. It does not change memberships or overrides, so going back to
 // the previous settings restores all access.
 //
-// If the new settings remove a user from a team, the user's override for that team becomes inactive. Restoring the
-// settings reactivates the override, unless the user's memberships change first. That change deletes the override.
+// If the new settings remove a user from a team, the user's override for that team becomes inactive. Going back to the
+// previous settings reactivates the override. However, if the user's memberships change in the meantime, the override
+// is deleted.
 func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Result, *directory.Error) {
 	old := o.Rules().Settings()
 	if p.ExpectVersion != old.Version {
@@ -245,8 +246,8 @@ func (tx *txn) convertGroupAccess(o *state.Organization, user *directory.User) {
 	}
 }
 
-// dropConvertedGrants removes the grants that convertGroupAccess created for a user, if the user's groups provide that
-// access again.
+// dropConvertedGrants removes the grants that convertGroupAccess created for a user, once the user's groups provide the
+// same access again.
 func (tx *txn) dropConvertedGrants(o *state.Organization, user *directory.User) {
 	for _, grant := range tx.grantsFromGroups(o, user) {
 		if old, ok := o.Grant(grant); ok {

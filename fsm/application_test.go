@@ -84,8 +84,8 @@ func TestPutSigningKey_validatesAndOrdersKeys(t *testing.T) {
 		})
 	}
 	l.TB = t
-	// Two nodes try to create the first key, and only one succeeds. Keys are ordered by creation, not by ID, even if
-	// they have the same timestamp.
+	// Two nodes try to create the first key, and only one succeeds. Keys are sorted in creation order rather than by
+	// ID, even if they have the same timestamp.
 	results := l.send(l.command("", putSigningKeyCommand("z", "")), l.command("", putSigningKeyCommand("y", "")),
 		l.command("", putSigningKeyCommand("a", "z")))
 	if results[0].Error != nil || directory.KindOf(results[1].Err()) != directory.KindStale || results[2].Error != nil {

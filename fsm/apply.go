@@ -11,12 +11,12 @@ import (
 	"domicile/fsm/wire"
 )
 
-// maxDeadline (one minute) is how far a command's deadline may be ahead of the leader's timestamp. It also limits how
-// long results are remembered for retries.
+// maxDeadline is the maximum time (one minute) by which a command's deadline may exceed the leader's timestamp. It also
+// limits how long results are remembered for retries.
 const maxDeadline = directory.Time(60_000_000)
 
-// A txn is the context in which one command is applied. It holds the state, the command's header, and what the handler
-// collects for the logs.
+// A txn is the context in which one command is applied. It holds the state, the command's header, and the data that the
+// handler collects for the logs.
 type txn struct {
 	state          *state.State
 	id             command.RequestID
@@ -32,10 +32,10 @@ type txn struct {
 	auditRow      *directory.AuditRow // pending audit row; nil if the command is not audited
 	auditInRegion bool                // also write auditRow, with its details, to the region's log
 
-	cause directory.LossStep // why users lose access; set only if the command's kind does not imply the cause
-	lost  []directory.Number // users whose lost membership or account is already recorded
+	cause directory.LossStep // reason why users lose access; set only if the command's kind does not imply the reason
+	lost  []directory.Number // users whose loss of a membership or account has already been recorded
 
-	signInUser *directory.User // user affected by a change to an invitation, credentials or a linked account
+	signInUser *directory.User // user whose invitation, credentials or linked account the command changes
 }
 
 func newTxn(s *state.State, c *command.Command) *txn {
@@ -155,8 +155,8 @@ func handler[P command.Payload](apply func(*txn, P) (command.Result, *directory.
 	return func(tx *txn, p command.Payload) (command.Result, *directory.Error) { return apply(tx, p.(P)) }
 }
 
-// orgHandler is like handler, but also passes the command's organization to apply. It rejects the command if the
-// organization does not exist.
+// orgHandler is like handler, but also passes the command's organization to the wrapped function. It rejects the
+// command if the organization does not exist.
 func orgHandler[P command.Payload](apply func(*txn, *state.Organization, P) (command.Result, *directory.Error)) applyFunc {
 	return func(tx *txn, p command.Payload) (command.Result, *directory.Error) {
 		o, refusal := tx.organization()
@@ -227,7 +227,7 @@ func (tx *txn) apply(c *command.Command) (command.Result, *directory.Error) {
 	return result, refusal
 }
 
-// organization returns the command's organization for writing.
+// organization returns a writable reference to the command's organization.
 func (tx *txn) organization() (*state.Organization, *directory.Error) {
 	o, ok := tx.state.Write(tx.organizationID)
 	if !ok {
@@ -236,7 +236,8 @@ func (tx *txn) organization() (*state.Organization, *directory.Error) {
 	return o, nil
 }
 
-// changedResult returns the result of a command that modified a resource with the given creation time.
+// changedResult returns the result for a command that modified a resource. The argument is the resource's creation
+// time.
 func (tx *txn) changedResult(created directory.Time) command.Result {
 	return command.Result{Version: tx.seq, Changed: true, Created: created, Modified: tx.now}
 }
@@ -251,8 +252,8 @@ func checkVersion(expected, current uint64) *directory.Error {
 }
 
 // checkUpsertVersion is like checkVersion, but for a resource that may not exist yet. An expected version of 0 means
-// that the resource did not exist when the caller looked. If it has been created since, the command is rejected. Before
-// level 3, such a command overwrote the resource.
+// that the caller expects the resource not to exist. If the resource has been created in the meantime, the command is
+// rejected. Below level 3, such a command overwrites the resource.
 func (tx *txn) checkUpsertVersion(expected, current uint64) *directory.Error {
 	if expected == 0 && current != 0 && tx.state.Level() >= command.ThirdLevel {
 		return directory.Errorf(directory.KindStale, "",
@@ -271,8 +272,8 @@ func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Erro
 	if tx.state.Level() < command.FourthLevel && r.Level >= command.FourthLevel {
 		tx.migrateConvertedUsers()
 	}
-	// Record the founding time for new ledgers only, which jump here from level 1 in one step. An upgraded ledger
-	// starts at the level of its previous release, and its founding time is unknown.
+	// Record the bootstrap time only for a new ledger, which jumps from level 1 to this level in one step. An upgraded
+	// ledger starts at the level of its previous release, and its bootstrap time is unknown.
 	if tx.state.Level() == command.FirstLevel && r.Level >= command.NinthLevel {
 		tx.state.SetBootstrappedAt(tx.now)
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 func stagePart(tx *txn, p *command.StagePart) (command.Result, *directory.Error) {
-	if tx.checkOrganizationAbsent() != nil { // repeated import; the outcome is reported when the archive's index is sent
+	if tx.checkOrganizationAbsent() != nil { // the import is being repeated; its outcome is reported when the archive's index is sent
 		return command.Result{}, nil
 	}
 	_, exists := tx.state.Part(tx.organizationID, p.ID)
@@ -62,7 +62,7 @@ func arrive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Error) {
 	feed.EmitArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {
 		if webhook.Cursor == (directory.EventPosition{}) {
-			// a zero cursor means that no events were missed; any other cursor requires a new snapshot
+			// A zero cursor means that no events were missed. With any other cursor, the receiver needs a new snapshot.
 			webhook.Cursor = o.EventsBefore(0)
 		}
 	}
@@ -118,15 +118,15 @@ func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.Arrival, *direc
 			directory.MaxArchiveBytes>>20)
 	}
 	a, err := state.ReadArchive(io.MultiReader(parts...), tx.organizationID, tx.state.Level())
-	if err != nil { // not included in the result, because its text may differ between releases
+	if err != nil { // The error is left out of the result, because its text may differ between releases.
 		return nil, directory.Errorf(directory.KindInvalid, "",
 			"the uploaded parts are not a valid archive of this organization")
 	}
 	return a, nil
 }
 
-// validateArrival rejects an arriving organization if it conflicts with another organization, or if the region lacks
-// one of its roles or its plan.
+// validateArrival rejects an arriving organization that conflicts with an existing one. It also rejects an organization
+// that uses a role or plan that this region lacks.
 func (tx *txn) validateArrival(a *state.Arrival, kind directory.ArrivalKind) *directory.Error {
 	if arrivalEvents[kind] == "" {
 		return directory.Errorf(directory.KindInvalid, "", "unknown arrival kind %d", kind)

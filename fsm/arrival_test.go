@@ -16,7 +16,7 @@ import (
 )
 
 // newRandomRegion creates an FSM at the latest level and applies the given number of random entries. It returns the FSM
-// and the generator of the entries.
+// and the generator that produced the entries.
 func newRandomRegion(t testing.TB, seed uint64, entries int) (*FSM, *generator) {
 	f, gen := newFSM(t), newGenerator(seed)
 	gen.level = command.MaxLevel

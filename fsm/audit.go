@@ -9,8 +9,8 @@ import (
 const eventCreated = "organization.created"
 
 // audit sets the audit row for the command. The row is written only if the command changes something. The audit log
-// records administrative changes to an organization, or to the region if the command has no organization. Provisioning
-// and sign-ins have their own logs.
+// records administrative changes to an organization. If the command has no organization, the row goes to the region's
+// audit log. Provisioning and sign-ins have their own logs.
 func (tx *txn) audit(event, subject, detail string, changes ...directory.AuditChange) {
 	if tx.state.Level() >= command.SecondLevel {
 		tx.auditRow = &directory.AuditRow{Event: event, Subject: subject, Detail: detail, Changes: changes}
@@ -55,8 +55,8 @@ func (tx *txn) writeAuditRow() {
 	}
 }
 
-// chainAuditRow links row to the last row of its hash chain. The row's salts are derived from the request ID, which is
-// random, is never exposed, and is discarded soon afterward.
+// chainAuditRow links a row to the last row of its hash chain. The row's salts are derived from the request ID. That ID
+// is random, is never exposed, and is discarded soon afterward.
 func (tx *txn) chainAuditRow(row *directory.AuditRow, last func(directory.AuditChain) *directory.AuditRow) *directory.AuditRow {
 	if tx.state.Level() >= command.SeventhLevel {
 		row.LinkTo(last(row.Chain()), tx.id[:])

@@ -58,8 +58,8 @@ func TestAudit_recordsAdministrativeChanges(t *testing.T) {
 	}
 }
 
-// The audit log records changes to credentials, and sign-ins of the root user and break-glass accounts. These rows
-// identify the account by email address. Sign-ins of invited users are not audited.
+// The audit log records changes to credentials. It also records sign-ins by the root user and break-glass accounts, but
+// not by invited users. These rows identify the account by email address.
 func TestAudit_recordsCredentialChanges(t *testing.T) {
 	const address = "root@acme.example"
 	l := newSessionLedger(t, 0)

@@ -19,7 +19,8 @@ type auditValue struct {
 	secret bool     // log only that the field changed, never its value
 }
 
-// auditDiff returns the changes between two records for the audit log. A nil record stands for one that does not exist.
+// auditDiff returns the differences between two versions of a record, for the audit log. A nil pointer means that the
+// record does not exist.
 func auditDiff[T any](tx *txn, before, after *T, values func(*T) []auditValue) []directory.AuditChange {
 	if !tx.shouldAuditManual() { // fast path for provisioning, which sends most commands
 		return nil
@@ -51,7 +52,7 @@ func diffValues(before, after []auditValue) []directory.AuditChange {
 		old, next := find(before, v.field).items, find(after, v.field).items
 		if both := slices.Concat(old, next); slices.Equal(old, next) ||
 			len(both) == 1 && (both[0] == "false" || both[0] == "0") {
-			continue // unchanged, or a zero value of a created or deleted record
+			continue // the field is unchanged, or is zero in a record that was created or deleted
 		}
 		if change := (directory.AuditChange{Field: v.field}); v.secret {
 			all = append(all, change)
@@ -65,8 +66,8 @@ func diffValues(before, after []auditValue) []directory.AuditChange {
 	return all
 }
 
-// maxFullListItems limits when a changed list is logged in full. If the old and new lists together have more items,
-// only the added and removed items are logged.
+// maxFullListItems is the size limit for logging a changed list in full. If the old and new lists together have more
+// items than this, only the added and removed items are logged.
 const maxFullListItems = 20
 
 // subtractItems returns the items of the first list that are not in the second.

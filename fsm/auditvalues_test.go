@@ -92,8 +92,8 @@ func TestAudit_recordsValuesOfOrganizationSettings(t *testing.T) {
 	}
 }
 
-// The region has its own audit log. It records which organization was deleted, by whom and when, and keeps that row for
-// a year.
+// The region has its own audit log. When an organization is deleted, that log records who deleted it and when, and
+// keeps the row for a year.
 func TestRegionAudit_keepsDeletedOrganizationsForAYear(t *testing.T) {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.MaxLevel})

@@ -307,8 +307,8 @@ func BenchmarkSession(b *testing.B) {
 	}
 }
 
-// BenchmarkFeedHeap reports how much memory the feed uses per MiB of its size limit. In this benchmark, each event
-// holds the only reference to its record.
+// BenchmarkFeedHeap reports how much memory the feed uses for each MiB of its size limit. In this benchmark, the
+// records are kept alive only by their events.
 func BenchmarkFeedHeap(b *testing.B) {
 	for b.Loop() {
 		l := newBenchLedger(b, 500)

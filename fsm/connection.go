@@ -46,8 +46,8 @@ func putConnection(tx *txn, o *state.Organization, p *command.PutConnection) (co
 	return tx.changedResult(next.Created), nil
 }
 
-// notifyConnectionChange emails the organization's owner about changes that were made to a connection without a
-// connection request.
+// notifyConnectionChange emails the organization's owner when a connection is changed directly, without a connection
+// request.
 func (tx *txn) notifyConnectionChange(id directory.ConnectionID, changes ...string) {
 	if len(changes) > 0 && tx.state.Level() >= command.SecondLevel {
 		tx.enqueueMessage(directory.Message{
@@ -103,8 +103,8 @@ func checkConnectionDomains(tx *txn, o *state.Organization, next *directory.Conn
 	return nil
 }
 
-// writeConnection stores a connection, and deletes the sessions and links that the change invalidates. The old record
-// is nil if the connection is new.
+// writeConnection stores a connection, and deletes any sessions and links that are no longer valid as a result. The old
+// record is nil if the connection is new.
 func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connection) {
 	next.Organization = tx.organizationID
 	next.Created = tx.now
@@ -126,8 +126,8 @@ func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connec
 }
 
 // invalidateSessionsAndLinks ends a connection's sessions if the connection is disabled, or if its issuer or client ID
-// changes. In the second case, it also deletes the connection's links, because their subjects are valid only for the
-// old client.
+// changes. A change of issuer or client ID also deletes the connection's links, because their subjects are valid only
+// for the old client.
 func invalidateSessionsAndLinks(tx *txn, o *state.Organization, old, next *directory.Connection) {
 	clientChanged := !old.SameClient(next)
 	if clientChanged {
@@ -170,8 +170,8 @@ func connectionChanges(old, next *directory.Connection) []string {
 	}.names()
 }
 
-// pinSignInAlgorithm pins a connection to the signing algorithm of a successful sign-in, and records the change in the
-// audit log. If another algorithm was pinned before, the owner is notified, because no administrator requested the
+// pinSignInAlgorithm pins a connection to the signing algorithm that a successful sign-in used, and records this in the
+// audit log. If a different algorithm was pinned before, the owner is notified, because no administrator requested the
 // change.
 func pinSignInAlgorithm(tx *txn, o *state.Organization, connection *directory.Connection, algorithm string) {
 	if algorithm == "" || algorithm == connection.Algorithm || tx.state.Level() < command.SecondLevel {

@@ -53,8 +53,8 @@ func TestConnection_domainsAreExclusive(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// algorithmState describes the connection's pinned and offered algorithms, and whether its version differs from *seen.
-// It then updates *seen.
+// algorithmState returns a string with the connection's pinned algorithm, its offered algorithm, and whether its
+// version differs from *seen. It then stores the current version in *seen.
 func (l *ledger) algorithmState(seen *uint64) string {
 	l.Helper()
 	c, _ := l.organization("acme").Connection("connection")

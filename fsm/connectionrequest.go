@@ -17,7 +17,7 @@ func putConnectionRequest(tx *txn, o *state.Organization, p *command.PutConnecti
 	}
 	org := *o.Record()
 	if tx.state.Level() < command.SixthLevel {
-		org = directory.Organization{} // before level 6, only the request's own domains count
+		org = directory.Organization{} // below level 6, only the domains in the request are considered
 	}
 	if refusal := asRefusal(p.ConnectionRequestChoices.ValidateBreakGlass(&org)); refusal != nil {
 		return command.Result{}, refusal
@@ -46,8 +46,8 @@ func putConnectionRequest(tx *txn, o *state.Organization, p *command.PutConnecti
 	return tx.changedResult(next.Created), nil
 }
 
-// checkRequestConnection checks that the request's connection is new or belongs to the organization, and that no other
-// request for it is in progress.
+// checkRequestConnection checks that the requested connection is new or belongs to the organization. It also checks
+// that no other request for that connection is in progress.
 func checkRequestConnection(tx *txn, o *state.Organization, p *command.PutConnectionRequest) *directory.Error {
 	if p.Connection == "" {
 		return directory.Errorf(directory.KindInvalid, "connection", "a connection request must specify a connection")
@@ -144,8 +144,8 @@ func stepConnectionRequest(
 	return tx.changedResult(old.Created), nil
 }
 
-// activateRequest applies a request's settings to its connection. The client secret moves from the request to the
-// connection, so that activating the request again later does not bring back an older secret.
+// activateRequest applies a request's settings to its connection. The client secret is moved, not copied, to the
+// connection. Otherwise, reactivating the request later would bring back an outdated secret.
 func activateRequest(tx *txn, o *state.Organization, request *directory.ConnectionRequest) *directory.Error {
 	old, refusal := findOwnConnection(tx, request.Connection)
 	if refusal != nil {
@@ -183,8 +183,8 @@ func activateRequest(tx *txn, o *state.Organization, request *directory.Connecti
 // client authentication.
 //
 // If the new record has no secret, it inherits the old secrets. It also inherits the expiry time of the secret or
-// certificate, unless it has its own. If the new record has a different secret, the old secret is kept as the previous
-// secret, because the identity provider may accept either one for a while.
+// certificate, unless it specifies an expiry time itself. If the new record has a different secret, the old secret is
+// kept as the previous secret, because the identity provider may accept either one for a while.
 func carryOverSecret(old, next *directory.Connection) {
 	switch {
 	case len(next.ClientSecret) == 0:
@@ -198,7 +198,8 @@ func carryOverSecret(old, next *directory.Connection) {
 	}
 }
 
-// isSuperseded reports whether the request's connection has another active request or no longer exists.
+// isSuperseded reports whether another request is now active for the same connection, or the connection has been
+// deleted.
 func isSuperseded(o *state.Organization, request *directory.ConnectionRequest) bool {
 	for other := range o.ConnectionRequests() {
 		if other.Connection == request.Connection && other.State == directory.ConnectionRequestActive {

@@ -103,7 +103,7 @@ func TestPutConnectionRequest_validatesAndEnforcesLimit(t *testing.T) {
 	}
 	l.TB = t
 	l.mustReject("other", putConnectionRequestCommand("request", "connection"), directory.KindConflict)
-	// request IDs and unused connection IDs can repeat across organizations
+	// Another organization can use the same request ID, and the same ID for a connection that does not exist yet.
 	l.do("other", putConnectionRequestCommand("request", "new"))
 	first := l.do("acme", putConnectionRequestCommand("request", "new"))
 	l.mustReject("acme", putConnectionRequestCommand("request", "new"), directory.KindConflict)
@@ -187,7 +187,7 @@ func TestStepConnectionRequest_rejectsInvalidSteps(t *testing.T) {
 	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
 	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindInvalid) // no secret
 	l.do("acme", &command.PutConnection{ID: "rival", Issuer: "https://new.example", ClientID: "new"})
-	// another connection has the issuer and client ID
+	// another connection already uses the same issuer and client ID
 	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict)
 	l.do("acme", &command.DeleteConnection{ID: "rival"})
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
@@ -261,7 +261,7 @@ func TestStepConnectionRequest_newerRequestReplacesActiveOne(t *testing.T) {
 }
 
 // When a request changes the authentication method, the connection keeps its secret and expiry time only if the kind of
-// credential stays the same. Nothing carries over from a secret to a certificate, or the reverse.
+// credential stays the same. Nothing is kept when switching between a secret and a certificate.
 func TestStepConnectionRequest_keepsSecretOnlyForSameCredentialKind(t *testing.T) {
 	for name, c := range map[string]struct {
 		from, to directory.AuthMethod
@@ -334,7 +334,7 @@ func TestPutConnection_resetsRemindersForNewExpiry(t *testing.T) {
 		"connection.changed connection secret_expires")
 }
 
-// An address that is no longer a break-glass address or the root address is signed out immediately.
+// When a break-glass address or the root address is removed, its sessions end immediately.
 func TestUpdateOrganization_signsOutRemovedAddresses(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	fields := command.OrganizationFields{

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	maxAddress = 320 // bytes in an email address; more than RFC 3696 erratum 1690 allows
-	maxHandle  = 64  // bytes in a WebAuthn user handle
+	maxAddress = 320 // maximum length of an email address in bytes; more than RFC 3696 erratum 1690 allows
+	maxHandle  = 64  // maximum length of a WebAuthn user handle in bytes
 	maxAAGUID  = 16
 )
 
@@ -38,7 +38,7 @@ func putSetupLink(tx *txn, o *state.Organization, p *command.PutSetupLink) (comm
 	return tx.changedResult(next.Created), nil
 }
 
-// consumeEnrollmentLink consumes the enrollment link, if any, that authorizes a change of credentials. It also
+// consumeEnrollmentLink marks an enrollment link as used, if the change of credentials is authorized by one. It also
 // invalidates the account's other links, which are no longer needed.
 func consumeEnrollmentLink(c *directory.Credentials, setup command.Setup, now directory.Time) *directory.Error {
 	link, valid := c.EnrollmentLink(setup.Link, now)
@@ -134,8 +134,8 @@ func putRecovery(tx *txn, o *state.Organization, p *command.PutRecovery) (comman
 	return tx.saveCredentials(o, &next, "recovery codes replaced"), nil
 }
 
-// validateRecoveryCodes checks the number of recovery codes, and rejects duplicates and codes that belong to another
-// account.
+// validateRecoveryCodes checks the number of recovery codes. It rejects duplicate codes, and codes that belong to
+// another account.
 func validateRecoveryCodes(tx *txn, p *command.PutRecovery) *directory.Error {
 	if len(p.Hashes) > directory.MaxRecoveryCodes {
 		return directory.Errorf(directory.KindTooLarge, "recovery", "an account can have at most %d recovery codes",
@@ -169,8 +169,9 @@ func deleteCredentials(tx *txn, o *state.Organization, c *command.DeleteCredenti
 	return tx.saveCredentials(o, &next, "passkeys and recovery codes deleted"), nil
 }
 
-// endLocalSessions ends the sessions that were opened with an email address instead of through an identity provider. It
-// covers both the account that has the address now, and the invited user for whom the credentials were created.
+// endLocalSessions ends the sessions that were opened with an email address rather than through an identity provider.
+// It ends the sessions of the account that currently has the address, and of the invited user for whom the credentials
+// were created.
 func endLocalSessions(tx *txn, o *state.Organization, creds *directory.Credentials) {
 	isLocal := func(s *directory.Session) bool { return s.Kind == directory.SessionLocal }
 	if invited, ok := o.User(creds.User); ok {
@@ -187,8 +188,8 @@ func endLocalSessions(tx *txn, o *state.Organization, creds *directory.Credentia
 	}
 }
 
-// releaseFormerNames deletes the credentials that belong to a user's former user name. It also records the former
-// names, so that a later erasure can find them. It must be called whenever a user is changed or deleted.
+// releaseFormerNames deletes the credentials that are stored under a user's previous user name. It also records the
+// previous names, so that a later erasure can find them. It must be called whenever a user is changed or deleted.
 func (tx *txn) releaseFormerNames(o *state.Organization, old *directory.User) {
 	tx.state.RecordFormerNames(o, old)
 	if old.Source == directory.SourceInvited {
@@ -196,15 +197,15 @@ func (tx *txn) releaseFormerNames(o *state.Organization, old *directory.User) {
 	}
 }
 
-// looksLikeEmail reports whether s has the basic form of an email address. Full validation needs Unicode tables, so the
-// services do it.
+// looksLikeEmail reports whether s has the basic form of an email address. Full validation needs Unicode tables, so it
+// is left to the services.
 func looksLikeEmail(s string) bool {
 	local, domain, _ := strings.Cut(s, "@")
 	return local != "" && domain != "" && len(s) <= maxAddress
 }
 
-// loadOrInitCredentials returns a copy of the credentials of an email address, or new, empty credentials if it has
-// none.
+// loadOrInitCredentials returns a copy of the credentials for an email address. If there are none, it returns new,
+// empty credentials.
 func loadOrInitCredentials(tx *txn, o *state.Organization, email, handle string) (directory.Credentials, *directory.Error) {
 	if !looksLikeEmail(email) {
 		return directory.Credentials{}, directory.Errorf(directory.KindInvalid, "email", "the email address is not valid")

@@ -176,8 +176,8 @@ func TestPutRecovery_validatesAndReplacesCodes(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// Credentials are deleted when their address no longer has an account in the organization, so the next holder of the
-// address does not inherit them.
+// When an email address no longer has an account in the organization, its credentials are deleted. This keeps the next
+// holder of the address from inheriting them.
 func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 	setAddresses := func(root string, breakGlass ...string) *command.UpdateOrganization {
 		return &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{

@@ -9,9 +9,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// freezeOrganization stops writes to an organization before it is deleted. If the organization is already frozen, the
-// freeze is extended and keeps its seq. A concurrent deletion may have saved a copy at that seq, and the copy must stay
-// valid.
+// freezeOrganization blocks writes to an organization before it is deleted. If the organization is already frozen, the
+// freeze is extended but its seq does not change. A concurrent deletion may have saved a copy at that seq, and the copy
+// must stay valid.
 func freezeOrganization(tx *txn, _ *state.Organization, _ *command.FreezeOrganization) (command.Result, *directory.Error) {
 	next := &directory.Freeze{Organization: tx.organizationID, Seq: tx.seq, Expires: tx.now + directory.FreezeTTL}
 	if active, ok := tx.state.Freeze(tx.organizationID); ok {
@@ -21,7 +21,7 @@ func freezeOrganization(tx *txn, _ *state.Organization, _ *command.FreezeOrganiz
 	return command.Result{Version: next.Seq, Changed: true}, nil
 }
 
-// checkNotDeleting rejects writes to an organization that is about to be deleted, while a copy of it is being saved.
+// checkNotDeleting rejects writes while an organization is being copied in preparation for its deletion.
 func (tx *txn) checkNotDeleting(kind command.Kind) *directory.Error {
 	if _, frozen := tx.state.Freeze(tx.organizationID); !frozen {
 		return nil
@@ -38,8 +38,8 @@ func (tx *txn) checkNotDeleting(kind command.Kind) *directory.Error {
 	return directory.Unavailable(5*time.Second, nil, "the organization is being deleted")
 }
 
-// checkCopyComplete rejects a deletion if the freeze expired while the copy was being saved, because the copy may then
-// be missing writes.
+// checkCopyComplete rejects a deletion if the freeze expired while the organization was being copied. Such a copy may
+// be missing later writes.
 func (tx *txn) checkCopyComplete(d *command.DeleteOrganization) *directory.Error {
 	if freeze, ok := tx.state.Freeze(tx.organizationID); d.Copy != "" && (!ok || freeze.Seq != d.Frozen) {
 		return directory.Errorf(directory.KindStale, "",

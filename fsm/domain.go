@@ -79,7 +79,8 @@ func checkCanAddDomain(tx *txn, org *directory.Organization, name string) *direc
 	return nil
 }
 
-// checkDomainAvailable rejects a domain that belongs to another organization. The error does not reveal which one.
+// checkDomainAvailable rejects a domain that belongs to another organization. The error does not identify that
+// organization.
 func checkDomainAvailable(tx *txn, name string) *directory.Error {
 	if holder, taken := tx.state.OrganizationByDomain(name); taken && holder.Record().ID != tx.organizationID {
 		return directory.Errorf(directory.KindConflict, "domain", "the domain belongs to another organization")
@@ -132,7 +133,7 @@ func deleteDomain(tx *txn, o *state.Organization, d *command.DeleteDomain) (comm
 	return tx.changedResult(domain.Created), nil
 }
 
-// dropDomainClaims deletes the claim for each domain that an update removes from the organization.
+// dropDomainClaims deletes the claims for domains that were removed from the organization.
 func dropDomainClaims(o *state.Organization, before, after []string) {
 	for _, name := range before {
 		if !slices.Contains(after, name) {

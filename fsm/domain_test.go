@@ -107,7 +107,7 @@ func TestDomains_belongToOneOrganization(t *testing.T) {
 	l.do("other", put)
 	l.do("other", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true})
 	l.mustReject("acme", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true}, directory.KindConflict)
-	l.reportDNSCheck(false) // the losing claim is still checked
+	l.reportDNSCheck(false) // the other organization's claim is still checked
 	l.do("other", &command.DeleteDomain{Name: "new.example"})
 	l.reportDNSCheck(true)
 	if holder, _ := l.fsm.View().OrganizationByDomain("new.example"); holder.Record().ID != "acme" {
@@ -121,7 +121,7 @@ func TestDomains_belongToOneOrganization(t *testing.T) {
 	if _, ok := l.organization("acme").Domain("new.example"); ok {
 		t.Error("the claim was not deleted")
 	}
-	// A domain that the operator assigned does not depend on a claim, so deleting the claim keeps the domain.
+	// A domain assigned by the operator does not depend on a claim, so it remains after the claim is deleted.
 	l.do("acme", &command.PutDomain{Name: "acme.example", Challenge: "challenge"})
 	l.do("acme", &command.DeleteDomain{Name: "acme.example"})
 	if got := fmt.Sprint(l.acmeRecord().Domains); got != "[acme.example]" {

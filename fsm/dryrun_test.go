@@ -51,7 +51,7 @@ func TestDryRun_matchesRealCommand(t *testing.T) {
 	}
 }
 
-// Dry runs on a view, readers of that view, and the writer do not interfere with each other. Run this test with -race.
+// Dry runs, readers of the same view, and the writer must not interfere with each other. Run this test with -race.
 func TestDryRun_isSafeForConcurrentUse(t *testing.T) {
 	f, gen := newFSM(t), newGenerator(11)
 	for i := range 100 {

@@ -17,8 +17,8 @@ func (tx *txn) dropErasuresOfTestCopies() {
 	}
 }
 
-// encodeForRetry encodes the result that is remembered for retries of the request. From level 10 on, quoted values are
-// removed from the error, because they may identify a person who is erased before the result expires.
+// encodeForRetry encodes a result so that it can be returned if the request is retried. From level 10 on, quoted values
+// are removed from the error. They might identify a person who is erased before the stored result expires.
 func (tx *txn) encodeForRetry(result command.Result) string {
 	if result.Error != nil && tx.state.Level() >= command.TenthLevel {
 		result.Error = result.Error.WithoutValues()

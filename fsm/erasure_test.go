@@ -15,7 +15,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// marker matches all personal data of the person whom these tests erase.
+// marker matches any personal data of the person who is erased in these tests.
 var marker = regexp.MustCompile(`(?i)[ -~]{0,30}(marker[ -~]{0,30}|\+4930999)`)
 
 func newLedgerAt(t *testing.T, level uint64) *ledger {
@@ -267,7 +267,7 @@ func TestErasure_keepsDataOfNewUserWithSameAddress(t *testing.T) {
 	}
 }
 
-// Identity providers keep sending the ID of a manager who was erased long ago. The log must still show why those
+// An identity provider may keep sending the ID of a manager who was erased long ago. The log must still show why those
 // requests failed.
 func TestErasure_keepsFailureReasonsOfOtherUsers(t *testing.T) {
 	const (
@@ -341,8 +341,8 @@ func TestErasure_keepsRowsOfUsersWithTheSameName(t *testing.T) {
 	}
 }
 
-// A restarted node rebuilds the sync log index. Dry runs and rolled-back commands build an index on a copy of the log.
-// None of this may affect the result of an erasure.
+// The result of an erasure must not depend on when the sync log index was built. A restarted node rebuilds the index,
+// and dry runs and rolled-back commands build an index on a copy of the log.
 func TestErasure_doesNotDependOnSyncLogIndex(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
 	l.do("acme", &command.DeleteUser{ID: userID(1), Erase: true})

@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// eventsAfter returns the events after a position, except those for creating or updating a user or group.
+// eventsAfter returns the events after a position. It omits the events for created or updated users and groups.
 func (l *ledger) eventsAfter(after directory.EventPosition) (list []string) {
 	for row := range l.fsm.View().Events(after) {
 		switch row.Kind {
@@ -21,7 +21,8 @@ func (l *ledger) eventsAfter(after directory.EventPosition) (list []string) {
 	return list
 }
 
-// When users join a group, the feed reports all resulting changes, whether or not their access had to be derived again.
+// When users join a group, the feed reports all resulting changes, whether or not the users' access had to be
+// recomputed.
 func TestFeed_reportsEffectsOfJoiningAGroup(t *testing.T) {
 	type steps = []command.Payload
 	add := func(fields *command.GroupFields, users ...int) *command.UpdateGroup {

@@ -177,8 +177,8 @@ func (m *mirror) diff(want *mirror) string {
 	return ""
 }
 
-// A consumer that applies the feed has the same data as the region after every entry, even if snapshots are restored in
-// between.
+// After every entry, a consumer of the feed has the same data as the region. This holds even if snapshots are restored
+// between entries.
 func TestFeed_reproducesState(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -288,8 +288,8 @@ func TestFeed_reproducesStateInRareCases(t *testing.T) {
 	}
 }
 
-// The snapshot for applications does not depend on the writer's in-memory change tracking, so a restarted node returns
-// the same one.
+// A restarted node returns the same feed snapshot, because the snapshot does not depend on the writer's in-memory
+// change tracking.
 func TestFeed_snapshotIsSameAfterRestart(t *testing.T) {
 	f, _ := newRandomRegion(t, 0, 100)
 	for restarted := range cloneViaSnapshot(t, f).View().Organizations() {

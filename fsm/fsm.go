@@ -50,8 +50,8 @@ func New(identity state.Identity, halt func(error)) *FSM {
 func (f *FSM) View() *state.View { return f.view.Load() }
 
 // Index returns the raft index of the last entry applied since the node started. It is meant for package cluster and
-// for metrics. Readers wait for a seq instead, because raft's internal entries (no-ops and barriers) have an index but
-// never reach the FSM.
+// for metrics. Readers must wait for a seq rather than an index, because raft's internal entries (no-ops and barriers)
+// have an index but never reach the FSM.
 func (f *FSM) Index() uint64 { return f.index.Load() }
 
 // RestoreCount returns the number of snapshots restored since the node started.
@@ -84,8 +84,8 @@ func (f *FSM) publish(index uint64) {
 	f.mu.Unlock()
 }
 
-// Applied is the response of ApplyBatch for one entry. It holds either one result per command, in order, or the error
-// that halted the node.
+// Applied is what ApplyBatch returns for one entry. It holds either one result per command, in order, or the error that
+// halted the node.
 type Applied struct {
 	Results  []command.Result
 	Checksum state.Checksum // running checksum after the entry
@@ -158,9 +158,9 @@ func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
 // snapshot is an immutable view that is waiting to be written to disk.
 type snapshot struct{ view *state.View }
 
-// Snapshot implements raft.FSM. It only copies a pointer; Persist streams the data on another goroutine. If the FSM has
-// halted, Snapshot returns an error. Otherwise raft would store the snapshot under an index that was never applied, and
-// the node would skip entries on its next start.
+// Snapshot implements raft.FSM. It only copies a pointer; Persist streams the data on another goroutine. Snapshot
+// returns an error if the FSM has halted. Without that error, raft would store the snapshot under an index that was
+// never applied, and the node would skip entries on its next start.
 func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	if f.halted != nil {
 		return nil, f.halted

@@ -84,7 +84,7 @@ func updateGroup(tx *txn, o *state.Organization, g *command.UpdateGroup) (comman
 	return tx.changedResult(old.Created), nil
 }
 
-// groupUpdateCause returns the cause to record for users who lose access through an update of their group.
+// groupUpdateCause returns the cause to record when users lose access because their group was updated.
 func groupUpdateCause(rules *directory.Rules, old, next *directory.Group) directory.LossStep {
 	cause := directory.LossStep{Cause: directory.LossRemovedFromGroup, Group: old.Number, GroupName: old.DisplayName}
 	if rules.HasAutoTeam(old) && !rules.HasAutoTeam(next) {
@@ -93,8 +93,8 @@ func groupUpdateCause(rules *directory.Rules, old, next *directory.Group) direct
 	return cause
 }
 
-// changeMembers applies the membership part of a group update and reports whether anything changed. A member that is
-// both removed and added keeps its existing membership.
+// changeMembers applies the membership changes in a group update, and reports whether anything changed. If the update
+// both removes and adds a member, the existing membership is kept.
 func (tx *txn) changeMembers(
 	o *state.Organization, group directory.Number, mode command.MembersMode, change memberChange,
 ) bool {
@@ -155,8 +155,8 @@ func deleteGroup(tx *txn, o *state.Organization, d *command.DeleteGroup) (comman
 	return tx.changedResult(group.Created), nil
 }
 
-// succeedFormerGroup makes group the successor of a deleted group with the same external ID. This preserves the group
-// mappings when the identity provider deletes a group and creates it again.
+// succeedFormerGroup makes the given group the successor of a deleted group with the same external ID. This preserves
+// the group mappings when the identity provider deletes a group and creates it again.
 func (tx *txn) succeedFormerGroup(o *state.Organization, group *directory.Group) {
 	if group.Source != directory.SourceSCIM || group.ExternalID == "" {
 		return
@@ -171,8 +171,8 @@ func (tx *txn) succeedFormerGroup(o *state.Organization, group *directory.Group)
 	}
 }
 
-// recordFormerGroup remembers a deleted group so that a recreated group can succeed it. It also deletes the stale
-// overrides of the group's members.
+// recordFormerGroup remembers a deleted group, so that a recreated group can become its successor. It also deletes the
+// stale overrides of the group's members.
 func (tx *txn) recordFormerGroup(o *state.Organization, group *directory.Group, members []directory.Number) {
 	for _, member := range members {
 		tx.state.DropStaleOverrides(o, member)
@@ -196,7 +196,7 @@ func (tx *txn) membershipStart() uint32 {
 	if tx.state.Level() < command.FourthLevel {
 		return 0
 	}
-	return uint32(tx.now / 1_000_000) // fits until 2106
+	return uint32(tx.now / 1_000_000) // a uint32 holds Unix seconds until the year 2106
 }
 
 // touchGroup gives a group a new version without changing its fields.
@@ -206,7 +206,7 @@ func touchGroup(tx *txn, o *state.Organization, group *directory.Group) {
 	o.PutGroup(group, &next)
 }
 
-// memberChange describes how a command changes the members of a group. add is sorted and has no duplicates.
+// memberChange describes how a command changes the members of a group. The add field is sorted and has no duplicates.
 type memberChange struct {
 	add, remove []directory.Number
 	staged      *directory.StagedChange // staged change that the command consumes, or nil
@@ -258,8 +258,8 @@ func memberNumbers(o *state.Organization, ids []directory.ResourceID) ([]directo
 	return slices.Compact(numbers), nil
 }
 
-// checkGroupNameAvailable rejects a display name that another group has. From level 3 on, two groups may share a name
-// if they have different externalId values.
+// checkGroupNameAvailable rejects a display name that another group already uses. From level 3 on, two groups may share
+// a name if they have different externalId values.
 func checkGroupNameAvailable(tx *txn, o *state.Organization, f *command.GroupFields, id directory.ResourceID) *directory.Error {
 	for holder := range o.GroupsByName(f.DisplayNameKey) {
 		if holder.ID == id || tx.state.Level() >= command.ThirdLevel && holder.HasDifferentExternalID(f.ExternalID) {
@@ -271,8 +271,8 @@ func checkGroupNameAvailable(tx *txn, o *state.Organization, f *command.GroupFie
 	return nil
 }
 
-// newGroupRecord builds a group from the fields of a command. It clones the strings, because they share a buffer with
-// the command's member list, which may be long.
+// newGroupRecord builds a group from the fields of a command. It clones the strings, which would otherwise keep the
+// command's buffer alive. That buffer also holds the member list and may be large.
 func newGroupRecord(tx *txn, id directory.ResourceID, f *command.GroupFields) *directory.Group {
 	return &directory.Group{
 		ID:          directory.ResourceID(strings.Clone(string(id))),

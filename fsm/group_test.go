@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// From level 3 on, groups may share a name if their externalId values differ. Below that level this is rejected,
-// because a node that runs an older release would apply the same entry differently.
+// From level 3 on, groups may share a name if their externalId values differ. Below level 3, a duplicate name is
+// rejected, because a node that runs an older release would apply the same entry differently.
 func TestGroups_shareNameIfExternalIDsDiffer(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	salesFields := func(externalID string) command.GroupFields {

@@ -24,8 +24,8 @@ func (l *ledger) sortedTeamNames(id directory.ResourceID) []string {
 	return names
 }
 
-// When the ledger reaches level 4, users who were converted to manual management keep the access that they had from
-// groups. This includes deleted users who are restored later.
+// When the ledger reaches level 4, users who were already converted to manual management keep the access that they had
+// from groups. The same applies to deleted users who are restored later.
 func TestRaiseLevel_keepsTeamsOfConvertedUsersAtLevelFour(t *testing.T) {
 	l := newLedger(t).withAcme(3)
 	for _, name := range []string{"design", "sales"} {

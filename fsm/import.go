@@ -61,8 +61,8 @@ func (tx *txn) applyImportStep(step command.Payload) (command.Result, *directory
 
 // checkImportConflicts rejects a new user who would duplicate an imported user. There are two cases:
 //   - An import uses an ID that another organization has already imported.
-//   - The identity provider creates a user who matches an unclaimed imported user. The service then lets the identity
-//     provider take over the imported user instead.
+//   - The identity provider creates a user who matches an unclaimed imported user. After this rejection, the service
+//     lets the identity provider take over the imported user.
 func (tx *txn) checkImportConflicts(o *state.Organization, c *command.CreateUser) *directory.Error {
 	if tx.importing && tx.state.ImportedAnywhere(c.ID) {
 		return directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", c.ID)

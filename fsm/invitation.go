@@ -10,9 +10,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// findReplacedUsers returns the existing users that a new user replaces. A provisioned user replaces invited users who
-// never signed in. An invited user replaces a provisioned user who has the same name and is deactivated, but only with
-// an owner's confirmation.
+// findReplacedUsers returns the existing users that a new user would replace. A provisioned user replaces invited users
+// who never signed in. An invited user can replace a deactivated, provisioned user with the same name, but only if an
+// owner confirms this.
 func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) ([]*directory.User, *directory.Error) {
 	if tx.state.Level() < command.FourthLevel {
 		return nil, nil
@@ -34,8 +34,8 @@ func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) (
 	return nil, nil
 }
 
-// findInvitedUsers returns the users who have a pending invitation and match the given name or one of the addresses. It
-// compares case-folded user names, and returns each user once.
+// findInvitedUsers returns the users with a pending invitation who match the given name or any of the given addresses.
+// User names are compared after case folding. Each user is returned only once.
 func findInvitedUsers(o *state.Organization, name string, addresses []string) []*directory.User {
 	if state.Invitations.Count(o) == 0 {
 		return nil
@@ -45,8 +45,8 @@ func findInvitedUsers(o *state.Organization, name string, addresses []string) []
 	return slices.Collect(o.InvitedUsers(slices.Compact(names)...))
 }
 
-// recentDeprovisioning checks whether the identity provider recently deprovisioned a user with the given email address.
-// It returns "deactivated", "deleted", or "" if neither happened.
+// recentDeprovisioning returns "deactivated" or "deleted" if the identity provider recently deactivated or deleted a
+// user with the given email address. Otherwise it returns "".
 func (tx *txn) recentDeprovisioning(o *state.Organization, address string) string {
 	since := tx.now - directory.ReinviteConfirmationPeriod
 	for user := range o.UsersByEmail(address) {
@@ -66,9 +66,10 @@ func (tx *txn) recentDeprovisioning(o *state.Organization, address string) strin
 	return ""
 }
 
-// supersedeUser replaces the old user with a new one, who inherits the grants of the old user's pending invitation. The
-// owner role is inherited only if the email address is in one of the organization's domains. The identity provider is
-// not trusted for other addresses, so it must not be able to create an owner by claiming such an address.
+// supersedeUser replaces the old user with a new one. The new user inherits the grants from the old user's pending
+// invitation. The owner role is inherited only if the email address is in one of the organization's domains. The
+// identity provider is not trusted for other domains, so it must not be able to create an owner by claiming an address
+// there.
 func (tx *txn) supersedeUser(o *state.Organization, old, next *directory.User) {
 	inheritReferenceID(o, old, next)
 	invitation, invited := o.Invitation(old.ID)

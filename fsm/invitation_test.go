@@ -110,8 +110,8 @@ func TestInvitations_expiryRemovesOnlyUsersWhoDidNotAccept(t *testing.T) {
 	}
 }
 
-// Each entry sweeps only a limited number of expired invitations. Those that have not been swept yet must already be
-// unusable.
+// Each log entry removes only a limited number of expired invitations. An expired invitation must be unusable even
+// before it is removed.
 func TestInvitations_expireBeforeTheyAreSwept(t *testing.T) {
 	l := newInvitationLedger(t)
 	for i := range 300 {
@@ -228,7 +228,8 @@ func TestSendInvitation(t *testing.T) {
 	l.mustReject("acme", &command.SendInvitation{ID: "ada"}, directory.KindConflict)
 }
 
-// A provisioned user replaces a matching invited user who has not accepted yet, and inherits that user's grants.
+// If a provisioned user matches an invitation that has not been accepted yet, the provisioned user replaces the invited
+// user and inherits the grants.
 func TestInvitations_areReplacedByProvisionedUser(t *testing.T) {
 	owner := command.Grant{Role: directory.RoleOwner}
 	for name, test := range map[string]struct {
@@ -297,7 +298,7 @@ func TestInvitations_areReplacedOnlyWhileOpen(t *testing.T) {
 func TestInvitations_needConfirmationAfterDeprovisioning(t *testing.T) {
 	for name, test := range map[string]struct {
 		deprovision    func(l *ledger)
-		forgottenAfter directory.Time // how long confirmation is required; if 0, the test confirms instead of waiting
+		forgottenAfter directory.Time // time after which no confirmation is needed; if 0, the test confirms instead of waiting
 	}{
 		"deactivated": {func(l *ledger) {
 			inactive := createUserWithEmail("", 0, "ada@acme.example", "lovelace@acme.example").UserFields
@@ -337,8 +338,8 @@ func TestInvitations_needConfirmationAfterDeprovisioning(t *testing.T) {
 	}
 }
 
-// Users invited below level 4 have no invitation record, so a provisioned user does not replace them and their names
-// stay taken.
+// Users who were invited below level 4 have no invitation record. A provisioned user therefore does not replace them,
+// and their names stay in use.
 func TestInvitations_doNotExistBelowLevel4(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.do("acme", createUserWithEmail("ada", directory.SourceInvited, "ada@acme.example"))

@@ -25,7 +25,8 @@ func createKey(tx *txn, k *command.CreateKey) (command.Result, *directory.Error)
 	if _, ok := tx.state.Organization(key.Organization); !ok && key.Organization != "" {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "organization %q not found", key.Organization)
 	}
-	// A request that was in flight when its API key was revoked must not be able to create another key.
+	// If an API key is revoked while one of its requests is in flight, that request must not be able to create another
+	// key.
 	if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) && tx.state.Level() >= command.TenthLevel {
 		if _, exists := tx.state.KeyOfActor(key.Organization, tx.actor); !exists {
 			return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "",
@@ -102,8 +103,8 @@ func touchKey(tx *txn, use *command.TokenUse) bool {
 	return true
 }
 
-// recordKeyCreators stores the chain of creators in each existing API key. It runs when the ledger reaches level 10, so
-// that the chain stays known even if an intermediate key is deleted later.
+// recordKeyCreators runs when the ledger reaches level 10. It stores each existing API key's chain of creators in the
+// key itself, so that the chain is still known after an intermediate key is deleted.
 func (tx *txn) recordKeyCreators() {
 	for _, key := range slices.Collect(tx.state.AllKeys()) {
 		next := *key
@@ -112,8 +113,7 @@ func (tx *txn) recordKeyCreators() {
 	}
 }
 
-// auditKeyCreator applies to commands that were sent with an API key. It adds the key's original creator to the audit
-// row.
+// auditKeyCreator adds an API key's original creator to the audit row, if the command was sent with an API key.
 func (tx *txn) auditKeyCreator() {
 	if key, ok := tx.state.KeyOfActor(tx.organizationID, tx.actor); ok && tx.state.Level() >= command.TenthLevel {
 		tx.auditRow.Changes = append(tx.auditRow.Changes, directory.AuditChange{

@@ -86,7 +86,7 @@ func TestOpenKey_onlySetupLinksAreReusable(t *testing.T) {
 	l.mustReject("acme", &command.OpenKey{ID: "program", Expires: end}, directory.KindNotFound)
 }
 
-// A key beyond the limit is rejected. Expired keys do not count toward the limit.
+// Creating a key fails once the limit is reached. Expired keys do not count toward the limit.
 func TestKeys_enforceLimit(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})

@@ -79,7 +79,8 @@ func convertUsers(tx *txn, o *state.Organization, c *command.ConvertUsers) (comm
 	return tx.changedResult(tx.now), nil
 }
 
-// validateConversion rejects unknown users, the root user, and a source that users cannot be converted to.
+// validateConversion rejects a conversion if a user is unknown, if a user is the root user, or if the target source is
+// not allowed.
 func validateConversion(o *state.Organization, ids []directory.ResourceID, to directory.Source) *directory.Error {
 	if len(ids) > directory.MaxConvert {
 		return directory.Errorf(directory.KindTooLarge, "ids", "at most %d users can be converted in one request",
@@ -100,9 +101,9 @@ func validateConversion(o *state.Organization, ids []directory.ResourceID, to di
 	return nil
 }
 
-// changeUserSource sets the source of the given users and returns how many of them changed. If the identity provider
-// stops managing a user, the user's access from groups is converted to grants. If it manages the user again, those
-// grants are removed.
+// changeUserSource sets the source of the given users and returns the number of users that changed. If the identity
+// provider stops managing a user, the access that the user had from groups is converted to grants. Those grants are
+// removed if the identity provider starts managing the user again.
 func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceID, to directory.Source) int {
 	converted := 0
 	for _, id := range ids {

@@ -12,8 +12,8 @@ import (
 // The code in this file records the access that a command removes from users, so that an owner can restore that access.
 // It also sends an alert if many users are affected at once. It never rejects a command.
 
-// recordProviderLoss records that the identity provider removed users from a group, or deactivated or deleted them.
-// target is a group number or one of the special values described at directory.LossFact.
+// recordProviderLoss records that the identity provider removed users from a group, or deactivated or deleted them. The
+// target argument is a group number or one of the special values documented on directory.LossFact.
 func (tx *txn) recordProviderLoss(
 	o *state.Organization, cause directory.LossStep, target directory.Number, users ...*directory.User,
 ) {
@@ -53,10 +53,10 @@ func (tx *txn) isFromProvider() bool {
 	return tx.state.Level() >= command.FourthLevel && directory.IsProviderActor(tx.actor)
 }
 
-// appendToLoss adds a step to the actor's open loss, or starts a new loss. In one step, all of the given users lose the
-// same access.
+// appendToLoss adds a step to the actor's open loss, or starts a new loss if there is none. A step records that all of
+// the given users lost the same access.
 func (tx *txn) appendToLoss(o *state.Organization, step directory.LossStep, target directory.Number, users []*directory.User) {
-	o.SweepLosses(len(users)+64, tx.now) // limit the sweep in proportion to the size of the command
+	o.SweepLosses(len(users)+64, tx.now) // keep the work proportional to the size of the command
 	loss := directory.Loss{Seq: tx.seq, Begun: tx.now, Actor: tx.actor}
 	if open, ok := o.OpenLoss(tx.now, tx.actor); ok {
 		loss = *open
@@ -80,8 +80,8 @@ func (tx *txn) appendToLoss(o *state.Organization, step directory.LossStep, targ
 	}
 }
 
-// alertOnMassLoss emails the owner and the operator if too many users have recently lost access. Those users do not
-// count toward the next alert.
+// alertOnMassLoss emails the owner and the operator if too many users have recently lost access. Users who were counted
+// for one alert are not counted again for the next.
 func (tx *txn) alertOnMassLoss(o *state.Organization, loss *directory.Loss) {
 	guard := o.Rules().Settings().Guard.WithDefaults()
 	affected, deleted := o.CountRecentLosses(tx.now - guard.Window)

@@ -10,11 +10,12 @@ import (
 	"domicile/fsm/state"
 )
 
-// The code in this file restores lost access, and can undo such a restore. A lost group membership becomes a restored
-// membership. A lost team or role becomes a grant. Neither changes the data that the identity provider has sent.
+// The code in this file restores lost access, and can undo such a restore. A lost group membership is restored as a
+// separate "restored membership". A lost team or role is restored as a grant. In both cases, the data from the identity
+// provider is unchanged.
 
-// restoreLoss restores the access that users lost. It skips deactivated and deleted users, and access that the identity
-// provider has since given back. Repeating the command changes nothing.
+// restoreLoss restores the access that users lost. It skips deactivated and deleted users. It also skips access that
+// the identity provider has already given back. The command is idempotent.
 func restoreLoss(tx *txn, o *state.Organization, r *command.RestoreLoss) (command.Result, *directory.Error) {
 	loss, refusal := findLoss(o, r.Loss, r.Users)
 	if refusal != nil {
@@ -52,8 +53,7 @@ func restoreLoss(tx *txn, o *state.Organization, r *command.RestoreLoss) (comman
 	return tx.changedResult(loss.Begun), nil
 }
 
-// findRestorable returns the group memberships that a command restores, and the teams and roles that it restores as
-// grants.
+// findRestorable returns what a command would restore: group memberships, and the teams and roles to restore as grants.
 func findRestorable(
 	o *state.Organization, loss *directory.Loss, r *command.RestoreLoss,
 ) (memberships, grants []directory.LossFact) {
@@ -77,8 +77,8 @@ func findRestorable(
 	return memberships, grants
 }
 
-// restoreAsGrant gives a lost team or role back to a user as a grant. It returns false if the user already has that
-// access or it cannot be granted.
+// restoreAsGrant restores a user's lost team or role as a grant. It returns false if the user already has that access,
+// or if the access cannot be granted.
 func (tx *txn) restoreAsGrant(o *state.Organization, loss *directory.Loss, fact directory.LossFact) bool {
 	step, ok := o.LossStep(loss.Seq, fact.Step)
 	user, userExists := o.UserByNumber(fact.User)
@@ -154,7 +154,7 @@ func (tx *txn) dropRedundantRestoredGrants() {
 	}
 }
 
-// isCoveredByGroup reports whether a group gives the user at least the access that grant does.
+// isCoveredByGroup reports whether the user's groups already provide at least as much access as the given grant.
 func isCoveredByGroup(access *directory.Access, grant *directory.Grant) bool {
 	covers := func(reason directory.Reason) bool {
 		return reason.Kind == directory.ReasonGroup &&

@@ -32,8 +32,8 @@ func ackMessages(tx *txn, m *command.AckMessages) (command.Result, *directory.Er
 	return command.Result{Changed: changed}, nil
 }
 
-// remindSecret queues a reminder that a connection's client secret is about to expire. The connection keeps its
-// version, because sign-ins in progress depend on it.
+// remindSecret queues a reminder that a connection's client secret is about to expire. The connection's version does
+// not change, because sign-ins in progress depend on that version.
 func remindSecret(tx *txn, o *state.Organization, s *command.RemindSecret) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(s.Connection)
 	if !ok {

@@ -83,8 +83,8 @@ func TestAckMessages(t *testing.T) {
 	}
 }
 
-// Each message that a command queues has its own position. So does each message that a sweep queues, although those
-// messages use the seq of the preceding command.
+// Every queued message has a unique position. This includes messages queued by a sweep, even though they use the seq of
+// the preceding command.
 func TestMessages_haveUniquePositions(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	ackAllMessages(l)

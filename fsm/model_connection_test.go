@@ -43,8 +43,8 @@ func (m *model) writeOrganization(id directory.OrganizationID, o *modelOrg, next
 	})
 }
 
-// modelDomainsValid is a simplified validation of a domain list. It assumes that every invalid domain from the
-// generator contains a space.
+// modelDomainsValid is a simplified check of a domain list. It assumes that every invalid domain that the generator
+// produces contains a space.
 func modelDomainsValid(list []string) bool {
 	for i, domain := range list {
 		if strings.Contains(domain, " ") || slices.Contains(list[:i], domain) {
@@ -54,8 +54,8 @@ func modelDomainsValid(list []string) bool {
 	return true
 }
 
-// modelBreakGlassValid is a simplified validation of a list of break-glass addresses. It assumes that every malformed
-// address from the generator lacks an @.
+// modelBreakGlassValid is a simplified check of break-glass addresses. It assumes that every malformed address that the
+// generator produces lacks an @.
 func modelBreakGlassValid(list, domains []string) bool {
 	for i, address := range list {
 		_, domain, ok := strings.Cut(address, "@")

@@ -29,8 +29,8 @@ func (m *model) isExpired(s directory.Session) bool {
 	return s.Expires <= m.at || s.Idle > 0 && used+s.Idle <= m.at
 }
 
-// endSessions ends the matching sessions. It queues a logout for each application that joined one of the sessions and
-// has a back-channel URI.
+// endSessions ends the matching sessions. If an application joined one of those sessions and has a back-channel URI, a
+// logout is queued for that application.
 func (m *model) endSessions(match func(directory.Session) bool) (ended int) {
 	for hash, s := range m.sessions {
 		if !match(s) {
@@ -63,7 +63,7 @@ func (m *model) checkSingleUse(hash directory.Hash, expires directory.Time) {
 	rejectIf(expires < m.at, directory.KindUnauthenticated)
 }
 
-// applyRegionCommand applies the session, message and application commands that do not belong to an organization.
+// applyRegionCommand applies the region-wide commands for sessions, messages and applications.
 func (m *model) applyRegionCommand(payload command.Payload) command.Result {
 	switch p := payload.(type) {
 	case *command.TouchSessions:
@@ -289,7 +289,7 @@ func (m *model) dropOrphanedRecords() {
 	}
 }
 
-// endLocalSessions ends the local and break-glass sessions of the address that c belongs to.
+// endLocalSessions ends the local and break-glass sessions for the email address of the given credentials.
 func (m *model) endLocalSessions(id directory.OrganizationID, o *modelOrg, c directory.Credentials) {
 	root, _ := o.root()
 	invited, _ := o.lookupAddress(c.Email)

@@ -23,7 +23,7 @@ type model struct {
 	results      map[command.RequestID]modelResult
 	order        []command.RequestID // results expire in the order in which they were applied
 	level        uint64
-	pinned       bool // whether the last sign-in pinned its connection to a new algorithm
+	pinned       bool // whether the last sign-in changed the connection's pinned algorithm
 	modelSigning
 }
 
@@ -51,8 +51,8 @@ type modelIdentity struct {
 	issuer, subject string
 }
 
-// notModeled lists the administrative and throttling commands that the model omits. They have their own tests, which a
-// model would only duplicate.
+// notModeled lists the administrative and throttling commands that the model omits. These commands have their own
+// tests, and modeling them would only duplicate those tests.
 var notModeled = map[command.Kind]bool{
 	command.KindPutSettings: true, command.KindPutSchema: true, command.KindDeleteSchema: true,
 	command.KindCreateSCIMClient: true, command.KindDeleteSCIMClient: true,

@@ -50,7 +50,7 @@ func updateOrganization(tx *txn, o *state.Organization, u *command.UpdateOrganiz
 		}
 	}
 	if next.RootEmail == old.RootEmail {
-		// if the operator changes the address, the history is dropped, so that the change cannot be reverted
+		// If the operator changes the root address, its history is dropped, so that the change cannot be reverted.
 		next.RootMoves = old.RootMoves
 	}
 	changed := organizationChanges(old, next)
@@ -86,7 +86,7 @@ func deleteOrganization(tx *txn, o *state.Organization, d *command.DeleteOrganiz
 	return tx.changedResult(o.Record().Created), nil
 }
 
-// checkOrganizationUnique checks that no other organization has the slug, the reference ID or any of the domains.
+// checkOrganizationUnique checks that the slug, reference ID and domains are not used by another organization.
 func checkOrganizationUnique(tx *txn, f *command.OrganizationFields) *directory.Error {
 	if holder, taken := tx.state.OrganizationBySlug(f.Slug); taken && holder.Record().ID != tx.organizationID {
 		return directory.Errorf(directory.KindConflict, "slug", "the short name %q is already in use", f.Slug)
@@ -103,8 +103,8 @@ func checkOrganizationUnique(tx *txn, f *command.OrganizationFields) *directory.
 	return nil
 }
 
-// writeOrganization replaces the organization's record and applies the side effects: feed events, sign-outs, enrollment
-// links, and a notification if the break-glass addresses changed.
+// writeOrganization replaces the organization's record and applies the side effects. It emits feed events, ends
+// sessions and sends enrollment links as needed. It also sends a notification if the break-glass addresses changed.
 func writeOrganization(tx *txn, old, next *directory.Organization) {
 	tx.state.PutOrganization(next)
 	republishAffectedUsers(tx, old, next)
@@ -127,8 +127,8 @@ func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
 					directory.AttributesOverlap(r.Attributes, name)
 			})
 		})
-	// Checking the current recipients is not enough. An application may have copied the data with an API key or webhook
-	// that has since been replaced.
+	// Republish regardless of who currently receives the feed. An application may have copied the data with an API key
+	// or webhook that has since been replaced.
 	withheldChanged := tx.state.Level() >= command.TenthLevel && !slices.Equal(old.Withheld, next.Withheld)
 	if tx.state.Level() < command.EighthLevel ||
 		!affectsRecipient && !withheldChanged && slices.Equal(old.Domains, next.Domains) {
@@ -143,8 +143,8 @@ func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
 	}
 }
 
-// isDisclosedDifferently reports whether an update to the organization starts or stops withholding one of the user's
-// attributes.
+// isDisclosedDifferently reports whether an update to the organization changes which of the user's attributes are
+// withheld.
 func isDisclosedDifferently(user *directory.User, old, next *directory.Organization) bool {
 	for name := range user.AllAttributes() {
 		if directory.ListsAttribute(old.Withheld, name) != directory.ListsAttribute(next.Withheld, name) {
@@ -169,8 +169,8 @@ func sendEnrollmentLinks(tx *txn, old, next *directory.Organization) {
 	}
 }
 
-// signOutRemovedAddresses ends the sessions and deletes the credentials of addresses that are no longer the root
-// address or a break-glass address.
+// signOutRemovedAddresses handles email addresses that are no longer the root address or a break-glass address. It ends
+// their sessions and deletes their credentials.
 func signOutRemovedAddresses(tx *txn, old, next *directory.Organization) {
 	if old.RootEmail == next.RootEmail && slices.Equal(old.BreakGlass, next.BreakGlass) {
 		return
@@ -194,9 +194,9 @@ func signOutRemovedAddresses(tx *txn, old, next *directory.Organization) {
 	})
 }
 
-// validateOrganizationFields rejects values that this release does not know. If the break-glass addresses have changed,
-// they must be in the organization's domains. An unchanged list of addresses is accepted even if one of its domains was
-// lost or is not verified yet.
+// validateOrganizationFields rejects values that are unknown to this release. If the break-glass addresses have
+// changed, they must be in the organization's domains. An unchanged list is accepted even if an address is in a domain
+// that was lost or is not verified yet.
 func validateOrganizationFields(f *command.OrganizationFields, oldBreakGlass []string) *directory.Error {
 	if !f.SCIM.Valid() {
 		return directory.Errorf(directory.KindInvalid, "scim", "unknown SCIM state %d", f.SCIM)
@@ -225,8 +225,8 @@ func newOrganizationRecord(tx *txn, f *command.OrganizationFields, created direc
 
 func sameOrganization(a, b *directory.Organization) bool { return len(organizationChanges(a, b)) == 0 }
 
-// organizationChanges returns the names of the fields that differ, for the detail of an audit row. A nested field is
-// reported under the name of its parent object.
+// organizationChanges returns the names of the changed fields, for use in an audit row. A nested field is reported
+// under the name of its parent object.
 func organizationChanges(a, b *directory.Organization) (names []string) {
 	before := organizationValues(a)
 	for i, v := range organizationValues(b) {

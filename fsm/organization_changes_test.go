@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// A change to any field must be reported, using the field name that earlier releases wrote to audit rows. The test
-// fails if a field has no audit tag.
+// A change to any field must be reported. The report must use the same field name that earlier releases wrote to audit
+// rows. The test fails if a field has no audit tag.
 func TestOrganizationChanges_coversEveryField(t *testing.T) {
 	org := new(directory.Organization)
 	var change func(fields reflect.Value)

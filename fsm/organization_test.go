@@ -7,8 +7,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Suspending an organization ends all sessions in the same command, and only owners can sign in afterward. Resuming it
-// restores access. Both changes appear in the audit log.
+// The command that suspends an organization also ends all of its sessions. Afterward, only owners can sign in. Resuming
+// the organization restores access. Both changes appear in the audit log.
 func TestUpdateOrganization_suspensionEndsSessions(t *testing.T) {
 	l := newSessionLedger(t, 2)
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})

@@ -11,11 +11,11 @@ import (
 	"domicile/fsm/state"
 )
 
-// This file decides whether a command affects an owner. The check looks at what the command changed, not at its kind,
-// so it works the same way for every operation, including future ones.
+// This file decides whether a command affects an owner. The check inspects the command's changes rather than its kind,
+// so it covers every operation, including future ones.
 
 // withOwnerProtection wraps a handler so that its changes are rolled back if they affect an owner. The check and the
-// write are a single step of the ledger, so no user can be promoted in between.
+// write happen in a single ledger step, so no user can be promoted to owner between them.
 func withOwnerProtection(apply applyFunc) applyFunc {
 	return func(tx *txn, p command.Payload) (command.Result, *directory.Error) {
 		checkpoint := tx.state.Publish()
@@ -119,8 +119,8 @@ func ownerGroupDeleted(before, after *state.Organization) bool {
 	return false
 }
 
-// sameOwnerRules reports whether a and b have the same default role and map the same groups to the owner role. It
-// compares the automatic, the manual and the currently effective mappings.
+// sameOwnerRules reports whether two access settings have the same default role and map the same groups to the owner
+// role. It compares the automatic mappings, the manual mappings, and the mappings currently in effect.
 func sameOwnerRules(a, b *directory.AccessSettings) bool {
 	same := func(a, b *directory.AccessRules) bool {
 		return cmp.Or(a.DefaultRole, directory.RoleMember) == cmp.Or(b.DefaultRole, directory.RoleMember) &&
@@ -149,8 +149,8 @@ func effectiveRules(s *directory.AccessSettings) *directory.AccessRules {
 	return s.ActiveRules()
 }
 
-// userForCredentials returns the user who signs in with the credentials of an email address. It returns nil for a
-// break-glass address, which does not count as an owner.
+// userForCredentials returns the user who signs in with the credentials for the given email address. It returns nil for
+// a break-glass address, because break-glass accounts do not count as owners.
 func userForCredentials(o *state.Organization, address string) *directory.User {
 	switch kind, user := o.AccountKind(address); {
 	case kind == directory.AccountBreakGlass:

@@ -61,7 +61,7 @@ func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
 	}
 }
 
-// A rollback discards everything that the command wrote, and keeps what earlier entries of the batch wrote.
+// A rollback discards everything that the command wrote. Writes from earlier entries in the same batch are kept.
 func TestRollBack_leavesNoTrace(t *testing.T) {
 	for seed := range uint64(3) {
 		plain := newFSM(t)
@@ -120,8 +120,8 @@ func TestProtectOwners_deletedOwnerDoesNotBlockDeletionsAtTheLimit(t *testing.T)
 	}
 }
 
-// An administrator may change any access setting, except for the default role and the settings that grant the owner
-// role. Explicitly setting a field to its default value does not count as a change.
+// An administrator can change any access setting except the default role and the settings that grant the owner role.
+// Explicitly setting a field to its default value does not count as a change.
 func TestSameOwnerRules(t *testing.T) {
 	owners := []directory.GroupRole{{Group: "board", Role: directory.RoleOwner}}
 	current := directory.AccessSettings{OwnerByGroup: true, Manual: directory.AccessRules{Roles: owners}}

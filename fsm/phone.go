@@ -45,7 +45,8 @@ func confirmPhone(tx *txn, o *state.Organization, p *command.ConfirmPhone) (comm
 	return tx.changedResult(tx.now), nil
 }
 
-// validatePhoneCommand looks up the user of a phone command and checks that number is empty or in E.164 format.
+// validatePhoneCommand looks up the user that a phone command refers to. It also checks that the phone number is empty
+// or in E.164 format.
 func validatePhoneCommand(o *state.Organization, id directory.ResourceID, number string) (*directory.User, *directory.Error) {
 	user, ok := o.User(id)
 	if !ok {

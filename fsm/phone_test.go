@@ -28,8 +28,7 @@ func (l *ledger) setPhonePolicy(policy directory.PhonePolicy) {
 
 const ownPhone = "+15550101"
 
-// The command is checked against the policy that is active when it is applied, not the policy that a service read
-// earlier.
+// The ledger checks the command against the current phone policy, even if the service saw an older policy.
 func TestPutPhone_enforcesCurrentPolicy(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	set, unset := &command.PutPhone{User: userID(0), Number: ownPhone}, &command.PutPhone{User: userID(0)}

@@ -31,8 +31,8 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 		return command.Result{}, refusal
 	}
 	if textChanged {
-		// The unchanged document may share a command or snapshot buffer with the replaced document. Clone the text so
-		// that the buffer can be freed.
+		// The document that did not change may share a buffer (from a command or snapshot) with the one that was
+		// replaced. Clone the text so that the buffer can be freed.
 		next.Metadata.Text, next.Keys.Text = strings.Clone(next.Metadata.Text), strings.Clone(next.Keys.Text)
 		cached.Text = p.Text
 		next.Moves = appendProviderMoves(next.Moves, p.Moves, at)
@@ -44,7 +44,8 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 	return tx.changedResult(0), nil
 }
 
-// validateProviderDocument checks the limits of a document. The ledger does not parse its content.
+// validateProviderDocument checks that a document is within the limits. The ledger does not parse the document's
+// content.
 func validateProviderDocument(p *command.PutProvider) *directory.Error {
 	switch {
 	case p.Issuer == "" || len(p.Issuer) > directory.MaxIssuer:
@@ -69,8 +70,8 @@ func validateProviderDocument(p *command.PutProvider) *directory.Error {
 	return nil
 }
 
-// makeRoomForProvider checks that a new issuer fits in the cache. If the cache is full, it first evicts the issuers
-// that no connection uses.
+// makeRoomForProvider ensures that a new issuer fits in the cache. If the cache is full, it evicts the issuers that no
+// connection uses, and returns an error if that is not enough.
 func makeRoomForProvider(tx *txn, exists bool) *directory.Error {
 	if exists || state.Providers.Count(tx.state) < directory.MaxProviders {
 		return nil

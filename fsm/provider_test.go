@@ -130,7 +130,7 @@ func TestPutProvider_rejectsInvalidCommands(t *testing.T) {
 	}
 }
 
-// An endpoint change is recorded once, however many nodes saw it. Only the ten most recent changes are kept.
+// An endpoint change is recorded only once, even if several nodes report it. Only the ten most recent changes are kept.
 func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	put := func(text, from, to string) *command.PutProvider {
@@ -144,7 +144,7 @@ func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 	l.do("", first)
 	l.mustReject("", late, directory.KindStale)
 	late.Seen = (&directory.ProviderCopy{Text: "1"}).Hash()
-	l.do("", late) // simulates a service's retry, although a real retry would not repeat the endpoint change
+	l.do("", late) // simulates a retry by a service (a real retry would omit the endpoint change)
 	p, _ := l.fsm.View().Provider(anIssuer)
 	want := []directory.ProviderMove{{Endpoint: "jwks_uri", From: "a", To: "b", At: l.now - aMinute}}
 	if !reflect.DeepEqual(p.Moves, want) {
@@ -164,7 +164,8 @@ func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// At the limit, issuers that no connection uses are evicted. If all issuers are in use, a new one is rejected.
+// When the cache is full, unused issuers are evicted. If every issuer is used by a connection, the new issuer is
+// rejected.
 func TestPutProvider_evictsUnusedIssuersAtLimit(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	put := func(issuer string) *command.PutProvider {

@@ -49,8 +49,7 @@ func TestStepProvisioning(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// A connection request can also ask for directory sync. The sync is approved only the first time that the request is
-// activated.
+// A connection request can include directory sync. Only the first activation of the request approves directory sync.
 func TestStepConnectionRequest_firstActivationApprovesSync(t *testing.T) {
 	l := newLedger(t).raiseToFourthLevel().withAcme(0)
 	l.do("acme", &command.PutConnectionRequest{

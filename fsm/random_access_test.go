@@ -40,7 +40,7 @@ func (gen *generator) accessCommand(org directory.OrganizationID) command.Payloa
 	}
 }
 
-// restoreLoss returns a command that restores part of a recent loss, or that ends such a restoration.
+// restoreLoss returns a command that either restores some recently lost access or revokes access that was restored.
 func (gen *generator) restoreLoss(org directory.OrganizationID) command.Payload {
 	r := new(command.RestoreLoss)
 	o, ok := gen.view.Organization(org)
@@ -100,7 +100,7 @@ func (gen *generator) role() directory.RoleID {
 	return directory.RoleID(gen.name("role", 3))
 }
 
-// team returns the ID of a stored team or of a group's automatic team, or sometimes an unknown ID.
+// team usually returns the ID of a stored team or an automatic team. Sometimes it returns an unknown ID.
 func (gen *generator) team(org directory.OrganizationID) directory.TeamID {
 	ids := []directory.TeamID{directory.TeamID(gen.name("team", 4))}
 	if o, ok := gen.view.Organization(org); ok {

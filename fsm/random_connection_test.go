@@ -33,7 +33,8 @@ func (gen *generator) connectionCommand(org directory.OrganizationID) command.Pa
 	}
 }
 
-// putProvider returns a command that stores a fetched document, usually with the correct hash of the stored copy.
+// putProvider returns a command that stores a fetched document. The command usually has the correct hash of the stored
+// copy.
 func (gen *generator) putProvider() *command.PutProvider {
 	p := &command.PutProvider{
 		Issuer: gen.name("https://idp", 3), Document: directory.ProviderDocument(1 + gen.IntN(2)),
@@ -82,7 +83,7 @@ func (gen *generator) domain() string {
 	return gen.name("d", 4) + ".example"
 }
 
-// domains returns zero or more domains. Rarely, one of them is invalid or a duplicate.
+// domains returns zero or more domains. In rare cases, the list includes an invalid or duplicate domain.
 func (gen *generator) domains() (list []string) {
 	if gen.IntN(3) == 0 {
 		return nil
@@ -147,7 +148,7 @@ func (gen *generator) putConnectionRequest(org directory.OrganizationID) *comman
 		if old, ok := o.ConnectionRequest(p.ID); ok && gen.IntN(10) > 0 {
 			p.ExpectVersion, p.Connection = old.Version, old.Connection
 		}
-		if c, ok := o.Connection(p.Connection); ok && gen.IntN(3) > 0 { // the same client, perhaps with another method
+		if c, ok := o.Connection(p.Connection); ok && gen.IntN(3) > 0 { // keep the client, but possibly change its authentication method
 			p.Issuer, p.ClientID = c.Issuer, c.ClientID
 		}
 	}
@@ -181,14 +182,15 @@ func (gen *generator) stepConnectionRequest(org directory.OrganizationID) *comma
 		}
 		for to := directory.ConnectionRequestDraft; to <= directory.ConnectionRequestDisabled; to++ {
 			if request.State.CanTransitionTo(to) {
-				r.To = to // keep the last allowed state, which moves the request forward
+				r.To = to // pick the last allowed state, so that the request makes progress
 			}
 		}
 	}
 	return r
 }
 
-// checkDomain returns a command that usually names an existing domain claim and its challenge.
+// checkDomain returns a CheckDomain command. The command usually refers to an existing domain claim and has the correct
+// challenge.
 func (gen *generator) checkDomain(org directory.OrganizationID) *command.CheckDomain {
 	d := &command.CheckDomain{Name: gen.domain(), Challenge: "challenge0", Found: gen.IntN(3) > 0}
 	if o, ok := gen.view.Organization(org); ok {

@@ -5,8 +5,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// lifecycleCommand returns a random command for staged changes, the sync log, or restoring, erasing, converting and
-// renaming users.
+// lifecycleCommand returns a random command that stages a change, writes to the sync log, or manages users (restore,
+// erase, convert or rename).
 func (gen *generator) lifecycleCommand(org directory.OrganizationID) command.Payload {
 	user, _ := gen.preferExisting(org, gen.resource(), gen.group())
 	switch n := gen.IntN(20); {
@@ -27,10 +27,11 @@ func (gen *generator) lifecycleCommand(org directory.OrganizationID) command.Pay
 	}
 }
 
-// changeID returns a random ID for a staged change, sometimes the zero ID.
+// changeID returns a random ID for a staged change. The ID is sometimes zero.
 func (gen *generator) changeID() directory.ChangeID { return directory.ChangeID{15: byte(gen.IntN(4))} }
 
-// stagedChangeID returns the ID of an existing staged change, the zero ID, or rarely an unknown ID.
+// stagedChangeID usually returns the ID of an existing staged change or the zero ID. In rare cases, it returns an
+// unknown ID.
 func (gen *generator) stagedChangeID(org directory.OrganizationID) directory.ChangeID {
 	change := gen.changeID()
 	if o, ok := gen.view.Organization(org); ok {

@@ -120,7 +120,8 @@ func (gen *generator) putSchema(org directory.OrganizationID, urn string) *comma
 	return p
 }
 
-// extensionAttributes returns a JSON fragment that adds an extension schema to a SCIM document. It is usually empty.
+// extensionAttributes returns a JSON fragment that adds an extension schema to a SCIM document. The fragment is usually
+// empty.
 func (gen *generator) extensionAttributes() string {
 	if gen.IntN(4) == 0 {
 		return gen.name(`,"urn:xx:s`, 3) + `":{"a":1}`

@@ -98,7 +98,7 @@ func (gen *generator) anySession(org directory.OrganizationID) directory.Hash {
 	return gen.hash(120)
 }
 
-// address returns an email address that the organization knows, or sometimes an arbitrary one.
+// address usually returns an email address that exists in the organization. Sometimes it returns an arbitrary address.
 func (gen *generator) address(org directory.OrganizationID) string {
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(4) > 0 {
 		known := slices.Clone(o.Record().BreakGlass)
@@ -115,8 +115,8 @@ func (gen *generator) address(org directory.OrganizationID) string {
 	return gen.name("mail", 6) + "@d0.example"
 }
 
-// setup returns a command.Setup. It usually refers to an enrollment link for the given address, and sometimes to an
-// unknown link or to no link.
+// setup returns a command.Setup that usually refers to an enrollment link for the given address. Sometimes the link is
+// unknown or missing.
 func (gen *generator) setup(org directory.OrganizationID, email string) (by command.Setup) {
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(3) > 0 {
 		if credentials, ok := o.Credentials(email); ok && len(credentials.Links) > 0 {
@@ -239,7 +239,8 @@ func (gen *generator) deleteLink(org directory.OrganizationID, user directory.Re
 	return d
 }
 
-// ackMessages returns a command that acknowledges some pending messages, and sometimes one that does not exist.
+// ackMessages returns a command that acknowledges some pending messages. Sometimes the command also includes an unknown
+// message ID.
 func (gen *generator) ackMessages() *command.AckMessages {
 	m := new(command.AckMessages)
 	for message := range gen.view.Messages() {

@@ -22,15 +22,15 @@ func newFSM(t testing.TB) *FSM {
 	return New(testIdentity, func(err error) { t.Errorf("halted: %v", err) })
 }
 
-// generator produces random commands over a small set of names, so that conflicts, no-ops, stale versions, retries and
-// expired deadlines are all frequent. The same seed produces the same commands.
+// generator produces random commands. It draws from a small set of names, so that conflicts, no-ops, stale versions,
+// retries and expired deadlines occur frequently. The same seed always produces the same commands.
 type generator struct {
 	*rand.Rand
 	view *state.View // current state, used to pick existing records
 	now  directory.Time
 	past []command.Command
 
-	level            uint64                // level to raise the ledger to
+	level            uint64                // target level of the ledger
 	favorConnections bool                  // take about half of the commands from connectionCommand
 	without          map[command.Kind]bool // kinds that are never generated
 }
@@ -86,7 +86,8 @@ func (gen *generator) name(prefix string, n int) string {
 }
 func (gen *generator) hash(n int) directory.Hash { return directory.Hash{0: byte(gen.IntN(n)), 31: 1} }
 
-// subject returns one of the user's two subjects at the identity provider, or sometimes another user's subject.
+// subject returns an identity provider subject for the user. Each user has two possible subjects. Sometimes another
+// user's subject is returned instead.
 func (gen *generator) subject(user directory.ResourceID) string {
 	if gen.IntN(10) == 0 {
 		user = gen.resource()
@@ -94,7 +95,7 @@ func (gen *generator) subject(user directory.ResourceID) string {
 	return gen.name(string(user)+"-subject", 2)
 }
 
-// resource returns the ID of a user, or sometimes of a group.
+// resource usually returns a user ID, and sometimes a group ID.
 func (gen *generator) resource() directory.ResourceID {
 	if gen.IntN(6) == 0 {
 		return gen.group()
@@ -102,7 +103,7 @@ func (gen *generator) resource() directory.ResourceID {
 	return directory.ResourceID(gen.name("user", 12))
 }
 
-// group returns the ID of a group, or sometimes of a user.
+// group usually returns a group ID, and sometimes a user ID.
 func (gen *generator) group() directory.ResourceID {
 	if gen.IntN(20) == 0 {
 		return directory.ResourceID(gen.name("user", 12))
@@ -110,7 +111,7 @@ func (gen *generator) group() directory.ResourceID {
 	return directory.ResourceID(gen.name("group", 6))
 }
 
-// resources returns a few IDs, usually of existing users and groups.
+// resources returns a few IDs. Most of them belong to existing users and groups.
 func (gen *generator) resources(org directory.OrganizationID) []directory.ResourceID {
 	o, ok := gen.view.Organization(org)
 	allowUnknown := !ok || gen.IntN(4) == 0
@@ -162,7 +163,7 @@ func (gen *generator) versions(
 	return u, g, c, d.Record().Version
 }
 
-// preferExisting usually returns the IDs of an existing user and group, and otherwise returns the given IDs.
+// preferExisting usually returns the IDs of an existing user and an existing group. Otherwise it returns the given IDs.
 func (gen *generator) preferExisting(
 	org directory.OrganizationID, user, group directory.ResourceID,
 ) (u, g directory.ResourceID) {
@@ -342,7 +343,7 @@ func (gen *generator) organizationFields() command.OrganizationFields {
 func (gen *generator) userFields() command.UserFields {
 	name := gen.name("User", 14)
 	if gen.IntN(4) == 0 {
-		name = gen.name("mail", 6) + "@d0.example" // like the names of users who sign in locally
+		name = gen.name("mail", 6) + "@d0.example" // users who sign in locally have names of this form
 	}
 	f := command.UserFields{
 		Active: gen.IntN(4) > 0, UserName: name, UserNameKey: directory.Fold(name), DisplayName: gen.name("Display ", 2),

@@ -32,7 +32,7 @@ func newReferenceLedger(t *testing.T) *ledger {
 	return l
 }
 
-// userEvents applies a command and returns the user events that it emits, each with its reference ID.
+// userEvents applies a command and returns the resulting user events, including their reference IDs.
 func (l *ledger) userEvents(p command.Payload) (events []string) {
 	l.now++
 	before := l.fsm.View().EventsBefore(0)

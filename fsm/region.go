@@ -43,7 +43,7 @@ func removeNode(tx *txn, n *command.RemoveNode) (command.Result, *directory.Erro
 	return tx.changedResult(next.Joined), nil
 }
 
-// allowNode lets a removed node join again. It deletes the node's record, so that the node is recorded as new when it
+// allowNode lets a removed node rejoin. It deletes the node's record, so that the node is treated as new when it
 // returns.
 func allowNode(tx *txn, n *command.AllowNode) (command.Result, *directory.Error) {
 	if !tx.state.IsNodeRemoved(n.Name) {

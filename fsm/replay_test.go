@@ -16,16 +16,18 @@ import (
 
 var update = flag.Bool("update", false, "regenerate the unreleased golden replays")
 
-// replay is a recorded log that is checked into the repository. It consists of one hex-encoded entry per line, and the
-// expected digest after each entry. The log starts with a scenario, which is a sequence of golden commands from package
-// command. They are ordered so that each command finds the version that it expects.
+// replay is a recorded log that is checked into the repository. It consists of hex-encoded entries, one per line, and
+// the expected digest after each entry.
+//
+// The log starts with a scenario, which is a sequence of golden commands from package command. The commands are ordered
+// so that their expected versions match.
 type replay struct {
 	name     string
 	released bool // if true, -update does not regenerate the files
 	scenario []string
 }
 
-// Together, the replays apply every kind of command.
+// replays lists all recorded logs. Together, they cover every kind of command.
 var replays = []replay{
 	{"replay", true, []string{
 		"raise_level", "create_organization", "update_organization", "create_client", "create_token", "put_connection",
@@ -102,7 +104,7 @@ var replays = []replay{
 	}},
 	{"replay_6", true, []string{"raise_level_6"}},
 	{"replay_6_others", true, []string{"raise_level_6", "create_organization", "put_webhook", "ack_webhook_2"}},
-	{"replay_6_connections", true, []string{ // the organization keeps the settings that the request omits
+	{"replay_6_connections", true, []string{ // settings that the request omits stay unchanged
 		"raise_level_6", "create_organization_2", "put_application_2", "put_signing_key", "put_signing_key_2",
 		"put_provider", "put_connection_3",
 		"put_domain", "look_domain", "put_connection_5", "put_request_5", "step_request", "step_request_2", "step_request_3",
@@ -131,7 +133,7 @@ var replays = []replay{
 			"raise_level_8", "create_organization", "put_connection", "import", "put_scim_id", "put_scim_path", "put_link",
 		},
 	},
-	{"replay_8_tokens", true, []string{ // one refresh token is used in order and another out of order
+	{"replay_8_tokens", true, []string{ // one refresh token is used in order, and another is used out of order
 		"raise_level_8", "create_organization", "update_organization", "create_user", "put_connection_2",
 		"put_application_4", "open_session_2",
 		"join_session_2", "rotate_refresh", "rotate_refresh_2", "put_signing_key_3",

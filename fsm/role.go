@@ -47,7 +47,7 @@ func deleteRole(tx *txn, r *command.DeleteRole) (command.Result, *directory.Erro
 	return tx.changedResult(role.Created), nil
 }
 
-// usedRoles returns the roles that appear in a role assignment, or in the group mappings of either mode.
+// usedRoles returns the roles that are used in role assignments or in group mappings, whether automatic or manual.
 func usedRoles(o *state.Organization) (roles []directory.RoleID) {
 	settings := o.Rules().Settings()
 	for _, mapping := range slices.Concat(settings.Auto.Roles, settings.Manual.Roles) {

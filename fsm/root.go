@@ -54,9 +54,9 @@ func moveRoot(tx *txn, o *state.Organization, r *command.MoveRoot) (command.Resu
 	return tx.changedResult(old.Created), nil
 }
 
-// checkRootAddressReserved rejects a command that gives the root user's email address to another user, because that
-// user could not sign in with it. The old record is nil if the user is new. Users who already have the address can
-// still be updated, so that the identity provider can deactivate them.
+// checkRootAddressReserved rejects a command that gives the root user's email address to another user, who would not be
+// able to sign in with it. A user who already has the address can still be updated, so that the identity provider can
+// deactivate that user. The old record is nil if the user is new.
 func (tx *txn) checkRootAddressReserved(o *state.Organization, old, next *directory.User) *directory.Error {
 	root := o.Record().RootEmail
 	if tx.state.Level() < command.TenthLevel || next.Source == directory.SourceRoot || !next.HasAddress(root) ||
@@ -68,7 +68,8 @@ func (tx *txn) checkRootAddressReserved(o *state.Organization, old, next *direct
 
 // revertRootAddress reverts the change with the given seq, restoring the root user's previous email address. It also
 // deletes all credentials, because whoever made the change may have added passkeys first. Access to the mailbox alone
-// must not unlock the account, so someone who can vouch for the account holder has to send a new enrollment link.
+// must not unlock the account. A new enrollment link must therefore be sent by someone who can vouch for the account
+// holder.
 func revertRootAddress(tx *txn, o *state.Organization, seq uint64) (command.Result, *directory.Error) {
 	old := o.Record()
 	moves := o.Record().RevertibleRootEmailChanges(tx.now)
@@ -77,7 +78,7 @@ func revertRootAddress(tx *txn, o *state.Organization, seq uint64) (command.Resu
 		return command.Result{}, directory.Errorf(directory.KindStale, "",
 			"this change cannot be reverted because it is more than a week old or no longer applies")
 	}
-	// needed even if the revert leaves the address unchanged
+	// End the sessions even if the revert leaves the address unchanged.
 	endLocalSessions(tx, o, &directory.Credentials{Email: old.RootEmail})
 	clearCredentials(tx, o, old.RootEmail, moves[i].From)
 	setRootAddress(tx, old, moves[i].From, moves[:i])
@@ -88,8 +89,8 @@ func revertRootAddress(tx *txn, o *state.Organization, seq uint64) (command.Resu
 	return tx.changedResult(old.Created), nil
 }
 
-// setRootAddress changes the root user's email address and ends the user's sessions. Ending them keeps a stolen session
-// from carrying over to the new address. It also forces a new sign-in, from which applications learn the new address.
+// setRootAddress changes the root user's email address and ends the user's sessions, so that a stolen session does not
+// carry over to the new address. The user must then sign in again, which gives applications the new address.
 func setRootAddress(
 	tx *txn, old *directory.Organization, address string, moves []directory.RootEmailChange,
 ) *directory.Organization {

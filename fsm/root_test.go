@@ -47,8 +47,8 @@ func (l *ledger) moveRootCommand(from, to string, n int) *command.MoveRoot {
 	return &command.MoveRoot{From: from, To: to, Challenge: testHash(300 + n), ChallengeExpiry: l.now + 600_000_000}
 }
 
-// A company's founder moves the root account to a shared address. The account keeps its credentials, but its sessions
-// end. The identity provider can then provision a user with the founder's own address.
+// A company's founder changes the root user's email to a shared address. The root user keeps its credentials but is
+// signed out. The identity provider can then provision a regular user with the founder's personal address.
 func TestMoveRoot(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.do("acme", l.moveRootCommand(founder, shared, 1))
@@ -115,8 +115,8 @@ func TestMoveRoot_rejectsInvalidMoves(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// If an attacker moves the root account, the owner of the old address can revert the move. The attacker then loses all
-// credentials and sessions, regardless of any changes made in the meantime.
+// If an attacker changes the root user's address, the owner of the old address can revert the change. The attacker then
+// loses all credentials and sessions, regardless of any changes made in the meantime.
 func TestMoveRoot_revertLocksOutNewAddress(t *testing.T) {
 	l := newRootUserLedger(t)
 	first := l.do("acme", l.moveRootCommand(founder, "eve@evil.example", 1)).Seq
@@ -139,7 +139,7 @@ func TestMoveRoot_revertLocksOutNewAddress(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// A revert also signs out an attacker who moved the account away and back again.
+// Reverting also signs out an attacker who changed the address and then changed it back.
 func TestMoveRoot_revertToCurrentAddressEndsSessions(t *testing.T) {
 	l := newRootUserLedger(t)
 	first := l.do("acme", l.moveRootCommand(founder, "eve@evil.example", 1)).Seq

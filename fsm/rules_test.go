@@ -66,7 +66,7 @@ func TestSessions_oldestAreEvictedAtLimit(t *testing.T) {
 	}
 }
 
-// Expired sessions are removed from the ledger, but only a limited number per entry.
+// Expired sessions are removed from the ledger. Each log entry removes only a limited number of them.
 func TestSessions_expiredSessionsAreSwept(t *testing.T) {
 	l := newLedger(t).withAcme(10)
 	for n := range 400 {

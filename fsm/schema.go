@@ -41,8 +41,8 @@ func putSchema(tx *txn, o *state.Organization, p *command.PutSchema) (command.Re
 	return tx.changedResult(old.Created), nil
 }
 
-// validateSchema checks the resource type, the size of the document and the form of the URN. deleteSchema relies on
-// that form when it searches for the URN.
+// validateSchema checks the resource type, the document size and the URN format. deleteSchema relies on that format
+// when it searches for the URN.
 func validateSchema(p *command.PutSchema) *directory.Error {
 	switch {
 	case !directory.IsURN(p.URN):

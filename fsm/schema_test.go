@@ -75,8 +75,8 @@ func TestSchemaCommands_enforceConstraints(t *testing.T) {
 	}
 }
 
-// A schema cannot be deleted while a resource has values for it. The schema is not considered in use if its URN appears
-// only inside a string value, or only in a resource of the other type.
+// A schema cannot be deleted while a resource has values for it. A URN that appears inside a string value does not
+// count as a use. Neither does a URN in a resource of a different type.
 func TestDeleteSchema_rejectsSchemaInUse(t *testing.T) {
 	l := newLedger(t).withAcme(2)
 	l.do("acme", putEmployeeSchema("{}"))

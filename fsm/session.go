@@ -50,7 +50,7 @@ func openSession(tx *txn, o *state.Organization, cmd *command.OpenSession) (comm
 }
 
 // suspendedError returns the refusal for a sign-in to a suspended organization. Services recognize this error by its
-// field, "suspended".
+// field name, "suspended".
 func suspendedError() *directory.Error {
 	return directory.Errorf(directory.KindForbidden, "suspended", "the organization is suspended")
 }
@@ -150,8 +150,8 @@ func endSessions(tx *txn, o *state.Organization, e *command.EndSessions) (comman
 	return tx.changedResult(tx.now), nil
 }
 
-// auditEndedSessions writes an audit row that says whose sessions were ended and why. It writes no row when users sign
-// out themselves, whether in Domicile or at their identity provider. Such rows would crowd out all others.
+// auditEndedSessions writes an audit row that says whose sessions were ended and why. No row is written when users sign
+// out on their own, whether in Domicile or at their identity provider. Such rows would crowd out all others.
 func (tx *txn) auditEndedSessions(e *command.EndSessions) {
 	subject := "all"
 	switch {
@@ -181,7 +181,7 @@ func validateSessionSelector(e *command.EndSessions) *directory.Error {
 	return nil
 }
 
-// deleteSelectedSessions ends the sessions that the command selects and returns their number.
+// deleteSelectedSessions ends the sessions that the command selects, and returns how many it ended.
 func deleteSelectedSessions(tx *txn, o *state.Organization, e *command.EndSessions) int {
 	if e.All {
 		return tx.state.DeleteAllSessions(o)
@@ -193,7 +193,8 @@ func deleteSelectedSessions(tx *txn, o *state.Organization, e *command.EndSessio
 	return len(ended)
 }
 
-// findMatchingSessions returns the sessions that match every field that is set in p. It uses the most selective index.
+// findMatchingSessions returns the sessions that match every field that is set in the command. It uses the most
+// selective index.
 func findMatchingSessions(tx *txn, o *state.Organization, e *command.EndSessions) []*directory.Session {
 	var candidates []*directory.Session
 	switch {
@@ -230,8 +231,8 @@ func touchSessions(tx *txn, s *command.TouchSessions) (command.Result, *director
 	return command.Result{Changed: changed}, nil
 }
 
-// touchSession records that a session was used, and reports whether this use is the most recent one. The time of use is
-// capped at the ledger's time, because the service's clock may be ahead. A use after the session has expired is
+// touchSession records that a session was used, and reports whether this is its most recent use. The timestamp is
+// capped at the ledger's time, because the service's clock may be ahead. Any use after the session has expired is
 // ignored.
 func touchSession(tx *txn, use *command.SessionUse) bool {
 	session, ok := tx.state.Session(use.Hash)

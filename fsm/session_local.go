@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// rootKey is the case-folded user name of the root user. It is chosen so that no email address can match it. If another
-// user already has this name, the root user's unpredictable ID is appended.
+// rootKey is the case-folded user name of the root user. No email address can match this value. If another user already
+// has this name, the root user's ID, which is unpredictable, is appended to make it unique.
 const rootKey = "\x00root"
 
 func openLocalSession(tx *txn, o *state.Organization, cmd *command.OpenLocalSession) (command.Result, *directory.Error) {
@@ -65,8 +65,8 @@ func uniqueRootKey(o *state.Organization, id directory.ResourceID) string {
 	return rootKey
 }
 
-// authorizeLocalSignIn returns the kind of account that signs in with the email address. It rejects unknown addresses,
-// and invited users who must sign in through the identity provider.
+// authorizeLocalSignIn returns the kind of account that the email address belongs to. It rejects unknown addresses. It
+// also rejects invited users who must sign in through the identity provider.
 func authorizeLocalSignIn(
 	tx *txn, o *state.Organization, cmd *command.OpenLocalSession,
 ) (directory.AccountKind, *directory.Error) {

@@ -8,7 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// localSignIn returns a command that signs in an address locally. The session and the challenge are derived from n.
+// localSignIn returns a command that opens a local session for the given email address. The session and the challenge
+// are derived from n.
 func (l *ledger) localSignIn(n int, address string) *command.OpenLocalSession {
 	return &command.OpenLocalSession{
 		ID: directory.SessionID(fmt.Sprint("session-", n)), Hash: testHash(n), Email: address, User: "root-1",
@@ -18,7 +19,7 @@ func (l *ledger) localSignIn(n int, address string) *command.OpenLocalSession {
 	}
 }
 
-// invite creates an invited user whose user name is the address.
+// invite creates an invited user, with the given email address as the user name.
 func (l *ledger) invite(id directory.ResourceID, address string) {
 	l.do("acme", &command.CreateUser{ID: id, Source: directory.SourceInvited, UserFields: command.UserFields{
 		Active: true, UserName: address, UserNameKey: address, Emails: []string{address}, Attributes: "{}",
@@ -84,7 +85,7 @@ func TestOpenLocalSession_succeedsIfRootKeyIsTaken(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// The root user cannot be deleted, converted or renamed like other users.
+// Unlike other users, the root user cannot be deleted, converted or renamed.
 func TestRootUser_cannotBeDeletedConvertedOrRenamed(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	l.do("acme", l.localSignIn(0, "root@acme.example"))

@@ -59,8 +59,8 @@ func TestPutSettings(t *testing.T) {
 	}
 }
 
-// If two callers create the same record without an expected version, the second is rejected and must read the record
-// first. Below level 3, both succeed.
+// If two callers create the same record without an expected version, the second write is rejected. That caller must
+// read the record and try again. Below level 3, both writes succeed.
 func TestPut_secondBlindWriteIsRejected(t *testing.T) {
 	for level, later := range map[uint64]directory.Kind{command.SecondLevel: 0, command.ThirdLevel: directory.KindStale} {
 		l := newLedger(t).withAcme(0)
@@ -79,7 +79,7 @@ func TestPut_secondBlindWriteIsRejected(t *testing.T) {
 	}
 }
 
-// The ledger enforces the order of the steps that activate SCIM. The services decide who may take each step.
+// The ledger requires the steps for activating SCIM to be taken in order. The services decide who may take each step.
 func TestOrganizations_enforceOrderOfProvisioningSteps(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	put := func(state directory.ProvisioningState) *command.UpdateOrganization {

@@ -27,8 +27,8 @@ func (l *ledger) signIns() (rows []string) {
 	return rows
 }
 
-// Each new session adds a row with the user and the sign-in method. The first sign-in also records that it linked the
-// account.
+// Each new session adds a row with the user and the sign-in method. The row for the first sign-in also records that the
+// identity was linked to the user.
 func TestSignIns_recordOneRowPerSession(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	l.do("acme", l.detailedSignIn(0, 0))
@@ -60,7 +60,7 @@ func TestSignIns_recordOneRowPerSession(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// The ledger stores the refusals that services report, but overrides the fields that it determines itself.
+// The ledger stores the refusals that services report. It overwrites any fields that only the ledger may set.
 func TestRecordRefusals(t *testing.T) {
 	l := newSessionLedger(t, 3)
 	l.do("acme", &command.DeleteUser{ID: userID(1)})
@@ -118,8 +118,8 @@ func TestRecordRefusals(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// An erased user is removed from the sign-in log, however the erasure happens. A deleted user who can still be restored
-// stays in it.
+// An erased user is removed from the sign-in log, regardless of what caused the erasure. A deleted user stays in the
+// log for as long as the user can be restored.
 func TestSignIns_areRemovedOnErasure(t *testing.T) {
 	for name, erase := range map[string]func(l *ledger){
 		"at once": func(l *ledger) { l.do("acme", &command.DeleteUser{ID: userID(0), Erase: true}) },

@@ -20,7 +20,7 @@ func stageMembers(tx *txn, o *state.Organization, s *command.StageMembers) (comm
 	next := &directory.StagedChange{ID: s.Change, Organization: tx.organizationID, Expires: tx.now + directory.StagedTTL}
 	changes, numbers := o.StagedCounts()
 	if old, ok := o.StagedChange(s.Change); ok {
-		next.Parts = slices.Clip(old.Parts) // make the append below copy the shared slice
+		next.Parts = slices.Clip(old.Parts) // the slice is shared, so force the append below to copy it
 		changes--
 	}
 	next.Parts = append(next.Parts, part)

@@ -29,7 +29,7 @@ func (s syncSubject) withoutDocument() syncSubject {
 }
 
 // logSyncNote writes the sync log row for an applied command. The row's document shares memory with the command. The
-// other strings are copied, because they stay in the log longer than the document and must not keep that memory alive.
+// row's other strings stay in the log longer than the document, so they are copied to avoid keeping that memory alive.
 func (tx *txn) logSyncNote(note *directory.SyncNote, changed bool) {
 	row := directory.SyncRow{
 		Actor:    tx.actor,

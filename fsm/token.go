@@ -79,8 +79,8 @@ func validateNewToken(tx *txn, o *state.Organization, t *command.NewToken, earli
 	return nil
 }
 
-// checkAuthorizationUnused applies when an authorization is exchanged for tokens. It checks that the authorization has
-// not been used and has not expired.
+// checkAuthorizationUnused checks that an authorization has not been used and has not expired. It is called when the
+// authorization is exchanged for tokens.
 func checkAuthorizationUnused(tx *txn, cmd *command.CreateToken) *directory.Error {
 	switch {
 	case cmd.Consume == directory.Hash{}:
@@ -137,8 +137,8 @@ func touchTokens(tx *txn, cmd *command.TouchTokens) (command.Result, *directory.
 	return command.Result{Changed: changed}, nil
 }
 
-// touchToken records that a token was used, and reports whether this use is the most recent one. The time of use is
-// capped at the ledger's time, because the service's clock may be ahead.
+// touchToken records that a token was used, and reports whether this is its most recent use. The timestamp is capped at
+// the ledger's time, because the service's clock may be ahead.
 func touchToken(tx *txn, use *command.TokenUse) bool {
 	o, ok := tx.state.Organization(use.Organization)
 	if !ok {

@@ -277,8 +277,8 @@ func TestTouchTokens(t *testing.T) {
 	l.check()
 }
 
-// The largest possible command must fit in one entry. That command has the maximum number of uses, and each use has the
-// maximum length.
+// The largest possible command must fit in one entry. That command has the maximum number of TokenUse records, each of
+// the maximum size.
 func TestTouchTokens_largestCommandFitsInEntry(t *testing.T) {
 	use := command.TokenUse{
 		Organization: "2819c223-7f76-453a-919d-413861904646", ID: "2819c223-7f76-453a-919d-413861904646", At: testEpoch,

@@ -38,8 +38,8 @@ func recordHistory(t *testing.T, seed uint64, length int) history {
 	return h
 }
 
-// The same log must always produce the same results and digests. The batch size must not matter, and neither must
-// snapshots and restores between entries.
+// The same log must always produce the same results and digests, regardless of the batch size. Taking and restoring
+// snapshots between entries must not affect them either.
 func TestFSM_isDeterministic(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -51,8 +51,9 @@ func TestFSM_isDeterministic(t *testing.T) {
 	}
 }
 
-// replay applies the history to a new FSM. batch is the maximum number of entries per batch. If restores is positive,
-// replay takes a snapshot about once every restores batches and continues with an FSM restored from it.
+// replay applies the history to a new FSM. The batch argument is the maximum number of entries per batch. If the
+// restores argument is positive, it is the average number of batches between snapshots. After each snapshot, replay
+// continues with an FSM restored from that snapshot.
 func (h history) replay(t *testing.T, batch, restores int, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 2))
 	f := newFSM(t)

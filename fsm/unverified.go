@@ -7,9 +7,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// isEmailUnverified reports whether the primary email address of an updated user is unverified. The unverified flag is
-// tied to the address that was imported. If the user gets that address back, for example in a restore, the flag is set
-// again.
+// isEmailUnverified reports whether a user's primary email address is unverified after an update. The unverified flag
+// is tied to the address that was imported. If the user later gets that address back, for example through a restore,
+// the flag is set again.
 func isEmailUnverified(o *state.Organization, old *directory.User, address string) bool {
 	if address == old.Email() {
 		return old.EmailUnverified

@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// newUnverifiedLedger returns a ledger in which user 1 was imported with an unverified address and two identity links.
-// Only one link is marked as unverified, and the user has signed in through that link.
+// newUnverifiedLedger returns a ledger with an imported user (user 1) who has an unverified address and two identity
+// links. Only one link is marked as unverified, and the user has signed in through that link.
 func newUnverifiedLedger(t *testing.T) *ledger {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.TenthLevel})

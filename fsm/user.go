@@ -60,8 +60,8 @@ func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.
 	return tx.changedResult(tx.now), nil
 }
 
-// auditUserCreated records a new user in the audit log. Users that the identity provider creates are recorded only if
-// they replace existing users.
+// auditUserCreated records a new user in the audit log. A user created by the identity provider is recorded only if the
+// new user replaces existing ones.
 func (tx *txn) auditUserCreated(user *directory.User, replaced []*directory.User) {
 	var ids []string
 	for _, old := range replaced {
@@ -166,9 +166,9 @@ func moveUser(tx *txn, o *state.Organization, u *command.MoveUser) (command.Resu
 	return tx.changedResult(old.Created), nil
 }
 
-// validateEmailChange checks that a user's email address can be changed. It rejects an address that is already in use.
-// It also rejects the address of a user whom the identity provider recently deactivated or deleted, because only an
-// owner's invitation may let that person back in.
+// validateEmailChange checks that a user's email address can be changed. The new address must not be in use. It also
+// must not belong to a user whom the identity provider recently deactivated or deleted, because only an owner's
+// invitation can readmit that user.
 func (tx *txn) validateEmailChange(o *state.Organization, user *directory.User, f *command.UserFields) *directory.Error {
 	if user.Source == directory.SourceRoot || !user.Active {
 		return directory.Errorf(directory.KindConflict, "",
@@ -232,7 +232,7 @@ func (tx *txn) removeUser(o *state.Organization, user *directory.User, erase boo
 }
 
 // touchGroupsOf updates the version of every group that contains the given member. Call it when the member leaves those
-// groups, or becomes visible or hidden in their member lists.
+// groups, or when the member's visibility in their member lists changes.
 func touchGroupsOf(tx *txn, o *state.Organization, member directory.Number) {
 	for _, number := range slices.Collect(o.GroupsOf(member)) {
 		if group, ok := o.GroupByNumber(number); ok {

@@ -21,7 +21,8 @@ func newMoveUserLedger(t *testing.T) *ledger {
 	return l
 }
 
-// An open invitation and its grants move to the new address. Only enrollment links for the new address work.
+// A pending invitation and its grants move to the new address. Afterward, only enrollment links for the new address are
+// valid.
 func TestMoveUser_movesOpenInvitation(t *testing.T) {
 	l := newMoveUserLedger(t)
 	link := func(address string, n int) *command.PutSetupLink {
@@ -46,7 +47,7 @@ func TestMoveUser_movesOpenInvitation(t *testing.T) {
 	}
 }
 
-// The old address loses all access to the account, including its sessions and passkeys.
+// The old address can no longer be used to access the account. Existing sessions and passkeys are revoked.
 func TestMoveUser_revokesAccessOfOldAddress(t *testing.T) {
 	l := newMoveUserLedger(t)
 	l.do("acme", &command.PutPasskey{

@@ -37,7 +37,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 		next.WebhookProgress = old.WebhookProgress
 		next.Resume = 0 // retry immediately, so that the caller sees whether the change works
 		if old.Gone != 0 && !next.Paused {
-			// Give the rejected event a full retry period again, and send a new alert if it keeps failing.
+			// Restart the retry period for the rejected event, so that a new alert is sent if the event keeps failing.
 			next.Gone = 0
 			next.Failing = 0
 			next.Notified = false

@@ -32,7 +32,7 @@ func TestBreakGlass_showsWhoSignedIn(t *testing.T) {
 	checkIdentity("Helen Help", "help@acme.example")
 }
 
-// A break-glass session starts on the page for repairing single sign-on.
+// After a break-glass sign-in, the user lands on the page for repairing single sign-on.
 func TestBreakGlass_canReplaceClientSecret(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// defaultClientHeader is the header in which trusted proxies send the client's IP address, unless another header is
-// configured.
+// defaultClientHeader is the default header in which trusted proxies send the client's IP address.
 const defaultClientHeader = "X-Forwarded-For"
 
 // normalizeClientHeader rewrites the named header as a single comma-separated list of IP addresses without ports. This

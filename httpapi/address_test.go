@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// The client address is recognized in every format that trusted proxies use, and other headers are ignored. Throttling
-// one client does not affect others, and a client cannot evade the limit by sending its own header.
+// The client address is read from the configured header, in any format that trusted proxies use. Other headers are
+// ignored. Throttling one client does not affect others, and a client cannot evade the limit by sending its own header.
 func TestClientAddress_comesOnlyFromConfiguredHeader(t *testing.T) {
 	env := newRateLimitedEnv(t)
 	newSender := func(header string) func(headers ...string) int {

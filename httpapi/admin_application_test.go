@@ -75,7 +75,7 @@ func TestApplications_rotatesSecretInTwoSteps(t *testing.T) {
 		t.Errorf("rotated %v", rotated)
 	}
 	env.wantProblem(rotate, http.StatusConflict, "")
-	for range 2 { // finishing is idempotent
+	for range 2 { // finishing a rotation is idempotent
 		if done := env.mustDo(http.StatusOK, finish); done["rotating"] != false || done["client_secret"] != nil {
 			t.Errorf("finished %v", done)
 		}

@@ -222,8 +222,8 @@ func TestEvents_longPollAndStreamDeliverNewEvents(t *testing.T) {
 	await("event: user.deleted")
 }
 
-// A stream sends its current position before the first event. Once an API key is revoked, open streams and long polls
-// that use the key receive no more events.
+// A stream sends its current position before the first event. Revoking an API key stops event delivery to any open
+// streams and long polls that use the key.
 func TestEvents_stopWhenAPIKeyIsRevoked(t *testing.T) {
 	env, path, organization := newEventsFixture(t)
 	key := env.mustDo(http.StatusCreated, adminRequest{

@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Redirect URIs are compared exactly, so normalization removes only surrounding white space and quotes. A value that
-// contains several URIs or a wildcard is rejected when it is saved, because every sign-in would otherwise fail later.
+// Redirect URIs are compared exactly, so normalization removes only surrounding white space and quotes. A value with
+// several URIs or a wildcard is rejected right away. If it were saved, every sign-in would fail.
 func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
 	env := newAdminEnv(t)
 	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/applications",
@@ -40,8 +40,8 @@ func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
 	}
 }
 
-// Filters and group mappings ignore case, quotes and white space when they match group names. If a filter uses an
-// unsupported syntax, the error shows the correct one.
+// Filters and group mappings ignore case, quotes and white space when they match group names. If a filter's syntax is
+// not supported, the error shows the correct syntax.
 func TestAccess_matchesGroupNamesLeniently(t *testing.T) {
 	env := newAdminEnv(t)
 	path := env.createOrganization("rep")

@@ -66,7 +66,7 @@ func (p *provisionedOrg) listLosses() []any {
 	return p.mustDo(http.StatusOK, adminRequest{method: "GET", path: p.path + "/losses"})["losses"].([]any)
 }
 
-// latestLoss returns the path of the most recent loss, and its lost items grouped by user.
+// latestLoss returns the API path of the most recent loss. It also returns the lost items, grouped by user.
 func (p *provisionedOrg) latestLoss() (path string, byUser map[string][]map[string]any) {
 	p.t.Helper()
 	path, byUser = p.path+"/losses/"+p.listLosses()[0].(map[string]any)["id"].(string), make(map[string][]map[string]any)
@@ -159,7 +159,7 @@ func TestLosses_recordsChangedMappings(t *testing.T) {
 }
 
 // The identity provider deletes a group and recreates it without an externalId. The mapping remembers the group's name,
-// so a single request can switch it to the new group.
+// so a single request can point the mapping to the new group.
 func TestMappings_switchToRecreatedGroup(t *testing.T) {
 	p := newProvisionedOrg(t, 2)
 	old := p.createGroup("IT", p.users)
@@ -275,8 +275,8 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	}
 }
 
-// A mapping is rejected if its group name and group ID refer to different groups. Otherwise, when a user edited only
-// the name, the ID would silently take precedence.
+// A mapping is rejected if its group name and group ID refer to different groups. Without this check, the ID would
+// silently override a name that the user had edited.
 func TestMappings_rejectMismatchedGroupNameAndID(t *testing.T) {
 	p := newProvisionedOrg(t, 2)
 	p.createGroup("Interns", p.users[:1])

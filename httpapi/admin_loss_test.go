@@ -6,7 +6,7 @@ import (
 )
 
 // When the identity provider removes access, the change is listed as a loss. The access can be restored, and the
-// restore can be ended later. SCIM keeps returning the data that the identity provider sent.
+// restored access can be removed again later. SCIM keeps returning the data that the identity provider sent.
 func TestLosses_canBeRestoredAndRestoreCanBeUndone(t *testing.T) {
 	p := newProvisionedOrg(t, 0)
 	env := p.adminEnv

@@ -51,8 +51,8 @@ func TestSettings_canBeReadAndUpdated(t *testing.T) {
 		http.StatusPreconditionFailed, "")
 }
 
-// A PUT leaves omitted fields unchanged, whether or not it includes a version. To clear a field, the request must set
-// it explicitly.
+// A PUT request leaves omitted fields unchanged, with or without a version. To clear a field, the request must set the
+// field explicitly.
 func TestSettings_putKeepsOmittedFields(t *testing.T) {
 	env := newAdminEnv(t)
 	settings := env.mustDo(http.StatusOK, adminRequest{

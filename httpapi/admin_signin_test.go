@@ -96,7 +96,7 @@ func TestConnectionRequests_progressFromDraftToActive(t *testing.T) {
 	}
 	step(f.owner, "activate", `{}`, http.StatusConflict)
 	submitted := step(f.owner, "submit", `{}`, http.StatusOK)
-	step(f.owner, "submit", `{}`, http.StatusConflict) // replayed
+	step(f.owner, "submit", `{}`, http.StatusConflict) // repeating the step fails
 	queue := env.mustDo(http.StatusOK,
 		adminRequest{method: "GET", path: "/api/v1/connection-requests?state=submitted"})["connection_requests"].([]any)
 	if !slices.ContainsFunc(queue, func(r any) bool { return r.(map[string]any)["id"] == created["id"] }) {
@@ -405,7 +405,7 @@ func TestConnections_includesCertificateURL(t *testing.T) {
 	}
 }
 
-// A user who was created just in time at sign-in is listed like any other user.
+// A user who was created by just-in-time provisioning is listed like any other user.
 func TestUsers_listsJustInTimeUsers(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

@@ -34,7 +34,7 @@ func TestSignInLog_appliesFiltersAndChecksPermissions(t *testing.T) {
 	}
 	all := list("")
 	successful := len(all) - 2
-	newest := all[1] // rows that one command added are listed in reverse order
+	newest := all[1] // rows from the same command are listed in reverse order
 	delete(newest, "id")
 	at := newest["at"]
 	delete(newest, "at")

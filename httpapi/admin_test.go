@@ -206,8 +206,8 @@ func TestConnections(t *testing.T) {
 	env.wantProblem(adminRequest{method: "GET", path: connPath}, http.StatusNotFound, "")
 }
 
-// operatorRequests returns requests to routes that require the operator token, with a valid body for each route that
-// needs one.
+// operatorRequests returns requests for the routes that require the operator token. Each request has a valid body if
+// the route needs one.
 func operatorRequests(organization string) []adminRequest {
 	return []adminRequest{
 		{method: "POST", path: organizationsPath, body: `{"slug":"other","name":"x"}`},
@@ -343,8 +343,8 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 	}
 }
 
-// An operation that takes no body rejects requests that include one. If it ignored the body, it might do something that
-// the caller did not intend.
+// If an operation takes no body, a request with a body is rejected. Ignoring the body could have effects that the
+// caller did not intend.
 func TestAdmin_rejectsUnexpectedBody(t *testing.T) {
 	env := newAdminEnv(t)
 	requests := []adminRequest{

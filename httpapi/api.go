@@ -12,7 +12,7 @@ import (
 	"domicile/internal/api"
 )
 
-// apiRoutes returns a route for each API operation that requires a permission, and one for the OpenAPI document.
+// apiRoutes returns the routes for the OpenAPI document and for all API operations that require a permission.
 // Operations on the signed-in user's own data are registered next to their handlers.
 func (srv *server) apiRoutes() []route {
 	routes := []route{selfServiceRoute(api.Do.Meta.GetOpenAPI.Spec, srv.getOpenAPI)}

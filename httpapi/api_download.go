@@ -18,7 +18,7 @@ import (
 // fits in the connection's buffers.
 const streamWriteTimeout = time.Minute
 
-// sendDownload streams download to the client as it is generated.
+// sendDownload streams a download to the client while the content is being generated.
 func (srv *server) sendDownload(c *gin.Context, media string, download *api.Download) error {
 	if strings.HasPrefix(media, "text/") {
 		media += "; charset=utf-8"
@@ -62,7 +62,7 @@ func startStream(c *gin.Context, contentType string) (streamWriter, error) {
 	return streamWriter{c.Writer, http.NewResponseController(c.Writer)}, nil
 }
 
-// clearReadDeadline lets a request run longer than the server's read timeout, which would otherwise cancel the
+// clearReadDeadline lets a request run longer than the server's read timeout. Without it, the timeout would cancel the
 // request's context.
 func clearReadDeadline(c *gin.Context) error {
 	if err := http.NewResponseController(c.Writer).SetReadDeadline(time.Time{}); err != nil {

@@ -28,8 +28,8 @@ var feedOperations = []string{
 
 const mediaStream = "text/event-stream"
 
-// eventsHandler returns a handler that streams server-sent events if the client accepts them. Otherwise it falls back
-// to the page handler, which returns a single page of events.
+// eventsHandler returns a handler that streams server-sent events if the client accepts them. Otherwise it calls the
+// given handler, which returns a single page of events.
 func (srv *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi.Handler {
 	list := api.Operation[api.EventQuery, api.Events]{Spec: r.Spec}
 	return func(c *gin.Context) error {

@@ -15,13 +15,13 @@ import (
 
 var (
 	classApps = &routeClass{name: "apps", protocol: protocolOAuth, maxBody: 64 << 10, timeout: 20 * time.Second}
-	// classVerify is the route class for forward authentication, which a reverse proxy calls for every request that it
-	// receives. The request body is not read.
+	// classVerify is the route class for forward authentication. A reverse proxy calls these routes for every request
+	// that it receives. The request body is not read.
 	classVerify = &routeClass{name: "verify", protocol: protocolOAuth, maxBody: 0}
 )
 
-// appRoutes returns the routes for applications: the OpenID Connect provider and the forward authentication endpoint
-// for reverse proxies.
+// appRoutes returns the routes that applications use. They include the OpenID Connect endpoints and the forward
+// authentication endpoint for reverse proxies.
 func (srv *server) appRoutes() []route {
 	if srv.Apps == nil {
 		return nil

@@ -12,13 +12,13 @@ import (
 	"domicile/oidc/apps"
 )
 
-// fieldUnknown is a query parameter of the sign-in page. It makes the page report that the application requested an
-// organization that is not in this region.
+// fieldUnknown is a query parameter of the sign-in page. If it is set, the page explains that the requested
+// organization is not in this region.
 const fieldUnknown = "unknown"
 
-// signInURL returns a URL that starts a sign-in for the target e. After the sign-in, the browser continues to returnTo.
-// The URL is always one of our own, even if no page is shown, so that the sign-in rate limits apply and cookies are set
-// on the right host.
+// signInURL returns a URL that starts a sign-in for the given target. After the sign-in, the browser continues to
+// returnTo. The URL always points to this service, even if no page will be shown. This ensures that the sign-in rate
+// limits apply and that cookies are set on the right host.
 func (srv *server) signInURL(e apps.SignInTarget, returnTo string) string {
 	path, query := pathLogin, url.Values{"return_to": {returnTo}}
 	switch {
@@ -39,8 +39,8 @@ func (srv *server) signInURL(e apps.SignInTarget, returnTo string) string {
 	return path + "?" + query.Encode()
 }
 
-// renderAccountChooser asks the user which account to continue with. Each choice is a link that contains a sealed
-// request. The link to stay with the current account works only for the user who is currently signed in.
+// renderAccountChooser asks the user to choose an account. Each choice is a link that contains a sealed request. The
+// link that keeps the current account works only for the user who is currently signed in.
 func (srv *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResult) error {
 	returnTo := srv.resumeURL(c, next.Request)
 	principal, err := srv.currentUser(c)
@@ -69,9 +69,9 @@ func (srv *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResul
 	return srv.render(c, http.StatusOK, page)
 }
 
-// appSignInURL returns the application URL that restarts a sign-in in another region. The application is the one whose
-// request is pending at returnTo. It must send a new request, because the other region cannot read the pending one. The
-// result is "" if no request is pending or the application has no such URL.
+// appSignInURL returns the URL at which an application restarts a sign-in in another region. The returnTo URL
+// identifies the application's pending request. The other region cannot read that request, so the application must send
+// a new one. The result is "" if no request is pending or the application has no such URL.
 func (srv *server) appSignInURL(c *gin.Context, region directory.Region, returnTo string) string {
 	id, _ := srv.pendingApplication(c, returnTo)
 	if id == "" {

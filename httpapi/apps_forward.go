@@ -17,7 +17,7 @@ import (
 )
 
 // verifyRoutes returns the routes that reverse proxies call to authenticate a request. Proxies use either GET or the
-// method of the original request, and Envoy appends the original path to ours.
+// method of the original request. Envoy also appends the original path to the route's path.
 func (srv *server) verifyRoutes() []route {
 	var routes []route
 	for _, method := range []string{
@@ -71,7 +71,7 @@ func (srv *server) handleVerify(c *gin.Context) error {
 func (srv *server) writeSignInRequired(c *gin.Context) error {
 	start := srv.Apps.StartURL()
 	if rest := strings.TrimPrefix(c.Request.URL.RequestURI(), apps.PathVerify); strings.HasPrefix(rest, "/") {
-		start += "?rd=" + url.QueryEscape(oidc.SanitizeReturnTo(rest)) // the proxy appended the original path to ours
+		start += "?rd=" + url.QueryEscape(oidc.SanitizeReturnTo(rest)) // the proxy appended the original path to this route's path
 	}
 	h := c.Writer.Header()
 	h.Set(apps.HeaderStart, start)
@@ -84,8 +84,8 @@ func (srv *server) writeSignInRequired(c *gin.Context) error {
 	return nil
 }
 
-// startProxySignIn handles GET /auth/start. It redirects to the target in the rd parameter, after a sign-in if one is
-// needed. The target is either a local path or an application URL.
+// startProxySignIn handles GET /auth/start. It signs the user in if necessary, and then redirects to the target in the
+// rd parameter. The target is either a local path or an application URL.
 func (srv *server) startProxySignIn(c *gin.Context) error {
 	target, err := srv.safeReturnURL(c, parseRedirectTarget(c.Request.URL.RawQuery))
 	if err == nil {
@@ -112,7 +112,8 @@ func toReturnPath(target string) string {
 	return apps.PathStart + "?to=" + base64.RawURLEncoding.EncodeToString([]byte(target))
 }
 
-// safeReturnURL returns address if it is a local path or belongs to a registered application. Otherwise it returns "/".
+// safeReturnURL returns the given URL if it is a local path or belongs to a registered application. Otherwise it
+// returns "/".
 func (srv *server) safeReturnURL(c *gin.Context, address string) (string, error) {
 	if strings.HasPrefix(address, "/") {
 		return oidc.SanitizeReturnTo(address), nil

@@ -72,7 +72,7 @@ func TestForwardAuth_identifiesUserForEveryMethod(t *testing.T) {
 	}
 }
 
-// A break-glass session gives no access to an application, through either forward auth or OpenID Connect.
+// A break-glass session cannot access applications. This applies to both forward auth and OpenID Connect.
 func TestForwardAuth_rejectsBreakGlassSession(t *testing.T) {
 	env := newAppEnv(t, false)
 	env.setBreakGlass("fire@acme.example")
@@ -159,8 +159,7 @@ func TestAttack50_forwardAuthIgnoresSpoofedInput(t *testing.T) {
 	env.checkHeadersBehindProxy()
 }
 
-// checkSpoofedCookies checks that the session token is accepted only in a cookie with the exact name of the session
-// cookie.
+// checkSpoofedCookies checks that the session token is ignored unless the cookie name matches exactly.
 func (env *appEnv) checkSpoofedCookies() {
 	env.testEnv.t.Helper()
 	b := env.newSignedInBrowser(appUserEmail)
@@ -181,8 +180,8 @@ func (env *appEnv) checkSpoofedCookies() {
 	}
 }
 
-// checkHeadersBehindProxy checks which headers reach an application that is behind a proxy. The proxy copies our
-// identity headers, like the proxies in deploy/examples.
+// checkHeadersBehindProxy checks which headers an application receives through a proxy. Like the proxies in
+// deploy/examples, the test proxy copies our identity headers.
 func (env *appEnv) checkHeadersBehindProxy() {
 	env.testEnv.t.Helper()
 	var received http.Header

@@ -142,7 +142,7 @@ func (env *appEnv) obtainCode(b *oidctest.Browser, pairs ...string) string {
 	return code
 }
 
-// tokenRequestForm returns the form of a valid token request. The name-value pairs override its parameters.
+// tokenRequestForm returns the form values for a valid token request. The name-value pairs override individual values.
 func tokenRequestForm(code string, pairs ...string) url.Values {
 	return withOverrides(url.Values{
 		"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {shopCallback}, "code_verifier": {shopVerifier},

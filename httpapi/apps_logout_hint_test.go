@@ -11,7 +11,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// openAnonymousLogoutPage sends a logout request, checks that the confirmation page does not identify the user, and
+// openAnonymousLogoutPage sends a logout request and checks that the confirmation page does not identify the user. It
 // returns the page's hidden form fields.
 func (env *appEnv) openAnonymousLogoutPage(b *oidctest.Browser, hint string) url.Values {
 	env.testEnv.t.Helper()
@@ -70,7 +70,7 @@ func TestApps_logoutKeepsAnotherUsersSession(t *testing.T) {
 	env.addProvisionedUser("sam", "sam@acme.example")
 	sam := env.newSignedInBrowser("sam@acme.example")
 	form := env.openAnonymousLogoutPage(sam, hint)
-	for range 2 { // a double click
+	for range 2 { // simulate a double click
 		env.wantPostLogoutRedirect(env.do(sam, http.MethodPost, apps.PathLogout, form))
 		env.wantSignedIn(phone, false)
 		env.wantSignedIn(sam, true)

@@ -98,8 +98,9 @@ func TestApps_confirmedLogoutContinuesAtIdP(t *testing.T) {
 	}
 }
 
-// The browser is redirected to the application even if the identity provider omits our state parameter. There is no
-// redirect if the state belongs to another logout, or if the cookie is forged or left over from an earlier logout.
+// The browser is redirected to the application even if the identity provider omits our state parameter. It is not
+// redirected if the state belongs to another logout. The same applies if the cookie is forged or left over from an
+// earlier logout.
 func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 	t.Run("no state", func(t *testing.T) {
 		env, b, hint := newAppLogoutEnv(t)
@@ -142,8 +143,8 @@ func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 	})
 }
 
-// The browser is redirected directly to the application if the identity provider has no logout endpoint or is
-// unreachable, or if the return URL is too long for a cookie.
+// The logout skips the identity provider and redirects straight to the application in three cases: the identity
+// provider has no logout endpoint, it is unreachable, or the return URL is too long for a cookie.
 func TestApps_logoutSkipsUnavailableProvider(t *testing.T) {
 	wantDirectRedirect := func(env *appEnv, b *oidctest.Browser, hint string) {
 		t.Helper()

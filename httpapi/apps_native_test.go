@@ -29,8 +29,8 @@ func (env *appEnv) registerNative() {
 	}})
 }
 
-// A native application can sign in a user with the unmodified go-oidc and oauth2 libraries, even if it accepts only
-// RS256. It can refresh tokens on either node until the user is deactivated.
+// A native application can sign in a user with the unmodified go-oidc and oauth2 libraries, even if the application
+// accepts only RS256. It can refresh tokens on either node until the user is deactivated.
 func TestApps_nativeClientSignsInAndRefreshes(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
@@ -77,8 +77,8 @@ func TestApps_nativeClientSignsInAndRefreshes(t *testing.T) {
 	}
 }
 
-// Once a native application is registered, the Content Security Policy allows forms to redirect to it. No page may
-// contain a link that a browser cannot follow.
+// Once a native application is registered, the Content Security Policy allows forms to redirect to that application.
+// All links on the pages must still work in a browser.
 func TestApps_nativeClientRelaxesFormActionPolicy(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)

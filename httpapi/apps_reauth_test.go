@@ -47,8 +47,8 @@ func (env *appEnv) startSignInReturningTo(b *oidctest.Browser, returnTo string) 
 	return mustParseURL(env.testEnv.t, idpURL)
 }
 
-// signInAndResume signs in at the identity provider, resumes the pending authorization request at returnTo, and returns
-// the response.
+// signInAndResume signs in at the identity provider and then opens returnTo to resume the pending authorization
+// request. It returns the response.
 func (env *appEnv) signInAndResume(b *oidctest.Browser, idpURL *url.URL, returnTo string) reply {
 	env.testEnv.t.Helper()
 	resp := env.get(b, env.authenticateAtIdP(b, idpURL.String(), appUserEmail))
@@ -152,8 +152,8 @@ func TestApps_reusesSessionWithinMaxAge(t *testing.T) {
 	}
 }
 
-// A user may remove the reauthentication requirement from a URL, a form or the request to the identity provider. The
-// user then still gets a session, but the application gets no authorization code for that session.
+// A user could strip the reauthentication requirement from a URL, a form or the request to the identity provider. The
+// sign-in then still opens a session, but the application gets no authorization code.
 func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 	for name, test := range map[string]struct {
 		fault oidctest.Fault
@@ -198,8 +198,8 @@ func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 	}
 }
 
-// If the identity provider does not return auth_time, we force reauthentication with prompt=login. For a max_age
-// request, this takes a second round trip, but never a third.
+// If the identity provider does not return auth_time, we force reauthentication with prompt=login. A max_age request
+// then takes two round trips, but never more.
 func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 	t.Run("prompt=login", func(t *testing.T) {
 		env := newAppEnv(t, false)

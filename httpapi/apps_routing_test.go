@@ -70,7 +70,7 @@ func (tn *tenant) wantIdPRedirect(a reply) url.Values {
 	return mustParseURL(tn.env.t, location).Query()
 }
 
-// signInAndFollow follows the response's redirect to the identity provider and signs in the user there. It then follows
+// signInAndFollow follows the redirect to the identity provider and signs in there as the given user. It then follows
 // redirects within our own site.
 func (env *appEnv) signInAndFollow(b *oidctest.Browser, a reply, email string) reply {
 	env.testEnv.t.Helper()
@@ -143,8 +143,8 @@ func TestDirectSignIn_skipsSignInPage(t *testing.T) {
 	}
 }
 
-// The organization parameter may match two organizations. The order of precedence is ID, then reference ID, then slug
-// or domain.
+// If the organization parameter matches several organizations, an ID takes precedence over a reference ID. A reference
+// ID takes precedence over a slug or domain.
 func TestDirectSignIn_resolvesOrganizationByPrecedence(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
@@ -227,8 +227,8 @@ func TestDirectSignIn_keepsRequestIfConnectionIsDisabled(t *testing.T) {
 	}
 }
 
-// If a browser returns from the identity provider without a session, it is not sent back again. This prevents a
-// redirect loop.
+// If a browser returns from the identity provider without a session, it is not redirected there a second time. This
+// prevents a redirect loop.
 func TestDirectSignIn_redirectsOnlyOnceWithoutSession(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
@@ -260,7 +260,7 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 
 	a := env.clickLink(b, page, "Sign in as "+colleagueEmail)
 	if query := env.wantIdPRedirect(a); query.Get("login_hint") != colleagueEmail || query.Get("prompt") != "login" {
-		// without prompt=login, the IdP would return Rosa
+		// without prompt=login, the IdP would reuse the current user's session
 		t.Errorf("the identity provider received %v", query)
 	}
 	env.wantCodeFor(env.signInAndFollow(b, a, colleagueEmail), colleagueEmail)
@@ -339,7 +339,7 @@ func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 		}
 		env.checkRecentAuthTime(env.appCallbackParams(env.signInAndFollow(b, a, "bob@sub.example")).Get("code"))
 	}
-	// the other account may belong to any organization
+	// with prompt=select_account, the sign-in page is shown, because the user may choose an account in any organization
 	env.wantPageContaining(env.requestAuthorization(b, "prompt", "select_account"), "Work email")
 }
 
@@ -388,7 +388,8 @@ func TestRegion_switchesThroughApplication(t *testing.T) {
 	env.wantPageContaining(env.get(b, "/login/acme?return_to="+url.QueryEscape(returnTo)), `href="`+shopLoginEU+`"`)
 }
 
-// If an organization has moved, its users get a link to the application. The link specifies the new region.
+// If an organization has moved, its users see a link that restarts the sign-in through the application in the new
+// region.
 func TestRegion_linksMovedOrganizationToNewRegion(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)

@@ -23,9 +23,9 @@ const (
 	fieldConfirm = "confirm"
 	resumePath   = apps.PathAuthorize + "?" + fieldResume + "="
 
-	// requestCookie is the name prefix of the cookies that hold an application's request in the v0.2 format. In that
-	// format, the URL contains only a short name for the cookie. The format is still needed during an upgrade from
-	// v0.2, when a browser may reach both old and new nodes.
+	// requestCookie is the prefix for cookie names in the v0.2 format. That format stores an application's request in a
+	// cookie, and puts only a short cookie name in the URL. It is still needed during an upgrade from v0.2, when a
+	// browser may reach both old and new nodes.
 	requestCookie  = "domicile_request_"
 	maxRequestName = 16
 
@@ -85,8 +85,8 @@ func (srv *server) resumeURL(c *gin.Context, request string) string {
 	return resumePath + name
 }
 
-// pendingRequest returns the sealed authorization request that the resume parameter refers to. The parameter usually
-// contains the request itself. In the v0.2 format, it names the cookie that holds the request.
+// pendingRequest returns the sealed authorization request for a resume parameter. The parameter usually contains the
+// request itself. In the v0.2 format, it contains the name of a cookie that holds the request.
 func (srv *server) pendingRequest(c *gin.Context, text string) string {
 	if len(text) > maxRequestName {
 		return text
@@ -118,8 +118,8 @@ func redirectExternal(c *gin.Context, location string) error {
 	return nil
 }
 
-// handleAppError sends an error to the application's redirect URI if that URI has been validated. Otherwise it shows
-// the error to the user (RFC 6749 §4.1.2.1).
+// handleAppError reports an error to the application, provided that its redirect URI has been validated. Otherwise the
+// error is shown to the user (RFC 6749 §4.1.2.1).
 func (srv *server) handleAppError(c *gin.Context, err error) error {
 	authErr, ok := errors.AsType[*authserver.Error](err)
 	if !ok {
@@ -144,8 +144,8 @@ func (srv *server) handleAppError(c *gin.Context, err error) error {
 	})
 }
 
-// getAppLogout handles GET /oidc/logout. It ends the session if the request includes an ID token of that session, and
-// otherwise asks the user to confirm.
+// getAppLogout handles GET /oidc/logout. If the request includes an ID token for the session, the session ends
+// immediately. Otherwise the user is asked to confirm.
 func (srv *server) getAppLogout(c *gin.Context) error {
 	values, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if err != nil {
@@ -161,7 +161,7 @@ func (srv *server) getAppLogout(c *gin.Context) error {
 		return srv.signOut(c, logout)
 	}
 	if !logout.OtherSession {
-		_, _ = srv.currentUser(c) // selects the brand of the page
+		_, _ = srv.currentUser(c) // called only to select the page's brand
 	}
 	page := ui.LeaveApplication{
 		Frame:       srv.frame("Sign out"),

@@ -272,8 +272,8 @@ func TestApps_deactivationRevokesAccessToken(t *testing.T) {
 	}
 }
 
-// If an error occurs before the application and its redirect URI are validated, the user sees a page with a fixed
-// message. Later errors are sent to the application.
+// Errors are sent to the application only after the application and its redirect URI have been validated. Until then,
+// the user sees a page with a fixed error message.
 func TestApps_showsErrorPageUntilRedirectURIIsValidated(t *testing.T) {
 	env := newAppEnv(t, false)
 	b := env.newSignedInBrowser(appUserEmail)
@@ -378,7 +378,7 @@ func TestApps_logoutRequiresHintOrConfirmation(t *testing.T) {
 	}
 }
 
-// An application that caches the key set for the maximum allowed time never receives a signature that it cannot verify.
+// An application can verify every signature, even if it caches the key set for the maximum allowed time.
 func TestApps_publishesNewKeyBeforeUsingIt(t *testing.T) {
 	env := newAppEnv(t, false)
 	ctx, provider, _ := env.newStandardClient(oauth2.AuthStyleInParams)

@@ -24,15 +24,15 @@ func (tn *tenant) linkedSubjects(user directory.ResourceID) (subjects []string) 
 	return subjects
 }
 
-// signInViaOrgLink starts a sign-in on the organization's own page, authenticates at its identity provider as login,
-// and returns the response to the callback.
+// signInViaOrgLink starts a sign-in on the organization's own page and authenticates at the identity provider with the
+// given login name. It returns the response to the callback.
 func (tn *tenant) signInViaOrgLink(b *oidctest.Browser, login string) reply {
 	tn.env.t.Helper()
 	idpURL, _ := tn.env.startOrgSignIn(b, tn.slug)
 	return tn.env.get(b, tn.env.authenticateAtIdP(b, idpURL.String(), login))
 }
 
-// sessionUserID returns the ID of the user who is signed in to the browser.
+// sessionUserID returns the ID of the browser's signed-in user.
 func (e *testEnv) sessionUserID(b *oidctest.Browser) directory.ResourceID {
 	e.t.Helper()
 	_, who := e.session(b)
@@ -131,8 +131,8 @@ func TestAttack30_accountCannotBePreHijacked(t *testing.T) {
 	})
 }
 
-// A user who was deactivated or deleted through SCIM cannot come back by signing in, even if just-in-time provisioning
-// is enabled.
+// If a user was deactivated or deleted through SCIM, signing in does not restore the user, even with just-in-time
+// provisioning enabled.
 func TestAttack33_justInTimeDoesNotRestoreRemovedUsers(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

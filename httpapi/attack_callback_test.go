@@ -27,13 +27,13 @@ func (tn *tenant) countTokenAndUserinfoCalls() int {
 	return tn.provider.Count(oidctest.EndpointToken) + tn.provider.Count(oidctest.EndpointUserinfo)
 }
 
-// The organizations acme and evil use the shared redirect URI. A victim starts a sign-in with evil, whose authorization
-// endpoint forwards the victim to acme's identity provider with acme's client ID. Acme's identity provider returns a
-// code and identifies itself in the iss parameter. The sign-in was started with a different issuer, so the code must
-// not be sent to evil or anywhere else.
+// Two organizations, "acme" and "evil", use the shared redirect URI. A victim starts a sign-in with "evil". Its
+// authorization endpoint forwards the victim to acme's identity provider, using acme's client ID. That identity
+// provider returns a code and identifies itself in the iss parameter. The sign-in was started with a different issuer,
+// so the code must not be sent to "evil" or anywhere else.
 func TestAttack15_mixUpAtSharedRedirectURIFails(t *testing.T) {
 	for name, test := range map[string]struct {
-		advertisedIss bool // whether evil advertised the iss parameter when its connection was created
+		advertisedIss bool // whether the malicious provider advertised the iss parameter when its connection was created
 		faults        []oidctest.Fault
 	}{
 		"evil advertises iss":        {true, nil},
@@ -131,8 +131,8 @@ func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
 	}
 }
 
-// cloneBrowser returns a new browser with a copy of b's cookies. It lets a test reuse cookies that a refused sign-in
-// would delete.
+// cloneBrowser returns a new browser with a copy of the given browser's cookies. A test can use the copy to resend
+// cookies that a refused sign-in has deleted.
 func (e *testEnv) cloneBrowser(b *oidctest.Browser) *oidctest.Browser {
 	clone := e.browser()
 	clone.SetCookies(e.serverURL(), e.cookies(b, ""))
@@ -145,8 +145,7 @@ func (e *testEnv) plantCookie(b *oidctest.Browser, name, value string) {
 }
 
 // The attacker starts a sign-in and obtains its cookie, callback URL and code. The attacker then plants some of these
-// in the victim's browser. In every case, the victim either is signed in to their own account or is not signed in at
-// all.
+// in the victim's browser. The victim must end up either in their own account or signed out.
 func TestAttack46_plantedTransactionCannotHijackSignIn(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

@@ -29,8 +29,8 @@ var idpCalls = []idpCall{
 	{"userinfo", "/userinfo", "userinfo_endpoint", oidc.ReasonUserinfo},
 }
 
-// wantSignInFailure runs a sign-in and checks that it fails for the given reason. No session may be created, and the
-// page must show a generic message that contains none of the secrets.
+// wantSignInFailure runs a sign-in and checks that it fails for the given reason and creates no session. The page must
+// show a generic message and none of the given secrets.
 func (m *maliciousIdP) wantSignInFailure(want oidc.Reason, secrets ...string) {
 	m.testEnv.t.Helper()
 	b := m.browser()
@@ -104,9 +104,9 @@ func (m *maliciousIdP) prepareAttempt() {
 	}
 }
 
-// DNS rebinding points the host name of a working identity provider to an internal address. This happens either before
-// the sign-in or after one of the identity provider's responses. The node must resolve and check the name again for
-// every network connection.
+// The attacker uses DNS rebinding to point a working identity provider's host name to an internal address. This happens
+// either before the sign-in or after one of the identity provider's responses. The node must resolve and check the name
+// again for every network connection.
 func TestAttack40_rebindingDuringSignInIsBlocked(t *testing.T) {
 	m := newMaliciousIdP(t)
 	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {
@@ -144,8 +144,8 @@ func (c idpCall) previousPath() string {
 	return path
 }
 
-// A valid issuer's discovery document lists an internal address as an endpoint. The node must not connect to that
-// address. Each endpoint is tested.
+// The discovery document of a valid issuer lists an endpoint with an internal address. The node must not connect to
+// that address. The test is repeated for each endpoint.
 func TestAttack38_internalURLsInDiscoveryDocumentAreBlocked(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	m.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
@@ -186,7 +186,8 @@ func TestAttack39_redirectToInternalAddressIsNotFollowed(t *testing.T) {
 	})
 }
 
-// An owner registers a valid issuer whose discovery URL redirects to an internal address.
+// An owner registers a valid issuer whose discovery URL redirects to an internal address. The node must not follow the
+// redirect.
 func TestAttack39_redirectDuringRegistrationIsNotFollowed(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	env := newAdminEnv(t)
@@ -222,8 +223,8 @@ func (m *maliciousIdP) invalidCertificates(t *testing.T) map[string]tls.Certific
 	}
 }
 
-// An identity provider's endpoint presents an invalid certificate. The node must not send it a request, so that neither
-// a code nor the client secret can leak. Each endpoint is tested.
+// An identity provider's endpoint presents an invalid certificate. The node must not send a request to that endpoint,
+// because the request could leak a code or the client secret. The test is repeated for each endpoint.
 func TestAttack58_invalidCertificateIsRejectedAtEachEndpoint(t *testing.T) {
 	m := newMaliciousIdP(t)
 	certs := m.invalidCertificates(t)

@@ -29,7 +29,7 @@ func (h *hostRewriter) RoundTrip(r *http.Request) (*http.Response, error) {
 	return h.next.RoundTrip(r)
 }
 
-// useHostRewriter replaces the nodes with new ones that send their requests to identity providers through d.
+// useHostRewriter replaces the nodes with new ones that use h for all requests to identity providers.
 func (e *testEnv) useHostRewriter(h *hostRewriter) {
 	e.t.Helper()
 	outbound := *e.parts.Providers.HTTP()
@@ -38,8 +38,8 @@ func (e *testEnv) useHostRewriter(h *hostRewriter) {
 	e.replaceNodes(2)
 }
 
-// knownIdPEnv is a test region whose fake identity provider uses the host name of a real one, such as Google or Entra
-// ID.
+// knownIdPEnv is a test region with a fake identity provider that uses a real provider's host name, such as that of
+// Google or Entra ID.
 type knownIdPEnv struct {
 	*testEnv
 	*tenant

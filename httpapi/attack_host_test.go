@@ -35,8 +35,8 @@ var forgedHeaderSets = map[string]map[string]string{
 	},
 }
 
-// doWithForgedHeaders sends a request with the browser's cookies and the given headers. It bypasses the browser, which
-// would select cookies by the forged Host header.
+// doWithForgedHeaders sends a request with the browser's cookies and the given headers. It does not send the request
+// through the browser, because the browser would select cookies by the forged Host header.
 func (e *testEnv) doWithForgedHeaders(
 	b *oidctest.Browser, method, target string, form url.Values, headers map[string]string,
 ) reply {
@@ -75,8 +75,9 @@ func (e *testEnv) checkNoForgedHost(a reply, what string) {
 	}
 }
 
-// Headers from the client must affect neither URLs nor the client address. URLs are built from the configuration. The
-// client address comes from the network connection, or is the last address that a trusted proxy forwards.
+// A client must not be able to change generated URLs or its own address by sending headers. URLs are built from the
+// configuration. The client address comes from the network connection. Behind a trusted proxy, it is the last forwarded
+// address.
 func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
 	for setup, proxies := range map[string][]netip.Prefix{
 		"directly":               nil,
@@ -104,8 +105,8 @@ func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
 	}
 }
 
-// checkFlowWithForgedHeaders signs in, fetches several pages and documents, and signs out, sending the given headers
-// with each request. The session must record clientIP as its address.
+// checkFlowWithForgedHeaders signs in, fetches several pages and documents, and signs out. Every request includes the
+// given headers. The session must record clientIP as its address.
 func (env *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientIP string) {
 	e := env.testEnv
 	e.t.Helper()

@@ -18,8 +18,8 @@ import (
 	"domicile/oidc"
 )
 
-// tokenForger is a node's HTTP transport that simulates a compromised token endpoint. It returns a forged ID token for
-// any code. It passes all other requests to the identity provider, and records when keys are fetched.
+// tokenForger is an HTTP transport that simulates a compromised token endpoint. It returns a forged ID token for any
+// code. It passes all other requests to the identity provider, and records the time of each key fetch.
 type tokenForger struct {
 	next     http.RoundTripper
 	now      func() time.Time

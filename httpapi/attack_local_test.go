@@ -12,9 +12,9 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// Break-glass sign-in is available even while the identity provider works, because an outage cannot be detected from
-// outside. To limit abuse, a break-glass session has limited permissions, expires after an hour, and leaves an audit
-// trail that the user cannot erase.
+// Break-glass sign-in is available even while the identity provider works, because we cannot reliably detect an outage.
+// To limit abuse, a break-glass session has few permissions, expires after an hour, and leaves an audit trail that the
+// user cannot erase.
 func TestAttack55_breakGlassSessionIsLimitedAndAudited(t *testing.T) {
 	const breakGlassEmail = "spare@globex.example"
 	e := newLocalEnv(t).testEnv
@@ -48,7 +48,7 @@ func TestAttack55_breakGlassSessionIsLimitedAndAudited(t *testing.T) {
 	}
 	checkSSOWorks()
 
-	// Neither a guessed recovery code nor the first factor alone opens a session.
+	// A guessed recovery code must not open a session. The first factor alone must not open one either.
 	b := env.browser()
 	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{
 		"email": {breakGlassEmail}, "recovery": {"AAAAA-AAAAA-AAAAA-AAAAA"},
@@ -99,8 +99,8 @@ func TestAttack55_breakGlassSessionIsLimitedAndAudited(t *testing.T) {
 	}
 }
 
-// checkBreakGlassPermissions checks that a break-glass session can access what is needed to repair sign-in, but none of
-// the organization's other data.
+// checkBreakGlassPermissions checks that a break-glass session can access only the data that is needed to repair
+// sign-in.
 func (env *localEnv) checkBreakGlassPermissions(b *oidctest.Browser) {
 	env.testEnv.t.Helper()
 	base := "/api/v1/organizations/" + string(env.id)

@@ -91,7 +91,8 @@ func (tl *trapListener) checkNoConnections(t *testing.T) {
 	}
 }
 
-// internalHosts returns hosts that no legitimate identity provider would use, each with the listener's port.
+// internalHosts returns internal addresses that no legitimate identity provider would use. Each address includes the
+// listener's port.
 func (tl *trapListener) internalHosts() []string {
 	var hosts []string
 	for _, host := range []string{
@@ -306,7 +307,7 @@ func newTestCA(t *testing.T) *testCA {
 	return c
 }
 
-// issue returns a certificate for host that is valid from 15 minutes before to 15 minutes after the given time.
+// issue returns a certificate for the host. The certificate is valid for 15 minutes before and after the given time.
 func (c *testCA) issue(t *testing.T, host string, around time.Time) tls.Certificate {
 	t.Helper()
 	key := newECDSAKey(t)

@@ -12,8 +12,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// checkSecurityHeaders checks that a page's headers forbid framing and prevent injected content from running. If
-// allowScripts is true, the policy must allow our own scripts.
+// checkSecurityHeaders checks that a page's headers forbid embedding it in a frame, and prevent injected content from
+// running. If allowScripts is true, the policy must allow our own scripts.
 func (e *testEnv) checkSecurityHeaders(a reply, what string, allowScripts bool) {
 	e.t.Helper()
 	policy := map[string]string{}

@@ -137,7 +137,7 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 }
 
 // An IdP-initiated sign-in ends on one of our pages even if the request specifies a malicious target. The request may
-// come from the identity provider or from an attacker who poses as it.
+// come from the identity provider or from an attacker who impersonates it.
 func TestAttack53_maliciousTargetLinkIsIgnored(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -215,9 +215,9 @@ func parseURLOrEmpty(address string) *url.URL {
 	return u
 }
 
-// probe calls the try function and returns the fingerprint of the response. The result includes the number of ledger
-// writes and identity provider requests that the call caused. If two probes cause the same work, their timing reveals
-// nothing.
+// probe calls the given function and returns the fingerprint of the response. The result includes the number of ledger
+// writes and identity provider requests. Two probes with equal results did the same work, so an attacker cannot tell
+// them apart by timing.
 func (e *testEnv) probe(tn *tenant, try func() reply) string {
 	e.t.Helper()
 	seq := e.ledger.FSM.View().Seq()
@@ -258,8 +258,8 @@ func enumerationEmails() []string {
 	}
 }
 
-// No page or form reveals to an outsider whether a user exists, is deactivated or was deleted. Nor do they reveal that
-// an organization exists if it has no enabled connection.
+// Pages and forms must not reveal whether a user exists, is deactivated or was deleted. They must also hide the
+// existence of organizations that have no enabled connection.
 func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	e, acme := newEnumerationEnv(t)
 	dormant := e.addTenant("dormant", "dormant.example")
@@ -325,7 +325,8 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	}
 }
 
-// If we refuse a user whom the identity provider has authenticated, the response must not reveal which users exist.
+// If the identity provider authenticates a user but we refuse the sign-in, the response must not reveal which users
+// exist.
 func TestAttack54_refusalsAreIndistinguishable(t *testing.T) {
 	e, acme := newEnumerationEnv(t)
 	for _, justInTime := range []bool{false, true} {

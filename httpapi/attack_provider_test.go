@@ -26,18 +26,18 @@ func (e *testEnv) startOrgSignIn(b *oidctest.Browser, slug string) (*url.URL, ur
 	return u, u.Query()
 }
 
-// rewriteQuery returns u with its query parameters overridden by the name-value pairs. An empty value removes a
-// parameter.
+// rewriteQuery sets the given name-value pairs in the query of u and returns the resulting URL. An empty value removes
+// a parameter.
 func rewriteQuery(u *url.URL, pairs ...string) string {
 	changed := *u
 	changed.RawQuery = withOverrides(u.Query(), pairs...).Encode()
 	return changed.String()
 }
 
-// The organization evil forwards a victim from its authorization endpoint to acme's identity provider. It uses the code
-// challenge and nonce of a sign-in that the attacker started. Acme's identity provider does not send the iss parameter,
-// so the code could end up at evil's token endpoint. The attack fails because acme's identity provider never redirects
-// to evil's redirect URI.
+// A malicious organization, "evil", forwards a victim from its authorization endpoint to acme's identity provider. The
+// forwarded request uses the code challenge and nonce of a sign-in that the attacker started. Acme's identity provider
+// does not send the iss parameter, so the code could end up at the attacker's token endpoint. The attack fails because
+// acme's identity provider does not accept the redirect URI of "evil".
 func TestAttack16_mixUpWithoutIssuerFails(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -48,7 +48,7 @@ func TestAttack16_mixUpWithoutIssuerFails(t *testing.T) {
 		Lasting: []oidctest.Fault{oidctest.DiscoveryForeign, oidctest.IssNotSupported}, Foreign: acme.provider.Issuer(),
 	})
 	victim, attacker := e.browser(), e.browser()
-	e.signIn(victim, "alice@acme.example") // so that acme's provider asks for no password
+	e.signIn(victim, "alice@acme.example") // sign in first, so that acme's provider does not ask for a password
 	acme.provider.ResetRequests()
 	own, attackerQuery := e.startOrgSignIn(attacker, "acme")
 	lured, victimQuery := e.startOrgSignIn(victim, "evil")
@@ -64,7 +64,7 @@ func TestAttack16_mixUpWithoutIssuerFails(t *testing.T) {
 		}
 	}
 	// With acme's own redirect URI, the identity provider does issue a code. But the code arrives at acme's callback,
-	// which cannot complete a sign-in that was started with evil.
+	// which cannot complete a sign-in that was started with "evil".
 	page := e.get(victim, rewriteQuery(own, "state", victimQuery.Get("state")))
 	code := mustParseURL(t, page.header.Get("Location"))
 	if page.status != http.StatusSeeOther || !strings.HasPrefix(code.Path, "/signin-oidc/"+string(acme.connection)) {
@@ -78,9 +78,9 @@ func TestAttack16_mixUpWithoutIssuerFails(t *testing.T) {
 	}
 }
 
-// Using the shared redirect URI is risky if the identity provider does not send the iss parameter. Both the owner who
-// requests it and the operator get a warning. The operator must explicitly trust the identity provider before the
-// connection can be activated.
+// Using the shared redirect URI is risky if the identity provider does not send the iss parameter. Both the requesting
+// owner and the operator get a warning. The operator must explicitly trust the identity provider before the connection
+// can be activated.
 func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
@@ -145,8 +145,8 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 	}
 }
 
-// An identity provider that uses the shared redirect URI advertises the iss parameter at first, and later stops
-// advertising it. The parameter must still be required.
+// An identity provider uses the shared redirect URI and advertises the iss parameter. If it later stops advertising the
+// parameter, the parameter must still be required.
 func TestAttack16_issStaysRequiredAtSharedRedirectURI(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -228,8 +228,8 @@ func entraIssuer(tenant string) string {
 	return "https://login.microsoftonline.com/" + tenant + "/v2.0"
 }
 
-// All Entra ID tenants share the same host and keys, and their administrators can give users any email address. Here, a
-// user of tenant B has the email address of a user of tenant A.
+// All Entra ID tenants share the same host and keys, and their administrators can give users any email address. In this
+// test, a user in tenant B has the same email address as a user in tenant A.
 func TestAttack25_otherEntraTenantCannotImpersonateUser(t *testing.T) {
 	p := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
 	victim := p.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
@@ -260,7 +260,7 @@ func TestAttack25_otherEntraTenantCannotImpersonateUser(t *testing.T) {
 }
 
 // A low-privileged administrator of tenant A assigns a colleague's email address to another account. If the colleague
-// has signed in before, the address no longer gives access to the colleague's account.
+// has signed in before, that other account cannot sign in as the colleague.
 func TestAttack25_reassignedEmailCannotTakeOverAccount(t *testing.T) {
 	p := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
 	p.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.IssNotSupported}})

@@ -72,8 +72,8 @@ func TestAttack45_returnURLsCannotRedirectToOtherOrigins(t *testing.T) {
 	}
 }
 
-// checkStaysOnOrigin opens an accepted URL, which need not exist, and checks that any further redirects stay on our
-// origin.
+// checkStaysOnOrigin opens an accepted URL and checks that any further redirects stay on our origin. The URL does not
+// have to lead to an existing page.
 func (e *testEnv) checkStaysOnOrigin(b *oidctest.Browser, base *url.URL, target string) {
 	e.t.Helper()
 	for range 3 {

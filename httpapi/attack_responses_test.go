@@ -35,7 +35,7 @@ func writeRepeated(w io.Writer, text string, times int) {
 	}
 }
 
-// chunk is 64 KiB of padding. A thousand chunks exceed the size of any legitimate document.
+// chunk is 64 KiB of padding. A thousand chunks are larger than any legitimate document.
 var chunk = strings.Repeat("x", 64<<10)
 
 func abusiveResponses() []abusiveResponse {
@@ -74,7 +74,7 @@ func abusiveResponses() []abusiveResponse {
 			for r.Context().Err() == nil {
 				writeRepeated(w, "x", 1)
 				_ = http.NewResponseController(w).Flush()
-				time.Sleep(10 * time.Millisecond) // this delay is the attack
+				time.Sleep(10 * time.Millisecond) // respond slowly on purpose
 			}
 		}},
 	}
@@ -86,13 +86,13 @@ func blockUntilDisconnect(r *http.Request) {
 	<-r.Context().Done()
 }
 
-// meteredTransport is a node's outbound transport. For requests to one URL path, it counts the response bytes that are
-// read. Those requests use a separate transport, so that they can have shorter timeouts than in production.
+// meteredTransport is an outbound transport that counts the response bytes read from one URL path. Requests to that
+// path use a separate transport, so that they can have shorter timeouts than in production.
 type meteredTransport struct {
 	normal, forPath http.RoundTripper
 
 	path      atomic.Pointer[string]
-	bytesRead atomic.Int64 // total for all responses from path
+	bytesRead atomic.Int64 // total for all responses from the metered path
 }
 
 func (m *meteredTransport) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -42,7 +42,7 @@ func TestAuthz_enforcesRoles(t *testing.T) {
 	asAnn("GET", f.path+"/scim-tokens", "", http.StatusForbidden)
 }
 
-// The last owner cannot be removed, because only the operator could assign a new one.
+// The last owner cannot be removed, because only the operator could then assign a new owner.
 func TestAuthz_protectsLastOwner(t *testing.T) {
 	env := newAdminEnv(t)
 	created := env.mustDo(http.StatusCreated, adminRequest{

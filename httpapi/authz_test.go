@@ -19,7 +19,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// orgFixture is a test organization. It has one resource of each kind that is addressed by ID, and a session for each
+// orgFixture is a test organization. It has one sample of every resource type that has an ID, and a session for each
 // kind of user.
 type orgFixture struct {
 	env        *adminEnv
@@ -156,8 +156,8 @@ func bodyFor(r *openapi.Route) string {
 
 func isReadRoute(r *openapi.Route) bool { return r.Method == http.MethodGet }
 
-// This test calls every API route as each kind of caller other than an owner of the organization. Rejected requests
-// must never reach the ledger.
+// This test calls every API route as every kind of caller except an owner of the organization. Rejected requests must
+// never reach the ledger.
 func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
 	env := newAdminEnv(t)
 	mine := env.newOrgFixture("mine")
@@ -242,7 +242,7 @@ func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
 	}
 }
 
-// An owner puts the ID of another organization's resource into a path under their own organization. Every route must
+// An owner requests another organization's resource, using a path under the owner's own organization. Every route must
 // respond with 404.
 func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 	env := newAdminEnv(t)
@@ -333,8 +333,8 @@ func TestAuthz_auditLogRecordsCaller(t *testing.T) {
 	}
 }
 
-// An owner may change some fields of the organization, and a break-glass session may change none. The test fails if it
-// does not list every field.
+// An owner may change some of the organization's fields, and a break-glass session may change none. Every field must be
+// listed in this test.
 func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

@@ -11,25 +11,24 @@ import (
 	"domicile/internal/ui"
 )
 
-// A page shows an organization's brand if the user named that organization in the request or is signed in to it. The
-// brand is never selected by looking up a user's email address, because that would reveal which organization the user
-// belongs to.
+// A page shows an organization's brand if the request names that organization or the user is signed in to it. The brand
+// is never selected by looking up a user's email address, because that would reveal which organization the user belongs
+// to.
 const (
 	keyBrandOrganization   = "about"   // context key for the organization that the handler selected
 	keySessionOrganization = "session" // context key for the organization of the signed-in user
 
-	// brandCookie identifies the organization on the two pages that have no other way to determine it: the code entry
-	// page and the signed-out page.
+	// brandCookie tells the code entry page and the signed-out page which organization's brand to show. These pages
+	// have no other way to find out.
 	brandCookie = "domicile_brand"
 	brandMaxAge = 15 * time.Minute
 )
 
-// setBrandOrganization selects the organization whose brand the response shows. name is any name that brand.Finder
+// setBrandOrganization selects which organization's brand to show in the response. It takes any name that brand.Finder
 // accepts, or "" for no organization.
 func setBrandOrganization(c *gin.Context, name string) { c.Set(keyBrandOrganization, name) }
 
-// brandOrganization returns the name of the organization whose brand the response should show, or "" if the
-// organization is unknown.
+// brandOrganization returns the name of the organization to use for branding, or "" if the organization is unknown.
 func (srv *server) brandOrganization(c *gin.Context) string {
 	if name, ok := c.Get(keyBrandOrganization); ok {
 		return name.(string)
@@ -44,7 +43,7 @@ func (srv *server) brandOrganization(c *gin.Context) string {
 	return cmp.Or(named, c.GetString(keySessionOrganization))
 }
 
-// applyBrand returns page with the brand of the request's organization.
+// applyBrand applies the brand of the request's organization to a page and returns the result.
 func (srv *server) applyBrand(c *gin.Context, page ui.Page) ui.Page {
 	if login, ok := page.(ui.Login); ok { // the general sign-in page has no slug and shows no organization's brand
 		setBrandOrganization(c, login.Slug)

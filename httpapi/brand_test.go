@@ -27,8 +27,8 @@ func (tn *tenant) setBrand() {
 	tn.propose(&command.PutBrand{BrandFields: directory.BrandFields{Name: brandName, Color: "#7a1fa2", Logo: brandLogo}})
 }
 
-// wantBrand checks the brand of a page. If want is true, the page must show the brand that setBrand configured.
-// Otherwise it must show no part of that brand.
+// wantBrand checks a page's branding. If want is true, the page must show the brand that setBrand configured. Otherwise
+// the page must not show any part of that brand.
 func wantBrand(t *testing.T, what string, page reply, want bool) {
 	t.Helper()
 	for _, part := range []string{"Harbour &lt;Cloud&gt;", "/logo.", "/brand."} {

@@ -26,13 +26,13 @@ const (
 
 	languageCookie = "language"
 	languageMaxAge = 365 * 24 * time.Hour
-	flashCookie    = "said" // holds the result message of a form until the next page shows it
+	flashCookie    = "said" // carries a form's result message to the next page
 	flashMaxAge    = time.Minute
 	createdCookie  = "made" // holds the digest of the last form that created a secret
 	createdMaxAge  = 24 * time.Hour
 )
 
-// consoleRoutes returns the routes of the console. Each page's forms are posted to the page's own URL.
+// consoleRoutes returns the console's routes. Forms are posted to the URL of the page that contains them.
 func (srv *server) consoleRoutes() []route {
 	routes := []route{
 		{http.MethodGet, pathConsole, classSignIn, srv.openConsole, nil},
@@ -76,8 +76,8 @@ func (srv *server) managementLinks(ctx context.Context, principal oidc.Principal
 	return links, err
 }
 
-// callerOrganization returns the caller and the caller's organization, which is nil if the caller acts on the whole
-// region. If the browser has both a session and a link cookie, the session takes precedence.
+// callerOrganization returns the caller and the caller's organization. The organization is nil for a region-wide
+// caller. If the browser has both a session and a link cookie, the session takes precedence.
 func (srv *server) callerOrganization(c *gin.Context) (*directory.Organization, api.Caller, error) {
 	caller, err := srv.authenticateCaller(c, func(api.Caller) bool { return false })
 	if err != nil || caller.Organization == "" {
@@ -272,8 +272,8 @@ func (srv *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 	}
 }
 
-// lastCreateForm returns the digest of the last form that created a secret. Such a secret is shown only once. If the
-// same form is submitted again, the user has reloaded the page.
+// lastCreateForm returns the digest of the last form that created a secret. The digest is used to detect page reloads,
+// which submit the same form again. A secret is shown only once.
 func (srv *server) lastCreateForm(c *gin.Context) string {
 	return cookieValue(c.Request, srv.cookieName(createdCookie))
 }
@@ -290,7 +290,7 @@ var correctableKinds = []directory.Kind{
 	directory.KindTooLarge,
 }
 
-// withLayout adds the console's layout, such as the title, menu and caller, to the content of a page.
+// withLayout wraps a page's content in the console layout, which includes the title, the menu and the current caller.
 func (srv *server) withLayout(
 	c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request, content ui.Console,
 ) ui.Console {

@@ -55,8 +55,8 @@ func (tn *tenant) submitConsoleForm(b *oidctest.Browser, path string, form url.V
 	return got
 }
 
-// Submitting a connection's form without edits has no effect. This holds even if the organization's settings change
-// before the resulting connection request is activated.
+// Submitting a connection's form without edits creates a connection request that changes nothing. This holds even if
+// the organization's settings change before that request is activated.
 func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	page := "/console/acme/connect/generic?connection=" + string(tn.connection)
@@ -168,8 +168,8 @@ func TestConsole_hidesBreakGlassStatusFromSetupLinks(t *testing.T) {
 }
 
 // The warning about a rejected client secret stays until the secret is replaced. If the most recent sign-in was
-// refused, the overview shows a red status and the reason. The overview also reports when the operator has requested
-// changes.
+// refused, the overview shows a red status and the reason. The overview also shows a warning if the operator has
+// returned a request after a review.
 func TestConsole_warningsStayUntilResolved(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	const secretWarning, red = "rejects the new", `<span class="dot bad">`
@@ -210,8 +210,8 @@ func TestConsole_warningsStayUntilResolved(t *testing.T) {
 	tn.checkConsolePage(b, "", []string{"The operator has requested changes to your request for Head office."}, nil)
 }
 
-// An owner can test and disable a connection from the connection list. Before disabling it, the console shows who would
-// no longer be able to sign in.
+// An owner can test and disable a connection from the connection list. Before the connection is disabled, the console
+// shows who would be locked out.
 func TestConsole_confirmsBeforeDisablingConnection(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	tn.addProvisionedUser("bob", "bob@acme.example")
@@ -289,8 +289,8 @@ func TestConsole_connectionFormShowsAllErrors(t *testing.T) {
 }
 
 // A connection without domains covers all of the organization's domains. The form for a second connection therefore
-// does not prefill any domain, so submitting it unchanged reroutes no users. The page then reports that the new
-// connection is unused.
+// does not prefill a domain, so that submitting the defaults does not move any users to the new connection. The page
+// then reports that the new connection is unused.
 func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	form := defaultFormValues(t, reply{body: e.get(b, "/console/acme/connect/generic").body}, "create")
@@ -307,8 +307,8 @@ func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
 	tn.checkConsolePage(b, "/sign-in", []string{"all verified domains that no other connection uses"}, nil)
 }
 
-// If a connection has a pending change request, the console links to that request. Submitting a form that was opened
-// before the request shows an error page with the same link.
+// If a connection has a pending change request, the console links to that request. A user may have opened the form
+// before the request was created. Submitting that form shows an error page with the same link.
 func TestConsole_linksToPendingConnectionChange(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	page := "/connect/generic?connection=" + string(tn.connection)

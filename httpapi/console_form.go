@@ -11,9 +11,9 @@ import (
 	"domicile/internal/ui"
 )
 
-// mergeConcurrentEdits merges a submitted form with changes that others have made since the page was loaded. Fields
-// that the user did not edit keep their current values. If the user and someone else changed the same field, it returns
-// a conflict error. The page then shows both values, and resubmitting the form overwrites the other change.
+// mergeConcurrentEdits merges a submitted form with any changes that other users have made since the page was loaded.
+// Fields that the user did not edit keep their current values. If both sides changed the same field, the result is a
+// conflict error. The page then shows both values, and resubmitting the form overwrites the other user's change.
 func (srv *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request) error {
 	current := *req
 	current.Form = nil
@@ -86,8 +86,8 @@ func (srv *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *p
 		srv.withLayout(c, all, page, req, ui.Console{File: page.File, Typed: req.Form, Data: data}))
 }
 
-// restoreFormSecrets fills in the secrets that the user entered in an earlier, rejected submission of the form. Newly
-// entered secrets take precedence.
+// restoreFormSecrets fills in the secrets from an earlier submission of the form that was rejected. Newly entered
+// secrets take precedence.
 func (srv *server) restoreFormSecrets(c *gin.Context, req *pages.Request) {
 	for _, entry := range req.Form[ui.FieldKept] {
 		field, sealed, _ := strings.Cut(entry, " ")

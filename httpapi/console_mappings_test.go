@@ -27,7 +27,7 @@ func hiddenFields(page string) url.Values {
 	return values
 }
 
-// withFormValues returns a copy of form with the given name-value pairs set.
+// withFormValues copies a form and sets the given name-value pairs in the copy.
 func withFormValues(form url.Values, fields ...string) url.Values {
 	filled := maps.Clone(form)
 	for i := 0; i < len(fields); i += 2 {
@@ -109,8 +109,8 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 	}
 }
 
-// A preview evaluates every user, which takes seconds in a large organization. A review therefore runs only one
-// preview, and saving runs only one more to check that the review is still accurate.
+// A preview evaluates every user, which takes seconds in a large organization. The review step therefore runs only one
+// preview. Saving runs one more, to check that the review is still accurate.
 func TestConsole_mappingsArePreviewedOncePerRequest(t *testing.T) {
 	env := newAdminEnv(t)
 	var previews atomic.Int32
@@ -136,7 +136,8 @@ func TestConsole_mappingsArePreviewedOncePerRequest(t *testing.T) {
 	submitWithOnePreview("/rules/review", withFormValues(draft, "do", "apply", "losing", "1"), "Previous versions")
 }
 
-// A form can hold hundreds of group mappings. When it is shown again, it has every row except the removed ones.
+// A form can hold hundreds of group mappings. When the form is redisplayed, it contains all rows except those that the
+// user removed.
 func TestConsole_formHoldsManyMappings(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

@@ -102,7 +102,7 @@ func TestConsole_confirmsIrreversibleActions(t *testing.T) {
 	}
 }
 
-// A selected expiry date is the last valid day, and every page shows that same date.
+// The expiry date that the user selects is the last day of validity. Every page shows that same date.
 func TestConsole_showsExpiryDateAsEntered(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

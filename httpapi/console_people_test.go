@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// A team administrator finds the team on the home page and can add members by email address. The rest of the console is
-// forbidden.
+// A team administrator sees a link to the team on the home page, and can add members by email address. All other
+// console pages are forbidden.
 func TestConsole_teamAdministratorManagesOnlyOwnTeam(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

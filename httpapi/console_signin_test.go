@@ -13,9 +13,9 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// An owner requests a connection, using the redirect URI from the setup guide, and tests the connection before it is
-// activated. The test sign-in shows who would be signed in. Only the owner's browser sees the result, and nothing is
-// written to the ledger.
+// An owner requests a connection with the redirect URI from the setup guide. The owner then tests the connection before
+// it is activated. The test sign-in shows who would be signed in. Only the owner's browser sees the result, and nothing
+// is written to the ledger.
 func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
 	e := newTestEnv(t, false)
 	tn := e.addTenant("acme", "acme.example")
@@ -116,7 +116,7 @@ func TestConsole_managesDirectorySync(t *testing.T) {
 			t.Errorf("%s: %d\n%s", c.do, got.status, got.body)
 		}
 	}
-	// Saving a settings form keeps the settings that are not part of that form.
+	// Saving one settings form does not change the settings on other forms.
 	send("/settings", url.Values{"do": {"save"}, "sign_in.session_lifetime": {"3600"}})
 	send("/settings", url.Values{"do": {"save"}, "phone.may_change": {"false", "true"}, "phone.must_confirm": {"false"}})
 	got := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path})
@@ -125,7 +125,7 @@ func TestConsole_managesDirectorySync(t *testing.T) {
 	}
 }
 
-// A break-glass address is usable only once it has a passkey or recovery codes. The console shows the owner which
+// A break-glass address cannot be used until it has a passkey or recovery codes. The console shows the owner which
 // addresses are ready.
 func TestConsole_showsBreakGlassReadiness(t *testing.T) {
 	env := newAdminEnv(t)

@@ -21,8 +21,8 @@ type consoleUser struct {
 	session string
 }
 
-// setUpConsoleUsers returns a signed-in user for each level of authority. It also makes the regular member an
-// administrator of a team.
+// setUpConsoleUsers returns a signed-in user for each privilege level. It also makes the regular member a team
+// administrator.
 func (f *orgFixture) setUpConsoleUsers() []consoleUser {
 	f.env.t.Helper()
 	admin := f.create("/users", `{"email":"admin@`+f.slug+`.example","role":"administrator"}`)
@@ -129,8 +129,8 @@ func (f *orgFixture) provisionUser(name string) string {
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+`","active":true}`)["id"].(string)
 }
 
-// putSCIMGroup creates or replaces a SCIM group so that it has exactly the given members. If replacing the group
-// records a loss, the loss ID is saved in e.params["loss"].
+// putSCIMGroup creates or replaces a SCIM group so that it has exactly the given members. If this causes a loss of
+// access, the loss ID is saved in f.params["loss"].
 func (f *orgFixture) putSCIMGroup(name string, members ...string) {
 	f.env.t.Helper()
 	list := []map[string]string{}
@@ -187,7 +187,7 @@ func TestConsole_rejectedFormKeepsInput(t *testing.T) {
 	}
 }
 
-// API errors are translated into the browser's language and keep their arguments.
+// API errors are translated into the browser's language. The values in the message are preserved.
 func TestConsole_translatesErrorsIntoGerman(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

@@ -15,8 +15,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// No role is preselected on a user's page. Making a user an owner, directly or by invitation, requires a confirmation
-// that names the user.
+// No role is preselected on a user's page. Assigning the owner role or inviting an owner requires confirmation. The
+// confirmation shows the user's name.
 func TestConsole_confirmsNewOwners(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
@@ -49,8 +49,8 @@ func TestConsole_confirmsNewOwners(t *testing.T) {
 	}
 }
 
-// The confirmation page for suspending an empty organization does not contradict itself. A secret's expiry date is
-// shown as it was entered, and is not converted to the user's time zone.
+// The confirmation page for suspending an organization is accurate even if the organization is empty. A secret's expiry
+// date is shown as it was entered, and is not converted to the user's time zone.
 func TestConsole_showsAccurateConfirmationAndExpiryDate(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
@@ -163,8 +163,8 @@ func TestConsole_searchesGroupsAndTeams(t *testing.T) {
 	}
 }
 
-// The holder of a setup link sees only the links and buttons that they may use. Lists include visible text that
-// explains the lock icon.
+// The holder of a setup link sees only the actions that the link allows. Lists include visible text that explains the
+// lock icon.
 func TestConsole_hidesForbiddenActionsAndExplainsLocks(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

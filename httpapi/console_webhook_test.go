@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// A webhook's page reports that the receiving application stopped the webhook, and has a button to restart it.
+// If the receiving application has stopped a webhook, the webhook's page says so and offers a restart button.
 func TestConsole_restartsWebhookStoppedByReceiver(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

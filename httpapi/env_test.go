@@ -32,9 +32,8 @@ import (
 // testIdentity identifies the region and the cluster of a testEnv's ledger.
 var testIdentity = state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}
 
-// testEnv is a region with two nodes that share an in-memory ledger and a single address. Like production, it uses
-// HTTPS except in development mode. Other test types, such as adminEnv and tenant, add helpers for a particular kind of
-// caller.
+// testEnv is a test region with two nodes that share an in-memory ledger and a single address. It uses HTTPS, except in
+// development mode. Other test types, such as adminEnv and tenant, add helpers for a particular kind of caller.
 type testEnv struct {
 	t           testing.TB
 	ledger      *fsmtest.Ledger
@@ -67,7 +66,7 @@ func newTestEnvWithLedger(t testing.TB, ledger *fsmtest.Ledger, dev bool) *testE
 		logs: &logBuffer{}, roots: x509.NewCertPool(),
 	}
 	e.server = httptest.NewUnstartedServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
-		i := e.activeNode.Load() // load this before reading w.nodes, because writers update w.nodes first
+		i := e.activeNode.Load() // load the index before reading e.nodes, because writers update e.nodes first
 		e.nodes[i].ServeHTTP(rw, r)
 	}))
 	if dev {
@@ -106,7 +105,7 @@ func (e *testEnv) setPublicURLs(url, login string) {
 	e.parts.Regions[0] = e.parts.Region
 }
 
-// replaceNodes replaces all nodes with n new ones, which are built from the current w.parts.
+// replaceNodes replaces all nodes with n new ones, which are built from the current e.parts.
 func (e *testEnv) replaceNodes(n int) {
 	e.nodes = nil
 	for range n {
@@ -115,8 +114,8 @@ func (e *testEnv) replaceNodes(n int) {
 	e.activeNode.Store(0)
 }
 
-// node is one node of a testEnv. It shares the ledger with the other nodes but has its own services, which are created
-// on first use.
+// node is a test server within a testEnv. It shares the ledger with the other nodes but has its own services, which are
+// created on first use.
 type node struct {
 	parts       services.Parts
 	rateLimited bool

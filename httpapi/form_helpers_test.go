@@ -21,9 +21,9 @@ func (f *orgFixture) openPage(path string) reply {
 	return got
 }
 
-// defaultFormValues returns the values that a browser would submit for an unedited form. The form is the one that has a
-// button for the given action. If several forms have that button, hiddenFields selects one of them by name-value pairs
-// of hidden fields.
+// defaultFormValues returns the values that a browser would submit for an unedited form. It uses the form that has a
+// button for the given action. If several forms match, it uses the one whose hidden fields have the given name-value
+// pairs.
 func defaultFormValues(t *testing.T, page reply, action string, hiddenFields ...string) url.Values {
 	t.Helper()
 	root, err := html.Parse(strings.NewReader(page.body))
@@ -51,8 +51,8 @@ func defaultFormValues(t *testing.T, page reply, action string, hiddenFields ...
 	return nil
 }
 
-// parseFormControls returns the values of a form's successful controls (HTML §4.10.21.4) and the actions of its
-// buttons.
+// parseFormControls returns the values that a browser would submit for a form (HTML §4.10.21.4). It also returns the
+// actions of the form's buttons.
 func parseFormControls(form *html.Node) (values url.Values, actions []string) {
 	values = url.Values{}
 	for node := range form.Descendants() {

@@ -134,8 +134,9 @@ func TestForms_keepInputAfterError(t *testing.T) {
 	}
 }
 
-// If group mappings are edited in two tabs, the second tab must not overwrite the first tab's additions. This holds
-// even if the mappings do not affect any user yet. An outdated review page must not overwrite them either.
+// If group mappings are edited in two tabs, the second tab must not overwrite mappings that were added in the first.
+// This holds even if those mappings do not affect any user yet. Submitting an outdated review page must not overwrite
+// them either.
 func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
@@ -191,8 +192,8 @@ func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 	}
 }
 
-// A single Save button stores every field on the settings page. Requiring single sign-on shows a confirmation page
-// first, and going back from that page keeps the input.
+// A single Save button stores every field on the settings page. If the user makes single sign-on mandatory, a
+// confirmation page is shown first. Going back from that page keeps the input.
 func TestSettingsForm_savesAllFieldsAfterConfirmation(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

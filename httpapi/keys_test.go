@@ -17,7 +17,7 @@ const (
 	formContentType = "application/x-www-form-urlencoded"
 )
 
-// linkPath returns the path of a newly created link's URL.
+// linkPath returns the URL path of a newly created link.
 func linkPath(t testing.TB, link map[string]any) string {
 	t.Helper()
 	path, ok := strings.CutPrefix(link["url"].(string), "https://us.example.com")
@@ -27,8 +27,8 @@ func linkPath(t testing.TB, link map[string]any) string {
 	return path
 }
 
-// followLink opens a link as a browser would, checks that it redirects to wantLocation, and returns the value of the
-// cookie that it sets.
+// followLink opens a link as a browser would, and checks that the response redirects to wantLocation. It returns the
+// value of the link cookie.
 func (env *adminEnv) followLink(method, path, wantLocation string) string {
 	env.t.Helper()
 	a := adminRequest{
@@ -50,7 +50,8 @@ func (env *adminEnv) followLink(method, path, wantLocation string) string {
 	return cookie.Value
 }
 
-// A console link works only once and in one browser, and only after the user clicks the button on its page.
+// A console link can be used only once, in a single browser. It is not consumed until the user clicks the button on the
+// link's page.
 func TestConsoleLink_worksOnce(t *testing.T) {
 	env := newAdminEnv(t)
 	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"})
@@ -133,7 +134,7 @@ func TestConsoleLink_concurrentRequestsUseItOnce(t *testing.T) {
 	}
 }
 
-// An API key works only for its own permissions and scope, and only until it is revoked.
+// An API key is limited to its permissions and scope, and stops working when it is revoked.
 func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
 	env := newAdminEnv(t)
 	mine := env.newOrgFixture("mine")
@@ -247,11 +248,11 @@ func TestAPIKeys_rejectInvalidRequests(t *testing.T) {
 	}
 }
 
-// yearsFromNow returns the time the given number of years from now, in RFC 3339 format.
+// yearsFromNow adds the given number of years to the current time, and returns the result in RFC 3339 format.
 func yearsFromNow(years int) string { return time.Now().AddDate(years, 0, 0).Format(time.RFC3339) }
 
-// This test calls every API route with one key for each permission. A key must be accepted if and only if it has the
-// required permission, either directly or through a broader one.
+// This test creates one API key for each permission, and calls every API route with each key. A key must be accepted if
+// and only if it has the required permission or a broader one.
 func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 	env := newAdminEnv(t)
 	var doc struct {

@@ -92,8 +92,8 @@ func checkLimited(t *testing.T, path string, got reply) {
 	}
 }
 
-// An owner has one rate limit for all operations that contact other hosts. That limit does not affect the operator or
-// other organizations.
+// All operations that contact other hosts share one rate limit for an organization's owner. That limit does not affect
+// the operator or other organizations.
 func TestAPI_limitsOutboundRequests(t *testing.T) {
 	env := newRateLimitedEnv(t)
 	mine, other := env.newOrgFixture("mine"), env.newOrgFixture("other")

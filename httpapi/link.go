@@ -10,7 +10,8 @@ import (
 	"domicile/internal/ui"
 )
 
-// linkCookieName returns the name of the cookie that authenticates a browser after it has opened a link.
+// linkCookieName returns the name of the cookie that is set by a setup link or console link. The cookie authenticates
+// the browser's later requests.
 func (srv *server) linkCookieName() string { return srv.cookieName("domicile_visit") }
 
 // getLink handles GET /enter/:secret. A setup link takes effect immediately. A console link works only once, so the

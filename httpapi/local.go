@@ -97,8 +97,8 @@ func (srv *server) startPasskeyPrompt(c *gin.Context, prompt local.Prompt) strin
 	return string(prompt.Options)
 }
 
-// parseForm checks that a form was submitted from our own origin, and parses it. If handled is true, the form was
-// rejected, and the caller must stop and return err.
+// parseForm checks that a form was submitted from our own origin, and parses the form. If the form is rejected, handled
+// is true, and the caller must return err immediately.
 func (srv *server) parseForm(c *gin.Context) (formValue func(string) string, handled bool, err error) {
 	if !srv.isSameOrigin(c.Request) {
 		return nil, true, srv.rejectCrossOriginForm(c)
@@ -157,8 +157,9 @@ func (srv *server) signInWithEmail(c *gin.Context) error {
 	})
 }
 
-// handleFirstStep calls submit with the sign-in form, and then redirects to the code entry page. The response is the
-// same whether or not a user matches the form. If the form is malformed, it is shown again with the given notice.
+// handleFirstStep handles the first step of a sign-in that requires an emailed code. It passes the form to the submit
+// function, and then redirects to the code entry page. The response does not reveal whether the user exists. A
+// malformed form is shown again with the given notice.
 func (srv *server) handleFirstStep(
 	c *gin.Context, p *localSignInPage, notice string, submit func(formValue func(string) string) (local.Cookie, error),
 ) error {
@@ -243,8 +244,8 @@ func (srv *server) finishLocalSignIn(c *gin.Context, done local.SignedIn, return
 	return srv.redirectAfterSignIn(c, returnTo)
 }
 
-// localRefusalClass returns the class of a local sign-in refusal. If err is nil or is not such a refusal, it returns
-// the zero value, ClassInternal.
+// localRefusalClass returns the class of a local sign-in refusal. For nil and for all other errors, it returns the zero
+// value, ClassInternal.
 func localRefusalClass(err error) local.Class {
 	if refusal, ok := errors.AsType[*local.Refusal](err); ok {
 		return refusal.Reason.Class()

@@ -12,7 +12,7 @@ import (
 
 const pathAddress = "/account/address"
 
-// emailChangeNotices holds the notices that explain why the root user's email address cannot be changed, keyed by reason.
+// emailChangeNotices maps refusal reasons to notices that explain why the root user's email address cannot be changed.
 var emailChangeNotices = map[local.Reason]string{
 	local.ReasonForm:           "This email address is not supported. It must contain exactly one @ followed by a domain, and use only ASCII characters.",
 	local.ReasonAddressTaken:   "This address already belongs to someone in your organization, or is a break-glass address. The root account needs its own address.",
@@ -74,8 +74,8 @@ func (srv *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue 
 	})
 }
 
-// confirmUndoEmailChange handles GET /account/address/:token, the undo link that is emailed to the previous address. It
-// shows a confirmation page but changes nothing, because email scanners also follow links.
+// confirmUndoEmailChange handles GET /account/address/:token. This undo link is emailed to the previous address. The
+// handler only shows a confirmation page, because email scanners also follow links.
 func (srv *server) confirmUndoEmailChange(c *gin.Context) error {
 	found, err := srv.Local.PreviewAddressUndo(c.Request.Context(), c.Param("token"))
 	if err != nil {

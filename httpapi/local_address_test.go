@@ -12,8 +12,8 @@ import (
 
 var undoLinkPattern = regexp.MustCompile(`(?m)^ +http\S+(/account/address/\S+)$`)
 
-// A founder changes the root account to a shared email address, so that the identity provider can provision the founder
-// under the old address. The old address receives a link that undoes the change.
+// A company's founder changes the root account's email address to a shared mailbox. This frees the founder's own
+// address for provisioning by the identity provider. The old address receives a link that undoes the change.
 func TestLocal_changesRootEmailAndUndoesIt(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()

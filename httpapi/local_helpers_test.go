@@ -77,7 +77,7 @@ func newLocalEnv(t *testing.T) *localEnv {
 	return env
 }
 
-// signInURL returns the URL of path on the origin of the sign-in page.
+// signInURL returns the absolute URL for a path on the sign-in host.
 func (env *localEnv) signInURL(path string) string { return env.origin() + path }
 
 func (env *localEnv) getPage(b *oidctest.Browser, path string) reply {
@@ -115,8 +115,8 @@ func (env *localEnv) passkeyOptions(page reply) []byte {
 	return []byte(html.UnescapeString(match[1]))
 }
 
-// extractFromEmail checks that exactly one email was sent and that it went to the given address. It returns the first
-// submatch of pattern in that email.
+// extractFromEmail checks that exactly one email was sent, and that it went to the given address. It matches the
+// pattern against that email and returns the first submatch.
 func (env *localEnv) extractFromEmail(to string, pattern *regexp.Regexp) string {
 	env.testEnv.t.Helper()
 	emails := env.takeEmails()
@@ -212,7 +212,7 @@ func (env *localEnv) wantSignedOut(b *oidctest.Browser) {
 	}
 }
 
-// findSetCookie returns the cookie with the given name that the response sets, or nil if there is none.
+// findSetCookie returns the named cookie from the response, or nil if the response does not set it.
 func findSetCookie(a reply, name string) *http.Cookie {
 	cookies := (&http.Response{Header: a.header}).Cookies()
 	if i := slices.IndexFunc(cookies, func(c *http.Cookie) bool { return c.Name == name }); i >= 0 {

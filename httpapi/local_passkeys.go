@@ -19,7 +19,7 @@ const (
 	pathKeys  = "/account/keys"
 )
 
-// reauthenticateURL starts a new sign-in and then returns to the passkeys page.
+// reauthenticateURL is the URL of a sign-in that returns to the passkeys page.
 var reauthenticateURL = pathLocal + "?return_to=" + url.QueryEscape(pathKeys)
 
 // requireUser returns the signed-in user. If there is none, it writes a response and sets handled to true.

@@ -27,15 +27,15 @@ const (
 )
 
 // renderLocalRefusal renders the page for a refused local sign-in or credential change. The page shows a reference ID
-// and a fixed message that depends on the class of the refusal. It also links to the path in back, where the user can
-// start over and then continue to returnTo.
+// and a fixed message for the class of the refusal. The back argument is the path where the user can start over. After
+// a successful retry, the user continues to returnTo.
 func (srv *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo string) error {
 	refusal, ok := errors.AsType[*local.Refusal](err)
 	if !ok {
 		return err
 	}
 	telemetry.EventFrom(c.Request.Context()).SetError(string(refusal.Reason))
-	if refusal.Reason == local.ReasonReplayed && srv.isSignedIn(c) { // a double click or the Back button
+	if refusal.Reason == local.ReasonReplayed && srv.isSignedIn(c) { // the user double-clicked or pressed Back
 		return redirect(c, oidc.SanitizeReturnTo(returnTo))
 	}
 	response := refusals.LocalPage(refusal)

@@ -229,7 +229,7 @@ func TestAttack55_challengesCannotBeReused(t *testing.T) {
 		t.Fatal(err)
 	}
 	form := url.Values{"response": {string(response)}}
-	// no challenge
+	// this browser has no challenge cookie
 	env.wantPage(env.post(env.browser(), "/login/local/passkey", form), http.StatusBadRequest, "Cookies are required")
 	other := env.browser()
 	env.getPage(other, "/login/local")
@@ -237,7 +237,7 @@ func TestAttack55_challengesCannotBeReused(t *testing.T) {
 	env.wantPage(env.post(other, "/login/local/passkey", form), http.StatusForbidden, "not valid, or no longer valid")
 	env.wantSignedOut(other)
 
-	// Present the challenge in the cookie for a different purpose.
+	// Send the challenge in a cookie that is meant for a different purpose.
 	u, _ := url.Parse(env.origin())
 	planted := env.browser()
 	for _, cookie := range b.Cookies(u) {
@@ -394,7 +394,7 @@ func TestAttack55_removedBreakGlassAddressIsRefused(t *testing.T) {
 	env.wantSignedOut(b)
 }
 
-// A node that is cut off responds with 503. The logs contain no email addresses, codes or tokens.
+// A node that is cut off from the cluster responds with 503. The logs contain no email addresses, codes or tokens.
 func TestLocal_reportsOutageAndLogsNoSecrets(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()
@@ -495,8 +495,8 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 	}
 }
 
-// An owner can list the local credentials of the organization's users through the API and delete them. A deletion takes
-// effect immediately and affects only that address.
+// Through the API, an owner can list and delete the local credentials of users in the organization. A deletion takes
+// effect immediately and affects only one email address.
 func TestLocal_ownerListsAndDeletesCredentials(t *testing.T) {
 	env := newLocalEnv(t)
 	root := env.newAuthenticator()

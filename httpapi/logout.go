@@ -65,8 +65,8 @@ func (srv *server) confirmLogout(c *gin.Context) error {
 	}
 }
 
-// logout handles POST /logout. It ends the session on all nodes of the region. If the identity provider supports
-// logout, it then redirects there to end that session too.
+// logout handles POST /logout. It ends the session on all nodes in the region. If the identity provider supports
+// logout, the browser is then redirected there to end the IdP session too.
 func (srv *server) logout(c *gin.Context) error {
 	if !srv.isSameOrigin(c.Request) {
 		return srv.rejectCrossOriginForm(c)
@@ -79,7 +79,7 @@ func (srv *server) logout(c *gin.Context) error {
 func (srv *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 	var idpLogout oidc.LogoutRedirect
 	if session := srv.sessionToken(c.Request); session != "" { // without a session, there is no need to contact the cluster
-		_, _ = srv.currentUser(c) // selects the brand of the signed-out page
+		_, _ = srv.currentUser(c) // called only to select the brand of the signed-out page
 		srv.saveBrand(c)
 		var err error
 		idpLogout, err = srv.SignIn.SignOut(c.Request.Context(), session, cookieValue(c.Request, srv.SignIn.HintCookie()))
@@ -105,8 +105,8 @@ func (srv *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 	return nil
 }
 
-// setLogoutHint sets a cookie with the hint that the identity provider expects at logout. If this sign-in has no hint,
-// it deletes any cookie left by an earlier sign-in.
+// setLogoutHint stores the hint that the identity provider expects at logout in a cookie. If this sign-in has no hint,
+// any cookie from an earlier sign-in is deleted.
 func (srv *server) setLogoutHint(c *gin.Context, done oidc.SignedIn) {
 	name := srv.SignIn.HintCookie()
 	switch {
@@ -230,8 +230,8 @@ type logoutError struct {
 // Error implements error.
 func (e logoutError) Error() string { return e.code + ": " + e.detail }
 
-// revocationError returns the response to a failed revocation request. The specific reason that a token is invalid
-// appears only in the log.
+// revocationError returns the response to a failed revocation request. If the token is invalid, the specific reason is
+// logged but not sent to the client.
 func revocationError(reason oidc.Reason) logoutError {
 	switch reason {
 	case oidc.ReasonRequest:

@@ -52,8 +52,8 @@ func (tn *tenant) signInWithNewBrowser(email string) *oidctest.Browser {
 	return b
 }
 
-// wantSignedIn checks on every node whether the browser has a valid session, and fails the test unless the result
-// equals want.
+// wantSignedIn checks the browser's session on every node. The session must be valid if want is true, and invalid
+// otherwise.
 func (e *testEnv) wantSignedIn(b *oidctest.Browser, want bool) {
 	e.t.Helper()
 	for node := range e.nodes {
@@ -118,7 +118,7 @@ func wantJSONError(t *testing.T, a reply, status int, code string) {
 	}
 }
 
-// A browser without a session has nothing to end, so its logout succeeds even if the ledger is unavailable.
+// If the browser has no session, logout succeeds even while the ledger is unavailable.
 func TestLogout_withoutSessionNeedsNoLedger(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
@@ -132,8 +132,7 @@ func TestLogout_withoutSessionNeedsNoLedger(t *testing.T) {
 	}
 }
 
-// The subtests are named after the modules of the OpenID Foundation's back-channel logout test plan for relying
-// parties.
+// The subtests are named after modules in the OpenID Foundation's test plan for back-channel logout.
 func TestOIDF_passesBackchannelLogoutPlan(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	t.Run("oidcc-client-test-rp-backchannel-rpinitlogout", func(t *testing.T) {
@@ -176,8 +175,7 @@ func TestOIDF_passesBackchannelLogoutPlan(t *testing.T) {
 	}
 }
 
-// The subtests are named after the modules of the OpenID Foundation's test plans for RP-initiated and front-channel
-// logout.
+// The subtests are named after modules in the OpenID Foundation's test plans for RP-initiated and front-channel logout.
 func TestOIDF_passesRPInitiatedLogoutPlan(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	for module, change := range map[string]func(url.Values){
@@ -241,15 +239,15 @@ func mustParseURL(t testing.TB, address string) *url.URL {
 	return u
 }
 
-// frontchannelLogout sends the request that an iframe on the identity provider's logout page would send, without
+// frontchannelLogout simulates the request from an iframe on the identity provider's logout page. The request has no
 // cookies.
 func (e *testEnv) frontchannelLogout(tn *tenant, query url.Values) reply {
 	e.t.Helper()
 	return e.send(http.MethodGet, tn.connectionURL("/frontchannel-logout/")+"?"+query.Encode(), "", "")
 }
 
-// A logout token with a session ID ends that session. A token with only a subject ends all of the subject's sessions
-// that were opened through the connection. The request succeeds even if the token matches no session.
+// A logout token with a session ID ends that session. A token with only a subject ends all sessions that the subject
+// opened through the connection. The request succeeds even if the token matches no session.
 func TestBackchannelLogout_endsOnlyMatchingSessions(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	acme.addProvisionedUser("sub-bob", "bob@acme.example")
@@ -477,8 +475,8 @@ func TestRevocation_rejectsInvalidRequests(t *testing.T) {
 	e.wantSignedIn(b, true)
 }
 
-// The local session ends even if the identity provider does not support logout or is unreachable. It stays valid if the
-// node is cut off or the request comes from another site.
+// The local session ends even if the identity provider does not support logout or is unreachable. The session stays
+// valid if the node is cut off from the cluster, or if the request comes from another site.
 func TestLogout_endsLocalSessionIndependentlyOfIdP(t *testing.T) {
 	t.Run("no end_session_endpoint", func(t *testing.T) {
 		e := newTestEnv(t, false)

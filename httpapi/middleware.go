@@ -29,8 +29,8 @@ type routeHandler struct {
 	headers []header
 }
 
-// header is a response header that has a fixed value for a route. All responses share the value slice. This is safe
-// because the slice's capacity equals its length, so appending to it makes a copy.
+// header is a response header that is the same for all responses on a route. The responses share one slice of values.
+// This is safe because the slice's capacity equals its length, so appending to it makes a copy.
 type header struct {
 	name  string
 	value []string
@@ -121,7 +121,7 @@ func bearerToken(r *http.Request) (string, bool) {
 	return token, token != ""
 }
 
-// responseHeaders returns the fixed headers of all responses in a route class.
+// responseHeaders returns the headers that are set on every response in a route class.
 func (srv *server) responseHeaders(cl *routeClass) []header {
 	fixed := map[string]string{
 		"X-Content-Type-Options": "nosniff",

@@ -175,8 +175,8 @@ func TestNew_rejectsMissingDependencies(t *testing.T) {
 	}
 }
 
-// BenchmarkWalk measures the overhead of the middleware. It requests the public OpenAPI document, whose handler does
-// only a single write.
+// BenchmarkWalk measures the overhead of the middleware. It requests the public OpenAPI document, because that handler
+// does nothing but a single write.
 func BenchmarkWalk(b *testing.B) {
 	env := newAdminEnv(b)
 	req := httptest.NewRequest("GET", "/api/v1/openapi.json", nil)

@@ -12,9 +12,9 @@ import (
 	"domicile/internal/ui"
 )
 
-// withMovedCheck wraps the handler of a page on which users identify their organization. If the organization has moved,
-// the wrapper shows a link to the new location instead of the page. It does not redirect, because a redirect could send
-// the user's input or data from an identity provider to another region.
+// withMovedCheck wraps the handler for a page on which users identify their organization. If the organization has
+// moved, the wrapper shows a link to the new location instead of the page. It does not redirect, because that could
+// leak user input or identity provider data to another region.
 func (srv *server) withMovedCheck(next handler) handler {
 	return func(c *gin.Context) error {
 		if err := c.Request.ParseForm(); err != nil && c.Request.Method == http.MethodPost {

@@ -23,8 +23,8 @@ var (
 	classOAuth    = &routeClass{name: "oauth", protocol: protocolOAuth, maxBody: 64 << 10, timeout: 20 * time.Second}
 )
 
-// oauthRoutes returns the routes of the OAuth 2.0 authorization server, whose clients are identity providers. The
-// consent page uses the same route class as the sign-in pages.
+// oauthRoutes returns the routes of the OAuth 2.0 authorization server. Its clients are identity providers. The consent
+// page uses the same route class as the sign-in pages.
 func (srv *server) oauthRoutes() []route {
 	if srv.OAuth == nil {
 		return nil
@@ -142,8 +142,8 @@ func (srv *server) newConsentPage(q *oauth.ConsentRequest, notice string) ui.Con
 	return page
 }
 
-// handleConsentError sends an error to the client's redirect URI if that URI has been validated. Otherwise it shows the
-// error to the user (RFC 6749 §4.1.2.1).
+// handleConsentError reports an error to the client, provided that its redirect URI has been validated. Otherwise the
+// error is shown to the user (RFC 6749 §4.1.2.1).
 func (srv *server) handleConsentError(c *gin.Context, err error) error {
 	authErr, ok := errors.AsType[*authserver.Error](err)
 	if !ok {

@@ -12,7 +12,7 @@ import (
 	"domicile/internal/release"
 )
 
-// releasedContract returns the contract of the OpenAPI document that was saved for a release.
+// releasedContract returns the API contract of a release, based on the OpenAPI document that was saved for it.
 func releasedContract(t *testing.T, version string) contract {
 	t.Helper()
 	file := "testdata/openapi-" + version + ".json"
@@ -73,10 +73,10 @@ func TestOpenAPI_isBackwardCompatible(t *testing.T) {
 	}
 }
 
-// contract is a flattened form of an OpenAPI document, with one string for each fact about an operation.
+// contract is a flattened OpenAPI document. Each string in it states one fact about an operation.
 type contract struct {
 	schemas  map[string]contractSchema
-	provided map[string]bool   // such as "get /api/v1/members: response 200.members[].id is string"
+	provided map[string]bool   // facts that clients may rely on, such as "get /api/v1/members: response 200.members[].id is string"
 	required map[string]string // maps a required input, such as "post /api/v1/organizations: request.slug", to its parent
 }
 
@@ -137,7 +137,8 @@ func readContract(t *testing.T, text []byte) contract {
 	return c
 }
 
-// add records the facts that a schema defines for the value at the given location, and for all nested values.
+// add adds the facts from a schema and its nested schemas to the contract. The location identifies the value that the
+// schema describes.
 func (c contract) add(location string, schema contractSchema) {
 	if schema.Reference != "" {
 		schema = c.schemas[path.Base(schema.Reference)]

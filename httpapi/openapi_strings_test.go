@@ -116,8 +116,8 @@ func collectStrings(v any, out *[]string) {
 	}
 }
 
-// Every string field in a request body or query must declare its text kind. The common formats of each kind must be
-// normalized correctly.
+// Every string field in a request body or query must declare what kind of text it holds. For each kind, the common
+// input formats must be normalized correctly.
 func TestAPI_everyStringInputIsNormalized(t *testing.T) {
 	kinds := make(map[string]int)
 	for _, s := range allStringInputs(t) {

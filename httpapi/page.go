@@ -36,9 +36,10 @@ func (srv *server) formSchemes() []string {
 
 // pageCSP returns the Content Security Policy for a specific page.
 //
-// The redirects after a sign-in or sign-out form may end at a mobile or desktop application with a custom URL scheme.
-// If the region has such an application, the form-action directive is omitted, except on console pages. Listing every
-// scheme instead could exceed the header size limit, and would add no security, since "https:" is already allowed.
+// After a sign-in or sign-out form, the browser may be redirected to a mobile or desktop application with a custom URL
+// scheme. If the region has such an application, the form-action directive is omitted, except on console pages. The
+// alternative of listing every scheme could exceed the header size limit. It would also add no security, because
+// "https:" is already allowed.
 func (srv *server) pageCSP(c *gin.Context, page ui.Page) string {
 	policy := srv.defaultPageCSP()
 	if _, isConsole := page.(ui.Console); isConsole {
@@ -110,7 +111,7 @@ func (srv *server) isSameOrigin(r *http.Request) bool {
 		return true
 	}
 	u, err := url.Parse(origin)
-	return err == nil && u.Host == r.Host // the page was loaded from another of our host names, such as a node's own address
+	return err == nil && u.Host == r.Host // the page was loaded under an alternative host name, such as a node's own address
 }
 
 // loginOrigin returns the public origin (scheme, host and port) of the sign-in page.

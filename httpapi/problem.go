@@ -14,16 +14,16 @@ import (
 	"domicile/scim"
 )
 
-// httpError is an error that is ready to be written as a response. Except for cause, it contains only what the client
-// may see.
+// httpError is an error that is ready to be written as a response. All fields except cause are safe to show to the
+// client.
 type httpError struct {
 	status     int
-	kind       directory.Kind // 0 for errors of the HTTP layer, such as 405 and 415
+	kind       directory.Kind // 0 for HTTP-level errors such as 405 and 415
 	title      string
 	field      string
 	detail     string
-	message    message.Message    // translatable form of detail; zero if detail has no format string
-	others     []*directory.Error // further errors in the same request
+	message    message.Message    // translatable version of the detail field; zero if it has no format string
+	others     []*directory.Error // additional errors in the same request
 	retryAfter time.Duration
 	scimType   string // set only for SCIM errors
 	challenge  string // overrides the default WWW-Authenticate value
@@ -133,7 +133,7 @@ func fromDirectoryError(e *directory.Error) *httpError {
 func toSCIMHTTPError(err error) *httpError {
 	httpErr := toHTTPError(err)
 	if httpErr.kind == 0 || httpErr.status == http.StatusRequestEntityTooLarge {
-		return httpErr // an error of the HTTP layer
+		return httpErr // an HTTP-level error
 	}
 	scimErr := scim.ToError(err)
 	httpErr.status = scimErr.Status
@@ -148,8 +148,8 @@ func toSCIMHTTPError(err error) *httpError {
 	return httpErr
 }
 
-// kindForStatus returns the error kind that corresponds to an HTTP status. It is used to log errors that have a status
-// but no kind.
+// kindForStatus returns the error kind that corresponds to an HTTP status. It is needed for logging errors that have a
+// status but no kind.
 func kindForStatus(status int) directory.Kind {
 	for kind, v := range statusByKind {
 		if v.status == status && kind != directory.KindExpired && kind != directory.KindReplayed {

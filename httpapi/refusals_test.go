@@ -13,8 +13,8 @@ import (
 	"domicile/internal/ui/uitest"
 )
 
-// sentenceLike matches user-facing strings on the sign-in pages. They appear as notices or as field values of the
-// structs in package ui.
+// sentenceLike matches the user-facing strings of the sign-in pages. In the source code, these strings are notices or
+// field values of ui structs.
 var sentenceLike = regexp.MustCompile(`^[“%A-Z][^_/]*$`)
 
 // Every user-facing string in this package must be translated into every language.

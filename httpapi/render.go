@@ -35,7 +35,7 @@ var (
 	protocolPage    = &protocol{toHTTPError, writeErrorPage}
 )
 
-// protocolForRoot returns the protocol of the paths under root.
+// protocolForRoot returns the protocol for all paths under the given root.
 func protocolForRoot(root string) *protocol {
 	switch root {
 	case scimRoot:

@@ -31,7 +31,7 @@ type routeClass struct {
 	timeout  time.Duration // timeout for the whole request; 0 means no timeout
 }
 
-// Route classes. Their timeouts exceed 5 seconds, which is how long a write waits for a leader.
+// Route classes. Their timeouts are longer than 5 seconds, because a write may wait that long for a leader.
 var (
 	classSCIM = &routeClass{name: "scim", protocol: protocolSCIM, maxBody: 1 << 20, timeout: 20 * time.Second}
 	// This class has no timeout, which saves the cost of a timer. A SCIM read waits only for the leader's confirmation,
@@ -45,7 +45,7 @@ var (
 	classEvents     = &routeClass{name: "events", protocol: protocolProblem, maxBody: 0}
 	classAPI        = &routeClass{name: "api", protocol: protocolProblem, maxBody: 64 << 10, timeout: 10 * time.Second}
 	classSignIn     = &routeClass{name: "signin", protocol: protocolPage, maxBody: 64 << 10, timeout: 30 * time.Second}
-	// A console form may contain all group mappings of an organization.
+	// The body limit is large because a console form may contain all of an organization's group mappings.
 	classConsole = &routeClass{name: "console", protocol: protocolPage, maxBody: 1 << 20, timeout: 30 * time.Second}
 	// no timeout, because a download may be slow
 	classCSV    = &routeClass{name: "console", protocol: protocolPage, maxBody: 0}
@@ -92,16 +92,16 @@ func (srv *server) scimRoutes() []route {
 		{http.MethodDelete, pathSCIM + "/Me", classSCIM, s.withoutBody(s.me), nil},
 
 		{http.MethodGet, pathSCIM + "/ServiceProviderConfig", classSCIM, s.discoveryHandler(s.config), nil},
-		// the SCIM 1.1 name
+		// SCIM 1.1 name of the endpoint
 		{http.MethodGet, pathSCIM + "/ServiceProviderConfigs", classSCIM, s.discoveryHandler(s.config), nil},
 		{http.MethodGet, pathSCIM + "/ResourceTypes", classSCIM, s.discoveryHandler(s.resourceTypes), nil},
 		{http.MethodGet, pathSCIM + "/ResourceTypes/:id", classSCIM, s.discoveryHandler(s.resourceType), nil},
 		{http.MethodGet, pathSCIM + "/Schemas", classSCIM, s.discoveryHandler(s.schemas), nil},
 		{http.MethodGet, pathSCIM + "/Schemas/:id", classSCIM, s.discoveryHandler(s.schema), nil},
 	}
-	// Catch-all routes handle unknown endpoints and endpoints that are spelled in a different letter case. They also
-	// handle OPTIONS, although no endpoint supports it. Otherwise the router would respond itself, and its Allow header
-	// would list the methods of the catch-all routes instead of those of the real endpoint.
+	// Catch-all routes handle unknown endpoints, and endpoints that differ only in letter case. They also handle
+	// OPTIONS, although no endpoint supports it. If the router handled OPTIONS itself, the Allow header would list the
+	// methods of the catch-all route, not those of the real endpoint.
 	all := s.canonical
 	for _, method := range []string{
 		http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodOptions,

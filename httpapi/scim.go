@@ -39,7 +39,7 @@ type scimAPI struct {
 	canonical []route // routes as spelled in RFC 7644, for case-insensitive matching
 }
 
-// scimCall is an authenticated SCIM request with its parsed query and its raw body.
+// scimCall is an authenticated SCIM request, including the parsed query and the raw body.
 type scimCall struct {
 	actor scim.Actor
 	query scim.Query
@@ -123,7 +123,7 @@ func (s *scimAPI) authenticate(c *gin.Context) (scim.Actor, error) {
 	return actor, nil
 }
 
-// clientIP returns the client's IP address. If no proxies are trusted, it avoids the cost of parsing the forwarding
+// clientIP returns the client's IP address. If no proxies are trusted, it saves time by not parsing the forwarding
 // header.
 func (s *scimAPI) clientIP(c *gin.Context) string {
 	if len(s.TrustedProxies) > 0 {
@@ -153,8 +153,8 @@ func (call *scimCall) read(r *http.Request, hasBody bool) (err error) {
 type scimDiscovery func(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error)
 
 // discoveryHandler returns a handler for a discovery operation (RFC 7644 §4). If the request has a token, the token is
-// verified and the response includes the organization's extensions. Without a token, the response is the same for all
-// organizations.
+// verified and the response includes the organization's schema extensions. Without a token, the response is the same
+// for all organizations.
 func (s *scimAPI) discoveryHandler(run scimDiscovery) handler {
 	return func(c *gin.Context) error {
 		var call scimCall
@@ -258,9 +258,9 @@ func (s *scimAPI) schema(c *gin.Context, org directory.OrganizationID, call *sci
 	return s.engine.Schema(c.Request.Context(), org, call.actor, c.Param("id"), call.query)
 }
 
-// checkMediaType accepts the media types listed in RFC 7644 §3.8, ignoring case. It also accepts a missing
-// Content-Type. It ignores the charset parameter, which has no effect on JSON (RFC 8259 §11). The JSON parser validates
-// the encoding.
+// checkMediaType returns an error unless the Content-Type is missing or is listed in RFC 7644 §3.8. The comparison
+// ignores case. It also ignores the charset parameter, which has no effect on JSON (RFC 8259 §11). The JSON parser
+// validates the encoding.
 func checkMediaType(contentType string) error {
 	if contentType == "" {
 		return nil

@@ -16,15 +16,15 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// hostileRequest is a malicious SCIM request and the status codes that are acceptable in response.
+// hostileRequest is a malicious SCIM request, together with the acceptable response status codes.
 type hostileRequest struct {
 	method, path, body string
 	headers            map[string]string
 	want               []int
 }
 
-// maxAllocBytes limits the total memory that one rejected request may allocate. A decoded JSON value is many times
-// larger than its text.
+// maxAllocBytes limits the total memory that one rejected request may allocate. The limit is high because a decoded
+// JSON value is many times larger than its text.
 const maxAllocBytes = 1 << 30
 
 // wantRejected sends a request and checks that it is rejected quickly and within the memory limit. The response must
@@ -81,8 +81,8 @@ func (env *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
 	}
 }
 
-// newPopulatedSCIMEnv returns a SCIM test environment with one user and one group, along with their paths. The returned
-// state function lists all users and groups, so that a test can check that nothing has changed.
+// newPopulatedSCIMEnv returns a SCIM test environment that has one user and one group. It also returns their paths and
+// a function that lists all users and groups. Tests use that function to check that nothing has changed.
 func newPopulatedSCIMEnv(t *testing.T) (env *scimEnv, user, group string, state func() string) {
 	t.Helper()
 	env = newSCIMEnv(t)

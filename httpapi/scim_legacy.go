@@ -11,8 +11,8 @@ import (
 	"domicile/scim"
 )
 
-// legacySCIMPaths supports organizations that were imported from another service. Their identity providers can keep
-// using the old service's SCIM base path, and such requests are rewritten to the standard routes. Legacy paths are not
+// legacySCIMPaths is a handler that rewrites legacy SCIM paths to the standard ones. After an organization is imported
+// from another service, its identity provider can therefore keep using the old base path. Legacy paths are not
 // registered as routes, so they cannot override a real route.
 type legacySCIMPaths struct {
 	next   http.Handler
@@ -42,8 +42,8 @@ func (s legacySCIMPaths) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (s legacySCIMPaths) standardPath(r *http.Request, authorization string) (string, bool) {
 	path := cleanSlashes(r.URL.Path)
 	if strings.HasPrefix(path, apps.PathVerify+"/") {
-		// This is a forward-auth check, followed by the path of the proxied request. If it were routed to SCIM, a 200
-		// response would authorize that request.
+		// This is a forward-auth request with the original path appended. If it were routed to SCIM, the proxy would
+		// treat a 200 response as permission for the original request.
 		return "", false
 	}
 	segments := strings.Split(path, "/")
@@ -65,8 +65,8 @@ func (s legacySCIMPaths) standardPath(r *http.Request, authorization string) (st
 		}
 		unauthorizedPath = standardSCIMPrefix + "-" + rest
 	}
-	// Even if the token was rejected, route the request to the SCIM handler, which responds with 401 or 503. An
-	// identity provider would interpret a 404 as meaning that the user was deleted.
+	// Even if the token was rejected, route the request to the SCIM handler, which responds with 401 or 503. A 404
+	// would make the identity provider think that the user was deleted.
 	return unauthorizedPath, unauthorizedPath != ""
 }
 

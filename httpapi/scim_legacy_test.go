@@ -12,7 +12,7 @@ import (
 	"domicile/scim/oauth"
 )
 
-// None of the service's own routes may be mistaken for a SCIM endpoint under an imported base path.
+// A legacy SCIM base path must never cause one of the service's own routes to be treated as a SCIM endpoint.
 func TestLegacySCIMPaths_doNotShadowRoutes(t *testing.T) {
 	srv := &server{
 		Deps: Deps{Phone: new(phone.Service), Apps: new(apps.Service), Local: new(local.Service), OAuth: new(oauth.Service)},

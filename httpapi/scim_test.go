@@ -57,7 +57,7 @@ func (env *scimEnv) baseURL(org directory.OrganizationID) string {
 	return env.server.URL + "/scim/v2/" + string(org)
 }
 
-// TestSCIMConversations replays the request sequences of identity providers over real HTTP.
+// TestSCIMConversations replays typical request sequences from identity providers over real HTTP.
 func TestSCIMConversations(t *testing.T) {
 	env := newSCIMEnv(t)
 	conversations, err := scimtest.Conversations()
@@ -292,7 +292,7 @@ func (env *scimEnv) send(t testing.TB, method, path, body string, headers map[st
 	return response
 }
 
-// BenchmarkSCIMGet measures a GET by ID of a user who is in two groups, without network I/O.
+// BenchmarkSCIMGet measures fetching a user by ID, without network I/O. The user is in two groups.
 func BenchmarkSCIMGet(b *testing.B) {
 	env := newSCIMEnv(b)
 	_, id, _ := strings.Cut(env.send(b, "POST", "/Users",

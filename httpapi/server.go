@@ -51,12 +51,13 @@ type Deps struct {
 	ClientHeader      string           // header with the client's address; defaults to X-Forwarded-For
 	Dev               bool
 
-	// TrustForwardedTraces indicates that the trusted proxies never forward a client's traceparent header.
+	// TrustForwardedTraces enables the use of traceparent headers from trusted proxies. Set it only if those proxies
+	// never forward a client's traceparent header.
 	TrustForwardedTraces bool
 
-	// Ready is called for each request to check whether this node should keep receiving traffic. It must not block. As
-	// long as it returns an error, the node still serves requests, but closes each connection afterward so that clients
-	// move to other nodes. If Ready is nil, the node is always ready.
+	// Ready is called for each request to check whether this node should keep receiving traffic. It must not block.
+	// While it returns an error, the node closes each connection after serving a request, so that clients move to other
+	// nodes. If Ready is nil, the node is always ready.
 	Ready func() error
 
 	Logger  *slog.Logger
@@ -136,9 +137,9 @@ func (srv *server) newRouter() (*gin.Engine, error) {
 	return engine, nil
 }
 
-// requestNormalizer cleans up requests before routing. It removes duplicate and trailing slashes from SCIM paths,
-// because IdPs send them if the configured base URL ends in a slash. It also normalizes the header in which proxies
-// report the client's address.
+// requestNormalizer cleans up requests before routing. It removes duplicate and trailing slashes from SCIM paths.
+// Identity providers send such paths if the configured base URL ends in a slash. It also normalizes the header that
+// holds the client's address.
 type requestNormalizer struct {
 	next         http.Handler
 	clientHeader string
@@ -169,9 +170,9 @@ const (
 	readHeaderTimeout = 15 * time.Second
 	readTimeout       = 30 * time.Second
 	writeTimeout      = time.Minute
-	// idleTimeout must exceed the idle timeouts of load balancers and identity providers. If we closed an idle
-	// connection first, the client could lose a request. Their timeouts are typically one or two minutes, but Google
-	// Cloud uses ten.
+	// idleTimeout must exceed the idle timeouts of load balancers and identity providers. These are typically one or
+	// two minutes, but ten minutes on Google Cloud. If we closed an idle connection first, the client could lose a
+	// request.
 	idleTimeout = 11 * time.Minute
 )
 

@@ -13,8 +13,8 @@ import (
 	"domicile/oidc"
 )
 
-// currentUser returns the user that the request's session cookie belongs to. It returns a KindUnauthenticated error if
-// the session is invalid, and a KindUnavailable error if this node cannot check it.
+// currentUser returns the signed-in user, based on the session cookie. It returns a KindUnauthenticated error if the
+// session is invalid, and a KindUnavailable error if this node cannot check the session.
 func (srv *server) currentUser(c *gin.Context) (oidc.Principal, error) {
 	principal, err := srv.SignIn.Resolve(c.Request.Context(), srv.sessionToken(c.Request))
 	if err == nil {
@@ -94,8 +94,8 @@ func (srv *server) getHome(c *gin.Context) error {
 	return srv.render(c, http.StatusOK, page)
 }
 
-// displayIdentity returns the name and email address of the user who signed in. A break-glass session acts as the root
-// user, but displayIdentity returns the holder of the break-glass address instead.
+// displayIdentity returns the name and email address of the user who signed in. For a break-glass session, it returns
+// the holder of the break-glass address, even though the session acts as the root user.
 func displayIdentity(principal oidc.Principal) (name, email string) {
 	switch {
 	case principal.Kind != directory.SessionBreakGlass:

@@ -51,7 +51,7 @@ func (env *appEnv) setPhonePolicy(policy directory.PhonePolicy) {
 	env.updateOrg(func(f *command.OrganizationFields) { f.Phone, f.BreakGlass = policy, []string{breakGlassEmail} })
 }
 
-// phoneRequest sends a request to the phone API of the browser's session. Successive calls alternate between the nodes.
+// phoneRequest calls the phone number API with the browser's session. Successive calls alternate between the nodes.
 func (env *appEnv) phoneRequest(b *oidctest.Browser, method, subpath, body string, header ...string) reply {
 	env.testEnv.t.Helper()
 	env.activeNode.Store((env.activeNode.Load() + 1) % 2)
@@ -80,8 +80,9 @@ func (env *appEnv) phoneClaims(b *oidctest.Browser) (number string, verified boo
 	return claims.Number, claims.Verified
 }
 
-// If a user enters their own phone number, applications receive it only after it is confirmed. If the user deletes it,
-// applications receive the identity provider's number again. Neither numbers nor codes appear in the logs.
+// If a user enters their own phone number, applications receive that number only after it is confirmed. If the user
+// deletes the number, applications receive the one from the identity provider again. The logs contain no phone numbers
+// or codes.
 func TestPhone_usesChosenNumberAfterConfirmation(t *testing.T) {
 	env := newPhoneEnv(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
 	b := env.newSignedInBrowser(appUserEmail)

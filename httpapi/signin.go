@@ -93,9 +93,9 @@ func (srv *server) loginOrganization(c *gin.Context) error {
 	return srv.render(c, http.StatusOK, page)
 }
 
-// regionLinks returns a link for each region. If an application's request is pending at returnTo, the link restarts the
-// sign-in through that application. Otherwise it points to the same page in that region. The links contain no data from
-// the current request.
+// regionLinks returns a link for each region. Each link normally points to the same page in that region. If returnTo
+// refers to an application's pending request, the link restarts the sign-in through that application instead. The links
+// contain no data from the current request.
 func (srv *server) regionLinks(c *gin.Context, path, returnTo string) []ui.Region {
 	links := make([]ui.Region, 0, len(srv.Regions))
 	for _, region := range srv.Regions {
@@ -140,9 +140,9 @@ func (srv *server) startSignIn(c *gin.Context) error {
 	return srv.beginSignIn(c, request)
 }
 
-// switchRegion redirects the browser to another region. If an application's request is pending at returnTo, the sign-in
-// restarts through that application. Otherwise the browser goes to that region's sign-in page. The email address is
-// passed along, since the user would enter it there anyway.
+// switchRegion redirects the browser to another region's sign-in page. If returnTo refers to an application's pending
+// request, the sign-in restarts through that application instead. The email address is passed along, because the user
+// would enter it in the other region anyway.
 func (srv *server) switchRegion(c *gin.Context, id, input, returnTo string) error {
 	for _, region := range srv.Regions {
 		if region.ID != id {
@@ -267,9 +267,9 @@ func (srv *server) shouldRetryAsGet(r *http.Request, values url.Values) bool {
 		!values.Has("id_token") && !values.Has("access_token") && len(values.Encode()) <= maxRedirectQuery
 }
 
-// retryFailedSignIn responds to a failed callback. It recovers from a duplicate callback and from lost sign-in state.
-// In those cases, the user either keeps an existing session or starts a new sign-in, which the identity provider
-// completes without interaction. Other failures show an error page.
+// retryFailedSignIn responds to a failed callback. It can recover from two failures: a duplicate callback and lost
+// sign-in state. The user then keeps an existing session or starts a new sign-in, which the identity provider completes
+// without interaction. For other failures, it shows an error page.
 func (srv *server) retryFailedSignIn(c *gin.Context, err error, connection directory.ConnectionID) error {
 	refusal, ok := errors.AsType[*oidc.Refusal](err)
 	if !ok {
@@ -292,8 +292,8 @@ func (srv *server) retryFailedSignIn(c *gin.Context, err error, connection direc
 // recordCallbackFailure deletes the transaction cookie of a failed sign-in, and counts the failure against the client's
 // rate limit.
 //
-// If the region was unavailable, the failure is not counted. If the authorization code is also still unused, the cookie
-// is kept so that the callback can be retried.
+// If the sign-in failed because the region was unavailable, the failure is not counted. In that case, the cookie is
+// kept as long as the authorization code is unused, so that the callback can be retried.
 func (srv *server) recordCallbackFailure(c *gin.Context, err error, values url.Values) {
 	refusal, _ := errors.AsType[*oidc.Refusal](err)
 	unavailable := directory.KindOf(err) == directory.KindUnavailable

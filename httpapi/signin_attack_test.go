@@ -18,8 +18,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// Each test in this file reproduces an attack that has succeeded against another system. The numbers are stable
-// identifiers from the table in test/attacks. Missing numbers are tested elsewhere.
+// Each test in this file reproduces an attack that has succeeded against another system. The attack numbers are stable
+// identifiers from the table in test/attacks. Attacks that are missing here are tested in other files.
 
 // These attacks use responses from the identity provider, or from an attacker who impersonates it.
 func TestAttacks_maliciousProviderResponsesAreRejected(t *testing.T) {
@@ -193,7 +193,7 @@ func TestAttack13_callbackFromAnotherBrowserIsRefused(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			e.t = t
 			b := e.browser()
-			// gives the browser its own transaction, with a different state
+			// start a separate sign-in in this browser, with a different state parameter
 			e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 			e.wantRefusal(b, e.get(b, test.target), test.want)
 		})
@@ -387,7 +387,7 @@ func TestAttack22_invalidTransactionCookieIsRefused(t *testing.T) {
 	}
 }
 
-// foreignTransaction returns a transaction cookie from another region that uses the same encryption keys.
+// foreignTransaction returns a transaction cookie from another region. Both regions use the same encryption keys.
 func (e *testEnv) foreignTransaction(tn *tenant) string {
 	e.t.Helper()
 	service := oidc.New(oidc.Deps{
@@ -410,7 +410,7 @@ func differentChar(c byte) string {
 	return "A"
 }
 
-// One tenant's identity provider asserts the email address of another tenant's user.
+// An identity provider cannot sign in another tenant's user by asserting that user's email address.
 func TestAttack24_providerCannotSignInUserOfAnotherTenant(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -426,7 +426,7 @@ func TestAttack24_providerCannotSignInUserOfAnotherTenant(t *testing.T) {
 		(!ok || organization["slug"] != "evil") {
 		t.Errorf("evil's provider signed in to %v", session)
 	}
-	// If evil has no user with that address, the identity matches no user at all.
+	// If the malicious tenant has no user with that address, the identity matches no user at all.
 	evil.addIdPUser("sub-carol", "carol@acme.example", nil)
 	acme.addUser(directory.SourceSCIM, "carol@acme.example", "carol@acme.example")
 	b = e.browser()

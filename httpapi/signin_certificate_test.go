@@ -27,8 +27,8 @@ func (e *testEnv) addCertificateKey() {
 	e.ledger.MustApply("", &key)
 }
 
-// The client certificate is publicly available. Once it is uploaded to Entra ID, Entra ID can authenticate us without
-// further setup.
+// The client certificate is publicly available. After the certificate is uploaded to Entra ID, client authentication
+// works without further setup.
 func TestClientCertificate_authenticatesAtEntraID(t *testing.T) {
 	p := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
 	p.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.IssNotSupported}})

@@ -26,7 +26,7 @@ func (tn *tenant) addSubsidiary(domain string) *tenant {
 	return sub
 }
 
-// If an organization has two identity providers, each user is sent to the right one, and neither identity provider can
+// If an organization has two identity providers, each user is sent to the correct one. Neither identity provider can
 // sign in the other's users.
 func TestSignIn_separatesConnectionsByDomain(t *testing.T) {
 	e := newTestEnv(t, false)
@@ -61,7 +61,7 @@ func TestSignIn_separatesConnectionsByDomain(t *testing.T) {
 		}
 	}
 
-	// An administrator of the subsidiary's identity provider can make it assert any email address.
+	// An administrator can make the subsidiary's identity provider assert any email address.
 	for _, test := range []struct {
 		email  string
 		claims map[string]any

@@ -82,7 +82,7 @@ func (tn *tenant) createOrg(name string, domains ...string) {
 	}})
 }
 
-// updateOrg applies edit to the organization's current fields and stores the result.
+// updateOrg calls the edit function with the organization's current fields and stores the result.
 func (tn *tenant) updateOrg(edit func(*command.OrganizationFields)) {
 	tn.env.t.Helper()
 	o := tn.record()
@@ -236,8 +236,8 @@ func (e *testEnv) session(b *oidctest.Browser) (int, map[string]any) {
 	return a.status, doc
 }
 
-// wantRefusal checks that a callback was refused for the given reason and opened no session. The response must either
-// start a new attempt at the identity provider or show the same reference ID as the log entry.
+// wantRefusal checks that a callback was refused for the given reason and did not open a session. The response must
+// either start a new sign-in attempt or show an error page. The page must have the same reference ID as the log entry.
 func (e *testEnv) wantRefusal(b *oidctest.Browser, a reply, want oidc.Reason) {
 	e.t.Helper()
 	line := e.logs.last("sign-in refused")

@@ -33,7 +33,8 @@ func (srv *server) requireLoginHost(next handler) handler {
 	}
 }
 
-// isOtherHost reports whether the host of r differs from the sign-in host. It ignores the port, as cookies do.
+// isOtherHost reports whether the request's host differs from the sign-in host. It ignores the port, because cookies
+// are not port-specific.
 func (srv *server) isOtherHost(r *http.Request) bool {
 	page, err := url.Parse(srv.Region.LoginURL)
 	host := (&url.URL{Host: r.Host}).Hostname()
@@ -47,8 +48,8 @@ func (srv *server) redirectToParent(c *gin.Context) error {
 	return redirect(c, path[:strings.LastIndexByte(path, '/')]+safeQuery(c.Request.URL.Query()))
 }
 
-// safeQuery encodes a query string, including the leading "?", for a link to one of our pages. It omits a return_to
-// parameter that points to another site or to the home page.
+// safeQuery returns a query string, including the leading "?", for a link to one of our pages. It omits the return_to
+// parameter if that parameter points to another site or to the home page.
 func safeQuery(query url.Values) string {
 	if oidc.SanitizeReturnTo(query.Get("return_to")) == "/" {
 		query.Del("return_to")

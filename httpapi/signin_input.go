@@ -19,8 +19,8 @@ func normalizeEmail(input string) string {
 }
 
 // resolveSlug returns the slug of the organization that matches the user's input. The input may be a name, a slug or a
-// sign-in link. If no organization matches, the result is derived from the input alone. If invited is true,
-// organizations without single sign-on also match.
+// sign-in link. If no organization matches, it returns a slug derived from the input. Organizations without single
+// sign-on match only if the invited argument is true.
 func (srv *server) resolveSlug(c *gin.Context, text string, invited bool) string {
 	name := trimInput(text)
 	if name == "" {
@@ -29,7 +29,8 @@ func (srv *server) resolveSlug(c *gin.Context, text string, invited bool) string
 	return cmp.Or(srv.SignIn.ResolveSlug(c.Request.Context(), extractSlug(text), name, invited), name)
 }
 
-// extractSlug returns the lowercase slug in text, which is either a slug or a complete sign-in link.
+// extractSlug extracts a slug from the input and converts it to lowercase. The input is either a slug or a complete
+// sign-in link.
 func extractSlug(text string) string {
 	text, _, _ = strings.Cut(strings.TrimRight(strings.ToLower(trimInput(text)), "/"), "?")
 	return text[strings.LastIndexByte(text, '/')+1:]

@@ -50,8 +50,8 @@ func TestSignInInput_normalizesEmailAndSlug(t *testing.T) {
 	}
 }
 
-// FuzzReadShort checks that parsing a short return URL yields only sign-in requirements that an application could have
-// requested.
+// FuzzReadShort parses arbitrary short return URLs. The resulting sign-in requirements must be ones that an application
+// could have requested.
 func FuzzReadShort(f *testing.F) {
 	for _, seed := range []string{
 		"/login/back/x?app=a&prompt=login&max_age=60", "/login/back/", "/login/back/x?max_age=-1", "?", "%",

@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/command"
 )
 
-// withName sets the organization's name and returns x.
+// withName sets the organization's name and returns the tenant.
 func (tn *tenant) withName(name string) *tenant {
 	tn.env.t.Helper()
 	tn.updateOrg(func(f *command.OrganizationFields) { f.Name = name })

@@ -25,7 +25,7 @@ func TestAttacks_invalidDiscoveryDocumentIsRejected(t *testing.T) {
 		{"41 nested", oidctest.DiscoveryNested},
 	} {
 		slug := "tenant" + string(rune('a'+i))
-		e.t = t // keep each provider running until the whole test ends, so that no other provider reuses its port and issuer
+		e.t = t // keep providers running until the test ends, so that ports and issuers are not reused
 		tn := e.addTenant(slug, slug+".example")
 		t.Run(test.name, func(t *testing.T) {
 			e.t = t
@@ -66,7 +66,7 @@ func TestAttack42_unknownKeyIDsDoNotTriggerRepeatedFetches(t *testing.T) {
 	}
 }
 
-// Sign-in keeps working after a key rotation. If the keys cannot be fetched, it keeps working for a limited time.
+// Sign-in keeps working after a key rotation. If the keys cannot be fetched, sign-in still works for a limited time.
 func TestAttack43_signInSurvivesKeyRotationAndOutage(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

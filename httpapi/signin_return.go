@@ -72,9 +72,9 @@ func maxAgeParam(demand oidc.AuthRequirements) string {
 	return strconv.FormatInt(demand.MaxAge, 10)
 }
 
-// pendingApplication returns the application whose authorization request is pending at returnTo, and the request's
-// sign-in requirements. It returns zero values if no request is pending. A short return URL is not authenticated. This
-// is safe because the sign-in is later checked against the sealed request.
+// pendingApplication returns the application and the sign-in requirements of the pending request that returnTo refers
+// to. It returns zero values if no request is pending. A user could tamper with a short return URL. This is harmless,
+// because the sign-in is later checked against the sealed request.
 func (srv *server) pendingApplication(c *gin.Context, returnTo string) (directory.ApplicationID, oidc.AuthRequirements) {
 	if srv.Apps == nil {
 		return "", oidc.AuthRequirements{}
@@ -117,9 +117,9 @@ func (srv *server) setReturnCookie(c *gin.Context, short, long string) {
 	http.SetCookie(c.Writer, cookie)
 }
 
-// returnCookieName returns the name of the return URL cookie. The name cannot use the __Host- prefix, which requires
-// the path "/". Another host in the same domain could therefore set the cookie. This is harmless, because that host
-// could achieve the same with an ordinary link to us.
+// returnCookieName returns the name of the cookie that holds the return URL. The name cannot use the __Host- prefix,
+// which requires the path "/". Another host in the same domain could therefore set the cookie. This is harmless,
+// because that host could already choose a return URL by linking to our sign-in page.
 func (srv *server) returnCookieName() string {
 	if srv.Dev {
 		return returnCookie
@@ -192,8 +192,8 @@ func (srv *server) findApplication(c *gin.Context, match func(*apps.Link) bool) 
 	return apps.Link{}, err
 }
 
-// redirectAfterSignIn redirects to returnTo. If there is no destination, it redirects to the default application. This
-// happens, for example, when the user came from the identity provider's dashboard.
+// redirectAfterSignIn redirects to returnTo, or to the default application if there is no destination. For example,
+// there is no destination if the user came from the identity provider's dashboard.
 func (srv *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 	if returnTo = oidc.SanitizeReturnTo(returnTo); returnTo == "/" {
 		// If the lookup fails, fall back to our home page, which also lists the applications.
@@ -205,8 +205,9 @@ func (srv *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 	return redirect(c, returnTo)
 }
 
-// resumeIfSignedIn skips the sign-in if the browser's session already satisfies the request that is pending at
-// returnTo. For example, the user may have signed in from another tab. It reports whether it redirected the browser.
+// resumeIfSignedIn skips the sign-in if the browser's session already satisfies the pending request that returnTo
+// refers to. For example, the user may have signed in from another tab. The function reports whether it redirected the
+// browser.
 func (srv *server) resumeIfSignedIn(c *gin.Context, returnTo string) (redirected bool) {
 	session := srv.sessionToken(c.Request)
 	if session == "" || srv.Apps == nil {

@@ -19,8 +19,8 @@ import (
 // the sign-in.
 
 // followToExternalURL follows redirects, starting with the given response, and signs in at the identity provider along
-// the way. It returns the first URL that belongs to neither us nor the identity provider. It also checks that the
-// cookies of each request stay within nginx's header size limit.
+// the way. It returns the first URL outside this service and the identity provider. It also checks that each request's
+// cookies stay within nginx's header size limit.
 func (env *appEnv) followToExternalURL(b *oidctest.Browser, a reply) *url.URL {
 	env.testEnv.t.Helper()
 	for range 12 {
@@ -62,7 +62,7 @@ func (env *appEnv) wantAppCallback(location *url.URL, state string) {
 	}
 }
 
-// submitSignInForm submits the form of the sign-in page with the test user's email address.
+// submitSignInForm submits the sign-in form with the test user's email address.
 func (env *appEnv) submitSignInForm(b *oidctest.Browser, returnTo string) reply {
 	env.testEnv.t.Helper()
 	_, page := env.startSignIn(b, url.Values{"email": {appUserEmail}, "return_to": {returnTo}})
@@ -102,7 +102,7 @@ func TestReturnToApp_worksAfterTabWasIdleOvernight(t *testing.T) {
 	env.wantAppCallback(env.followToExternalURL(b, env.submitSignInForm(b, returnTo)), "the state")
 }
 
-// setInitiateURI sets the application's initiate_login_uri, and whether the application is the default one.
+// setInitiateURI sets the application's initiate_login_uri. It also sets whether this is the default application.
 func (env *appEnv) setInitiateURI(uri string, isDefault bool) {
 	env.testEnv.t.Helper()
 	old, _ := env.ledger.FSM.View().Application(env.app)
@@ -145,8 +145,8 @@ func TestReturnToApp_usesDefaultApplicationForDashboardTile(t *testing.T) {
 	if a := env.get(b, env.signInUntilCallback(b, appUserEmail, "/account/keys")); a.header.Get("Location") != "/account/keys" {
 		t.Errorf("a sign-in for one of our own pages ends at %s", a.header.Get("Location"))
 	}
-	// An old request is restarted at the application, which has probably forgotten it. A request with a prompt
-	// parameter is completed instead, so that the user is not prompted twice.
+	// The application has probably forgotten an old request, so the sign-in restarts at the application. However, an
+	// old request with a prompt parameter is completed, so that the user is not prompted twice.
 	returnTo := env.startPendingRequest(env.browser())
 	returnToWithPrompt := env.startPendingRequest(env.browser(), "prompt", "select_account")
 	env.ledger.Advance(14 * time.Hour)
@@ -315,8 +315,8 @@ func TestSignIn_retriesSilently(t *testing.T) {
 	})
 }
 
-// A browser that does not store cookies gets an explanation, but only after one automatic retry has ruled out other
-// causes.
+// If the browser does not store cookies, the sign-in is first retried once to rule out other causes. The page then
+// explains that cookies are required.
 func TestRefusalPage_explainsMissingCookies(t *testing.T) {
 	env := newAppEnv(t, false)
 	callback := env.signInUntilCallback(env.browser(), appUserEmail, env.startPendingRequest(env.browser()))
@@ -379,7 +379,7 @@ func hiddenFieldsOfForm(t *testing.T, page, field string) url.Values {
 	return nil
 }
 
-// Unprovisioned and deactivated users see the same message, and its wording is accurate for both.
+// Unprovisioned and deactivated users see the same message, which must be accurate in both cases.
 func TestRefusalPage_isSameForInactiveAndUnknownUsers(t *testing.T) {
 	env := newAppEnv(t, false)
 	env.tenant.addIdPUser("outsider", "outsider@acme.example", nil)

@@ -89,7 +89,7 @@ func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
 			t.Errorf("%s is set with Max-Age %v", name, age)
 		}
 	}
-	if seen != 5 { // transaction, region, deletion of the transaction, session, logout hint
+	if seen != 5 { // transaction, region, transaction (deleted), session and logout hint cookies
 		t.Errorf("%d cookies set", seen)
 	}
 	for _, a := range []reply{page, done} {
@@ -198,7 +198,7 @@ func TestSignIn_worksThroughOrganizationLink(t *testing.T) {
 	}
 }
 
-// If an organization's plan does not include sign-in, new sign-ins cannot start, and those in progress cannot finish.
+// If an organization's plan does not include single sign-on, new sign-ins cannot start, and pending ones cannot finish.
 func TestSignIn_requiresPlanWithSignIn(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
@@ -228,7 +228,7 @@ func TestSignIn_offersOtherRegions(t *testing.T) {
 	}
 }
 
-// Home realm discovery must not reveal which users exist.
+// Looking up the identity provider for an email address must not reveal which users exist.
 func TestSignIn_doesNotRevealWhichUsersExist(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")

@@ -74,8 +74,8 @@ func TestSuspended_blocksEmailCodeSignIn(t *testing.T) {
 	}
 }
 
-// Only the operator can suspend an organization, either through the API or on a page that shows how many users are
-// affected. Changes from the identity provider are still stored during the suspension.
+// Only the operator can suspend an organization, either through the API or in the console. The console shows how many
+// users are affected. Changes from the identity provider are still stored during the suspension.
 func TestSuspended_isControlledByOperator(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

@@ -12,7 +12,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// serverSpanOptions are the options for starting the span of a request.
+// serverSpanOptions are the options for starting a request's span.
 var serverSpanOptions = []trace.SpanStartOption{trace.WithSpanKind(trace.SpanKindServer)}
 
 // serverSpan holds the name and attributes of a route's spans, following the OpenTelemetry conventions for HTTP
@@ -79,7 +79,8 @@ func methodAttribute(r *http.Request) attribute.KeyValue {
 	return semconv.HTTPRequestMethodOther
 }
 
-// end ends the span of a completed request. It sets attributes only if the span is recording or the request failed.
+// end finishes the span for a completed request. It sets attributes only if the span is recording or the request
+// failed.
 func (s *serverSpan) end(span trace.Span, r *http.Request, status int) {
 	failed := status >= http.StatusInternalServerError
 	if failed || span.IsRecording() {
@@ -87,7 +88,7 @@ func (s *serverSpan) end(span trace.Span, r *http.Request, status int) {
 	}
 	if failed {
 		span.SetAttributes(semconv.ErrorTypeKey.String(strconv.Itoa(status)))
-		span.SetStatus(codes.Error, "") // the status code is sufficient
+		span.SetStatus(codes.Error, "") // the HTTP status code already describes the error
 	}
 	span.End()
 }

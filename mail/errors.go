@@ -11,13 +11,12 @@ import (
 	"domicile/fsm/directory"
 )
 
-// These errors can be returned by Send. Any other error means that the mail server has a temporary failure, which
-// affects all emails.
+// Send can return these errors. Any other error is a temporary failure of the mail server and affects all emails.
 var (
 	// ErrRejected means that the mail server permanently rejected this email.
 	ErrRejected error = directory.Errorf(directory.KindInvalid, "", "email rejected")
-	// ErrDenied means that the mail server rejects all emails, for example because the password is wrong. This
-	// continues until our configuration or the server's is changed.
+	// ErrDenied means that the mail server rejects all emails, for example because the password is wrong. The error
+	// persists until the SMTP settings are fixed, either here or on the mail server.
 	ErrDenied error = directory.Errorf(directory.KindForbidden, "", "access denied")
 	// ErrDeferred means that the mail server deferred this email, for example because of greylisting or a full mailbox.
 	// Other emails can still be sent.
@@ -81,9 +80,9 @@ const (
 	subjectPolicy    = 7 // enhanced status code subject (RFC 3463 §3.8)
 )
 
-// isSenderError reports whether a permanent error code is about the sender or a quota. In that case, the email itself
-// is fine and may be accepted later. The function recognizes codes from RFC 3463, and the codes that Google and
-// Microsoft use for an exhausted quota.
+// isSenderError reports whether a permanent error code refers to the sender or a quota. If so, the email itself is
+// valid and may be accepted later. It recognizes the codes in RFC 3463, as well as Google's and Microsoft's codes for
+// an exhausted quota.
 func isSenderError(e smtp.EnhancedCode) bool {
 	switch e[1] {
 	case 1:

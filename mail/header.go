@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	maxLine = 76 // octets in a foldable header line (RFC 5322 §2.1.1, RFC 2047 §2)
-	maxWord = 60 // octets in a word; longer words are encoded so that they can be folded
+	maxLine = 76 // maximum octets in a foldable header line (RFC 5322 §2.1.1, RFC 2047 §2)
+	maxWord = 60 // maximum octets in a word; longer words are encoded so that they can be folded
 	// wordBytes is the number of input bytes in one base64 encoded-word. It is small enough for the first word to fit
 	// on the line with "Subject: ".
 	wordBytes = 39

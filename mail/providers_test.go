@@ -56,7 +56,7 @@ func TestSend_usesSenderDomainInEHLO(t *testing.T) {
 	}
 }
 
-// An error about the recipient is a permanent rejection. An error about the sender or a quota is not.
+// An error about the recipient rejects the email permanently. An error about the sender or a quota does not.
 func TestSend_classifiesEnhancedStatusCodes(t *testing.T) {
 	for _, c := range []struct {
 		code     int

@@ -36,8 +36,8 @@ func (s Security) Valid() bool { return s == StartTLS || s == Implicit || s == N
 type Config struct {
 	Server   string // host:port
 	Security Security
-	// From is the sender, such as "Domicile <no-reply@example.com>". The display name defaults to the brand's name. If
-	// an organization has its own brand, that brand's name is always used.
+	// From is the sender, such as "Domicile <no-reply@example.com>". The display name defaults to the name of the
+	// region's brand. If an organization has its own brand, its emails always use that brand's name.
 	From     string
 	Region   string // display name of the region; optional
 	Username string // empty to skip authentication
@@ -46,8 +46,8 @@ type Config struct {
 	RootCAs  *x509.CertPool // nil to use the system roots
 	Now      func() time.Time
 
-	// Brand returns an organization's current brand, or the region's brand if no organization is given. If Brand is
-	// nil, ui.Domicile is used.
+	// Brand returns an organization's current brand, or the region's brand if no organization is given. If this field
+	// is nil, emails use the ui.Domicile brand.
 	Brand func(ctx context.Context, organization string) *ui.Brand
 }
 
@@ -55,9 +55,9 @@ type Config struct {
 // 365, for example, allows three.
 const MaxConnections = 2
 
-// These timeouts apply to the steps for which the SMTP client has no default. By default, the client waits five minutes
-// for a response, and twelve minutes after sending the complete message (RFC 5321 §4.5.3.2). Shorter timeouts could
-// cause accepted emails to be sent twice.
+// These timeouts cover the steps for which the SMTP client has no timeout of its own. The client itself waits five
+// minutes for each response, and twelve minutes for the response to a complete message (RFC 5321 §4.5.3.2). Shorter
+// timeouts could cause accepted emails to be sent twice.
 const (
 	dialTimeout     = 30 * time.Second
 	greetingTimeout = 5 * time.Minute

@@ -42,7 +42,7 @@ func startTLS(conn net.Conn, name string, tlsConfig *tls.Config) (net.Conn, erro
 	if _, err := exchange(220, "STARTTLS"); err != nil {
 		return nil, err
 	}
-	if text.R.Buffered() > 0 { // could have been injected by a man in the middle
+	if text.R.Buffered() > 0 { // buffered data could have been injected by a man in the middle
 		return nil, errors.New("the server sent unexpected data before the TLS handshake")
 	}
 	return &greetedConn{Conn: tls.Client(conn, tlsConfig), greeting: strings.NewReader("220 \r\n")}, nil

@@ -10,16 +10,16 @@ import (
 	"domicile/oidc/provider"
 )
 
-// signingInfo holds a token's signing algorithm. It also holds the algorithms that the identity provider advertised at
-// the time of verification.
+// signingInfo holds a token's signing algorithm, and the algorithms that the identity provider advertised when the
+// token was verified.
 type signingInfo struct {
 	algorithm  string
 	advertised []string
 }
 
-// metadataForToken returns the discovery document to verify a token against. It tries to fetch a newer document if the
-// given one does not list the token's algorithm, or if the connection is pinned to a different algorithm. An algorithm
-// change therefore takes effect as soon as the identity provider advertises it, not a day later.
+// metadataForToken returns the discovery document to use for verifying a token. It tries to fetch a newer document if
+// the given one does not list the token's algorithm, or if the connection is pinned to a different algorithm. An
+// algorithm change therefore takes effect as soon as the identity provider advertises it, not a day later.
 //
 // The token's header has not been verified yet. It is used only to decide whether to fetch, and can trigger at most one
 // request every 30 seconds.
@@ -47,9 +47,9 @@ func tokenAlgorithm(raw string) string {
 	return alg
 }
 
-// violatesPin reports whether an otherwise valid token uses a different algorithm than the connection's pinned one. The
-// algorithm is pinned at the first sign-in. Without the pin, an attacker could get the identity provider to enable an
-// old or new key type, and then use its weakest algorithm.
+// violatesPin reports whether an otherwise valid token uses an algorithm other than the one pinned for the connection.
+// The algorithm is pinned at the first sign-in. Without the pin, an attacker could get the identity provider to enable
+// another key type, and then use the weakest available algorithm.
 //
 // If the identity provider no longer advertises the pinned algorithm, it has switched deliberately. That is not a
 // violation, and the next sign-in updates the pin.

@@ -186,8 +186,8 @@ func TestAlgorithm_refusesWhenOfferCannotBeRecorded(t *testing.T) {
 	f.wantPinned("RS256", "ES256")
 }
 
-// Logout tokens must also use the pinned algorithm. Unlike with ID tokens, a different algorithm is not recorded as
-// offered.
+// Logout tokens must also use the pinned algorithm. If a logout token uses a different algorithm, that algorithm is not
+// recorded as offered. Only ID tokens create offers.
 func TestAlgorithm_pinAppliesToLogoutTokens(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -216,8 +216,8 @@ func TestAlgorithm_pinAppliesToLogoutTokens(t *testing.T) {
 	}
 }
 
-// If a connection's first two sign-ins finish concurrently, one pins the algorithm. The other is checked against the
-// pinned algorithm.
+// If a connection's first two sign-ins finish concurrently, one of them pins the algorithm. The other sign-in is then
+// checked against that pin.
 func TestAlgorithm_concurrentFirstSignInsPinOnce(t *testing.T) {
 	for name, second := range map[string]jose.SignatureAlgorithm{
 		"same algorithm": jose.RS256, "different algorithms": jose.ES256,

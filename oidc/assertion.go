@@ -25,9 +25,9 @@ import (
 
 const assertionLifetime = time.Minute
 
-// NewSigningKey generates a signing key for the given use, and returns the command that stores it in the ledger. The
-// private key in the command is sealed. The key ID is the thumbprint of the public key (RFC 7638). The expect argument
-// is the ID of the newest existing key for this use, as far as the caller knows.
+// NewSigningKey generates a signing key for the given purpose, and returns the command that stores the key in the
+// ledger. The private key in the command is sealed. The key ID is the thumbprint of the public key (RFC 7638). The
+// expect argument is the ID of the newest key that the caller knows of for this purpose.
 func NewSigningKey(
 	keyring *seal.Keyring, identity state.Identity, now time.Time, use directory.KeyUse, expect string,
 ) (command.PutSigningKey, error) {

@@ -51,7 +51,7 @@ func (s *Service) backchannelLogout(ctx context.Context, id directory.Connection
 	if reason != "" {
 		return refuse(reason, nil)
 	}
-	if signed.violatesPin(connection) { // do not record an offer, or an owner might pin an algorithm that sign-ins do not use
+	if signed.violatesPin(connection) { // do not record the offered algorithm, or an owner might pin one that sign-ins do not use
 		return refuse(ReasonAlgorithmChanged, nil)
 	}
 	refusal = s.endSessions(ctx, connection, &command.EndSessions{
@@ -64,8 +64,9 @@ func (s *Service) backchannelLogout(ctx context.Context, id directory.Connection
 	})
 }
 
-// allowRetry lets an identity provider repeat a request whose response was lost. It turns a replay refusal into success
-// if the done callback reports that the original request is still in effect. Other refusals are returned unchanged.
+// allowRetry lets an identity provider repeat a request whose response was lost. If the request was refused as a
+// replay, allowRetry asks the done callback whether the original request is still in effect. If so, the repeated
+// request succeeds. Other refusals are returned unchanged.
 func (s *Service) allowRetry(
 	ctx context.Context, id directory.ConnectionID, refusal *Refusal, done func(*state.Organization) bool,
 ) *Refusal {
@@ -98,8 +99,8 @@ func (s *Service) enabledConnection(
 	return o, connection, nil
 }
 
-// verifyProviderJWT verifies an identity provider's JWT that is not an ID token. It checks the format and signature in
-// the same way as for an ID token. The caller must check the claims and the connection's pinned algorithm.
+// verifyProviderJWT verifies a JWT other than an ID token, such as a logout token. It checks the format and signature
+// in the same way as for an ID token. The caller must check the claims and the connection's pinned algorithm.
 func (s *Service) verifyProviderJWT(
 	ctx context.Context, connection *directory.Connection, raw, typ string,
 ) (claimSet, signingInfo, *Refusal) {
@@ -241,8 +242,8 @@ func replayKey(kind string, id directory.ConnectionID, token string) directory.H
 	return seal.HashToken(kind + "\x00" + string(id) + "\x00" + token)
 }
 
-// replayKeyExpiry returns when the ledger may forget a used token, given the token's expiration time. By the returned
-// time, no node accepts the token, even with clock skew.
+// replayKeyExpiry returns the time at which the ledger may delete its record of a used token. By then, every node
+// considers the token expired, even with clock skew.
 func replayKeyExpiry(end time.Time) directory.Time {
 	return directory.Time(end.Add(clockDrift + replayMargin).UnixMicro())
 }

@@ -144,9 +144,9 @@ func TestExchange_triesBothCertificatesDuringRotation(t *testing.T) {
 	if f.downloadCertificate().Equal(uploaded) {
 		t.Fatal("the download still returns the old certificate")
 	}
-	exchangeCode("", 1) // the connection predates the new certificate, so the old one is tried first
+	exchangeCode("", 1) // the connection predates the new certificate, so the old certificate is tried first
 	f.restart()
-	exchangeCode("", 1) // the old one is still tried first after a restart
+	exchangeCode("", 1) // the old certificate is still tried first after a restart
 	if n := f.counterValue("domicile_oidc_previous_secret_total"); n != 0 || f.counterValue(older) != 1 {
 		t.Errorf("previous secret count = %v, older certificate count = %v; want 0, 1", n, f.counterValue(older))
 	}

@@ -18,7 +18,7 @@ import (
 type clientCredential struct {
 	secret    seal.Secret
 	assertion string
-	previous  bool // based on the previous secret or certificate rather than the current one
+	previous  bool // true if this credential uses the previous secret or certificate
 }
 
 // clientCredentials returns the connection's client credentials, starting with the one most likely to be accepted.
@@ -46,10 +46,12 @@ func (s *Service) clientCredentials(
 // credentialCheckTimeout is the timeout for testing a connection's client credentials.
 const credentialCheckTimeout = 5 * time.Second
 
-// RejectsSecrets reports whether a connection's identity provider rejects the newest client credential, and whether it
-// rejects all credentials. It tests them by trying to redeem a random authorization code. This works because identity
-// providers check client authentication before they check the code (RFC 6749 §5.2). Both results are false if the
-// identity provider does not respond.
+// RejectsSecrets tests a connection's client credentials. The first result reports whether the identity provider
+// rejects the newest credential, and the second whether it rejects all of them. Both are false if the identity provider
+// does not respond.
+//
+// The test tries to redeem a random authorization code. This works because identity providers check client
+// authentication before they check the code (RFC 6749 §5.2).
 func (s *Service) RejectsSecrets(ctx context.Context, connection *directory.Connection) (newest, all bool) {
 	ctx, cancel := context.WithTimeout(ctx, credentialCheckTimeout)
 	defer cancel()
@@ -93,9 +95,9 @@ func ClientSecretScope(
 // maxCredentialOrders is the maximum number of connections that a credentialOrder remembers.
 const maxCredentialOrders = 1000
 
-// credentialOrder remembers, for each connection, which credential worked after the first one was rejected. That
-// credential is tried first from then on. Some identity providers invalidate the authorization code after a failed
-// attempt, so without this every sign-in would fail instead of only the first.
+// credentialOrder remembers which credential worked for each connection, so that later sign-ins try it first. Some
+// identity providers invalidate the authorization code after a failed attempt. Without this record, every sign-in would
+// start with the rejected credential and fail.
 type credentialOrder struct {
 	mu       sync.Mutex
 	accepted map[directory.ConnectionID]acceptedCredential // guarded by mu

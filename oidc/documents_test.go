@@ -106,7 +106,7 @@ func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
 		t.Fatalf("stored provider = %+v", stored)
 	}
 	f.restart()
-	refresh() // another node, a moment later
+	refresh() // another node refreshes a moment later
 	if got := seq(); got != start {
 		t.Errorf("the same documents were written again: %d after %d", got, start)
 	}

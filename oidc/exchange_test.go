@@ -73,7 +73,8 @@ func TestRejectsSecrets(t *testing.T) {
 	}
 }
 
-// If an IdP invalidates the code when client authentication fails, only the first sign-in on each node fails.
+// Some IdPs invalidate the code when client authentication fails. Each node then remembers which secret works, so only
+// its first sign-in fails.
 func TestFlow_remembersWorkingSecretAfterCodeIsInvalidated(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)

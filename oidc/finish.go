@@ -18,7 +18,7 @@ import (
 
 const (
 	maxCallback     = 8 << 10 // total size of the callback parameters, in bytes
-	maxOpenAttempts = 3       // number of tries if the connection is updated concurrently
+	maxOpenAttempts = 3       // maximum attempts to open a session while the connection is updated concurrently
 )
 
 // Callback holds the authentication response that a browser delivers to the redirect URI.
@@ -39,7 +39,7 @@ type SignedIn struct {
 	Organization      directory.OrganizationID
 	ReturnTo          string // a path on this origin
 	TransactionCookie string // name of the transaction cookie to delete
-	LogoutHint        string // value for HintCookie, which lasts as long as the session; may be empty
+	LogoutHint        string // value for HintCookie; may be empty; the cookie lasts as long as the session
 }
 
 // Finish completes a sign-in. It validates the callback, exchanges the code, verifies the ID token, finds the user and
@@ -104,7 +104,7 @@ func (s *Service) finishTransaction(ctx context.Context, callback Callback, t *t
 	if refusal != nil {
 		return SignedIn{}, refusal
 	}
-	if id.authTime == 0 && t.Fresh { // no auth_time claim, but the user has just reauthenticated
+	if id.authTime == 0 && t.Fresh { // the token has no auth_time claim, but the user has just reauthenticated
 		id.authTime = s.deps.Now().Unix()
 	}
 	result, refusal := s.signInIdentity(ctx, callback, t, connection, &id)
@@ -144,8 +144,7 @@ func (s *Service) signInIdentity(
 }
 
 // isWellFormedCallback reports whether the callback parameters could come from a legitimate identity provider. The
-// state parameter is required. Oversized or repeated parameters are rejected, and so are tokens sent through the
-// browser.
+// state parameter is required. Parameters must not be oversized or repeated, and must not contain tokens.
 func isWellFormedCallback(values url.Values) bool {
 	size := 0
 	for name, list := range values {

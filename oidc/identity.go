@@ -19,9 +19,9 @@ type identity struct {
 	usernames       []string
 	name            string // display name, if any
 	email           string
-	emailVerified   bool   // the IdP reports the address as verified, or is trusted for all addresses it sends
+	emailVerified   bool   // the IdP reports the address as verified, or all addresses from this IdP are trusted
 	emailUnverified bool   // the IdP explicitly reports the address as unverified
-	domain          string // domain of the organization that owns the account; set only if shared is true
+	domain          string // domain of the organization that owns the account; set only for shared issuers
 	shared          bool   // the issuer is shared by all customers of the IdP
 	token           string // raw ID token for id_token_hint; empty if the IdP has no logout endpoint
 	signed          signingInfo
@@ -51,7 +51,7 @@ type authentication struct {
 	methods       []string // amr
 	context       string   // acr
 	authTime      int64    // auth_time in Unix seconds; 0 if absent
-	sessionExpiry int64    // session_expiry in Unix seconds; the IdP session ends by then; 0 if absent
+	sessionExpiry int64    // session_expiry (latest end of the IdP session) in Unix seconds; 0 if absent
 }
 
 func authenticationFromClaims(claims claimSet) authentication {

@@ -58,8 +58,8 @@ func TestJIT_requiresEmailButNotUsername(t *testing.T) {
 	f.mustSignIn("carol@acme.example")
 }
 
-// If the connection is marked as authoritative, an address without an email_verified claim is trusted. The address is
-// not trusted if the claim is explicitly false.
+// If the connection is marked as authoritative, an email address is trusted even without an email_verified claim. The
+// address is not trusted if the claim is explicitly false.
 func TestFlow_authoritativeConnectionImpliesVerifiedEmail(t *testing.T) {
 	f := newFlow(t, command.ThirdLevel)
 	f.addAccount("sub-guest", "guest@acme.example", map[string]any{"email_verified": nil, "preferred_username": "g"})
@@ -226,8 +226,8 @@ func TestLink_relinksRecreatedAccount(t *testing.T) {
 	})
 }
 
-// If SCIM assigns an external ID to a different user, the identity signs in as that user. The exception is when the
-// previously linked user is active and has no external ID.
+// If SCIM reassigns an external ID to a different user, the identity signs in as the new user. However, the link stays
+// unchanged if the previously linked user is active and has no external ID.
 func TestLink_followsReassignedExternalID(t *testing.T) {
 	for name, test := range map[string]struct {
 		external string // external ID of the currently linked user

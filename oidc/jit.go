@@ -15,7 +15,7 @@ import (
 
 const (
 	maxDisplayName     = 200
-	maxResolveAttempts = 3 // number of tries if concurrent sign-ins race to create the same user
+	maxResolveAttempts = 3 // maximum attempts if concurrent sign-ins race to create the same user
 )
 
 // resolvedUser holds the user that an identity belongs to, along with the organization's current sign-in policy.
@@ -103,7 +103,7 @@ func (s *Service) deleteLinks(ctx context.Context, connection *directory.Connect
 	return nil
 }
 
-// jitUserFields returns the fields of a new just-in-time user for an unknown identity.
+// jitUserFields returns the fields for creating a user just in time from an unknown identity.
 //
 // The email address must be verified, and the connection must be authoritative for its domain. The address must not be
 // the root user's address or a break-glass address. The external ID, username and email address must not belong to an

@@ -13,8 +13,9 @@ import (
 //
 // If the identity provider uses one issuer for all its customers, the account must be in one of the organization's
 // domains. An existing link takes precedence unless it is stale (see isStaleLink). Without a link, matchUser tries the
-// external ID, the username and the email address, in that order. It skips users that the identity cannot claim. If a
-// user is skipped because of a link to another identity, the refusal names that user so that an owner can investigate.
+// external ID, the username and the email address, in that order. It skips users that must not be linked to this
+// identity. If a skipped user is already linked to another identity, the refusal names that user so that an owner can
+// investigate.
 func matchUser(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, *Refusal) {
 	org := o.Record()
 	if id.shared && !isOrganizationDomain(org, id.domain) {
@@ -47,9 +48,8 @@ func matchUser(o *state.Organization, connection *directory.Connection, id *iden
 	return nil, refusal
 }
 
-// isStaleLink reports whether a link should be ignored in favor of the user whose external ID matches the identity
-// (byID). A link is stale if it points to a different user, and that user is deleted, is inactive or has another
-// external ID.
+// isStaleLink reports whether a link should be ignored in favor of byID, the user whose external ID matches the
+// identity. A link is stale if it points to a different user who is deleted, is inactive or has another external ID.
 func isStaleLink(o *state.Organization, link *directory.Link, byID *directory.User) bool {
 	user, ok := o.User(link.User)
 	return link.User != byID.ID && (!ok || !user.Active || user.ExternalID != "")
@@ -82,8 +82,8 @@ func isOrganizationDomain(org *directory.Organization, domain string) bool {
 	return directory.IsASCII(domain) && slices.Contains(org.Domains, strings.ToLower(domain))
 }
 
-// belongsToOtherConnection reports whether the organization owns the domain of an email address, but the given
-// connection is not authoritative for that domain.
+// belongsToOtherConnection reports whether an email address is in one of the organization's domains for which the given
+// connection is not authoritative.
 func belongsToOtherConnection(o *state.Organization, connection *directory.Connection, address string) bool {
 	domain := emailDomain(address)
 	return slices.Contains(o.Record().Domains, domain) && !o.IsAuthoritative(connection, domain)
@@ -96,8 +96,8 @@ func requireActive(user *directory.User) (*directory.User, *Refusal) {
 	return user, nil
 }
 
-// findByExternalID returns the only SCIM-provisioned user with the given external ID. IDs are compared as strings, so
-// "7" does not match "07".
+// findByExternalID returns the SCIM-provisioned user with the given external ID, if there is exactly one. IDs are
+// compared as strings, so "7" does not match "07".
 func findByExternalID(o *state.Organization, external string) (*directory.User, bool) {
 	if external == "" {
 		return nil, false

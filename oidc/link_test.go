@@ -193,8 +193,8 @@ func TestMatchUser_trustsConnectionOnlyForItsDomains(t *testing.T) {
 	}
 }
 
-// If an organization has several connections, the domain of the email address selects one, unless the request names a
-// connection.
+// If an organization has several connections, the domain of the email address determines which one is used. A request
+// can override this by naming a connection.
 func TestFindConnection(t *testing.T) {
 	l := newLedger(t)
 	l.mustApply(&command.RaiseLevel{Level: command.SecondLevel})

@@ -109,7 +109,7 @@ func (s *Service) RecordLogoutReturn(stateParam, cookieValue string) (mismatch b
 }
 
 // sealHint encrypts an ID token for HintCookie. The value can be decrypted only in this region, and only for this
-// session and issuer. It returns "" if the token is too long for a cookie.
+// session and issuer. sealHint returns "" if the token is too long for a cookie.
 func (s *Service) sealHint(session directory.SessionID, issuer, token string) string {
 	if token == "" {
 		return ""

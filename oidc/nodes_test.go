@@ -115,7 +115,7 @@ func TestNodes_onlyLeaderFetchesInSteadyState(t *testing.T) {
 	if writes < 118 || writes > 124 {
 		t.Errorf("%d writes", writes)
 	}
-	// The only other writes open the 72 sessions. The first of those writes also pins the algorithm.
+	// The remaining writes open the 72 sessions. The first of those writes also pins the algorithm.
 	if rest := int(r.FSM.View().Seq()-start) - writes; rest != 72 {
 		t.Errorf("%d other writes", rest)
 	}

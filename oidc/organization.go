@@ -29,13 +29,13 @@ func hasSingleSignOn(view *state.View, o *state.Organization) bool {
 	return ok && planAllowsSignIn(view, connection)
 }
 
-// ResolveSlug returns the slug of the organization that the user entered. The name argument can be an organization's
-// name, one of its domains, or an email address in one of those domains. Exact name matches take precedence over
-// matches that ignore accents, spaces and punctuation. If includeLocal is true, organizations without single sign-on
-// also match.
+// ResolveSlug finds the organization that matches a user's input and returns its slug. The name argument can be an
+// organization's name, one of its domains, or an email address in one of those domains. Exact name matches take
+// precedence over matches that ignore accents, spaces and punctuation. If includeLocal is true, organizations without
+// single sign-on also match.
 //
-// The slug argument is the user's input formatted as a slug. If there is no unique match, ResolveSlug returns that
-// argument, so outsiders cannot tell whether no organization matched or several did.
+// The slug argument is the same input formatted as a slug. It is returned if there is no unique match, so outsiders
+// cannot tell whether there were no matches or several.
 func (s *Service) ResolveSlug(ctx context.Context, slug, name string, includeLocal bool) string {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"domicile/oidc/local"
 )
 
-// LocksOut reports whether a change would prevent a user from signing in who could sign in before. It runs the real
-// sign-in logic on the same simulated attempts in both views.
+// LocksOut reports whether a user can sign in before a change but not after it. It simulates the same sign-in attempts
+// in both views, using the real sign-in logic.
 func LocksOut(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool {
 	o, ok := before.Organization(organization)
 	if !ok {
@@ -27,10 +27,10 @@ type simulatedSignIn struct {
 	identity   identity
 }
 
-// possibleSignIns returns a simulated sign-in for each of the user's identity provider accounts. It includes the linked
-// accounts. It also assumes an account at each identity provider that is authoritative for the user's email address.
-// Callers pass the view from before the change, because changing Domicile's settings does not create an account at an
-// identity provider.
+// possibleSignIns returns a simulated sign-in for each of the user's identity provider accounts. Besides the linked
+// accounts, the user is assumed to have an account at each identity provider that is authoritative for their email
+// address. Callers pass the view from before the change, because changing Domicile's settings does not create an
+// account at an identity provider.
 func possibleSignIns(view *state.View, o *state.Organization, user *directory.User) []simulatedSignIn {
 	address := cmp.Or(user.Email(), user.UserName)
 	start := StartRequest{OrganizationSlug: o.Record().Slug, Email: address}
@@ -77,8 +77,7 @@ func presumedIdentity(o *state.Organization, connection *directory.Connection, u
 	return id
 }
 
-// canSignIn reports whether a user can get a session, either without an identity provider or through one of the given
-// attempts.
+// canSignIn reports whether a user can sign in, either locally or through one of the given simulated sign-ins.
 func canSignIn(
 	view *state.View, organization directory.OrganizationID, id directory.ResourceID, attempts []simulatedSignIn,
 	now directory.Time,

@@ -172,7 +172,7 @@ func (c Class) kind() directory.Kind {
 // Refusal is the error returned for a refused sign-in. Its message contains no personal data and no external input.
 type Refusal struct {
 	Reason    Reason
-	Reference string // eight-character code shown to the user; also in the node's log and the sign-in log
+	Reference string // eight-character code that is shown to the user and written to the node's log and the sign-in log
 	Provider  string // OAuth error code that the IdP returned, if any; from a fixed list
 	Err       error  // underlying cause, for errors.Is; never displayed or logged
 

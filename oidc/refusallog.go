@@ -17,7 +17,7 @@ import (
 
 const (
 	refusalFlushInterval = 5 * time.Second // interval between flushes of buffered refusals
-	maxUnmergedRefusals  = 20              // rows that one log buffers between flushes before similar refusals are merged
+	maxUnmergedRefusals  = 20              // similar refusals are merged once a log has this many buffered rows
 	maxBufferedRefusals  = 5000            // maximum number of rows buffered on this node
 )
 
@@ -120,9 +120,9 @@ func (s *Service) bufferRefusal(key logKey, row directory.SignIn) {
 	}
 }
 
-// recordRefusal adds a refusal to its organization's sign-in log. If the refusal has no connection, the requested
-// connection determines the organization. If that connection does not exist, the refusal appears only in the node's log
-// and metrics.
+// recordRefusal adds a refusal to its organization's sign-in log. If the refusal does not name a connection, the
+// organization is looked up by the connection ID from the request. If that connection does not exist, the refusal
+// appears only in the node's log and metrics.
 func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, requested directory.ConnectionID, row directory.SignIn) {
 	row.Reason = string(refusal.Reason)
 	row.Reference = refusal.Reference

@@ -63,7 +63,7 @@ func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 	})
 	wantRefusal(err, ReasonProviderDown, "provider connection   198.51.100.9")
 
-	// Refusals that belong to no organization.
+	// These refusals do not belong to any organization.
 	other := unsolicitedCallback()
 	other.Connection = "unknown"
 	if _, err := f.service.Finish(t.Context(), other); err == nil {

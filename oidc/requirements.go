@@ -19,8 +19,8 @@ type AuthRequirements struct {
 	MaxAge int64 // maximum authentication age in seconds; 0 means no limit
 }
 
-// promptParam returns the prompt parameter for the authentication request. Some identity providers do not accept a
-// list, so it returns only the strictest value that the provider supports.
+// promptParam returns the prompt parameter for the authentication request. Some identity providers do not accept a list
+// of values, so the result is a single value: the strictest one that the provider supports.
 func promptParam(connection *directory.Connection, required AuthRequirements) string {
 	login := required.Login || connection.Prompt == promptLogin
 	switch {

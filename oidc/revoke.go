@@ -27,7 +27,7 @@ import (
 // checked only if present.
 const (
 	revocationType          = "global-token-revocation+jwt"
-	revocationTokenLifetime = 10 * time.Minute // limit on both the age and the remaining lifetime of the caller's JWT
+	revocationTokenLifetime = 10 * time.Minute // maximum age, and also maximum remaining lifetime, of the caller's JWT
 )
 
 // subjectID is a subject identifier as defined in RFC 9493 §3.2.

@@ -73,8 +73,8 @@ func New(deps Deps) *Service {
 	}
 }
 
-// Run writes session activity, refusals and identity provider documents to the ledger in the background until ctx is
-// done.
+// Run performs background writes until ctx is done. It saves session activity, refusals and identity provider documents
+// to the ledger.
 func (s *Service) Run(ctx context.Context) {
 	var group sync.WaitGroup
 	group.Go(func() { s.providers.Run(ctx) })

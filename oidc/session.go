@@ -15,7 +15,7 @@ type Principal struct {
 	// Kind is how the user signed in. A directory.SessionBreakGlass session acts as the root user, but may only manage
 	// connection settings. All other operations must reject such a session.
 	Kind         directory.SessionKind
-	Person       *directory.User // break-glass sessions only: the user who has the break-glass address, if any
+	Person       *directory.User // in a break-glass session, the user who owns the break-glass address, if any
 	User         *directory.User
 	Organization *directory.Organization
 	Session      *directory.Session

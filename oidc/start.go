@@ -26,8 +26,8 @@ type StartRequest struct {
 	Email            string // sent as login_hint; its domain selects the connection, even if OrganizationSlug is set
 	OrganizationSlug string
 	Connection       directory.ConnectionID
-	// Issuer is set for an IdP-initiated sign-in (Core §4). If it is the only selector, it must match exactly one
-	// enabled connection.
+	// Issuer is set for an IdP-initiated sign-in (Core §4). If no other field selects the connection, exactly one
+	// enabled connection must have this issuer.
 	Issuer           string
 	LoginHint        string           // supplied by the IdP, and sent only to that IdP
 	ReturnTo         string           // destination after sign-in, or target_link_uri; unsafe values become "/"
@@ -169,8 +169,8 @@ func findConnection(view *state.View, req StartRequest) (*directory.Connection, 
 	return o.ConnectionFor(domain)
 }
 
-// findConnectionByIssuer returns the only enabled connection with the given issuer. It returns false if there are
-// several, since the issuer alone does not identify the user's organization.
+// findConnectionByIssuer returns the enabled connection with the given issuer. It returns false if there are several,
+// because the issuer alone then does not identify the user's organization.
 func findConnectionByIssuer(view *state.View, issuer string) (*directory.Connection, bool) {
 	if !view.IsProviderInUse(issuer) {
 		return nil, false

@@ -25,7 +25,7 @@ type testSignIn struct {
 	claims []Claim
 }
 
-// Claim is a claim that an identity provider made about the user during a test sign-in.
+// Claim is a claim about the user, received from an identity provider during a test sign-in.
 type Claim struct{ Name, Value string }
 
 // ForTestSignIn returns a new Service that runs one test sign-in against a temporary ledger. All checks run as usual,

@@ -31,7 +31,8 @@ type transaction struct {
 	Region            string                 `json:"region"`
 	Connection        directory.ConnectionID `json:"conn"`
 	ConnectionVersion uint64                 `json:"rev"`
-	// see Connection.TrustFingerprint; empty if started by a node running the first release
+	// Trust is the connection's TrustFingerprint. It is empty if the sign-in started on a node running the first
+	// release.
 	Trust       string `json:"trust,omitempty"`
 	Issuer      string `json:"iss"`
 	State       string `json:"state"`
@@ -40,7 +41,7 @@ type transaction struct {
 	RedirectURI string `json:"uri"`
 	ReturnTo    string `json:"to"`
 	Fresh       bool   `json:"fresh,omitempty"` // the IdP was asked to reauthenticate the user
-	Started     int64  `json:"iat"`             // Unix seconds, like Expires
+	Started     int64  `json:"iat"`             // Started and Expires are in Unix seconds
 	Expires     int64  `json:"exp"`
 }
 

@@ -11,9 +11,9 @@ const maxUsedCodes = 100_000
 // usedCodeSet remembers the transactions for which this node has attempted a code exchange. Each entry is kept for as
 // long as the transaction could be replayed.
 //
-// The set is needed because the ledger records only successful sign-ins: anonymous callers must not be able to write to
-// the ledger. With the set, a browser that keeps its transaction cookie after a failure gets at most one exchange per
-// node. PKCE and the nonce ensure that only codes issued for that sign-in are accepted.
+// The ledger records only successful sign-ins, because anonymous callers must not be able to write to it. This set
+// covers failed sign-ins. Even if a browser keeps its transaction cookie after a failure, it gets at most one code
+// exchange per node. PKCE and the nonce ensure that only codes issued for that sign-in are accepted.
 type usedCodeSet struct {
 	mu       sync.Mutex
 	current  map[string]struct{} // transaction IDs; mu guards this and the following fields

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	maxTokenSize       = 256 << 10 // fits an ID token with a thousand groups, although the groups claim is ignored
+	maxTokenSize       = 256 << 10 // large enough for an ID token with a thousand groups, although the groups claim is ignored
 	maxProviderJWTSize = 32 << 10  // size limit for logout tokens and revocation JWTs
 	maxSubject         = 255       // Core §2
 
@@ -215,8 +215,9 @@ func validateAuthentication(claims claimSet, now time.Time, want tokenExpectatio
 	return ""
 }
 
-// estimateDrift estimates how many seconds the identity provider's clock is ahead of ours. The result is negative if it
-// is behind. The estimate assumes that the token was issued between the start of the sign-in and now.
+// estimateDrift estimates the offset of the identity provider's clock from ours, in seconds. The offset is positive if
+// the provider's clock is ahead. The estimate assumes that the token was issued between the start of the sign-in and
+// now.
 func estimateDrift(claims claimSet, now, started time.Time) int64 {
 	issued, ok := claims.numericDate("iat")
 	switch {

@@ -35,10 +35,12 @@ type Actor struct {
 }
 
 // Authenticate verifies a SCIM token for the organization in the URL. The error does not reveal why a token was
-// rejected. The exception is a token from another region: the error names that region, which is known from the token
-// alone. If the token is valid but the organization cannot use SCIM, the status is 404 if SCIM is not active, 403 if
-// the plan does not include SCIM, or 503 while SCIM is paused. The error has KindUnavailable if this node cannot serve
-// requests.
+// rejected, except for a token from another region. In that case the error names the region, which can be read from the
+// token itself.
+//
+// A valid token can still fail if the organization cannot use SCIM. The status is then 404 if SCIM is not active, 403
+// if the plan does not include SCIM, or 503 while SCIM is paused. The error has KindUnavailable if this node cannot
+// serve requests.
 //
 // Tokens are looked up in the node's local view. If a well-formed token is not accepted there, Authenticate checks a
 // confirmed view before rejecting it. Another node may have just created the token, and some identity providers stop
@@ -62,7 +64,7 @@ func (e *Engine) Authenticate(ctx context.Context, org directory.OrganizationID,
 	}
 	e.Recorder.RecordUse(org, actor.Token, e.now(), c.IP)
 	if actor.firstUse {
-		e.Recorder.FlushNewUses() // the administrator is waiting to see that the token works
+		e.Recorder.FlushNewUses() // record the first use now, because an administrator is waiting to see that the token works
 	}
 	actor.RequestID, actor.Client = c.RequestID, userAgentProduct(c.UserAgent)
 	return actor, nil
@@ -136,8 +138,8 @@ func checkAvailable(o *directory.Organization, settings *directory.Settings) err
 	return nil
 }
 
-// movedRetrySeconds is the Retry-After value for an organization that has moved to another cluster, if the load
-// balancer still routes its requests here.
+// movedRetrySeconds is the Retry-After value for requests that the load balancer still routes here after their
+// organization has moved to another cluster.
 const movedRetrySeconds = 30
 
 // movedError returns the error for an organization that has moved to another cluster. The response is not a redirect,

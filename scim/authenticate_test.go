@@ -51,7 +51,7 @@ func TestAuthenticate(t *testing.T) {
 	for name, c := range map[string]struct {
 		org        directory.OrganizationID
 		header     string
-		wantDetail string // substring of the detail; empty for the generic detail
+		wantDetail string // expected substring of the error detail; empty means the generic message
 	}{
 		"no header":             {env.org, "", "Authorization"},
 		"basic":                 {env.org, "Basic dGVzdDp0ZXN0", "Authorization"},

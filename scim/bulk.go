@@ -43,8 +43,8 @@ type bulkOperation struct {
 	location   string
 	etag       string
 	failure    *Error
-	// parent is set if this operation adds members that were deferred from another operation. Such an operation has no
-	// result of its own.
+	// parent is set on a follow-up operation, which adds group members that the parent operation had to defer. A
+	// follow-up operation has no result of its own.
 	parent *bulkOperation
 }
 

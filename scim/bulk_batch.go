@@ -17,7 +17,7 @@ const maxConcurrentSteps = 128
 
 // nextBatch returns the next steps that can run concurrently, beginning at the given index. Operations can run
 // concurrently if their order does not affect the result. They must use the same method, have no bulkId references, and
-// have no claims in common.
+// not affect the same IDs, names or email addresses (see bulkStep.claims).
 func (j *bulkJob) nextBatch(ctx context.Context, start int) []*bulkStep {
 	first := j.newStep(ctx, j.operations[start])
 	steps, claimed := []*bulkStep{first}, make(map[string]bool)

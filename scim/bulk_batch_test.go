@@ -113,8 +113,8 @@ func (env *testEnv) createExistingUsers(t *testing.T) map[string]string {
 // operationFunc returns the JSON of a bulk operation, given the IDs of the existing users and the operation's index.
 type operationFunc func(ids map[string]string, number int) string
 
-// randomOperations returns random operations, in sequences that share the same method. The operations affect a small
-// set of users whose names, external IDs and email addresses often collide.
+// randomOperations returns random operations, grouped into runs that use the same HTTP method. The operations affect a
+// small set of users whose names, external IDs and email addresses often collide.
 func randomOperations(rng *rand.Rand) []operationFunc {
 	var operations []operationFunc
 	for len(operations) < 40 {
@@ -152,8 +152,8 @@ func randomOperations(rng *rand.Rand) []operationFunc {
 	return operations
 }
 
-// describeUsers lists the users, omitting values that differ between test environments. It also lists the order in
-// which a lookup by external ID returns the users.
+// describeUsers returns a description of the users, without the values that differ between test environments. The
+// description includes the order of the results of a lookup by external ID.
 func (env *testEnv) describeUsers() (list []string) {
 	o := env.currentOrganization()
 	for u := range o.AllUsers() {

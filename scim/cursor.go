@@ -17,8 +17,8 @@ type position struct {
 }
 
 // cursor is a position in the results of a query (RFC 9865 §2). The client holds it in sealed form, so the service
-// stores nothing. The token and the query are sealed as additional authenticated data (AAD), so a cursor cannot be used
-// with a different token or query.
+// stores nothing. The SCIM token and the query are used as additional authenticated data (AAD), so a cursor cannot be
+// used with a different token or query.
 type cursor struct {
 	issued directory.Time
 	count  int

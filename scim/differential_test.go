@@ -14,7 +14,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// randomEnv is a testEnv with random users and groups, and the random number generator that created them.
+// randomEnv is a testEnv with random users and groups. It includes the random number generator that created them.
 type randomEnv struct {
 	*testEnv
 	*rand.Rand
@@ -438,8 +438,8 @@ func TestList_substringFiltersMatchFullScan(t *testing.T) {
 	}
 }
 
-// TestList_substringFiltersHandleWhitespace checks that filters on whitespace still work, although the ledger's search
-// index trims names and replaces newlines with spaces.
+// TestList_substringFiltersHandleWhitespace checks that filters containing whitespace work, even though the ledger's
+// search index trims names and replaces newlines with spaces.
 func TestList_substringFiltersHandleWhitespace(t *testing.T) {
 	env := newRandomEnv(t, 1, 100, 0)
 	id := env.create(t, scim.Users,

@@ -96,8 +96,7 @@ func (e *Engine) ResourceTypes(ctx context.Context, org directory.OrganizationID
 	return discoveryResponse(q, newDocumentList(docs))
 }
 
-// ResourceType returns the resource type with the given name. It finds only the types that ResourceTypes lists for the
-// actor.
+// ResourceType returns the resource type with the given name, if it is visible to the actor (see ResourceTypes).
 func (e *Engine) ResourceType(
 	ctx context.Context, org directory.OrganizationID, a Actor, name string, q Query,
 ) (Response, error) {
@@ -122,7 +121,7 @@ func (e *Engine) Schemas(ctx context.Context, org directory.OrganizationID, a Ac
 	return discoveryResponse(q, newDocumentList(docs))
 }
 
-// Schema returns the schema with the given URN. It finds only the schemas that Schemas lists for the actor.
+// Schema returns the schema with the given URN, if it is visible to the actor (see Schemas).
 func (e *Engine) Schema(ctx context.Context, org directory.OrganizationID, a Actor, urn string, q Query) (Response, error) {
 	docs, err := e.schemaDocs(ctx, org, a)
 	if err != nil {

@@ -178,7 +178,7 @@ func requestFromRow(row *directory.SyncRow) (api.ScimTrial, error) {
 		return api.ScimTrial{}, directory.Errorf(directory.KindInvalid, "",
 			"only requests from the identity provider can be replayed")
 	}
-	if row.Status == statusPreconditionFailed { // If-Match is not logged, and the request has a different meaning without it
+	if row.Status == statusPreconditionFailed { // the request depended on If-Match, which is not logged
 		complete = false
 	}
 	if !complete {

@@ -55,7 +55,7 @@ func New(deps Deps) *Engine {
 	}}
 }
 
-// Kind identifies a resource type. Its value determines the order of the results in a query on the server root.
+// Kind identifies a resource type. A query on the server root returns its results in the order of these values.
 type Kind uint8
 
 // The resource types of RFC 7643 §4.
@@ -77,7 +77,7 @@ func (k Kind) endpoint() string { return [kinds + 1]string{"/Users", "/Groups", 
 // identity provider, and every resource location starts with it.
 func (e *Engine) Base(org directory.OrganizationID) string { return e.Region.SCIMBase(org) }
 
-// dialect returns the quirks that a profile accepts.
+// dialect returns the set of quirks that are tolerated for a profile.
 func (e *Engine) dialect(p directory.Profile) schema.Dialect {
 	if d, ok := e.dialects[p]; ok {
 		return d

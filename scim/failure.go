@@ -27,7 +27,7 @@ func (r *request) recordFailure(err error) {
 	r.Recorder.Add(r.Organization, r.failureRow(scimErr))
 }
 
-// syncRow returns the sync log row for a request that wrote nothing.
+// syncRow returns the sync log row for a request that did not write to the ledger.
 func (r *request) syncRow() directory.SyncRow {
 	return directory.SyncRow{
 		At:       r.now(),
@@ -109,8 +109,8 @@ func (t *resourceTypes) redactedJSON(v any) string {
 // redactedValue is the placeholder for the value of a secret attribute.
 const redactedValue = "(not kept)"
 
-// redact returns a copy of a JSON value in which the values of secret attributes are replaced. It looks for secrets
-// under keys that name a secret attribute, in PATCH operations on such an attribute, and in strings that contain JSON.
+// redact returns a copy of a JSON value with all secret values replaced by a placeholder. It checks object keys that
+// name a secret attribute, PATCH operations on such an attribute, and strings that contain JSON.
 func (t *resourceTypes) redact(v any) any {
 	switch v := v.(type) {
 	case schema.Object:

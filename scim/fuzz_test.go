@@ -168,7 +168,7 @@ func (env *randomEnv) checkCursorBoundToQuery(t *testing.T, q scim.Query) {
 // bulkDocument holds the parts of a bulk request that checkBulkResponse needs.
 type bulkDocument struct {
 	FailOnErrors any
-	Operations   []json.RawMessage // any JSON value, because invalid operations get a result too
+	Operations   []json.RawMessage // raw JSON, because even a malformed operation gets a result
 }
 
 // FuzzBulk checks that a bulk request has one of two outcomes. Either the whole request is rejected and has no effect,
@@ -242,8 +242,8 @@ func trimBOM(body []byte) []byte {
 	return body
 }
 
-// TestHostile checks that the engine quickly rejects hostile filters and JSON, and accepts filters that only look
-// hostile.
+// TestHostile checks that the engine quickly rejects malicious filters and JSON, and accepts harmless filters that look
+// suspicious.
 func TestHostile(t *testing.T) {
 	env := newRandomEnv(t, 1, 30, 3)
 	for _, in := range scimtest.HostileFilters() {

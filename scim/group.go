@@ -13,8 +13,9 @@ import (
 	"domicile/scim/schema"
 )
 
-// maxMembersInResponse is the maximum size of a group that is returned in the response to a PATCH. Larger groups get a
-// 204, which RFC 7644 §3.5.2 allows. Clients time out on large responses, and they already know what they sent.
+// maxMembersInResponse is the maximum number of members that a group can have and still be returned in a PATCH
+// response. For larger groups, the response is a 204, which RFC 7644 §3.5.2 allows. Clients time out on large
+// responses, and they already know what they sent.
 const maxMembersInResponse = 200
 
 // maxUnknownListed is the maximum number of unknown members that an error message lists.
@@ -36,7 +37,8 @@ func (t *resourceTypes) groupFields(o schema.Object) (command.GroupFields, error
 
 // findMembers looks up the members that a client sent, and returns them in creation order. Some dialects skip members
 // that do not exist or are not visible, so that one outdated ID does not block the other changes. Members are skipped
-// only if the request has at least one valid member. Set hasOtherMembers if another part of the request has one.
+// only if the request has at least one valid member. Set hasOtherMembers if another part of the request contains a
+// valid member.
 func (r *request) findMembers(o *state.Organization, members []schema.Member, hasOtherMembers bool) ([]record, error) {
 	found := make([]record, 0, len(members))
 	var unknown []string // holds at most maxUnknownListed+1 IDs
@@ -127,8 +129,8 @@ func (r *request) tryCreateGroup(ctx context.Context, id directory.ResourceID, q
 	return r.resourceResponse(&v, &created, v.types.compileSelection(q), statusCreated)
 }
 
-// checkGroupName returns a conflict error if the group's name is taken. It checks only large changes, to avoid staging
-// members for a command that will fail. The ledger makes the final check.
+// checkGroupName returns a conflict error if the group's name is taken. This early check runs only for large changes,
+// to avoid staging members for a command that will fail. The ledger makes the final check.
 func (v *view) checkGroupName(fields *command.GroupFields, id directory.ResourceID, members int) error {
 	if !needsStaging(members) {
 		return nil

@@ -19,7 +19,8 @@ var regions = []directory.Region{
 	{ID: "eu", Name: "European Union", URL: "https://eu.example.com", LoginURL: "https://eu.example.com/login"},
 }
 
-// testEnv is an Engine backed by a test ledger, with one organization and an actor for it.
+// testEnv is an Engine backed by a test ledger. It has one organization, and an actor that belongs to that
+// organization.
 type testEnv struct {
 	*scim.Engine
 	ledger *fsmtest.Ledger

@@ -53,9 +53,9 @@ func (e *Engine) parseImported(
 	return t, parsed, leftOut, nil
 }
 
-// OrganizationAt returns the organization for a request that uses the base path of the organization's previous SCIM
-// service. The token identifies the organization, so all organizations can share one path. OrganizationAt does not
-// authenticate the request.
+// OrganizationAt finds the organization for a request that was sent to a legacy base path, left over from the
+// organization's previous SCIM service. The token identifies the organization, so all organizations can share one path.
+// OrganizationAt does not authenticate the request.
 func (e *Engine) OrganizationAt(ctx context.Context, path, authorization string) (directory.OrganizationID, bool) {
 	view, err := e.Viewer.View(ctx, state.Local())
 	if err != nil {

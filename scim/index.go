@@ -15,7 +15,7 @@ type index struct {
 	lookup func(o *state.Organization, value string) iter.Seq[record]
 }
 
-// indexes lists the indexes of each resource type, most selective first. They only return visible records.
+// indexes lists the indexes for each resource type, most selective first. The indexes return only visible records.
 var indexes = [kinds][]index{
 	Users: {
 		{"id", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] { return lookupByID(o, Users, v) }},

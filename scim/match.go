@@ -23,7 +23,7 @@ type matcher struct {
 	pos     *position
 	budget  int
 	total   int
-	hits    []hit         // all matches if the list is sorted; otherwise one more match than fits on the page
+	hits    []hit         // all matches if the list is sorted; otherwise one page of matches plus one extra
 	partial schema.Object // the current record, with only the attributes that the query needs; reused for each record
 }
 
@@ -139,7 +139,8 @@ func (m *matcher) mayBeOnPage(r *record) bool {
 	return m.total > m.q.start
 }
 
-// buildPage adds the first matches in the window to the buffer, up to the requested count, and returns the page.
+// buildPage fills the buffer with up to the requested number of matches from the start of the window, and returns the
+// page.
 func (m *matcher) buildPage(window []hit, b *buffer) (page, error) {
 	found := page{total: m.total, hasMore: len(window) > m.q.count}
 	window = window[:min(len(window), m.q.count)]
@@ -159,8 +160,8 @@ func (m *matcher) compare(a, b hit) int {
 	return cmp.Or(m.sortOrder().Compare(a.key, b.key), cmp.Compare(a.kind, b.kind), cmp.Compare(a.number, b.number))
 }
 
-// sortOrder returns the sort order of the first resource type that has the sortBy attribute. Any such type would do,
-// because all of them compare keys in the same way.
+// sortOrder returns the sort order of the first resource type that has the sortBy attribute. The choice of type does
+// not matter, because all types compare keys in the same way.
 func (m *matcher) sortOrder() filter.Sort {
 	for _, s := range m.q.sorts {
 		if !s.IsZero() {

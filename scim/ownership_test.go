@@ -69,8 +69,7 @@ func TestOwnership_protectsUnprovisionedUsers(t *testing.T) {
 	}
 }
 
-// If an invited user never accepted the invitation, a provisioned user automatically replaces the invited user and
-// inherits their teams.
+// A provisioned user automatically replaces a user whose invitation is still pending, and inherits that user's teams.
 func TestOwnership_replacesPendingInvitation(t *testing.T) {
 	env := newTestEnv(t)
 	hidden := env.createHiddenUser(t, directory.SourceInvited, "ann@example.com")

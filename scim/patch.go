@@ -153,7 +153,8 @@ func (r *request) patchMembers(v *view, current record, m patch.MembersChange, u
 	return nil
 }
 
-// matchingMembers returns the group's members that match a filter, except those that the same change adds.
+// matchingMembers returns the group's members that match a filter. It excludes members that are being added by the same
+// request.
 func (v *view) matchingMembers(current record, n filter.Node, add []record) []record {
 	added := make(map[directory.Number]bool, len(add))
 	for _, member := range add {
@@ -169,8 +170,8 @@ func (v *view) matchingMembers(current record, n filter.Node, add []record) []re
 }
 
 // groupPatchResponse returns the response to a group PATCH. By default, a small group is returned in the body, and a
-// large group gets a 204. It waits for a view that includes the write only if the response lists members. The earlier
-// view is enough to tell that a group is large.
+// large group results in a 204. If the response lists members, groupPatchResponse first waits for a view that includes
+// the write. A 204 needs no wait, because the earlier view already shows that the group is large.
 func (r *request) groupPatchResponse(
 	ctx context.Context, v *view, group record, removed int, seq uint64, opts responseOptions,
 ) (Response, error) {

@@ -16,16 +16,16 @@ import (
 // finds all resources of that type.
 type plan struct {
 	kind Kind
-	// index finds the candidates that match the value field. If index is nil, every resource is a candidate.
+	// index is used to look up candidates by p.value. If index is nil, every resource is a candidate.
 	index *index
 	value string
-	// members lists IDs that must all be members of a candidate. The list lets the plan evaluate the filter
-	// `members.value eq "id"` without loading the members.
+	// members lists the IDs of members that every matching group must contain. The list lets the plan evaluate the
+	// filter `members.value eq "id"` without loading the members.
 	members []directory.ResourceID
 	// substring is a case-folded string that must occur in a name or email address of each candidate. It only narrows
 	// the candidates; the filter is still evaluated.
 	substring string
-	// stringFilters are comparisons with a single string attribute of a user. They let a scan reject most users
+	// stringFilters are comparisons that each test one string attribute of a user. They let a scan reject most users
 	// cheaply.
 	stringFilters []filter.Compare
 	// rest is the remainder of the filter, which a candidate must also match. It may be nil.
@@ -37,9 +37,9 @@ func (p *plan) hasFilter() bool {
 	return p.index != nil || len(p.members) > 0 || len(p.stringFilters) > 0 || p.rest != nil
 }
 
-// tryFastPlan is a fast path for filters of the form `attribute eq "text"`, which identity providers send most often. It
-// bypasses the parser. The attribute must be indexed, and the value must not contain escapes. For any other filter,
-// valid or not, tryFastPlan returns false.
+// tryFastPlan is a fast path for filters of the form `attribute eq "text"`, which identity providers send most often.
+// It bypasses the parser. The attribute must be indexed, and the value must not contain escapes. For any other filter,
+// tryFastPlan returns false.
 func tryFastPlan(kind Kind, text string) (p plan, ok bool) {
 	name, rest, ok := strings.Cut(text, " ")
 	if !ok || len(text) > filter.MaxLength || !utf8.ValidString(text) || len(rest) < len(`eq "x"`) ||

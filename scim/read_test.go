@@ -90,7 +90,8 @@ func resourceIDs(page responseBody) (list []string) {
 	return list
 }
 
-// Users who were not provisioned are not listed, counted or accessible, wherever they fall in the list order.
+// Users who were not provisioned through SCIM are never listed, counted or returned, regardless of their position in
+// the list order.
 func TestUnprovisionedUsers_areHidden(t *testing.T) {
 	env := newTestEnv(t)
 	root := env.createHiddenUser(t, directory.SourceRoot, "root")

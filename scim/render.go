@@ -28,8 +28,8 @@ func (v *view) scimID(r *record) string {
 
 // selection describes which attributes of a resource the client requested.
 type selection struct {
-	// spliced is true if the response can be built by prepending a few attributes to the stored bytes, without decoding
-	// them.
+	// spliced is true if the response can be built without decoding the stored document, by prepending a few attributes
+	// to its bytes.
 	spliced bool
 	// members is true if a spliced response includes the group's members.
 	members    bool

@@ -44,8 +44,8 @@ func (r *request) finish(resp *Response, err *error) {
 	r.recordOutcome(resp, *err)
 }
 
-// recordOutcome adds a sync log entry for a request that no command recorded. That applies to failed requests, and to
-// requests that changed nothing but had some of their input ignored.
+// recordOutcome adds a sync log entry if no command has already logged the request. An entry is added if the request
+// failed, or if it changed nothing and some of its input was ignored.
 func (r *request) recordOutcome(resp *Response, err error) {
 	r.copyQuirksToNote()
 	switch {
@@ -56,15 +56,16 @@ func (r *request) recordOutcome(resp *Response, err error) {
 	}
 }
 
-// hasIgnoredInput reports whether any ignored input might have changed the resource. List elements without a value
-// count only in a PATCH, because a PATCH contains only intended changes. A PUT routinely contains such elements.
+// hasIgnoredInput reports whether the request had ignored input that might otherwise have changed the resource. In a
+// PATCH, this includes list elements without a value, because a PATCH contains only intended changes. In a PUT, such
+// elements are routine and are not counted.
 func (r *request) hasIgnoredInput() bool {
 	return len(r.note.Ignored) > 0 ||
 		r.note.Method == directory.SyncPatch && slices.Contains(r.note.Quirks, schema.LabelsOnly.Name())
 }
 
-// copyQuirksToNote adds the tolerated quirks to the sync log note. It also adds the attributes that were ignored
-// because of those quirks.
+// copyQuirksToNote adds the tolerated quirks to the sync log note, along with the attributes that were ignored because
+// of them.
 func (r *request) copyQuirksToNote() {
 	r.note.Quirks, r.note.Ignored = nil, nil
 	for _, u := range r.quirks {

@@ -36,8 +36,8 @@ func (r *Response) Release() {
 	r.buffer, r.Body = nil, nil
 }
 
-// buffer holds reusable memory for the bytes of a response and the records of its page. Buffers larger than maxPooled
-// are not reused.
+// buffer holds reusable memory for a response body and for the records on one page of a list. Buffers larger than
+// maxPooled are not reused.
 type buffer struct {
 	pool    *sync.Pool
 	bytes   []byte

@@ -12,7 +12,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// needsStaging reports whether a change of this many members is too large for one command.
+// needsStaging reports whether a change to the given number of members is too large for one command.
 func needsStaging(members int) bool { return members > directory.MaxStagedIDs }
 
 // proposeWithMembers changes members atomically, using the given function to propose the command. A large change is
@@ -35,7 +35,8 @@ func (r *request) proposeWithMembers(ctx context.Context, add, remove []director
 	}
 }
 
-// maxConcurrentParts is the number of parts of a change that are proposed concurrently. Their order does not matter.
+// maxConcurrentParts limits how many parts of a staged change are proposed at the same time. The order of the parts
+// does not matter.
 const maxConcurrentParts = 8
 
 // stage stores a membership change in the ledger. The change has no effect until a command refers to the returned ID.
@@ -59,8 +60,8 @@ func isStagingExpired(err error) bool {
 	return ok && ledgerErr.Kind == directory.KindStale && ledgerErr.Field == "members"
 }
 
-// retryIfStagingFull converts err to a temporary error if other staged changes are using the space that this change
-// needs. It returns any other error unchanged.
+// retryIfStagingFull converts err to a temporary error if the staging area is full because of other changes. It returns
+// any other error unchanged.
 func retryIfStagingFull(err error, members int) error {
 	if directory.KindOf(err) == directory.KindTooLarge && members <= directory.MaxStagedNumbers {
 		return directory.Unavailable(time.Duration(directory.StagedTTL)*time.Microsecond/4, err,

@@ -47,8 +47,8 @@ func memberValuesJSON(ids []string) string {
 // largeChange is a member count that is too large for one command.
 const largeChange = 2*directory.MaxStagedIDs + 1
 
-// enforceGroupSizes checks the size of every group before each command. It fails the test if a size is not in the allowed
-// list, which would mean that a change was partially applied.
+// enforceGroupSizes checks the size of every group before each command. It fails the test if a size is not in the
+// allowed list, because an unexpected size means that a change was partially applied.
 func (env *testEnv) enforceGroupSizes(t testing.TB, allowed ...int) {
 	env.ledger.BeforeApply(func(command.Command) error {
 		for g := range env.currentOrganization().AllGroups() {
@@ -137,8 +137,8 @@ func TestStaging_retriesExpiredChange(t *testing.T) {
 	}
 }
 
-// A large change with a duplicate name stages nothing. If too many changes are already staged, the client is told to
-// retry.
+// If a large change has a duplicate name, it is rejected before anything is staged. If too many changes are already
+// staged, the client is told to retry.
 func TestStaging_rejectsConflictsAndFullQueue(t *testing.T) {
 	env := newTestEnv(t)
 	users := env.populate(t, largeChange)

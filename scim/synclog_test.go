@@ -155,7 +155,7 @@ func TestSyncLog_recordsRejectedRequests(t *testing.T) {
 	wantRejected(env.List(t.Context(), env.actor, scim.Users, scim.Query{
 		Filter: `title eq "x" "password secret-4"`, HasFilter: true,
 	}))
-	// an existence check, which is not logged
+	// This request only checks whether the user exists, so it is not logged.
 	wantRejected(env.Get(t.Context(), env.actor, scim.Users, "nobody", scim.Query{}, scim.Conditions{}))
 	_ = env.RecordRejection(env.actor, "POST", "/Users", &scim.Error{Status: 415, Detail: "send JSON"})
 	_ = env.RecordRejection(env.actor, "HEAD", "/Users/1", &scim.Error{Status: 404, Detail: "not here"})
@@ -309,7 +309,7 @@ func TestDryRun(t *testing.T) {
 	}
 }
 
-// TestReplay checks which rows of the sync log can be replayed, and with what result.
+// TestReplay checks which rows of the sync log can be replayed, and what each replay returns.
 func TestReplay(t *testing.T) {
 	env := newTestEnvWithRecorder(t)
 	id := env.create(t, scim.Users, userJSON("anna"))

@@ -59,7 +59,8 @@ type parsedUser struct {
 	command.UserFields
 }
 
-// createUser creates a user. It normally needs no confirmed view, because the ledger checks that the name is unique.
+// createUser creates a user. It normally does not need a confirmed view, because the ledger itself checks that the name
+// is unique.
 func (r *request) createUser(ctx context.Context, id directory.ResourceID, q *Query) (Response, error) {
 	user, err := r.parseNewUser(ctx)
 	if err != nil {
@@ -122,7 +123,8 @@ func (r *request) parseUserBody(ctx context.Context) (*resourceTypes, schema.Obj
 	return t, o, err
 }
 
-// usesUnknownSchema reports whether the quirks or the error from parsing a body indicate an unknown schema.
+// usesUnknownSchema reports whether a body uses an unknown schema, based on the quirks and error that the parser
+// returned.
 func usesUnknownSchema(quirks []schema.QuirkUse, err error) bool {
 	if schemaErr, ok := err.(*schema.Error); ok {
 		return schemaErr.Path == "schemas"
@@ -166,8 +168,8 @@ func (r *request) resolveCreateConflict(
 	return r.resourceResponse(&v, &restored, v.types.compileSelection(q), statusCreated)
 }
 
-// putUser replaces the user's document with o, unless they are equal. The "active" attribute cannot be removed, so it
-// keeps its value if o omits it.
+// putUser replaces the user's document with o if the two differ. The "active" attribute cannot be removed, so its
+// current value is kept if o omits it.
 func (r *request) putUser(ctx context.Context, v *view, current record, o schema.Object, s selection) (Response, error) {
 	if _, ok := schema.Active(o); !ok {
 		o["active"] = current.user.Active

@@ -32,8 +32,8 @@ type mutation struct {
 	// parse validates the body against the organization's schemas before the resource is looked up. It is nil if the
 	// request has no body. A retry calls it again only if the schemas have changed.
 	parse func(t *resourceTypes) error
-	// try compiles and proposes the write, given a confirmed view of the resource. An error of KindStale causes a
-	// retry.
+	// try compiles and proposes the write, given a confirmed view of the resource. If it returns a KindStale error, the
+	// write is retried.
 	try func(v *view, current record) (Response, error)
 
 	parsedWith *resourceTypes // the resource types that the body was last parsed with
@@ -164,8 +164,8 @@ func (r *request) replace(ctx context.Context, id string, q *Query, c Conditions
 	})
 }
 
-// preserveOmitted copies values from the current resource to o if a PUT omits them but must not remove them. It
-// preserves:
+// preserveOmitted copies values that a PUT must not remove from the current resource to o, if o omits them. These
+// values are:
 //   - immutable attributes
 //   - the labels of a multi-valued attribute that was sent as a plain string
 //   - externalId, if the dialect preserves it
@@ -192,7 +192,7 @@ func (r *request) preserveOmitted(rt *schema.ResourceType, current record, o sch
 }
 
 // explainConflict adds an explanation to err if it is a uniqueness conflict on the given attribute. Other errors are
-// returned unchanged. The explanation does not identify a conflicting resource that is not visible through SCIM.
+// returned unchanged. If the conflicting resource is hidden from SCIM, the explanation does not identify it.
 func explainConflict(o *state.Organization, kind Kind, attribute, value string, err error) error {
 	ledgerErr, ok := errors.AsType[*directory.Error](err)
 	if !ok || ledgerErr.Kind != directory.KindConflict || ledgerErr.Field != attribute {
@@ -208,7 +208,8 @@ func explainConflict(o *state.Organization, kind Kind, attribute, value string, 
 	return directory.Errorf(directory.KindConflict, attribute, "%s %s %s", attribute, schema.Quote(value), detail)
 }
 
-// findByUniqueName looks up a user by userName or a group by displayName. It also finds resources that are not visible.
+// findByUniqueName looks up a user by userName or a group by displayName. It also finds resources that are hidden from
+// SCIM.
 func findByUniqueName(o *state.Organization, kind Kind, value string) (record, bool) {
 	if kind == Users {
 		if u, ok := o.UserByName(directory.Fold(value)); ok {

@@ -249,8 +249,8 @@ func TestReplaceUser_keepsOmittedActiveAndExternalID(t *testing.T) {
 	}
 }
 
-// A PATCH response contains a small group in full, and has no body for a large group. The Prefer header overrides this
-// default.
+// A PATCH on a small group returns the whole group. A PATCH on a large group returns no body. The Prefer header
+// overrides these defaults.
 func TestPatch_responseDependsOnSizeAndPrefer(t *testing.T) {
 	env := newTestEnv(t)
 	var users []string
@@ -286,7 +286,8 @@ func TestPatch_responseDependsOnSizeAndPrefer(t *testing.T) {
 	}
 }
 
-// TestGroup_supportsManyMembers creates a group with 50,000 members, replaces its members, and adds a single one.
+// TestGroup_supportsManyMembers creates a group with 50,000 members, replaces all of them, and then adds one more
+// member.
 func TestGroup_supportsManyMembers(t *testing.T) {
 	env := newTestEnv(t)
 	const size = 50_000

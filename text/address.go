@@ -10,8 +10,7 @@ import (
 	"domicile/internal/message"
 )
 
-// maxHost is the maximum length in bytes of a domain as the user entered it. After conversion to ASCII, the limit is
-// 253 bytes.
+// maxHost limits the length of a domain in user input, in bytes. After conversion to ASCII, the limit is 253 bytes.
 const maxHost = 1000
 
 // ParseDomain parses a domain name and returns its ASCII form. It also accepts a URL, an email address, a domain with a
@@ -117,8 +116,8 @@ func splitOnSpaces(text string) []string {
 	return fields
 }
 
-// ParseURL parses a URL that requests will be sent to. It converts the scheme to lower case, and assumes https if there
-// is no scheme. Use ParseURI for URLs that must match exactly.
+// ParseURL parses a URL that is the target of requests. It converts the scheme to lower case, and assumes https if
+// there is no scheme. Use ParseURI for URLs that must match exactly.
 func ParseURL(text string) (string, error) {
 	address, err := ParseURI(text)
 	if address == "" || err != nil {

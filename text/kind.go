@@ -16,8 +16,8 @@ type Kind struct {
 	split func(string) []string // splits a list into items; nil if lists are not allowed
 }
 
-// kinds maps the names that are used in struct tags to their kinds. Every parser accepts empty input, because whether a
-// value is required depends on the field, not on the kind.
+// kinds holds all kinds, keyed by the name that is used in struct tags. Every parser accepts empty input, because each
+// field decides whether a value is required.
 var kinds = map[string]Kind{
 	"domain": {ParseDomain, splitWords},
 	"email":  {ParseEmail, splitAddresses},
@@ -61,8 +61,8 @@ func (k Kind) Parse(text string) (string, error) {
 	return k.parse(text)
 }
 
-// ParseList parses input that may contain several values. Empty input results in a single empty string, so that it is
-// not mistaken for an empty list.
+// ParseList parses input that may contain several values. For empty input, it returns a list with one empty string, so
+// that the caller can distinguish empty input from an empty list.
 func (k Kind) ParseList(text string) ([]string, error) {
 	if k.split == nil {
 		one, err := k.parse(text)
@@ -115,8 +115,8 @@ func trimInput(text string) string {
 	}
 }
 
-// unquote removes one pair of enclosing quotes. It keeps them if the same marks also occur inside the text, as in `"a"
-// and "b"`.
+// unquote removes one pair of enclosing quotes. It leaves the text unchanged if the same marks also occur inside it, as
+// in `"a" and "b"`.
 func unquote(text string) string {
 	for _, q := range quotes {
 		inner, opened := strings.CutPrefix(text, q.open)

@@ -17,7 +17,7 @@ func ParseName(text string) (string, error) {
 		case unicode.Is(unicode.Zs, r):
 			return ' '
 		case r == '\u200b' || r == '\u2060' || r == '\ufeff' || r == '\u00ad':
-			// zero-width characters that no writing system needs
+			// Drop zero-width characters that no writing system needs.
 			return -1
 		}
 		return r
@@ -58,9 +58,9 @@ func ParseProse(text string) (string, error) {
 // credentialChars contains the characters that identity providers use in client IDs and secrets.
 const credentialChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~+/="
 
-// ParseCredential parses a client ID or secret that was copied from an identity provider. If the value is enclosed in
-// quotes and otherwise contains only credentialChars, the quotes must have been added while copying, so they are
-// removed. In all other cases the quotes are kept, because they may be part of the value.
+// ParseCredential parses a client ID or secret that was copied from an identity provider. Enclosing quotes are removed
+// if the rest of the value contains only credentialChars, because such quotes must have been added during copying. In
+// all other cases the quotes are kept, because they may be part of the value.
 func ParseCredential(text string) (string, error) {
 	value := strings.TrimFunc(text, IsBlank)
 	if inner := unquote(value); inner != "" && strings.Trim(inner, credentialChars) == "" {
@@ -105,7 +105,7 @@ func ParsePatterns(text string) ([]string, error) {
 	return all, nil
 }
 
-// suggestPattern guesses the intended pattern from a regular expression or a SQL LIKE pattern.
+// suggestPattern guesses which pattern the user meant when they entered a regular expression or a SQL LIKE pattern.
 func suggestPattern(expression string) string {
 	return strings.NewReplacer(".*", "*", "%", "*", "^", "", "$", "", `\`, "").Replace(expression)
 }

@@ -17,8 +17,8 @@ import (
 	"domicile/internal/api"
 )
 
-// Dimensions of the benchmark organization. Each user is in ten groups, and in manual mode 500 groups are mapped to
-// teams.
+// These constants define the size of the benchmark organization. Each user is in ten groups. In manual mode, 500 groups
+// are mapped to teams.
 const (
 	benchUsers    = 100_000
 	benchGroups   = 5000

@@ -17,7 +17,7 @@ import (
 type Difference struct {
 	People int // total number of users
 	Gain   int // users who gain a team, a role or a higher role
-	Lose   int // users who lose a team or role, or are demoted; a user can count in both Gain and Lose
+	Lose   int // users who lose a team or role, or are demoted; a user can be counted in both Gain and Lose
 	Owners int // number of owners after the change, including the root user; 0 if an organization is compared with itself
 	Teams  []TeamDifference
 	Roles  []RoleDifference
@@ -49,7 +49,7 @@ type UserDifference struct {
 // CompareOptions selects the page of users that Compare returns, and the time at which access is evaluated.
 type CompareOptions struct {
 	Size   int
-	Source directory.Source // Source and Number identify the last user on the previous page; users are sorted by both
+	Source directory.Source // users are sorted by Source and Number; these fields identify the last user on the previous page
 	Number directory.Number
 	Now    directory.Time
 }

@@ -14,8 +14,8 @@ import (
 	"domicile/text"
 )
 
-// Explain explains why a user does or does not have a role or a team membership. The error is KindInvalid if several
-// teams have the requested name.
+// Explain returns the reasons why a user does or does not have a role or a team membership. The error is KindInvalid if
+// several teams have the requested name.
 func (s *Service) Explain(ctx context.Context, call api.Call, in api.ExplanationQuery) (api.AccessExplanation, error) {
 	view, o, err := s.Read(ctx, call)
 	if err != nil {
@@ -94,8 +94,8 @@ func explainTeam(o *state.Organization, access *directory.Access, team *Team) ap
 	return out
 }
 
-// explainUnknownTeam explains why no team has the given name. It checks whether the filter excludes one of the user's
-// groups that would otherwise create such a team.
+// explainUnknownTeam explains why no team has the given name. One of the user's groups may have that name but be
+// excluded by the group filter.
 func explainUnknownTeam(o *state.Organization, user *directory.User, name string) api.AccessExplanation {
 	out := api.AccessExplanation{Outcome: "unknown", UserName: user.UserName}
 	for _, group := range filteredOutGroups(o, user) {

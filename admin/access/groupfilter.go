@@ -11,8 +11,8 @@ import (
 	"domicile/text"
 )
 
-// resolveFilter parses and case-folds the patterns that select which groups create teams. An entry is split at commas,
-// unless the whole entry is already in the filter or matches an existing group.
+// resolveFilter parses and case-folds the group filter's patterns, which determine the groups that become teams. An
+// entry is split at commas, unless the whole entry is already in the filter or matches an existing group.
 func (n *nameResolver) resolveFilter(field string, entries []string) []string {
 	folded := make([]string, 0, len(entries))
 	for i, entry := range entries {

@@ -77,8 +77,8 @@ func (s *Service) ListLosses(ctx context.Context, call api.Call, in api.Paging) 
 	}, nil
 }
 
-// isVisible reports whether the API should show a loss. A loss is shown as long as it can be restored, or as long as
-// any restored access is in effect.
+// isVisible reports whether the API should show a loss. A loss is shown while it can still be restored, and while any
+// access that was restored from it is still active.
 func (s *Service) isVisible(l *directory.Loss) bool {
 	return l.Restored+l.Regranted > 0 || !l.Expired(s.now())
 }
@@ -117,8 +117,8 @@ func (s *Service) GetLoss(ctx context.Context, call api.Call, in api.Paging) (ap
 	}, nil
 }
 
-// summarizeSteps merges loss steps that have the same cause and happened at about the same time. This is needed because
-// an identity provider sends a separate request for each user.
+// summarizeSteps merges loss steps that have the same cause and happened at about the same time. An identity provider
+// sends a separate request for each user, so one change can produce many steps.
 func summarizeSteps(o *state.Organization, loss *directory.Loss) (steps []api.LossStep) {
 	const maxSteps, maxGap = 200, 10 * time.Second
 	type cause struct {
@@ -181,8 +181,8 @@ func (s *Service) affectedUsers(o *state.Organization, loss *directory.Loss, n d
 	}
 }
 
-// restoredFacts returns an iterator over the restored access of a loss that is still in effect. The results are sorted
-// by user number and start after n.
+// restoredFacts returns an iterator over the access that was restored from a loss and is still active. The results are
+// sorted by user number and start after user number n.
 func restoredFacts(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[directory.LossFact] {
 	if loss.Regranted == 0 {
 		return o.RestoredFromLoss(loss.Seq, n)
@@ -295,8 +295,8 @@ func (a *currentAccess) describeGroup(number directory.Number) api.LostGroup {
 	return group
 }
 
-// describeAccess describes a lost team membership or role and its current state. Old losses have no recorded steps. For
-// those, step is nil and only the restored access is known.
+// describeAccess returns a lost team membership or role, with its current status. Old losses have no recorded steps. In
+// that case, the step argument is nil and only the restored access is known.
 func (a *currentAccess) describeAccess(loss *directory.Loss, step *directory.LossStep) (items []api.LostThing) {
 	if step == nil {
 		for _, grant := range a.grants {
@@ -329,9 +329,9 @@ func toAPILostAccess(step *directory.LossStep, team *directory.Team, status stri
 	return item
 }
 
-// RestoreLoss restores the access that users lost. Group memberships are restored alongside the identity provider's
-// data, and teams and roles are restored as manual grants. The error is KindInvalid if the request names a user or
-// group that the loss did not affect.
+// RestoreLoss restores the access that users lost. Restored group memberships are stored separately from the identity
+// provider's data. Teams and roles are restored as manual grants. The error is KindInvalid if the request names a user
+// or group that the loss did not affect.
 func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRestoration) (api.LossRestored, error) {
 	o, loss, err := s.findLoss(ctx, call)
 	if err != nil {
@@ -441,7 +441,7 @@ func (s *Service) EndRestoration(ctx context.Context, call api.Call, in api.Rest
 	for fact := range restoredFacts(o, loss, 0) {
 		p, ok := find(fact.User)
 		if ok && (in.User == "" || in.User == string(p.user.ID)) && !slices.Contains(ids[max(0, len(ids)-1):], p.user.ID) {
-			// Facts are sorted by user, so a duplicate can only be the last ID in the list.
+			// Facts are sorted by user, so checking the last ID in the list is enough to avoid duplicates.
 			ids = append(ids, p.user.ID)
 		}
 	}

@@ -49,8 +49,8 @@ func activeUsers(o *state.Organization, numbers iter.Seq[directory.Number]) iter
 	}
 }
 
-// groupMemberIterators returns two functions that iterate over a group: one over its provisioned members and one over
-// its restored members.
+// groupMemberIterators returns two iterator functions: one for a group's provisioned members and one for its restored
+// members.
 func groupMemberIterators(o *state.Organization) []func(group, n directory.Number) iter.Seq[directory.Number] {
 	return []func(group, n directory.Number) iter.Seq[directory.Number]{o.MembersAfter, o.RestoredMembers}
 }

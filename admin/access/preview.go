@@ -17,7 +17,7 @@ import (
 // PreviewSettings reports how new group mappings would change the users' access, without applying them. The error is
 // KindForbidden if the caller's authority does not allow the change.
 func (s *Service) PreviewSettings(ctx context.Context, call api.Call, in api.AccessTrial) (api.AccessPreview, error) {
-	call.Rights = nil // A read-only API key can preview what a key with teams:write could do.
+	call.Rights = nil // Let a read-only API key preview changes that would require teams:write.
 	c, err := s.parseMappingChange(ctx, call, &in.AccessFields, in.Convert)
 	if err != nil {
 		return api.AccessPreview{}, err
@@ -60,7 +60,7 @@ func (s *Service) applyToCopy(call api.Call, c *mappingChange) (*state.Organizat
 	return ledger.FindOrganization(view, call)
 }
 
-// syncWindow is how long a sync is assumed to be in progress after the identity provider's last change.
+// syncWindow is the period after an identity provider's last change during which a sync is assumed to still be running.
 const syncWindow = directory.Time(60 * 1_000_000)
 
 // maxPreviewTeams limits the number of teams in a preview.

@@ -16,7 +16,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// checkProperty checks a property on random organizations, at several points in the history of each.
+// checkProperty checks a property on random organizations, at several points in each organization's history.
 func checkProperty(t *testing.T, property func(r *randomOrg)) {
 	for seed := range uint64(25) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -118,8 +118,8 @@ func groupCreatesTeam(s *directory.AccessSettings, group *directory.Group) bool 
 	return passes && s.Mode == directory.AccessAuto && !s.Waiting
 }
 
-// teamsBySettings maps team IDs to names for all teams that exist under the given settings. It includes both stored and
-// group-derived teams.
+// teamsBySettings returns the names, by ID, of all teams that would exist with the given settings. It includes both
+// stored and group-derived teams.
 func teamsBySettings(o *state.Organization, s *directory.AccessSettings) map[directory.TeamID]string {
 	teams := make(map[directory.TeamID]string)
 	for stored := range o.StoredTeamsFromName("") {
@@ -341,7 +341,7 @@ func TestPutAccess_preservesManualGrants(t *testing.T) {
 	})
 }
 
-// Commands about different users have the same result in either order.
+// Commands that affect different users produce the same result in either order.
 func TestCommands_commuteForDifferentUsers(t *testing.T) {
 	checkProperty(t, func(r *randomOrg) {
 		for range 10 {
@@ -398,7 +398,7 @@ func TestMembers_matchesFullScan(t *testing.T) {
 	})
 }
 
-// A search by role finds every user who has the role, including through a restored group membership.
+// A search by role finds every user who has the role, even if the role comes from a restored group membership.
 func TestFilter_matchesFullScan(t *testing.T) {
 	checkProperty(t, func(r *randomOrg) {
 		for loss := range r.organization().Losses() {

@@ -13,8 +13,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// randomOrg is an organization that changes at random. It uses so few distinct names that collisions are frequent. The
-// same seed always produces the same history.
+// randomOrg is an organization that changes at random. It draws from a small set of names, so collisions are frequent.
+// The same seed always produces the same history.
 type randomOrg struct {
 	*story
 	*rand.Rand

@@ -21,5 +21,5 @@ func New(client ledger.Ledger, newID func() string, clock func() time.Time) *Ser
 	return &Service{Ledger: client, newID: newID, clock: clock}
 }
 
-// now returns the time against which the expiry of access is checked.
+// now returns the current time, which is used to check whether access has expired.
 func (s *Service) now() directory.Time { return directory.Time(s.clock().UnixMicro()) }

@@ -31,7 +31,8 @@ func (s *Service) ListVersions(_ context.Context, _ api.Call, o *state.Organizat
 }
 
 // PutSettings applies new group mappings. If their effect no longer matches the preview, it returns an
-// *api.StalePreviewError of KindConflict. The error is KindStale if the request specifies an outdated version.
+// *api.StalePreviewError with the kind KindConflict. The error is KindStale if the request specifies an outdated
+// version.
 func (s *Service) PutSettings(ctx context.Context, call api.Call, in api.AccessChange) (out api.Access, err error) {
 	var staleErr error
 	err = ledger.RetryIfStale(func() error {
@@ -73,8 +74,8 @@ func (s *Service) PutSettings(ctx context.Context, call api.Call, in api.AccessC
 	return out, cmp.Or(err, staleErr)
 }
 
-// checkDefaultRoleConfirmed returns an error if a change raises the default role of all users without confirmation. The
-// caller confirms the change by naming the new role.
+// checkDefaultRoleConfirmed returns an error if a change raises the default role for all users and the caller has not
+// confirmed it. To confirm, the caller passes the name of the new role.
 func checkDefaultRoleConfirmed(current, next *directory.AccessSettings, confirm string) error {
 	role := next.ActiveRules().DefaultRole
 	if role.Rank() <= max(current.ActiveRules().DefaultRole.Rank(), directory.RoleMember.Rank()) || confirm == string(role) {
@@ -148,8 +149,8 @@ func (n *nameResolver) fail(field, format string, args ...any) {
 	}
 }
 
-// failLookup records an error for a name that has either no match or several matches. The missing and ambiguous
-// parameters are the error formats for these two cases.
+// failLookup records an error for a name that has no match or several matches. The last two parameters are the format
+// strings for these two cases.
 func (n *nameResolver) failLookup(field, name string, found int, missing, ambiguous string) {
 	const maxNameLength = 128 // bytes of the name to include in the error
 	if found == 0 {
@@ -194,8 +195,8 @@ func removeDuplicates[T comparable](list []T) []T {
 	})
 }
 
-// checkNameMatches records an error if a mapping specifies both an ID and a name, and they do not refer to the same
-// group or team. The ID takes precedence, so without this check, editing only the name would silently have no effect.
+// checkNameMatches records an error if a mapping's ID and name refer to different groups or teams. The ID takes
+// precedence, so without this check, editing only the name would silently have no effect.
 func (n *nameResolver) checkNameMatches(field, kind, id, givenName, name string) {
 	if name != "" && givenName != "" &&
 		directory.Fold(strings.TrimSpace(givenName)) != directory.Fold(strings.TrimSpace(name)) {

@@ -30,7 +30,7 @@ func (n *groupNames) lookup(origin directory.ResourceID) mappedGroup {
 	}
 	if n.deleted == nil {
 		n.deleted = make(map[directory.ResourceID]*directory.Group)
-		for former := range n.o.FormerGroups() { // of several groups with the same origin, the last one wins
+		for former := range n.o.FormerGroups() { // if several groups have the same origin, the last one wins
 			n.deleted[former.Group.Origin()] = &former.Group
 		}
 	}
@@ -60,8 +60,8 @@ func (n *groupNames) state(group *directory.Group, exists bool) api.GroupState {
 }
 
 // TakeOver replaces each deleted group in the mappings with its successor, which is a new group with the same name. It
-// updates the mappings of both modes. The error is KindInvalid if a requested group was not deleted or has no
-// successor. It is KindForbidden if the caller may not make the resulting change.
+// updates the mappings for both auto and manual mode. The error is KindInvalid if a requested group was not deleted or
+// has no successor. It is KindForbidden if the caller may not make the resulting change.
 func (s *Service) TakeOver(ctx context.Context, call api.Call, in api.TakeOver) (out api.Access, err error) {
 	err = s.Change(ctx, call, func(_ *state.View, o *state.Organization) error {
 		current := o.Rules().Settings()

@@ -123,7 +123,7 @@ func storedOnlyTeams(o *state.Organization, key string) iter.Seq[Team] {
 	}), teamFromStored)
 }
 
-// findSourceGroup returns the group from which a team is currently derived.
+// findSourceGroup returns the group that a team is currently derived from.
 func findSourceGroup(o *state.Organization, id directory.TeamID) (group *directory.Group, ok bool) {
 	if group, ok = o.GroupOfTeam(id); ok {
 		_, ok = o.Rules().TeamOf(group)

@@ -159,7 +159,7 @@ func (s *Service) putTeam(
 	}); err != nil {
 		return api.Team{}, err
 	}
-	call.ID, call.Authority = string(id), api.Operator // a caller who may write the team may also read it
+	call.ID, call.Authority = string(id), api.Operator // a caller who may modify the team may also read it
 	return s.GetTeam(ctx, call, api.None{})
 }
 
@@ -194,9 +194,9 @@ func (s *Service) ListMembers(ctx context.Context, call api.Call, in api.Paging)
 	})}, nil
 }
 
-// PutMember adds a user to a team or changes the member's role. The request can identify the user by email address
-// instead of ID, because team administrators cannot list users to look up IDs. The error is KindConflict if the request
-// overrides the role of a user who is not in the team.
+// PutMember adds a user to a team or changes the member's role. Team administrators cannot list users to look up their
+// IDs, so the request may give an email address instead. The error is KindConflict if the request sets a role override
+// for a user who is not in the team.
 func (s *Service) PutMember(ctx context.Context, call api.Call, in api.Given) (api.UserAccess, error) {
 	o, _, err := s.findManagedTeam(ctx, call)
 	if err != nil {

@@ -47,7 +47,7 @@ func filteredOutGroups(o *state.Organization, user *directory.User) (groups []ap
 	return groups
 }
 
-// formerGroupName returns a group's previous name if renaming the group caused the user to lose a team membership. It
+// formerGroupName returns a group's previous name if the user lost a team membership when the group was renamed. It
 // returns "" if no such loss is recorded.
 func formerGroupName(o *state.Organization, user *directory.User, group *directory.Group) string {
 	for loss := range o.Losses() {
@@ -133,8 +133,9 @@ func (s *Service) TakeRole(ctx context.Context, call api.Call, _ api.None) (api.
 }
 
 // CheckNotLastOwner returns an error if the departing user is the organization's last owner and the organization has no
-// root address. The operator is exempt, because the operator can appoint another owner. The check is also skipped if
-// the caller may not change owners, because the ledger rejects such a request anyway.
+// root address. The operator is exempt, because the operator can appoint another owner.
+//
+// The check is also skipped for callers who may not change owners. The ledger rejects their requests anyway.
 func (s *Service) CheckNotLastOwner(o *state.Organization, call api.Call, leaving directory.ResourceID) error {
 	owners, now := Filter{Role: directory.RoleOwner}, s.now()
 	user, ok := o.User(leaving)

@@ -37,7 +37,8 @@ func (f Filter) Candidates(o *state.Organization, after directory.Number, now di
 	return mergeUsers(roleHolderSources(o, f.Role), after)
 }
 
-// roleHolderSources returns user sources that together include every user who might have the given organization role.
+// roleHolderSources returns the sources to search for users with the given organization role. Together, the sources
+// include every user who might have the role.
 func roleHolderSources(o *state.Organization, role directory.RoleID) []userSource {
 	if role == o.Rules().DefaultRole() {
 		return []userSource{func(n directory.Number) iter.Seq[*directory.User] {

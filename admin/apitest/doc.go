@@ -1,3 +1,3 @@
-// Package apitest runs the operations of the admin API against an in-memory ledger, for the tests of admin and its subpackages.
-// It is separate from admintest because it imports admin. It never goes through HTTP.
+// Package apitest runs admin API operations directly against an in-memory ledger, without HTTP. The tests of admin and
+// its subpackages use it. It is separate from admintest because it imports admin.
 package apitest

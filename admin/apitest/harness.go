@@ -92,7 +92,8 @@ func (h *Harness) PutSettings(t *testing.T, s api.Settings) {
 	Run(t, h, api.Do.PutSettings, AsOperator(), SettingsPatch(s))
 }
 
-// SignIn opens a session for a user who signs in through c with the given subject. It returns the session ID.
+// SignIn opens a session for a user who signs in through the given connection with the given subject. It returns the
+// session ID.
 func (h *Harness) SignIn(t *testing.T, c *directory.Connection, user, subject string) string {
 	t.Helper()
 	id := seal.NewID()

@@ -96,8 +96,8 @@ func TestVerifyContinuity_detectsRewrittenLogs(t *testing.T) {
 	}
 }
 
-// Logs written by the ledger must pass verification, even if they contain rows that predate hash chains, values were
-// erased, or old rows were pruned.
+// Logs written by the ledger must pass verification. This includes logs with erased values, pruned rows, or rows that
+// predate hash chains.
 func TestVerify_acceptsLogsWrittenByLedger(t *testing.T) {
 	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.SixthLevel)
 	rows := func() []*directory.AuditRow {

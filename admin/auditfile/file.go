@@ -80,8 +80,8 @@ func toLine(row *directory.AuditRow) line {
 
 func encodeHash(hash directory.Hash) string { return hex.EncodeToString(hash[:]) }
 
-// toRow converts the line to an audit row. It does not report malformed content, which is detected later because the
-// row's hash does not match.
+// toRow converts the line to an audit row. It does not report malformed content. Such content is detected later as a
+// hash mismatch.
 func (l *line) toRow() *directory.AuditRow {
 	row := &directory.AuditRow{
 		At:           directory.Time(l.At.UnixMicro()),

@@ -6,18 +6,18 @@ import (
 	"sync/atomic"
 )
 
-// BootstrapGuard prevents nodes without data from bootstrapping while the backup location contains backups of their
-// cluster.
+// BootstrapGuard prevents empty nodes from bootstrapping a new ledger while the backup location contains backups of
+// their cluster.
 type BootstrapGuard struct {
 	Store  *Store
 	Logger *slog.Logger
 
-	lastResult error // result of the last check that listed the location successfully
+	lastResult error // result of the most recent check that was able to list the location
 	warned     bool
 }
 
 // Check returns nil if the region may bootstrap, and an *EarlierRegionError otherwise. If the location cannot be read,
-// Check returns its previous result. As a result, a region can start while its backup location is down, but a node that
+// Check returns its previous result. A region can therefore start while its backup location is down, but a node that
 // has already seen backups stays blocked. Check is not safe for concurrent use.
 func (g *BootstrapGuard) Check(ctx context.Context) error {
 	// Assume that a backup belongs to this cluster until its header shows otherwise. That way, the backup still blocks
@@ -31,8 +31,8 @@ func (g *BootstrapGuard) Check(ctx context.Context) error {
 		if backups := list.withoutKeepFile(); len(backups) > 0 {
 			candidate.Store(&EarlierRegionError{g.Store.Location.String(), backups[0]})
 		}
-		// Check the owner file first, because reading all headers in another cluster's location could exceed the
-		// timeout.
+		// Check the owner file first. If the location belongs to another cluster, reading all of its backup headers
+		// could exceed the timeout.
 		if m, err := readOwner(ctx, g.Store.Location); err == nil &&
 			m != (locationOwner{g.Store.Identity.Region, g.Store.Identity.Cluster}) {
 			candidate.Store(nil)

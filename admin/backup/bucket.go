@@ -64,8 +64,8 @@ func NewBucket(c BucketConfig) (*Bucket, error) {
 	return b, nil
 }
 
-// deleteMarkerDetector is an http.RoundTripper that detects delete markers, which minio-go's RemoveObject does not
-// report.
+// deleteMarkerDetector is an http.RoundTripper that detects when a deletion leaves a delete marker. The RemoveObject
+// method of minio-go does not report this.
 type deleteMarkerDetector struct {
 	next http.RoundTripper
 	seen *atomic.Bool
@@ -104,8 +104,8 @@ func (b *Bucket) Create(ctx context.Context, name string) (File, error) {
 	u := &upload{PipeWriter: w, done: make(chan error, 1)}
 	options := minio.PutObjectOptions{
 		PartSize: partSize, ContentType: "application/octet-stream",
-		// Object Lock requires a checksum for each part. Google is excluded because uploads to it are sent as a single
-		// stream, whose checksum is not known in advance.
+		// Object Lock requires a checksum for each part. Google Cloud Storage is excluded, because it receives each
+		// upload as a single stream and the checksum is not known in advance.
 		SendContentMd5: !s3utils.IsGoogleEndpoint(*b.writer.EndpointURL()),
 	}
 	go func() {

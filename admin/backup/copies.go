@@ -44,8 +44,8 @@ func (s *Store) filterCopies(list listing) (copies []Backup) {
 	return copies
 }
 
-// AddCopy saves a copy of an organization and verifies it. Because seq makes the file name unique, AddCopy can run
-// concurrently with a backup.
+// AddCopy saves a copy of an organization and verifies the copy. The file name includes the seq and is therefore
+// unique, so AddCopy can run concurrently with a backup.
 func (s *Store) AddCopy(ctx context.Context, now time.Time, seq uint64, write func(io.Writer) error) (Backup, error) {
 	now = now.UTC().Truncate(time.Second)
 	file := Backup{fmt.Sprintf("%s-%s-%d%s", s.Identity.Region, now.Format(timeFormat), seq, copyExtension), now}
@@ -66,8 +66,8 @@ func (s *Store) AddCopy(ctx context.Context, now time.Time, seq uint64, write fu
 	return file, nil
 }
 
-// expiredCopies returns the names of the copies to delete. These are abandoned partial copies, and this ledger's copies
-// that are older than the longest retention period.
+// expiredCopies returns the names of the copies to delete. A copy is deleted if it was abandoned while being written,
+// or if it belongs to this ledger and is older than the longest retention period.
 func (s *Scheduler) expiredCopies(ctx context.Context, list listing, lineage Lineage) (names []string, errs []error) {
 	for _, name := range list.names {
 		base, _, _ := strings.Cut(name, copyExtension+".")

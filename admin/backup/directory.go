@@ -19,7 +19,7 @@ import (
 type Directory struct {
 	Path string
 	// AllowLocalDisk allows a directory on the node's root file system, for development. By default, such a directory
-	// is rejected: no shared file system is mounted there, so the backups would be lost with the node.
+	// is rejected because it is not shared, so the backups would be lost with the node.
 	AllowLocalDisk bool
 	// DataDir is the node's data directory.
 	DataDir string

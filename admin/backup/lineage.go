@@ -24,9 +24,9 @@ type Header struct {
 // Lineage distinguishes a ledger from other ledgers with the same cluster ID.
 type Lineage struct {
 	Founded  time.Time // see state.View.Founded; zero for a ledger that was upgraded from level 8 or below
-	Restored bool      // an operator restored the ledger and confirmed that it is the real region
-	Since    time.Time // founding time, or when the oldest known node joined; no backup of this ledger is older
-	Seq      uint64    // seq of a confirmed view; this ledger's backups cannot have a higher seq unless the ledger was restored
+	Restored bool      // an operator restored the ledger and confirmed that the restore is not a test
+	Since    time.Time // when the ledger was bootstrapped, or when the oldest known node joined; no backup of this ledger is older
+	Seq      uint64    // current seq, from a confirmed view; a backup of this ledger has a higher seq only if the ledger was restored
 }
 
 // ReadLineage returns the lineage of the ledger, based on a confirmed view.
@@ -93,15 +93,16 @@ func (s *Store) belongsToLedger(header Header, lineage Lineage) bool {
 	return s.belongsToCluster(header) && header.Founded.Equal(lineage.Founded) && !lineage.isBehind(header)
 }
 
-// isBehind reports whether the ledger has no founding time, was not restored, and has fewer changes than the backup.
-// This is the only way to detect that an earlier release bootstrapped a new, empty ledger.
+// isBehind reports whether the ledger has fewer changes than the backup. It applies only to ledgers that have no
+// bootstrap time and were not restored. This is the only way to detect that an earlier release bootstrapped a new,
+// empty ledger.
 func (l Lineage) isBehind(backup Header) bool {
 	return l.Founded.IsZero() && !l.Restored && backup.Seq > l.Seq
 }
 
-// checkMayWrite returns an error unless the ledger may write to the location. It returns an *EarlierRegionError if the
-// location has backups of another ledger but none of this ledger. The other ledger's backups are ignored if they have
-// keep files.
+// checkMayWrite checks that the ledger may write to the location. It returns an *EarlierRegionError if the location has
+// backups of another ledger and no backups of this ledger. The other ledger's backups are ignored if they have keep
+// files.
 func (s *Store) checkMayWrite(ctx context.Context) (listing, Lineage, error) {
 	if err := claimLocation(ctx, s.Location, s.Identity); err != nil {
 		return listing{}, Lineage{}, err

@@ -31,8 +31,8 @@ func newLostRegion(t *testing.T) (lost *fixture, backups []string) {
 	return lost, lost.files(t)
 }
 
-// newSuccessor returns an empty region that is bootstrapped a day later. By then, all backups of the original region
-// have expired.
+// newSuccessor returns an empty region that is bootstrapped a day after the original one. By then, all backups of the
+// original region have expired.
 func (f *fixture) newSuccessor() *fixture {
 	next := newFixture(f.Location)
 	next.now = f.now.Add(day)
@@ -119,8 +119,8 @@ func TestScheduler_emptySuccessorWritesNothing(t *testing.T) {
 	empty.wantBlocked(t, "")
 }
 
-// The check may pass for an empty directory, such as a mount point with nothing mounted. It must still run again for
-// the real location.
+// The check may pass for an empty directory, such as an unused mount point. The check must be repeated when the real
+// location becomes available.
 func TestScheduler_checksEachLocation(t *testing.T) {
 	lost, backups := newLostRegion(t)
 	empty := lost.newSuccessor()
@@ -188,8 +188,8 @@ func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
 	}
 }
 
-// The first backup after start-over makes the bootstrap guard effective again. It must therefore be taken immediately,
-// and must not reuse a name that already has a keep file.
+// After start-over, the bootstrap guard has no effect until there is a new backup. That backup must therefore be taken
+// immediately, and must not reuse a name that already has a keep file.
 func TestStartOver_nextBackupIsTakenImmediately(t *testing.T) {
 	f, _ := newLostRegion(t)
 	f.startOver(t)
@@ -216,8 +216,8 @@ func TestScheduler_doesNotBlockRestoredOrUpgradedRegions(t *testing.T) {
 	}
 }
 
-// The region was bootstrapped without data while a node was running an earlier release, so neither ledger has a
-// founding time.
+// The region was bootstrapped without data while a node was running an earlier release, so neither ledger records a
+// bootstrap time.
 func TestScheduler_keepsBackupsThatAreAheadOfLedger(t *testing.T) {
 	lost := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	lost.lineage, lost.seq = Lineage{}, 1000

@@ -22,8 +22,8 @@ func (s *Store) listFiles(ctx context.Context) (listing, error) {
 	return listing{names, parseBackupNames(names, s.Identity.Region)}, nil
 }
 
-// keepFileName returns the name of a backup's keep file. The name must not contain ".backup.", because earlier releases
-// delete such files as unfinished backups.
+// keepFileName returns the name of the keep file that protects a backup from deletion. The name must not contain
+// ".backup.", because earlier releases treat such files as unfinished backups and delete them.
 func keepFileName(b Backup) string { return strings.TrimSuffix(b.Name, extension) + ".keep" }
 
 // hasKeepFile reports whether b has a keep file.

@@ -69,8 +69,8 @@ func (s *Store) IsOnDataVolume(ctx context.Context) bool {
 	}) == nil && same
 }
 
-// IsVersioned reports whether the location is a bucket that keeps old versions. This is detected only once a deletion
-// has left a delete marker.
+// IsVersioned reports whether the location is a bucket that keeps old versions. Versioning cannot be detected until a
+// deletion has left a delete marker.
 func (s *Store) IsVersioned() bool {
 	b, ok := s.Location.(*Bucket)
 	return ok && b.versioned.Load()

@@ -23,7 +23,7 @@ func backupFileName(region string, at time.Time) string {
 	return region + "-" + at.UTC().Format(timeFormat) + extension
 }
 
-// parseBackupNames returns the region's backups among the given file names, newest first.
+// parseBackupNames parses the given file names and returns the region's backups, newest first.
 func parseBackupNames(names []string, region string) (files []Backup) {
 	for _, name := range names {
 		rest, hasPrefix := strings.CutPrefix(name, region+"-")

@@ -30,7 +30,7 @@ func setEnv(t *testing.T, env map[string]string) {
 	}
 }
 
-// credentialServer is a loopback server that simulates all three credential sources.
+// credentialServer is a local server that simulates all three credential sources.
 type credentialServer struct {
 	*httptest.Server
 	requests, issued atomic.Int64

@@ -27,8 +27,8 @@ var s3ErrorHints = map[string]string{
 	"RequestTimeTooSkewed":         "this machine's clock differs too much from the storage service's clock",
 }
 
-// translateS3Error converts a minio-go error into one that explains the cause. A missing object matches fs.ErrNotExist,
-// but a missing bucket does not.
+// translateS3Error converts a minio-go error into one that explains the cause. The error for a missing object matches
+// fs.ErrNotExist. The error for a missing bucket does not.
 func translateS3Error(err error) error {
 	if err == nil {
 		return nil
@@ -51,8 +51,8 @@ func translateS3Error(err error) error {
 	return err
 }
 
-// describeRequestError returns the error message of a failed request, without the URL. The message includes details
-// that the egress package hides from tenants, because the operator configured this address and needs those details.
+// describeRequestError returns the error message for a failed request, without the URL. The message includes details
+// that the egress package normally hides from tenants. The operator configured this address and needs those details.
 func describeRequestError(err error) string {
 	if e, ok := errors.AsType[*egress.Error](err); ok {
 		return fmt.Sprintf("%v (%v)", e.Reason, e.Cause)

@@ -62,7 +62,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 		defer s.running.Store(false)
 		return s.run(ctx)
 	})
-	if errors.Is(err, errStuck) { // The run may not have started.
+	if errors.Is(err, errStuck) { // The call may have been skipped because earlier calls are still hanging.
 		s.running.Store(false)
 	}
 	return err
@@ -100,7 +100,7 @@ func (s *Scheduler) run(ctx context.Context) error {
 }
 
 // checkLocation calls checkMayWrite and records the result as the block reason. If the check hangs, backups are
-// reported as blocked until it returns.
+// reported as blocked until the check returns.
 func (s *Scheduler) checkLocation(ctx context.Context) (listing, Lineage, error) {
 	marked := make(chan struct{})
 	slow := time.AfterFunc(QuickTimeout, func() {

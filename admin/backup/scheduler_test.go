@@ -253,8 +253,8 @@ func (f faultyLocation) Delete(ctx context.Context, name string) error {
 	return f.Location.Delete(ctx, name)
 }
 
-// newFailingLocation returns a Location in which the operation failOp fails for the named files. If no names are given,
-// it fails for all files except the owner file.
+// newFailingLocation returns a Location in which the given operation fails for the named files. If no names are given,
+// the operation fails for all files except the owner file.
 func newFailingLocation(location Location, failOp string, names ...string) Location {
 	return faultyLocation{location, func(op, name string) error {
 		if op == failOp && name != ownerFileName && (names == nil || slices.Contains(names, name)) {

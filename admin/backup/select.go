@@ -21,7 +21,7 @@ const Latest = "latest"
 // a time. A time selects the last backup taken at or before that time. The backups must be sorted newest first.
 func Index(backups []Backup, wanted string) int {
 	before, parseErr := text.ParseTime(wanted)
-	if strings.Count(wanted, ":") == 1 { // Lists show times without seconds. Such a time covers the whole minute.
+	if strings.Count(wanted, ":") == 1 { // Backup lists omit seconds, so a time without seconds matches the whole minute.
 		before = before.Add(time.Minute - time.Second)
 	}
 	return slices.IndexFunc(backups, func(b Backup) bool { return b.Name == wanted || parseErr == nil && !b.At.After(before) })
@@ -70,8 +70,8 @@ func (s *Store) readEntries(ctx context.Context, list listing, backups []Backup)
 type Discontinuity struct {
 	Selected, Older Entry
 	// Serious means that the selected backup is probably from a region that was bootstrapped by accident. It is set if
-	// the older backup has more changes, unless an operator has run start-over since then or selected the backup by
-	// name.
+	// the older backup has more changes than the selected one. It is not set if an operator has since run start-over,
+	// or selected the backup by name.
 	Serious bool
 }
 
@@ -131,8 +131,8 @@ func (s *Store) findDiscontinuity(selected Entry, older []Entry) *Discontinuity 
 		if e.Err != nil || !s.belongsToCluster(e.Header) {
 			continue
 		}
-		// Without a founding time, the only sign of a different ledger is that an older backup has a higher seq than
-		// the next one.
+		// If the backups have no bootstrap time, a different ledger can be detected only by a seq that decreases from
+		// one backup to the next.
 		other := !e.Header.Founded.Equal(selected.Header.Founded) ||
 			e.Header.Founded.IsZero() && e.Header.Seq > newer.Header.Seq
 		switch newer = e; {

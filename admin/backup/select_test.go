@@ -89,7 +89,7 @@ func FuzzIndex(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, wanted string) {
-		// If a time selects the newer backup, it must select the older one after the newer one is removed.
+		// A time that selects the newer backup must select the older backup once the newer one is removed.
 		if Index(backups, wanted) == 0 && wanted != backups[0].Name && Index(backups[1:], wanted) != 0 {
 			t.Errorf("%q selects only the newer backup", wanted)
 		}

@@ -8,9 +8,9 @@ import (
 
 const keepFileContent = "Domicile never deletes the backup with this name. That backup does not prevent an empty region from bootstrapping.\n"
 
-// StartOver writes a keep file for each backup that has none, and returns those backups. It first passes the backups to
-// the confirm callback, and changes nothing if the callback returns an error. The progress callback receives the number
-// of files written so far.
+// StartOver writes a keep file for each backup that has none, and returns those backups. Before writing, it passes the
+// backups to the confirm callback. If that callback returns an error, nothing is changed. The progress callback
+// receives the number of files written so far.
 func (s *Store) StartOver(ctx context.Context, confirm func([]Backup) error, progress func(done int)) ([]Backup, error) {
 	var list listing
 	err := s.withTimeout(ctx, QuickTimeout, func(ctx context.Context) (err error) {
@@ -29,7 +29,8 @@ func (s *Store) StartOver(ctx context.Context, confirm func([]Backup) error, pro
 	if err := confirm(backups); err != nil {
 		return nil, err
 	}
-	// Handle the newest backup last, so that after an interruption the nodes still suggest the right backup to restore.
+	// Write the newest backup's keep file last. If this loop is interrupted, the nodes will still suggest the right
+	// backup to restore.
 	for i, b := range slices.Backward(backups) {
 		err := s.withTimeout(ctx, writeTimeout, func(ctx context.Context) error {
 			return writeFile(ctx, s.Location, keepFileName(b), []byte(keepFileContent))

@@ -18,8 +18,8 @@ import (
 type Store struct {
 	Location Location
 	Identity seal.Identity
-	// Open returns a reader for the ledger data in a backup. The integrity of the data is confirmed only once it has
-	// been read to the end.
+	// Open returns a reader for the ledger data in a backup. The data's integrity is not verified until the reader
+	// reaches the end.
 	Open func(io.Reader) (io.Reader, error)
 	// ReadKeyIDs returns the IDs of the encryption keys that are needed to open a backup.
 	ReadKeyIDs func(io.Reader) ([]string, error)
@@ -94,8 +94,8 @@ func (s *Store) Add(ctx context.Context, now time.Time, take TakeFunc) (Backup, 
 // maxAhead limits how far in the future AddWithoutWaiting may set a backup's timestamp.
 const maxAhead = time.Minute
 
-// AddWithoutWaiting is like Add, but is meant for request handlers. If a backup already exists for the current second,
-// it does not wait. Instead, it names the new backup after the next unused second.
+// AddWithoutWaiting is like Add, but is meant for request handlers. Backup names contain a timestamp in seconds. If the
+// name for the current second is taken, AddWithoutWaiting uses the next unused second instead of waiting.
 func (s *Store) AddWithoutWaiting(ctx context.Context, now time.Time, take TakeFunc) (Backup, error) {
 	return s.addWithTimeout(ctx, now, maxAhead, take)
 }
@@ -167,8 +167,8 @@ func (f verifyingFile) Close() error {
 	if err := f.File.Close(); err != nil {
 		return err
 	}
-	// Try twice. During the first read, another node may have replaced the file with its own backup from the same
-	// second, and that backup must not be deleted.
+	// Verify twice before deleting. The first read can fail because another node replaced the file with its own backup
+	// of the same name. That backup must not be deleted.
 	if err := f.verify(); err != nil && f.verify() != nil {
 		return errors.Join(err, f.remove())
 	}

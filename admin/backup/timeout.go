@@ -22,7 +22,7 @@ const (
 var errStuck = errors.New("is still not responding")
 
 // withTimeout runs f with a timeout. File operations ignore contexts, so f runs in a goroutine and may outlive the
-// call. The caller may read variables that f sets only if withTimeout returns nil.
+// call. Unless withTimeout returns nil, the caller must not read variables that f writes.
 func (s *Store) withTimeout(ctx context.Context, timeout time.Duration, f func(context.Context) error) error {
 	if s.calls.Add(1) > maxCalls {
 		s.calls.Add(-1)

@@ -31,8 +31,8 @@ func (f Finder) Find(ctx context.Context, name string) *ui.Brand {
 	return f.brandFor(f.findBrandedOrganization(ctx, state.Local(), name))
 }
 
-// Asset returns one of an organization's brand files. If the file is not in the local view, Asset tries a confirmed
-// view. This is needed because the page that links to the file may have been served by a node with newer data.
+// Asset returns one of an organization's brand files. The page that links to the file may have come from a node with
+// newer data. If the file is not in the local view, Asset therefore tries a confirmed view.
 func (f Finder) Asset(ctx context.Context, id, file string) (ui.Asset, bool) {
 	if asset, ok := f.Find(ctx, id).Asset(file); ok {
 		return asset, true

@@ -53,7 +53,8 @@ func (s Service) update(ctx context.Context, call api.Call, in api.Patch[api.Bra
 		}
 		changed := ui.BrandSettings(fields)
 		if changed.Logo == current.Logo {
-			// Do not validate an unchanged logo. It may have been stored under older rules, and must not block other changes.
+			// Do not validate an unchanged logo. A logo that was stored under older validation rules must not block
+			// other changes.
 			changed.Logo = ""
 		}
 		return directory.BrandFields(fields), validateBrand(changed)

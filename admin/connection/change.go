@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// diffRequest lists the changes that activating a request would make. Activation never removes one of the
-// organization's domains, so only additions are listed for those. A domain is added once it is verified.
+// diffRequest lists the changes that activating a request would make. Activation never removes an organization's
+// domains, so only added domains are listed. A domain is added once it is verified.
 func diffRequest(request *directory.ConnectionRequest, active *directory.Connection, org *directory.Organization) []api.Change {
 	next := request.ToConnection()
 	next.Enabled = true

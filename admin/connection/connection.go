@@ -30,7 +30,7 @@ type registration struct {
 	Issuer        string // issuer URL, with or without a trailing slash, or the URL of the discovery document
 	ClientID      string
 	ClientSecret  seal.Secret // if zero, the existing secret is kept
-	SecretExpires *time.Time  // if nil, an existing secret or certificate keeps its expiry, and a new one has no expiry
+	SecretExpires *time.Time  // if nil, an existing secret or certificate keeps its expiry, and a new one never expires
 	directory.ConnectionSettings
 }
 
@@ -98,7 +98,8 @@ func (s *Service) toAPISetup(c *directory.Connection) api.ConnectionSetup {
 }
 
 // getConnectionSetup returns the URLs for the organization's next connection. An administrator can register them at the
-// identity provider before requesting the connection. The URLs stay the same until a request or connection uses them.
+// identity provider before requesting the connection. The same URLs are returned until a request or connection uses
+// them.
 func (s *Service) getConnectionSetup(
 	_ context.Context, _ api.Call, o *state.Organization, _ api.None,
 ) (api.ConnectionSetup, error) {
@@ -175,7 +176,7 @@ func (s *Service) Put(ctx context.Context, call api.Call, in api.NewConnection) 
 		return api.Connection{}, err
 	}
 	replace := func(o *state.Organization, next *directory.Connection) error {
-		if r.Name == "" || r.Name == connectionName(o, next) { // omitted, or the displayed name was sent back unchanged
+		if r.Name == "" || r.Name == connectionName(o, next) { // the client omitted the name or sent back the displayed name unchanged
 			r.Name = next.Name
 		}
 		next.Domains, next.Enabled = requested.Domains, requested.Enabled
@@ -214,8 +215,9 @@ func (s *Service) createConnection(
 	return string(next.ID), s.writeConnection(ctx, call, next)
 }
 
-// checkPutAllowed checks that the connection being replaced exists or, for a new connection, that the organization is
-// below its limit. For an enabled connection, it also checks that the plan includes sign-in.
+// checkPutAllowed checks the preconditions for Put. To replace a connection, the connection must exist. To create one,
+// the organization must be below its connection limit. If the connection is enabled, the plan must also include
+// sign-in.
 func (s *Service) checkPutAllowed(ctx context.Context, call api.Call, enabled bool) error {
 	view, o, err := s.Read(ctx, call)
 	if err != nil {
@@ -273,11 +275,11 @@ func (s *Service) applyRegistration(next *directory.Connection, in *registration
 }
 
 // resolveSecret returns the sealed client secret and the expiry to store for a registration. If the registration has no
-// secret, the old connection's secret is reused, provided that the issuer and client ID are unchanged. The old
-// connection may be built from a connection request. A missing secret is not an error.
+// secret and the issuer and client ID are unchanged, the old connection's secret is reused. The old connection may have
+// been built from a connection request. A missing secret is not an error.
 //
-// An expiry is also returned for a certificate that is uploaded to the identity provider. Keys that the identity
-// provider fetches have no expiry.
+// A certificate that is uploaded to the identity provider also has an expiry. Keys that the identity provider fetches
+// have none.
 func (s *Service) resolveSecret(
 	in *registration, old *directory.Connection,
 ) (secret seal.Sealed, expires directory.Time, err error) {
@@ -340,7 +342,7 @@ func (s *Service) writeConnection(ctx context.Context, call api.Call, c *directo
 // rotateSecret adds a new client secret to a connection. The old secret remains as a fallback until dropPreviousSecret
 // removes it. Submitting the current secret again changes only its expiry.
 //
-// The error is KindConflict if the connection does not use a secret, or if it already has two secrets and
+// The error is KindConflict if the connection does not use a secret, or if the connection already has two secrets and
 // replace_newest is not set.
 func (s *Service) rotateSecret(ctx context.Context, call api.Call, in api.NewSecret) (api.Connection, error) {
 	secret := trimSecret(seal.NewSecret(string(in.Secret)))
@@ -364,8 +366,8 @@ func (s *Service) rotateSecret(ctx context.Context, call api.Call, in api.NewSec
 	return s.getConnection(ctx, call, api.None{})
 }
 
-// addSecret adds a second client secret to a connection. If the connection already has two secrets, the new one can
-// only replace the newer of the two.
+// addSecret adds a second client secret to a connection. If the connection already has two secrets, only the newer one
+// can be replaced.
 func (s *Service) addSecret(next *directory.Connection, secret seal.Secret, replaceNewest bool) error {
 	if !next.AuthMethod.NeedsSecret() {
 		return directory.Errorf(directory.KindConflict, "",
@@ -411,8 +413,8 @@ func (s *Service) dropPreviousSecret(ctx context.Context, call api.Call, _ api.N
 	return api.None{}, err
 }
 
-// pinAlgorithm sets the signing algorithm that a connection accepts. The caller can accept the new algorithm that the
-// identity provider offered, or keep the current one, which dismisses the offer. An empty value pins whichever
+// pinAlgorithm sets the signing algorithm that a connection accepts. The caller can choose the new algorithm that the
+// identity provider offered. Choosing the current algorithm dismisses that offer. An empty value pins whichever
 // algorithm the next sign-in uses. Any other value results in a KindConflict error.
 func (s *Service) pinAlgorithm(ctx context.Context, call api.Call, in api.AlgorithmChoice) (api.Connection, error) {
 	if _, err := s.Propose(ctx, call, &command.PinAlgorithm{
@@ -471,8 +473,8 @@ func sortedConnections(o *state.Organization) []*directory.Connection {
 	})
 }
 
-// connectionName returns the display name of a connection. The connection does not have to exist yet. Requested
-// connections are also taken into account, so that their names are unique too.
+// connectionName returns the display name of a connection, which does not have to exist yet. The name is unique among
+// both existing and requested connections.
 func connectionName(o *state.Organization, c *directory.Connection) string {
 	all := sortedConnections(o)
 	for request := range o.ConnectionRequests() {

@@ -215,8 +215,8 @@ func TestPutConnection_validatesDiscoveryDocument(t *testing.T) {
 	}
 }
 
-// In a discovery document, a string in place of a list is read as a list with one entry. Any other type causes an error
-// that names the field.
+// If a list field of the discovery document contains a string, the string is treated as a list with one entry. Any
+// other type causes an error that names the field.
 func TestPutConnection_parsesDiscoveryLists(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")

@@ -34,14 +34,14 @@ type metadata struct {
 const wellKnown = "/.well-known/openid-configuration"
 
 // NormalizeAuthority cleans up an issuer URL that a user entered. It removes surrounding white space and a trailing
-// slash. If the user pasted the URL of the discovery document, it also removes the document's path.
+// slash. If the user pasted the URL of the discovery document, the document's path is removed too.
 func NormalizeAuthority(text string) string {
 	text = strings.TrimSpace(text)
 	return strings.TrimSuffix(strings.TrimSuffix(text, "/"), wellKnown)
 }
 
-// discover fetches and validates the discovery document for a registration, and sets the registration's issuer from it.
-// It returns the identity provider's metadata and any warnings.
+// discover fetches and validates the discovery document for a registration, and copies the document's issuer to the
+// registration. It returns the identity provider's metadata and any warnings.
 func (s *Service) discover(ctx context.Context, r *registration) (*api.Discovery, error) {
 	var m metadata
 	if err := s.deps.Egress.GetJSON(ctx, directory.DiscoveryURL(r.Issuer), maxDiscovery, &m); err != nil {
@@ -72,7 +72,7 @@ func (s *Service) discover(ctx context.Context, r *registration) (*api.Discovery
 	return &api.Discovery{Metadata: m.Metadata, Warnings: m.warnings(authority, &r.ConnectionSettings)}, nil
 }
 
-// checkEndpointsAllowed checks the endpoints that nodes will call against the egress policy. A host that cannot be
+// checkEndpointsAllowed checks that the egress policy allows the endpoints that nodes will call. A host that cannot be
 // resolved is accepted, because it may be available by the time a user signs in.
 func (s *Service) checkEndpointsAllowed(ctx context.Context, m *metadata) error {
 	for _, e := range []struct{ name, url string }{
@@ -102,7 +102,8 @@ func truncateList(list []string) []string {
 }
 
 // validate checks that the document has the three endpoints that sign-in needs, and that all endpoints use HTTPS. HTTP
-// is allowed only if the issuer itself uses HTTP (allowHTTP), which the egress policy permits only in development.
+// is allowed only if allowHTTP is set, which means that the issuer itself uses HTTP. The egress policy permits such
+// issuers only in development.
 func (m *metadata) validate(allowHTTP bool) error {
 	endpoints := []struct {
 		name, url string
@@ -132,8 +133,8 @@ var signingAlgorithms = []string{
 	"RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA",
 }
 
-// warnings returns the mismatches between what the identity provider supports and the connection's settings. Fields
-// that the document omits take their standard defaults (Discovery 1.0 §3, RFC 8414 §2).
+// warnings returns a warning for each connection setting that the identity provider does not support. Fields that the
+// document omits take their standard defaults (Discovery 1.0 §3, RFC 8414 §2).
 func (m *metadata) warnings(authority string, settings *directory.ConnectionSettings) []api.Warning {
 	methods, modes := m.AuthMethods, m.ResponseModes
 	if len(methods) == 0 {

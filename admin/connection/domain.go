@@ -35,7 +35,8 @@ type domainClaim struct {
 	isOwned           bool // the domain currently routes sign-ins to the organization
 }
 
-// States of domains that have no claim to verify. They extend the values of directory.DomainState.
+// These states apply to domains that have no claim to verify. The API uses them in addition to the values of
+// directory.DomainState.
 const (
 	domainAccepted  = "accepted"  // assigned by the operator
 	domainUnclaimed = "unclaimed" // listed in a request, but its claim was deleted
@@ -132,7 +133,8 @@ func (s *Service) proposeDomainClaim(ctx context.Context, call api.Call, name st
 	return explainDomainConflict(err, "name")
 }
 
-// claimDomains claims the given domains. It skips those that the organization already owns or has a pending claim for.
+// claimDomains claims the given domains. It skips a domain if the organization already owns it or has a pending claim
+// for it.
 func (s *Service) claimDomains(ctx context.Context, call api.Call, names []string) error {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
@@ -160,7 +162,7 @@ func explainDomainConflict(err error, field string) error {
 	return err
 }
 
-// validateClaimable returns an error for a domain that cannot be verified or cannot belong to a single organization.
+// validateClaimable returns an error if a domain cannot be verified, or if no single organization can own it.
 func validateClaimable(field, name string) error {
 	if directory.ValidateDomain(name) != nil || len(name) > maxDomainLength {
 		return directory.Errorf(directory.KindInvalid, field,
@@ -185,8 +187,8 @@ func validateClaimable(field, name string) error {
 // IsPublicEmailDomain reports whether a registrable domain belongs to a public email service.
 func IsPublicEmailDomain(domain string) bool { return slices.Contains(publicEmailDomains, domain) }
 
-// publicEmailDomains lists email services where anyone can get an address. Owning such a domain does not give an
-// organization authority over the people who use it.
+// publicEmailDomains lists email services where anyone can get an address. The owner of such a domain has no authority
+// over the people who have addresses there.
 var publicEmailDomains = []string{
 	"126.com", "163.com", "aol.com", "daum.net", "fastmail.com", "free.fr", "freenet.de", "gmail.com", "gmx.at",
 	"gmx.ch", "gmx.com",

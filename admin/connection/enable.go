@@ -10,7 +10,7 @@ import (
 )
 
 // setConnectionEnabled returns the operation that enables or disables a connection without changing its other settings.
-// The operation is idempotent, and also moves the connection's request to the matching state.
+// The operation is idempotent. It also updates the state of the corresponding connection request.
 //
 // Enabling returns KindForbidden if the plan does not include sign-in, and KindConflict if one of the domains now
 // belongs to another connection.
@@ -44,9 +44,10 @@ func (s *Service) setConnectionEnabled(enabled bool) api.Method[api.None, api.Co
 	}
 }
 
-// findRequestToToggle returns the connection request that must change state to enable or disable a connection, and the
-// request's new state. To disable, it picks the active request. To enable, it picks the most recently disabled one. It
-// returns nil if there is no such request, which happens if the operator created or disabled the connection directly.
+// findRequestToToggle returns the connection request to update when a connection is enabled or disabled, along with the
+// request's new state. When disabling, it picks the active request. When enabling, it picks the most recently disabled
+// one. It returns nil if there is no such request, which happens if the operator created or disabled the connection
+// directly.
 func findRequestToToggle(
 	o *state.Organization, next *directory.Connection,
 ) (found *directory.ConnectionRequest, to directory.ConnectionRequestState) {

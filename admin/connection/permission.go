@@ -32,8 +32,8 @@ func (f *connectionRequestFields) restrictToCaller(
 	}
 	f.phone, f.breakGlass = phone, breakGlass
 	if choices := f.choices(); choices.ValidateBreakGlass(org) != nil {
-		// The addresses that an owner chose earlier are in domains that the request no longer includes, so use the
-		// organization's current addresses.
+		// The request no longer includes the domains of the break-glass addresses that an owner chose earlier. Use the
+		// organization's current addresses instead.
 		f.breakGlass = org.BreakGlass
 	}
 	return nil

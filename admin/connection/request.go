@@ -23,7 +23,7 @@ import (
 type connectionRequestFields struct {
 	registration
 	domains    []string // case-folded; domains that the organization does not own yet are claimed
-	breakGlass []string // email addresses in the request's or the organization's domains, or their subdomains
+	breakGlass []string // email addresses; each must be in a domain or subdomain of the request or the organization
 	phone      directory.PhonePolicy
 
 	directorySync        bool
@@ -167,7 +167,8 @@ func (s *Service) createConnectionRequest(
 }
 
 // editConnectionRequest changes a request and resets it to a draft. As with Put, an existing client secret is kept only
-// if the issuer and client ID stay the same. An edit that would lose the secret is rejected.
+// if the issuer and client ID stay the same. An edit that changes either one without providing a new secret is
+// rejected.
 //
 // The errors are the same as for createConnectionRequest. In addition, the error is KindConflict if the request has
 // ever been activated, and KindStale if the given version is outdated.
@@ -322,9 +323,9 @@ func (f *connectionRequestFields) checkDomainOwners(view *state.View, org direct
 	return nil
 }
 
-// checkSecretNotLost rejects an edit that changes the client without providing a new secret. It applies only if the
-// request or its connection already has a secret. That secret is valid only for the old client, and a user who changes
-// the client should already have the new secret.
+// checkSecretNotLost rejects an edit that changes the client without providing a new secret. The check applies only if
+// the request or its connection already has a secret. That secret is valid only for the old client. A user who changes
+// the client is expected to have the new client's secret.
 func (f *connectionRequestFields) checkSecretNotLost(o *state.Organization, old *directory.ConnectionRequest) error {
 	choices := f.choices()
 	if old.Version == 0 || !f.ClientSecret.IsZero() || !f.AuthMethod.NeedsSecret() ||
@@ -584,7 +585,7 @@ func (s *Service) listConnectionRequests(
 	}, nil
 }
 
-// reviewConnectionRequests returns a page of the requests of all organizations, sorted by organization and ID.
+// reviewConnectionRequests returns a page of connection requests from all organizations, sorted by organization and ID.
 func (s *Service) reviewConnectionRequests(
 	ctx context.Context, _ api.Call, in api.ConnectionRequestQuery,
 ) (api.ConnectionRequests, error) {
@@ -649,8 +650,8 @@ func findConnectionRequest(o *state.Organization, call api.Call, version uint64)
 	return EffectiveRequest(o, request), nil
 }
 
-// secretState returns the state that the client secret would have if the request were activated. The active connection
-// is nil if it does not exist yet.
+// secretState returns the state that the client secret would have if the request were activated. The connection
+// argument is nil if the connection does not exist yet.
 func secretState(request *directory.ConnectionRequest, active *directory.Connection) string {
 	switch {
 	case !request.AuthMethod.NeedsSecret():

@@ -157,7 +157,7 @@ func TestEditConnectionRequest_resetsApproval(t *testing.T) {
 		"state", apitest.FullPatch(in))
 }
 
-// editAndCheckSecret edits a request and checks the state of its client secret afterward.
+// editAndCheckSecret edits a request and then checks the state of its client secret.
 func (h *harness) editAndCheckSecret(t *testing.T, org, id string, in api.NewConnectionRequest, secret string) {
 	t.Helper()
 	if r := apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, id),
@@ -166,7 +166,7 @@ func (h *harness) editAndCheckSecret(t *testing.T, org, id string, in api.NewCon
 	}
 }
 
-// A client secret must never be sent to an issuer or client other than the one it was entered for.
+// A client secret must be sent only to the issuer and client that it was entered for.
 func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 	h := newHarness(t)
 	issuer := admintest.NewIssuer(t)
@@ -257,7 +257,8 @@ func TestConnectionRequest_rejectsClientInUse(t *testing.T) {
 	}
 	in.ClientID = "our own"
 	apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID), apitest.FullPatch(toEdit(in)))
-	// Within the same organization, the error names the connection, and a request to change that connection is allowed.
+	// If the connection is in the same organization, the error names it. A request to change that connection is
+	// allowed.
 	if msg := apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(other), directory.KindConflict,
 		"client_id", apitest.FullPatch(taken)); !strings.Contains(msg, strconv.Quote(holder.Name)) ||
 		strings.Contains(msg, holder.Connection) {
@@ -298,7 +299,7 @@ func TestConnectionRequest_requiresTrustForSharedCallback(t *testing.T) {
 	h.RunSteps(t, r, "activate")
 
 	// If the identity provider identifies itself, the operator does not need to confirm trust, and the note does not
-	// mention it.
+	// mention trust.
 	issuer.Set("authorization_response_iss_parameter_supported", true)
 	in.ClientID, in.Domains = "second", nil
 	if r := h.CreateRequest(t, org, in, "submit", "approve"); r.Note != "look again" {

@@ -48,9 +48,9 @@ func (s *Service) newSandbox(ctx context.Context) (*Sandbox, *Service, error) {
 	return sandbox, New(ledger.Ledger{Proposer: sandbox, Viewer: ledger.Viewer{Viewer: sandbox}, Try: s.Try}, s.deps), nil
 }
 
-// PrepareTestSignIn returns a sandbox for a test sign-in. The call refers to either a connection request or a
-// connection. In the sandbox, a request is activated by running its remaining steps, and a connection is enabled. If a
-// step fails, its error is returned. PrepareTestSignIn does not check permissions.
+// PrepareTestSignIn returns a sandbox for a test sign-in. If the call refers to a connection request, the request's
+// remaining steps are run in the sandbox to activate it. If the call refers to a connection, the connection is enabled
+// in the sandbox. If a step fails, its error is returned. PrepareTestSignIn does not check permissions.
 func (s *Service) PrepareTestSignIn(ctx context.Context, call api.Call) (*Sandbox, error) {
 	sandbox, svc, err := s.newSandbox(ctx)
 	if err != nil {
@@ -88,7 +88,7 @@ func (s *Service) previewSignIn(ctx context.Context, call api.Call, in api.SignI
 		return api.SignInPreview{}, err
 	}
 	view := sandbox.view
-	call.Authority = api.Operator // the caller is already authorized, and some of these changes require the operator
+	call.Authority = api.Operator // the caller is already authorized, and some of these changes require operator authority
 	switch in {
 	case api.SignInTrial{}:
 		err = singleChangeError()

@@ -84,7 +84,7 @@ func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 	h.wantSecrets(t, org, r.Connection, "hush hush", "")
 }
 
-// Requests stored by release 0.5 have empty values for the settings that were missing from that release's form.
+// The request form in release 0.5 lacked some settings, so requests from that release have empty values for them.
 // Activating such a request must not clear those settings.
 func TestConnectionRequest_legacyRequestKeepsOrganizationSettings(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
@@ -145,7 +145,7 @@ func TestConnectionRequest_validatesBreakGlassDomains(t *testing.T) {
 	}
 }
 
-// The response to activating or enabling a request reports whether the identity provider rejects the client.
+// When a request is activated or enabled, the response reports whether the identity provider rejects the client.
 func TestConnectionRequest_reportsRejectedClient(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -183,7 +183,7 @@ func TestConnectionRequest_rejectsDomainOfAnotherConnection(t *testing.T) {
 	in.Domains = []string{"acme.example"}
 	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, second.ID), directory.KindConflict,
 		"domains", apitest.FullPatch(toEdit(in)))
-	// A request may list the domain if the request is for the connection that already has it.
+	// A request for the connection that already has the domain may include that domain.
 	in.Connection, in.ClientID = first.Connection, "domicile"
 	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in))
 }

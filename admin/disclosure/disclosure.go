@@ -11,8 +11,8 @@ func CanRead(call api.Call, name string) bool {
 	return len(call.Rights) == 0 || directory.ListsAttribute(call.Attributes, name)
 }
 
-// CheckList validates a new list of attributes for an application, API key or webhook, given the previous list. It
-// returns KindForbidden if the caller is an API key and adds an attribute that the key itself cannot read.
+// CheckList validates a change to the attribute list of an application, API key or webhook. It returns KindForbidden if
+// the caller is an API key and adds an attribute that the key itself cannot read.
 func CheckList(call api.Call, list, before []string) error {
 	if err := directory.ValidateAttributes("attributes", list); err != nil {
 		return err

@@ -43,7 +43,7 @@ func expandRows(
 	}
 }
 
-// toAPIEvent returns an event with the fields that all events of a row have in common.
+// toAPIEvent returns an event that contains only the fields shared by all events in the row.
 func toAPIEvent(o *state.Organization, row *directory.EventRow, attributes []string) api.Event {
 	event := api.Event{Type: row.Kind.String(), Time: row.At.UTC(), Organization: string(row.Organization)}
 	if row.Actor != "" {

@@ -36,7 +36,7 @@ type merger struct {
 	events []PositionedEvent
 }
 
-// add merges in one sequence of events, which must be sorted by position.
+// add merges one sequence of events into the page. The sequence must be sorted by position.
 func (m *merger) add(log iter.Seq[PositionedEvent]) {
 	for row := range log {
 		i := sort.Search(len(m.events), func(i int) bool { return row.Position.Before(m.events[i].Position) })
@@ -49,7 +49,7 @@ func (m *merger) add(log iter.Seq[PositionedEvent]) {
 	}
 }
 
-// addLogs merges in an organization's audit, sign-in and refusal logs, starting at seq.
+// addLogs adds an organization's audit, sign-in and refusal logs, starting at the given seq.
 func (m *merger) addLogs(o *state.Organization, seq uint64) {
 	m.add(collections.MapSeq(o.AuditFrom(seq), func(row *directory.AuditRow) PositionedEvent {
 		return auditEvent(o.Record(), offsetAudit, row)
@@ -58,7 +58,7 @@ func (m *merger) addLogs(o *state.Organization, seq uint64) {
 	m.add(collections.MapSeq(o.RefusalsFrom(seq), func(row *directory.SignIn) PositionedEvent { return signInEvent(o, row) }))
 }
 
-// addAllLogs merges in the region's audit log and the logs of all organizations.
+// addAllLogs adds the region's audit log and the logs of all organizations.
 func (m *merger) addAllLogs(view *state.View) {
 	m.add(collections.MapSeq(view.RegionAuditFrom(m.after.Seq), func(row *directory.AuditRow) PositionedEvent {
 		return auditEvent(new(directory.Organization), offsetRegion, row)
@@ -68,8 +68,8 @@ func (m *merger) addAllLogs(view *state.View) {
 	}
 }
 
-// clampToArrival returns the given seq, but no less than the seq at which the organization last moved to this cluster.
-// Rows from before the move must be skipped, because their positions belong to another cluster.
+// clampToArrival returns the given seq or the seq at which the organization last moved to this cluster, whichever is
+// higher. Rows from before the move must be skipped, because their positions belong to another cluster.
 func clampToArrival(view *state.View, o *state.Organization, seq uint64) uint64 {
 	if view.Tombstone(o.Record().ID).Arrived == 0 {
 		return seq

@@ -60,8 +60,8 @@ func (n *notifier) wait(ctx context.Context, seq uint64, timeout time.Duration) 
 	return true
 }
 
-// batchDelay is a short wait that batches changes made in quick succession, so that readers are not woken for every
-// command.
+// batchDelay is a short delay before readers are woken. It combines changes that are made in quick succession, so that
+// readers are not woken for every command.
 const batchDelay = 20 * time.Millisecond
 
 func (n *notifier) watch(seq uint64) {

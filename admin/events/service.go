@@ -160,7 +160,7 @@ func (s *Service) getSnapshot(_ context.Context, call api.Call, _ api.None) (api
 }
 
 // Snapshot emits the events that would recreate the current state of an organization or of the whole region. The last
-// event has the type snapshot.end. Its ID is the cursor from which to continue reading the feed.
+// event has the type snapshot.end. The caller can use that event's ID as the cursor to continue reading the feed.
 func (s *Service) Snapshot(ctx context.Context, call api.Call, emit func(api.Event) error) error {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -211,7 +211,7 @@ func Cursor(p directory.EventPosition) string {
 	return directory.FormatPair(p.Seq, p.Ordinal) + "." + strconv.FormatInt(int64(p.At), 36)
 }
 
-// EarlyID returns the ID for a copy of an event that is delivered early, before the events that precede it. The upTo
+// EarlyID returns the ID for a copy of an event that is delivered out of order, ahead of earlier events. The upTo
 // argument is the position that the receiver has reached.
 //
 // The copy needs its own ID, or the receiver would later drop the real event as a duplicate. Parsing the ID yields

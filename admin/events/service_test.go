@@ -87,8 +87,8 @@ func TestList_reportsDeletedOrganization(t *testing.T) {
 	}
 }
 
-// The reader must fetch a snapshot because it missed an organization's deletion, and that event has expired. The
-// reader's position alone, at another organization's last expired event, would not require a snapshot.
+// The reader missed an organization's deletion, and that event has since expired, so the reader must fetch a snapshot.
+// The cursor points to another organization's last expired event, which by itself would not require a snapshot.
 func TestList_requiresSnapshotAfterMissedDeletionExpires(t *testing.T) {
 	l := admintest.NewLedger(t)
 	for _, id := range []directory.OrganizationID{"other", acme} {

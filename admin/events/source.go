@@ -12,9 +12,10 @@ import (
 
 // getSource identifies the region, cluster and organization that a feed comes from.
 //
-// It succeeds even for a deleted organization. A 404 would be ambiguous: the client could not tell whether to delete
-// its copy or whether it is using another organization's API key. During an upgrade, getSource returns KindUnavailable
-// as long as older nodes would omit fields from events.
+// It succeeds even for a deleted organization. After a 404, a client could not tell whether the organization was
+// deleted or the API key belongs to another organization. The client would not know whether to delete its copy.
+//
+// During an upgrade, getSource returns KindUnavailable until there are no older nodes that omit fields from events.
 func (s *Service) getSource(ctx context.Context, call api.Call, _ api.None) (api.EventSource, error) {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {

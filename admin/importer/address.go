@@ -55,8 +55,8 @@ func (p *Part) checkEmailMatch(user *directory.User, r *personRow) error {
 }
 
 // isRepeatedRow reports whether an earlier import created the user from this same row. It applies only to rows without
-// IDs. The row must list exactly the user's linked accounts, so that a match cannot give another account access to the
-// user.
+// IDs. The row must list exactly the accounts that are linked to the user. Otherwise, a match could let another account
+// sign in as the user.
 func (p *Part) isRepeatedRow(user *directory.User, r *personRow) bool {
 	o := p.currentOrg()
 	return r.EmailUnverified != nil &&

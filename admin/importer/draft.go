@@ -44,8 +44,8 @@ func (d *Draft) apply(org directory.OrganizationID, step command.Payload) (comma
 	return result, result.Err()
 }
 
-// clearDraftVersion clears a step's expected version if that version came from an earlier step in the draft. The real
-// ledger will assign a different version.
+// clearDraftVersion clears a step's expected version if that version came from an earlier step in the draft. Such a
+// version is meaningless in the real ledger, which will assign a different one.
 func (d *Draft) clearDraftVersion(step command.Payload) {
 	var expected *uint64
 	switch step := step.(type) {
@@ -79,8 +79,8 @@ func (d *Draft) ApplyRow(apply func(*api.ImportOutcome) error) (api.ImportOutcom
 	return row, err
 }
 
-// Commit proposes the recorded steps in batches that each fit in one log entry. If the data has changed since the draft
-// was created and the ledger rejects a step, the error is KindStale. Earlier steps remain applied.
+// Commit proposes the recorded steps in batches. Each batch fits in one log entry. If the ledger rejects a step because
+// the data has changed since the draft was created, the error is KindStale. Earlier steps remain applied.
 func (d *Draft) Commit(ctx context.Context, target ledger.Ledger, actor string) error {
 	for remaining := d.steps; len(remaining) > 0; {
 		steps := remaining[:batchSize(remaining)]

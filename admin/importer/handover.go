@@ -52,8 +52,8 @@ func (p *Part) fieldsAfterHandover(user *directory.User, r *personRow) (command.
 		return command.UserFields{}, err
 	}
 	hasName := merged["name"] != nil || merged["displayName"] != nil && user.PersonalName() != ""
-	// The identity provider looks users up by the user name that it has on record. Sign-in also matches on the user
-	// name, so rename the user only if that does not introduce a different email address.
+	// The identity provider looks up users by the user name that it has on record. Sign-in also matches on the user
+	// name, so rename the user only if the new name is not a different email address.
 	canRename := r.email() != "" && r.email() == user.Email() || user.Email() == ""
 	maps.DeleteFunc(row, func(attribute string, _ json.RawMessage) bool {
 		switch attribute {

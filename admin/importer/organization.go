@@ -50,8 +50,9 @@ func checkNotMoved(view *state.View, in *api.ImportOrganization) error {
 		move.Other.Region.URL, move.Other.ID)
 }
 
-// matchingOrganizations returns the organizations that match in.KnownAs. Organizations that have a reference ID are
-// included only if includeReferenced is true. Matches by name are returned only if there are no other matches.
+// matchingOrganizations returns the organizations that match the request's KnownAs field. Organizations that have a
+// reference ID are included only if includeReferenced is true. Matches by name are returned only if there are no other
+// matches.
 func matchingOrganizations(view *state.View, in *api.ImportOrganization, includeReferenced bool) []*directory.Organization {
 	var exact, named []*directory.Organization
 	for o := range view.Organizations() {
@@ -69,7 +70,8 @@ func matchingOrganizations(view *state.View, in *api.ImportOrganization, include
 	return named
 }
 
-// matchingField returns the name of the organization's field that in.KnownAs matches, or "".
+// matchingField returns the name of the organization field that matches the request's KnownAs field. It returns "" if
+// no field matches.
 func matchingField(org *directory.Organization, in *api.ImportOrganization) string {
 	switch key := directory.Fold(in.KnownAs); {
 	case key == "":

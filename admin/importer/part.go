@@ -43,7 +43,8 @@ func (p *Part) Import(ctx context.Context, in *api.ImportPart, out *api.ImportOu
 	p.deprovisioned = make(map[string]bool)
 	for deleted := range p.currentOrg().DeletedUsers() {
 		p.deleted[deleted.User.UserNameKey], p.deleted[deleted.User.Email()] = true, true
-		// A restore without a copy cannot tell who deleted a user, so it may have been the identity provider.
+		// If the organization was restored without a saved copy, it is unknown who deleted the user. Assume that the
+		// identity provider did.
 		if deleted.User.Source == directory.SourceSCIM || deleted.Actor == "" {
 			p.deprovisioned[deleted.User.UserNameKey], p.deprovisioned[deleted.User.Email()] = true, true
 		}

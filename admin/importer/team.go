@@ -35,8 +35,8 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (team, err
 	case p.currentOrg().HasUserOrTeam(directory.ReferenceTeam, string(found.id)):
 		row.ID = string(found.id)
 		if duplicate := p.noteDuplicateName(found.id, row); !duplicate || found.group == "" {
-			// This is skipped if a group's team duplicates a manually created team, because that team may already have
-			// the reference ID.
+			// The reference ID is not set if the group's team has the same name as a manually created team. That team
+			// may already have the reference ID.
 			err = p.setReferenceID(directory.ReferenceTeam, row.ID, in.ReferenceID)
 		}
 	case in.ReferenceID != "":
@@ -48,8 +48,8 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (team, err
 	return found, nil
 }
 
-// noteDuplicateName reports whether the team's name is used by both a group-derived team and a manually created team.
-// If so, it adds a note, because the identity provider cannot remove members from the manually created team.
+// noteDuplicateName reports whether a group-derived team and a manually created team share this team's name. If so, it
+// adds a note, because the identity provider cannot remove members from the manually created team.
 func (p *Part) noteDuplicateName(id directory.TeamID, row *api.ImportOutcome) bool {
 	current, _ := access.FindTeam(p.currentOrg(), id)
 	if !current.HasDuplicateName {

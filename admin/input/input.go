@@ -11,8 +11,8 @@ import (
 
 func FoldAddress(address string) string { return directory.Fold(strings.TrimSpace(address)) }
 
-// FoldDomain normalizes a domain name. It lowercases only ASCII letters, so that non-ASCII look-alike characters are
-// rejected later instead of being converted to ASCII.
+// FoldDomain normalizes a domain name. It lowercases only ASCII letters. Lowercasing could turn a non-ASCII look-alike
+// character into an ASCII letter, and such characters must be rejected later.
 func FoldDomain(domain string) string {
 	return asciiDomain(directory.LowerASCII(strings.TrimSpace(domain)))
 }

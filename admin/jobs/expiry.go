@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// expirySweeper writes an empty ledger entry if records have expired while the region is idle. This is needed because
-// the ledger removes expired records, and emits the corresponding events, only when it applies an entry.
+// expirySweeper writes an empty ledger entry if records have expired while the region is idle. The ledger needs a new
+// entry to remove expired records and emit the corresponding events.
 type expirySweeper struct{ Deps }
 
 func (s expirySweeper) run(ctx context.Context) error {

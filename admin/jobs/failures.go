@@ -40,7 +40,7 @@ type failureNotifier struct {
 // pendingReport tracks an organization whose failures have not been reported yet.
 type pendingReport struct {
 	backoff
-	emailed uint64 // failure count in an email that was sent but is not yet recorded in the ledger
+	emailed uint64 // number of failures in an email that was sent but not yet recorded in the ledger
 	done    bool   // the notification is recorded in the ledger
 }
 
@@ -49,11 +49,11 @@ func (f *failureNotifier) run(ctx context.Context) error {
 	if f.isPaused() {
 		return nil
 	}
-	view, err := f.Viewer.View(ctx, state.Confirmed()) // must include the emails that earlier leaders recorded
+	view, err := f.Viewer.View(ctx, state.Confirmed()) // the view must include the emails that earlier leaders recorded
 	if err != nil {
 		return fmt.Errorf("check for unreported sync failures: %w", err)
 	}
-	var group errgroup.Group // one email can take ten minutes and must not delay the others
+	var group errgroup.Group // sending one email can take ten minutes and must not delay the others
 	group.SetLimit(queueWorkers)
 	for _, o := range f.dueOrganizations(view, f.Now()) {
 		p := f.pending[o.Record().ID]

@@ -296,8 +296,8 @@ func TestAdviceFor_matchesStatusAndType(t *testing.T) {
 	}
 }
 
-// The email lists failed deactivations first, once per user. Retries by the identity provider and other failures do not
-// change this.
+// The email lists failed deactivations first, once per user. This holds even if the identity provider retries them or
+// other requests fail too.
 func TestFailureNotifier_listsUsersWhoAreStillActive(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()

@@ -71,9 +71,9 @@ func (c composer) failedDeactivationText(rows []*directory.SyncRow) []string {
 	return text
 }
 
-// newestFailures returns the most recent unreported failures, newest first. It also returns one failed deactivation for
-// each user who is still active, even if many other failures followed it. The search stops once that second list has
-// more than maxListedFailures entries.
+// newestFailures returns two lists. The first contains the most recent unreported failures, newest first. The second
+// contains one failed deactivation for each user who is still active, even if many other failures came later. The
+// search stops once the second list has more than maxListedFailures entries.
 func newestFailures(o *state.Organization, unreported uint64) (rows, active []*directory.SyncRow) {
 	for row := range o.SyncLog() {
 		if unreported == 0 || len(active) > maxListedFailures {

@@ -60,7 +60,7 @@ func failUnavailable(command.Command) error {
 	return directory.Unavailable(time.Second, nil, "no leader")
 }
 
-// deps returns the job dependencies for one node, using the mail server at w.address.
+// deps returns the job dependencies for one node, using the mail server at env.address.
 func (env *testEnv) deps() Deps {
 	env.Helper()
 	sender, err := mail.New(mail.Config{

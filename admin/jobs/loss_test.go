@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// If renaming a group removes many users from their team, the email names the rename as the cause, just as it names
-// removals by an identity provider.
+// If renaming a group removes many users from their team, the email gives the rename as the cause. Removals by an
+// identity provider are reported in the same way.
 func TestEmails_reportGroupRenameAsCauseOfLoss(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")

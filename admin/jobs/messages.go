@@ -88,7 +88,7 @@ func (c composer) emails(view *state.View, m *directory.Message) []mail.Message 
 	render := func(text string) string { return fill(c.Text(text)) }
 	var emails []mail.Message
 	owners, to := ownerAddresses(o, m.At), slices.Clone(n.to(c, org, m))
-	if slices.Contains(to, "") { // if the organization has no root user, an empty address is a placeholder for its owners
+	if slices.Contains(to, "") { // an empty address stands for the owners of an organization that has no root user
 		to = append(to, owners...)
 	}
 	to = slices.DeleteFunc(to, func(address string) bool { return address == "" })
@@ -201,7 +201,7 @@ func isCausedBy(o *state.Organization, m *directory.Message, address string) boo
 	return false
 }
 
-// recipientReason returns the sentence that explains why an address receives emails about an organization.
+// recipientReason returns the sentence that tells a recipient why they receive emails about an organization.
 func (c composer) recipientReason(org *directory.Organization, owners []string, address string) string {
 	switch {
 	case slices.Contains(owners, address):
@@ -274,7 +274,7 @@ func (c composer) issuerOf(o *state.Organization, m *directory.Message) string {
 	return c.Text("an identity provider")
 }
 
-// reviewerNote returns the reviewer's note for the review step that a message is about, or "".
+// reviewerNote returns the note from the review step that a message refers to. It returns "" if there is no note.
 func reviewerNote(o *state.Organization, m *directory.Message) string {
 	if org := o.Record(); m.Kind == directory.MessageDirectorySync && m.At == org.SCIMSince {
 		return org.SCIMNote

@@ -173,8 +173,8 @@ func TestEmails_addressChangeNotifiesOnlyPreviousAddress(t *testing.T) {
 	}
 }
 
-// Recipients other than the owner are advised to contact the owner. Break-glass addresses also get a link to emergency
-// access.
+// Recipients other than the owner are advised to contact the owner. Break-glass addresses also get a link to the
+// break-glass sign-in page.
 func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
@@ -327,7 +327,8 @@ func TestEmails_haveStableIDs(t *testing.T) {
 	}
 }
 
-// Every connection request state and every emailed message kind has a notice, and every kind has a unique name.
+// There is a notice for every connection request state and for every kind of message that is emailed. Every kind has a
+// unique name.
 func TestNotices_coverAllKindsAndStates(t *testing.T) {
 	has := func(kind directory.MessageKind, detail string) bool {
 		return slices.ContainsFunc(notices[:], func(n notice) bool {

@@ -24,7 +24,8 @@ const (
 	kindSyncFailures = "sync_failures"
 
 	outcomeSent = "sent"
-	// the receiver rejected this message, for example because of an unknown address or with a 4xx response to a logout
+	// outcomeRefused means that the receiver rejected this message. Examples are an unknown email address and a 4xx
+	// response to a logout.
 	outcomeRefused = "refused"
 	outcomeFailed  = "failed" // the receiver is unreachable or requested a retry
 
@@ -33,7 +34,7 @@ const (
 	outcomeNotSent   = "not_sent" // there is no recipient, or no way to reach one
 )
 
-// NewMetrics registers the metrics of the package.
+// NewMetrics creates and registers the package's metrics.
 func NewMetrics(reg prometheus.Registerer) *Metrics {
 	m := &Metrics{
 		runs: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -54,8 +55,8 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return m
 }
 
-// initSeries initializes every email and message series to zero, so that alerts based on increases also detect the
-// first event.
+// initSeries initializes every email and message series to zero. Otherwise, alerts that watch for an increase would
+// miss the first event.
 func (m *Metrics) initSeries() {
 	for _, kind := range append(messageKinds(), kindSyncFailures) {
 		for _, outcome := range []string{outcomeSent, outcomeRefused, outcomeFailed} {

@@ -44,7 +44,8 @@ func TestGauges(t *testing.T) {
 	}
 }
 
-// gatherGauges returns the gauge values in a registry, keyed by metric name and the value of the only label.
+// gatherGauges returns the gauge values in a registry, keyed by metric name and label value. Each gauge has a single
+// label.
 func gatherGauges(t *testing.T, registry *prometheus.Registry) map[string]float64 {
 	t.Helper()
 	families, err := registry.Gather()

@@ -26,11 +26,12 @@ const (
 	backlogAge         = time.Minute      // older messages were probably attempted by an earlier leader
 )
 
-// LogoutTimeout is how long an application has to accept a logout. It leaves enough time for an application that was
-// scaled to zero to start.
+// LogoutTimeout is how long an application has to accept a logout notification. It leaves enough time for an
+// application to start up after being scaled to zero.
 const LogoutTimeout = time.Minute
 
-// errRejected indicates that the application rejected one logout. Other logouts may still succeed.
+// errRejected indicates that the application rejected a specific logout notification. Other notifications may still
+// succeed.
 var errRejected = errors.New("the logout was rejected")
 
 // outbox delivers each message in the ledger at least once and then acknowledges it. Each receiver has its own queue,
@@ -65,7 +66,7 @@ type delivery struct {
 	backoff
 	rejected  bool     // the last attempt failed because of this message, not because of the receiver
 	accepted  []string // addresses for which the mail server accepted the email
-	failed    []string // rejected or unconfirmed addresses, skipped until all deferred emails are sent
+	failed    []string // addresses that were rejected or unconfirmed; they are skipped until all deferred emails are sent
 	failedErr error    // error for one of the failed addresses
 }
 
@@ -105,7 +106,7 @@ func (o *outbox) run(ctx context.Context) error {
 	if err := o.acknowledge(ctx); err != nil {
 		return err
 	}
-	view, err := o.Viewer.View(ctx, state.Confirmed()) // must include the deliveries of earlier leaders
+	view, err := o.Viewer.View(ctx, state.Confirmed()) // the view must include the deliveries that earlier leaders made
 	if err != nil {
 		return fmt.Errorf("read outbox messages: %w", err)
 	}
@@ -241,8 +242,8 @@ func (o *outbox) next(ctx context.Context, q *queue) *delivery {
 	return d
 }
 
-// deliver makes one delivery attempt. If it returns no error, the message is finished, and the returned outcome is the
-// label to use in metrics.
+// deliver makes one delivery attempt. If the error is nil, the message needs no further attempts, and the outcome is
+// the label value for the metrics.
 func (o *outbox) deliver(ctx context.Context, d *delivery) (outcome string, err error) {
 	switch d.Kind {
 	case directory.MessageSetup:

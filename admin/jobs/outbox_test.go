@@ -21,7 +21,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// receiver is an application's back-channel logout endpoint on loopback. It records the session IDs that it accepts.
+// receiver is a local server that acts as an application's back-channel logout endpoint. It records the session IDs
+// that it accepts.
 type receiver struct {
 	*httptest.Server
 	broken   atomic.Bool   // if true, requests get status 500
@@ -123,8 +124,8 @@ func newFastScheduler(deps Deps) *Scheduler {
 	return c
 }
 
-// When the list changes, the removed addresses are notified too. Each address gets one email, and then the message is
-// acknowledged.
+// When the list of break-glass addresses changes, the removed addresses are notified too. Each address gets one email,
+// and then the message is acknowledged.
 func TestOutbox_emailsEachRecipientOnce(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()
@@ -148,8 +149,8 @@ func TestOutbox_emailsEachRecipientOnce(t *testing.T) {
 	}
 }
 
-// The enrollment email for a new local sign-in address is retried until it is accepted. It is dropped if the address is
-// no longer eligible.
+// The enrollment email for a new local sign-in address is retried until the mail server accepts it. The email is
+// dropped if the address is no longer eligible.
 func TestOutbox_retriesEnrollmentEmailWhileEligible(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()
@@ -184,7 +185,7 @@ func TestOutbox_retriesEnrollmentEmailWhileEligible(t *testing.T) {
 	}
 }
 
-// When the root user's address changes, the previous address gets a notice that allows undoing the change. The message
+// When the root user's address changes, the previous address gets a notice with a way to undo the change. The message
 // is dropped once the change can no longer be undone.
 func TestOutbox_notifiesPreviousRootAddress(t *testing.T) {
 	env := newTestEnv(t)

@@ -13,7 +13,7 @@ import (
 
 var errBadRequest = directory.Errorf(directory.KindInvalid, "", "answered 400")
 
-// newLogoutOutbox returns an outbox that delivers logouts by calling logout.
+// newLogoutOutbox returns an outbox that delivers logouts by calling the given function.
 func (env *testEnv) newLogoutOutbox(logout func(sid string) error) *outbox {
 	env.address = "127.0.0.1:1" // never dialed
 	return env.newOutbox(func(d *Deps) {

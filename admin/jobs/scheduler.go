@@ -49,8 +49,8 @@ type Deps struct {
 	Refresh func(context.Context) error
 	// Backup takes a backup if one is due. If it is nil, scheduled backups are disabled.
 	Backup func(context.Context) error
-	// NewKey creates a signing key for the given use. The expect argument is the ID of the newest existing key for that
-	// use. If NewKey is nil, the job is disabled.
+	// NewKey creates a signing key for the given purpose. The second argument is the ID of the newest existing key for
+	// that purpose. If NewKey is nil, the job is disabled.
 	NewKey func(use directory.KeyUse, expect string) (*command.PutSigningKey, error)
 }
 
@@ -165,8 +165,8 @@ func (s *Scheduler) runLoop(ctx context.Context, j job) {
 	}
 }
 
-// level returns the region's level from this node's local view, or 0 if it is unknown. When the level increases, jobs
-// run again to catch up on work that required the higher level. This happens in a new region, for example.
+// level returns the region's level from this node's local view, or 0 if it is unknown. When the level increases, as it
+// does in a new region, jobs run again to do any work that needed the higher level.
 func (s *Scheduler) level(ctx context.Context) uint64 {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {

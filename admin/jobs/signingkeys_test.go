@@ -28,7 +28,8 @@ func (env *testEnv) newSigningKeysJob(created *int) signingKeys {
 
 func (env *testEnv) keyCount(use directory.KeyUse) int { return len(env.FSM.View().SigningKeys(use)) }
 
-// A key is created immediately for each key use. A new one is created whenever the newest key is due for rotation.
+// A signing key is created immediately for each purpose. A new one is created whenever the newest key is due for
+// rotation.
 func TestSigningKeys_areCreatedAndRotated(t *testing.T) {
 	env := newTestEnv(t)
 	created := 0
@@ -74,7 +75,7 @@ func TestSigningKeys_keepsKeyCreatedByAnotherLeader(t *testing.T) {
 	}
 }
 
-// If creating a key fails for one use, the failure is reported and the keys for other uses are still created.
+// If the key for one purpose cannot be created, the failure is reported and the other keys are still created.
 func TestSigningKeys_continuesAfterFailure(t *testing.T) {
 	env := newTestEnv(t)
 	created := 0

@@ -125,8 +125,8 @@ func (l Ledger) ProposeCommand(ctx context.Context, c command.Command) (command.
 	return result, result.Err()
 }
 
-// protectOwnersBelowLevelTen enforces c.ProtectOwners for ledgers below level 10, whose log cannot store that flag. It
-// runs the ledger's check on a copy of the view and then clears the flag.
+// protectOwnersBelowLevelTen enforces the command's ProtectOwners flag on ledgers below level 10, which cannot store
+// the flag in their log. It runs the ledger's check on a copy of the view and then clears the flag.
 func (l Ledger) protectOwnersBelowLevelTen(ctx context.Context, c *command.Command) error {
 	view, err := l.Viewer.View(ctx, state.Local())
 	if err == nil && view.Level() >= command.TenthLevel {
@@ -185,8 +185,8 @@ func NotFound(kind, id string) error {
 	return directory.Errorf(directory.KindNotFound, "", "%s %q not found", kind, directory.Truncate(id, maxIDLen))
 }
 
-// RetryIfUnversioned is like RetryIfStale if version is 0. If the caller specified an expected version, it does not
-// retry.
+// RetryIfUnversioned behaves like RetryIfStale when the version is 0. If the caller specified an expected version, it
+// does not retry.
 func RetryIfUnversioned(version uint64, change func() error) error {
 	if version != 0 {
 		return change()

@@ -11,8 +11,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// anonymize replaces the personal data in the records of a test copy. It builds new records, so fields that are added
-// in the future are not copied by default.
+// anonymize replaces the personal data in a test copy. It builds new records instead of editing the existing ones, so
+// that fields added in the future are not copied by default.
 func anonymize(fork *state.State, o *state.Organization) {
 	org := o.Record()
 	fork.PutOrganization(&directory.Organization{
@@ -86,7 +86,7 @@ func anonymize(fork *state.State, o *state.Organization) {
 }
 
 // redactIfEmail returns the replacement if a group or team name contains an email address, as is common for mailing
-// lists. Other names are returned unchanged, because group mappings and users rely on them.
+// lists. Other names are returned unchanged, because group mappings and users rely on those names.
 func redactIfEmail(name, replacement string) string {
 	if strings.Contains(name, "@") {
 		return replacement

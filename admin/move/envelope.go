@@ -29,8 +29,8 @@ type index struct {
 	Tasks   []api.MoveTask  `json:"tasks"`
 }
 
-// secret is a decrypted secret in the index. Secrets are sent separately instead of being re-encrypted inside their
-// records, so that a part changes only when its records change.
+// secret is a decrypted secret in the index. Secrets are sent separately from their records. Re-encrypting them inside
+// the records would change a part even if its data had not changed.
 type secret struct {
 	Row    string `json:"row"`
 	Field  string `json:"field"`

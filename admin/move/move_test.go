@@ -60,8 +60,7 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// wantError returns a function that checks a call's result. The call must have failed with an error that contains
-// substr.
+// wantError returns a function that checks that a call failed with an error containing the given substring.
 func wantError(t *testing.T, substr string) func(any, error) {
 	return func(_ any, err error) {
 		t.Helper()

@@ -43,8 +43,8 @@ func (s *Service) get(ctx context.Context, call api.Call, _ api.None) (api.MoveS
 	return status, nil
 }
 
-// transition advances a move to the state p.To. It does nothing if the move is already in that state, so every request
-// is idempotent. The check function may reject the transition based on the current state.
+// transition advances a move to the command's target state. It does nothing if the move is already in that state, so
+// every request is idempotent. The check callback may reject the transition based on the current state.
 func (s *Service) transition(
 	ctx context.Context, call api.Call, m command.StepMove, check func(*directory.Move) error,
 ) (api.MoveStatus, error) {

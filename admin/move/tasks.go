@@ -8,8 +8,8 @@ import (
 	"domicile/internal/api"
 )
 
-// manualTasks returns the tasks that must be done manually for a move between clusters. Either cluster can compute
-// them.
+// manualTasks returns the tasks that must be done manually for a move between clusters. Both the source and the
+// destination can compute the list.
 func manualTasks(view *state.View, o *state.Organization, from, to *directory.Region) (all []api.MoveTask) {
 	add := func(needed bool, assignee, description, value string) {
 		if needed {

@@ -15,8 +15,8 @@ const (
 	maxPageSize     = 200
 )
 
-// Parse returns the requested page size and the position of the previous page's last row. The position is empty for the
-// first page. Invalid input results in a KindInvalid error.
+// Parse returns the requested page size and the position of the last row on the previous page. The position is empty
+// for the first page. Invalid input results in a KindInvalid error.
 func Parse(p api.Paging) (size int, after string, err error) {
 	if p.PageSize < 0 || p.PageSize > maxPageSize {
 		return 0, "", directory.Errorf(directory.KindInvalid, "page_size", "%s must be between 1 and %d", "page_size",

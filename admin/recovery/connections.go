@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// reasonMayBeOutdated explains why a deleted connection or webhook is restored only if it is selected.
+// reasonMayBeOutdated explains why a deleted connection or webhook is not restored automatically.
 const reasonMayBeOutdated = "this item may have been disabled, or its secret may have been replaced, before it was deleted"
 
 func (p *planner) restoreConnections() {
@@ -69,8 +69,7 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 		newSafeguard(string(old.ID), "this connection is disabled", func(c *fields) *bool { return &c.Enabled }, turnsOn),
 	}
 	latest := func() *directory.Connection {
-		// If the connection was deleted in the meantime, keep its last known version, so that the ledger rejects the
-		// step.
+		// If the connection was deleted in the meantime, keep its last known version. The ledger then rejects the step.
 		if c, ok := p.now.Connection(old.ID); ok {
 			return c
 		}

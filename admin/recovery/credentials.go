@@ -80,9 +80,8 @@ func (p *planner) tokenStep(change string, token *directory.Token, payload comma
 	})
 }
 
-// keysOfRevokedCreators finds the API keys and setup links that a cascading revocation missed because their
-// organization was deleted at the time. These keys descend from a region-level API key that was revoked after the
-// deletion.
+// keysOfRevokedCreators returns the API keys and setup links that descend from a revoked region-level API key. The
+// cascading revocation missed them because their organization had already been deleted.
 func keysOfRevokedCreators(fork *state.State, id directory.OrganizationID, now *state.View) (keys []*directory.Key) {
 	deleted := now.Tombstone(id).Deleted
 	revoked := make(map[string]bool)

@@ -190,9 +190,9 @@ const (
 	restoredSlug = "-restored"
 )
 
-// dropConflicts removes values from a draft if other organizations now use them: domains, the reference ID and
-// connections. If the slug is taken, it gets a suffix. The conflicting values are returned, with each connection
-// identified by its client ID.
+// dropConflicts removes the domains, reference ID and connections of a draft if other organizations now use them. If
+// the slug is taken, a suffix is added. dropConflicts returns the conflicting values. Connections are identified by
+// their client IDs.
 func dropConflicts(fork *state.State, o *state.Organization, now *state.View) (lost []string) {
 	record := *o.Record()
 	if _, taken := now.OrganizationBySlug(record.Slug); taken {

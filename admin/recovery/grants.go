@@ -17,8 +17,8 @@ func (p *planner) restoreGrants() {
 			if !exists || grant.Converted || grant.Expired(p.now.region.At()) {
 				continue
 			}
-			// A converted grant preserves the access that the user had through former groups. Keep it if its role is at
-			// least as high, because the restored grant would replace it.
+			// A converted grant preserves the access that the user once had through groups. The restored grant would
+			// replace it, so skip the restore if the converted grant has an equal or higher role.
 			if converted, ok := p.findGrant(p.now, user, grant, true); ok && converted.Role.Rank() >= grant.Role.Rank() {
 				continue
 			}
@@ -50,7 +50,7 @@ func (p *planner) removeGrants() {
 	}
 }
 
-// grantInBackup looks in the backup for the counterpart of a user's current grant.
+// grantInBackup returns the grant in the backup that corresponds to a user's current grant.
 func (p *planner) grantInBackup(user *directory.User, current *directory.Grant) (*directory.Grant, bool) {
 	old, _ := p.userInBackup(user.ID)
 	if old == nil {
@@ -59,8 +59,8 @@ func (p *planner) grantInBackup(user *directory.User, current *directory.Grant) 
 	if grant, ok := p.findGrant(p.then, old, current, false); ok {
 		return grant, true
 	}
-	// The current grant may have replaced a converted grant. Ignore grants that were restored from a loss, because that
-	// temporary access must not become permanent.
+	// The current grant may have replaced a converted grant. Ignore grants that gave access back after a loss, because
+	// such access is temporary and must not become permanent.
 	grant, ok := p.findGrant(p.then, old, current, true)
 	_, stays := p.findGrant(p.now, user, current, true)
 	return grant, ok && !stays && grant.Loss == 0 && old.Source == user.Source && grant.Role.Rank() <= current.Role.Rank()
@@ -93,7 +93,7 @@ func grantCommand(user *directory.User, g *directory.Grant) command.Grant {
 	return command.Grant{User: user.ID, Team: g.Team, Override: g.Override, Role: g.Role, Expires: g.Expires}
 }
 
-// grantStep returns a step for a grant. The step's name uses the team name from source.
+// grantStep returns a step for a grant. The team in the step's name is looked up in the source organization.
 func grantStep(change string, source orgView, user *directory.User, grant *directory.Grant, payload command.Payload) step {
 	name, field := user.UserName+": "+string(grant.Role), "role"
 	if grant.Team != "" {

@@ -15,8 +15,8 @@ func (p *planner) auditSinceBackup() iter.Seq[*directory.AuditRow] {
 	return p.now.AuditFrom(p.then.region.Seq() + 1)
 }
 
-// auditReachesBackup reports whether the audit log goes back as far as the backup, so that it has every later change to
-// settings and resources.
+// auditReachesBackup reports whether the audit log goes back as far as the backup. If so, the log contains every later
+// change to settings and resources.
 func (p *planner) auditReachesBackup() bool {
 	for row := range p.now.AuditFrom(0) {
 		if row.Chain() == directory.ChainOther {
@@ -71,9 +71,9 @@ func (p *planner) manuallyActivatedUsers() map[directory.ResourceID]bool {
 	return activated
 }
 
-// usersRestoredAfterIdPDeletion returns the users who were restored since the backup although no manual deletion was
-// recorded first. Such users were probably deleted by the identity provider. If one of them is deleted again, for
-// example by an undo, the user still counts as deleted by the identity provider.
+// usersRestoredAfterIdPDeletion returns the users who were restored since the backup and have no earlier manual
+// deletion on record. The identity provider probably deleted these users. They still count as deleted by the identity
+// provider if they are deleted again, for example by an undo.
 func (p *planner) usersRestoredAfterIdPDeletion() map[directory.ResourceID]bool {
 	restored := make(map[directory.ResourceID]bool)
 	for row := range p.auditSinceBackup() {

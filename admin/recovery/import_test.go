@@ -11,14 +11,15 @@ import (
 	"domicile/internal/api"
 )
 
-// annResource reads every SCIM resource as the user ann.
+// annResource parses every SCIM resource as the user "ann".
 type annResource struct{ importer.Resources }
 
 func (annResource) ReadUser(*state.Organization, []byte) (command.UserFields, []string, error) {
 	return createUserCommand("ann", directory.SourceSCIM).UserFields, nil, nil
 }
 
-// The backup has ann as an invited user. Without a copy, nothing records that the identity provider deleted her.
+// In the backup, Ann is an invited user. Without a saved copy, there is no record that the identity provider deleted
+// her.
 func TestImport_rejectsUserWhoWasDeletedBeforeRestoreWithoutCopy(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()

@@ -49,8 +49,8 @@ var parts = []struct {
 	{"webhooks", (*planner).restoreWebhooks, (*planner).removeWebhooks},
 }
 
-// run plans and applies all steps. Removals come last and in reverse order, because other resources may depend on the
-// removed ones.
+// run plans and applies all steps. Removals come last and run in reverse dependency order, so that a resource is
+// removed only after the resources that depend on it.
 func (p *planner) run() {
 	for _, part := range parts {
 		if p.part = part.name; p.wants(part.name) {

@@ -32,8 +32,8 @@ type recovery struct {
 	call     api.Call
 	preview  bool
 	deadline time.Time
-	// heldBackDeadline limits the time spent on describing steps that were not selected. Every request encounters those
-	// steps again, so without a limit they could leave no time for the other steps.
+	// heldBackDeadline limits the time spent describing steps that were not selected. Every request describes these
+	// steps again. Without a limit, they could use up the time that the other steps need.
 	heldBackDeadline time.Time
 
 	result  api.Recovered
@@ -129,8 +129,8 @@ func (s *Service) latestView(ctx context.Context) (*state.View, error) {
 	return s.Viewer.View(ctx, state.Confirmed())
 }
 
-// sweepExpired returns the view without the records that have expired since the last command. This is the state that
-// the next command would see.
+// sweepExpired removes the records that have expired since the last command, and returns the resulting view. This is
+// the state that the next command would see.
 func (s *Service) sweepExpired(view *state.View) *state.View {
 	fork := view.Fork()
 	fork.Begin(directory.Time(s.Now().UnixMicro()))
@@ -282,7 +282,7 @@ func (r *recovery) commit(ctx context.Context, view *state.View, p command.Paylo
 }
 
 // prepareUndo takes a backup before the first step, so that the recovery can be undone. If the organization was just
-// recreated from a copy, that copy is used instead. No backup is taken in quiet mode.
+// recreated from a copy, that copy serves as the backup. No backup is taken in quiet mode.
 func (r *recovery) prepareUndo(ctx context.Context, now *state.View) error {
 	switch {
 	case r.WithoutUndo:

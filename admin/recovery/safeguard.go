@@ -25,7 +25,7 @@ func newSafeguard[T, V any](id, reason string, field func(*T) *V, weakens func(c
 	}
 }
 
-// reasonStricter is the usual reason for holding back a step that restores a safeguard.
+// reasonStricter is the usual reason for holding back a step that would weaken security.
 const reasonStricter = "this setting is stricter now"
 
 // restoreFields plans the steps that restore a record. All fields that do not weaken security are restored in a single

@@ -13,7 +13,7 @@ import (
 // step restores, reverts or removes one item, or one field of an item.
 type step struct {
 	api.RecoveryStep
-	payload command.Payload // nil if the step is only reported, with the reason in Why
+	payload command.Payload // nil if the step is reported but not run; Why gives the reason
 	optIn   bool            // whether the step runs only if it is selected by ID
 	remark  string          // reported if the step is applied
 	item    string          // the item that the step changes, if different from ID

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// restoreUsers restores manually deleted users, provided that the ledger still has their records. It also restores the
-// data of invited users. Deactivated users are reactivated only if the caller selects them.
+// restoreUsers restores manually deleted users, provided that the ledger still has their records. It also restores
+// invited users' data. Deactivated users are reactivated only if the caller selects them.
 func (p *planner) restoreUsers() {
 	deprovisioned := p.deprovisionedAddresses()
 	restoredBefore := p.usersRestoredAfterIdPDeletion()
@@ -65,7 +65,7 @@ func (p *planner) restoreInvitedUser(old, current *directory.User) {
 	}
 }
 
-// removeUsers undoes what was done manually since the backup to activate, restore or invite users.
+// removeUsers undoes the manual activations, restores and invitations since the backup.
 func (p *planner) removeUsers() {
 	activated := p.manuallyActivatedUsers()
 	for user := range p.now.AllUsers() {
@@ -78,8 +78,8 @@ func (p *planner) removeUsers() {
 			continue
 		}
 		if deleted && current.Source == directory.SourceInvited {
-			// Revert the user's data first, so that a later restore gets the data from the time of the original
-			// deletion.
+			// Revert the user's data before the deletion. If the user is restored later, the data is then the same as
+			// at the original deletion.
 			p.restoreInvitedUser(old, current)
 			if current, ok = p.now.User(user.ID); !ok {
 				continue

@@ -10,7 +10,7 @@ import (
 )
 
 // restoreWebhooks restores deleted and changed webhooks. A receiver may have missed events while its webhook was
-// deleted or had a different URL. In that case, the receiver is told to read a snapshot.
+// deleted or had a different URL. In that case, the receiver is notified that it must read a snapshot.
 func (p *planner) restoreWebhooks() {
 	for old := range p.then.region.WebhooksOf(p.now.Record().ID) {
 		if current, exists := p.now.region.Webhook(old.Organization, old.ID); exists {
@@ -87,7 +87,7 @@ func webhookFields(w *directory.Webhook) command.PutWebhook {
 }
 
 // webhookStep returns a step for a webhook. The step reports a URL change even if only the path differs. The audit log
-// would not show that change, because it omits the path, which may contain a secret.
+// would not show such a change: it omits paths, because they may contain secrets.
 func webhookStep(change string, w *directory.Webhook, payload command.Payload) step {
 	return newStep(change, w.ID, w.Name, payload).withFields(func(org orgView) []fieldValue {
 		return []fieldValue{hiddenField("url", orZero(org.region.Webhook(w.Organization, w.ID)).URL)}

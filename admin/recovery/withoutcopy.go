@@ -10,9 +10,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// draft is a deleted organization that is being recreated from a backup because no copy of it exists. Any item that may
-// have been revoked since the backup is removed from the draft. The regular plan then offers those items as steps that
-// the caller can select.
+// draft is a deleted organization that has no saved copy and is being recreated from a backup. Any item that may have
+// been revoked since the backup is removed from the draft. The planner then offers those items as steps that the caller
+// can select.
 type draft struct {
 	fork      *state.State
 	o         *state.Organization

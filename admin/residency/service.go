@@ -21,7 +21,7 @@ type Nodes interface {
 	// Survey returns the nodes of the region and their states, as seen by the local node.
 	Survey(ctx context.Context) []directory.Member
 	// Describe returns a node's api.NodeReport as JSON. The report contains one page of the node's outbound
-	// destinations, starting at the given index. An empty page marks the end.
+	// destinations, starting at the given index. An empty page means that there are no more destinations.
 	Describe(ctx context.Context, member directory.Member, from int) ([]byte, error)
 	// Sign signs the text with this node's certificate. See seal.Statement.
 	Sign(text []byte) ([]byte, error)
@@ -54,7 +54,8 @@ var transferEvents = []string{
 	"organization.copied",
 }
 
-// reportTimeout is how long a report waits for the nodes. The same timeout applies separately to the backup location.
+// reportTimeout is how long a report waits for the nodes. The backup location has a separate timeout of the same
+// length.
 const reportTimeout = 8 * time.Second
 
 func (s *Service) report(ctx context.Context, _ api.Call, _ api.None) (api.Residency, error) {

@@ -269,7 +269,7 @@ func TestWebhook_honorsRetryAfter(t *testing.T) {
 // The result of a delivery reports the target of a redirect, without its credentials and query.
 func TestWebhook_reportsRedirectTargetWithoutSecrets(t *testing.T) {
 	w := newWorld(t)
-	// like the egress client
+	// Do not follow redirects, just like the egress client.
 	w.HTTP = &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	target := newReceiver(t)
 	r, _ := newFixedReceiver(t, http.StatusMovedPermanently, "Location",
@@ -310,11 +310,11 @@ func TestWebhook_rejectsCredentialsInURL(t *testing.T) {
 	}
 }
 
-// The signature covers the raw body, in which JSON escapes some characters. The manual must point this out.
+// The signature covers the raw body, in which some characters are JSON-escaped. The manual must mention this.
 func TestWebhook_signsRawBody(t *testing.T) {
 	w := newWorld(t)
 	secret := make(chan []byte, 1)
-	valid := make(chan [2]bool, 1) // for the raw body and for the re-encoded JSON
+	valid := make(chan [2]bool, 1) // whether the signature matches the raw body and the re-encoded JSON
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		var reencoded bytes.Buffer

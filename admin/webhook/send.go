@@ -17,10 +17,10 @@ import (
 
 const (
 	requestTimeout = 15 * time.Second // per attempt
-	// the retry delay equals the time since the first failure, clamped to the minimum and maximum
+	// The retry delay equals the time since the first failure, clamped to these limits.
 	minRetryDelay = time.Second
 	maxRetryDelay = 10 * time.Minute
-	maxRetryAfter = time.Hour        // limits Retry-After, because it also delays events that end access
+	maxRetryAfter = time.Hour        // caps Retry-After, which delays even events that end access
 	batchSize     = 100              // events read and acknowledged together
 	ackInterval   = time.Second      // time after which a partial batch is acknowledged
 	idleTimeout   = 30 * time.Second // longest wait for new events
@@ -30,8 +30,8 @@ const (
 // could be delivered.
 const typeSnapshot = "snapshot.needed"
 
-// senders tracks the webhooks that this node is delivering to. Each has its own goroutine, so a failing receiver does
-// not delay the others.
+// senders tracks the webhooks that this node delivers events to. Each webhook has its own goroutine, so a failing
+// receiver does not delay the others.
 type senders struct {
 	mu      sync.Mutex
 	running map[hookKey]bool
@@ -75,7 +75,7 @@ func (s *Service) runSender(ctx context.Context, key hookKey, isLeader func() bo
 	}()
 	var expedited *expediteState
 	for ctx.Err() == nil && isLeader() {
-		view, err := s.Viewer.View(ctx, state.Confirmed()) // must include the deliveries of earlier leaders
+		view, err := s.Viewer.View(ctx, state.Confirmed()) // the view must include deliveries made by earlier leaders
 		if err != nil {
 			_ = pause.For(ctx, minRetryDelay)
 			continue
@@ -191,14 +191,14 @@ func (s *Service) nextEvents(ctx context.Context, w *directory.Webhook) (events.
 	return events.Page{Events: []events.PositionedEvent{needed}}, err
 }
 
-// expediteState tracks expedited events. An event is expedited, or sent out of order, if it ends a user's access and is
-// queued behind a rejected event. expediteState also holds the receiver's Retry-After deadline.
+// expediteState tracks expedited events, which are events that are sent out of order. An event is expedited if it ends
+// a user's access and is queued behind a rejected event. expediteState also holds the receiver's Retry-After deadline.
 type expediteState struct {
 	upTo      directory.EventPosition  // position of the last scanned event
 	rejected  []events.PositionedEvent // expedited events that were also rejected; retried during the next wait
 	retryAt   directory.Time           // nothing is sent before this time
 	outdated  map[string]bool          // users whose expedited events must be resent, because an older event followed them
-	rescanEnd directory.EventPosition  // up to this position, only events of outdated users are resent
+	rescanEnd directory.EventPosition  // up to this position, events are resent only for users in the outdated set
 }
 
 func (s *expediteState) isThrottled(now time.Time) bool { return now.Before(s.retryAt.UTC()) }
@@ -213,8 +213,7 @@ func (s *expediteState) prepareScan(rejected directory.EventPosition) {
 	}
 }
 
-// visit advances the scan to the given event. It reports whether the event has not been scanned before or must be sent
-// again.
+// visit advances the scan to the given event. It returns true if the event is new to the scan or must be sent again.
 func (s *expediteState) visit(event *events.PositionedEvent) bool {
 	s.upTo = event.Position
 	if s.rescanEnd.Before(event.Position) {
@@ -224,8 +223,8 @@ func (s *expediteState) visit(event *events.PositionedEvent) bool {
 	return event.User != nil && s.outdated[event.User.ID]
 }
 
-// endsAccess reports whether an event ends a user's access. It returns false if the access has been restored since,
-// because the event that restored it may already have been delivered and would not be sent again. The view must be at
+// endsAccess reports whether an event ends a user's access. It returns false if the access has since been restored. The
+// event that restored the access may already have been delivered, and it would not be sent again. The view must be at
 // least as new as the event.
 func endsAccess(view *state.View, event *events.PositionedEvent) bool {
 	if event.Kind == directory.SessionEnded {

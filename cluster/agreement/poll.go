@@ -16,7 +16,7 @@ type Poll struct {
 	Votes []Vote
 }
 
-// Verdict is the result of a poll for the node that ran it.
+// Verdict is the result of a poll, from the point of view of the node that ran the poll.
 type Verdict int
 
 // The possible verdicts. A majority always means more than half of all voters, including those that did not respond.
@@ -75,8 +75,8 @@ func (p Poll) SilentVoters() (voters []string) {
 	return voters
 }
 
-// CanDemote reports whether an unresponsive voter can be demoted. That requires enough responding voters to commit the
-// change.
+// CanDemote reports whether an unresponsive voter can be demoted. Enough voters must be responding to commit the
+// demotion.
 func (p Poll) CanDemote() bool { return len(p.Votes)-len(p.SilentVoters()) >= majority(len(p.Votes)-1) }
 
 // NextDemotion returns the next voter to demote so that this node's checksum gains a majority. The verdict must be

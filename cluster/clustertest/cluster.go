@@ -258,8 +258,8 @@ func (c *Cluster) WaitIdle() {
 	}
 }
 
-// Leader waits until a running node is the leader and a majority of the cluster recognizes it, and returns that node's
-// index.
+// Leader returns the index of the leader. It waits until a running node is the leader and is recognized by a majority
+// of the cluster.
 func (c *Cluster) Leader() int {
 	c.t.Helper()
 	leader := -1

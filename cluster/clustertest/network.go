@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Network injects faults between nodes. The nodes dial all their connections through it, and are identified by their
-// index in the Cluster.
+// Network injects faults between nodes. All connections between nodes are dialed through the Network. Nodes are
+// identified by their index in the Cluster.
 type Network struct {
 	mu      sync.Mutex
 	hosts   map[string]int           // node index by address; guarded by mu

@@ -6,9 +6,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Address identifies a node and the host:port that it listens on. In the Raft configuration it has the form
-// id@host:port, so that a caller can state which node it expects. This matters when a node loses its disk and comes
-// back at the same address. Such a node has a new ID, and must not store entries or vote under the old one.
+// Address identifies a node and the host:port that it listens on. In the Raft configuration, an address has the form
+// id@host:port, so that a caller can specify which node it expects to reach. This matters when a node loses its disk
+// and comes back at the same address. Such a node has a new ID, and must not store entries or vote under its old ID.
 type Address struct {
 	ID   raft.ServerID // certificate name + "-" + incarnation; empty for a seed, which may be any node
 	Host string        // host:port

@@ -27,8 +27,9 @@ type dnsEntry struct {
 	done chan struct{} // closed when the running lookup finishes; nil if none is running
 }
 
-// lookupTimeout limits a DNS lookup. It is longer than the dial timeout, because the system resolver waits five seconds
-// before it tries the second name server. A late result is used by the next dial.
+// lookupTimeout is the timeout for a DNS lookup. It is longer than the dial timeout, because the system resolver waits
+// five seconds before it tries the second name server. If the result arrives too late for one dial, the next dial uses
+// it.
 const lookupTimeout = 30 * time.Second
 
 func newAddressBook(resolve func(context.Context, string) ([]string, error)) *addressBook {

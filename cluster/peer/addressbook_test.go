@@ -119,7 +119,7 @@ func TestDial_findsMovedNodeAtAnnouncedAddress(t *testing.T) {
 		t.Fatal("dial to the old address succeeded, want an error")
 	}
 	mustDial(t, b, a.config.Self)
-	<-calls // wait until a has received b's hello
+	<-calls // wait until node a has received node b's hello message
 	mustDial(t, a, oldAddress)
 	if got := a.LastAddress(b.config.Self.ID); got != b.config.Self.Host {
 		t.Errorf("last address of b = %q, want %q", got, b.config.Self.Host)

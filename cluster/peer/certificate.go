@@ -29,8 +29,8 @@ type dialFailure struct {
 	own *x509.Certificate // this node's certificate at the time of the failure
 }
 
-// CertificateProblem returns an error if there is a problem with this node's certificate or with that of a recently
-// dialed peer. The duration sets how far back to look. The error describes the problem and how to fix it.
+// CertificateProblem returns an error if there is a problem with this node's certificate or a recently dialed peer's
+// certificate. Only problems within the given duration are reported. The error describes the problem and how to fix it.
 // CertificateProblem never blocks.
 func (l *Link) CertificateProblem(within time.Duration) error {
 	own := l.config.Credentials.Certificate()

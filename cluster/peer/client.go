@@ -16,8 +16,8 @@ var (
 	ErrAbandoned = errors.New("the leader changed") // the stop channel passed to Call was closed
 )
 
-// unresponsiveTimeout is used to detect dead connections. When a call's context ends, the connection is closed if the
-// call has waited at least this long and nothing was received in that time.
+// unresponsiveTimeout is used to detect dead connections. A connection is closed if a call gives up after waiting at
+// least this long, and nothing was received during the wait.
 const unresponsiveTimeout = time.Second
 
 // Client makes calls to other nodes. It keeps one connection per peer, which it opens on first use.

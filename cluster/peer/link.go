@@ -64,8 +64,8 @@ type Config struct {
 	Resolve  func(ctx context.Context, host string) ([]string, error)
 	Logger   *slog.Logger
 	OnReject func() // called for each incoming connection that is rejected during the handshake
-	// CheckBlocked is optional. It returns nil if the given node may connect. For a blocked node, it returns the
-	// response to send to that node's first call.
+	// CheckBlocked is optional. It returns nil if the given node may connect. If the node is blocked, it returns the
+	// response to the node's first call.
 	CheckBlocked func(from Address) []byte
 }
 
@@ -187,8 +187,8 @@ func (l *Link) handleConn(conn net.Conn, handshakeDone func()) {
 	}
 }
 
-// rejectBlocked responds to the first call from a blocked node and then closes the connection. The response tells that
-// node's operator why it is blocked.
+// rejectBlocked responds to the first call from a blocked node and then closes the connection. The response explains to
+// the node's operator why the node is blocked.
 func rejectBlocked(conn *tls.Conn, response []byte) {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(time.Second))
@@ -459,8 +459,8 @@ func (c *trackedConn) Close() error {
 }
 
 // These timeouts close a connection when sent data stays unacknowledged or the peer stops reading. Without them, TCP
-// would back off for minutes and keep waiting long after a partition has healed. Raft connections have a longer timeout
-// because they carry snapshots, and a peer with a slow disk may take a long time to read one.
+// would back off for minutes and keep waiting long after a partition has healed. Raft connections have a longer
+// timeout, because a peer with a slow disk may take a long time to read a snapshot.
 const (
 	peerAckTimeout = time.Second
 	raftAckTimeout = 5 * time.Second

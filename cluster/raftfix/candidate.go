@@ -7,15 +7,15 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// admitCandidate makes Raft consider a candidate even if it is not a voter in this node's configuration (possibly raft
-// issue 472).
+// admitCandidate makes Raft consider a candidate that is not a voter in this node's configuration (possibly raft issue
+// 472).
 //
 // Raft normally rejects such a candidate. However, this node may have been down when the candidate was promoted, and
-// only a leader can tell it about the promotion. A majority of running voters might then never elect a leader.
+// can learn of the promotion only from a leader. A majority of running voters might then never elect a leader.
 // According to the Raft thesis (section 4.1), servers process vote requests without consulting their configuration.
 //
-// admitCandidate replaces the ID in the request header with that of a known voter. This works because Raft uses the ID
-// only for this check, and records the vote by address. Terms and logs are compared as usual.
+// admitCandidate replaces the ID in the request header with the ID of a known voter. This works because Raft uses the
+// ID only for this check, and records the vote by address. Terms and logs are compared as usual.
 func (t *Transport) admitCandidate(rpc raft.RPC) {
 	var header *raft.RPCHeader
 	switch args := rpc.Command.(type) {

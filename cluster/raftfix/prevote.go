@@ -16,8 +16,8 @@ func (t *Transport) handlePreVote(rpc raft.RPC) {
 	response := t.call(rpc)
 	result, ok := response.Response.(*raft.RequestPreVoteResponse)
 	if r, voted := t.raft.Load(), t.voted.Load(); ok && r != nil && voted != nil {
-		// Denying pre-votes for half the timeout does not delay a candidate's retry. Even on a fast disk, the candidate
-		// waits longer than that.
+		// Denying pre-votes for half the election timeout does not delay a candidate's retry. Even with a fast disk, a
+		// candidate waits longer than that before it retries.
 		result.Granted = result.Granted && time.Since(*voted) > r.ReloadableConfig().ElectionTimeout/2
 	}
 	rpc.Respond(response.Response, response.Error)

@@ -12,7 +12,7 @@ import (
 const (
 	// MaxPool is the number of idle connections that the network may keep to each peer.
 	MaxPool = 3
-	// redialWindow restricts retries to requests that failed immediately.
+	// redialWindow is how quickly a request must fail to be retried.
 	redialWindow = 100 * time.Millisecond
 )
 

@@ -31,8 +31,8 @@ func (t *Transport) TimeoutNow(
 
 // TransferWatch detects a leadership transfer that never finishes (raft issue 696).
 //
-// If a leader steps down during a transfer, raft may never clear its "transfer in progress" flag. When the node becomes
-// leader again, raft rejects every entry but does not step down. Only a restart clears the flag.
+// If a leader steps down during a transfer, Raft may never clear its "transfer in progress" flag. When the node becomes
+// the leader again, it rejects every entry but does not step down. Only a restart clears the flag.
 type TransferWatch struct {
 	// Limit is how long raft may keep rejecting entries within one term before the transfer is considered stuck.
 	Limit time.Duration

@@ -86,7 +86,7 @@ func (t *Transport) deliver(rpc raft.RPC) {
 	}
 }
 
-// call delivers a request to raft and returns the response instead of sending it to the peer.
+// call delivers a request to Raft. It returns the response to the caller instead of sending it to the peer.
 func (t *Transport) call(rpc raft.RPC) raft.RPCResponse {
 	responses := make(chan raft.RPCResponse, 1)
 	rpc.RespChan = responses

@@ -38,7 +38,7 @@ type BackupSummary struct {
 	Organizations, Users, Groups, Tokens, Connections, Sessions int
 }
 
-// backupLabel is the first line of a backup. Older releases ignore the Founded field.
+// backupLabel is the first line of a backup. Older releases ignore the time when the cluster was bootstrapped.
 type backupLabel struct {
 	label
 	Founded *time.Time `json:"founded,omitempty"`
@@ -47,7 +47,7 @@ type backupLabel struct {
 func (l backupLabel) encode() []byte {
 	raw, err := json.Marshal(l)
 	if err != nil {
-		panic(err) // Strings, numbers and the ledger's times always marshal.
+		panic(err) // Marshaling strings, numbers and ledger timestamps cannot fail.
 	}
 	return fmt.Appendf(nil, "domicile %s %d %s\n", labelBackup, labelFormat, raw)
 }

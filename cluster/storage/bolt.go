@@ -90,7 +90,7 @@ func compact(dir string, lockTimeout time.Duration) (err error) {
 	}
 	defer func() { err = errors.Join(err, src.Close()) }()
 	options := boltOptions(lockTimeout)
-	options.NoSync = true       // synced once, below
+	options.NoSync = true       // the file is synced once, below
 	options.InitialMmapSize = 0 // grow only as needed
 	dst, err := bbolt.Open(to, 0o600, options)
 	if err != nil {

@@ -15,8 +15,8 @@ const exclusionFile = "excluded.json"
 // Exclusion records that a node's data differs from the majority's, so that the node stays out of service after a
 // restart.
 type Exclusion struct {
-	// Incarnation is the incarnation in node.json. Restoring from this directory creates a new incarnation, which ends
-	// the exclusion.
+	// Incarnation is the excluded incarnation, as recorded in node.json. Restoring from this directory creates a new
+	// incarnation, which ends the exclusion.
 	Incarnation string    `json:"incarnation"`
 	Time        time.Time `json:"time"`
 	Reason      string    `json:"reason"`

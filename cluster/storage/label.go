@@ -14,7 +14,7 @@ import (
 const (
 	labelFormat  = 1
 	maxLabelSize = 1 << 10
-	maxLabelKeys = 64 // maximum number of key IDs in label.Also
+	maxLabelKeys = 64 // maximum number of additional key IDs in a label
 )
 
 // Kinds of labeled files.
@@ -46,7 +46,7 @@ type label struct {
 func (l label) encode(kind string) []byte {
 	raw, err := json.Marshal(l)
 	if err != nil {
-		panic(err) // strings and numbers always marshal
+		panic(err) // marshaling strings and numbers cannot fail
 	}
 	return fmt.Appendf(nil, "domicile %s %d %s\n", kind, labelFormat, raw)
 }
@@ -65,7 +65,7 @@ func readLabel(r io.Reader, kind string) (l label, line []byte, err error) {
 	line, err = readLine(r)
 	prefix := []byte("domicile " + kind + " ")
 	rest, ok := bytes.CutPrefix(line, prefix)
-	if !ok && !bytes.HasPrefix(prefix, line) { // a wrong prefix takes precedence over a read error
+	if !ok && !bytes.HasPrefix(prefix, line) { // report a wrong prefix rather than a read error
 		return label{}, nil, fmt.Errorf("%w: not a %s file", seal.ErrNotAuthentic, kind)
 	}
 	if err != nil {

@@ -12,11 +12,11 @@ import (
 
 const lockFile = "lock"
 
-// lockDirectory takes an exclusive lock on a data directory, waiting up to timeout for another process to release it.
-// The lock is held until the returned file is closed or the process exits.
+// lockDirectory takes an exclusive lock on a data directory, waiting up to the given timeout for another process to
+// release the lock. The lock is held until the returned file is closed or the process exits.
 //
-// The lock on raft.db is not sufficient, because compaction replaces that file, and only the process that owns the
-// directory may remove unfinished snapshots.
+// The lock on raft.db is not sufficient, for two reasons: compaction replaces that file, and only the process that owns
+// the directory may remove unfinished snapshots.
 func lockDirectory(dir string, timeout time.Duration) (*os.File, error) {
 	path := filepath.Join(dir, lockFile)
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)

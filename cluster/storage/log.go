@@ -102,7 +102,7 @@ func (s *sealedLog) sealPart(plain, aad []byte) []byte {
 func (s *sealedLog) GetLog(index uint64, log *raft.Log) error {
 	var entry raft.Log
 	if err := s.LogStore.GetLog(index, &entry); err != nil {
-		return err // not wrapped, because raft compares with raft.ErrLogNotFound using ==
+		return err // do not wrap the error, because Raft compares it with raft.ErrLogNotFound using ==
 	}
 	if err := s.open(index, &entry); err != nil {
 		return fmt.Errorf("cannot decrypt log entry %d: %w", index, err)

@@ -15,7 +15,7 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
-// A log is copied in steps of one transaction each. A step ends when it reaches either of these limits.
+// A log is copied in steps, and each step is one transaction. A step ends when it reaches either of these limits.
 const (
 	copyEntries = 1024
 	copyBytes   = 4 << 20
@@ -39,7 +39,7 @@ type changes struct {
 	err       error // set if a write failed, in which case its effect is unknown
 }
 
-// begin starts recording. All keys count as changed, because the copy has none yet.
+// begin starts recording writes. All keys count as changed, because the copy does not contain any keys yet.
 func (j *journal) begin() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -99,8 +99,9 @@ type logCopy struct {
 	next         uint64 // index of the next entry to copy
 }
 
-// rewriteLog replaces raft.db with a copy that is sealed with the active key. raft keeps using the log during the copy
-// and is blocked only for the last step. The old file remains valid until then, so an error or a crash loses no data.
+// rewriteLog replaces raft.db with a copy that is sealed with the active key. Raft keeps using the log while it is
+// being copied, and is blocked only during the last step. The old file remains valid until then, so no data is lost
+// after an error or a crash.
 func rewriteLog(ctx context.Context, file *logFile, config Config) error {
 	c, err := beginLogCopy(file, config)
 	if err != nil {
@@ -124,7 +125,7 @@ func rewriteLog(ctx context.Context, file *logFile, config Config) error {
 }
 
 func beginLogCopy(file *logFile, config Config) (*logCopy, error) {
-	path := filepath.Join(config.Dir, compactFile) // leftovers are removed at startup
+	path := filepath.Join(config.Dir, compactFile) // a leftover file is removed at startup
 	if err := os.RemoveAll(path); err != nil {
 		return nil, err
 	}

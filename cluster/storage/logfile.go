@@ -19,7 +19,7 @@ import (
 // logFile wraps raft.db. It forwards calls to the open file, and lets a logCopy replace that file while raft is
 // running.
 type logFile struct {
-	mu       sync.RWMutex          // read-locked by calls, write-locked to replace store
+	mu       sync.RWMutex          // held for reading during calls, and for writing while the store is replaced
 	store    *raftboltdb.BoltStore // guarded by mu
 	replaced chan struct{}         // closed and recreated when store is replaced; guarded by mu
 
@@ -40,8 +40,8 @@ func openLogFile(config Config) (*logFile, error) {
 }
 
 // readStableStoreKeys returns all keys in the stable store of the given file, which must not be open. It reads the file
-// directly, because raft-boltdb has no method to list keys. A log copy needs the list to include keys that this process
-// has never written.
+// directly, because raft-boltdb has no method to list keys. The list lets a log copy include keys that were written
+// before this process started.
 func readStableStoreKeys(path string, lockTimeout time.Duration) (map[string]bool, error) {
 	keys := make(map[string]bool)
 	if file, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && file.Size() == 0 {

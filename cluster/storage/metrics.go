@@ -62,7 +62,7 @@ func (m *metrics) collectors() []prometheus.Collector {
 	}
 }
 
-// logTally counts the bytes appended to the log, and how many of them the newest snapshot covers.
+// logTally counts the bytes appended to the log, and tracks how many of those bytes are covered by the newest snapshot.
 type logTally struct{ appended, covered atomic.Int64 }
 
 func (t *logTally) add(n int64) { t.appended.Add(n) }

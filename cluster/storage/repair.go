@@ -10,9 +10,9 @@ import (
 
 // repairLog makes the log consistent with the newest snapshot. The snapshot is nil if there is none.
 //
-// If the log entry at the snapshot's index has a different term than the snapshot, neither that entry nor any later one
-// was committed. The snapshot covers all earlier entries, so the whole log is deleted. Otherwise Raft would install the
-// leader's snapshot repeatedly and never catch up (hashicorp/raft issue 697).
+// The log entry at the snapshot's index may have a different term than the snapshot. In that case, neither that entry
+// nor any later one was committed. The snapshot covers all earlier entries, so the whole log is deleted. If the log
+// were kept, Raft would install the leader's snapshot repeatedly and never catch up (hashicorp/raft issue 697).
 func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logger) error {
 	first, err := logs.FirstIndex()
 	if err != nil {

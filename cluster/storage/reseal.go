@@ -19,8 +19,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// sealedWithKey is the stable store key of the sealing marker. The marker holds the ID of the encryption key for all
-// data on disk, or severalKeys if more than one encryption key may be in use.
+// sealedWithKey is the name of the sealing marker in the stable store. The marker holds the ID of the key that encrypts
+// all data on disk. If more than one key may be in use, the marker holds severalKeys.
 const (
 	sealedWithKey = "SealedWith"
 	severalKeys   = "several"
@@ -33,7 +33,7 @@ const maxResealDelay = time.Minute
 // directory usable.
 //
 // The disk uses its own copy of the key ring. That copy is updated only after the sealedWithKey marker has been reset.
-// Otherwise, after a crash, the marker could name a single key although the disk already needs two.
+// Otherwise a crash could leave a marker that names one key while the data on disk needs two.
 type resealer struct {
 	config    Config        // config.Keyring is the disk's copy of the key ring
 	nodeRing  *seal.Keyring // the node's key ring, whose keys may change at any time
@@ -41,7 +41,7 @@ type resealer struct {
 	log       *sealedLog
 	snapshots *sealedSnapshots
 
-	soleKey atomic.Value // string: the only key that the disk needs, or ""
+	soleKey atomic.Value // string; ID of the only key that the disk needs, or ""
 	stop    context.CancelFunc
 	done    sync.WaitGroup
 }
@@ -49,9 +49,9 @@ type resealer struct {
 // isResealed reports whether all data on disk is sealed with the node's active key.
 func (r *resealer) isResealed() bool { return r.soleKey.Load() == r.nodeRing.ActiveID() }
 
-// start reseals the disk if the active key has changed since the last run, and then watches the node's key ring until
-// Close is called. While Raft is running, the marker is written through the given stable store, which stops the node if
-// a write fails.
+// start reseals the disk if the active key has changed since the last run. It then watches the node's key ring until
+// Close is called. While Raft is running, the marker is written through the given stable store. That store stops the
+// node if a write fails.
 func (r *resealer) start(stable raft.StableStore) {
 	ctx, stop := context.WithCancel(context.Background())
 	r.stop = stop
@@ -169,8 +169,8 @@ func (r *resealer) resealLog(ctx context.Context) error {
 	return rewriteLog(ctx, r.file, r.config)
 }
 
-// resealSnapshots deletes all snapshots that are not sealed with the active key. If that includes the newest snapshot,
-// it first makes a copy that is sealed with the active key.
+// resealSnapshots deletes all snapshots that are not sealed with the active key. If the newest snapshot is among them,
+// it is first copied and the copy is sealed with the active key.
 func (r *resealer) resealSnapshots(ctx context.Context) error {
 	if err := r.waitForPendingSnapshots(ctx); err != nil {
 		return err

@@ -106,7 +106,7 @@ func TestReseal_handlesKeyRotationDuringWrites(t *testing.T) {
 	bench := newResealFixture(t)
 	s, model := bench.open(t), raft.NewInmemStore()
 	requireNoError(t, s.Stable.Set([]byte("LastVoteCand"), []byte("eu-2")))
-	closeStorage(t, s) // Reopen the storage, so that the vote was written only by a previous run.
+	closeStorage(t, s) // Reopen the storage, so that the vote comes from a previous run.
 	s, old := bench.open(t), bench.ring.ActiveID()
 	last := uint64(2 * copyEntries)
 	requireNoError(t, s.Logs.StoreLogs(newLogEntries(1, last, 1)), model.StoreLogs(newLogEntries(1, last, 1)))
@@ -220,7 +220,7 @@ func TestReseal_waitsForSnapshotStartedWithOldKey(t *testing.T) {
 	}
 }
 
-// The node stops while its disk needs two keys, and restarts with the first key active again.
+// The node stops while the data on its disk is sealed with two keys. It then restarts with the first key active again.
 func TestReseal_requiresFreeSpaceAndResumesAfterRestart(t *testing.T) {
 	bench := newResealFixture(t)
 	var free atomic.Uint64

@@ -174,7 +174,7 @@ func (s *sealedSnapshots) unseal(meta *raft.SnapshotMeta, file io.Reader) (plain
 
 // readNewest calls the restore function with the newest snapshot. It returns the snapshot's metadata, or nil if there
 // is no snapshot. It reads the snapshot to the end to verify that it is complete. Without this check, Raft would
-// silently fall back to an older snapshot and miss the log entries between the two.
+// silently fall back to an older snapshot and miss the log entries between the two snapshots.
 func (s *sealedSnapshots) readNewest(restore func(io.Reader) error) (*raft.SnapshotMeta, error) {
 	metas, err := s.List()
 	if err != nil {

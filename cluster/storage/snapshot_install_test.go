@@ -230,8 +230,8 @@ func TestRepair_endsSnapshotInstallLoop(t *testing.T) {
 	follower = startRaft(t, bench, "b", 10240)
 	leader.join(t, follower)
 	waitForEqualStates(t, leader, follower)
-	// The follower restores its own snapshot at startup. It restores a second one if the leader sends its snapshot once
-	// more.
+	// The follower restores its own snapshot at startup. If the leader resends its snapshot, the follower restores that
+	// one too.
 	if got := follower.machine.restoreCount(); got > 2 {
 		t.Errorf("%d restores after the repair", got)
 	}

@@ -24,8 +24,8 @@ const (
 	// CurrentTerm is the stable store key under which raft keeps its term.
 	CurrentTerm = "CurrentTerm"
 
-	// retainedSnapshots is the number of snapshots kept on disk. The previous snapshot is kept because it may still be
-	// in transfer to a follower.
+	// retainedSnapshots is the number of snapshots kept on disk. The previous snapshot is kept because a follower may
+	// still be receiving it.
 	retainedSnapshots = 2
 )
 
@@ -46,7 +46,7 @@ type Storage struct {
 	metrics  *metrics
 }
 
-// Settings holds the parameters that tests override, and the faults that they inject.
+// Settings holds the parameters that tests can override, and the faults that tests can inject.
 type Settings struct {
 	slow        time.Duration // calls that take longer are counted and logged
 	tick        time.Duration // how often the watchdog checks running calls
@@ -100,8 +100,8 @@ type Config struct {
 	Restore func(io.Reader) error
 
 	// OnStall is called once, from another goroutine, when a disk operation has been running for longer than Stall. The
-	// node must then disconnect from its peers and exit. The operation is never abandoned with an error, because the
-	// write could still reach the disk later and corrupt the log.
+	// node must then disconnect from its peers and exit. The stalled operation is never aborted with an error, because
+	// its write could still reach the disk later and corrupt the log.
 	OnStall func(op string, d time.Duration)
 	Stall   time.Duration
 

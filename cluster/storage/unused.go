@@ -12,7 +12,7 @@ import (
 )
 
 // IsUnused reports whether dir belongs to a stopped node of the given cluster and contains neither a snapshot nor a log
-// entry. It does not modify the directory, and returns false if it cannot tell.
+// entry. If in doubt, it returns false. It does not modify the directory.
 func IsUnused(dir string, id seal.Identity) bool {
 	if _, err := ReadNodeFile(dir, id); err != nil {
 		return false

@@ -128,8 +128,8 @@ func (w *watchdog) run() {
 	}
 }
 
-// discountPause is called after the whole process was paused. It subtracts the pause from the elapsed time of the
-// running calls, because the disk did not cause that delay.
+// discountPause is called after the whole process was paused. It subtracts the length of the pause from each running
+// call's elapsed time, because the disk did not cause that delay.
 func (w *watchdog) discountPause(pause time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -30,8 +30,8 @@ func (h *hangingDisk) Call(op string, call func() error) error {
 	return call()
 }
 
-// newWatchdogFixture returns a fixture with watchdog timeouts of a few milliseconds, and a channel that receives the
-// stalled operations.
+// newWatchdogFixture returns a fixture whose watchdog timeouts are a few milliseconds. The returned channel receives
+// the names of stalled operations.
 func newWatchdogFixture(t *testing.T, disk Faults) (*fixture, chan string) {
 	t.Helper()
 	bench := newFixture(t)
@@ -229,7 +229,8 @@ func TestHealthy_reportsLowSpace(t *testing.T) {
 	}
 }
 
-// This test measures the real disk, first with a threshold that no disk meets, and then with one that every disk meets.
+// This test measures the real disk twice: first with a threshold that no disk can meet, and then with a threshold that
+// every disk meets.
 func TestHealthy_measuresRealDisk(t *testing.T) {
 	bench := newFixture(t)
 	bench.settings.DiskSpace = diskSpace

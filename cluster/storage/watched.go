@@ -65,8 +65,8 @@ func (s *watchedStore) isRecoverable(op string, err error) bool {
 }
 
 // isDiskFull reports whether a write system call failed because the disk is full. In that case nothing was committed,
-// because bbolt writes the data pages before the page that commits them. A failed sync gives no such guarantee.
-// isDiskFull returns false for a failed sync, whose error is not an fs.PathError.
+// because bbolt writes the data pages before the page that commits them. A failed sync gives no such guarantee. Its
+// error is not an fs.PathError, so isDiskFull returns false for it.
 func isDiskFull(err error) bool {
 	pathErr, ok := errors.AsType[*fs.PathError](err)
 	return ok && pathErr.Op == "write" && (errors.Is(pathErr, syscall.ENOSPC) || errors.Is(pathErr, syscall.EDQUOT))

@@ -20,8 +20,8 @@ func (d failingDisk) Call(op string, call func() error) error {
 	return d[op]
 }
 
-// raft treats an error as "not written", although the outcome is unknown. The node must therefore stop before raft sees
-// the error.
+// Raft assumes that nothing was written after an error, although the outcome is actually unknown. The node must
+// therefore stop before Raft sees the error.
 func TestWriteFailure_stopsNode(t *testing.T) {
 	diskFull := &fs.PathError{Op: "write", Path: boltFile, Err: syscall.ENOSPC}
 	store := func(s *Storage) error { return s.Logs.StoreLogs(newLogEntries(4, 5, 1)) }

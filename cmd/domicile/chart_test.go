@@ -49,8 +49,8 @@ type valuesSchema struct {
 	Items                *valuesSchema
 }
 
-// The schema must list exactly the configuration keys. A missing key could not be set, and an extra key would pass
-// validation but prevent the nodes from starting.
+// The schema must list all configuration keys and no others. A missing key could not be set. An extra key would pass
+// validation, but prevent the nodes from starting.
 func TestChart_schemaMatchesConfigKeys(t *testing.T) {
 	var values valuesSchema
 	if err := json.Unmarshal([]byte(readDeployFile(t, "chart/values.schema.json")), &values); err != nil {

@@ -126,7 +126,8 @@ func TestDeploy_containerfileRunsValidCommand(t *testing.T) {
 	checkCommandLine(t, strings.Join(command, " "))
 }
 
-// The manual suggests directories for storing keys. Their contents must not end up in a commit or a container image.
+// The manual suggests directories for storing keys. Files in those directories must not end up in a commit or a
+// container image.
 func TestDeploy_keysAreExcludedFromCommitsAndImages(t *testing.T) {
 	for file, wanted := range map[string][]string{
 		"../.gitignore": {"/deploy/etc/", "/pki/"}, "../.dockerignore": {"deploy/etc", "pki", ".git"},

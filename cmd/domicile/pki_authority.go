@@ -50,8 +50,8 @@ func newPKIAuthorityCommand() *cobra.Command {
 	return cmd
 }
 
-// removeOldCAs removes all CAs except the newest. It fails if an older CA is still needed by a certificate in dir or
-// on a running node.
+// removeOldCAs removes all CAs except the newest. It fails if an older CA is still needed, either by a certificate
+// in dir or by a running node.
 func removeOldCAs(cmd *cobra.Command, dir string, authorities *seal.Authorities, nodes *cli.IssuerCheck) (string, error) {
 	before := listValidCertificates(dir, authorities)
 	dropped := authorities.DropOlder()
@@ -81,8 +81,8 @@ func listValidCertificates(dir string, authorities *seal.Authorities) (names []s
 	return names
 }
 
-// addAuthority adds a new CA to ca.pem and replaces ca.key. It does not need the old key, so it can be used to replace
-// a lost key. It is safe to run again after an interruption.
+// addAuthority adds a new CA to ca.pem and replaces ca.key. The old key is not needed, so this also works if that key
+// was lost. It is safe to run again after an interruption.
 func addAuthority(ctx context.Context, dir string, current []byte) (string, error) {
 	certificate, key, err := seal.RenewAuthority(current, time.Now())
 	if err != nil {

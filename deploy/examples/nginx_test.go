@@ -31,8 +31,8 @@ func readNginxConfig(t *testing.T) string {
 	return string(text)
 }
 
-// nginx reuses its upstream connections only if it uses HTTP/1.1 and clears the Connection header. Every location that
-// sets headers must clear that header again.
+// nginx reuses upstream connections only if it uses HTTP/1.1 and clears the Connection header. Each location block that
+// sets any header must also clear the Connection header itself.
 func TestNginx_configEnablesKeepAlive(t *testing.T) {
 	text := readNginxConfig(t)
 	if !strings.Contains(text, "proxy_http_version 1.1;") {
@@ -182,8 +182,8 @@ func checkEventStream(t *testing.T, client *http.Client, url string) {
 	}
 }
 
-// Debian's nginx accepts the example configuration, reuses connections, passes large groups and long cookies, and tells
-// the application who is signed in. If nginx is not installed, only the static check above applies.
+// With the example configuration, Debian's nginx must reuse connections, pass large groups and long cookies through,
+// and tell the application who is signed in. If nginx is not installed, only the static check above runs.
 func TestNginx_proxiesRequests(t *testing.T) {
 	binary, err := exec.LookPath("nginx")
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// The Python webhook receiver ends with the correct state even if a deactivation is delivered ahead of older events. It
+// The Python webhook receiver reaches the correct state even if a deactivation is delivered before older events. It
 // deduplicates events by ID, and orders each user's events by time.
 func TestWebhookReceiver_handlesDuplicateAndReorderedEvents(t *testing.T) {
 	python, err := exec.LookPath("python3")

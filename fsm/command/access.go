@@ -22,7 +22,7 @@ func (p *PutRole) fields(f wire.Fields) {
 	wire.Text(f, &p.Description)
 }
 
-// DeleteRole deletes a role that is not assigned to any user or used in any group mapping.
+// DeleteRole deletes a role. The role must not be assigned to any user or used in any group mapping.
 type DeleteRole struct{ ID directory.RoleID }
 
 func (*DeleteRole) Kind() Kind             { return KindDeleteRole }
@@ -34,8 +34,8 @@ type PutTeam struct {
 	ExpectVersion uint64 // 0 if the team must not exist yet
 	directory.TeamFields
 	NameKey string
-	// ShareName allows a name that another team already has. Restoring a team needs this, because a team can outlive
-	// its group, and group names need not differ from team names.
+	// ShareName allows the team to have the same name as another team. It is needed to restore a team that has outlived
+	// its group, because a group can have the same name as an unrelated team.
 	ShareName bool
 }
 
@@ -54,7 +54,7 @@ type DeleteTeam struct{ ID directory.TeamID }
 func (*DeleteTeam) Kind() Kind             { return KindDeleteTeam }
 func (d *DeleteTeam) fields(f wire.Fields) { wire.Text(f, &d.ID) }
 
-// ChangeGrants atomically removes and adds manual grants. A new grant replaces an existing grant for the same user and
+// ChangeGrants atomically removes and adds manual grants. A new grant replaces the user's existing grant for the same
 // team or role. Removing a grant that does not exist is not an error.
 type ChangeGrants struct {
 	Drop []Grant
@@ -88,7 +88,7 @@ func grantFields(f wire.Fields, g *Grant) {
 type PutAccess struct {
 	ExpectVersion uint64 // 0 if no settings have been saved yet
 	Settings      directory.AccessSettings
-	Convert       []directory.ResourceID // users that the identity provider takes over in the same step
+	Convert       []directory.ResourceID // users to hand over to the identity provider as part of this command
 }
 
 func (*PutAccess) Kind() Kind { return KindPutAccess }

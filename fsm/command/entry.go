@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// Limits of a Raft entry. The leader closes an entry when it reaches MaxEntryCommands or MaxEntryBytes. A single
-// command must not exceed MaxCommandBytes, so that no entry delays heartbeats.
+// Limits on a Raft entry. The leader stops adding commands to an entry when the entry reaches MaxEntryCommands or
+// MaxEntryBytes. A single command must not exceed MaxCommandBytes, so that large entries do not delay heartbeats.
 const (
 	MaxEntryCommands = 256
 	MaxEntryBytes    = 128 << 10

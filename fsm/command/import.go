@@ -5,11 +5,11 @@ import (
 	"domicile/fsm/wire"
 )
 
-// Import applies a sequence of commands to the organization. Each step follows its usual rules, except that no emails
-// are sent, new users get no invitation, and the audit log gets a single row for all steps.
+// Import applies a sequence of commands to the organization. Each step behaves like the standalone command, except that
+// no emails are sent and new users get no invitation. The audit log gets a single row for the whole import.
 //
-// The import stops at the first step that is rejected, and Result.Version is the number of steps applied before it. The
-// command itself fails only if its first step is rejected.
+// The import stops at the first rejected step. Result.Version is the number of steps that were applied. The command
+// itself fails only if its first step is rejected.
 type Import struct{ Steps []Payload }
 
 // MaxImportSteps is the maximum number of steps in an Import.
@@ -34,7 +34,7 @@ func (cmd *Import) fields(f wire.Fields) {
 }
 
 // PutSCIMID records the ID that a user or group had in the previous SCIM service. The identity provider still uses this
-// ID. Within the organization, no two users and no two groups can have the same SCIM ID.
+// ID. A user's SCIM ID must be unique among the organization's users, and a group's must be unique among its groups.
 type PutSCIMID struct {
 	ID     directory.ResourceID
 	SCIMID string

@@ -47,8 +47,8 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 	}
 }
 
-// releasedLevels lists the last command kind of each released level, and the functions that append fields at those
-// levels. Golden files and replays pin the behavior of released levels. New kinds and fields must be added to an
+// releasedLevels lists the last command kind of each released level. It also lists the functions that append fields at
+// those levels. Golden files and replays pin the behavior of released levels. New kinds and fields must be added to an
 // unreleased level.
 var releasedLevels = struct {
 	lastKind map[uint64]command.Kind
@@ -105,7 +105,8 @@ func TestLevels_releasedLevelsDoNotChange(t *testing.T) {
 	}
 }
 
-// findLaterCalls returns the enclosing function and the level of every call to Later, sorted.
+// findLaterCalls finds all calls to the Later method. It returns a sorted list with the enclosing function and the
+// level of each call.
 func findLaterCalls(t *testing.T) []string {
 	var found []string
 	for _, dir := range []string{".", "../record", "../state"} {
@@ -136,7 +137,7 @@ func findLaterCalls(t *testing.T) []string {
 	return found
 }
 
-// laterLevel returns the name of the level if n is a call to Later, and "" otherwise.
+// laterLevel returns the name of the level if n is a call to the Later method. Otherwise it returns "".
 func laterLevel(n ast.Node) string {
 	call, ok := n.(*ast.CallExpr)
 	if !ok {

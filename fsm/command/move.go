@@ -11,7 +11,7 @@ type StepMove struct {
 	ExpectVersion uint64 // version of the move; 0 matches any version
 	To            directory.MoveState
 	Destination   directory.Cluster // set for MoveRequested
-	Slug          string            // set for MoveLeft: the organization's slug at the destination
+	Slug          string            // the organization's slug at the destination; set only for MoveLeft
 }
 
 func (*StepMove) Kind() Kind { return KindStepMove }
@@ -46,15 +46,15 @@ func (p *StagePart) fields(f wire.Fields) {
 	wire.Text(f, &p.Content)
 }
 
-// DropParts abandons a move to this cluster. It discards the organization's staged archive parts, and invalidates any
-// final archives that were created for the move.
+// DropParts cancels an incoming move. It discards the organization's staged archive parts, and invalidates any final
+// archives that were created for the move.
 type DropParts struct{}
 
 func (*DropParts) Kind() Kind         { return KindDropParts }
 func (*DropParts) fields(wire.Fields) {}
 
 // Arrive atomically creates the organization from its staged archive parts. The ledger checks only that the
-// organization is compatible with the region. The proposer must first check in a dry run that the organization's
+// organization is compatible with the region. The proposer must first use a dry run to verify that the organization's
 // records are consistent (see state.View.CheckOrganization).
 type Arrive struct {
 	Reason  directory.ArrivalKind

@@ -65,7 +65,7 @@ func (u *UpdateOrganization) fields(f wire.Fields) {
 // sessions.
 type DeleteOrganization struct {
 	Copy   string // name of the file that holds a copy of the organization, if any
-	Frozen uint64 // seq of the freeze during which the copy was saved; that freeze must still be active
+	Frozen uint64 // seq of the freeze that was in effect when the copy was saved; the freeze must still be active
 }
 
 func (*DeleteOrganization) Kind() Kind { return KindDeleteOrganization }
@@ -88,7 +88,7 @@ func (*FreezeOrganization) fields(wire.Fields) {}
 type StepProvisioning struct {
 	From directory.ProvisioningState // must match the current state
 	To   directory.ProvisioningState
-	Note string // the operator's comment; it distinguishes a returned request from a withdrawn one
+	Note string // the operator's comment; if set, the request was returned rather than withdrawn
 }
 
 func (*StepProvisioning) Kind() Kind { return KindStepProvisioning }

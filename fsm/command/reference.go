@@ -6,8 +6,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// PutReferences atomically assigns reference IDs to users and teams. A reference ID is the ID that the operator's own
-// product uses.
+// PutReferences atomically assigns reference IDs to users and teams. A reference ID identifies the user or team in the
+// operator's own product.
 type PutReferences struct {
 	References []directory.Reference
 	OnlyFirst  bool // fail instead of replacing an existing reference ID

@@ -8,8 +8,8 @@ import (
 // MaxNodes is the maximum number of names in a NoteNodes command.
 const MaxNodes = 256
 
-// NoteNodes records the names of nodes that have joined the cluster and are not yet known to the ledger. The leader
-// proposes it.
+// NoteNodes records the names of newly joined nodes that the ledger does not know yet. The leader proposes this
+// command.
 type NoteNodes struct{ Names []string }
 
 // RemoveNode bans a node. No node can join under that name until AllowNode lifts the ban.
@@ -18,8 +18,8 @@ type RemoveNode struct{ Name string }
 // AllowNode allows a removed node to join again.
 type AllowNode struct{ Name string }
 
-// KeepNode records in the audit log that an operator chose to keep this node's data and discard the data of the other
-// nodes.
+// KeepNode records in the audit log that an operator chose to keep the named node's data and discard the data on all
+// other nodes.
 type KeepNode struct{ Name string }
 
 // EndQuiet confirms that a restored region is the live one. The region then leaves quiet mode and resumes deliveries.
@@ -55,7 +55,7 @@ type SettingsFields struct {
 
 // PutSettings replaces the region's settings. The command has no organization.
 type PutSettings struct {
-	ExpectVersion uint64 // 0 if no settings have been saved yet; below level 3, 0 matches any version
+	ExpectVersion uint64 // 0 if no settings have been saved yet (below level 3, 0 matches any version)
 	SettingsFields
 }
 
@@ -110,8 +110,8 @@ func (m *AckMessages) fields(f wire.Fields) {
 	})
 }
 
-// Reseal replaces the sealed secrets of an organization or the region with re-encrypted ones. It skips secrets that
-// have changed in the meantime.
+// Reseal replaces sealed secrets with re-encrypted ones, either for an organization or for the region. It skips any
+// secret that changed after the proposer read it.
 type Reseal struct{ Secrets []directory.Resealed }
 
 func (*Reseal) Kind() Kind             { return KindReseal }

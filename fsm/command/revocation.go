@@ -3,8 +3,8 @@ package command
 import "domicile/fsm/directory"
 
 // RevokesAccess reports whether the command may revoke access, for example by removing a session, token, connection or
-// membership. Such a command is not acknowledged until every node has stopped granting that access. Other commands are
-// acknowledged without this wait.
+// membership. Such a command is acknowledged only after the revocation has taken effect on every node. Other commands
+// are acknowledged without waiting.
 func (c *Command) RevokesAccess() bool { return table[c.Payload.Kind()].revokes(c.Payload) }
 
 func always(Payload) bool { return true }

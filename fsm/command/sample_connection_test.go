@@ -7,7 +7,7 @@ import (
 )
 
 // connectionSamples are the level 2 samples for connections, connection requests, domains, applications and signing
-// keys. Applied in order to a ledger at that level, they form a valid scenario.
+// keys. They form a valid scenario when they are applied in order to a level 2 ledger.
 var connectionSamples = []command.Payload{
 	&command.CreateOrganization{OrganizationFields: secondAcme},
 	&command.PutApplication{

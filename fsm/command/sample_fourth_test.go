@@ -27,7 +27,7 @@ var fourthLevelSamples = []command.Payload{
 		},
 	}},
 	&command.DeleteTeam{ID: "team-2"},
-	// In the replay tests of package fsm, deleting the group causes this loss.
+	// This refers to the loss that occurs when the replay tests in package fsm delete the group.
 	&command.RestoreLoss{Loss: 15, Users: []directory.ResourceID{"user-1"}},
 	&command.EndRestored{Loss: 15, Users: []directory.ResourceID{"user-1"}},
 	&command.PutRole{ID: "unused", RoleFields: directory.RoleFields{Name: "Unused"}},

@@ -13,7 +13,8 @@ var otherCluster = directory.Cluster{
 	ID: "cluster-2", Key: "public",
 }
 
-// smallestArchive has three frames: the header, an organization with only its ID, slug and name, and the end marker.
+// smallestArchive has three frames: the header, an organization and the end marker. The organization has only an ID, a
+// slug and a name.
 const smallestArchive = "\x01\x11\x01\x02us\x09cluster-2\x07\x01\x00" +
 	"\x02\x1a\x0eorganization-1\x01\x04acme\x04Acme" + "\x0b\x01\x02"
 

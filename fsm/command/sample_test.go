@@ -10,8 +10,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// firstLevelSamples are the level 1 samples, in the order in which package fsm's golden replay applies them. All of
-// them are released.
+// firstLevelSamples are the level 1 samples, all of which have been released. The golden replay in package fsm applies
+// them in this order.
 var firstLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: 1},
 	&command.CreateOrganization{OrganizationFields: command.OrganizationFields{

@@ -41,7 +41,7 @@ func newPayload[T any, P interface {
 	return P(new(T))
 }
 
-// table has one row per kind. A kind without a row is unknown.
+// table describes each command kind. Any kind that is not listed is treated as unknown.
 var table = [...]kindInfo{
 	KindRaiseLevel:         {"raise_level", wire.FirstLevel, never, newPayload[RaiseLevel]},
 	KindCreateOrganization: {"create_organization", wire.FirstLevel, never, newPayload[CreateOrganization]},
@@ -113,7 +113,7 @@ var table = [...]kindInfo{
 	KindRestoreLoss:    {"restore_loss", wire.FourthLevel, never, newPayload[RestoreLoss]},
 	KindEndRestored:    {"end_restored", wire.FourthLevel, always, newPayload[EndRestored]},
 	KindSendInvitation: {"send_invitation", wire.FourthLevel, never, newPayload[SendInvitation]},
-	// applications may trust the old number
+	// applications may still trust the old phone number
 	KindPutPhone:         {"put_phone", wire.FourthLevel, always, newPayload[PutPhone]},
 	KindConfirmPhone:     {"confirm_phone", wire.FourthLevel, never, newPayload[ConfirmPhone]},
 	KindMoveRoot:         {"move_root", wire.FourthLevel, always, newPayload[MoveRoot]}, // ends the root user's sessions
@@ -136,12 +136,12 @@ var table = [...]kindInfo{
 	KindNoteArchive: {"note_archive", wire.SeventhLevel, never, newPayload[NoteArchive]},
 	KindStagePart:   {"stage_part", wire.SeventhLevel, never, newPayload[StagePart]},
 	KindDropParts:   {"drop_parts", wire.SeventhLevel, never, newPayload[DropParts]},
-	// revokes keys that remain from when the organization was last in this cluster
+	// revokes any keys left over from the organization's previous stay in this cluster
 	KindArrive: {"arrive", wire.SeventhLevel, always, newPayload[Arrive]},
 	KindReseal: {"reseal", wire.SeventhLevel, never, newPayload[Reseal]},
-	// applications may trust the old ID
+	// applications may still trust the old reference ID
 	KindPutReferences: {"put_references", wire.EighthLevel, always, newPayload[PutReferences]},
-	// these tokens are validated only by the ledger
+	// only the ledger validates refresh tokens, so a lagging node cannot accept a revoked one
 	KindRotateRefresh: {"rotate_refresh", wire.EighthLevel, never, newPayload[RotateRefresh]},
 	KindPutBrand:      {"put_brand", wire.EighthLevel, never, newPayload[PutBrand]},
 

@@ -8,7 +8,7 @@ import (
 
 // PutWebhook creates or updates a webhook. The webhook belongs to the organization, or to the region if the command has
 // no organization. By default, a new webhook receives only events that occur after its creation. If SetCursor is true,
-// the webhook's cursor is set to From, and delivery continues from there.
+// delivery continues from the position in the From field.
 type PutWebhook struct {
 	ID            directory.WebhookID
 	ExpectVersion uint64 // 0 if the webhook must not exist yet
@@ -36,8 +36,8 @@ type DeleteWebhook struct{ ID directory.WebhookID }
 func (*DeleteWebhook) Kind() Kind             { return KindDeleteWebhook }
 func (w *DeleteWebhook) fields(f wire.Fields) { wire.Text(f, &w.ID) }
 
-// AckWebhook records a webhook's delivery progress. It is a no-op if the webhook's cursor no longer equals Before, for
-// example because a caller has moved the cursor.
+// AckWebhook records a webhook's delivery progress. It is a no-op if the webhook's cursor no longer matches the Before
+// field, for example because a caller has moved the cursor.
 type AckWebhook struct {
 	ID       directory.WebhookID
 	Before   directory.EventPosition // the cursor before these deliveries

@@ -6,8 +6,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Result is the result of an applied command. It is kept until its deadline has passed, so that a retry of the same
-// request finds it.
+// Result is the result of an applied command. It is kept until its deadline has passed, so that a retried request gets
+// the same result.
 type Result struct {
 	ID       [16]byte
 	Deadline directory.Time
@@ -19,8 +19,8 @@ type Result struct {
 type Results struct {
 	rows  []Result
 	first int              // total number of rows removed from the head
-	index map[[16]byte]int // position by request ID, counting removed rows; used only by the writer
-	peak  int              // peak row count since index was allocated (maps never shrink); used only by the writer
+	index map[[16]byte]int // maps request IDs to positions, which include removed rows; used only by the writer
+	peak  int              // highest row count since the index map was allocated (maps never shrink); used only by the writer
 }
 
 // Freeze returns a read-only copy for a view. The rows of the copy do not change when the writer appends.

@@ -5,12 +5,12 @@ import (
 	"slices"
 )
 
-// Access holds a user's roles and teams at one point in time, as derived from the stored facts.
+// Access holds a user's roles and teams at one point in time. It is computed by Derive.
 type Access struct {
 	Role    RoleID       // highest ranked role; empty if the user is deactivated
 	Roles   []RoleID     // custom roles, sorted by ID
 	Teams   []TeamAccess // teams from groups (oldest group first), then manually granted teams
-	Reasons []Reason     // why the user has Role and Roles
+	Reasons []Reason     // explains the Role and Roles fields
 }
 
 // TeamAccess is a user's membership in a team.
@@ -21,7 +21,7 @@ type TeamAccess struct {
 	Reasons []Reason
 }
 
-// ReasonKind identifies the kind of fact that gives a user access.
+// ReasonKind identifies how a user obtained access.
 type ReasonKind string
 
 // The kinds of reasons.
@@ -33,7 +33,7 @@ const (
 	ReasonOverride ReasonKind = "override" // the user's role in the team was overridden manually
 )
 
-// Reason is one fact that gives a user a role or a team membership.
+// Reason explains why a user has a role or a team membership.
 type Reason struct {
 	Kind       ReasonKind
 	Role       RoleID
@@ -48,7 +48,7 @@ type Membership struct {
 	Restored uint64 // seq of the loss if an owner restored the membership; 0 if it comes from the IdP
 }
 
-// Facts provides the data of one organization that Derive reads.
+// Facts gives Derive read access to an organization's data.
 type Facts interface {
 	MembershipsOf(user Number) iter.Seq[Membership]
 	GrantsOf(user Number) iter.Seq[*Grant]
@@ -57,12 +57,12 @@ type Facts interface {
 }
 
 // Derive computes a user's roles and teams. It is the only implementation of this logic, and is used for tokens, lists,
-// previews and explanations. Reasons from groups come before reasons from grants.
+// previews and explanations. In the result, group-based reasons are listed before grant-based ones.
 func Derive(rules *Rules, facts Facts, user *User, now Time) Access {
 	return new(Deriver).Derive(rules, facts, user, now)
 }
 
-// Deriver derives the access of many users in sequence and reuses its memory between calls.
+// Deriver computes access for one user after another, reusing memory between calls.
 type Deriver struct{ builder accessBuilder }
 
 // Derive is like the package-level Derive, but its result is valid only until the next call.

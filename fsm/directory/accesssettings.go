@@ -38,7 +38,7 @@ func ParseAccessMode(name string) (AccessMode, error) {
 // preserved while the other mode is active. The zero value is auto mode without a filter.
 type AccessSettings struct {
 	Mode         AccessMode
-	Waiting      bool // groups are synced but grant no access until the first connection is activated
+	Waiting      bool // groups are synced, but they grant no access until the first connection is activated
 	OwnerByGroup bool // groups can be mapped to the owner role
 	Auto         AccessRules
 	Manual       AccessRules
@@ -51,10 +51,10 @@ type AccessSettings struct {
 
 // AccessRules holds the group mappings of one mode. Groups are identified by Group.Origin.
 type AccessRules struct {
-	DefaultRole RoleID      // role of every user; empty means member
+	DefaultRole RoleID      // role that every user gets; empty means RoleMember
 	Roles       []GroupRole // mappings from groups to organization roles
 	Filter      []string    // Auto mode: folded group names, with * as a wildcard; empty matches every group
-	TeamRole    RoleID      // Auto mode: team role of a group's members; empty means member
+	TeamRole    RoleID      // Auto mode: role that group members get in the group's team; empty means RoleMember
 	Teams       []GroupTeam // Manual mode: mappings from groups to teams
 }
 
@@ -75,7 +75,7 @@ type GroupTeam struct {
 const (
 	MaxGroupMappings  = 10_000 // role mappings and team mappings are counted separately
 	MaxFilterNames    = 5000
-	MaxFilterPatterns = 50 // filter names that contain a *
+	MaxFilterPatterns = 50 // filter entries that contain the wildcard *
 	MaxAccessVersions = 20 // previous versions that can be restored
 )
 

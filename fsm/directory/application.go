@@ -17,9 +17,9 @@ type ApplicationFields struct {
 	Name           string
 	RedirectURIs   []string // see IsRegisteredURI
 	LogoutURIs     []string // post_logout_redirect_uris (OpenID Connect RP-Initiated Logout §3), matched like RedirectURIs
-	BackChannelURI string   // notified when a session ends (Back-Channel Logout §2.2); optional
-	InitiateURI    string   // starts a sign-in to the application (initiate_login_uri, OpenID Connect Core §4); optional
-	Default        bool     // users are sent here if they sign in without a target application
+	BackChannelURI string   // optional URL that is notified when a session ends (Back-Channel Logout §2.2)
+	InitiateURI    string   // optional URL that starts a sign-in to the application (initiate_login_uri, OpenID Connect Core §4)
+	Default        bool     // users are sent to this application if they sign in without choosing one
 	Description    string   // displayed below the name in a user's list of applications
 	Algorithm      string   // signing algorithm for ID and logout tokens: AlgorithmRSA, or empty for AlgorithmEC
 	RefreshTokens  bool     // whether the application receives refresh tokens
@@ -35,7 +35,7 @@ const (
 const (
 	// MaxApplications is the maximum number of applications in a region.
 	MaxApplications = 200
-	// MaxDescription is the maximum length of the description of an application or role, in bytes.
+	// MaxDescription is the maximum length in bytes of an application or role description.
 	MaxDescription = 300
 )
 
@@ -80,7 +80,7 @@ func (a *Application) Validate() error {
 	return nil
 }
 
-// ValidateForLedger runs the subset of Validate that is deterministic. It does not parse URLs, because URL parsing
+// ValidateForLedger runs only the deterministic checks from Validate. It does not parse URLs, because URL parsing
 // differs between Go releases.
 func (a *Application) ValidateForLedger() error {
 	if a.Name == "" || len(a.Name) > maxNameLength {

@@ -1,13 +1,14 @@
 package directory
 
-// Attempt counters limit the guessing of secrets across all nodes of a region. A counter's key is a hash that
-// identifies what is being guessed. Each counter allows a fixed number of attempts until it expires.
+// Attempt counters protect secrets against guessing. They are shared by all nodes in a region. A counter's key is a
+// hash that identifies the target of the attempts. Each counter allows a fixed number of attempts until it expires.
 const (
 	// MaxAttemptLimit is the maximum number of attempts that a counter can allow.
 	MaxAttemptLimit = 100
 	// MaxAttemptTTL is the maximum lifetime of a counter.
 	MaxAttemptTTL = day
-	// MaxAttempts is the maximum number of counters in a region. At the limit, new keys are rejected.
+	// MaxAttempts is the maximum number of counters in a region. At the limit, attempts that need a new counter are
+	// rejected.
 	MaxAttempts = 100_000
 	// MaxAttemptCounts is the maximum number of counters that a single attempt can increment.
 	MaxAttemptCounts = 4
@@ -20,5 +21,5 @@ type Attempt struct {
 	Expires Time
 }
 
-// Expired reports whether the counter has expired at now.
+// Expired reports whether the counter has expired as of the given time.
 func (a *Attempt) Expired(now Time) bool { return now >= a.Expires }

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// standardAttribute maps an attribute name that applications use to a standard SCIM attribute.
+// standardAttribute maps an application-facing attribute name to a standard SCIM attribute.
 type standardAttribute struct {
 	name string
 	path []string // path in the user's SCIM document
@@ -28,8 +28,8 @@ var standardAttributes = []standardAttribute{
 	{"manager", []string{enterpriseUser, "manager", "value"}},
 }
 
-// StandardAttributes returns the names of the attributes that every organization has. Attributes from an organization's
-// extension schemas are named URN:name instead.
+// StandardAttributes returns the names of the attributes that every organization has. It does not include attributes
+// from extension schemas, whose names have the form URN:name.
 func StandardAttributes() []string {
 	names := make([]string, len(standardAttributes))
 	for i, a := range standardAttributes {
@@ -76,8 +76,8 @@ func ListsAttribute(list []string, name string) bool {
 	})
 }
 
-// AttributesOverlap reports whether any attribute is matched by both list and item. item is an entry from another
-// attribute list.
+// AttributesOverlap reports whether an attribute list and a single entry from another list have any attribute in
+// common.
 func AttributesOverlap(list []string, item string) bool {
 	return ListsAttribute(list, item) ||
 		slices.ContainsFunc(list, func(listed string) bool { return ListsAttribute([]string{item}, listed) })
@@ -86,8 +86,8 @@ func AttributesOverlap(list []string, item string) bool {
 // Attributes maps the names of a user's attributes to their JSON values.
 type Attributes map[string]json.RawMessage
 
-// Disclose returns the listed attributes of the user, except those that the organization withholds. It returns nil if
-// there are none.
+// Disclose returns the user's values for the listed attributes, omitting any attributes that the organization
+// withholds. It returns nil if no values remain.
 func (o *Organization) Disclose(user *User, list []string) (disclosed Attributes) {
 	if len(list) == 0 {
 		return nil
@@ -150,7 +150,7 @@ func languageTag(value string) string {
 	return `"` + strings.ReplaceAll(tag, "_", "-") + `"`
 }
 
-// valueAt returns the value at path inside a JSON value, or "" if the path does not exist.
+// valueAt returns the JSON value at the given path, or "" if the path does not exist.
 func valueAt(value string, path []string) string {
 	if len(path) == 0 {
 		return value
@@ -181,7 +181,8 @@ func jsonMembers(object string) iter.Seq2[string, string] {
 	}
 }
 
-// valueEnd returns the position of the comma or bracket after the JSON value that begins at start.
+// valueEnd scans the JSON value at the given start position. It returns the position of the comma or bracket that
+// follows the value.
 func valueEnd(s string, start int) int {
 	for depth, i := 0, start; i < len(s); i++ {
 		switch c := s[i]; {

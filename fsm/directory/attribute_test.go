@@ -56,8 +56,8 @@ func TestDisclose(t *testing.T) {
 	}
 }
 
-// A standard attribute must have only one valid name. Otherwise it could still be requested by an alias after it was
-// withheld.
+// A standard attribute must have only one valid name. Otherwise, an alias could be used to request an attribute that
+// the organization withholds.
 func TestValidateAttributes(t *testing.T) {
 	for name, valid := range map[string]bool{
 		"department": true, "custom": true, "urn:acme:hr:level": true,

@@ -6,8 +6,8 @@ import (
 )
 
 // AuditRow is an entry in the audit log of an organization or of the region. It records who did what and when, and
-// refers to resources by ID. Detail describes the change, and Changes holds the old and new values. Neither ever
-// contains a secret.
+// refers to resources by ID. The Detail field describes the change, and the Changes field holds the old and new values.
+// Neither field ever contains a secret.
 type AuditRow struct {
 	Seq     uint64
 	Ordinal uint32
@@ -36,9 +36,9 @@ const (
 // Erased is the placeholder that replaces the email address of an erased person.
 const Erased = "[erased]"
 
-// PersonalIdentifiers returns the identifiers of everyone whose personal data is in the row. These are any email
-// addresses in the row, and the user's ID if the row records changes to a user. Erasing any of these people affects the
-// row.
+// PersonalIdentifiers returns an identifier for each person whose data appears in the row. The result includes all
+// email addresses in the row. If the row records changes to a user, the result also includes that user's ID. The row
+// must be redacted when any of these people is erased.
 func (r *AuditRow) PersonalIdentifiers() (identifiers []string) {
 	add := func(identifier string) {
 		if !slices.Contains(identifiers, identifier) {
@@ -109,10 +109,10 @@ const ActorSetupLink = "set-up link"
 
 // Limits on the audit logs in memory.
 const (
-	MaxAuditRows   = 10_000 // applies separately to rows about users and to all other rows
+	MaxAuditRows   = 10_000 // rows about users and all other rows are counted separately
 	MaxAuditDetail = 500    // bytes
 
-	MaxRegionAudit       = 20_000 // for the region's log; applies separately to rows about organizations and to all other rows
+	MaxRegionAudit       = 20_000 // in the region's log, rows about organizations and all other rows are counted separately
 	RegionAuditRetention = 365 * day
 
 	maxAuditSubject = 320

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Redacting an email address must not affect other addresses that merely end with it.
+// Redacting an email address must not affect longer addresses that have it as a suffix.
 func TestAuditRow_RedactRemovesOnlyThatPerson(t *testing.T) {
 	row := AuditRow{Event: "organization.changed", Subject: "acme", Detail: "ann@acme.example", Changes: []AuditChange{
 		{Field: "break_glass", Old: "joann@acme.example, ann@acme.example", New: "joann@acme.example"},

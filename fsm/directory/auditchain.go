@@ -8,14 +8,14 @@ import (
 	"strings"
 )
 
-// AuditChain identifies a category of rows in an audit log. Each category is pruned separately, oldest row first. It
-// therefore has its own hash chain, so that pruning never leaves a gap in a chain.
+// AuditChain identifies a category of rows in an audit log. Each category is pruned separately, oldest row first. Each
+// category also has its own hash chain, so that pruning never leaves a gap in a chain.
 type AuditChain uint8
 
 // Audit chains.
 const (
 	ChainOther AuditChain = iota
-	ChainBulk             // high-volume rows: those about users or, in the region's log, about organizations
+	ChainBulk             // high-volume rows, which are about users (or about organizations, in the region's log)
 	ChainFinal            // in the region's log, the last row of each moved or deleted organization
 	NumAuditChains
 )
@@ -38,8 +38,9 @@ type AuditLink struct {
 	Values   []AuditValue // one each for Subject, Detail, and the old and new value of each change
 }
 
-// AuditValue represents an erasable string in a row's hash. Before the string is erased, Bytes holds its salt.
-// Afterward, Bytes holds its salted digest. The salt is then gone, so the string cannot be guessed from the digest.
+// AuditValue represents an erasable string in a row's hash. The Bytes field initially holds the string's salt. When the
+// string is erased, the salt is replaced by the salted digest. Without the salt, the string cannot be guessed from the
+// digest.
 type AuditValue struct {
 	Erased bool
 	Bytes  [20]byte
@@ -57,8 +58,8 @@ func (v AuditValue) digest(text string) [20]byte {
 // toValidUTF8 replaces invalid UTF-8 bytes in text in the same way as a JSON export does.
 func toValidUTF8(text string) string { return string([]rune(text)) }
 
-// LinkTo appends a new row to its chain. The last argument is the chain's newest row, or nil if the chain is empty. The
-// row's salts are derived from secret, which the caller must not retain.
+// LinkTo appends a new row to its chain. The argument named last is the chain's newest row, or nil if the chain is
+// empty. The row's salts are derived from the given secret, which the caller must not retain.
 func (r *AuditRow) LinkTo(last *AuditRow, secret []byte) {
 	r.AuditLink = AuditLink{Number: 1, Values: make([]AuditValue, len(r.erasableFields()))}
 	if last != nil {
@@ -94,8 +95,8 @@ func (r *AuditRow) Hash() Hash {
 	return Hash(h.Sum(nil))
 }
 
-// preserveHash keeps the row's hash unchanged after an erasure, by storing the digests of the erased strings. The
-// before argument is the original row.
+// preserveHash stores the digests of the erased strings, so that an erasure does not change the row's hash. It takes
+// the row as it was before the erasure.
 func (r *AuditRow) preserveHash(before *AuditRow) {
 	if !before.IsLinked() {
 		return

@@ -2,7 +2,7 @@ package directory
 
 // Backup describes the region's most recent complete backup. The zero value means that there is none.
 type Backup struct {
-	At    Time   // start time; the backup contains every write acknowledged before it
+	At    Time   // when the backup started; it contains every write that was acknowledged before this time
 	Actor string // who requested the backup
 	Seq   uint64 // seq of the last command in the backup
 	Size  uint64 // bytes

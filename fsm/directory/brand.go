@@ -1,7 +1,7 @@
 package directory
 
-// Brand defines how pages and emails look to the users of one organization. The ledger enforces only size limits.
-// Package ui validates the color and the image.
+// Brand defines the appearance of an organization's pages and emails. The ledger enforces only size limits. Package ui
+// validates the color and the image.
 type Brand struct {
 	BrandFields
 	Modified Time

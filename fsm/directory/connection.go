@@ -42,12 +42,12 @@ type ConnectionSettings struct {
 	AuthMethod     AuthMethod
 	Scopes         []string // in addition to openid, profile and email
 	ResponseMode   ResponseMode
-	Prompt         string   // "", "login", "consent" or "select_account"; sent unchanged, but see idp.Provider.NoPromptLogin
+	Prompt         string   // "", "login", "consent" or "select_account"; sent as is, unless idp.Provider.NoPromptLogin applies
 	MaxAge         int64    // maximum number of seconds since the user authenticated at the IdP; 0 if not requested
 	ACRValues      []string // the IdP must return one of these values; empty if not requested
 	SharedRedirect bool     // the IdP redirects to /signin-oidc instead of the connection's own redirect URI
-	// NamesIssuer means that the IdP's responses must include the iss parameter, because the IdP advertised RFC 9207
-	// when it was connected. It is set only together with SharedRedirect.
+	// NamesIssuer means that the IdP's responses must include the iss parameter. The field is set if the connection
+	// uses SharedRedirect and the IdP advertised RFC 9207 support when the connection was set up.
 	NamesIssuer   bool
 	JustInTime    bool   // create a user on first sign-in if the email address is in one of the organization's domains
 	Authoritative bool   // treat email addresses as verified if the IdP does not report their verification status
@@ -55,8 +55,8 @@ type ConnectionSettings struct {
 }
 
 // SharesRedirectWithoutIssuer reports whether the identity provider uses the shared redirect URI and is not required to
-// identify itself in its responses. In that case, the only protection against mix-up attacks is trust in the provider
-// (RFC 9700 §4.4).
+// identify itself in its responses. Such a provider must be trusted, because nothing else protects against mix-up
+// attacks (RFC 9700 §4.4).
 func (s *ConnectionSettings) SharesRedirectWithoutIssuer() bool {
 	return s.SharedRedirect && !s.NamesIssuer
 }
@@ -69,18 +69,18 @@ type Connection struct {
 	ClientID     string
 	ClientSecret seal.Sealed // sealed for the organization, the connection ID and the field "client_secret"
 	ConnectionSettings
-	Domains  []string // folded email domains that use this connection; empty means all that no other connection lists
+	Domains  []string // case-folded email domains that use this connection; if empty, all domains not listed by another connection
 	Enabled  bool
 	Created  Time
 	Modified Time
 	Version  uint64
 
-	SecretExpires  Time        // expiry of ClientSecret or of the certificate at the IdP, as entered by an owner; 0 if unknown
-	PreviousSecret seal.Sealed // tried during a rotation if the IdP rejects ClientSecret; sealed like ClientSecret
+	SecretExpires  Time        // when ClientSecret or the certificate uploaded to the IdP expires, as entered by an owner; 0 if unknown
+	PreviousSecret seal.Sealed // fallback during a rotation, used if the IdP rejects ClientSecret; sealed like ClientSecret
 	Reminded       uint8       // number of reminders sent for SecretExpires
 
 	Algorithm        string // signing algorithm of ID and logout tokens; empty until the first successful sign-in
-	AlgorithmOffered string // algorithm of the last token that was rejected only because it did not use Algorithm, if any
+	AlgorithmOffered string // algorithm of the last otherwise valid token that did not use the pinned algorithm, if any
 }
 
 // TrustFingerprint returns a hash of the settings that must not change during a sign-in. These are the trusted issuer
@@ -98,15 +98,15 @@ func (c *Connection) TrustFingerprint() string {
 	return hex.EncodeToString(sum[:])
 }
 
-// SameClient reports whether next has the same issuer and client ID as c. Stored subjects and the signing algorithm
-// remain valid only in that case.
+// SameClient reports whether the two connections have the same issuer and client ID. If they do not, the stored
+// subjects and the signing algorithm are no longer valid.
 func (c *Connection) SameClient(next *Connection) bool {
 	return c.Issuer == next.Issuer && c.ClientID == next.ClientID
 }
 
-// SameCredentialType reports whether c and next have the same client and the same type of credential. The credential is
-// either a client secret or one of the region's signing keys. The secret and the credential's expiry time are carried
-// over to next only if the result is true.
+// SameCredentialType reports whether the two connections have the same client and the same type of credential. The
+// credential is either a client secret or one of the region's signing keys. An update keeps the existing secret and
+// expiry time only if the result is true.
 func (c *Connection) SameCredentialType(next *Connection) bool {
 	return c.SameClient(next) && c.AuthMethod.NeedsSecret() == next.AuthMethod.NeedsSecret()
 }
@@ -120,7 +120,7 @@ func (c *Connection) UsesCertificate() bool {
 // secretReminders lists when owners are reminded that a client secret will expire, in days before the expiry.
 var secretReminders = [...]Time{30, 14, 7, 1}
 
-// RemindersDue returns how many expiry reminders should have been sent for the client secret by now.
+// RemindersDue returns the number of client secret expiry reminders that should have been sent by the given time.
 func (c *Connection) RemindersDue(now Time) uint8 {
 	if c.SecretExpires == 0 {
 		return 0

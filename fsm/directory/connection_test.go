@@ -66,12 +66,12 @@ func TestConnectionSettings_Validate(t *testing.T) {
 	}
 }
 
-// inFingerprint records for every field of Connection whether the field is part of the trust fingerprint.
+// inFingerprint maps each field of Connection to whether it is part of the trust fingerprint.
 var inFingerprint = map[string]bool{
-	"ID": true, "Organization": true, "Created": true, // detect a connection that was replaced
+	"ID": true, "Organization": true, "Created": true, // these change if the connection is replaced
 	"Issuer": true, "ClientID": true, // the trusted IdP and client; the ledger also ends sessions if these change
 	"NamesIssuer": true, "SharedRedirect": true, // where responses arrive, and how they identify their sender
-	"MaxAge": true, "ACRValues": true, // requested at the start and verified at the end
+	"MaxAge": true, "ACRValues": true, // requested when a sign-in starts, and verified when it completes
 
 	// client authentication
 	"ClientSecret": false, "PreviousSecret": false, "SecretExpires": false, "Reminded": false, "AuthMethod": false,

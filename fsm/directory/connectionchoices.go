@@ -6,16 +6,16 @@ import (
 	"domicile/internal/seal"
 )
 
-// ConnectionRequestChoices holds the settings that an owner requests. If the owner did not change a setting, its field
-// holds the value that was current when the request was saved.
+// ConnectionRequestChoices holds the settings that an owner requests. Settings that the owner did not change hold the
+// values that they had when the request was saved.
 type ConnectionRequestChoices struct {
 	Issuer        string
 	ClientID      string
 	ClientSecret  seal.Sealed // sealed like Connection.ClientSecret; empty to keep the connection's secret
 	SecretExpires Time
 	ConnectionSettings
-	Domains    []string // domains that the connection is for; they must be verified
-	BreakGlass []string // folded email addresses; each must be within Domains or the organization's domains
+	Domains    []string // email domains that use the connection; they must be verified
+	BreakGlass []string // case-folded email addresses; each must be in a requested domain or one of the organization's domains
 	Phone      PhonePolicy
 
 	DirectorySync bool // also requests SCIM, which is approved when the request is first activated
@@ -34,11 +34,11 @@ type PhonePolicy struct {
 // 0.5, which always specified every setting.
 type UnchangedChoices uint32
 
-// tracksUnchanged is a bit that is set in all requests created after release 0.5. Older requests could not leave
-// settings unchanged.
+// tracksUnchanged is a bit that is set in all requests created after release 0.5. Older requests always specified every
+// setting.
 const tracksUnchanged UnchangedChoices = 1
 
-// choice compares and copies one setting that a request can leave unchanged.
+// choice holds the functions that compare and copy one setting of a connection request.
 type choice struct {
 	equal  func(a, b *ConnectionRequestChoices) bool
 	assign func(c, current *ConnectionRequestChoices)
@@ -77,8 +77,8 @@ func listChoice(field func(*ConnectionRequestChoices) *[]string) choice {
 }
 
 // sameClient reports whether a and b have the same identity provider, client and authentication settings. These fields
-// count as a single setting. This ensures that a secret is never sent to the wrong provider, and that trust in one
-// provider never carries over to another.
+// are treated as a single setting. Otherwise, a secret could be sent to the wrong provider, or trust in one provider
+// could carry over to another.
 func sameClient(a, b *ConnectionRequestChoices) bool {
 	return len(a.ClientSecret) == 0 && a.Issuer == b.Issuer && a.ClientID == b.ClientID && a.AuthMethod == b.AuthMethod &&
 		a.SharedRedirect == b.SharedRedirect && a.NamesIssuer == b.NamesIssuer
@@ -122,8 +122,8 @@ func (c *ConnectionRequestChoices) MarkUnchanged(current *ConnectionRequestChoic
 
 // MergeWith returns a copy of c in which the unchanged settings have their current values.
 //
-// In a request from release 0.5, an empty break-glass list or phone policy may have been unintended. Such empty values
-// are therefore treated as unchanged.
+// In a request from release 0.5, the owner may have left the break-glass list or phone policy empty by accident. Such
+// empty values are therefore treated as unchanged.
 func (c ConnectionRequestChoices) MergeWith(current *ConnectionRequestChoices) ConnectionRequestChoices {
 	if c.Kept == 0 {
 		if len(c.BreakGlass) == 0 {
@@ -151,14 +151,14 @@ func (c *ConnectionRequestChoices) ToConnection() *Connection {
 	}
 }
 
-// ValidateForLedger runs the subset of Validate that is deterministic. It does not parse URLs, because URL parsing
+// ValidateForLedger runs only the deterministic checks from Validate. It does not parse URLs, because URL parsing
 // differs between Go releases.
 func (c *ConnectionRequestChoices) ValidateForLedger() error {
 	return c.ToConnection().validateForLedger()
 }
 
-// ValidateBreakGlass validates the break-glass addresses against the domains of the request and of the organization. An
-// unchanged list is always accepted, even if its domains have since been lost or removed.
+// ValidateBreakGlass checks that each break-glass address is in a requested domain or in one of the organization's
+// domains. An unchanged list is always accepted, even if its domains have since been removed or are no longer verified.
 func (c *ConnectionRequestChoices) ValidateBreakGlass(organization *Organization) error {
 	if slices.Equal(c.BreakGlass, organization.BreakGlass) {
 		return nil

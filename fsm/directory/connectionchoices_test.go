@@ -65,8 +65,8 @@ func changeField(t *testing.T, c *directory.ConnectionRequestChoices, index []in
 	}
 }
 
-// A request from release 0.5 could not omit settings, so all of its values apply. Empty organization settings are the
-// exception, because they may have been unintended.
+// A request from release 0.5 could not omit settings, so all of its values apply. The exception is empty organization
+// settings, because the owner may have left them empty by accident.
 func TestConnectionRequestChoices_mergesLegacyRequest(t *testing.T) {
 	current := directory.ConnectionRequestChoices{
 		ConnectionSettings: directory.ConnectionSettings{Prompt: "login", JustInTime: true},

@@ -11,14 +11,14 @@ const (
 	ConnectionRequestDraft ConnectionRequestState = 0
 	// ConnectionRequestSubmitted means that the request is waiting for an operator's review.
 	ConnectionRequestSubmitted ConnectionRequestState = 1
-	// ConnectionRequestReturned means that the reviewer requested changes.
+	// ConnectionRequestReturned means that the reviewer sent the request back to its author for changes.
 	ConnectionRequestReturned ConnectionRequestState = 2
 	// ConnectionRequestApproved means that the request passed review and can be activated.
 	ConnectionRequestApproved ConnectionRequestState = 3
 	// ConnectionRequestActive means that the connection uses the request's settings. The request stays active until a
 	// newer request for the same connection is activated.
 	ConnectionRequestActive ConnectionRequestState = 4
-	// ConnectionRequestDisabled means that the request was active and its connection is now disabled.
+	// ConnectionRequestDisabled means that the request was activated, but its connection has since been disabled.
 	ConnectionRequestDisabled ConnectionRequestState = 5
 )
 
@@ -47,7 +47,7 @@ type ConnectionRequestStep string
 const (
 	StepSubmit   ConnectionRequestStep = "submit"   // submit the request for review
 	StepWithdraw ConnectionRequestStep = "withdraw" // turn the request back into a draft
-	StepReturn   ConnectionRequestStep = "return"   // request changes after a review
+	StepReturn   ConnectionRequestStep = "return"   // return the request to its author after a review
 	StepApprove  ConnectionRequestStep = "approve"  // allow the request to be activated
 	StepActivate ConnectionRequestStep = "activate" // apply an approved request
 	StepDisable  ConnectionRequestStep = "disable"  // disable the connection of an active request
@@ -75,12 +75,12 @@ var connectionRequestSteps = map[ConnectionRequestStep]struct {
 // Target returns the state of a request after the step.
 func (s ConnectionRequestStep) Target() ConnectionRequestState { return connectionRequestSteps[s].to }
 
-// AllowsStep reports whether step is possible for a request in state s.
+// AllowsStep reports whether a request in state s can take the given step.
 func (s ConnectionRequestState) AllowsStep(step ConnectionRequestStep) bool {
 	return slices.Contains(connectionRequestSteps[step].from, s)
 }
 
-// CanTransitionTo reports whether a request can go from state s to next in one step.
+// CanTransitionTo reports whether a request in state s can reach the given state in one step.
 func (s ConnectionRequestState) CanTransitionTo(next ConnectionRequestState) bool {
 	for step := range connectionRequestSteps { // any order: any matching step gives the same result
 		if step.Target() == next && s.AllowsStep(step) {

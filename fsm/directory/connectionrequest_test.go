@@ -98,7 +98,7 @@ func TestValidateBreakGlass(t *testing.T) {
 		"upper case":                  {[]string{"A@acme.example"}, directory.KindInvalid},
 		"twice":                       {[]string{"a@acme.example", "a@acme.example"}, directory.KindInvalid},
 		"not an email address":        {[]string{"acme.example"}, directory.KindInvalid},
-		"not ASCII":                   {[]string{"\u0430@acme.example"}, directory.KindInvalid}, // a Cyrillic a
+		"not ASCII":                   {[]string{"\u0430@acme.example"}, directory.KindInvalid}, // the Cyrillic letter that looks like "a"
 		"other domain":                {[]string{"a@other.example"}, directory.KindInvalid},
 		"parent domain":               {[]string{"a@acme.test"}, directory.KindInvalid},
 		"domain with the same suffix": {[]string{"a@notacme.example"}, directory.KindInvalid},

@@ -2,13 +2,14 @@ package directory
 
 import "fmt"
 
-// Credentials holds the passkeys, recovery codes and enrollment links of a local account. The root user, break-glass
-// accounts and invited users have such accounts, and can sign in without an identity provider. At each sign-in, the
-// current AccountKind of the email address determines the account's access. An empty record is equivalent to no record.
+// Credentials holds the passkeys, recovery codes and enrollment links of a local account. A local account can sign in
+// without an identity provider. The root user, break-glass accounts and invited users are all local accounts. The
+// account's access depends on the AccountKind that its email address has at the time of sign-in. An empty record is
+// equivalent to no record.
 type Credentials struct {
 	Organization OrganizationID
 	Email        string     // folded; unique within the organization
-	User         ResourceID // invited user who owns the credentials; if empty, whoever currently has Email owns them
+	User         ResourceID // invited user who owns the credentials; if empty, they belong to the current holder of the address
 	Handle       string     // random WebAuthn user handle, unique in the region
 	Passkeys     []Passkey
 	Recovery     []Hash // hashes of unused recovery codes
@@ -62,8 +63,8 @@ type Passkey struct {
 	LastUsed  Time // 0 if never used
 }
 
-// Limits on credentials. MaxCredentials applies per organization. Every address that was sent an enrollment link counts
-// toward it.
+// Limits on credentials. MaxCredentials applies per organization, and includes addresses that have only been sent an
+// enrollment link.
 const (
 	MaxCredentials       = 100_000
 	MaxPasskeys          = 10

@@ -2,8 +2,7 @@ package directory
 
 import "strings"
 
-// NotDeactivated marks a failed request to deactivate or delete an active user. It is used as a prefix of
-// SyncRow.Detail.
+// NotDeactivated is the prefix of SyncRow.Detail when a request to deactivate or delete an active user has failed.
 const NotDeactivated = "the user was not deactivated: "
 
 // FailedDeactivation reports whether the row records a failed request to deactivate or delete an active user.

@@ -7,7 +7,7 @@ const (
 )
 
 // DeletedUser is a deleted user that can still be restored. The user is invisible to SCIM, cannot sign in, and has no
-// sessions, links or memberships. Other users can take its names, but its ID and number stay reserved.
+// sessions, links or memberships. The deleted user's names can be reused, but the ID and number stay reserved.
 type DeletedUser struct {
 	Organization OrganizationID
 	User         *User
@@ -18,21 +18,21 @@ type DeletedUser struct {
 	Actor        string
 }
 
-// Expired reports whether the period for restoring the user has ended at now.
+// Expired reports whether it is too late to restore the user at the given time.
 func (d *DeletedUser) Expired(now Time) bool { return d.Expires != 0 && now >= d.Expires }
 
 // FormerGroup is a group that the identity provider deleted. If the provider later creates a group with the same
-// externalId, the new group replaces the old one. It inherits the old group's teams, mappings and restored memberships,
-// as well as the manual grants in the old group's team.
+// externalId, the new group replaces the old one. The new group inherits the teams, mappings and restored memberships.
+// It also inherits the manual grants in the old group's team.
 type FormerGroup struct {
 	Group     Group // without its SCIM document
 	Deleted   Time
-	Successor Number // group that replaced it; 0 if none has yet
+	Successor Number // the group that replaced this one; 0 if it has not been replaced
 	InUse     bool   // the group has restored memberships, so the record does not expire
 }
 
-// Expired reports whether the record has expired at now. After that, a new group can no longer replace the deleted
-// group.
+// Expired reports whether the record has expired as of the given time. Once it has, a new group can no longer replace
+// the deleted group.
 func (f *FormerGroup) Expired(now Time) bool { return !f.InUse && now >= f.Deleted+DeletedRetention }
 
 // MaxFormerGroups is the maximum number of deleted groups that are tracked per organization.
@@ -53,7 +53,7 @@ const FreezeTTL Time = 60_000_000
 // It contains no personal data, only numbers, hashes and settings.
 type Tombstone struct {
 	Organization OrganizationID
-	Arrived      Time // when the organization moved here; only the source cluster knows about earlier erasures
+	Arrived      Time // when the organization moved to this cluster; earlier erasures are known only to the source cluster
 	Discarded    Time // when a move to this cluster was abandoned
 	Deleted      Time
 
@@ -64,9 +64,9 @@ type Tombstone struct {
 	Credentials      []Hash
 
 	// The remaining fields were added in level 10.
-	Copy     string // name of the file with the organization's copy; empty if no copy was saved
+	Copy     string // name of the file that holds a copy of the organization; empty if no copy was saved
 	Frozen   uint64 // minimum seq of the copy
-	Detailed bool   // whether Safeguards is set and Credentials also covers connections, webhooks, domains and users
+	Detailed bool   // if true, Safeguards is set, and Credentials also covers connections, webhooks, domains and users
 	Safeguards
 	Original bool // the organization was not a test copy
 }

@@ -16,8 +16,8 @@ import (
 // unpacked JSON follows instead.
 type Document struct{ packed string }
 
-// Codes consist of control characters and of bytes that are invalid in UTF-8, because these never occur in packable
-// JSON. Fragments at the start of the list have one-byte codes. The rest have two-byte codes.
+// Codes use control characters and bytes that are invalid in UTF-8, because such bytes never occur in packable JSON.
+// Fragments at the start of the list have one-byte codes. The rest have two-byte codes.
 const (
 	lastControl = 0x1f
 	firstHigh   = 0xf5
@@ -99,7 +99,7 @@ func bytesBeforeCode(word uint64) int {
 	return bits.TrailingZeros64((control|high)&highs) / 8
 }
 
-// canPack reports whether text is free of bytes that are used as codes.
+// canPack reports whether text can be packed. It cannot be packed if it contains any byte that is reserved for codes.
 func canPack(text string) bool {
 	for len(text) >= 8 && bytesBeforeCode(binary.LittleEndian.Uint64([]byte(text[:8]))) == 8 {
 		text = text[8:]
@@ -237,8 +237,8 @@ func (d Document) Append(out []byte) []byte {
 	return out
 }
 
-// LookupString returns the value of a top-level string attribute without unpacking the document. If the value cannot be
-// determined without unpacking, the certain result is false.
+// LookupString returns the value of a top-level string attribute without unpacking the document. If that is not
+// possible, it returns certain == false.
 //
 // The document's attributes must be in the order that the SCIM service uses: all strings come before all objects,
 // except for the "name" object.
@@ -283,7 +283,8 @@ var codesByName = func() map[string][2]byte {
 	return table
 }()
 
-// mayOpenObject marks the bytes of a packed document that may start an object other than "name".
+// mayOpenObject reports, for each byte value in a packed document, whether the byte may start an object other than
+// "name".
 var mayOpenObject = func() (table [256]bool) {
 	for c, fragment := range fragmentByCode {
 		table[c] = strings.Contains(fragment, "{") && !strings.HasPrefix(fragment, `"name":`)

@@ -41,7 +41,7 @@ func TestDocument_fragmentsHaveUniqueCodes(t *testing.T) {
 	}
 }
 
-// A user's strings must share memory with the packed document, which must be much smaller than the JSON.
+// A user's strings must share memory with the packed document. The packed document must be much smaller than the JSON.
 func TestUser_SetDocumentSharesMemory(t *testing.T) {
 	u := &User{
 		ID: "2819c223", UserName: "BJensen@acme.example", UserNameKey: "bjensen@acme.example",

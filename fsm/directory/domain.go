@@ -1,8 +1,8 @@
 package directory
 
 // Domain is an organization's claim to an email domain. The claim is verified with a DNS TXT record, and the domain is
-// then listed in Organization.Domains. Sign-ins from a verified domain are routed to the organization. An identity with
-// an email address in the domain can be linked to a user by that address, but only once.
+// then listed in Organization.Domains. Sign-ins from a verified domain are routed to the organization. An identity can
+// be linked to a user by email address if the address is in a verified domain. Such a link is made only once.
 type Domain struct {
 	Organization OrganizationID
 	Name         string // lower case, ASCII form
@@ -34,8 +34,8 @@ func (s DomainState) String() string { return nameOf(s, []string{"pending", "ver
 const (
 	// DomainRecheckInterval is how often a verified domain is checked again.
 	DomainRecheckInterval = 7 * day
-	// A domain is lost when at least maxDomainMisses checks in a row have failed, and the failures have lasted for at
-	// least domainGracePeriod.
+	// A domain loses its verified status after at least maxDomainMisses consecutive failed checks. The failures must
+	// also span at least domainGracePeriod.
 	maxDomainMisses   = 3
 	domainGracePeriod = 7 * day
 	// domainRetryInterval is the delay before a failed check is repeated.

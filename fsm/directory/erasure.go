@@ -6,7 +6,7 @@ import (
 )
 
 // ErasedUser records that a person was erased, so that neither a backup nor an import can recreate the person. Each
-// record holds either the user ID or the hash of one identifier that an import could use.
+// record holds either the user ID or a hashed identifier. The hashes are used to recognize the person in an import.
 type ErasedUser struct {
 	User         ResourceID
 	At           Time
@@ -26,7 +26,7 @@ type FormerName struct {
 	Seq      uint64 // seq of the command that replaced the name
 }
 
-// MaxFormerNames limits the former names of one user. The oldest are dropped first.
+// MaxFormerNames is the maximum number of former names per user. The oldest are dropped first.
 const MaxFormerNames = 100
 
 // LowerASCII converts ASCII letters to lower case. Unlike Fold, it does not depend on the toolchain's Unicode tables,
@@ -49,8 +49,8 @@ func LowerASCII(text string) string {
 
 var unescaper = strings.NewReplacer(`\u0026`, "&", `\u003c`, "<", `\u003e`, ">", `\`, "")
 
-// SearchKey normalizes a value for comparison with values in logs. It ignores the case of ASCII letters and JSON
-// escaping.
+// SearchKey normalizes a value so that it can be compared with values in logs. The comparison ignores JSON escaping and
+// ASCII case.
 func SearchKey(text string) string {
 	if strings.Contains(text, `\`) {
 		text = unescaper.Replace(text)
@@ -63,7 +63,7 @@ func (r *SyncRow) SearchKeys() []string {
 	var keys []string
 	if r.Resource != "Group" {
 		keys = append(keys, SearchKey(string(r.ID)))
-		if !r.Changed { // Rows of successful writes are found by user ID, so they need no key for the name.
+		if !r.Changed { // Rows for successful writes are looked up by user ID, so the name needs no search key.
 			keys = append(keys, SearchKey(r.Name))
 		}
 	}
@@ -107,9 +107,9 @@ func (r *SyncRow) DropRequest() {
 	r.Ignored = nil
 }
 
-// DropMention removes the mention of an erased person from a row about another resource. The key argument is the search
-// key of the value to remove. Detail is kept unless it quotes that value, because owners still need to know why a
-// request failed.
+// DropMention removes a reference to an erased person from a row that is about a different resource. It takes the
+// search key of the value to remove. The Detail field is kept unless it quotes that value, because owners still need to
+// know why a request failed.
 func (r *SyncRow) DropMention(key string) {
 	r.DropRequest()
 	switch {
@@ -132,8 +132,8 @@ func (r *SyncRow) Anonymize() {
 	}
 }
 
-// WithoutValues returns a copy of the error without quoted values and email addresses. The copy's Detail uses the
-// wording that the ledger stores (see StoredDetail).
+// WithoutValues returns a copy of the error with all quoted values and email addresses removed. The copy's Detail uses
+// the wording that the ledger stores (see StoredDetail).
 func (e *Error) WithoutValues() *Error {
 	next, stored := *e, e.StoredDetail()
 	next.Detail = stored

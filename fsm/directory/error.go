@@ -35,11 +35,11 @@ const (
 	// KindUnavailable is a temporary failure, such as a missing leader, a lagging node or a full queue.
 	// Error.RetryAfter is the time to wait before retrying.
 	KindUnavailable
-	// KindExpired means that the command's deadline had passed when it reached the ledger, so it was not applied.
+	// KindExpired means that the command reached the ledger after its deadline and was not applied.
 	KindExpired
 	// KindReplayed means that a single-use value, such as a sign-in transaction, was already used.
 	KindReplayed
-	// KindGone means that the data existed but is no longer retained.
+	// KindGone means that the data once existed but is no longer retained.
 	KindGone
 	// KindMoved means that the organization has moved to another cluster.
 	KindMoved
@@ -54,8 +54,8 @@ var kindNames = [...]string{
 // String returns the kind's name for logs and metric labels.
 func (k Kind) String() string { return nameOf(k, kindNames[:]) }
 
-// Error is the error type that is passed between packages. Detail is written for the person who can fix the request,
-// and contains no secrets. Err is the underlying cause, which appears only in logs.
+// Error is the error type that is passed between packages. The Detail field tells the caller what is wrong with the
+// request, and contains no secrets. The Err field is the underlying cause, which appears only in logs.
 type Error struct {
 	Kind       Kind
 	Field      string        // the invalid attribute or parameter, if any
@@ -81,8 +81,8 @@ func Unavailable(retry time.Duration, cause error, format string, args ...any) *
 	return e
 }
 
-// Message returns Detail in translatable form. An argument is converted to a message.Field if it equals e.Field or the
-// last component of e.Field.
+// Message returns e.Detail in translatable form. Any format argument that names the invalid field is converted to a
+// message.Field. The argument can match either all of e.Field or its last component.
 func (e *Error) Message() message.Message {
 	if e.Format == "" {
 		return message.Text(e.Detail)
@@ -96,8 +96,8 @@ func (e *Error) Message() message.Message {
 	return m
 }
 
-// JoinErrors combines the validation errors of one request. It returns the first error, and stores the others in that
-// error's Also field. It returns nil if all errors are nil.
+// JoinErrors combines the validation errors for one request. It returns the first error, and stores the rest in that
+// error's Others field. It returns nil if all errors are nil.
 //
 // Only an *Error of kind KindInvalid or KindConflict can be combined. Any other error is returned on its own.
 func JoinErrors(errs ...error) error {

@@ -5,8 +5,8 @@ type EventKind uint8
 
 // The kinds of events.
 const (
-	// EventPlaceholder is not an event. It marks the position of a deleted organization's events, so that readers can
-	// resume from there.
+	// EventPlaceholder takes the place of a deleted organization's events, so that readers can still resume from their
+	// positions. It is not a real event.
 	EventPlaceholder   EventKind = 0
 	UserCreated        EventKind = 1
 	UserUpdated        EventKind = 2
@@ -34,7 +34,7 @@ const (
 	OrganizationDeleted EventKind = 23
 
 	ConnectionCreated EventKind = 24
-	ConnectionUpdated EventKind = 25 // enabled, disabled, or changed to another issuer
+	ConnectionUpdated EventKind = 25 // the connection was enabled, disabled or switched to another issuer
 	ConnectionDeleted EventKind = 26
 
 	OrganizationMoved EventKind = 27
@@ -84,8 +84,9 @@ func (k EventKind) OutlivesOrganization() bool {
 	return k == EventPlaceholder || k == OrganizationDeleted || k == OrganizationMoved
 }
 
-// EventPosition is the position of an event in the region's feed and in the organization's feed. Seq and Ordinal can
-// repeat after the region is restored from a backup. The At field distinguishes such events.
+// EventPosition is the position of an event. It is valid in both the region's feed and the organization's feed. After
+// the region is restored from a backup, new events can reuse a Seq and Ordinal. The At field distinguishes them from
+// the old events.
 type EventPosition struct {
 	Seq     uint64
 	Ordinal uint32
@@ -97,8 +98,8 @@ func (p EventPosition) Before(other EventPosition) bool {
 	return p.Seq < other.Seq || p.Seq == other.Seq && p.Ordinal < other.Ordinal
 }
 
-// EventRow is a row of the feed. It represents either a single event or the same event for each of many users. Rows are
-// immutable, so erasing a person replaces the affected rows.
+// EventRow is a row in the feed. It represents either a single event or a batch of identical events for many users.
+// Rows are immutable, so erasing a person replaces the affected rows.
 type EventRow struct {
 	EventPosition // position of the row's first event
 	Organization  OrganizationID
@@ -107,14 +108,18 @@ type EventRow struct {
 	Request       string     // ID of the request that caused the event, if known
 	Number        Number     // number of the affected user or group; 0 for other resources
 	ID            ResourceID // ID of the affected organization, user, group, team, session or connection
-	// Name depends on the event. It is the name of the organization, group or team, the user ID for SessionEnded, the
-	// issuer of a connection, or the new URL after a move.
+	// Name has a different meaning for each kind of event:
+	//
+	//   - for an organization, group or team, its name
+	//   - for SessionEnded, the user ID
+	//   - for a connection, its issuer
+	//   - for a move, the new URL
 	Name      string
 	User      *User    // the user at the time of the event; nil if the row is not about a user or the user was erased
 	Phone     *Phone   // the user's own phone record, if any
-	Role      RoleID   // role of the users in the organization or team
-	Roles     []RoleID // custom roles of the users
-	People    []Number // users in ascending order, with one event for each
+	Role      RoleID   // role that the affected users have in the organization or team
+	Roles     []RoleID // custom roles that the affected users have
+	People    []Number // affected users in ascending order; each user counts as one event
 	Suspended bool     // the organization is suspended or the connection is disabled
 	Reference string   // reference ID of the user, team or organization at the time of the event
 }
@@ -146,12 +151,12 @@ func (r *EventRow) Size() int {
 	return size
 }
 
-// Default retention period of events, and default size of an organization's feed in MiB.
+// Default limits on an organization's feed: the retention period, and the size in MiB.
 const (
 	defaultEventDays      = 30
 	defaultEventMegabytes = 8
 )
 
-// MaxFullFeeds limits the total size of a cluster's events. The limit is MaxFullFeeds times the size limit of one
-// organization's feed.
+// MaxFullFeeds limits the total size of all events in a cluster. It is expressed as a multiple of the per-organization
+// size limit.
 const MaxFullFeeds = 128

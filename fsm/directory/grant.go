@@ -14,13 +14,13 @@ type Grant struct {
 	Role     RoleID
 	Expires  Time // 0 means never
 
-	Converted bool // replaces group-based access that the user lost or that ended on detaching the user from the IdP
+	Converted bool // the grant replaces group-based access that was lost, or that ended when the user was detached from the IdP
 	Created   Time
 	Actor     string // who created the grant
-	Loss      uint64 // seq of the loss that the grant was restored from, if any
+	Loss      uint64 // if the grant restores lost access, the seq of that loss
 }
 
-// Expired reports whether the grant has expired at now.
+// Expired reports whether the grant has expired as of the given time.
 func (g *Grant) Expired(now Time) bool { return g.Expires != 0 && now >= g.Expires }
 
 // Validate checks that the role and the Override flag are valid for the grant's scope. The scope is either a team or
@@ -47,8 +47,8 @@ const (
 // team, a user has at most one membership and one override. In the organization, a user has at most one ranked role,
 // and can hold each custom role only once.
 //
-// A converted grant never replaces a regular grant, so regular grants remain when the user's groups apply again. A
-// Grant with only User set sorts first among that user's grants.
+// A converted grant never replaces a regular grant. A user therefore keeps all regular grants when group-based access
+// resumes. A Grant with only its User field set sorts first among that user's grants.
 func CompareGrants(a, b *Grant) int {
 	switch {
 	case a.User != b.User:

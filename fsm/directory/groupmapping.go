@@ -55,7 +55,7 @@ func (r *Rules) WithConverted() *Rules {
 	return &all
 }
 
-// GroupsApplyTo reports whether the identity provider's groups give the user access.
+// GroupsApplyTo reports whether the user can get access through the identity provider's groups.
 func (r *Rules) GroupsApplyTo(user *User) bool { return user.Source == SourceSCIM || r.converted }
 
 // Settings returns the settings that r was compiled from.
@@ -100,7 +100,7 @@ func (r *Rules) TargetsOf(group *Group) (targets struct {
 // MappingsTo returns the mappings that target the team in Manual mode.
 func (r *Rules) MappingsTo(team TeamID) []GroupTeam { return r.byTeam[team] }
 
-// DefaultRole returns the minimum role of every user in the organization.
+// DefaultRole returns the minimum role that every user in the organization has.
 func (r *Rules) DefaultRole() RoleID { return r.settings.ActiveRules().defaultRole() }
 
 func (r *Rules) teamRole() RoleID { return r.settings.ActiveRules().teamRole() }

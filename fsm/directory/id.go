@@ -16,8 +16,8 @@ type (
 	SCIMClientID string
 	// ConnectionID identifies an organization's connection to its identity provider.
 	ConnectionID string
-	// SessionID identifies a session in lists, in the audit log, and in the sid claim for applications. It is not the
-	// session token.
+	// SessionID identifies a session. It appears in lists, in the audit log and in the sid claim that applications
+	// receive. It is not the session token.
 	SessionID string
 	// ConnectionRequestID identifies an owner's request to connect an identity provider.
 	ConnectionRequestID string
@@ -44,8 +44,8 @@ func (t Time) UTCOrNil() *time.Time {
 	return &at
 }
 
-// Hash is the SHA-256 hash of a secret that the product issued, such as a token, a session cookie or a sign-in
-// transaction ID.
+// Hash is the SHA-256 hash of a secret issued by Domicile, such as a token, a session cookie or a sign-in transaction
+// ID.
 type Hash [32]byte
 
 // Number is the ledger's compact identifier for a user or group within its organization. Users and groups share one

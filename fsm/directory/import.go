@@ -13,18 +13,18 @@ type Imported struct {
 	// SCIMID is the ID that the identity provider uses for the resource. If it is empty, the provider uses the ID
 	// field.
 	//
-	// The two fields are separate because the ID field must be unique in the region. In the previous service, a user
-	// may have had the same ID as a group, or as a user of another organization.
+	// A separate field is needed because the ID field must be unique in the region. The previous service may have
+	// reused an ID, either for a user and a group, or for users in different organizations.
 	SCIMID string
 	// AwaitsProvisioning means that the user is waiting to be taken over by the identity provider. That happens when
 	// the provider creates a user with the same email address.
 	AwaitsProvisioning bool
-	// UnverifiedEmail is the user's email address if the previous service had not verified it. The field is cleared
-	// when the address is verified.
+	// UnverifiedEmail holds the user's email address if it was unverified in the previous service. The field is cleared
+	// once the address is verified.
 	UnverifiedEmail string
 }
 
-// SCIMPath is the SCIM base path that an organization's identity provider used with the previous service.
+// SCIMPath is the base path of the previous SCIM service, as configured in the organization's identity provider.
 type SCIMPath struct{ Path string }
 
 const (
@@ -43,7 +43,7 @@ func ValidateSCIMID(id string) error {
 	return nil
 }
 
-// reservedPathRoots lists the first segments of the service's own URL paths.
+// reservedPathRoots lists the top-level URL path segments that the server itself uses.
 var reservedPathRoots = []string{
 	".well-known", "account", "api", "auth", "backchannel-logout", "console", "enter", "frontchannel-logout",
 	"language", "login", "logout",

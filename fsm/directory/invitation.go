@@ -10,12 +10,12 @@ type Invitation struct {
 	Actor        string
 }
 
-// Expired reports whether the invitation has expired at now.
+// Expired reports whether the invitation has expired as of the given time.
 func (i *Invitation) Expired(now Time) bool { return i.Expires != 0 && now >= i.Expires }
 
 // InvitationResendInterval is the minimum time between two emails for the same invitation.
 const InvitationResendInterval = Time(60_000_000)
 
-// ReinviteConfirmationPeriod starts when the identity provider deactivates or deletes a user. During this period, an
-// owner must confirm any new invitation for that user.
+// ReinviteConfirmationPeriod is how long new invitations for a user require an owner's confirmation. The period starts
+// when the identity provider deactivates or deletes that user.
 const ReinviteConfirmationPeriod = 30 * day

@@ -8,12 +8,12 @@ import (
 	"domicile/internal/idp"
 )
 
-// Hosts of Microsoft Entra ID. Version 1.0 issuers have their own host. Authorities and endpoints use the same host in
-// all versions.
+// Host names for Microsoft Entra ID. Version 1.0 issuers have a separate host. Authorities and endpoints use the same
+// host in all versions.
 const (
 	entraHost   = "login.microsoftonline.com"
 	entraV1Host = "sts.windows.net"
-	// entraConsumers is the tenant of all personal Microsoft accounts.
+	// entraConsumers is the ID of the tenant that contains all personal Microsoft accounts.
 	entraConsumers = "9188040d-6c67-4c5b-b112-36a304b66dad"
 )
 
@@ -39,13 +39,13 @@ func CheckAuthority(authority string) error {
 	return nil
 }
 
-// ResolveIssuer compares the authority that an owner entered with the issuer in the discovery document. It returns the
-// issuer if they are equal, ignoring a trailing slash. For Entra ID, two more differences are allowed:
+// ResolveIssuer checks the issuer in a discovery document against the authority URL that an owner entered. It returns
+// the issuer if the two are equal, ignoring a trailing slash. For Entra ID, two more differences are allowed:
 //
 //   - A version 1.0 issuer uses a different host.
 //   - The authority can name the tenant by its domain, while the issuer uses the tenant ID.
 //
-// The error has kind KindInvalid and field "issuer".
+// Any error has kind KindInvalid and field "issuer".
 func ResolveIssuer(authority, issuer string) (string, error) {
 	if err := CheckAuthority(authority); err != nil {
 		return "", err
@@ -63,7 +63,7 @@ func ResolveIssuer(authority, issuer string) (string, error) {
 
 const maxIssuerInError = 200
 
-// isEntraAlias reports whether issuer is the alternative URL that Entra ID reports for authority.
+// isEntraAlias reports whether the issuer is Entra ID's alternative URL for the given authority.
 func isEntraAlias(authority, issuer string) bool {
 	authorityURL, err := url.Parse(authority)
 	if err != nil || authorityURL.Scheme != "https" || authorityURL.Host != entraHost {
@@ -92,7 +92,7 @@ func entraTenant(u *url.URL) (tenant, rest string) {
 	return strings.ToLower(tenant), rest
 }
 
-// isGUID reports whether s has the form of a UUID in lower case.
+// isGUID reports whether s is a lowercase UUID.
 func isGUID(s string) bool {
 	if len(s) != 36 {
 		return false

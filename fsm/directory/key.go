@@ -27,7 +27,7 @@ const (
 	maxReturnURL        = 2048
 )
 
-// Prefixes of the actor strings for keys and users. The prefix is followed by the ID.
+// Actor string prefixes for keys and users. In an actor string, the prefix is followed by the ID.
 const (
 	ActorKeyPrefix  = "key:"
 	ActorUserPrefix = "user:"
@@ -44,7 +44,7 @@ type Key struct {
 	Actor    string // actor who created the key
 	Created  Time
 	Opened   Time   // for links, when the link was first opened; 0 if not yet
-	LastUsed Time   // 0 if never used; may lag, because uses are recorded in batches
+	LastUsed Time   // 0 if never used; may be out of date, because it is updated in batches
 	LastIP   string // IP address of the last use
 }
 
@@ -52,18 +52,20 @@ type Key struct {
 type KeyFields struct {
 	Name string
 	Hint string // last four characters of the key, to help users identify it
-	// permissions; may be empty only for a console link, which then has its creator's permissions
+	// Rights lists the key's permissions. Only a console link can have an empty list, which gives the link its
+	// creator's permissions.
 	Rights        []string
 	Organizations []OrganizationID // organizations that a region-level key is restricted to; empty means all
 	ReturnURL     string           // where a setup link redirects when setup is complete; optional
 	Expires       Time
 	Attributes    []string // user attributes that the key can read
 
-	// Creators is the chain of actors that created the key, because one key can create another. The chain starts with a
-	// user or the operator, and ends with the key's direct creator. It is empty below level 10.
+	// Creators lists the actors that directly or indirectly created the key. There can be several, because one key can
+	// create another. The list starts with a user or the operator, and ends with the key's direct creator. It is empty
+	// below level 10.
 	Creators []string
-	// SeparateOwners is false for keys that were created below level 10. For those keys, people:write implies
-	// owners:write.
+	// SeparateOwners means that the key must be granted owners:write explicitly. It is false for keys that were created
+	// below level 10, where people:write implies owners:write.
 	SeparateOwners bool
 }
 
@@ -75,10 +77,10 @@ func (k *Key) EffectivePermissions() []string {
 	return append(slices.Clip(k.Rights), "owners:write")
 }
 
-// Expired reports whether the key has expired at now.
+// Expired reports whether the key has expired as of the given time.
 func (k *Key) Expired(now Time) bool { return now >= k.Expires }
 
-// Validate validates a new key. The now argument is the time of its creation.
+// Validate validates a key that is being created at the given time.
 func (k *Key) Validate(now Time) error {
 	switch {
 	case k.Kind > KeyConsoleLink:

@@ -1,7 +1,7 @@
 package directory
 
-// KnownNode is a current or former node of the region, identified by the name in its certificate. After an operator
-// removes a node, no node can join under that name until an operator allows it again.
+// KnownNode is a current or former node of the region, identified by the name in its certificate. When an operator
+// removes a node, its name is banned until an operator lifts the ban.
 type KnownNode struct {
 	Name    string
 	Joined  Time
@@ -9,8 +9,8 @@ type KnownNode struct {
 	Actor   string // who removed it
 }
 
-// MaxKnownNodes is the maximum number of node names that a region tracks. If the limit is exceeded, the node with the
-// oldest removal time is dropped, because its certificate has probably expired.
+// MaxKnownNodes is the maximum number of node names that a region tracks. If the limit is exceeded, the record of the
+// earliest removed node is dropped, because that node's certificate has probably expired.
 const MaxKnownNodes = 10_000
 
 // MaxNodeName is the maximum length of a node name in bytes. Certificates have the same limit.

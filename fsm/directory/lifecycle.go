@@ -8,22 +8,22 @@ import (
 // MaxConvert is the maximum number of users that one command can convert.
 const MaxConvert = 3000
 
-// Rename describes the change of one user's name to their email address.
+// Rename describes a planned change that replaces a user name with the user's email address.
 type Rename struct {
 	User *User
 	To   string // folded email address, which becomes UserName and UserNameKey
 }
 
-// RenameCollision describes why a user cannot be renamed to Address. The With field is the other user who already has
-// that user name or is about to get it.
+// RenameCollision describes a user who cannot be renamed because the new name (Address) is taken. The With field is the
+// other user, who already has that name or is about to get it.
 type RenameCollision struct {
 	Address string
 	User    *User
 	With    *User
 }
 
-// RenameTarget returns the email address that would become the user's new user name. It returns false for the root
-// user, for a user without an address, and if the user name is already the primary address.
+// RenameTarget returns the email address that would become the user's new user name. It returns false if the user is
+// the root user, has no address, or already uses the primary address as the user name.
 func (u *User) RenameTarget() (string, bool) {
 	to := u.Email()
 	return to, to != "" && to != u.UserNameKey && u.Source != SourceRoot
@@ -78,7 +78,7 @@ func WithEmail(attributes, address string) string {
 	return attributes
 }
 
-// arrayEnd returns the position after the JSON array that starts at i.
+// arrayEnd returns the position just past the JSON array that starts at index i.
 func arrayEnd(s string, i int) int {
 	for depth := 0; i < len(s); i++ {
 		switch s[i] {
@@ -109,8 +109,8 @@ func findTopLevelString(s, member string) (from, to int, ok bool) {
 	return 0, 0, false
 }
 
-// topLevelStrings returns an iterator over the top-level strings of a JSON object, both names and values, with their
-// end positions.
+// topLevelStrings iterates over the top-level strings in a JSON object, including both names and values. It yields each
+// string with its end position.
 func topLevelStrings(s string) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		depth := 0
@@ -133,7 +133,7 @@ func topLevelStrings(s string) iter.Seq2[string, int] {
 	}
 }
 
-// stringEnd returns the position after the JSON string that begins at start.
+// stringEnd returns the position just past the JSON string at the given start index.
 func stringEnd(s string, start int) int {
 	for i := start + 1; i < len(s); i++ {
 		switch s[i] {

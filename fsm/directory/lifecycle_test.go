@@ -113,7 +113,7 @@ func TestSyncMethod_namesRoundTrip(t *testing.T) {
 	}
 }
 
-// Truncate must bring an oversized row within all limits, and must not change a row that is already within them.
+// Truncate must shrink an oversized row to fit all limits. It must not change a row that already fits.
 func TestSyncRow_Truncate(t *testing.T) {
 	long := strings.Repeat("é", 5000)
 	list := make([]string, 99)

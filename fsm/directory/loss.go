@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Loss is a series of access revocations that the identity provider or a single actor performed in quick succession.
-// The details are stored separately. A LossFact records which user lost what, and a LossStep records the cause.
+// Loss is a burst of access revocations by the identity provider or by a single actor. The details are stored
+// separately. A LossFact records which user lost what, and a LossStep records the cause.
 type Loss struct {
 	Seq   uint64 // seq of the first command
 	Begun Time
@@ -23,7 +23,7 @@ type Loss struct {
 	Regranted  int    // number of teams and roles that were restored as grants
 	RestoredBy string // actor of the most recent restore
 
-	Steps uint32 // number of steps; steps were not recorded before level 6
+	Steps uint32 // number of steps; not recorded before level 6
 }
 
 // LossFact records one thing that a user lost: a group membership, a team, a role, or the account itself.
@@ -33,8 +33,8 @@ type LossFact struct {
 	Step  uint32 // number of the LossStep; 0 if it was not recorded
 }
 
-// Special values of LossFact.Group for losses other than group memberships. Real group numbers lie between these
-// values.
+// Special values of LossFact.Group, used when something other than a group membership was lost. Real group numbers lie
+// between these values.
 const (
 	LostActiveStatus Number = 0         // the user was deactivated
 	LostAccess       Number = 1<<32 - 2 // the user lost the team or role that the LossStep names
@@ -70,8 +70,8 @@ type LossStep struct {
 	Role     RoleID
 }
 
-// IsCoveredBy reports whether the given access includes the team or role that the step revoked, at the same or a higher
-// rank.
+// IsCoveredBy reports whether the given access makes up for the step. That is the case if it includes the revoked team
+// or role, at the same or a higher rank.
 func (s *LossStep) IsCoveredBy(a Access) bool {
 	if s.Team == "" {
 		return slices.Contains(a.Roles, s.Role) || s.Role.Rank() > 0 && a.Role.Rank() >= s.Role.Rank()
@@ -81,15 +81,15 @@ func (s *LossStep) IsCoveredBy(a Access) bool {
 	})
 }
 
-// LossSelector selects facts of a loss. The zero value selects all facts.
+// LossSelector is a filter for the LossFact records of a loss. The zero value matches all records.
 type LossSelector struct {
 	Groups []Number // groups through which access was lost; empty means any
 	From   Time
 	Until  Time // 0 means no upper limit
 }
 
-// Matches reports whether p selects the fact. If the fact has no recorded step, the loss's start time is compared with
-// From and Until.
+// Matches reports whether the selector matches the fact. If the fact has no recorded step, the time filter is applied
+// to the start time of the loss.
 func (s *LossSelector) Matches(loss *Loss, fact LossFact, step *LossStep) bool {
 	at, group := loss.Begun, fact.Group
 	if step != nil {
@@ -131,7 +131,7 @@ var LossFormats = [...]string{
 	LossTeamDeleted:      "the team was deleted",
 }
 
-// Describe returns the entry of LossFormats for the step's cause, and its arguments.
+// Describe returns a format string and arguments that describe the step's cause. The format comes from LossFormats.
 func (s *LossStep) Describe() (format string, args []any) {
 	cause := s.Cause
 	if int(cause) >= len(LossFormats) {
@@ -152,7 +152,7 @@ func (s *LossStep) Describe() (format string, args []any) {
 const (
 	minute = day / (24 * 60)
 
-	lossIdleTimeout = 10 * minute // a loss ends after this long without revocations
+	lossIdleTimeout = 10 * minute // a loss ends if no access is revoked for this long
 	maxLossDuration = 60 * minute // measured from the first command of the loss
 
 	LossRetention  = 30 * day
@@ -163,24 +163,25 @@ const (
 	MaxGuardWindow = day
 )
 
-// IsContinuedBy reports whether a revocation belongs to this loss, given its time and actor. All tokens and clients of
-// the identity provider count as one actor. Every other actor has separate losses.
+// IsContinuedBy reports whether a revocation with the given time and actor belongs to this loss. All of the identity
+// provider's tokens and clients count as one actor. Revocations by different actors never share a loss.
 func (l *Loss) IsContinuedBy(now Time, actor string) bool {
 	return now < l.Last+lossIdleTimeout && now < l.Begun+maxLossDuration &&
 		(l.Actor == actor || IsProviderActor(l.Actor) && IsProviderActor(actor))
 }
 
-// IsClosed reports whether the loss has reached its maximum duration at now. No more revocations can be added to a
-// closed loss.
+// IsClosed reports whether the loss has reached its maximum duration by the given time. No more revocations can be
+// added to a closed loss.
 func (l *Loss) IsClosed(now Time) bool { return now >= l.Begun+maxLossDuration }
 
-// Expired reports whether the period for restoring the loss has ended at now. Access that was already restored is not
-// affected.
+// Expired reports whether it is too late to restore the lost access at the given time. Expiry does not affect access
+// that was already restored.
 func (l *Loss) Expired(now Time) bool { return now >= l.Begun+LossRetention }
 
-// Guard is the threshold for notifying the owner and the operator of a mass revocation. The number of users who lose
-// access within Window must exceed two limits. People is an absolute limit, and Percent is relative to the number of
-// users that the identity provider manages. Fields that are zero use the values of DefaultGuard.
+// Guard holds the thresholds for detecting a mass revocation. The owner and the operator are notified if the number of
+// users who lose access within Window exceeds both thresholds. The People field is an absolute number. The Percent
+// field is relative to the number of users that the identity provider manages. Zero fields default to the values in
+// DefaultGuard.
 type Guard struct {
 	People  int
 	Percent int // 100 disables notifications

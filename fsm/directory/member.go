@@ -9,8 +9,9 @@ type Member struct {
 	Address string `json:"address"` // host:port
 	Voter   bool   `json:"voter"`
 	Leader  bool   `json:"leader"`
-	Self    bool   `json:"self"` // this is the node that handled the request
-	// MemberUp or MemberDown, as seen by the node that handled the request; empty if not checked
+	Self    bool   `json:"self"` // whether this node handled the request
+	// State is MemberUp or MemberDown, as seen by the node that handled the request. It is empty if the node was not
+	// checked.
 	State  string `json:"state,omitempty"`
 	Issuer string `json:"issuer,omitempty"` // ID of the CA that signed the node's certificate; empty if unknown
 	Health
@@ -35,11 +36,11 @@ type Divergence string
 // Values of Divergence.
 const (
 	DivergenceNone Divergence = ""
-	// DivergenceExcluded means that the node's data differs from that of a majority of the voters. The node serves no
+	// DivergenceExcluded means that a majority of the voters have different data than this node. The node serves no
 	// requests.
 	DivergenceExcluded   Divergence = "excluded"
-	DivergenceDisputed   Divergence = "disputed"   // running checksums differ and no majority agrees; writes are stopped
-	DivergenceMismatched Divergence = "mismatched" // full states differ and no majority agrees; the region keeps serving
+	DivergenceDisputed   Divergence = "disputed"   // running checksums differ, with no majority; writes are stopped
+	DivergenceMismatched Divergence = "mismatched" // full states differ, with no majority; the region keeps serving requests
 )
 
 // The states of a Member.

@@ -25,9 +25,10 @@ const (
 	MessageCredentials MessageKind = 7
 	// MessageSetup sends the first enrollment link for a local account. Subject is the email address.
 	MessageSetup MessageKind = 8
-	// MessageConnection reports a change to a connection. Either the operator created, changed or deleted the
-	// connection without a request, or the identity provider changed its signing algorithm. Subject is the connection
-	// ID. Detail is "deleted", DetailAlgorithmChanged, DetailAlgorithmOffered or a description of the change.
+	// MessageConnection reports a change to a connection. It is sent when the operator creates, changes or deletes the
+	// connection directly, without a connection request. It is also sent when the identity provider changes its signing
+	// algorithm. Subject is the connection ID. Detail is "deleted", DetailAlgorithmChanged, DetailAlgorithmOffered or a
+	// description of the change.
 	MessageConnection MessageKind = 9
 	// MessageRootEmailChanged reports that the root user's email address changed, and explains how to revert the
 	// change. It is sent to the previous address. Subject is the previous address, and Detail is the new one. The
@@ -44,8 +45,8 @@ const (
 	// MessageUserEmailChanged reports that a user's email address changed. It is sent to the previous address, which is
 	// in Subject.
 	MessageUserEmailChanged MessageKind = 14
-	// MessageWebhook reports that deliveries of an event keep failing. If Detail is DetailGone, it reports that the
-	// receiver wants no more events. Subject is the webhook ID.
+	// MessageWebhook reports that a webhook keeps failing to deliver an event. If Detail is DetailGone, the message
+	// instead reports that the receiver wants no more events. Subject is the webhook ID.
 	MessageWebhook MessageKind = 15
 	// MessageSuspended reports that the operator suspended an organization. If Detail is DetailResumed, it reports that
 	// the suspension was lifted.
@@ -55,24 +56,23 @@ const (
 	MessageMove MessageKind = 17
 )
 
-// Values of Detail for a MessageConnection about the identity provider's signing algorithm.
+// Detail values that a MessageConnection uses to report a change in the identity provider's signing algorithm.
 const (
 	DetailAlgorithmChanged = "algorithm_moved" // the IdP no longer advertises the previous algorithm; sign-ins continue
 	// the IdP advertises both algorithms; tokens signed with the new one are rejected
 	DetailAlgorithmOffered = "algorithm_offered"
 )
 
-// DetailReturned is the Detail of a MessageDirectorySync if the operator did not approve the request.
+// DetailReturned is used in a MessageDirectorySync when the operator did not approve the request.
 const DetailReturned = "returned"
 
-// DetailArrived is the Detail of a MessageMove if the organization has arrived. The destination cluster sends this
-// message.
+// DetailArrived is used in a MessageMove when the organization has arrived. The destination cluster sends this message.
 const DetailArrived = "arrived"
 
-// DetailGone is the Detail of a MessageWebhook if the receiver responded with 410 Gone.
+// DetailGone is used in a MessageWebhook when the receiver responded with 410 Gone.
 const DetailGone = "gone"
 
-// DetailResumed is the Detail of a MessageSuspended if the suspension was lifted.
+// DetailResumed is used in a MessageSuspended when the suspension was lifted.
 const DetailResumed = "resumed"
 
 // Message is an outbox message, which is an email or a call to an application. The leader delivers it at least once and

@@ -9,7 +9,7 @@ import (
 type Cluster struct {
 	Region Region
 	ID     string
-	Key    string // public key that archives and receipts are encrypted with
+	Key    string // public key for encrypting archives and receipts
 }
 
 // MoveState is the state of a move. The values are stored and must not be renumbered.
@@ -36,12 +36,12 @@ func (s MoveState) String() string { return nameOf(s, moveNames[:]) }
 type Move struct {
 	Organization OrganizationID
 	State        MoveState
-	Other        Cluster // the destination cluster, or the source cluster after arrival
+	Other        Cluster // the destination cluster; for MoveArrived, the source cluster
 	Frozen       uint64  // seq at which the source cluster stopped writes; links the final archive to its receipt
 	Modified     Time
 	Version      uint64
 
-	// The identifiers by which an organization can still be looked up after it has left.
+	// These identifiers are kept so that the organization can still be looked up after it has left.
 	Slug        string
 	NewSlug     string
 	Domains     []string
@@ -49,7 +49,7 @@ type Move struct {
 	ReferenceID string
 }
 
-// ForwardingTTL is how long a cluster keeps the forwarding address of an organization that has left.
+// ForwardingTTL is how long a cluster keeps an organization's forwarding address after the organization has left.
 const ForwardingTTL = 400 * day
 
 // CheckWritable returns an error if the move prevents writes to the organization.
@@ -79,7 +79,7 @@ func (m *Move) Event() *EventRow {
 	}
 }
 
-// PartID identifies a part of an archive by the hash of its content.
+// PartID identifies a part of an archive. It is a hash of the part's content.
 type PartID [16]byte
 
 // PartIDOf returns the ID of the part with the given content.

@@ -36,7 +36,8 @@ func (a *Application) validateAppRedirect(field, uri string) error {
 	return nil
 }
 
-// loopbackURIPattern splits a loopback redirect URI (RFC 8252 §7.3) into the scheme and host, the port, and the rest.
+// loopbackURIPattern matches a loopback redirect URI (RFC 8252 §7.3). Its three groups capture the scheme and host, the
+// port, and the remainder.
 var loopbackURIPattern = regexp.MustCompile(`^(http://(?:127\.0\.0\.1|\[::1\]))(?::([1-9][0-9]*))?([/?].*)?$`)
 
 // IsRegisteredURI reports whether uri exactly matches one of the registered URIs (RFC 9700 §2.1). The only exception is

@@ -29,7 +29,7 @@ type Organization struct {
 	ID OrganizationID
 	OrganizationFields
 	RootMoves []RootEmailChange
-	SCIMSince Time   // when the SCIM state last changed; 0 if that was before this field was added
+	SCIMSince Time   // when the SCIM state last changed; 0 if the change predates this field
 	SCIMNote  string // the operator's note on the last change of the SCIM state
 
 	Created  Time
@@ -48,22 +48,23 @@ type OrganizationFields struct {
 
 	SCIM       ProvisioningState `audit:"scim"`
 	SCIMPaused bool              `audit:"scim_paused"` // the IdP is told to retry later; provisioned data is not affected
-	// name of the SCIM connection in the audit and sync logs; empty for the default
+	// Principal is the name under which the SCIM connection appears in the audit and sync logs. If it is empty,
+	// DefaultPrincipal is used.
 	Principal    string       `audit:"scim_principal"`
 	DeletePolicy DeletePolicy `audit:"delete_policy"` // what happens when the IdP deletes a user
 	SingleToken  bool         `audit:"single_token"`  // creating a bearer token immediately revokes all others
 	Plan         string       `audit:"plan"`          // see Settings.Allows; empty for the region's default plan
 
-	// Suspended means that only owners can sign in, and they can use only the console. SCIM keeps running, so that
-	// users who leave during the suspension do not regain access when it is lifted.
+	// Suspended means that only owners can sign in, and they can use only the console. SCIM keeps running. Otherwise,
+	// users who left during the suspension would regain access when the suspension is lifted.
 	Suspended bool `audit:"suspended"`
 
 	SignIn     SignInPolicy `audit:"sign_in"`
-	BreakGlass []string     `audit:"break_glass"` // folded addresses that can sign in if the IdP fails; see ValidateBreakGlass
+	BreakGlass []string     `audit:"break_glass"` // case-folded addresses that can sign in if the IdP is down; see ValidateBreakGlass
 	Phone      PhonePolicy  `audit:"phone"`
 
-	ReferenceID string   `audit:"reference_id"`        // optional ID in the SaaS's own database, unique in the region
-	Withheld    []string `audit:"withheld_attributes"` // user attributes that no application, API key or webhook receives
+	ReferenceID string   `audit:"reference_id"`        // optional ID in the SaaS product's own database; unique in the region
+	Withheld    []string `audit:"withheld_attributes"` // user attributes that are hidden from all applications, API keys and webhooks
 }
 
 // RootEmailChange records that the root user changed their own email address. Within RootEmailRevertPeriod, the holder
@@ -81,7 +82,7 @@ const (
 	MaxRootEmailChanges = 3
 )
 
-// RevertibleRootEmailChanges returns the root email changes that can still be reverted at now, oldest first.
+// RevertibleRootEmailChanges returns the root email changes that can still be reverted at the given time, oldest first.
 func (o *Organization) RevertibleRootEmailChanges(now Time) []RootEmailChange {
 	return slices.DeleteFunc(slices.Clone(o.RootMoves), func(m RootEmailChange) bool {
 		return now >= m.At+RootEmailRevertPeriod
@@ -92,7 +93,8 @@ func (o *Organization) RevertibleRootEmailChanges(now Time) []RootEmailChange {
 type SignInPolicy struct {
 	SessionLifetime Time `audit:"session_lifetime"` // absolute lifetime; 0 means DefaultSessionLifetime
 	SessionIdle     Time `audit:"session_idle"`     // idle timeout; 0 means none
-	// invited users with an address in the organization's domains must use the IdP
+	// RequireSSO forces invited users to sign in through the IdP if their address is in one of the organization's
+	// domains.
 	RequireSSO bool `audit:"require_sso"`
 }
 
@@ -159,7 +161,7 @@ func (o *Organization) Validate() error {
 	return o.validateProvisioning()
 }
 
-// DefaultPrincipal is the name of the SCIM connection if Principal is empty.
+// DefaultPrincipal is the default name of the SCIM connection. It is used if Organization.Principal is empty.
 const DefaultPrincipal = "SCIM provisioning"
 
 // PrincipalName returns the name of the organization's SCIM connection, for use in lists and logs.
@@ -172,8 +174,7 @@ func (o *Organization) IsEmailVerified(u *User) bool {
 	return !u.EmailUnverified && slices.Contains(o.Domains, domain)
 }
 
-// AccountKind returns the kind of account that a folded email address has in the organization. It does not detect
-// invited users.
+// AccountKind returns the kind of account for a case-folded email address. It does not detect invited users.
 func (o *Organization) AccountKind(address string) AccountKind {
 	switch {
 	case address == "":

@@ -14,8 +14,8 @@ type Phone struct {
 	Confirmed []string // numbers that were confirmed with a code, oldest first
 }
 
-// maxConfirmedPhones is the maximum length of Phone.Confirmed. It allows for the identity provider's number and the
-// user's own number.
+// maxConfirmedPhones is the maximum length of Phone.Confirmed. It leaves room for both the identity provider's number
+// and the user's own number.
 const maxConfirmedPhones = 2
 
 // WithConfirmed returns a copy of p in which number is confirmed.
@@ -77,7 +77,7 @@ const (
 // maxPhoneInput is the maximum length of the input to ParsePhone, in bytes.
 const maxPhoneInput = 64
 
-// phoneSeparators removes the separators that are commonly written between digits.
+// phoneSeparators removes common separators, such as spaces and hyphens, from a phone number.
 var phoneSeparators = strings.NewReplacer(" ", "", "-", "", "(", "", ")", "", ".", "", "/", "", "\t", "",
 	"\u00a0", "", "\u202f", "", "\u2009", "", "\u2010", "", "\u2011", "", "\u2012", "", "\u2013", "", "\u2212", "")
 
@@ -129,7 +129,7 @@ func IsPhone(number string) bool {
 const maxPhonesListed = 20
 
 // phoneFromDocument returns the best phone number in a SCIM document. It prefers the primary number, then a mobile
-// number, then the first one. Fax and pager numbers, and numbers without a country code, are ignored.
+// number, then the first one. It ignores fax numbers, pager numbers and numbers without a country code.
 func phoneFromDocument(document string) string {
 	list, ok := findPhoneNumbers(document)
 	if !ok {

@@ -137,7 +137,7 @@ func TestPhone_WithConfirmed(t *testing.T) {
 	}
 }
 
-// BenchmarkPhoneNumberOf measures the phone number lookup, which runs on each session check by a reverse proxy.
+// BenchmarkPhoneNumberOf measures the phone number lookup, which runs every time a reverse proxy checks a session.
 func BenchmarkPhoneNumberOf(b *testing.B) {
 	user := &User{
 		Source: SourceSCIM,

@@ -33,21 +33,21 @@ type ProviderCopy struct {
 	TTL     Time // cache lifetime that the issuer specified, in microseconds; 0 if unspecified
 }
 
-// ProviderMove records that an endpoint moved to another host.
+// ProviderMove records that one of an identity provider's endpoints moved to another host.
 type ProviderMove struct {
 	Endpoint string // name of the endpoint in the discovery document
 	From, To string // hosts; To is empty if the endpoint was removed from the document
 	At       Time   // when the changed document was fetched
 }
 
-// Limits on the cached data of issuers.
+// Limits on cached issuer data.
 const (
 	MaxProviderDocument = 64 << 10 // bytes per document
 	MaxProviderTTL      = day
 	MaxProviderMoves    = 10
-	MaxProviders        = 10_000 // issuers; unused ones are dropped first
-	MaxProviderHost     = 300    // bytes of a host with its port
-	maxEndpoint         = 64     // bytes of an endpoint's name
+	MaxProviders        = 10_000 // number of issuers; unused issuers are evicted first
+	MaxProviderHost     = 300    // bytes in a host name, including the port
+	maxEndpoint         = 64     // bytes in an endpoint name
 )
 
 // CachedCopy returns a pointer to the field that holds the given document, or nil if the document type is unknown.
@@ -62,7 +62,7 @@ func (p *Provider) CachedCopy(document ProviderDocument) *ProviderCopy {
 	}
 }
 
-// touchInterval returns how often the fetch time of an unchanged document is updated at most. The interval is long
+// touchInterval returns the minimum time between updates to an unchanged document's fetch time. The interval is long
 // enough to avoid duplicate writes when several nodes fetch at about the same time. It is short enough to record every
 // run of the leader's refresh job, which runs every 15 minutes or every hour.
 func (d ProviderDocument) touchInterval() Time {
@@ -72,8 +72,8 @@ func (d ProviderDocument) touchInterval() Time {
 	return hour
 }
 
-// ShouldTouch reports whether to update the fetch time of a cached copy. It is called when a fetch at the given time
-// returned an unchanged document.
+// ShouldTouch reports whether the fetch time of a cached copy should be updated. It is called after a fetch returns an
+// unchanged document, with the time of that fetch.
 func (d ProviderDocument) ShouldTouch(cached *ProviderCopy, at Time) bool {
 	interval := d.touchInterval()
 	if cached.TTL > 0 {

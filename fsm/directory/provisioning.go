@@ -1,6 +1,7 @@
 package directory
 
-// ProvisioningState is an organization's progress in enabling SCIM. The SCIM base URL works only in the active state.
+// ProvisioningState tracks how far an organization has progressed in enabling SCIM. The SCIM base URL works only in the
+// active state.
 type ProvisioningState uint8
 
 const (
@@ -43,8 +44,8 @@ func ParseProvisioningState(name string) (ProvisioningState, error) {
 	return SCIMOff, Errorf(KindInvalid, "scim", "scim must be off, requested, approved or active")
 }
 
-// CanTransitionTo reports whether the state can change from s to next. It returns false if they are equal. The services
-// decide who is allowed to make the change.
+// CanTransitionTo reports whether s can change to the given state. It returns false if the two states are equal. The
+// services decide who is allowed to make the change.
 func (s ProvisioningState) CanTransitionTo(next ProvisioningState) bool {
 	if !s.Valid() {
 		return false

@@ -6,7 +6,7 @@ import "strings"
 // renumbered.
 type ReferenceKind uint8
 
-// Kinds of references. An organization's reference ID is stored in the organization's own record instead.
+// Kinds of references. There is no kind for organizations, because their reference ID is stored in their own record.
 const (
 	ReferenceUser ReferenceKind = 1
 	ReferenceTeam ReferenceKind = 2
@@ -20,12 +20,12 @@ func (k ReferenceKind) String() string {
 	return "user"
 }
 
-// Reference holds the ID of a user or team in the SaaS's own database. The value is unique among the organization's
-// resources of that kind.
+// Reference holds the ID that a user or team has in the SaaS product's own database. The value is unique among the
+// organization's resources of that kind.
 type Reference struct {
 	Kind  ReferenceKind
 	ID    string // ID of the user or team in the ledger
-	Value string // ID in the SaaS's database; an empty value in a command removes the reference
+	Value string // ID in the SaaS product's database; in a command, an empty value removes the reference
 }
 
 const (

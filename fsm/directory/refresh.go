@@ -9,12 +9,12 @@ const (
 	// MaxRefreshChains is the maximum number of chains per application in a session. An application may need several
 	// chains, for example one per browser tab. The least recently used chain is dropped first.
 	MaxRefreshChains = 20
-	// maxRefreshUses limits how many used tokens of a chain can be in their grace period at the same time.
+	// maxRefreshUses is the maximum number of used tokens per chain that can still be within their grace period.
 	maxRefreshUses = 16
 )
 
-// RefreshChain tracks the rotating refresh tokens that descend from one authorization code of a public application.
-// Each token is exchanged for the next one (RFC 9700 §4.14.2).
+// RefreshChain tracks a public application's rotating refresh tokens. All tokens in a chain originate from the same
+// authorization code, and each token is exchanged for the next one (RFC 9700 §4.14.2).
 type RefreshChain struct {
 	ID          uint64 // seq of the command that started the chain
 	Application ApplicationID
@@ -29,8 +29,8 @@ func (c RefreshChain) Rotate(now Time) RefreshChain {
 	return c
 }
 
-// InGracePeriod returns the time at which the token with the given index was used. It also reports whether that time is
-// less than RefreshGrace ago.
+// InGracePeriod returns when the token with the given index was used, and reports whether the token is still within its
+// grace period (see RefreshGrace).
 func (c RefreshChain) InGracePeriod(index uint64, now Time) (Time, bool) {
 	if index >= c.TokenIndex || c.TokenIndex-index > uint64(len(c.Used)) {
 		return 0, false
@@ -49,7 +49,7 @@ func (s *Session) Chain(application ApplicationID, id uint64) (RefreshChain, boo
 	return RefreshChain{}, false
 }
 
-// WithoutChain returns a copy of the session without the refresh chain that has the given ID.
+// WithoutChain returns a copy of the session with the given refresh chain removed.
 func (s Session) WithoutChain(id uint64) *Session {
 	s.Chains = slices.DeleteFunc(slices.Clone(s.Chains), func(c RefreshChain) bool { return c.ID == id })
 	return &s

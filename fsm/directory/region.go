@@ -14,12 +14,12 @@ type Region struct {
 	LoginURL string // public URL of the sign-in page: https://us.example.com/login
 }
 
-// URL paths that identity providers and applications are configured with.
+// URL paths that appear in the configuration of identity providers and applications.
 const (
 	pathCallback = "/signin-oidc"
 	// PathSignedOut is the path that identity providers redirect to after a logout.
 	PathSignedOut = "/logout/done"
-	// PathIssuer is the path of the region's OpenID Connect issuer for applications.
+	// PathIssuer is the path of the OpenID Connect issuer that the region provides to applications.
 	PathIssuer = "/oidc"
 )
 
@@ -53,10 +53,10 @@ func (r *Region) OwnRedirectURI(id ConnectionID) string {
 	return r.SharedRedirectURI() + "/" + url.PathEscape(string(id))
 }
 
-// SharedRedirectURI returns the redirect URI of all connections that have SharedRedirect set.
+// SharedRedirectURI returns the redirect URI that is shared by all connections with SharedRedirect set.
 func (r *Region) SharedRedirectURI() string { return r.Origin() + pathCallback }
 
-// SignedOutURI returns the post-logout redirect URI of all connections.
+// SignedOutURI returns the post-logout redirect URI, which is the same for all connections.
 func (r *Region) SignedOutURI() string { return r.Origin() + PathSignedOut }
 
 // InitiateURI returns the URL that starts a sign-in through the connection. App tiles at the identity provider link to
@@ -88,8 +88,8 @@ func (r *Region) endpointURI(path string, id ConnectionID) string {
 // ClientKeysURI returns the URL of the region's public keys for private_key_jwt.
 func (r *Region) ClientKeysURI() string { return r.URL + "/.well-known/client-keys.json" }
 
-// ClientCertificateURI returns the URL of the region's certificate for private_key_jwt, for identity providers that do
-// not accept a key set.
+// ClientCertificateURI returns the URL of the region's private_key_jwt certificate. The certificate is needed by
+// identity providers that do not accept a key set.
 func (r *Region) ClientCertificateURI() string {
 	return r.URL + "/.well-known/client-certificate.pem"
 }

@@ -6,10 +6,10 @@ import "slices"
 // that the operator added. Teams use only RoleMember and RoleAdministrator.
 type RoleID string
 
-// The ranked roles. A user who is given several of them has the highest one.
+// The ranked roles. If a user is assigned several of them, the highest one applies.
 const (
 	RoleMember        RoleID = "member"
-	RoleAdministrator RoleID = "administrator" // manages users, teams and mappings; in a team, manages that team
+	RoleAdministrator RoleID = "administrator" // manages users, teams and mappings; as a team role, manages only that team
 	RoleOwner         RoleID = "owner"         // has the same permissions as the root user, but cannot change the root user
 )
 
@@ -21,8 +21,8 @@ func (r RoleID) Rank() int {
 // IsTeamRole reports whether the role can be held in a team.
 func (r RoleID) IsTeamRole() bool { return r == RoleMember || r == RoleAdministrator }
 
-// customID returns r for a custom role, and "" for a ranked role. All ranked roles share that value because a user can
-// be granted only one of them.
+// customID returns r for a custom role, and "" for a ranked role. All ranked roles map to the same value, because a
+// user can be granted only one of them.
 func (r RoleID) customID() RoleID {
 	if r.Rank() > 0 {
 		return ""

@@ -11,7 +11,8 @@ const (
 	maxURNLength = 255
 )
 
-// Schema is an extension schema that an organization defined (RFC 7643 §3.3). The SCIM service interprets its document.
+// Schema is an organization's custom extension schema (RFC 7643 §3.3). The schema document is interpreted by the SCIM
+// service.
 type Schema struct {
 	URN      string // must satisfy IsURN; unique in the organization, ignoring case
 	Resource string // "User" or "Group"
@@ -41,8 +42,9 @@ func (s *Schema) Validate() error {
 // IsExtensible reports whether the resource type supports extension schemas.
 func IsExtensible(resource string) bool { return resource == "User" || resource == "Group" }
 
-// IsURN reports whether text starts like a URN (RFC 8141 §2) and needs no escaping in JSON. Only visible ASCII
-// characters other than quotes and backslashes are allowed. The ledger depends on this rule, so it must not change.
+// IsURN reports whether text has a URN prefix (RFC 8141 §2) and needs no escaping in JSON. Only visible ASCII
+// characters other than quotes and backslashes are allowed. The ledger depends on this rule, so the rule must not
+// change.
 func IsURN(text string) bool {
 	if len(text) > maxURNLength {
 		return false

@@ -19,8 +19,8 @@ func ValidateSchemaChange(old, next string) *Error {
 	return nil
 }
 
-// findIncompatibleAttribute compares the attributes of two JSON objects. The list argument is the name of the array
-// that holds the attributes. The function returns the first attribute that was removed or whose facets changed.
+// findIncompatibleAttribute compares two versions of a schema object, and returns the first attribute that was removed
+// or whose facets changed. The list argument is the name of the JSON array that holds the attributes.
 func findIncompatibleAttribute(old, next, list string) (name string, found bool) {
 	nextByName := make(map[string]string)
 	for attribute := range jsonObjects(valueAt(next, []string{list})) {

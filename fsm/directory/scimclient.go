@@ -14,8 +14,8 @@ const (
 	maxRedirectLength = 2000
 )
 
-// SCIMClient is an OAuth 2.0 client (RFC 6749 §2) that an organization's IdP uses to get access to the organization's
-// SCIM endpoint.
+// SCIMClient is an OAuth 2.0 client (RFC 6749 §2). An organization's IdP uses the client to obtain tokens for the SCIM
+// endpoint.
 type SCIMClient struct {
 	ID           SCIMClientID // unique in the region
 	Organization OrganizationID
@@ -34,7 +34,8 @@ func (scimclient *SCIMClient) Validate() error {
 	return validateRedirects("redirect_uris", scimclient.RedirectURIs, validateRedirect)
 }
 
-// validateRedirects checks that there are at most MaxRedirectURIs URIs, and that each is unique and passes validate.
+// validateRedirects checks that there are at most MaxRedirectURIs URIs and no duplicates. It also calls the validate
+// function on each URI.
 func validateRedirects(field string, uris []string, validate func(field, uri string) error) error {
 	if len(uris) > MaxRedirectURIs {
 		return Errorf(KindTooLarge, field, "at most %d URIs are allowed", MaxRedirectURIs)

@@ -2,7 +2,8 @@ package directory
 
 import "domicile/internal/seal"
 
-// SecretRow identifies the record and field that store a secret, within an organization or the region.
+// SecretRow identifies where a secret is stored, by record ID and field name. The record belongs to an organization or
+// to the region.
 type SecretRow struct{ ID, Field string }
 
 // SecretRow returns the location of a connection's client secret. Connection requests use the same location as their
@@ -12,7 +13,7 @@ func (id ConnectionID) SecretRow() SecretRow { return SecretRow{string(id), "cli
 // SecretRow returns the location of a webhook's secret.
 func (id WebhookID) SecretRow() SecretRow { return SecretRow{string(id), "webhook_secret"} }
 
-// SigningKeyRow returns the location of a signing key of the region.
+// SigningKeyRow returns the location of one of the region's signing keys.
 func SigningKeyRow(id string) SecretRow { return SecretRow{id, "signing_key"} }
 
 // SealContext returns the encryption context of the secret. The secret cannot be decrypted in any other context.
@@ -20,7 +21,7 @@ func (r SecretRow) SealContext(region, cluster string, organization Organization
 	return seal.Scope{Region: region, Cluster: cluster, Organization: string(organization), Row: r.ID, Field: r.Field}
 }
 
-// Secret is a field of a record that holds a secret.
+// Secret refers to a record field that holds a secret.
 type Secret struct {
 	Row    SecretRow
 	Sealed *seal.Sealed
@@ -33,7 +34,7 @@ func (r SecretRow) secretsIn(fields ...*seal.Sealed) (all []Secret) {
 	return all
 }
 
-// Secrets returns the fields of the record that hold secrets.
+// Secrets returns the record's secret fields.
 func (c *Connection) Secrets() []Secret {
 	return c.ID.SecretRow().secretsIn(&c.ClientSecret, &c.PreviousSecret)
 }
@@ -43,5 +44,6 @@ func (cr *ConnectionRequest) Secrets() []Secret {
 func (w *Webhook) Secrets() []Secret    { return w.ID.SecretRow().secretsIn(&w.Secret, &w.Previous) }
 func (k *SigningKey) Secrets() []Secret { return SigningKeyRow(k.ID).secretsIn(&k.Private) }
 
-// Resealed holds a secret before and after it was re-encrypted, either with another key or for another cluster.
+// Resealed holds the old and new ciphertext of a secret that was re-encrypted, either with another key or for another
+// cluster.
 type Resealed struct{ Old, New seal.Sealed }

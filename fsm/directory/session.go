@@ -11,7 +11,8 @@ type SessionKind uint8
 const (
 	// SessionSSO is a sign-in through the organization's identity provider.
 	SessionSSO SessionKind = 0
-	// SessionLocal is a sign-in of the root user or an invited user without an identity provider.
+	// SessionLocal is a sign-in that does not use an identity provider. It is available to the root user and invited
+	// users.
 	SessionLocal SessionKind = 1
 	// SessionBreakGlass is a sign-in with a break-glass address. The session acts as the root user, but is limited to
 	// connection settings.
@@ -35,7 +36,7 @@ type Session struct {
 	Kind         SessionKind
 	Email        string          // for SessionBreakGlass, the address that signed in
 	Idle         Time            // idle timeout; 0 means none
-	Seen         Time            // last use, or 0 if unused since Created; may lag, because uses are recorded in batches
+	Seen         Time            // time of the last use, or 0 if none since creation; may be out of date, because it is updated in batches
 	Subject      string          // for SessionSSO, the IdP's subject, used to match its logout requests
 	ProviderSID  string          // the IdP's session ID (OpenID Connect Back-Channel Logout §2.1)
 	Methods      []string        // amr (RFC 8176)
@@ -65,7 +66,7 @@ func (s *Session) EndsAt() Time {
 	return s.Expires
 }
 
-// Expired reports whether the session has expired at now.
+// Expired reports whether the session has expired as of the given time.
 func (s *Session) Expired(now Time) bool { return now >= s.EndsAt() }
 
 // Truncate returns a copy of the session with its fields shortened to their maximum lengths.
@@ -81,7 +82,7 @@ func (s Session) Truncate() Session {
 	return s
 }
 
-// ShouldTouch reports whether a use of the session at now should be recorded. Uses are recorded only after a minimum
+// ShouldTouch reports whether the session's last-used time should be updated. Updates are separated by a minimum
 // interval, which determines the precision of the idle timeout.
 func (s *Session) ShouldTouch(now Time) bool {
 	const minute = Time(60_000_000)

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Settings holds the operator's settings for all organizations of a region. The zero value is valid and has no plans.
-// With the zero value, SCIM is off until an organization requests it, and cannot be enabled before sign-in is active.
+// Settings holds the operator's settings for all organizations in a region. The zero value is valid and has no plans.
+// By default, SCIM is off until an organization requests it, and it can be enabled only after sign-in is active.
 type Settings struct {
 	SettingsFields
 	Modified Time
@@ -20,10 +20,11 @@ type SettingsFields struct {
 	DefaultPlan       string            // applies to organizations without a plan; must be empty or one of Plans
 	NewSCIM           ProvisioningState // default SCIM state of new organizations
 	SCIMWithoutSignIn bool              // SCIM can be approved and activated before sign-in is active
-	// SCIM requests per second per organization and node; 0 for the default, negative for no limit
+	// RequestRate limits the SCIM requests per second for each organization on each node. Zero selects the default, and
+	// a negative value disables the limit.
 	RequestRate    int
 	ProviderPorts  []uint16 // ports that identity providers can use in addition to 443
-	EventDays      int      // retention of events in days; 0 for the default
+	EventDays      int      // number of days to keep events; 0 for the default
 	EventMegabytes int      // maximum size of an organization's events in MiB; 0 for the default
 }
 
@@ -42,7 +43,7 @@ const (
 	// MaxEventDays and MaxEventMegabytes are the maximum values of EventDays and EventMegabytes.
 	MaxEventDays      = 365
 	MaxEventMegabytes = 1024
-	// DefaultRequestRate is the default limit of SCIM requests per second per organization and node.
+	// DefaultRequestRate is the default SCIM rate limit, in requests per second for each organization on each node.
 	DefaultRequestRate = 100
 
 	maxPlanLength  = 64
@@ -93,9 +94,8 @@ func (s *Settings) EventLimits() (retention Time, size int) {
 	return Time(cmp.Or(s.EventDays, defaultEventDays)) * day, cmp.Or(s.EventMegabytes, defaultEventMegabytes) << 20
 }
 
-// Allows returns the features of the named plan. An empty name selects the default plan. If the plan does not exist, or
-// if there is no default plan to select, no features are allowed. If the region has no plans at all, every feature is
-// allowed.
+// Allows returns the features of the named plan. An empty name selects the default plan. If the plan does not exist or
+// there is no default, no features are allowed. However, if the region has no plans at all, every feature is allowed.
 func (s *Settings) Allows(plan string) Plan {
 	if plan == "" {
 		plan = s.DefaultPlan
@@ -117,7 +117,8 @@ func (s *Settings) HasPlan(name string) bool {
 	return name == "" || slices.ContainsFunc(s.Plans, func(p Plan) bool { return p.Name == name })
 }
 
-// Rate returns the limit of SCIM requests per second per organization and node, or 0 if there is no limit.
+// Rate returns the SCIM rate limit in requests per second, or 0 if there is no limit. The limit applies to each
+// organization on each node.
 func (s *Settings) Rate() int {
 	switch {
 	case s.RequestRate == 0:

@@ -11,7 +11,7 @@ type SignInMethod uint8
 const (
 	// SignInProvider is a sign-in through the organization's identity provider.
 	SignInProvider SignInMethod = 1
-	// SignInLocal is a sign-in of the root user or an invited user with a passkey or a code.
+	// SignInLocal is a sign-in with a passkey or a code. It is available to the root user and invited users.
 	SignInLocal SignInMethod = 2
 	// SignInBreakGlass is a sign-in with a break-glass address.
 	SignInBreakGlass SignInMethod = 3
@@ -46,7 +46,7 @@ type SignIn struct {
 	Connection ConnectionID // set for SignInProvider
 	User       ResourceID   // for a refusal, the user that the identity matched, if any
 	Session    SessionID    // session that was opened
-	Email      string       // root or break-glass address; for a refused unknown user, the address that was entered or sent
+	Email      string       // the root or break-glass address; if an unknown user was refused, the submitted address
 	Linked     bool         // this sign-in linked the identity to the user
 	Agent      string       // browser family, such as "Firefox on Linux"
 	Address    string       // IP address of the browser
@@ -59,7 +59,7 @@ const (
 	BaseSignInLimit   = 5000    // the limit grows by one for each user and group ever created
 	HardSignInLimit   = 100_000 // upper bound, regardless of the number of users
 	MaxRefusals       = 5000
-	LegacyMaxRefusals = 1000 // used before level 6, when successful sign-ins were limited to BaseSignInLimit
+	LegacyMaxRefusals = 1000 // refusal limit before level 6; successful sign-ins were then limited to BaseSignInLimit
 	SignInRetention   = 365 * day
 	MaxRefusalBatch   = 100 // refusals per command
 	MaxRefusalAge     = day // maximum age of a refusal when it is recorded

@@ -26,10 +26,10 @@ func KeyUses() []KeyUse {
 	return []KeyUse{KeyIDToken, KeyClientAssertion, KeyCertificate, KeyIDTokenRSA}
 }
 
-// Valid reports whether u is a known key use.
+// Valid reports whether u is a known key purpose.
 func (u KeyUse) Valid() bool { return slices.Contains(KeyUses(), u) }
 
-// RotationInterval returns how often a new key is created for this use.
+// RotationInterval returns how often keys with this purpose are rotated.
 func (u KeyUse) RotationInterval() Time {
 	if u == KeyCertificate {
 		return CertificateLifetime - certificateOverlap
@@ -37,7 +37,7 @@ func (u KeyUse) RotationInterval() Time {
 	return keyRotationInterval
 }
 
-// Algorithm returns the signing algorithm of keys with this use. KeyCertificate keys are meant for Entra ID, which
+// Algorithm returns the signing algorithm for keys with this purpose. KeyCertificate keys are meant for Entra ID, which
 // accepts only RSA keys and specifies PS256 in its documentation.
 func (u KeyUse) Algorithm() string {
 	switch u {
@@ -65,7 +65,7 @@ const (
 	CertificateLifetime = 2 * 365 * day
 	// MaxSigningKeys is the maximum number of keys per KeyUse. The oldest key is dropped first.
 	MaxSigningKeys = 4
-	// MaxSigningKeyText is the maximum size of a signing key's ID, Private or Public field, in bytes.
+	// MaxSigningKeyText is the maximum size in bytes of each of these SigningKey fields: ID, Private and Public.
 	MaxSigningKeyText = 4096
 
 	keyRotationInterval = 30 * day
@@ -75,8 +75,8 @@ const (
 	certificateOverlap = 180 * day // gives owners time to upload the next certificate
 )
 
-// ActiveSigningKey returns the key to use for signing at now. The keys must have the same KeyUse and be sorted oldest
-// first. The very first key is active immediately.
+// ActiveSigningKey returns the key to sign with at the given time. The keys must have the same KeyUse and be sorted
+// oldest first. The very first key is active immediately.
 func ActiveSigningKey(keys []*SigningKey, now Time) (*SigningKey, bool) {
 	for i := len(keys) - 1; i >= 0; i-- {
 		if now >= keys[i].Created+keyActivationDelay || i == 0 {
@@ -86,8 +86,8 @@ func ActiveSigningKey(keys []*SigningKey, now Time) (*SigningKey, bool) {
 	return nil, false
 }
 
-// PublishedKeys returns the keys that verifiers may still need at now. The keys must have the same KeyUse and be sorted
-// oldest first.
+// PublishedKeys returns the keys that verifiers may still need at the given time. The keys must have the same KeyUse
+// and be sorted oldest first.
 func PublishedKeys(keys []*SigningKey, now Time) []*SigningKey {
 	for i := range keys {
 		if i+1 == len(keys) || now < keys[i+1].Created+keyActivationDelay+keyOverlap {
@@ -97,9 +97,9 @@ func PublishedKeys(keys []*SigningKey, now Time) []*SigningKey {
 	return nil
 }
 
-// CertificateKeys returns up to two keys whose certificates are valid at now, newest first. The input must contain only
-// KeyCertificate keys, sorted oldest first. Certificates are uploaded manually, so an identity provider may still have
-// only the older one.
+// CertificateKeys returns up to two keys whose certificates are valid at the given time, newest first. The input must
+// contain only KeyCertificate keys, sorted oldest first. Certificates are uploaded manually, so an identity provider
+// may still have only the older one.
 func CertificateKeys(keys []*SigningKey, now Time) []*SigningKey {
 	var certified []*SigningKey
 	for _, key := range slices.Backward(keys) {
@@ -110,10 +110,10 @@ func CertificateKeys(keys []*SigningKey, now Time) []*SigningKey {
 	return certified
 }
 
-// CertificateKeysFor is like CertificateKeys, but puts the key that is most likely to work for the connection first.
-// The region does not know which certificate was uploaded to the identity provider. It assumes the certificate that was
-// current when the connection was created. If the owner has entered an expiry date well after the older certificate
-// expires, it assumes the newer one.
+// CertificateKeysFor is like CertificateKeys, but lists the connection's most likely key first. The region does not
+// know which certificate was uploaded to the identity provider, so it has to guess. By default, it picks the
+// certificate that was current when the connection was created. It picks the newer certificate if the expiry date
+// entered by the owner is well past the older certificate's expiry.
 func CertificateKeysFor(c *Connection, keys []*SigningKey, now Time) []*SigningKey {
 	certified := CertificateKeys(keys, now)
 	if len(certified) < 2 {

@@ -73,8 +73,8 @@ func TestSigningKeys_arePublishedBeforeAndAfterUse(t *testing.T) {
 	}
 }
 
-// The uploaded certificate is guessed from the connection's creation time and from the expiry date that its owner
-// entered.
+// CertificateKeysFor guesses which certificate was uploaded. The guess is based on the connection's creation time and
+// the expiry date that the owner entered.
 func TestCertificateKeysFor(t *testing.T) {
 	const older, newest = 100 * oneDay, 100*oneDay + 550*oneDay
 	keys := []*directory.SigningKey{{ID: "1", Created: older}, {ID: "2", Created: newest}}

@@ -28,8 +28,8 @@ func StripDiacritics(folded string) string {
 	return plainLetters.Replace(norm.NFC.String(bare))
 }
 
-// Spellings returns a folded string followed by its alternative spellings, separated by tabs, for use in searches. For
-// "müller", the alternatives are "muller" and "mueller".
+// Spellings returns the searchable form of a case-folded string. The result is a tab-separated list of the string and
+// its alternative spellings. For "müller", the alternatives are "muller" and "mueller".
 func Spellings(folded string) string {
 	if IsASCII(folded) {
 		return folded
@@ -43,7 +43,8 @@ func Spellings(folded string) string {
 	return all
 }
 
-// ContainsSpelling reports whether any spelling of text contains part. Both arguments must be folded.
+// ContainsSpelling reports whether any spelling of the text contains the given substring. Both arguments must be
+// case-folded.
 func ContainsSpelling(text, part string) bool {
 	return strings.Contains(text, part) || !IsASCII(text) && strings.Contains(Spellings(text), part)
 }

@@ -1,11 +1,11 @@
 package directory
 
-// Limits on staged changes. A change expires StagedTTL after its last part was added.
+// Limits on staged changes. A change expires if no part is added to it for the duration of StagedTTL.
 const (
 	MaxStagedChanges = 16        // per organization
 	MaxStagedNumbers = 1_000_000 // total members in all staged changes of an organization
 	MaxStagedParts   = 1000      // per change
-	MaxStagedIDs     = 3000      // IDs that a service should send per command, so that the command fits in one log entry
+	MaxStagedIDs     = 3000      // recommended number of IDs per command, so that the command fits in one log entry
 	StagedTTL        = Time(120_000_000)
 )
 
@@ -13,7 +13,7 @@ const (
 // no change.
 type ChangeID [16]byte
 
-// StagedChange is a change of a group's members that is too large for one command. Its parts are stored until a final
+// StagedChange is a group membership update that is too large for one command. Its parts are stored until a final
 // command applies them all. Records are immutable, so adding a part creates a new record.
 type StagedChange struct {
 	ID           ChangeID
@@ -25,7 +25,7 @@ type StagedChange struct {
 // StagedPart holds the members that one command added to a staged change. They are unsorted and may contain duplicates.
 type StagedPart struct{ Add, Remove []Number }
 
-// Expired reports whether the change has expired at now.
+// Expired reports whether the change has expired as of the given time.
 func (c *StagedChange) Expired(now Time) bool { return now >= c.Expires }
 
 // MemberCount returns the total number of additions and removals in all parts.

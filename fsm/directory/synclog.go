@@ -9,13 +9,13 @@ import (
 // Limits on an organization's sync log. When MaxSyncText is exceeded, the Document and Operations fields of the oldest
 // rows are cleared. The rows themselves are kept.
 const (
-	MaxSyncIdle         = 2000      // rows of requests that changed nothing
-	MaxSyncFailures     = 5000      // rows of failed requests
-	BaseSyncChangeLimit = 10_000    // rows of changes; grows by one for each user and group ever created
-	HardSyncChangeLimit = 1_000_000 // rows of changes, regardless of the number of users
-	MaxSyncRows         = 1000      // total number of rows, before level 6
+	MaxSyncIdle         = 2000      // rows for requests that changed nothing
+	MaxSyncFailures     = 5000      // rows for failed requests
+	BaseSyncChangeLimit = 10_000    // rows for successful changes; the limit grows by one for each user and group ever created
+	HardSyncChangeLimit = 1_000_000 // upper bound on rows for successful changes, regardless of the number of users
+	MaxSyncRows         = 1000      // limit on all rows combined; used only before level 6
 	MaxSyncText         = 256 << 10 // total bytes of Document and Operations in all rows
-	MaxSyncDocument     = 8 << 10   // bytes per Document that a service submits
+	MaxSyncDocument     = 8 << 10   // maximum size in bytes of a Document submitted by a service
 	MaxSyncBatch        = 200       // rows per command
 	SyncLogRetention    = 30 * day
 )
@@ -28,7 +28,7 @@ func (t Time) Day() int64 { return int64(t / day) }
 // DayTime returns the time at which day n starts. Days are numbered as in Time.Day.
 func DayTime(n int64) Time { return Time(n) * day }
 
-// Limits on the size of a row's strings, in bytes, and on the length of its lists.
+// Limits on a row's fields. String limits are in bytes, and list limits are in elements.
 const (
 	maxSyncID         = 128
 	maxSyncName       = 200
@@ -41,8 +41,8 @@ const (
 	maxSyncLeftOut    = 20
 )
 
-// SyncMethod is the operation that a row records: an HTTP method, or an action of an owner. The values are stored and
-// must not be renumbered.
+// SyncMethod is the operation that a row records. It is either an HTTP method or an owner's action. The values are
+// stored and must not be renumbered.
 type SyncMethod uint8
 
 // Operations in the sync log.
@@ -106,7 +106,7 @@ type SyncRow struct {
 	Detail   string // error message, at most 500 bytes
 	ScimType string // SCIM error type (RFC 7644 §3.12)
 	SyncNote
-	// Document is the resource as it was stored, or the redacted body of a request that failed.
+	// Document is the stored resource. For a failed request, it is the redacted request body instead.
 	Document string
 }
 
@@ -255,5 +255,5 @@ type SyncCounts struct {
 	LastFailure Time
 	Notified    uint64 // value of Failures when the owners were last notified
 	NotifiedAt  Time
-	Dropped     Time // time of the newest row that was evicted early because the log was full
+	Dropped     Time // if rows were evicted early because the log was full, the time of the newest such row
 }

@@ -6,11 +6,12 @@ import (
 	"strings"
 )
 
-// TeamID identifies a team. It consists of 32 hex digits, and applications store it.
+// TeamID identifies a team. It consists of 32 hex digits. Applications store these IDs.
 type TeamID string
 
-// Team is a set of users as applications see it. The ledger stores a team only if it was created manually or has
-// manually added members. All other teams are derived from a group, and exist as long as that group exists.
+// Team is a set of users that is visible to applications. The ledger stores a team only if the team was created
+// manually or has manually added members. Any other team is derived from a group, and exists for as long as that group
+// exists.
 type Team struct {
 	ID TeamID
 	TeamFields

@@ -25,14 +25,14 @@ func (k TokenKind) Limit() int {
 }
 
 const (
-	// MaxTokens is the maximum number of bearer tokens per organization. Creating more is rejected.
+	// MaxTokens is the maximum number of bearer tokens per organization. At the limit, new tokens are rejected.
 	MaxTokens = 100
 	// MaxSCIMClientTokens is the maximum number of tokens of each kind per OAuth 2.0 client. At the limit, a new token
 	// replaces the oldest.
 	MaxSCIMClientTokens = 20
 )
 
-// Token is a SCIM token of an organization's IdP (RFC 6750). The ledger stores only its hash.
+// Token is a token that an organization's IdP uses for SCIM (RFC 6750). The ledger stores only the token's hash.
 type Token struct {
 	ID           TokenID
 	Organization OrganizationID
@@ -43,14 +43,14 @@ type Token struct {
 	Hint         string // last four characters of the token, to help owners identify it
 	Created      Time
 	Expires      Time   // 0 means never
-	LastUsed     Time   // 0 if never used; may lag, because uses are recorded in batches
+	LastUsed     Time   // 0 if never used; may be out of date, because it is updated in batches
 	LastIP       string // IP address of the last use
 }
 
-// Expired reports whether the token has expired at now.
+// Expired reports whether the token has expired as of the given time.
 func (t *Token) Expired(now Time) bool { return t.Expires != 0 && now >= t.Expires }
 
-// CanAuthenticate reports whether the token can authenticate SCIM requests at now.
+// CanAuthenticate reports whether the token can authenticate SCIM requests at the given time.
 func (t *Token) CanAuthenticate(now Time) bool { return t.Kind != TokenRefresh && !t.Expired(now) }
 
 // ValidateTokenName checks that name is 1 to 200 bytes long.

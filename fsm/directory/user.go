@@ -36,7 +36,7 @@ type User struct {
 	// primary address.
 	EmailUnverified bool
 
-	UserName    string // as given (RFC 7643 §4.1.1)
+	UserName    string // original spelling, not case-folded (RFC 7643 §4.1.1)
 	UserNameKey string // Fold(UserName), unique in the organization
 	ExternalID  string // the IdP's own ID; case-sensitive, and not required to be unique (RFC 7643 §3.1)
 	DisplayName string // name to display on pages
@@ -57,8 +57,8 @@ func (u *User) Email() string {
 	return u.Emails[0]
 }
 
-// PersonalName returns the user's display name if it is a person's name. It returns "" for the root user, and if the
-// display name is an email address.
+// PersonalName returns the user's display name if it is a person's name. It returns "" if the user is the root user or
+// the display name is an email address.
 func (u *User) PersonalName() string {
 	if u.Source == SourceRoot || strings.Contains(u.DisplayName, "@") {
 		return ""
@@ -78,11 +78,11 @@ type Group struct {
 	ID             ResourceID
 	Number         Number
 	Source         Source
-	DisplayName    string // as given (RFC 7643 §4.2)
+	DisplayName    string // original spelling, not case-folded (RFC 7643 §4.2)
 	DisplayNameKey string // Fold(DisplayName); unique unless the external IDs differ (see HasDifferentExternalID)
 	ExternalID     string
 	Attributes     string     // canonical SCIM document without id, meta and members
-	Former         ResourceID // Origin of the deleted group that this group replaced, if any
+	Former         ResourceID // if this group replaced a deleted group, that group's origin ID
 	Team           TeamID     // AutomaticTeam of a provisioned group; derived from the IDs and not stored in snapshots
 	Created        Time
 	Modified       Time

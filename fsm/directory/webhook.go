@@ -10,7 +10,7 @@ import (
 // WebhookID identifies a webhook.
 type WebhookID string
 
-// Webhook is a URL that events are delivered to, in order and at least once.
+// Webhook is a URL that receives events. Events are delivered in order and at least once.
 type Webhook struct {
 	ID           WebhookID
 	Organization OrganizationID // organization whose events are sent; empty for the whole region
@@ -28,7 +28,7 @@ type Webhook struct {
 type WebhookFields struct {
 	Name       string
 	URL        string
-	Types      []string // event types or prefixes such as "user."; empty means all except log events
+	Types      []string // event types or prefixes such as "user."; if empty, all events except log events
 	Paused     bool
 	Attributes []string // user attributes that the webhook receives
 }
@@ -39,7 +39,7 @@ type WebhookProgress struct {
 	Failing    Time          // when delivery of the next event started failing; 0 if it is not failing
 	Notified   bool          // a notification about the failure was sent
 	Deliveries []Delivery    // most recent attempts, oldest first
-	Gone       Time          // when the webhook was paused because of a 410 Gone response; 0 if it was not
+	Gone       Time          // when a 410 Gone response paused the webhook; 0 if that has not happened
 	Resume     Time          // earliest time of the next attempt, as requested by the receiver
 }
 
@@ -58,7 +58,7 @@ const (
 	MaxWebhooks = 20
 	// MaxDeliveries is the number of delivery attempts that are kept per webhook.
 	MaxDeliveries = 50
-	// WebhookRetryPeriod is how long the delivery of one event is retried.
+	// WebhookRetryPeriod is how long a failed event delivery is retried.
 	WebhookRetryPeriod Time = 2 * day
 	// WebhookAlertDelay is how long the delivery of an event must fail before a notification is sent.
 	WebhookAlertDelay Time = 15 * 60 * 1_000_000
@@ -72,7 +72,7 @@ const (
 // receives these events only if it subscribes to them explicitly.
 var logTypes = []string{"audit.", "sign-in."}
 
-// isLogType reports whether an event type or type prefix belongs to a log.
+// isLogType reports whether an event type or type prefix refers to log events.
 func isLogType(eventType string) bool {
 	return slices.ContainsFunc(logTypes, func(log string) bool { return strings.HasPrefix(eventType, log) })
 }
@@ -116,7 +116,8 @@ func (d *Delivery) IsGone() bool { return d.Status == statusGone }
 
 const statusGone = 410
 
-// WithAttempts returns a copy of p with a new cursor and failure time, and with the attempts added to Deliveries.
+// WithAttempts returns a copy of p with the given cursor and failure time. The attempts are appended to the copy's
+// Deliveries.
 func (p WebhookProgress) WithAttempts(cursor EventPosition, failing Time, attempts []Delivery) WebhookProgress {
 	if failing == 0 {
 		p.Notified = false

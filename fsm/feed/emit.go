@@ -25,7 +25,7 @@ type AccessReduction struct {
 	Teams        []LostTeam // teams that the user left or now has a lower role in
 }
 
-// LostTeam is a team that a user was in, with the user's previous role.
+// LostTeam describes a team in which a user lost access, along with the user's previous role in that team.
 type LostTeam struct {
 	state.TeamRole
 	state.TeamInfo
@@ -59,15 +59,15 @@ func Emit(s *state.State, cause Cause) (reductions []AccessReduction) {
 	return reductions
 }
 
-// EmitExpired writes the events for records that were removed because they expired. The events get their own seq, as if
-// a command had caused them.
+// EmitExpired writes the events for expired records that have been removed. The events get their own seq, as if a
+// command had caused them.
 func EmitExpired(s *state.State) {
 	if len(s.ChangedOrganizations()) > 0 {
 		Emit(s, Cause{Seq: s.NextSeq(), At: s.At(), Actor: "region"})
 	}
 }
 
-// maxArrivalSize is the maximum size at which an arriving organization still gets individual events. The size is the
+// maxArrivalSize limits the size of an arriving organization for which individual events are emitted. The size is the
 // total number of users, groups and memberships.
 const maxArrivalSize = 10_000
 
@@ -102,7 +102,7 @@ func Snapshot(o *state.Organization, at directory.Time) []*directory.EventRow {
 	return e.rows
 }
 
-// changesFromEmpty returns the changes that lead from an empty state to the organization's current state.
+// changesFromEmpty returns the changes needed to build the organization's current state from scratch.
 func changesFromEmpty(o *state.Organization) *state.Changes {
 	all := &state.Changes{
 		RecordChanged: true,
@@ -237,7 +237,7 @@ func (e *emitter) emitOrganization(before *directory.Organization) {
 	e.add(row)
 }
 
-// emitConnections emits events for connections that were created, deleted, enabled, disabled or changed to another
+// emitConnections emits events for connections that were created, deleted, enabled, disabled or switched to another
 // issuer.
 func (e *emitter) emitConnections() {
 	for _, id := range sortedKeys(e.changes.Connections) {
@@ -400,7 +400,7 @@ type accessChange struct {
 	role   directory.RoleID
 	roles  []directory.RoleID
 	person directory.Number
-	joined []directory.Number // users whose access changed because they joined a group; replaces the person field
+	joined []directory.Number // users whose access changed because they joined a group; if set, the person field is unused
 }
 
 // compare orders changes so that identical changes for different users are adjacent.
@@ -495,7 +495,7 @@ func (e *emitter) teamInfo(id directory.TeamID) state.TeamInfo {
 	return e.changes.Teams[id]
 }
 
-// compareTeams calls emit for each difference between two lists that are sorted by team.
+// compareTeams calls the emit function for each difference between the two lists. Both lists must be sorted by team.
 func compareTeams(before, after []state.TeamRole, emit func(directory.EventKind, state.TeamRole)) {
 	for len(before) > 0 || len(after) > 0 {
 		switch {

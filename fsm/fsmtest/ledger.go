@@ -55,7 +55,7 @@ type faults struct {
 func New(t testing.TB, identity state.Identity, level uint64) *Ledger {
 	t.Helper()
 	l := &Ledger{t: t, identity: identity, FSM: fsm.New(identity, func(err error) { t.Errorf("the ledger halted: %v", err) })}
-	l.Stop(time.Unix(0, 0)) // ledger time never decreases, so start at zero to let the test set any time
+	l.Stop(time.Unix(0, 0)) // start at zero so that the test can set any time, because ledger time never decreases
 	l.MustApply("", &command.RaiseLevel{Level: level})
 	l.Stop(time.Time{})
 	return l
@@ -145,8 +145,8 @@ func (l *Ledger) apply(c command.Command) (command.Result, error) {
 	return applied.Results[0], applied.Results[0].Err()
 }
 
-// View implements state.Viewer. Every applied command counts as confirmed. If f requires a seq that has not been
-// applied yet, View waits for it.
+// View implements state.Viewer. Every applied command counts as confirmed. If the requested seq has not been applied
+// yet, View waits for it.
 func (l *Ledger) View(ctx context.Context, f state.Freshness) (*state.View, error) {
 	l.mu.Lock()
 	cut := l.faults.unavailable

@@ -24,8 +24,8 @@ func newLedger(t testing.TB, level uint64) *Ledger {
 	return New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, level)
 }
 
-// acmeExists reports whether the organization acme exists. It also checks that View succeeds for each kind of
-// freshness.
+// acmeExists reports whether the organization acme exists. It also checks that View succeeds with every freshness
+// setting.
 func acmeExists(t *testing.T, l *Ledger, seq uint64) bool {
 	t.Helper()
 	found := false

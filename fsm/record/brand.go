@@ -12,8 +12,8 @@ func Brand(f wire.Fields, b *directory.Brand) {
 	BrandFields(f, &b.BrandFields)
 }
 
-// BrandFields reads or writes the configurable fields of a brand. They come last in both the record and the command, so
-// that new fields can be appended.
+// BrandFields reads or writes the configurable fields of a brand. These fields come last in both the record and the
+// command, so that new fields can be appended.
 func BrandFields(f wire.Fields, b *directory.BrandFields) {
 	wire.Text(f, &b.Name)
 	wire.Text(f, &b.Color)

@@ -62,7 +62,8 @@ func (o *Organization) IsLockedOut(user *directory.User, now directory.Time) boo
 	return o.record.Suspended && o.Access(user, now).Role != directory.RoleOwner
 }
 
-// StoredTeam returns a team that was created manually or has manually added members.
+// StoredTeam returns the stored team with the given ID. Only teams that were created manually or have manually added
+// members are stored.
 func (o *Organization) StoredTeam(id directory.TeamID) (*directory.Team, bool) {
 	return teams.get(o, &directory.Team{ID: id})
 }
@@ -123,7 +124,7 @@ func (o *Organization) PutTeam(team *directory.Team) {
 	teams.Put(o, team)
 }
 
-// DeleteTeam removes a stored team and all grants in it.
+// DeleteTeam removes a stored team and all of the team's grants.
 func (s *State) DeleteTeam(o *Organization, team *directory.Team) {
 	for _, grant := range slices.Collect(o.GrantsIn(team.ID)) {
 		s.dropGrant(o, grant)

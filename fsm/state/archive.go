@@ -25,8 +25,8 @@ const (
 	FullScope = WithRecords | WithTokens | WithPasskeys
 )
 
-// frameScopes maps frames to their scopes. Frames that are not listed belong to WithRecords. By default, a new table is
-// therefore included in moves and omitted from test copies.
+// frameScopes maps frames to their scopes. Frames that are not listed belong to WithRecords. As a result, new tables
+// are included in moves and omitted from test copies by default.
 var frameScopes = map[byte]Scope{
 	frameOrganization: 0, frameUser: 0, frameGroup: 0, frameTeam: 0, frameGrant: 0, frameAccess: 0,
 	frameToken: WithTokens, frameSCIMClient: WithTokens, frameKey: WithTokens,
@@ -57,7 +57,7 @@ func (v *View) Archive(w io.Writer, o *Organization, scope Scope) error {
 	})
 }
 
-// Arrival is an organization that was read from an archive and has not been added to a ledger yet.
+// Arrival is an organization that has been read from an archive but not yet added to a ledger.
 type Arrival struct {
 	*Organization
 	archiveState *State
@@ -107,7 +107,7 @@ func (a *Arrival) tables(yield func(anyTable, store) bool) {
 }
 
 // Adopt adds an arriving organization to the ledger and returns the new seq of the current command. The organization
-// keeps its versions and log positions, so the ledger's seq may have to jump past them.
+// keeps its versions and log positions. If any of them is higher than the ledger's seq, the seq is advanced past it.
 func (s *State) Adopt(a *Arrival) (seq uint64) {
 	o, id := a.Organization, a.record.ID
 	s.seq = max(s.seq, a.archiveState.seq+1)

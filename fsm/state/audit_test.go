@@ -6,7 +6,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Rows about deleted organizations must not evict other rows, such as settings changes, from the region's audit log.
+// In the region's audit log, rows about deleted organizations must not evict other rows, such as settings changes.
 func TestAppendRegionAudit_deletionsDoNotEvictOtherRows(t *testing.T) {
 	s := New(testIdentity)
 	settings := &directory.AuditRow{Seq: 1, Event: "settings.changed"}

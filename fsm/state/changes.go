@@ -9,8 +9,8 @@ import (
 )
 
 // Changes records the previous state of everything that a command modifies in an organization. Feed events are computed
-// by comparing the previous state with the new one, so commands do not have to emit events themselves. If an
-// organization's Changes is nil, nothing is recorded.
+// by comparing the previous state with the new one, so commands do not have to emit events themselves. Nothing is
+// recorded for an organization that has a nil *Changes.
 type Changes struct {
 	People   map[directory.Number]*Person
 	Groups   map[directory.Number]*directory.Group // nil if the group did not exist
@@ -23,7 +23,7 @@ type Changes struct {
 	Connections      map[directory.ConnectionID]*directory.Connection
 	Erased           []*directory.User
 	ErasedReferences map[directory.ResourceID]string // reference IDs of the erased users
-	Republished      []*directory.User               // users whose records are unchanged but whose visible data changed
+	Republished      []*directory.User               // users whose visible data changed even though their records did not
 
 	RecordChanged bool                    // whether the organization's own record was written
 	Record        *directory.Organization // the previous record; nil if the organization is new
@@ -31,23 +31,24 @@ type Changes struct {
 	deriveBuffer directory.Deriver
 }
 
-// Joined lists users who were added to a group whose only effect is membership in the group's own team. There may be
-// many such users, so their access is not derived individually.
+// Joined lists users who were added to a group. It is used only if the group grants nothing but membership in its own
+// team. There may be many such users, so their access is not derived individually.
 type Joined struct {
 	Group   directory.Number
 	Members []directory.Number // ascending
 }
 
-// Has reports whether j records that member was added to group.
+// Has reports whether j records that the given member was added to the given group.
 func (j *Joined) Has(group, member directory.Number) bool {
 	_, joined := slices.BinarySearch(j.Members, member)
 	return joined && j.Group == group
 }
 
-// Member identifies the membership of a user or group in a group. The membership need not exist.
+// Member is a key that pairs a group with a member, which can be a user or another group. The membership need not
+// exist.
 type Member struct{ Group, Member directory.Number }
 
-// Person is a user's record and access as applications see them.
+// Person holds the user data that applications see: the user's record and access.
 type Person struct {
 	User      *directory.User  // nil if the user does not exist
 	Phone     *directory.Phone // phone numbers that the user set or confirmed; nil if none
@@ -92,8 +93,8 @@ func (c *Changes) reset() {
 	}
 }
 
-// saveOnce calls the before function and stores the result in the map, unless the key is already present. The map
-// therefore keeps the value that preceded the first change.
+// saveOnce stores the result of before() in the map, unless the key is already present. The map therefore keeps the
+// value that preceded the first change.
 func saveOnce[K comparable, V any](m *map[K]V, key K, before func() V) {
 	if _, known := (*m)[key]; known {
 		return
@@ -111,8 +112,8 @@ func (c *Changes) isEmpty() bool {
 
 var noPerson = new(Person) // must not be modified
 
-// CurrentPerson returns a user's current record and access as applications see them. It includes expired grants that
-// have not been swept yet. Otherwise, sweeping them would not be detected as a change.
+// CurrentPerson returns a user's current record and access as applications see them. The result includes expired grants
+// that have not been swept yet. Otherwise, the sweep would not be detected as a change.
 func (c *Changes) CurrentPerson(o *Organization, n directory.Number) *Person {
 	user, ok := o.UserByNumber(n)
 	if !ok {
@@ -152,8 +153,8 @@ func (o *Organization) touchPerson(n directory.Number) {
 	}
 }
 
-// previousPerson returns a user's state before the current command. It assumes that the command has not changed the
-// user so far, except possibly by adding the user to a group.
+// previousPerson returns a user's state before the current command. It assumes that the command has made no changes to
+// the user so far, other than adding the user to a group.
 func (c *Changes) previousPerson(o *Organization, n directory.Number) *Person {
 	person := c.CurrentPerson(o, n)
 	if group, ok := o.GroupByNumber(c.Joined.Group); ok && c.Joined.Has(group.Number, n) {
@@ -212,8 +213,8 @@ func (o *Organization) touchMember(group, member directory.Number) {
 	}
 }
 
-// canRecordAsJoined reports whether adding member to group can be recorded in Changes.Joined, which is cheaper than
-// touchMember.
+// canRecordAsJoined reports whether a new membership can be recorded in Changes.Joined. Doing so is cheaper than
+// calling touchMember.
 func (o *Organization) canRecordAsJoined(group, member directory.Number) bool {
 	if o.changes == nil {
 		return true
@@ -303,8 +304,8 @@ func (o *Organization) touchErased(user *directory.User) {
 	}
 }
 
-// changesOf returns the Changes for an organization, creating it if necessary. It returns nil below level 5, which
-// introduced the feed.
+// changesOf returns the Changes value for an organization, creating it if necessary. It returns nil below level 5,
+// because the feed was introduced at that level.
 func (s *State) changesOf(id directory.OrganizationID) *Changes {
 	if s.level < wire.FifthLevel {
 		return nil
@@ -322,7 +323,7 @@ func (s *State) changesOf(id directory.OrganizationID) *Changes {
 	return s.pendingChanges[id]
 }
 
-// recycleChanges discards the Changes of all organizations and keeps a few empty ones for reuse.
+// recycleChanges discards the recorded changes for all organizations. It keeps a few empty Changes values for reuse.
 func (s *State) recycleChanges() {
 	for _, c := range s.pendingChanges { // any order: empty Changes are interchangeable
 		if len(s.spare) < 8 && c.isEmpty() {

@@ -52,7 +52,7 @@ func countIf[T any](seq iter.Seq[T], match func(T) bool) int {
 
 type checker struct {
 	err              error
-	regionWideCounts map[any]int // expected size of each region-wide index; a hash index is keyed by its table
+	regionWideCounts map[any]int // expected size of each region-wide index; for a hash index, the map key is the table
 }
 
 func (c *checker) assert(ok bool, format string, args ...any) {

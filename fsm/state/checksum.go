@@ -9,7 +9,7 @@ type Checksum = [sha256.Size]byte
 // Checksum returns the ledger's running checksum. It is zero below level 9.
 func (t *tables) Checksum() Checksum { return t.checksum }
 
-// AddToChecksum extends the running checksum by the data of one entry.
+// AddToChecksum updates the running checksum with the data of one entry.
 func (s *State) AddToChecksum(entry []byte) {
 	h := sha256.New()
 	h.Write(s.checksum[:])

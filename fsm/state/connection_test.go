@@ -140,8 +140,8 @@ func TestConnection_queries(t *testing.T) {
 	}
 }
 
-// This test checks which connection is selected for each domain, and which connections are authoritative for it. The
-// organization owns the domains a.example to d.example.
+// For each domain, this test checks which connection is selected and which connections are authoritative. The
+// organization owns the domains a.example through d.example.
 func TestConnectionFor_selectsConnectionByDomain(t *testing.T) {
 	s := New(testIdentity)
 	s.Begin(1000)

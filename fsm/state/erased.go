@@ -56,8 +56,8 @@ func (e *erasure) recordID() {
 	erasedUsers.Put(e.state, row)
 }
 
-// recordIdentifiers stores hashes of the values that an import could use to identify the erased person. It skips names
-// that another user also has.
+// recordIdentifiers stores hashes of the erased person's identifiers, so that the person can be recognized in an
+// import. It skips names that are shared with another user.
 func (e *erasure) recordIdentifiers() {
 	if !e.isFullErasure() {
 		return
@@ -98,8 +98,8 @@ func (t *tables) IsErasedIdentity(org directory.OrganizationID, referenceID, sci
 // NameErasedSince reports whether a name belonged to a user who was erased at or after the given time. The name is a
 // case-folded user name or email address. The result is false if the name is in use again.
 //
-// Nodes write failures and refusals in batches. A log row can therefore reach the ledger after the user was erased, and
-// must then be checked with this method.
+// Nodes write failures and refusals in batches, so a log row about a user can reach the ledger after that user was
+// erased. Use this method to detect such rows.
 func (t *tables) NameErasedSince(o *Organization, name string, since directory.Time) bool {
 	return t.erasedSince(o.record.ID, erasedName, name, since) && o.addressTakenSince(name) == notShared
 }
@@ -128,7 +128,7 @@ func (t *tables) erasuresOf(org directory.OrganizationID) iter.Seq[*directory.Er
 
 // DropErasures deletes the erasure records of an organization. It is called when the organization leaves the cluster.
 // It is also called when the organization arrives from another cluster, because the archive has its own records. A test
-// copy has the same IDs as the original, and erasures in one must not apply to the other.
+// copy has the same IDs as the original organization, so they must not share erasure records.
 func (s *State) DropErasures(org directory.OrganizationID) {
 	if s.hasErasures(org) {
 		erasedUsers.deleteAll(s, s.erasuresOf(org))
@@ -153,8 +153,8 @@ func (s *State) DropErasuresOfExistingUsers(o *Organization) {
 	}
 }
 
-// ForgetErasedSince applies later erasures to the logs of an organization that was loaded from a backup. The now
-// argument is a newer view, which records who has been erased since. An erased person can appear in the logs without
+// ForgetErasedSince scrubs the logs of an organization that was loaded from a backup. It removes everyone who was
+// erased after the backup was made, according to the given newer view. An erased person can appear in the logs without
 // being a user in the backup, for example in a refused sign-in or a failed request.
 func (o *Organization) ForgetErasedSince(now *View) {
 	if !now.hasErasures(o.record.ID) {

@@ -22,10 +22,10 @@ type personName struct {
 	value         string
 	isLogin       bool           // whether it is a user name or an email address
 	isDisplayName bool           // whether it is only a display name, which need not be unique
-	sharedSince   directory.Time // records from this time on may refer to another user with the same value
+	sharedSince   directory.Time // from this time on, the value may also refer to another user
 }
 
-// notShared is the sharedSince time of a name that no other user has.
+// notShared is the value of sharedSince if no other user has the name.
 const notShared = directory.Time(math.MaxInt64)
 
 // nothingToErase returns a no-op erasure function for a snapshot part that holds no personal data. The argument only
@@ -34,7 +34,8 @@ func nothingToErase(string) func(*erasure) { return func(*erasure) {} }
 
 var allParts = slices.Concat(regionParts, organizationParts, lastParts)
 
-// EraseUser erases a deleted user, and stores hashes of the values that an import could use to identify the user.
+// EraseUser erases a deleted user. It stores hashes of the user's identifiers, so that the user can be recognized in an
+// import.
 func (s *State) EraseUser(o *Organization, user *directory.User) {
 	e := s.newErasure(o, user, nil)
 	e.recordIdentifiers()
@@ -48,8 +49,8 @@ func (e *erasure) run() {
 	}
 }
 
-// newErasure prepares the erasure of a user by collecting the user's names. The optional successor is a user record for
-// the same person under a new ID. It must not have been added to the organization yet.
+// newErasure prepares to erase a user by collecting the user's names. The optional successor is a new user record for
+// the same person, with a different ID. The successor must not have been added to the organization yet.
 func (s *State) newErasure(o *Organization, user, successor *directory.User) *erasure {
 	e := &erasure{state: s, organization: o, user: user}
 	if s.level < wire.SixthLevel {
@@ -119,9 +120,9 @@ func (o *Organization) addressTakenSince(address string) directory.Time {
 	return since
 }
 
-// refersToPerson reports whether a name in a record refers to the erased person. The at argument is when the record was
-// written. The subject argument is the user that the record is about, and may be empty. If the subject is another user,
-// that user's own current and former names never match.
+// refersToPerson reports whether a name in a record refers to the erased person. It takes the time at which the record
+// was written, and the user that the record is about (the subject), if any. If the subject is a different user, the
+// subject's own current and former names never match.
 func (e *erasure) refersToPerson(name personName, at directory.Time, subject directory.ResourceID) bool {
 	if other, ok := e.otherUser(subject); ok {
 		return name.sharedSince == notShared && !e.organization.hasName(other, name.value)

@@ -43,7 +43,7 @@ func (e *events) Events(after directory.EventPosition) iter.Seq[*directory.Event
 	}
 }
 
-// HasEvent reports whether the feed still contains an event from the same command as the given position.
+// HasEvent reports whether the feed still contains any event from the command that produced the given position.
 func (e *events) HasEvent(at directory.EventPosition) bool {
 	row, ok := e.rows.Last(&directory.EventRow{EventPosition: at})
 	return ok && row.Seq == at.Seq && row.At == at.At
@@ -74,7 +74,7 @@ func (e *events) positionBeforeLast(n int, droppedUpTo directory.EventPosition) 
 // EventsDroppedUpTo returns the position up to which the organization's events have been discarded.
 func (o *Organization) EventsDroppedUpTo() directory.EventPosition { return o.feed.droppedUpTo }
 
-// EventsDroppedUpTo returns the latest position up to which the events of any organization have been discarded.
+// EventsDroppedUpTo returns the position of the newest discarded event across all organizations.
 func (t *tables) EventsDroppedUpTo() directory.EventPosition {
 	latest := t.eventsSwept
 	for o := range t.Organizations() {
@@ -97,8 +97,8 @@ func (s *State) BeginFeed(seq uint64) {
 	}
 }
 
-// IDsByNumber returns the ID of a user or group and, for a user, the reference ID. It also finds deleted users and
-// groups that the feed still mentions.
+// IDsByNumber returns the ID of the user or group with the given number. For a user, it also returns the reference ID.
+// It finds deleted users and groups too, as long as the feed still mentions them.
 func (o *Organization) IDsByNumber(n directory.Number) (id directory.ResourceID, reference string, ok bool) {
 	if user, ok := o.UserByNumber(n); ok {
 		return user.ID, o.ReferenceID(directory.ReferenceUser, string(user.ID)), true
@@ -112,8 +112,8 @@ func (o *Organization) IDsByNumber(n directory.Number) (id directory.ResourceID,
 	return "", "", false
 }
 
-// AddEvents appends an organization's new events to the feed, and then resets its recorded changes. Pass a nil
-// organization if it was deleted.
+// AddEvents appends an organization's new events to the feed, and then resets the organization's recorded changes. If
+// the organization was deleted, o must be nil.
 func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 	for _, row := range rows {
 		s.addEvent(o, row)
@@ -126,10 +126,10 @@ func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 	o.changes.reset()
 }
 
-// addEvent adds a row to the feeds of the region and the organization. Pass a nil organization if it was deleted.
+// addEvent adds a row to the region's feed and the organization's feed. If the organization was deleted, o must be nil.
 func (s *State) addEvent(o *Organization, row *directory.EventRow) {
 	tree.Set(&s.events.rows, row)
-	if o == nil || row.Kind.OutlivesOrganization() { // kept out of the organization's feed, even if the organization came back
+	if o == nil || row.Kind.OutlivesOrganization() { // omitted from the organization's feed, even if the organization has since returned
 		return
 	}
 	tree.Set(&o.events.rows, row)
@@ -161,7 +161,7 @@ func (s *State) replaceEventsWithPlaceholders(o *Organization) {
 	}
 }
 
-// sweepEvents removes the remaining rows of deleted organizations once the retention period for events has passed.
+// sweepEvents removes the rows left behind by deleted organizations, once their retention period has passed.
 func (s *State) sweepEvents() {
 	retention, _ := s.settings.EventLimits()
 	for {
@@ -189,7 +189,7 @@ func (s *State) trimEvents(o *Organization) {
 	}
 }
 
-// trimInterval is the number of commands between checks of the total size of all feeds.
+// trimInterval is how often the combined size of all feeds is checked, measured in commands.
 const trimInterval = 256
 
 // trimAllEvents drops the oldest events in the region if the total size of all feeds exceeds the limit.
@@ -225,8 +225,8 @@ func isDeletionEvent(row *directory.EventRow) bool {
 	return row.Kind == directory.UserDeleted || row.Kind == directory.GroupDeleted
 }
 
-// redactEvents removes the user records and phone numbers from the events about erased users. The events keep their
-// positions and IDs.
+// redactEvents removes erased users' records and phone numbers from existing events. The events keep their positions
+// and IDs.
 func (s *State) redactEvents(o *Organization, erased []*directory.User) {
 	if len(erased) == 0 {
 		return

@@ -107,9 +107,9 @@ func (o *Organization) dropFormerGroup(former *directory.FormerGroup) {
 	}
 }
 
-// TouchTeamsOfFormerGroups saves the current teams of deleted groups for the feed. It must be called before the group
-// mappings change. A deleted group still has a team if it has restored members. Without this call, the feed would have
-// no event when that team appears or disappears.
+// TouchTeamsOfFormerGroups saves the current state of deleted groups' teams, so that the feed can detect changes to
+// them. It must be called before the group mappings change. A deleted group still has a team if the group has restored
+// members. Without this call, no event would be emitted when that team appears or disappears.
 func (o *Organization) TouchTeamsOfFormerGroups() {
 	for former := range formerGroups.byIndex(o, formerByName).All() {
 		o.touchTeam(former.Group.Team)
@@ -127,8 +127,8 @@ func (o *Organization) setHasRestoredMembers(group directory.Number, hasMembers 
 	o.putFormerGroup(&next)
 }
 
-// ResolveGroup returns the group with number n or, if that group was deleted and replaced, its latest successor. The
-// result may itself be a deleted group.
+// ResolveGroup returns the group with number n. If that group was deleted and replaced, it returns the latest successor
+// instead. The result may itself be a deleted group.
 func (o *Organization) ResolveGroup(n directory.Number) (*directory.Group, bool) {
 	for {
 		if group, ok := o.GroupByNumber(n); ok {

@@ -27,7 +27,7 @@ func (t *tables) Freeze(id directory.OrganizationID) (*directory.Freeze, bool) {
 }
 
 // Extract returns a view that contains only one organization, its API keys and webhooks, and the region's roles. The
-// view has no sessions and no region-wide events. It shares the organization's memory with v.
+// view has no sessions and no region-wide events. The organization's data is shared with v, not copied.
 func (v *View) Extract(o *Organization) *View {
 	s := New(v.identity)
 	s.seq = v.seq

@@ -8,15 +8,15 @@ type Freshness struct {
 	seq       uint64
 }
 
-// Local requests the state that this node has applied so far. Use it for checks that can tolerate replication lag, such
+// Local selects whatever state this node has applied so far. Use it for checks that can tolerate replication lag, such
 // as validating sessions and bearer tokens.
 func Local() Freshness { return Freshness{} }
 
-// Confirmed requests a view that includes all writes acknowledged by any node before the call.
+// Confirmed selects a view that includes every write that any node acknowledged before the call.
 func Confirmed() Freshness { return Freshness{confirmed: true} }
 
-// AtLeast requests a view that includes the command with the given seq, but not necessarily anything newer. A request
-// can use it to read its own writes.
+// AtLeast selects a view that includes the command with the given seq, but not necessarily anything newer. Callers can
+// use it to read their own writes.
 func AtLeast(seq uint64) Freshness { return Freshness{seq: seq} }
 
 // IsConfirmed reports whether the view must be confirmed by the leader with a read index.

@@ -28,7 +28,7 @@ func lessGrant(a, b *directory.Grant) bool { return directory.CompareGrants(a, b
 
 // GrantsOf iterates over a user's manual grants.
 func (o *Organization) GrantsOf(user directory.Number) iter.Seq[*directory.Grant] {
-	if grants.Count(o) == 0 { // fast path: most organizations have no grants, and every write to a user calls this
+	if grants.Count(o) == 0 { // fast path, because this runs on every user write and most organizations have no grants
 		return func(func(*directory.Grant) bool) {}
 	}
 	return tree.While(grants.from(o, &directory.Grant{User: user}), func(g *directory.Grant) bool { return g.User == user })
@@ -90,8 +90,8 @@ func (s *State) dropGrant(o *Organization, grant *directory.Grant) {
 	}
 }
 
-// DropGrant removes a grant. It also removes the team's stored record if nothing else requires it. If the user is no
-// longer in the team, the caller must remove the user's override.
+// DropGrant removes a grant. It also removes the team's stored record if that record is no longer needed. If the user
+// is no longer in the team, the caller must remove the user's override.
 func (s *State) DropGrant(o *Organization, grant *directory.Grant) {
 	s.dropGrant(o, grant)
 	if !grant.Override {
@@ -107,7 +107,7 @@ func (s *State) EraseGrants(o *Organization, user directory.Number) {
 	o.RemoveRestoredFromLoss(0, user)
 }
 
-// DropStaleOverrides removes a user's overrides in teams that the user is no longer in.
+// DropStaleOverrides removes a user's role overrides for teams that the user has left.
 func (s *State) DropStaleOverrides(o *Organization, number directory.Number) {
 	if !o.HasOverrides() {
 		return

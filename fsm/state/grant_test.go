@@ -60,8 +60,8 @@ func TestCheck_detectsInconsistentAccess(t *testing.T) {
 	}
 }
 
-// Begin removes a limited number of expired grants per log entry. When a user's last grant in a team is removed, the
-// user's role override in that team is removed too.
+// Begin removes a limited number of expired grants per log entry. Removing a user's last grant in a team also removes
+// the user's role override there.
 func TestBegin_sweepsGrants(t *testing.T) {
 	s, o := newSampleState(t)
 	for i := range 300 {

@@ -14,7 +14,7 @@ type guard struct {
 	deletedCount int                 // number of users in recent whose accounts were deleted
 }
 
-// recentLoss records the last time that a user lost access.
+// recentLoss records when a user most recently lost access.
 type recentLoss struct {
 	user    directory.Number
 	at      directory.Time
@@ -47,8 +47,8 @@ func (g *guard) unindex(row recentLoss) {
 	}
 }
 
-// CountRecentLosses returns the number of users who lost access after the given time, and how many of them were
-// deleted. It discards older entries.
+// CountRecentLosses returns how many users lost access after the given time, and how many of those users were deleted.
+// It discards older entries.
 func (o *Organization) CountRecentLosses(after directory.Time) (users, deleted int) {
 	for {
 		oldest, ok := o.losses.recentByTime.Min()

@@ -45,7 +45,7 @@ func (t *tables) ImportedAnywhere(id directory.ResourceID) bool {
 	return ok
 }
 
-// ImportedInto returns the organization into which the user or group with this ID was imported.
+// ImportedInto returns the organization that imported the user or group with this ID.
 func (v *View) ImportedInto(id directory.ResourceID) (*Organization, bool) {
 	imported, ok := Imports.byIndex(v, importsByID).Get(&directory.Imported{ID: id})
 	if !ok {
@@ -96,7 +96,7 @@ func (o *Organization) SCIMPath() string {
 
 // UserAwaitingSCIM returns an imported user who is waiting to be taken over by the identity provider. The user is
 // matched by case-folded user name or primary email address. The identity provider is trusted only for the
-// organization's own domains, so it cannot take over a guest's account.
+// organization's own domains, so it cannot take over an account from another domain.
 func (o *Organization) UserAwaitingSCIM(name string, addresses []string) (*directory.User, bool) {
 	if Imports.Count(o) == 0 {
 		return nil, false

@@ -23,8 +23,8 @@ func (o *Organization) Invitation(user directory.ResourceID) (*directory.Invitat
 	return Invitations.get(o, &directory.Invitation{User: user})
 }
 
-// InvitedUsers iterates over the users who have a pending invitation for one of the given case-folded email addresses.
-// The addresses are compared with the user names.
+// InvitedUsers iterates over the users with a pending invitation whose user name is one of the given email addresses.
+// The addresses must be case-folded.
 func (o *Organization) InvitedUsers(addresses ...string) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for _, address := range addresses {
@@ -53,7 +53,7 @@ func (s *State) RemoveInvited(o *Organization, user, successor *directory.User) 
 	s.newErasure(o, user, successor).run()
 }
 
-// expireInvitation erases the user of an expired invitation, even if that user has already been deleted.
+// expireInvitation erases a user whose invitation has expired, even if that user has already been deleted.
 func (s *State) expireInvitation(o *Organization, invitation *directory.Invitation) {
 	if user, ok := o.User(invitation.User); ok {
 		s.RemoveInvited(o, user, nil)

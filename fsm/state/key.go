@@ -44,8 +44,8 @@ func (t *tables) KeysOf(organization directory.OrganizationID) iter.Seq[*directo
 // AllKeys iterates over the keys of the region and of all organizations.
 func (t *tables) AllKeys() iter.Seq[*directory.Key] { return Keys.all(t) }
 
-// KeyOfActor returns the key that an actor string refers to. It looks for the key in the organization first, and then
-// in the region.
+// KeyOfActor returns the key identified by an actor string. It looks for the key in the organization first, and then in
+// the region.
 func (t *tables) KeyOfActor(organization directory.OrganizationID, actor string) (*directory.Key, bool) {
 	id, ok := strings.CutPrefix(actor, directory.ActorKeyPrefix)
 	if !ok {
@@ -58,8 +58,8 @@ func (t *tables) KeyOfActor(organization directory.OrganizationID, actor string)
 }
 
 // CreatorsOf returns the chain of actors that created a key, in the format of directory.KeyFields.Creators. The list is
-// never empty. Keys from before level 10 record only their direct creator. Their chain is reconstructed from the
-// existing keys, and ends when it reaches a deleted key.
+// never empty. Keys from before level 10 record only their direct creator. For those keys, the chain is rebuilt by
+// following each creator in turn, until it reaches a key that has been deleted.
 func (t *tables) CreatorsOf(key *directory.Key) []string {
 	var chain []string
 	for len(key.Creators) == 0 {
@@ -73,9 +73,9 @@ func (t *tables) CreatorsOf(key *directory.Key) []string {
 	return slices.Concat(key.Creators, chain)
 }
 
-// KeyToRestore returns the fields that are needed to recreate one of this view's keys. The level argument is the level
-// of the target ledger. The fields include the key's original creators, so that the caller who restores the key does
-// not become its creator.
+// KeyToRestore returns the fields needed to recreate a key in a ledger at the given level. The key must come from this
+// view. The fields include the key's original creators, so that the caller who restores the key does not become its
+// creator.
 func (t *tables) KeyToRestore(key *directory.Key, level uint64) directory.KeyFields {
 	fields := key.KeyFields
 	if level >= wire.TenthLevel {

@@ -11,7 +11,7 @@ import (
 // (directory.LossStep), and each step has one fact per user (directory.LossFact). The history itself grants no access.
 // See restored.go for access that is restored from it.
 
-// losses holds an organization's loss history, restored memberships and count of recent losses.
+// losses holds an organization's loss history and restored memberships, and counts its recent losses.
 type losses struct {
 	all   tree.Of[*directory.Loss] // by seq
 	steps tree.Of[*directory.LossStep]
@@ -19,7 +19,7 @@ type losses struct {
 
 	restored        tree.Of[restoredMembership] // by (user, group)
 	restoredByGroup tree.Of[groupMember]        // by (group, user)
-	restoredGrants  int                         // number of grants that restore a team or a role
+	restoredGrants  int                         // number of team and role grants that were restored from a loss
 
 	guard
 }
@@ -64,8 +64,7 @@ func (o *Organization) Loss(seq uint64) (*directory.Loss, bool) {
 	return o.losses.all.Get(&directory.Loss{Seq: seq})
 }
 
-// OpenLoss returns the ongoing loss that a new revocation belongs to, if there is one. The arguments are the time and
-// the actor of the revocation.
+// OpenLoss returns the ongoing loss, if any, for a new revocation with the given time and actor.
 func (o *Organization) OpenLoss(now directory.Time, actor string) (*directory.Loss, bool) {
 	for loss := range o.Losses() {
 		if loss.IsContinuedBy(now, actor) {
@@ -89,14 +88,13 @@ func (o *Organization) LossStep(loss uint64, number uint32) (*directory.LossStep
 	return o.losses.steps.Get(&directory.LossStep{Loss: loss, Number: number})
 }
 
-// LossFacts iterates over the facts of a loss in user number order, starting at the first user whose number is greater
-// than n.
+// LossFacts iterates over the facts of a loss, ordered by user number. It starts after user number n.
 func (o *Organization) LossFacts(loss uint64, n directory.Number) iter.Seq[directory.LossFact] {
 	return tree.MapWhile(tree.From(o.losses.facts, lossFact{loss, directory.LossFact{User: n + 1}}),
 		func(row lossFact) (directory.LossFact, bool) { return row.LossFact, row.loss == loss })
 }
 
-// LossFactsOf iterates over the facts of a loss that concern one user.
+// LossFactsOf iterates over one user's facts in the given loss.
 func (o *Organization) LossFactsOf(loss uint64, user directory.Number) iter.Seq[directory.LossFact] {
 	return tree.While(o.LossFacts(loss, user-1), func(fact directory.LossFact) bool { return fact.User == user })
 }
@@ -142,8 +140,8 @@ func (o *Organization) AddLossFact(loss *directory.Loss, fact directory.LossFact
 }
 
 // SweepLosses drops expired facts. If there are too many facts or steps, it also drops the oldest facts. The limit
-// argument is the maximum number of facts to drop. An expired loss is deleted once it has no facts and no restored
-// access refers to it.
+// argument is the maximum number of facts to drop. An expired loss is deleted once its facts are gone, unless restored
+// access still refers to it.
 func (o *Organization) SweepLosses(limit int, now directory.Time) {
 	for range limit {
 		oldest, ok := o.losses.facts.Min()
@@ -174,7 +172,7 @@ func (o *Organization) SweepLosses(limit int, now directory.Time) {
 	}
 }
 
-// dropFact removes a fact, and also its step if the step has no other facts.
+// dropFact removes a fact. If that was the last fact in its step, the step is removed too.
 func (l *losses) dropFact(fact lossFact) {
 	tree.Delete(&l.facts, fact)
 	step, ok := l.steps.Get(&directory.LossStep{Loss: fact.loss, Number: fact.Step})

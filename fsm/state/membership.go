@@ -8,10 +8,10 @@ import (
 	"domicile/fsm/tree"
 )
 
-// groupMember is a membership in the index by group.
+// groupMember is an entry in the membership index that is sorted by group.
 type groupMember struct{ group, member directory.Number }
 
-// memberGroup is a membership in the index by member.
+// memberGroup is an entry in the membership index that is sorted by member.
 type memberGroup struct {
 	member, group directory.Number
 	since         uint32 // Unix seconds; 0 if added before level 4
@@ -25,7 +25,8 @@ func lessMemberGroup(x, y memberGroup) bool {
 	return x.member < y.member || x.member == y.member && x.group < y.group
 }
 
-// MembersOf iterates over the numbers of a group's direct members, both users and groups, in creation order.
+// MembersOf iterates over a group's direct members, which can be users or groups. It yields their numbers in creation
+// order.
 func (o *Organization) MembersOf(group directory.Number) iter.Seq[directory.Number] {
 	return o.MembersAfter(group, 0)
 }
@@ -64,7 +65,7 @@ func (o *Organization) GroupsOf(member directory.Number) iter.Seq[directory.Numb
 	}
 }
 
-// MembershipsOf is like GroupsOf but yields memberships that include the group records. Restored memberships come last.
+// MembershipsOf is like GroupsOf but yields full Membership values. Restored memberships come last.
 func (o *Organization) MembershipsOf(member directory.Number) iter.Seq[directory.Membership] {
 	return func(yield func(directory.Membership) bool) {
 		for row := range tree.From(o.memberGroups, memberGroup{member: member}) {
@@ -81,13 +82,13 @@ func (o *Organization) MembershipsOf(member directory.Number) iter.Seq[directory
 	}
 }
 
-// IsMember reports whether member is a direct member of group.
+// IsMember reports whether the given user or group is a direct member of the group.
 func (o *Organization) IsMember(group, member directory.Number) bool {
 	_, ok := o.members.Get(groupMember{group, member})
 	return ok
 }
 
-// CountMembersUpTo counts a group's direct members, but stops counting at limit.
+// CountMembersUpTo counts a group's direct members, but stops at the given limit.
 func (o *Organization) CountMembersUpTo(group directory.Number, limit int) int {
 	n := 0
 	for range o.MembersOf(group) {
@@ -99,9 +100,8 @@ func (o *Organization) CountMembersUpTo(group directory.Number, limit int) int {
 	return n
 }
 
-// AddMember adds a member to a group and reports whether the membership is new. The since argument is the start of the
-// membership in Unix seconds. If the member has a restored membership in the group, it is no longer needed and is
-// removed.
+// AddMember adds a member to a group and reports whether the membership is new. It takes the start time of the
+// membership in Unix seconds. A restored membership in the same group becomes redundant and is removed.
 func (o *Organization) AddMember(group, member directory.Number, since uint32) bool {
 	joins := o.canRecordAsJoined(group, member)
 	if !joins && !o.IsMember(group, member) {
@@ -120,7 +120,7 @@ func (o *Organization) AddMember(group, member directory.Number, since uint32) b
 	return true
 }
 
-// RemoveMember removes member from group and reports whether it was a member.
+// RemoveMember removes a member from a group and reports whether the membership existed.
 func (o *Organization) RemoveMember(group, member directory.Number) bool {
 	if !o.IsMember(group, member) {
 		return false

@@ -16,9 +16,9 @@ var (
 		maxRecords: directory.MaxMessages,
 		onErase:    eraseMessages,
 	})
-	// messagesByRecipient indexes the emails that are deleted when their recipient is erased. It omits notices about
-	// the root user and break-glass addresses. Those notices warn of a possible account takeover, so an erasure must
-	// not suppress them.
+	// messagesByRecipient indexes emails by recipient, so that they can be deleted when the recipient is erased. It
+	// omits notices about the root user and break-glass addresses. Those notices warn of a possible account takeover,
+	// so an erasure must not suppress them.
 	messagesByRecipient = &index[*directory.Message]{
 		filter: func(m *directory.Message) bool {
 			return m.Kind == directory.MessageSetup || m.Kind == directory.MessageCredentials ||
@@ -37,7 +37,7 @@ func lessMessage(a, b *directory.Message) bool {
 	return a.Seq < b.Seq || a.Seq == b.Seq && a.Ordinal < b.Ordinal
 }
 
-// eraseMessages deletes the undelivered emails to an erased person.
+// eraseMessages deletes undelivered emails that are addressed to an erased person.
 func eraseMessages(t *table[*directory.Message], e *erasure) {
 	if !e.isFullErasure() {
 		return

@@ -26,7 +26,7 @@ var (
 
 		nothingToErase: "It contains only names of organizations and clusters.",
 	})
-	// ArchiveParts holds uploaded parts of archives until a command creates an organization from them.
+	// ArchiveParts holds uploaded archive parts until a command creates an organization from them.
 	ArchiveParts = declareTable(table[*directory.ArchivePart]{
 		frame: frameArchivePart, fields: record.ArchivePart,
 		order: func(a, b *directory.ArchivePart) bool {
@@ -51,14 +51,14 @@ func (t *tables) Move(id directory.OrganizationID) *directory.Move {
 	return noMove
 }
 
-// FrozenCount returns the number of organizations that reject writes because they are being moved.
+// FrozenCount returns the number of organizations that are read-only because they are being moved.
 func (t *tables) FrozenCount() int {
 	return countIf(Moves.all(t), func(m *directory.Move) bool { return m.State == directory.MoveFrozen })
 }
 
-// MovedOrganization returns the latest move of an organization that left this cluster. The name can be the
-// organization's ID or slug, one of its domains, or the ID of one of its connections. There is no result if an
-// organization in this cluster has that ID, slug or domain.
+// MovedOrganization returns the latest move of an organization that has left this cluster. The name can be an
+// organization ID, a slug, a domain or a connection ID. Nothing is returned if an organization in this cluster has that
+// ID, slug or domain.
 func (t *tables) MovedOrganization(name string) (last *directory.Move, found bool) {
 	_, id := t.Organization(directory.OrganizationID(name))
 	_, slug := t.OrganizationBySlug(name)
@@ -76,8 +76,8 @@ func (t *tables) MovedOrganization(name string) (last *directory.Move, found boo
 	return last, last != nil
 }
 
-// MovedOrganizationByReferenceID returns the move of an organization that had the given reference ID when it left this
-// cluster.
+// MovedOrganizationByReferenceID is like MovedOrganization, but looks up the organization by the reference ID that it
+// had when it left this cluster.
 func (t *tables) MovedOrganizationByReferenceID(id string) (*directory.Move, bool) {
 	for m := range Moves.all(t) {
 		if id != "" && m.ReferenceID == id && m.State == directory.MoveLeft {

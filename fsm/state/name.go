@@ -6,8 +6,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// NameByEmail returns the personal name of a user with the given case-folded email address, or "" if no such user has a
-// name.
+// NameByEmail returns the personal name of a user with the given case-folded email address. It returns "" if no
+// matching user has a personal name.
 func (o *Organization) NameByEmail(address string) string {
 	for user := range o.UsersByEmail(address) {
 		if name := user.PersonalName(); name != "" {
@@ -17,8 +17,8 @@ func (o *Organization) NameByEmail(address string) string {
 	return ""
 }
 
-// UserByActor returns the user that an actor string in an invitation or the audit log refers to. It reports false if
-// the actor is the operator, a program or a user who no longer exists.
+// UserByActor returns the user identified by an actor string, such as one from an invitation or the audit log. It
+// returns false if the actor is the operator, a program or a user who no longer exists.
 func (o *Organization) UserByActor(actor string) (*directory.User, bool) {
 	id, isUser := strings.CutPrefix(actor, "user:")
 	if !isUser {

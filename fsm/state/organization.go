@@ -25,7 +25,7 @@ type Organization struct {
 	members            tree.Of[groupMember] // by (group, member)
 	memberGroups       tree.Of[memberGroup] // by (member, group)
 
-	sets           recordSets  // the organization's records of each table
+	sets           recordSets  // the organization's records, one set per table
 	parentSets     *recordSets // the region's sets, which hold the region-wide indexes; used only for writing
 	schemasVersion uint64      // seq of the last command that wrote or deleted a schema
 
@@ -127,20 +127,20 @@ func (o *Organization) UsersByEmail(email string) iter.Seq[*directory.User] {
 		func(row emailRow) (*directory.User, bool) { return row.user, row.email == email })
 }
 
-// Users iterates over the users from one source in creation order, starting at the given zero-based index.
+// Users iterates over the users with the given source in creation order, starting at the given zero-based index.
 func (o *Organization) Users(source directory.Source, index int) iter.Seq[*directory.User] {
 	return o.users.At(source, index)
 }
 
-// UsersAfter iterates over the users from one source in creation order, starting at the first number greater than n.
+// UsersAfter iterates over the users with the given source in creation order, starting after user number n.
 func (o *Organization) UsersAfter(source directory.Source, n directory.Number) iter.Seq[*directory.User] {
 	return o.users.After(source, n)
 }
 
-// UserCount returns the number of users from one source.
+// UserCount returns the number of users with the given source.
 func (o *Organization) UserCount(source directory.Source) int { return o.users.Count(source) }
 
-// AllUsers iterates over the users of every source, by source and then in creation order.
+// AllUsers iterates over all users, ordered by source and then by creation.
 func (o *Organization) AllUsers() iter.Seq[*directory.User] { return o.users.All() }
 
 // Group returns the group with the given ID.
@@ -177,20 +177,20 @@ func (o *Organization) GroupsByExternalID(id string) iter.Seq[*directory.Group] 
 		func(g *directory.Group) bool { return g.ExternalID == id })
 }
 
-// Groups iterates over the groups from one source in creation order, starting at the given zero-based index.
+// Groups iterates over the groups with the given source in creation order, starting at the given zero-based index.
 func (o *Organization) Groups(source directory.Source, index int) iter.Seq[*directory.Group] {
 	return o.groups.At(source, index)
 }
 
-// GroupsAfter iterates over the groups from one source in creation order, starting at the first number greater than n.
+// GroupsAfter iterates over the groups with the given source in creation order, starting after group number n.
 func (o *Organization) GroupsAfter(source directory.Source, n directory.Number) iter.Seq[*directory.Group] {
 	return o.groups.After(source, n)
 }
 
-// GroupCount returns the number of groups from one source.
+// GroupCount returns the number of groups with the given source.
 func (o *Organization) GroupCount(source directory.Source) int { return o.groups.Count(source) }
 
-// AllGroups iterates over the groups of every source, by source and then in creation order.
+// AllGroups iterates over all groups, ordered by source and then by creation.
 func (o *Organization) AllGroups() iter.Seq[*directory.Group] { return o.groups.All() }
 
 // Number returns the number of the user or group with the given ID.
@@ -204,8 +204,8 @@ func (o *Organization) Number(id directory.ResourceID) (directory.Number, bool) 
 	return 0, false
 }
 
-// Numbers returns the numbers of the users and groups with the given IDs, in the same order. It also returns the IDs
-// that were not found.
+// Numbers converts user and group IDs to their numbers, preserving the order. It also returns the IDs that were not
+// found.
 func (o *Organization) Numbers(ids []directory.ResourceID) (numbers []directory.Number, unknown []directory.ResourceID) {
 	for len(ids) > 0 {
 		found := tree.LookupRun(&o.users, ids)
@@ -232,8 +232,8 @@ func (o *Organization) FilterExisting(numbers []directory.Number) []directory.Nu
 	return existing
 }
 
-// FilterProvisioned returns the numbers of the active users who get access from the identity provider's groups. The
-// input must be sorted in ascending order.
+// FilterProvisioned filters a list of user numbers. It keeps only active users who get access from the identity
+// provider's groups. The input must be sorted in ascending order.
 func (o *Organization) FilterProvisioned(numbers []directory.Number) (provisioned []directory.Number) {
 	for source := directory.SourceSCIM; source <= directory.SourceJIT; source++ {
 		if o.access.rules.GroupsApplyTo(&directory.User{Source: source}) {

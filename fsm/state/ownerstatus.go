@@ -6,14 +6,15 @@ import (
 	"domicile/fsm/directory"
 )
 
-// OwnerStatus holds a user's record and whether the user is an owner. It is the zero value for an unknown user.
+// OwnerStatus holds a user's record and a flag that indicates whether the user is an owner. The zero value represents
+// an unknown user.
 type OwnerStatus struct {
 	User    *directory.User
 	Deleted bool
 	Owner   bool // also true if the user would be an owner after being activated or restored
 }
 
-// OwnerStatus returns the owner status of a user, who may be deactivated or deleted.
+// OwnerStatus returns a user's owner status. It also works for deactivated and deleted users.
 func (o *Organization) OwnerStatus(id directory.ResourceID, now directory.Time) OwnerStatus {
 	var s OwnerStatus
 	var facts directory.Facts = o

@@ -36,7 +36,8 @@ func (o *Organization) PhoneNumber(user *directory.User) directory.PhoneNumber {
 	return directory.PhoneNumberOf(user, o.Phone(user.Number), o.record.Phone)
 }
 
-// PutPhone replaces the phone numbers that a user has set or confirmed. An empty record is deleted.
+// PutPhone replaces the phone numbers that a user has set or confirmed. If the new record is empty, the stored record
+// is deleted.
 func (o *Organization) PutPhone(phone *directory.Phone) {
 	o.touchPerson(phone.User)
 	if phone.Own == "" && len(phone.Confirmed) == 0 {

@@ -8,7 +8,7 @@ import (
 )
 
 // references holds the reference IDs of users and teams. A reference ID is kept after its user or team is deleted,
-// because both can be restored.
+// because the user or team may be restored.
 var (
 	references = declareTable(table[*directory.Reference]{
 		frame: frameReference, fields: record.Reference,
@@ -21,7 +21,7 @@ var (
 	}}
 )
 
-// OrganizationByReferenceID returns the organization with the given reference ID, which is its ID in the SaaS
+// OrganizationByReferenceID looks up an organization by its reference ID, which identifies the organization in the SaaS
 // application.
 func (t *tables) OrganizationByReferenceID(id string) (*Organization, bool) {
 	return t.lookupOrganization(t.referenceIDs, id)
@@ -56,8 +56,8 @@ func (o *Organization) HasUserOrTeam(kind directory.ReferenceKind, id string) bo
 	return exists && kind == directory.ReferenceUser
 }
 
-// PutReference sets a reference ID, or removes it if r.Value is empty. If another user or team already has the same
-// reference ID, that user or team loses it.
+// PutReference sets a reference ID, or removes it if r.Value is empty. If the reference ID is already assigned to
+// another user or team, it is reassigned.
 func (o *Organization) PutReference(r directory.Reference) {
 	if holder, held := o.ByReferenceID(r.Kind, r.Value); held && holder != r.ID {
 		o.PutReference(directory.Reference{Kind: r.Kind, ID: holder})
@@ -74,7 +74,8 @@ func (o *Organization) PutReference(r directory.Reference) {
 	}
 }
 
-// TrimReferences deletes the reference IDs of teams that no longer exist, once too many have accumulated.
+// TrimReferences deletes the reference IDs of deleted teams. It does nothing until too many of these IDs have
+// accumulated.
 func (o *Organization) TrimReferences() {
 	if references.Count(o) <= o.users.Len()+DeletedUsers.Count(o)+o.groups.Len()+o.StoredTeamCount()+directory.MaxTeams {
 		return
@@ -86,7 +87,8 @@ func (o *Organization) TrimReferences() {
 	}
 }
 
-// eraseReference deletes the reference ID of an erased user. The events of the current command still include it.
+// eraseReference deletes the reference ID of an erased user. The ID still appears in the events for the current
+// command.
 func eraseReference(t *table[*directory.Reference], e *erasure) {
 	o := e.organization
 	if old, had := t.Delete(o, &directory.Reference{Kind: directory.ReferenceUser, ID: string(e.user.ID)}); had &&

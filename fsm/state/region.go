@@ -19,9 +19,9 @@ func (t *tables) Backup() *directory.Backup { return t.backup }
 // PutBackup replaces the record of the region's latest backup.
 func (s *State) PutBackup(backup *directory.Backup) { s.backup = backup }
 
-// BootstrappedAt returns the time when the ledger was bootstrapped, or 0 if that was before level 9. The time never changes,
-// even across a restore. It therefore distinguishes two ledgers with the same cluster ID. For example, nodes that have
-// lost their data may bootstrap a new, empty ledger with the old ID.
+// BootstrappedAt returns the time when the ledger was bootstrapped, or 0 if that was before level 9. The time never
+// changes, even across a restore. It therefore distinguishes two ledgers with the same cluster ID. For example, nodes
+// that have lost their data may bootstrap a new, empty ledger with the old ID.
 func (t *tables) BootstrappedAt() directory.Time { return t.founded }
 
 // SetBootstrappedAt records when the ledger was bootstrapped.
@@ -39,7 +39,7 @@ func (v *View) WithQuiet(since directory.Time) *View {
 	return &clone
 }
 
-// EndQuiet ends quiet mode, so that the region resumes sending.
+// EndQuiet ends quiet mode, so that the region resumes sending emails, logout messages and webhooks.
 func (s *State) EndQuiet() { s.quiet = 0 }
 
 // DropMessages empties the outbox and returns the number of dropped messages.
@@ -56,7 +56,7 @@ var knownNodes = declareTable(table[*directory.KnownNode]{
 	nothingToErase: "It contains only node names.",
 })
 
-// KnownNode returns the current or former node of the region with the given name.
+// KnownNode returns the node with the given name. The node can be a current or a former member of the cluster.
 func (t *tables) KnownNode(name string) (*directory.KnownNode, bool) {
 	return knownNodes.get(t, &directory.KnownNode{Name: name})
 }
@@ -64,7 +64,7 @@ func (t *tables) KnownNode(name string) (*directory.KnownNode, bool) {
 // KnownNodes iterates over the region's current and former nodes in name order.
 func (t *tables) KnownNodes() iter.Seq[*directory.KnownNode] { return knownNodes.all(t) }
 
-// IsNodeRemoved reports whether an operator has removed the named node and it has not been readmitted.
+// IsNodeRemoved reports whether the named node was removed by an operator and has not been readmitted.
 func (t *tables) IsNodeRemoved(name string) bool {
 	node, known := t.KnownNode(name)
 	return known && node.Removed != 0

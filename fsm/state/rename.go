@@ -6,8 +6,9 @@ import (
 )
 
 // RenamePlan computes the effect of changing every user name to the user's primary email address. It returns the
-// renames and the collisions, in the order of AllUsers. A collision occurs if another user would keep the same name, or
-// would be renamed to it first. The RenameUsers command applies the plan only if there are no collisions.
+// renames and the collisions, in the order of AllUsers. A collision occurs if the new name belongs to a user who is not
+// being renamed, or if an earlier rename already claims it. The RenameUsers command applies the plan only if there are
+// no collisions.
 func (o *Organization) RenamePlan() (renames []directory.Rename, collisions []directory.RenameCollision) {
 	claims := make(map[string]*directory.User)
 	for user := range o.AllUsers() {

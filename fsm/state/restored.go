@@ -40,8 +40,8 @@ func (o *Organization) yieldRestored(user directory.Number, yield func(directory
 	}
 }
 
-// RestoredFromLoss iterates over the memberships that were restored from a loss, in user number order, starting at the
-// first user whose number is greater than n.
+// RestoredFromLoss iterates over the memberships that were restored from a loss, ordered by user number. It starts
+// after user number n.
 func (o *Organization) RestoredFromLoss(loss uint64, n directory.Number) iter.Seq[directory.LossFact] {
 	return func(yield func(directory.LossFact) bool) {
 		for row := range tree.From(o.losses.restored, restoredMembership{user: n + 1}) {
@@ -72,7 +72,7 @@ func (o *Organization) HasRestoredMembers(group directory.Number) bool {
 //   - The user is a member again.
 //   - The membership has already been restored.
 //   - The group is no longer known.
-//   - Another group has replaced the group in the mappings.
+//   - The mappings now refer to a different group instead.
 func (o *Organization) RestoreTarget(fact directory.LossFact) (directory.Number, bool) {
 	group, known := o.ResolveGroup(fact.Group)
 	if !fact.IsMembership() || !known || o.IsMember(group.Number, fact.User) {
@@ -83,8 +83,7 @@ func (o *Organization) RestoreTarget(fact directory.LossFact) (directory.Number,
 	return group.Number, !has && (!taken || holder.Number == group.Number)
 }
 
-// RestoreMembership restores a group membership from a loss. The since argument is the start of the membership in Unix
-// seconds.
+// RestoreMembership restores a group membership from a loss. It takes the start time of the membership in Unix seconds.
 func (o *Organization) RestoreMembership(loss uint64, user, group directory.Number, since uint32) {
 	o.addRestored(restoredMembership{user, group, loss, since})
 	o.setHasRestoredMembers(group, true)
@@ -93,7 +92,7 @@ func (o *Organization) RestoreMembership(loss uint64, user, group directory.Numb
 func (o *Organization) addRestored(row restoredMembership) {
 	o.touchPerson(row.user)
 	if _, had := tree.Set(&o.losses.restored, row); had {
-		return // The same loss covered both a group and its successor.
+		return // This happens if one loss included both a group and its successor.
 	}
 	tree.Set(&o.losses.restoredByGroup, groupMember{row.group, row.user})
 	o.UpdateLoss(row.loss, func(l *directory.Loss) { l.Restored++ })
@@ -114,8 +113,8 @@ func (o *Organization) RemoveRestored(user, group directory.Number) bool {
 	return true
 }
 
-// RemoveRestoredFromLoss removes the user's memberships that were restored from the given loss. A loss of 0 matches any
-// loss. The result reports whether any membership was removed.
+// RemoveRestoredFromLoss removes the user's memberships that were restored from the given loss. Pass 0 to match any
+// loss. It reports whether any membership was removed.
 func (o *Organization) RemoveRestoredFromLoss(loss uint64, user directory.Number) (removed bool) {
 	rows := tree.While(tree.From(o.losses.restored, restoredMembership{user: user}), func(row restoredMembership) bool {
 		return row.user == user
@@ -152,8 +151,8 @@ func (o *Organization) countRestoredGrant(grant *directory.Grant, delta int) {
 // HasRestoredGrants reports whether any grant was restored from a loss.
 func (o *Organization) HasRestoredGrants() bool { return o.losses.restoredGrants > 0 }
 
-// DropRestoredGrants removes the user's grants that were restored from the given loss and for which match returns true.
-// A loss of 0 matches any loss. The result reports whether any grant was removed.
+// DropRestoredGrants removes the user's grants that were restored from the given loss. Pass 0 to match any loss. A
+// grant is removed only if the match function returns true for it. The result reports whether any grant was removed.
 func (s *State) DropRestoredGrants(
 	o *Organization, loss uint64, user directory.Number, match func(*directory.Grant) bool,
 ) (removed bool) {
@@ -173,8 +172,8 @@ func (s *State) DropRestoredGrants(
 	return len(matching) > 0
 }
 
-// releaseRestoredTeam deletes the stored record of a group's team after its last grant has been removed. The record is
-// kept if anything else needs it.
+// releaseRestoredTeam deletes the stored record for a group's team once the team has no grants left. The record is kept
+// if anything else needs it.
 func (o *Organization) releaseRestoredTeam(id directory.TeamID) {
 	team, stored := o.StoredTeam(id)
 	if _, hasGroup := o.GroupOfTeam(id); !stored || !hasGroup || o.access.rules.Settings().MapsToTeam(id) {

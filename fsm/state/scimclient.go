@@ -22,7 +22,7 @@ var (
 
 func lessSCIMClient(a, b *directory.SCIMClient) bool { return a.ID < b.ID }
 
-// SCIMClient returns the OAuth 2.0 client with the given ID, from any organization.
+// SCIMClient returns the OAuth 2.0 client with the given ID. It searches all organizations.
 func (t *tables) SCIMClient(id directory.SCIMClientID) (*directory.SCIMClient, bool) {
 	return SCIMClients.byIndex(t, scimClientsByID).Get(&directory.SCIMClient{ID: id})
 }

@@ -40,12 +40,13 @@ func (o *Organization) SearchUsers(query string, n directory.Number) iter.Seq[*d
 	}
 }
 
-// candidateWindow is the number of consecutive user numbers that CandidateUsers scans for each hit. This is efficient
-// when there are many hits, because most of them are then close together.
+// candidateWindow is how many consecutive user numbers CandidateUsers scans after each search hit. Scanning is
+// efficient when there are many hits, because most hits are then close together.
 const candidateWindow = 64
 
-// CandidateUsers iterates over the users from one source who might match the case-folded query, in creation order. It
-// yields every user whose name or email address contains the query. It may also yield users who do not match.
+// CandidateUsers iterates over possible matches for a case-folded query, in creation order. It considers only users
+// with the given source. It yields every user whose name or email address contains the query, and may also yield users
+// who do not match.
 func (o *Organization) CandidateUsers(source directory.Source, query string) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		next := directory.Number(0)
@@ -73,8 +74,7 @@ func (o *Organization) InAnyGroup(member directory.Number) bool {
 	return ok && row.member == member
 }
 
-// sortedName is a user's entry in the index that is sorted by name. Like the search index, this index is rebuilt by
-// each node.
+// sortedName is a user's entry in the sorted name index. Like the search index, this index is rebuilt by each node.
 type sortedName struct {
 	name   string
 	number directory.Number

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Secrets returns the sealed secrets of an organization, or of the region itself if owner is empty. The caller must not
-// modify them.
+// Secrets returns the sealed secrets of the given organization. An empty ID selects the region's own secrets. The
+// caller must not modify the result.
 func (t *tables) Secrets(owner directory.OrganizationID) (all []directory.Secret) {
 	for table := range tablesIn(regionParts) {
 		all = append(all, table.listSecrets(t, owner)...)
@@ -36,7 +36,7 @@ func (t *tables) SecretOwners() []directory.OrganizationID {
 	return slices.Compact(all)
 }
 
-// SecretKeyIDs returns one encryption key ID for each secret. The list is sorted and may contain duplicates.
+// SecretKeyIDs returns the encryption key ID of every secret. The list is sorted and may contain duplicates.
 func (t *tables) SecretKeyIDs() (ids []string) {
 	for _, owner := range t.SecretOwners() {
 		for _, secret := range t.Secrets(owner) {
@@ -47,8 +47,8 @@ func (t *tables) SecretKeyIDs() (ids []string) {
 	return ids
 }
 
-// Reseal replaces an owner's sealed secrets with re-encrypted ones. The plaintexts are the same, so record versions do
-// not change.
+// Reseal replaces sealed secrets with re-encrypted ones, either for an organization or for the region. The plaintexts
+// are the same, so record versions do not change.
 func (s *State) Reseal(owner directory.OrganizationID, replacements []directory.Resealed) {
 	for table := range tablesIn(regionParts) {
 		table.reseal(s, owner, replacements)
@@ -60,7 +60,8 @@ func (s *State) Reseal(owner directory.OrganizationID, replacements []directory.
 	}
 }
 
-// recordsWithSecrets iterates over an owner's records. It yields nothing if the table has no secrets.
+// recordsWithSecrets iterates over the records of an organization or of the region. It yields nothing if the table has
+// no secrets.
 func (t *table[P]) recordsWithSecrets(st store, owner directory.OrganizationID) iter.Seq[P] {
 	switch {
 	case t.secrets == nil:

@@ -143,7 +143,7 @@ func TestCheck_detectsInconsistentSessions(t *testing.T) {
 	}
 }
 
-// A level 1 snapshot must not contain any fields or frames that level 2 added.
+// A level 1 snapshot must not contain any fields or frames that were introduced in level 2.
 func TestSnapshot_levelOneFormatIsUnchanged(t *testing.T) {
 	s := New(testIdentity)
 	s.PutOrganization(&directory.Organization{ID: "acme", OrganizationFields: directory.OrganizationFields{Slug: "acme"}})

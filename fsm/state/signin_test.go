@@ -22,7 +22,7 @@ func signInSeqs(rows []*directory.SignIn) (list []uint64) {
 	return list
 }
 
-// formatSignInLogs formats the seqs in three logs: successful sign-ins, refusals, and both merged. Each log is listed
+// formatSignInLogs formats three lists of seqs: successful sign-ins, refusals, and both combined. Each list is sorted
 // newest first.
 func formatSignInLogs(o *Organization) string {
 	return fmt.Sprint(signInSeqs(slices.Collect(o.SignIns())), signInSeqs(slices.Collect(o.Refusals())),

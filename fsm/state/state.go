@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/tree"
 )
 
-// State is the writable form of the ledger. Only the FSM uses it, and the FSM validates every change before it calls a
-// method of State. The methods only keep the trees and their indexes consistent.
+// State is the writable form of the ledger, and is used only by the FSM. Its methods keep the trees and their indexes
+// consistent, but do not validate changes. The FSM must do that first.
 type State struct {
 	tables
 	// organizations that were copied for writing since the last Publish
@@ -37,8 +37,8 @@ func (s *State) Publish() *View {
 	return view
 }
 
-// Begin advances the ledger's clock to the leader's timestamp and deletes a limited number of expired records from each
-// table. The clock never moves backward.
+// Begin advances the ledger's clock to the leader's timestamp. The clock never moves backward. Begin also deletes a
+// limited number of expired records from each table.
 func (s *State) Begin(at directory.Time) {
 	const maxExpiredResults = 32768
 	s.at = max(s.at, at)
@@ -83,7 +83,7 @@ func (s *State) SetLevel(level uint64) { s.level = level }
 // RememberedResult returns the stored result of a request that has already been applied.
 func (s *State) RememberedResult(id [16]byte) (dedup.Result, bool) { return s.results.Find(id) }
 
-// Remember stores the result of a request until its deadline.
+// Remember stores the result of a request until the request's deadline.
 func (s *State) Remember(row dedup.Result) { s.results.Add(row) }
 
 // Write returns a writable copy of an organization. Changes to the copy do not affect published views.
@@ -103,7 +103,7 @@ func (s *State) Write(id directory.OrganizationID) (*Organization, bool) {
 	return o, true
 }
 
-// PutOrganization adds or replaces an organization's own record.
+// PutOrganization adds or replaces the record that describes an organization.
 func (s *State) PutOrganization(org *directory.Organization) {
 	o, ok := s.Write(org.ID)
 	if !ok {
@@ -155,7 +155,7 @@ func (s *State) DeleteOrganization(o *Organization) {
 	}
 }
 
-// NextNumber allocates and returns the organization's next user or group number.
+// NextNumber allocates and returns a number for a new user or group in the organization.
 func (o *Organization) NextNumber() directory.Number {
 	n := o.next
 	o.next++
@@ -189,8 +189,8 @@ func (o *Organization) addUser(old, user *directory.User) {
 	}
 }
 
-// loadUsers adds users to an organization that has none yet. It is a bulk version of addUser that speeds up node
-// startup.
+// loadUsers adds users to an organization that has no users yet. It is a bulk version of addUser, and exists to speed
+// up node startup.
 func (o *Organization) loadUsers(users []*directory.User) {
 	var indexes sync.WaitGroup
 	indexes.Go(func() {
@@ -225,7 +225,7 @@ func (o *Organization) loadUsers(users []*directory.User) {
 	indexes.Wait()
 }
 
-// unindexUser removes the index entries of the old record, except those that the new record will overwrite. If the new
+// unindexUser removes the old record's index entries. It skips entries that the new record will overwrite. If the new
 // record is nil, it removes all entries.
 func (o *Organization) unindexUser(old, user *directory.User) {
 	if user == nil || old.UserNameKey != user.UserNameKey {
@@ -278,8 +278,8 @@ func (o *Organization) PutGroup(old, group *directory.Group) {
 	}
 }
 
-// DeleteGroup removes a group, the memberships of its members, and its own memberships in other groups. The caller must
-// update the versions of the groups that contained it.
+// DeleteGroup removes a group and its member list. It also removes the group from any parent groups. The caller must
+// update the versions of those parent groups.
 func (o *Organization) DeleteGroup(group *directory.Group) {
 	o.touchGroup(group, nil)
 	for _, member := range slices.Collect(o.MembersOf(group.Number)) {

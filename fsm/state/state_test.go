@@ -18,7 +18,7 @@ import (
 
 var testIdentity = Identity{Region: "eu", Cluster: "cluster-1"}
 
-// newSampleState returns a state with sample records in its tables, and its only organization.
+// newSampleState returns a state that is filled with sample records. It also returns the state's only organization.
 func newSampleState(t testing.TB) (*State, *Organization) {
 	t.Helper()
 	s := New(testIdentity)

@@ -7,10 +7,10 @@ import (
 	"domicile/fsm/tree"
 )
 
-// syncIndex indexes the rows of a sync log by the values that they mention. The index is needed only for erasures, so
-// it is updated only when an erasure runs. As a result, it does not slow down writes, and it uses no memory in an
-// organization without erasures. It is not stored in snapshots, and no result depends on how many rows have been
-// indexed.
+// syncIndex indexes the rows of a sync log by the values that they mention. Only erasures need the index, so it is
+// updated only when an erasure runs. It therefore does not slow down writes, and uses no memory until an organization's
+// first erasure. The index is not stored in snapshots. Results are the same no matter how many rows have been indexed
+// so far.
 type syncIndex struct {
 	mentions tree.Of[syncMention]
 	seq      uint64 // Rows before (seq, ordinal) have been indexed.
@@ -73,7 +73,7 @@ func (l *syncLog) rowsMentioning(value string) (rows []*syncRow) {
 	return rows
 }
 
-// changedUser returns the user that the row changed, or "" if it changed none.
+// changedUser returns the ID of the user whose change the row records, or "" if no user was changed.
 func (r *syncRow) changedUser() directory.ResourceID {
 	if r.common.Outcome() != directory.SyncChanged || r.common.Resource != "User" {
 		return ""
@@ -81,7 +81,7 @@ func (r *syncRow) changedUser() directory.ResourceID {
 	return directory.ResourceID(r.packed[:r.id])
 }
 
-// namesOf returns the user names that the log recorded in changes to the given user.
+// namesOf returns the given user's user names, as recorded in the log's changes to that user.
 func (l *syncLog) namesOf(user directory.ResourceID) (names []string) {
 	for _, row := range l.rowsMentioning(string(user)) {
 		if row.changedUser() == user {
@@ -91,8 +91,8 @@ func (l *syncLog) namesOf(user directory.ResourceID) (names []string) {
 	return slices.Compact(names)
 }
 
-// eraseFromSyncLog anonymizes the rows about an erased person. If another row mentions the person, its copy of the
-// request is removed. The function needs the person's SCIM ID, so the sync log must come before Imports in
+// eraseFromSyncLog anonymizes the rows about an erased person. If a row only mentions the person, the request stored in
+// that row is removed. The function needs the person's SCIM ID, so the sync log must come before Imports in
 // organizationParts.
 func eraseFromSyncLog(e *erasure) {
 	if !e.isFullErasure() {
@@ -128,8 +128,8 @@ func eraseFromSyncLog(e *erasure) {
 	}
 }
 
-// syncUser returns the ID of the user that a row is about, which may be the erased user or another user. It returns ""
-// if the user is unknown.
+// syncUser returns the ID of the user that a row is about, or "" if the user is unknown. The result is not necessarily
+// the erased user.
 func (e *erasure) syncUser(row *directory.SyncRow) directory.ResourceID {
 	if row.Resource != "User" {
 		return ""
@@ -147,9 +147,10 @@ func (e *erasure) syncUser(row *directory.SyncRow) directory.ResourceID {
 	return ""
 }
 
-// RedactErased removes data about erased users from a new sync log row. Such data can appear in the row that records
-// the erasure. It can also appear in requests that still use an erased ID, and in failures that reach the ledger after
-// the erasure.
+// RedactErased removes data about erased users from a new sync log row. Such data can appear in:
+//   - the row that records the erasure
+//   - requests that still use an erased user's ID
+//   - failed requests that are recorded after the erasure
 func (t *tables) RedactErased(o *Organization, row *directory.SyncRow) {
 	org := o.record.ID
 	if !t.hasErasures(org) {

@@ -24,7 +24,7 @@ func newFakeProvider(t testing.TB) *fakeProvider {
 	return p
 }
 
-// send appends n copies of row, one millisecond apart. Each copy refers to a different user or group, which is named
+// send appends n copies of row, one millisecond apart. Each copy refers to a different user or group, whose name starts
 // with the given prefix.
 func (p *fakeProvider) send(n int, name string, row directory.SyncRow) {
 	o, _ := p.Write("acme")
@@ -77,8 +77,8 @@ var (
 	}
 )
 
-// A single sync must not evict the rows of earlier days, however large it is. Rows that record no change must not evict
-// rows that record a change.
+// Even a very large sync must not evict the rows of earlier days. Likewise, no-op requests must not evict rows that
+// record a change.
 func TestSyncLog_largeSyncKeepsEarlierDays(t *testing.T) {
 	p := newFakeProvider(t)
 	p.send(300, "monday", changedRow)

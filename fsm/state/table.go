@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// table declares a kind of record, including its indexes and its expiry. This declaration drives writes, deletes,
-// consistency checks, sweeps, snapshots, erasure and the deletion of organizations.
+// table declares a kind of record, including its indexes and its expiry. Generic code uses the declaration to write,
+// delete, check, sweep, snapshot and erase records, and to delete organizations.
 //
 // A region table keeps all of its records in the region's store. An organization table keeps each organization's
 // records in that organization's store, but may also have region-wide indexes.
@@ -22,7 +22,7 @@ type table[P any] struct {
 	fields  func(wire.Fields, P)
 	order   func(a, b P) bool
 	indexes []*index[P]
-	hashes  func(P) []directory.Hash   // returns the hashes by which a record can be looked up region-wide
+	hashes  func(P) []directory.Hash   // returns a record's hashes, which are used for region-wide lookups
 	secrets func(P) []directory.Secret // nil if records have no secrets
 
 	expiry   func(P) directory.Time // returns when a record expires, or 0 if it never does
@@ -42,7 +42,7 @@ type table[P any] struct {
 
 	newRecord func() P
 	clone     func(P) P
-	newSet    func() *recordSet[P] // a field instead of a method, so that importing packages do not compile the B-tree again
+	newSet    func() *recordSet[P] // not a method, so that importing packages do not recompile the B-tree
 	emptySet  *recordSet[P]        // used for reads in a store that has no records yet
 }
 
@@ -93,10 +93,10 @@ type recordSet[P any] struct {
 	rows    tree.Of[P]
 	indexes []tree.Of[P] // parallel to table.indexes
 	hashes  tree.Of[hashRow]
-	written uint64 // value of tree.Published when this copy was created
+	written uint64 // result of tree.Published at the time this copy was created
 }
 
-// hashRow is an entry of a hash index. It includes the hash, so that a lookup does not need a record to compare with.
+// hashRow is an entry in a hash index. It stores the hash next to the record, so that a lookup needs only the hash.
 type hashRow struct {
 	hash   directory.Hash
 	record any
@@ -134,7 +134,7 @@ func newRecordSet[P any](t *table[P]) *recordSet[P] {
 	return s
 }
 
-// readSet returns the table's set in r, which must not be modified.
+// readSet returns the table's record set in r. The caller must not modify the set.
 func (t *table[P]) readSet(r *recordSets) *recordSet[P] {
 	if s, ok := r[t.frame].(*recordSet[P]); ok {
 		return s
@@ -142,10 +142,11 @@ func (t *table[P]) readSet(r *recordSets) *recordSet[P] {
 	return t.emptySet
 }
 
-// writableSet returns the table's set in r for writing. It first copies the set if a published view may contain it.
+// writableSet returns the table's record set in r for writing. If a published view may share the set, the set is copied
+// first.
 //
-// The result is valid only until the next call. That is because a dry run in another goroutine may publish a view at
-// any time, after which the next call replaces the set with a copy.
+// The result is valid only until the next call. A dry run in another goroutine may publish a view at any time, and the
+// next call would then replace the set with a copy.
 func (t *table[P]) writableSet(r *recordSets) *recordSet[P] {
 	s, ok := r[t.frame].(*recordSet[P])
 	switch now := tree.Published(); {
@@ -182,8 +183,8 @@ func (t *table[P]) Put(st writableStore, record P) {
 	}
 }
 
-// Delete removes a record, returns it, and reports whether it existed. Only the fields of key that the table is sorted
-// by are compared.
+// Delete removes a record, returns it, and reports whether it existed. The key argument needs only its primary key
+// fields set.
 func (t *table[P]) Delete(st writableStore, key P) (old P, had bool) {
 	if old, had = t.get(st, key); had {
 		tree.Delete(&t.writableSet(st.ownSets()).rows, key)
@@ -192,8 +193,8 @@ func (t *table[P]) Delete(st writableStore, key P) (old P, had bool) {
 	return old, had
 }
 
-// removeFromIndexes removes the old record from the table's indexes. The optional willOverwrite function reports
-// whether a new record will replace the entry in an index. Such indexes are skipped.
+// removeFromIndexes removes the old record from the table's indexes. It skips any index for which willOverwrite returns
+// true, because a new record will replace that entry. willOverwrite may be nil.
 func (t *table[P]) removeFromIndexes(st writableStore, old P, willOverwrite func(*index[P]) bool) {
 	for i, idx := range t.indexes {
 		if idx.includes(old) && (willOverwrite == nil || !willOverwrite(idx)) {
@@ -210,8 +211,8 @@ func (t *table[P]) removeFromIndexes(st writableStore, old P, willOverwrite func
 
 func (idx *index[P]) includes(record P) bool { return idx.filter == nil || idx.filter(record) }
 
-// setForIndex returns the writable set that holds index x for the records in st. For a region-wide index, that is the
-// region's set.
+// setForIndex returns the writable set that holds the given index for the records in st. A region-wide index is held by
+// the region's set.
 func (t *table[P]) setForIndex(st writableStore, idx *index[P]) *recordSet[P] {
 	if idx.regionWide {
 		return t.writableSet(st.regionSets())
@@ -283,7 +284,7 @@ func (t *table[P]) from(st store, key P) iter.Seq[P] {
 	return tree.From(t.readSet(st.ownSets()).rows, key)
 }
 
-// byIndex returns the tree of index x. For a region-wide index, st must be the region.
+// byIndex returns the tree for the given index. If the index is region-wide, st must be the region.
 func (t *table[P]) byIndex(st store, idx *index[P]) tree.Of[P] {
 	return t.readSet(st.ownSets()).indexes[idx.position]
 }
@@ -297,8 +298,8 @@ func (t *table[P]) firstExpired(region *tables, now directory.Time) (P, bool) {
 // maxSweep is the maximum number of expired records that one log entry removes from a table.
 const maxSweep = 256
 
-// sweep removes expired records from a table, in order of expiry. It passes each record and its organization to the
-// expire function, which must delete the record. If that function is nil, sweep deletes the records itself.
+// sweep removes expired records from a table, in order of expiry. It calls expire with each record and its
+// organization, and expire must delete the record. If expire is nil, sweep deletes the records itself.
 func sweep[P any](s *State, t *table[P], expire func(o *Organization, record P)) {
 	for range maxSweep {
 		record, ok := t.firstExpired(&s.tables, s.at)

@@ -7,8 +7,8 @@ import (
 	"domicile/fsm/tree"
 )
 
-// A dry run may publish its view while another goroutine is in the middle of a write. No part of that write may be
-// lost.
+// A dry run may publish its view while another goroutine is in the middle of a write. That write must still be applied
+// in full.
 func TestPut_survivesConcurrentPublish(t *testing.T) {
 	byName := &index[*directory.Role]{less: func(a, b *directory.Role) bool { return a.Name < b.Name }}
 	roles := declareTable(table[*directory.Role]{

@@ -15,14 +15,14 @@ func cloneRecord[P any](record P) P {
 	return other.Interface().(P)
 }
 
-// corruption is a way to corrupt a table by bypassing its methods.
+// corruption describes one way to make a table inconsistent by bypassing its methods.
 type corruption struct {
 	name  string
 	apply func(s *State, o *Organization)
 }
 
-// corruptions returns the ways to corrupt the table. View.Check must detect each of them. local is true if the table
-// belongs to an organization.
+// corruptions returns the ways to corrupt the table. View.Check must detect each of them. Set local to true for an
+// organization table.
 func (t *table[P]) corruptions(local bool) (all []corruption) {
 	storeOf := func(s *State, o *Organization) writableStore {
 		if local {

@@ -21,7 +21,8 @@ var tombstones = declareTable(table[*directory.Tombstone]{
 	nothingToErase: "It contains only numbers and hashes.",
 })
 
-// Tombstone returns a copy of an organization's tombstone. Its time fields are 0 for events that have not occurred.
+// Tombstone returns a copy of an organization's tombstone. A time field is 0 if the corresponding event has not
+// occurred.
 func (t *tables) Tombstone(id directory.OrganizationID) *directory.Tombstone {
 	blank := &directory.Tombstone{Organization: id}
 	if stored, ok := tombstones.get(t, blank); ok {
@@ -30,14 +31,14 @@ func (t *tables) Tombstone(id directory.OrganizationID) *directory.Tombstone {
 	return blank
 }
 
-// RecordArrival records that an organization arrived from another cluster. Earlier backups of the organization are then
-// outdated.
+// RecordArrival records that an organization was moved here from another cluster. This marks earlier backups of the
+// organization as outdated.
 func (s *State) RecordArrival(id directory.OrganizationID) {
 	tombstones.Put(s, &directory.Tombstone{Organization: id, Arrived: s.at})
 }
 
-// RecordDiscard records that a move to this cluster was abandoned. Any final archives that were created for that move
-// are then outdated.
+// RecordDiscard records that a move to this cluster was abandoned. This marks any final archives from that move as
+// outdated.
 func (s *State) RecordDiscard(id directory.OrganizationID) {
 	t := s.Tombstone(id)
 	t.Discarded = s.at
@@ -79,8 +80,8 @@ func (o *Organization) UserFingerprint(u *directory.User) directory.Hash {
 	return o.fingerprint(append([]string{"user", string(u.ID), strconv.Itoa(int(u.Source)), u.UserNameKey}, u.Emails...)...)
 }
 
-// addTombstoneDetails adds safeguards and fingerprints to a tombstone. If the organization is restored from a backup
-// instead of a saved copy, they are used to detect which parts of the backup are outdated.
+// addTombstoneDetails adds the organization's safeguards and fingerprints to a tombstone. They are needed if the
+// organization is restored from a backup instead of a saved copy, to detect which parts of the backup are outdated.
 func (s *State) addTombstoneDetails(t *directory.Tombstone, o *Organization) {
 	org := o.record
 	t.Original = !o.IsTestCopy()
@@ -107,8 +108,8 @@ func (s *State) addTombstoneDetails(t *directory.Tombstone, o *Organization) {
 	}
 }
 
-// PutTombstone records which users and credentials have access to an organization that is about to be deleted. It also
-// records the name of the saved copy, if there is one.
+// PutTombstone is called before an organization is deleted. It records which users and credentials have access to the
+// organization, and the name of the saved copy, if there is one.
 func (s *State) PutTombstone(o *Organization, copyName string, frozen uint64) {
 	t := &directory.Tombstone{
 		Organization: o.record.ID,

@@ -5,8 +5,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// transaction is a sign-in transaction or an authorization code that has been consumed. It is stored until it expires,
-// so that it cannot be reused.
+// transaction records that a sign-in transaction or an authorization code has been consumed. The record is kept until
+// it expires, to prevent reuse.
 type transaction struct {
 	hash    directory.Hash
 	expires directory.Time
@@ -29,7 +29,7 @@ func (t *tables) TransactionUsed(hash directory.Hash) bool {
 	return used
 }
 
-// UseTransaction marks a sign-in transaction as consumed until it expires.
+// UseTransaction marks a sign-in transaction as consumed. The mark is kept until the transaction expires.
 func (s *State) UseTransaction(hash directory.Hash, expires directory.Time) {
 	transactions.Put(s, &transaction{hash, expires})
 }

@@ -31,8 +31,8 @@ type tables struct {
 	founded  directory.Time      // see Founded
 	checksum Checksum
 
-	// eventsSwept is the position of the last event that sweepEvents removed. Such events belong to deleted or moved
-	// organizations.
+	// eventsSwept is the position of the last event that sweepEvents removed. sweepEvents removes the events of deleted
+	// or moved organizations.
 	eventsSwept directory.EventPosition
 
 	organizations tree.Of[organizationRow] // by organization ID
@@ -40,7 +40,7 @@ type tables struct {
 	domains       tree.Of[nameRow]         // by domain
 	referenceIDs  tree.Of[nameRow]         // by reference ID
 	events                                 // events of all organizations
-	sets          recordSets               // region tables, and region-wide indexes of organization tables
+	sets          recordSets               // the region's tables, plus the region-wide indexes of organization tables
 
 	results dedup.Results
 }
@@ -96,7 +96,7 @@ func (t *tables) OrganizationBySlug(slug string) (*Organization, bool) {
 	return t.lookupOrganization(t.slugs, slug)
 }
 
-// OrganizationByDomain returns the organization that owns a case-folded email domain.
+// OrganizationByDomain returns the organization that owns an email domain. The domain must be case-folded.
 func (t *tables) OrganizationByDomain(domain string) (*Organization, bool) {
 	return t.lookupOrganization(t.domains, domain)
 }

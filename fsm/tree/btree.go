@@ -7,8 +7,9 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// bTree implements the Of interface. It caches the positions of the last set and the last delete, because the next one
-// is usually nearby: logs grow at one end and shrink at the other, and group members are added in order.
+// bTree implements Of. It remembers the positions of the last insertion and the last deletion, because the next
+// operation is usually nearby. For example, logs grow at one end and shrink at the other, and group members are added
+// in order.
 type bTree[T any] struct {
 	items               *btree.BTreeG[T] // not embedded, because the compiler would generate a wrapper for each of its methods
 	setHint, deleteHint btree.PathHint
@@ -24,8 +25,8 @@ func New[T any](less func(a, b T) bool) Of[T] {
 	return &bTree[T]{items: btree.NewBTreeGOptions(less, btree.Options{Degree: degree, NoLocks: true})}
 }
 
-// copyMu serializes the copying of trees, because copying modifies a marker in the original tree. Readers do not use
-// that marker, so they need no lock.
+// copyMu ensures that only one tree is copied at a time, because copying modifies a marker in the original tree.
+// Readers do not use that marker, so they need no lock.
 var copyMu sync.Mutex
 
 func (t *bTree[T]) writable() Of[T] {

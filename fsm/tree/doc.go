@@ -1,3 +1,3 @@
-// Package tree implements the copy-on-write ordered sets that hold the ledger's data. Writes never change the contents
-// of a published copy of a set.
+// Package tree implements the copy-on-write ordered sets that hold the ledger's data. Once a copy of a set has been
+// published, later writes do not affect that copy.
 package tree

@@ -8,10 +8,10 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Records holds the users or the groups of an organization. It indexes them by ID, and by creation order within each
-// source.
+// Records holds either the users or the groups of an organization. It has two indexes: one by ID, and one by source and
+// creation order.
 //
-// The larger operations are functions rather than methods, to keep the build fast. See Of.
+// To keep the build fast, the larger operations are functions rather than methods. See Of.
 type Records[T any] struct {
 	ids    Of[idRow[T]]
 	order  Of[orderRow[T]]
@@ -24,7 +24,7 @@ type RecordKeys struct {
 	ID     directory.ResourceID
 	Number directory.Number
 	Source directory.Source
-	Active bool // stored in the index for FilterNumbers
+	Active bool // stored in the index so that FilterNumbers can use it
 }
 
 // idRow is an entry in the ID index. It stores a hash of the ID next to the record pointer, so that a lookup rarely has
@@ -71,7 +71,8 @@ func hashOf(id directory.ResourceID) uint64 {
 	return hash | 1
 }
 
-// Set adds a record. If old is not nil, the record replaces it, and both must have the same ID and number.
+// Set adds or replaces a record. The old argument is the record to replace, or nil. Both records must have the same ID
+// and number.
 func (r *Records[T]) Set(record, old *T) {
 	h := r.keysOf(record)
 	if old != nil && r.keysOf(old).Source != h.Source {
@@ -135,8 +136,8 @@ func (r *Records[T]) findAmongCollisions(id directory.ResourceID) (*T, bool) {
 	return nil, false
 }
 
-// LookupRun returns the record numbers for a prefix of ids. It continues as long as the records follow each other in
-// creation order, with at most small gaps. The members of a large group are typically in that order, and advancing to
+// LookupRun returns the record numbers for the leading elements of ids. It stops when the records are no longer in
+// creation order or are too far apart. The members of a large group are typically in creation order, and advancing to
 // the next record is much faster than a lookup.
 func LookupRun[T any](r *Records[T], ids []directory.ResourceID) (numbers []directory.Number) {
 	const maxGap = 3
@@ -169,9 +170,9 @@ func (r *Records[T]) ByNumber(n directory.Number) (*T, bool) {
 	return nil, false
 }
 
-// FilterNumbers returns the numbers that belong to records from the given source. If activeOnly is true, it omits
-// inactive records. numbers must be sorted in ascending order. FilterNumbers reads only the index and does not
-// dereference any record.
+// FilterNumbers keeps only the numbers of records from the given source. If activeOnly is true, it also omits inactive
+// records. The input must be sorted in ascending order. FilterNumbers reads only the index and does not dereference any
+// record.
 func FilterNumbers[T any](
 	r *Records[T], source directory.Source, numbers []directory.Number, activeOnly bool,
 ) []directory.Number {
@@ -228,7 +229,7 @@ func CheckRecords[T any](r *Records[T]) error {
 // All iterates over all records, ordered by source and then by creation.
 func (r *Records[T]) All() iter.Seq[*T] { return recordsOf(r.order.All()) }
 
-// At iterates over the records from one source in creation order, starting at the zero-based position index.
+// At iterates over the records from one source in creation order, starting at the given zero-based index.
 func (r *Records[T]) At(source directory.Source, index int) iter.Seq[*T] {
 	if index < 0 || index >= r.counts[source] {
 		return func(func(*T) bool) {}

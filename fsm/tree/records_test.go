@@ -34,8 +34,8 @@ func TestRecords_checkDetectsInconsistentIndexes(t *testing.T) {
 	}
 }
 
-// FilterNumbers has two strategies, and both must work. It either scans all rows between the first and the last number,
-// or looks up each number.
+// This test covers both strategies of FilterNumbers: scanning all rows between the first and the last number, and
+// looking up each number separately.
 func TestRecords_filtersNumbersBySourceAndStatus(t *testing.T) {
 	users := NewRecords(func(u *directory.User) RecordKeys { return RecordKeys{u.ID, u.Number, u.Source, u.Active} })
 	for i := range directory.Number(1000) {

@@ -12,8 +12,8 @@ import (
 // linesPerBlock is the number of lines in each block. Larger blocks are faster to search but more expensive to update.
 const linesPerBlock = 16
 
-// SearchIndex stores one line of text per number, for substring searches. Consecutive lines are concatenated into
-// blocks, so that a search reads contiguous memory.
+// SearchIndex supports substring searches. It stores one line of text for each record number. Consecutive lines are
+// concatenated into blocks, so that a search reads contiguous memory.
 type SearchIndex struct{ blocks Of[textBlock] }
 
 type textBlock struct {
@@ -71,8 +71,8 @@ func (s *SearchIndex) Fill(lines iter.Seq2[directory.Number, string]) {
 	}
 }
 
-// Candidates iterates over the numbers greater than n that may match query. It searches whole blocks, so it yields
-// every matching line's number but also some false positives.
+// Candidates iterates over the numbers of lines that may match query, starting after n. It searches whole blocks, so
+// the result includes all matches and some false positives.
 func (s *SearchIndex) Candidates(query string, n directory.Number) iter.Seq[directory.Number] {
 	return func(yield func(directory.Number) bool) {
 		for block := range From(s.blocks, textBlock{number: (n + 1) / linesPerBlock}) {

@@ -25,7 +25,8 @@ func While[T any](seq iter.Seq[T], keep func(T) bool) iter.Seq[T] {
 	}
 }
 
-// Merge merges two sorted sequences. before reports whether an item of second sorts before an item of first.
+// Merge merges two sorted sequences. The before function reports whether an item from the second sequence sorts before
+// an item from the first.
 func Merge[T any](first, second iter.Seq[T], before func(T, T) bool) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		next, stop := iter.Pull(second)

@@ -11,34 +11,34 @@ import (
 // their nodes. After Publish, writing to one copy leaves the other unchanged. A set is safe for concurrent reads as
 // long as no goroutine writes to it.
 //
-// To keep the build fast, Of is an interface, and Set, Delete, From and Fill are functions rather than methods. The
-// compiler regenerates all methods of a generic type in every package that can reach the type. Here, that would be
-// every package that uses a state.View.
+// The compiler regenerates all methods of a generic type in every package that can reach the type. Here, that would be
+// every package that uses a state.View. To keep the build fast, tree.Of is therefore an interface, and Set, Delete,
+// From and Fill are functions rather than methods.
 type Of[T any] interface {
 	Len() int
 	Get(key T) (T, bool)
 	GetAt(index int) (T, bool)
 	Min() (T, bool)
 	Max() (T, bool)
-	First(pivot T) (T, bool) // the first item that is not before pivot
-	Last(pivot T) (T, bool)  // the last item that is not after pivot
+	First(pivot T) (T, bool) // the first item at or after pivot
+	Last(pivot T) (T, bool)  // the last item at or before pivot
 
 	All() iter.Seq[T]           // all items in order
 	At(index int) iter.Seq[T]   // items in order, starting at a zero-based index
 	Backwards() iter.Seq[T]     // all items in reverse order
 	Before(pivot T) iter.Seq[T] // items in reverse order, starting at Last(pivot)
 
-	writable() Of[T] // returns a copy if a view may share the tree, or else the tree itself
+	writable() Of[T] // returns the tree itself, or a copy if a view may share the tree
 	set(item T) (T, bool)
 	delete(key T) (T, bool)
 	load(item T) // like set, but faster for items that arrive in order
 	less(a, b T) bool
-	firstBatch(pivot T) (items [batchSize]T, n int) // the first items that are not before pivot
-	after(item T) func() (T, bool)                  // a cursor over the items that follow item, which must exist
+	firstBatch(pivot T) (items [batchSize]T, n int) // the first few items at or after pivot
+	after(item T) func() (T, bool)                  // a cursor that starts after the given item, which must be in the tree
 }
 
-// publications counts the views that all ledgers in this process have published. If the count has increased since a
-// tree was last written, a view may share that tree.
+// publications counts the published views of all ledgers in this process. If the count has increased since a tree was
+// last written, a view may share that tree.
 var publications atomic.Uint64
 
 // Publish records that a view was published.
@@ -66,12 +66,12 @@ func Append[T any](t *Of[T], item T) {
 	(*t).load(item)
 }
 
-// batchSize is the number of items in the first batch that From fetches. One batch is enough for most loops, such as a
-// loop over a user's groups.
+// batchSize is the number of items that the From function fetches in its first batch. One batch is enough for most
+// loops, such as a loop over a user's groups.
 const batchSize = 8
 
-// From iterates in order, starting at the first item that is not before pivot. It pulls items from the tree instead of
-// passing yield to an interface method, which would cost several allocations.
+// From iterates in order over the items at or after pivot. It pulls items from the tree, because passing yield to an
+// interface method would cost several allocations.
 func From[T any](t Of[T], pivot T) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		items, n := t.firstBatch(pivot)
@@ -93,7 +93,7 @@ func From[T any](t Of[T], pivot T) iter.Seq[T] {
 
 // Fill adds many items. It sorts them first, because inserting sorted items is much faster. The rank function must
 // agree with the tree's order: an item must never have a lower rank than the items before it. Sorting by rank avoids
-// most calls to the tree's less function, which are slow because of cache misses.
+// most calls to the tree's comparison function, which is slow because of cache misses.
 func Fill[T any](t *Of[T], items []T, rank func(T) uint64) {
 	type ranked struct {
 		rank uint64
@@ -108,7 +108,7 @@ func Fill[T any](t *Of[T], items []T, rank func(T) uint64) {
 		if a.rank < b.rank || a.rank == b.rank && target.less(a.item, b.item) {
 			return -1
 		}
-		return 0 // The sort only tests for a negative result.
+		return 0 // The sort only checks whether the result is negative.
 	})
 	for _, next := range all {
 		target.load(next.item)

@@ -33,7 +33,7 @@ func TestFrom(t *testing.T) {
 	}
 }
 
-// Fill is fast only if it inserts items in sorted order, so that each item is compared only with its predecessor.
+// Fill must insert items in sorted order to be fast. Each item then has to be compared only with its predecessor.
 func TestFill_sortsByRank(t *testing.T) {
 	texts := []string{"b", "", "abcdefg", "\xff", "ab", "abcdefgh", "Z", "ü"}
 	compared := 0

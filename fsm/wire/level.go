@@ -1,8 +1,8 @@
 package wire
 
-// A ledger's level determines which formats and rules are active in a region. The level is raised when every node
-// supports the next one. Once a level is released, its command kinds, fields and rules must not change. A new feature
-// must use a level that no release in the RELEASES file has used.
+// A ledger's level determines which formats and rules are active in a region. The level is raised once every node
+// supports the next level. After a level has been released, its command kinds, fields and rules must not change. A new
+// feature must therefore use an unreleased level. The RELEASES file lists the released levels.
 const (
 	FirstLevel  = 1 // v0.1
 	SecondLevel = 2 // v0.2: PutConnectionRequest and later command kinds, just-in-time users, the audit log

@@ -172,8 +172,8 @@ func FuzzWire(f *testing.F) {
 	})
 }
 
-// reencodeFields reads fields from r and writes them to a new Writer. plan lists the types of the fields. It returns the
-// encoding of each field, and the Writer. Both are nil if the input is malformed.
+// reencodeFields reads fields from r and writes them to a new Writer. The plan argument lists the field types. It
+// returns each field's encoding and the Writer, or nil for both if the input is malformed.
 func reencodeFields(plan []byte, r *wire.Reader) ([]string, *wire.Writer) {
 	w := wire.NewWriter(nil)
 	fields := []string{}
@@ -205,8 +205,8 @@ func reencodeFields(plan []byte, r *wire.Reader) ([]string, *wire.Writer) {
 	return fields, w
 }
 
-// A record requires the highest level at which it has a nonzero field, even if that field is inside a list or a nested
-// record.
+// The level that a record requires is the highest level of any nonzero field. This includes fields in lists and nested
+// records.
 func TestWriter_tracksRequiredLevel(t *testing.T) {
 	record := func(second, third uint64) func(wire.Fields) {
 		return func(f wire.Fields) {

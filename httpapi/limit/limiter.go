@@ -9,9 +9,8 @@ import (
 )
 
 // Limiter limits the rate of requests to this node. Each organization has its own rate limit for SCIM requests, so a
-// busy organization slows down only itself. After an idle period, an organization may send a burst of as many requests
-// as its rate allows in burstTime. Unauthenticated requests, such as those to the sign-in pages, are limited by
-// throttles.
+// busy organization slows down only itself. After an idle period, an organization may send a burst of up to rate ×
+// burstTime requests. Unauthenticated requests, such as those to the sign-in pages, are limited by a Throttle.
 //
 // The Limiter waits one second before it rejects a SCIM request. A well-behaved client loses nothing, because it would
 // have waited that long anyway. Without the delay, a client that retries immediately would keep the CPUs busy. That

@@ -14,11 +14,11 @@ type Throttle struct {
 }
 
 // Throttles for each type of request. A whole office may share one IP address, so the limits are high enough for any
-// legitimate group of users. Guessing attacks have a separate limit, which applies per account across all nodes (see
+// legitimate group of users. A separate per-account limit across all nodes protects against guessing attacks (see
 // command.CountAttempt).
 //
-// No throttle is keyed by connection or organization, because an anonymous caller could exhaust such a limit and lock
-// out all users.
+// These throttles are not keyed by connection or organization, because an anonymous caller could exhaust such a limit
+// and lock out all users.
 var (
 	Start    = &Throttle{"start", 100 * time.Millisecond, 300}
 	Callback = &Throttle{"callback", 100 * time.Millisecond, 300}
@@ -33,10 +33,11 @@ var (
 // per-organization limit is safe here, because only the organization's own administrators can exhaust it.
 var Outgoing = &Throttle{"outgoing", 2 * time.Second, 30}
 
-// Networks returns the rate limit keys for a client IP address.
+// Networks returns two rate limit keys for a client IP address: a network key and a site key.
 //
-// For IPv4, network is the address itself. For IPv6, network is the /64 prefix, which is what a customer usually has.
-// The site key is the /48 prefix, because some customers control all 65,536 networks in a /48.
+// For IPv4, the network key is the address itself. For IPv6, the network key is the /64 prefix, which is the usual
+// allocation for one customer. The site key is the /48 prefix, because some customers control all 65,536 networks in a
+// /48.
 //
 // For a loopback address, both keys are empty. The address may belong to an untrusted local proxy, in which case all
 // clients would share one limit.
@@ -57,7 +58,7 @@ func Networks(ip string) (network, site string) {
 	return prefix(64), prefix(48)
 }
 
-// siteLimitFactor is the rate limit of an IPv6 site, as a multiple of the limit for one network.
+// siteLimitFactor is the ratio of an IPv6 site's rate limit to the limit for one network.
 const siteLimitFactor = 16
 
 // applyThrottle calls the check function (take or peek) for the client's network and then for its site. It returns how
@@ -90,8 +91,8 @@ func (l *Limiter) Charge(ip string, t *Throttle) time.Duration {
 	return wait
 }
 
-// Peek is like Charge, but does not count the request. Use it for throttles that are charged only once the outcome is
-// known. A result of zero or less means no wait.
+// Peek is like Charge, but does not count the request. Use it if a request is charged only after its outcome is known.
+// A result of zero or less means no wait.
 func (l *Limiter) Peek(ip string, t *Throttle) time.Duration {
 	if l == nil {
 		return 0

@@ -33,8 +33,8 @@ func ReadBody(c *gin.Context, s *Schema, v any) error {
 	return s.Decode(text, v)
 }
 
-// schemaEmptyObject matches {}. Operations without a body accept this one value, because some clients send it with
-// every POST.
+// schemaEmptyObject matches the empty JSON object. Operations that take no body still accept {}, because some clients
+// send it with every POST.
 var schemaEmptyObject = &Schema{Type: Types{"object"}}
 
 // RejectBody wraps a handler that reads no request body. It rejects any body other than {}, because the client's input

@@ -17,8 +17,8 @@ import (
 	"domicile/text"
 )
 
-// Invoke parses the request path and calls run, passing it a function that decodes the input. After a long-running
-// operation, Invoke checks that the caller is still authorized.
+// Invoke parses the request path and calls the run function, which receives a function for decoding the input. After a
+// long-running operation, Invoke checks that the caller is still authorized.
 func (r *Route) Invoke(
 	c *gin.Context, run func(ctx context.Context, call api.Call, read func(in any) error) (out any, err error),
 ) (any, error) {
@@ -33,8 +33,8 @@ func (r *Route) Invoke(
 	return out, err
 }
 
-// Read decodes the operation's input from the request body or the query string, and stores it in the value pointed to
-// by in.
+// Read decodes the operation's input from the request body or the query string. The last argument is a pointer to the
+// destination.
 func (r *Route) Read(c *gin.Context, in any) error {
 	switch {
 	case r.Request != nil:
@@ -45,7 +45,7 @@ func (r *Route) Read(c *gin.Context, in any) error {
 	return nil
 }
 
-// WriteResult writes the response for a successful operation. out is a pointer to the result.
+// WriteResult writes the response for a successful operation. The result must be passed as a pointer.
 func (r *Route) WriteResult(c *gin.Context, out any) error {
 	if r.Response == nil {
 		return RespondNoContent(c)
@@ -88,7 +88,8 @@ func queryParameters(t reflect.Type) []Parameter {
 	return all
 }
 
-// readQuery validates the query parameters against s, and stores them in the value pointed to by in.
+// readQuery validates the query parameters against the schema and decodes them. The last argument is a pointer to the
+// destination.
 func (s *Schema) readQuery(c *gin.Context, in any) error {
 	values, errs := s.queryValues(c)
 	text, err := json.Marshal(values)

@@ -6,7 +6,7 @@ import (
 	"domicile/internal/api"
 )
 
-// Context keys for the request's caller and for its authorization function.
+// Context keys for the caller and for the function that rechecks the caller's access.
 type (
 	callerKey     struct{}
 	authorizerKey struct{}

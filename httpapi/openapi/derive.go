@@ -61,7 +61,7 @@ func deriveSchema(t reflect.Type, isResponse bool) *Schema {
 
 func deriveObjectSchema(t reflect.Type, isResponse bool) *Schema {
 	s := &Schema{Name: t.Name(), Type: Types{"object"}, Properties: make(map[string]*Schema)}
-	partial := false // requests and responses share the schema, and requests may omit any field
+	partial := false // if true, requests and responses share the schema, and requests may omit any field
 	if marker, ok := t.FieldByName("_"); ok {
 		s.Description = marker.Tag.Get("doc")
 		partial = marker.Tag.Get("is") == "partial"

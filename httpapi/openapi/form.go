@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// ReadForm decodes the input of an operation from an HTML form. Form fields have the same names as the JSON fields,
-// with dots for nested objects, as in "sign_in.require_sso".
+// ReadForm decodes an operation's input from an HTML form. Form fields have the same names as the JSON fields, with
+// dots for nested objects, as in "sign_in.require_sso".
 //
 // A list is either one multi-line field or a repeated field. A list of objects is a table in which each column is a
-// repeated field, such as "auto.roles.group". If a single-valued field is repeated, the last value wins, so a hidden
-// field can supply the value of an unchecked checkbox.
+// repeated field, such as "auto.roles.group". If a single-valued field is repeated, the last value wins. This lets a
+// hidden field supply the value for an unchecked checkbox.
 func ReadForm[In any](form url.Values) (in In, err error) {
 	s := RequestSchema[In]()
 	text, err := json.Marshal(s.fromForm(form, ""))

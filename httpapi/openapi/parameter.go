@@ -44,13 +44,13 @@ func isInvalidIDRune(r rune) bool {
 // schemaQueryBool is the schema of a boolean query parameter.
 var schemaQueryBool = &Schema{Type: Types{"string"}, Enum: []string{"true", "false"}}
 
-// RejectUnknownParameters wraps a handler so that it rejects query parameters that the operation does not define.
-// Ignoring them would be dangerous: a request to end one user's sessions could end every user's sessions.
+// RejectUnknownParameters wraps a handler so that unknown query parameters are rejected. Ignoring them would be
+// dangerous: a request to end one user's sessions could end every user's sessions.
 //
 // There are two exceptions. Paging parameters are always accepted, because released clients send them. Names that start
 // with "_" are accepted because scripts and proxies add them.
 //
-// If one of the given routes takes the unknown parameter in its path, the error suggests that route.
+// If another route has a path parameter with the unknown name, the error suggests that route.
 func RejectUnknownParameters(r *Route, all []*Route, run Handler) Handler {
 	known := map[string]bool{"page_size": true, "page_token": true}
 	for _, p := range r.Query {
@@ -83,8 +83,9 @@ func RejectUnknownParameters(r *Route, all []*Route, run Handler) Handler {
 	}
 }
 
-// suggestRoute returns a hint that points to the single-resource version of r, or "" if there is none. That route has
-// the same method as r, and its path has the named parameter just before the last segment.
+// suggestRoute returns a hint for a client that sent a path parameter in the query. For example, /sessions?user=ID
+// leads to a hint about /users/{user}/sessions. The suggested route has the same method and the same last path segment
+// as r. The result is "" if there is no such route.
 func (r *Route) suggestRoute(all []*Route, name string) string {
 	end := r.Path[strings.LastIndexByte(r.Path, '/'):]
 	for _, other := range all {

@@ -24,7 +24,7 @@ func write(c *gin.Context, status int, contentType string, body []byte) {
 	_, _ = c.Writer.Write(body)
 }
 
-// mustMarshal returns the JSON encoding of v. It panics on failure, because all of our types can be encoded.
+// mustMarshal returns the JSON encoding of v. It panics on failure, which cannot happen for the API's types.
 func mustMarshal(v any) []byte {
 	body, err := json.Marshal(v)
 	if err != nil {

@@ -22,7 +22,7 @@ import (
 type Schema struct {
 	nullable    bool               // for query parameters: an empty value counts as present
 	seconds     bool               // for integers: a duration string is also accepted
-	Text        string             `json:"-"` // for strings: the text kind, which selects a parser in package text
+	Text        string             `json:"-"` // for strings: the kind of text, which selects the parser to use from the text package
 	Name        string             `json:"-"` // component name; empty for an inline schema
 	Open        bool               `json:"-"` // for objects: unknown fields are allowed, and are validated elsewhere
 	Type        Types              `json:"type,omitempty"`
@@ -77,12 +77,11 @@ func (s *Schema) collectComponents(components map[string]*Schema) {
 	}
 }
 
-// Decode validates body against the schema, normalizes each string according to its text kind, and unmarshals the
-// result into v.
+// Decode validates a JSON body against the schema, normalizes its strings, and unmarshals the result into v.
 //
-// Validation detects problems such as unknown or duplicate keys, wrong types and missing required fields. Decode then
-// returns a KindInvalid error for the first invalid field, with the other errors attached. If body is not valid JSON or
-// not UTF-8 (RFC 8259 §8.1), only that error is reported.
+// Validation detects problems such as unknown or duplicate keys, wrong types and missing required fields. Decode
+// returns a KindInvalid error for the first invalid field, with the other errors attached. If the body is not valid
+// JSON or not UTF-8 (RFC 8259 §8.1), only that error is reported.
 func (s *Schema) Decode(body []byte, v any) error {
 	if !utf8.Valid(body) { // encoding/json would silently replace the invalid bytes
 		return directory.Errorf(directory.KindInvalid, "", "the request body must be valid UTF-8")
@@ -111,8 +110,8 @@ var schemaAny = &Schema{}
 // maxErrors is the maximum number of validation errors that are reported for one request.
 const maxErrors = 20
 
-// validator walks a JSON document and collects validation errors. Its methods return an error only for a JSON syntax
-// error, after which validation cannot continue.
+// validator walks a JSON document and collects validation errors. Its methods return an error only if the JSON syntax
+// is invalid, because validation cannot continue in that case.
 type validator struct {
 	dec  *json.Decoder
 	errs []error
@@ -190,7 +189,8 @@ func (checker *validator) validateValue(s *Schema, field string) error {
 	return nil
 }
 
-// replaceValue replaces the value that was just read. The offset must lie between the previous token and that value.
+// replaceValue replaces the JSON value that was just read. The given offset must lie between the previous token and the
+// start of that value.
 func (checker *validator) replaceValue(after int64, value any) {
 	start := after + int64(bytes.IndexAny(checker.body[after:], `"[`)) // skip the comma or colon, and white space
 	checker.normalized = append(append(checker.normalized, checker.body[checker.copied:start]...), mustMarshal(value)...)
@@ -265,8 +265,8 @@ func (checker *validator) validateArray(s *Schema, field string) error {
 	return err
 }
 
-// validateStringList is like validateArray for arrays in which each string may contain several values. It removes
-// duplicates after normalizing the values.
+// validateStringList is like validateArray, but each string in the array may contain several values. It normalizes the
+// values and then removes duplicates.
 func (checker *validator) validateStringList(s *Schema, field string) error {
 	before := checker.dec.InputOffset() - 1
 	var given, normalized []string
@@ -307,8 +307,8 @@ func (checker *validator) validateStringList(s *Schema, field string) error {
 	return nil
 }
 
-// validateString splits a string into its values and returns them in normalized form. If the string is invalid, it
-// records an error and returns nil.
+// validateString validates a string, splits it into individual values, and returns the normalized values. If the string
+// is invalid, it records an error and returns nil.
 func (checker *validator) validateString(s *Schema, input, field string, multiple bool) []string {
 	if s.WriteOnly && new(api.Secret).UnmarshalText([]byte(input)) != nil {
 		checker.addError(field,

@@ -10,8 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-// The schema must catch invalid values before they are unmarshaled into the Go type, because only the schema's errors
-// name the field.
+// The schema must catch invalid values before they are unmarshaled, because unmarshaling errors do not name the field.
 func TestDecode_namesInvalidField(t *testing.T) {
 	schema := openapi.RequestSchema[api.NewConnection]()
 	for text, field := range map[string]string{

@@ -47,7 +47,8 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 }
 
 // extractMessageFormat returns the user-facing message in an AST node. It recognizes calls to Errorf and message.New,
-// Detail fields, and the error fields in the ledger's rules for storing a record.
+// as well as Detail fields. It also recognizes the error fields of the rules that the ledger applies when it stores a
+// record.
 func extractMessageFormat(n ast.Node) (string, bool) {
 	switch n := n.(type) {
 	case *ast.CallExpr:
@@ -70,8 +71,8 @@ func extractMessageFormat(n ast.Node) (string, bool) {
 	return "", false
 }
 
-// formatFromExpr converts a string expression to a format, with %s in place of each part that is not constant. It
-// returns false if there are no constant parts.
+// formatFromExpr converts a string expression to a format string, replacing each non-constant part with %s. It returns
+// false if there are no constant parts.
 func formatFromExpr(n ast.Expr) (string, bool) {
 	if text, ok := uitest.StringConstant(n); ok {
 		return text, text != ""

@@ -24,8 +24,8 @@ var applicationPages = []Page{
 	},
 }
 
-// applicationList is the data for the applications page. The embedded ApplicationFields is empty, and initializes the
-// form for a new application.
+// applicationList is the data for the applications page. The embedded ApplicationFields is always empty. It provides
+// the initial values for the form that creates an application.
 type applicationList struct {
 	api.Applications
 	api.ApplicationFields
@@ -36,7 +36,7 @@ func showApplications(req *Request) (any, error) {
 	return applicationList{Applications: all}, err
 }
 
-// applicationSecret is the data for the application-secret template, which shows a new secret once.
+// applicationSecret is the data for the page that shows an application's new secret. The secret is shown only once.
 type applicationSecret struct {
 	api.Application
 	Secret string // empty for a public application

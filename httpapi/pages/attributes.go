@@ -27,7 +27,7 @@ type attributesPage struct {
 type attributeRow struct {
 	api.Attribute
 	Schema, Member string // the two parts of a custom attribute's name
-	AsCustom       bool   // withheld as part of "all custom attributes"; cannot be released individually
+	AsCustom       bool   // withheld by the "all custom attributes" setting, so it cannot be released individually
 }
 
 func showAttributes(req *Request) (any, error) {
@@ -45,8 +45,8 @@ func showAttributes(req *Request) (any, error) {
 	return page, err
 }
 
-// setWithheld returns an action that adds one name to the organization's withheld attributes, or removes it. Other
-// entries are left unchanged.
+// setWithheld returns an action that withholds or releases one of the organization's attributes. Other attributes are
+// not affected.
 func setWithheld(add bool, attributeMessage, customMessage string) Action {
 	return func(req *Request) (Result, error) {
 		all, err := runOp(req, api.Do.ListAttributes, api.None{})
@@ -77,7 +77,7 @@ func setWithheld(add bool, attributeMessage, customMessage string) Action {
 type attributeView struct {
 	Name, Value string
 	Withheld    bool
-	Person      actorView // for the manager attribute, the user that it refers to, if known
+	Person      actorView // the user's manager, if known; set only for the manager attribute
 }
 
 func (req *Request) loadUserAttributes(user string) ([]attributeView, error) {

@@ -59,7 +59,7 @@ func (req *Request) newAuditRow(row *api.AuditRow) auditRow {
 	kind, _, _ := strings.Cut(row.Event, ".")
 	switch {
 	case row.Detail == "" || row.Detail == "suspended" || kind == "session":
-		// the detail is empty, repeats the event, or is a session ID
+		// omit the detail, because it is empty, repeats the event, or is a session ID
 		view.About = []phrase{subject}
 	case slices.Contains(eventsWithGeneratedDetail, row.Event) && len(row.Changes) > 0:
 		// the changes are more informative than the detail
@@ -101,7 +101,7 @@ func (req *Request) changePhrase(c api.AuditChange) phrase {
 	return phrase{Words: c.Field, Change: &c}
 }
 
-// mentionPhrase returns a phrase that names a mentioned resource and links to its page.
+// mentionPhrase returns a phrase with a resource's name and a link to its page.
 func (req *Request) mentionPhrase(m api.Mention) phrase {
 	if m.Kind == "connection" || m.Kind == "connection_request" {
 		m.Name = providerForIssuer(m.Name).Name
@@ -119,8 +119,8 @@ func (req *Request) mentionPhrase(m api.Mention) phrase {
 	}[m.Kind])}
 }
 
-// parseAuditDetail parses a detail that the ledger generated, such as "client_id", "+member of team 4f…" or "took the
-// place of 4f…".
+// parseAuditDetail parses the detail text that the ledger generated for an audit log entry. Examples are "client_id",
+// "+member of team 4f…" and "took the place of 4f…".
 func parseAuditDetail(detail string, known map[string]phrase) phrase {
 	text := detail
 	var result phrase

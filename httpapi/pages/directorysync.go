@@ -84,16 +84,16 @@ func findSignInProvider(req *Request) (*idp.Provider, error) {
 	return providerForIssuer(connections.Connections[0].Issuer), nil
 }
 
-// newCredentials is the data for the page that shows a new token or client secret once. The page also shows the other
-// values that the user must enter at the identity provider.
+// newCredentials is the data for the page that shows a new token or client secret. The secret is shown only once. The
+// page also lists the other values that the user must enter at the identity provider.
 type newCredentials struct {
 	Title  string
 	Values []Value
 	Voided int // number of older tokens that were revoked
 }
 
-// Value is a labeled value, such as a URL for the user to copy. Name is either a translatable string or the label that
-// the identity provider uses.
+// Value is a labeled value, such as a URL for the user to copy. Name is the label. It is either a translatable string
+// or the identity provider's own term.
 type Value struct{ Name, Text string }
 
 func createToken(req *Request) (Result, error) {
@@ -135,8 +135,8 @@ func createClient(req *Request) (Result, error) {
 	return Result{Created: true, File: "new-credentials", Data: newCredentials{Title: "Your new client", Values: values}}, nil
 }
 
-// approvalCode is a code that approves an OAuth client. The user enters it on our authorization page, which the
-// identity provider opens.
+// approvalCode is a code that approves an OAuth client. The identity provider opens our authorization page, and the
+// user enters the code there.
 type approvalCode struct {
 	Code    string
 	Expires time.Time

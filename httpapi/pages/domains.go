@@ -21,10 +21,11 @@ var domainPages = []Page{
 // domainList is the data for the domains page.
 type domainList struct {
 	api.Domains
-	Look *api.Domain // the domain that this request checked, if any
+	Look *api.Domain // the domain whose DNS record was just checked, if any
 }
 
-// LookFor returns the result of the DNS check for the named domain, or nil if this request did not check it.
+// LookFor returns the result of the DNS check for the named domain. It returns nil if the domain was not checked during
+// this request.
 func (l domainList) LookFor(name string) *api.DomainLook {
 	if l.Look == nil || l.Look.Name != name {
 		return nil
@@ -57,13 +58,13 @@ type confirmPrompt struct {
 	Title, Text string
 	About       string             // name of the affected resource, inserted into Title
 	Preview     *api.SignInPreview // nil if there is no preview or the caller may not see it
-	Do          string             // name of the action that the confirm button runs
+	Do          string             // action to run when the user confirms
 	Hidden      []Value            // hidden fields that are submitted with the confirmation
 	Button      string
 }
 
-// withConfirmation wraps an action so that it runs only after the user confirms it. The user confirms either on a
-// confirmation page or in a dialog that console.js shows.
+// withConfirmation wraps an action so that it runs only after the user confirms. The prompt appears either on a
+// separate page or in a dialog from console.js.
 func withConfirmation(prompt confirmPrompt, action Action) Action {
 	return func(req *Request) (Result, error) {
 		if req.Form.Has("sure") {
@@ -95,7 +96,8 @@ func requireSelection(field string, action Action) Action {
 	}
 }
 
-// previewSignInChange returns the users that a change would lock out, or nil if the caller may not see the preview.
+// previewSignInChange returns the users who would be locked out by a change. It returns nil if the caller may not see
+// the preview.
 func previewSignInChange(req *Request, change api.SignInTrial) (*api.SignInPreview, error) {
 	if !api.Do.PreviewSignIn.Allows(req.Caller) {
 		return nil, nil

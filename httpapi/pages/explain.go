@@ -11,8 +11,8 @@ type accessExplanation struct {
 	What string // the role or team, as it was entered
 }
 
-// explainAccess explains why the user does or does not have the named role or team membership. It also accepts a role's
-// translated name, as shown on the page.
+// explainAccess explains why the user does or does not have the named role or team membership. A role may also be given
+// by its translated name, as shown on the page.
 func (p *personData) explainAccess(req *Request, roleOrTeam string) (*accessExplanation, error) {
 	query := api.ExplanationQuery{Of: roleOrTeam}
 	for _, role := range append([]string{"member"}, p.Roles...) {

@@ -41,11 +41,11 @@ var revokeKeyPrompt = confirmPrompt{
 type keyToRevoke struct {
 	api.KeyDescendants
 	ID, Name string
-	OfRegion bool // true for a region key, whose descendants may belong to any organization
+	OfRegion bool // true for a region-wide key, which may have created keys in any organization
 }
 
-// confirmRevokeKey returns an action that revokes an API key after confirmation. If the key has created other keys or
-// links, the action lists them and asks whether to revoke them too.
+// confirmRevokeKey returns an action that revokes an API key after confirmation. If the key was used to create other
+// keys or links, the action lists them and asks whether to revoke them too.
 func confirmRevokeKey(
 	list api.Operation[api.None, api.KeyDescendants], revoke api.Operation[api.KeyRevocation, api.None],
 ) Action {
@@ -75,11 +75,11 @@ func revokeKey(revoke api.Operation[api.KeyRevocation, api.None], cascade bool) 
 	}
 }
 
-// permissionSubject is a kind of resource that an API key can be allowed to read or write.
+// permissionSubject is a kind of resource for which an API key can have read or write permission.
 type permissionSubject struct{ ID, Title string }
 
-// permissionSubjects lists all subjects. Those for organization keys come first, followed by those that only region
-// keys can have.
+// permissionSubjects lists the resource kinds for API key permissions. Those available to organization keys come first,
+// followed by those that only region keys can have.
 var permissionSubjects = []permissionSubject{
 	{"organizations", "The organization"}, {"sign-in", "Single sign-on"}, {"domains", "Domains"},
 	{"directory-sync", "Directory sync"},
@@ -112,7 +112,7 @@ func showRegionKeys(req *Request) (any, error) {
 	return keyList{keys, permissionSubjects, nil}, err
 }
 
-// keySecret is the data for the key template, which shows a new API key or setup link only once.
+// keySecret is the data for the page that shows a new API key or setup link. The secret is shown only once.
 type keySecret struct {
 	Name, Secret string
 	Link         bool // true if Secret is a setup link rather than an API key

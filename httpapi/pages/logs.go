@@ -78,7 +78,7 @@ type logPage[T any] struct {
 	Save   string         // URL for downloading all matching entries as CSV
 }
 
-// Searched reports whether any query parameter is set, in which case the list may be filtered.
+// Searched reports whether any query parameter is set. If so, the list may be filtered.
 func (l logPage[T]) Searched() bool {
 	for _, value := range l.Asked {
 		if value != "" {
@@ -104,14 +104,14 @@ func newLogPage[T any](req *Request, path string, rows []T, next api.NextPage) l
 	}
 }
 
-// syncLogRow is a sync log entry with the actor that sent the request.
+// syncLogRow is a sync log entry, together with the actor that sent the request.
 type syncLogRow struct {
 	api.SyncRow
 	Who actorView
 }
 
-// lookupSender returns the actor that sent a request. If the organization has given its identity provider a custom
-// name, lookupSender uses the name that is stored in the log entry.
+// lookupSender returns the actor that sent a request. If the log entry has a custom name for the identity provider,
+// that name is used.
 func (req *Request) lookupSender(row *api.SyncRow, cache map[string]actorView) actorView {
 	if directory.IsProviderActor(row.Actor) && row.Principal != directory.DefaultPrincipal {
 		return actorView{Name: row.Principal}
@@ -134,7 +134,7 @@ func showSyncLog(req *Request) (any, error) {
 // syncRowData is the data for the page of a single sync log entry.
 type syncRowData struct {
 	syncLogRow
-	About    string             // URL of the affected user's or group's page; empty if it no longer exists
+	About    string             // page URL for the affected user or group; empty if the user or group no longer exists
 	Document string             // indented JSON
 	Curl     string             // curl command that repeats the request; empty if the request body is unknown
 	Now      *api.ScimRehearsal // result of replaying the request as a dry run; nil unless requested
@@ -191,7 +191,7 @@ func indentJSON(document json.RawMessage) string {
 }
 
 // curlCommand returns a curl command that repeats a logged request, or "" if the log does not have enough information.
-// For example, the log of a successful PATCH holds the stored resource and not the request body.
+// For example, the entry for a successful PATCH holds the resulting resource instead of the request body.
 func curlCommand(row api.SyncRow, base string) string {
 	hasBody := row.Method == http.MethodPost || row.Method == http.MethodPut ||
 		row.Method == http.MethodPatch && row.Outcome == "failed"

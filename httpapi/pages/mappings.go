@@ -30,23 +30,23 @@ var mappingPages = []Page{
 	},
 }
 
-// mappingForm is the template data of the group mappings page. It holds a draft and the groups, teams and roles that
-// can be selected.
+// mappingForm is the template data for the group mappings page. It holds a draft of the mappings, plus the selectable
+// groups, teams and roles.
 type mappingForm struct {
 	api.AccessFields
 	Version      uint64            // version of the active mappings
 	Slug         string            // organization slug, for the example commands
-	Owner        bool              // the caller may map groups to the owner role and set the default role
+	Owner        bool              // whether the caller may map groups to the owner role and set the default role
 	TeamRules    mappingTable      // used in manual mode
 	RoleRules    []mappingTable    // one table for auto mode and one for manual mode
 	Groups       choices           // groups to choose from, truncated to fit the page
 	Teams        choices           // teams to choose from, truncated to fit the page
-	Names        map[string]string // group and team names by ID; a deleted one is named by its ID
+	Names        map[string]string // group and team names by ID; deleted groups and teams use their ID as the name
 	Passes       nameSample        // groups that match the filter; only the first maxChoices groups are tested
 	Stops        nameSample        // groups that do not match the filter
 	EarlierRules []previousMappings
 	Gone         map[string]bool // IDs of deleted groups
-	Again        []string        // names of deleted groups that have been reused by new groups
+	Again        []string        // names of deleted groups for which a new group with the same name exists
 }
 
 // mappingTable is a table of mappings from groups to teams or to roles.
@@ -61,14 +61,14 @@ type mappingTable struct {
 	Owner     bool   // the caller may change the default role
 }
 
-// mappingRow is a mapping, or an empty row to fill in. If GroupName or TeamName is empty, Group or Team holds the text
-// that the user typed.
+// mappingRow is a row in a mappingTable. It holds a mapping, or is empty for the user to fill in. If GroupName is
+// empty, Group holds the text that the user typed. The same applies to TeamName and Team.
 type mappingRow struct {
 	Group, GroupName, Team, TeamName, Role string
 	Gone                                   bool // the group was deleted
 }
 
-// Offered reports whether role is one of the roles that can be selected.
+// Offered reports whether the given role can be selected.
 func (t mappingTable) Offered(role string) bool { return slices.Contains(t.Roles, role) }
 
 const (
@@ -92,7 +92,7 @@ const (
 	markupBytes  = 40 // size of the HTML around each name
 )
 
-// choices holds the first entries of a list and the total number of entries.
+// choices is a list that may be truncated. It holds the first entries and the total count.
 type choices struct {
 	First []choice
 	All   int
@@ -129,7 +129,7 @@ func (n *nameSample) add(name string) {
 // More returns the number of groups whose names are omitted.
 func (n nameSample) More() int { return n.Count - len(n.First) }
 
-// previousMappings is an earlier version of the mappings, which can be restored.
+// previousMappings is an earlier version of the group mappings. The user can revert to it.
 type previousMappings struct {
 	api.Access
 	By actorView
@@ -206,7 +206,7 @@ func (f *mappingForm) loadChoices(req *Request) error {
 		page.PageToken = found.NextPageToken
 	}
 	if f.Teams.All = len(f.Teams.First); page.PageToken != "" {
-		// the list is truncated, so use the total count, although it includes teams created from groups
+		// the list is truncated, so use the total count, even though that count includes teams created from groups
 		f.Teams.All = teams
 	}
 	useUniqueNames(f.Groups.First)
@@ -214,8 +214,8 @@ func (f *mappingForm) loadChoices(req *Request) error {
 	return nil
 }
 
-// useUniqueNames sets the Value of each choice to its name, unless another choice has the same name. In that case Value
-// remains the ID. The list must be sorted by name.
+// useUniqueNames sets each choice's Value to its name. If several choices have the same name, they keep their IDs as
+// values. The list must be sorted by name.
 func useUniqueNames(list []choice) {
 	for i, entry := range list {
 		hasSameName := func(j int) bool {
@@ -227,8 +227,8 @@ func useUniqueNames(list []choice) {
 	}
 }
 
-// recordNames adds the names of the mapped groups and teams to f.Names. If a name is unknown, it uses the result of the
-// fallback function.
+// recordNames adds the names of the mapped groups and teams to f.Names. The fallback function supplies any name that is
+// unknown.
 func (f *mappingForm) recordNames(in *api.AccessFields, fallback func(id string) string) {
 	record := func(id, name string) {
 		if name = cmp.Or(name, f.Names[id], fallback(id)); name != "" {
@@ -244,8 +244,8 @@ func (f *mappingForm) recordNames(in *api.AccessFields, fallback func(id string)
 	}
 }
 
-// recordDeletedGroups records which mapped groups were deleted, and which of their names have been reused by new
-// groups.
+// recordDeletedGroups records which mapped groups were deleted. For each one, it also records whether a new group has
+// the same name.
 func (f *mappingForm) recordDeletedGroups(in *api.AccessFields) {
 	f.Gone = make(map[string]bool)
 	record := func(id, name string, state api.GroupState) {
@@ -325,8 +325,8 @@ type mappingDraft struct {
 // other fields, or from an earlier version that the query selects. If the request has none of these, readDraft returns
 // the active mappings.
 //
-// If someone has changed the mappings since the draft was started, readDraft merges those changes into the draft. It
-// then also returns a conflict error, which asks the user to review them.
+// If another user has changed the mappings since the draft was started, readDraft merges those changes into the draft.
+// It also returns a conflict error that asks the user to review the changes.
 func readDraft(req *Request) (in mappingDraft, conflict, err error) {
 	current, err := runOp(req, api.Do.GetAccess, api.None{})
 	if err != nil {
@@ -402,8 +402,8 @@ func removeDroppedRows(form url.Values) url.Values {
 	return result
 }
 
-// editMappings shows the form again. It is used to add empty rows, to test the filter, and to continue editing a draft
-// after a review.
+// editMappings shows the mappings form again. This lets the user add empty rows, test the filter, or continue editing a
+// draft after a review.
 func editMappings(req *Request) (Result, error) {
 	if _, conflict, err := readDraft(req); conflict != nil || err != nil {
 		return Result{}, cmp.Or(err, conflict)

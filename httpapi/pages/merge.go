@@ -13,8 +13,8 @@ import (
 // field, it keeps the draft's value and records a conflict.
 type mappingMerger struct{ conflicts []error }
 
-// merge performs a three-way merge. It takes the changes from base to current, and applies them to the user's draft,
-// mine. If the base version is no longer stored, base is nil and no mappings are removed.
+// merge performs a three-way merge. It applies the differences between the base and current versions to the user's
+// draft. If the base version is no longer stored, base is nil and no mappings are removed.
 func (m *mappingMerger) merge(base, mine, current *api.AccessFields) api.AccessFields {
 	if base == nil {
 		base = &api.AccessFields{Waiting: mine.Waiting, OwnerByGroup: mine.OwnerByGroup}
@@ -73,8 +73,8 @@ func mergeSet[T comparable](base, mine, current []T) []T {
 	return merged
 }
 
-// stripRoleMappings and stripTeamMappings remove the informational fields that responses add, so that mappings can be
-// compared.
+// stripRoleMappings and stripTeamMappings remove the display-only fields that API responses include, so that mappings
+// can be compared.
 func stripRoleMappings(mappings []api.GroupRole) []api.GroupRole {
 	return collections.Map(mappings, func(r api.GroupRole) api.GroupRole { return api.GroupRole{Group: r.Group, Role: r.Role} })
 }

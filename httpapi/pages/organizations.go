@@ -33,7 +33,7 @@ func createOrganization(req *Request) (Result, error) {
 	return Result{Text: "%s was created.", Args: []any{created.Name}, Redirect: "/organizations"}, err
 }
 
-// withFormOrganization returns a copy of the request, scoped to the organization that the form's "id" field identifies.
+// withFormOrganization returns a copy of the request that is scoped to the organization in the form's "id" field.
 func withFormOrganization(req *Request) *Request {
 	scoped := *req
 	scoped.Organization = Organization{ID: req.Form.Get("id")}

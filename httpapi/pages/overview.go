@@ -142,8 +142,7 @@ func (o *overviewData) checkConnection(req *Request, c *connectionDetails) {
 	}
 }
 
-// checkConnectionRequests adds a warning for each connection request that needs action from the organization after the
-// operator's review.
+// checkConnectionRequests adds a warning for each reviewed connection request that the organization must now act on.
 func (o *overviewData) checkConnectionRequests(req *Request) error {
 	requests, err := pendingRequests(req)
 	for _, r := range requests {
@@ -161,7 +160,7 @@ func (o *overviewData) checkConnectionRequests(req *Request) error {
 	return err
 }
 
-// checkAlerts adds warnings for large losses of access and for failing webhooks. Owners also get emails about these
+// checkAlerts adds warnings if many users have lost access or a webhook is failing. Owners also get emails about these
 // problems.
 func (o *overviewData) checkAlerts(req *Request) error {
 	losses, err := runOp(req, api.Do.ListLosses, api.Paging{PageSize: 1})
@@ -203,8 +202,8 @@ func wouldOutageLockOutOwners(req *Request, organization api.Organization) (bool
 	}), err
 }
 
-// checkSignInHealth adds the time of the last sign-in. It reports a connection as failing if its last sign-in was
-// refused and an administrator must fix the cause.
+// checkSignInHealth adds the sign-in status, including the time of the last sign-in. A connection counts as failing if
+// its last sign-in was refused for a reason that an administrator must fix.
 func (o *overviewData) checkSignInHealth(req *Request, connections []connectionDetails) error {
 	health := Health{Title: "Sign-ins", URL: req.URL("/sign-ins")}
 	succeeded, err := runOp(req, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: 200}})
@@ -268,8 +267,8 @@ func (o *overviewData) checkDirectorySync(req *Request) error {
 	return err
 }
 
-// findUnresolvedSyncFailure returns the newest unresolved directory sync failure of the last day, or nil if there is
-// none. A failure is resolved if a later request for the same user or group succeeded.
+// findUnresolvedSyncFailure returns the newest unresolved sync failure from the last 24 hours, or nil if there is none.
+// A failure is resolved if a later request for the same user or group succeeded.
 func findUnresolvedSyncFailure(req *Request) (*api.SyncRow, error) {
 	failed, err := runOp(req, api.Do.ListSyncLog, api.SyncQuery{Outcome: "failed", Paging: api.Paging{PageSize: 10}})
 	if err != nil {

@@ -31,7 +31,8 @@ type Page struct {
 
 	Download func(*Request) (api.Download, error) // serves the page's list at Path + ".csv"; nil if there is no download
 
-	// whether any action contacts an identity provider or DNS; such actions are rate limited per organization
+	// CallsExternalHost is true if any action contacts an identity provider or DNS. Such actions are rate limited per
+	// organization.
 	CallsExternalHost bool
 }
 
@@ -50,10 +51,11 @@ type Result struct {
 	Args         []any  // format arguments for Text; an APIMessage is translated too
 	Redirect     string // path of the next page, in the same format as Page.Path; empty to stay on the same page
 	UndoPath     string // path of the page that undoes the action, if any
-	ConflictPath string // page path of the resource that a rejected form conflicts with, if any
-	Data         any    // if set, File is rendered once with this data instead of redirecting
+	ConflictPath string // if the form conflicts with an existing resource, the path of that resource's page
+	Data         any    // if set, the File template is rendered with this data and there is no redirect
 	File         string // template for Data
-	// whether the action created the resource in Data; if so, resubmitting the form must not create another
+	// Created is true if the action created the resource in Data. Resubmitting the form must then not create a
+	// duplicate.
 	Created    bool
 	TestSignIn *TestSignInSetup // if set, a test sign-in to start at the identity provider
 }
@@ -111,7 +113,7 @@ func (req *Request) APIEndpoint(page *Page, regionURL string) string {
 	return method + " " + regionURL + path
 }
 
-// NewCall returns an api.Call with the request's caller and organization. The first ID, if given, identifies a
+// NewCall returns an api.Call with the request's caller and organization. The IDs are optional. The first identifies a
 // resource, and the second identifies a nested resource.
 func (req *Request) NewCall(ids ...string) api.Call {
 	call := api.Call{Caller: req.Caller, Organization: req.Organization.ID}
@@ -129,7 +131,7 @@ func runOp[In, Out any](req *Request, o api.Operation[In, Out], in In, ids ...st
 }
 
 // runForm is like runOp, but decodes the input from form or query values, which must use the API's field names. If the
-// operation takes a patch and the values argument is v.Form itself, only the fields that the user edited are sent.
+// operation takes a patch and the caller passes req.Form itself, only the edited fields are sent.
 func runForm[In, Out any](req *Request, o api.Operation[In, Out], values url.Values, ids ...string) (out Out, err error) {
 	_, isPatch := any(*new(In)).(interface{ ZeroValue() any })
 	if isPatch && reflect.ValueOf(values).Pointer() == reflect.ValueOf(req.Form).Pointer() {
@@ -142,8 +144,8 @@ func runForm[In, Out any](req *Request, o api.Operation[In, Out], values url.Val
 	return runOp(req, o, in, ids...)
 }
 
-// buttonAction returns an action that runs an operation without input and then returns the given result. The operation
-// receives the page's resource ID, if any, followed by the IDs in the named form fields.
+// buttonAction returns an action that runs an operation with no input. On success, the action returns the given result.
+// The operation receives the page's resource ID, if any, followed by the IDs in the named form fields.
 func buttonAction[Out any](o api.Operation[api.None, Out], result Result, fields ...string) Action {
 	return func(req *Request) (Result, error) {
 		_, err := runOp(req, o, api.None{}, req.resourceIDs(fields)...)
@@ -167,7 +169,7 @@ func (req *Request) resourceIDs(fields []string) []string {
 	return ids
 }
 
-// editedFields returns a copy of the form values that contains only the fields that the user edited.
+// editedFields returns a copy of the form values without the fields that the user did not edit.
 func (req *Request) editedFields(values url.Values) url.Values {
 	edited := maps.Clone(values)
 	for _, field := range req.Untouched {
@@ -189,10 +191,10 @@ func (req *Request) nextPageURL(path string, page api.NextPage) string {
 	return req.URL(path) + "?" + query.Encode()
 }
 
-// actorView is the display form of an actor. A user has a name and a link. Other actors have only a kind.
+// actorView is an actor as shown on a page. A user has a name and a link. Other actors have only a kind.
 type actorView struct{ Name, URL, Kind string }
 
-// lookupActor returns the display form of an actor. It caches the result, so that each name is looked up only once.
+// lookupActor returns the actorView for an actor. It caches the result, so that each name is looked up only once.
 func (req *Request) lookupActor(actor string, cache map[string]actorView) actorView {
 	view, ok := cache[actor]
 	if ok {
@@ -208,8 +210,8 @@ func (req *Request) lookupActor(actor string, cache map[string]actorView) actorV
 	return view
 }
 
-// newActorView returns the display form of an actor without looking up its name. A user is shown by ID, which works
-// even for deleted users.
+// newActorView returns an actorView without looking up the actor's name. A user is shown by ID, which works even for
+// deleted users.
 func newActorView(actor string) actorView {
 	kind, id, _ := strings.Cut(actor, ":")
 	switch {
@@ -224,7 +226,7 @@ func newActorView(actor string) actorView {
 // noMenu is the Group of pages that do not appear in the menu.
 const noMenu = "-"
 
-// Home returns the URL of the first page in the menu that the caller may open, or "/" if there is none.
+// Home returns the URL of the first menu page that the caller may open, or "/" if there is none.
 func Home(all []Page, caller api.Caller, slug string) string {
 	for i := range all {
 		if all[i].Group != noMenu && all[i].Requires.Allows(caller) {
@@ -234,8 +236,8 @@ func Home(all []Page, caller api.Caller, slug string) string {
 	return "/"
 }
 
-// ForbiddenFunc returns a function that reports whether the caller is denied access to the page at a given path. If the
-// caller may open every page, ForbiddenFunc returns nil.
+// ForbiddenFunc returns a function that reports whether a page path is forbidden for the caller. If the caller may open
+// every page, ForbiddenFunc returns nil.
 func ForbiddenFunc(all []Page, caller api.Caller, slug string) func(path string) bool {
 	if !slices.ContainsFunc(all, func(page Page) bool { return !page.Requires.Allows(caller) }) {
 		return nil
@@ -254,7 +256,7 @@ func (p *Page) matches(path string) bool {
 	return path == p.Path || hasID && hasPrefix && id != "" && !strings.Contains(id, "/")
 }
 
-// Menu returns the menu of the pages that the caller may see.
+// Menu returns the navigation menu. It lists only the pages that the caller may see.
 func (req *Request) Menu(all []Page, current *Page) []ui.Menu {
 	var menu []ui.Menu
 	for i := range all {

@@ -9,7 +9,7 @@ import (
 	"domicile/internal/ui/uitest"
 )
 
-// The errors that the parsers in package text return for invalid input are translated into every language.
+// The parsers in package text return errors for invalid input. These errors are translated into every language.
 func TestParserErrors_areTranslated(t *testing.T) {
 	found := 0
 	uitest.Inspect(t, func(n ast.Node, pos token.Position) bool {

@@ -136,7 +136,7 @@ var handOverPrompt = confirmPrompt{
 	Text: "The selected people will sign in through your identity provider instead of with a passkey or an emailed code. Anyone without an account at the identity provider will lose access. Names, email addresses and groups can then be changed only at the identity provider. You can undo this.",
 }
 
-// convertPeople returns an action that hands the selected users over to the identity provider, or returns them to
+// convertPeople returns an action that switches the selected users to management by the identity provider, or back to
 // manual management.
 func convertPeople(to string) Action {
 	return func(req *Request) (Result, error) {
@@ -149,8 +149,8 @@ func convertPeople(to string) Action {
 	}
 }
 
-// renamePreview is the data for the page that previews a change of user names. The page lists some of the names that
-// would change.
+// renamePreview is the data for the page that previews a bulk change of user names. The page lists some of the affected
+// names.
 type renamePreview struct {
 	api.UserRenamingResult
 	Collisions []collision

@@ -6,8 +6,8 @@ import (
 	"domicile/internal/api"
 )
 
-// signInChecks lists the checks that a sign-in must pass, in order. The Fails field of each check maps reason codes
-// from the sign-in log to explanations.
+// signInChecks lists the checks that a sign-in must pass, in order. Each check has a map from the reason codes in the
+// sign-in log to their explanations.
 var signInChecks = []struct {
 	Name  string
 	Fails map[string]string
@@ -90,8 +90,8 @@ func explainRefusal(reason string) string {
 	return "An error occurred on our side. The service operator can use the reference to look up the error."
 }
 
-// isTransientRefusal reports whether a refusal requires no action from an administrator, for example because the user
-// took too long or mistyped a code.
+// isTransientRefusal reports whether a refusal can be resolved without an administrator. For example, the user may have
+// taken too long or mistyped a code.
 func isTransientRefusal(reason string) bool {
 	return slices.Contains([]string{tookTooLong, wrongCode, wrongPasskey}, explainRefusal(reason)) ||
 		slices.Contains([]string{"no_cookies", "code_spent", "connection_changed"}, reason)
@@ -107,8 +107,8 @@ type TestSignInResult struct {
 	Reason  string // reason code, as in the sign-in log; empty on success
 }
 
-// TestSignInOrigin returns the URL of the page that started a test sign-in. If v.ID identifies a connection request,
-// that is the request's page. Otherwise it is the single sign-on page.
+// TestSignInOrigin returns the URL of the page that started a test sign-in. If req.ID identifies a connection request,
+// the result is the page for that connection request. Otherwise it is the single sign-on page.
 func TestSignInOrigin(req *Request) string {
 	if _, err := runOp(req, api.Do.GetConnectionRequest, api.None{}, req.ID); err != nil {
 		return req.URL("/sign-in")

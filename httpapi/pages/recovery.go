@@ -17,7 +17,7 @@ var recoveryPages = []Page{
 	},
 }
 
-// recoveryData is the template data of the page that restores an organization from a backup.
+// recoveryData is the template data for the page that restores an organization from a backup.
 type recoveryData struct {
 	Backups []api.Backup
 	Asked   api.Recovery
@@ -28,7 +28,7 @@ type recoveryData struct {
 	More           int                // number of steps that are not shown
 }
 
-// showRecovery lists the backups and, if one is selected, previews what would be restored from it.
+// showRecovery lists the backups. If a backup is selected, it also previews the changes that a restore would make.
 func showRecovery(req *Request) (any, error) {
 	backups, err := runOp(req.inRegionScope(), api.Do.ListBackups, api.None{})
 	if directory.KindOf(err) == directory.KindConflict { // the page explains how to set up backups
@@ -60,15 +60,16 @@ func showRecovery(req *Request) (any, error) {
 }
 
 const (
-	// maxStepsShown limits the number of steps in each table. The tables are limited separately, so that many optional
-	// steps cannot crowd out the steps that the restore always applies.
+	// maxStepsShown limits the number of steps in each table. Each table has its own limit, so that optional steps
+	// cannot crowd out mandatory ones.
 	maxStepsShown = 1000
 	// maxUndoChoices limits the number of optional steps in the undo link, so that the link fits in a cookie. The user
 	// can select the remaining steps when previewing the undo.
 	maxUndoChoices = 20
 )
 
-// inRegionScope returns a copy of v that has the same caller but refers to the region instead of an organization.
+// inRegionScope returns a copy of the request that is scoped to the region instead of an organization. The caller stays
+// the same.
 func (req *Request) inRegionScope() *Request {
 	region := *req
 	region.Organization = Organization{}

@@ -36,17 +36,17 @@ var regionSettingPages = []Page{
 	},
 }
 
-// regionData is the template data of the region's overview page.
+// regionData is the template data for the region's overview page.
 type regionData struct {
 	Nodes   []nodeRow
 	Seq     uint64      // highest seq of any node
-	Waiting int         // number of pending reviews, up to the page size
+	Waiting int         // number of pending reviews, capped at the page size
 	Backup  *lastBackup // nil if this node cannot reach the other nodes
 	Removed []api.RemovedMember
 	Quiet   api.Quiet
 }
 
-// Has reports whether any node is in the given divergence state.
+// Has reports whether any node has the given divergence status.
 func (r regionData) Has(divergence string) bool {
 	return slices.ContainsFunc(r.Nodes, func(n nodeRow) bool { return n.Divergence == divergence })
 }
@@ -68,7 +68,7 @@ func (b *lastBackup) Nodes(code string) string {
 	return strings.Join(names, ", ")
 }
 
-// nodeRow is a cluster node with the health figures that the page shows.
+// nodeRow is a cluster node, together with the health metrics that the page shows.
 type nodeRow struct {
 	api.Member
 	Lag  int // replication lag, in number of changes
@@ -145,7 +145,7 @@ func removeMember(req *Request) (Result, error) {
 	return Result{Text: "%s was removed from the region.", Args: []any{req.Form.Get("name")}}, err
 }
 
-// reviewList is the template data of the page that lists connection requests awaiting review.
+// reviewList is the template data for the list of connection requests that await review.
 type reviewList struct {
 	api.Reviews
 	Next string

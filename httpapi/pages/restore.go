@@ -24,13 +24,14 @@ var restorePages = []Page{
 	},
 }
 
-// restoreData is the template data of the restore page, which lists deleted users and losses of access.
+// restoreData is the template data for the restore page. The page lists deleted users and changes that removed access
+// (losses).
 type restoreData struct {
 	People     []deletedUserRow
 	NextPeople string
 	Losses     []api.Loss // empty if the caller may not list losses
 	NextLosses string
-	Erases     bool // the caller may erase people permanently
+	Erases     bool // whether the caller may erase people permanently
 }
 
 // deletedUserRow is a deleted user and the actor who deleted them.
@@ -69,7 +70,7 @@ func restoreUser(req *Request) (Result, error) {
 	return Result{Text: "%s was restored.", Args: []any{user.UserName}, Redirect: "/people/" + user.ID}, err
 }
 
-// lossData is the template data of the page for a single loss.
+// lossData is the template data for the page that shows a single loss of access.
 type lossData struct {
 	api.LossWithPeople
 	Next  string

@@ -10,15 +10,15 @@ import (
 	"domicile/internal/api"
 )
 
-// reviewData is the template data of the review page, which shows who would gain or lose access if a draft of the group
+// reviewData is the template data for the review page. The page shows who would gain or lose access if the draft
 // mappings were applied.
 type reviewData struct {
 	api.AccessPreview
 	Draft    string // draft mappings, encoded as JSON
-	Everyone string // the new default role; empty unless it is higher than the current one
+	Everyone string // the new default role; set only if it is higher than the current one
 	Changes  []userAccessChange
 	AllTeams int             // total number of teams that change; the Teams list may be truncated
-	Was      *previousCounts // counts from the previous review; nil unless that review is outdated
+	Was      *previousCounts // counts from the previous review; set only if that review is outdated
 	URL      string          // URL of the review page
 	Form     string          // URL of the mappings form
 }
@@ -28,7 +28,7 @@ const maxTeamsShown = 100
 // MoreTeams returns the number of changed teams that are not shown.
 func (r reviewData) MoreTeams() int { return r.AllTeams - len(r.Teams) }
 
-// previousCounts holds the numbers of users who gained and lost access according to an earlier review.
+// previousCounts holds the results of an earlier review: how many users would gain access and how many would lose it.
 type previousCounts struct{ Gain, Lose string }
 
 // userAccessChange lists the roles that a user gains and loses.
@@ -80,8 +80,8 @@ func showReview(req *Request) (any, error) {
 	return data, nil
 }
 
-// selectedConversions returns the invited users that are selected in the form. They are handed over to the identity
-// provider when the change is applied.
+// selectedConversions returns the invited users who are selected in the form. When the change is applied, the identity
+// provider starts managing these users.
 func selectedConversions(req *Request) api.Conversion {
 	return api.Conversion{Convert: req.Form["convert"]}
 }
@@ -127,8 +127,8 @@ func reviewMappings(req *Request) (Result, error) {
 // applyMappings applies a draft. If any users would lose access, the caller must confirm by typing the number of those
 // users.
 //
-// The counts of users who gain and lose access come from the review form, which avoids a new preview. If PutAccess
-// accepts the review's digest, the counts are still accurate.
+// To avoid running another preview, the numbers of users who gain and lose access are taken from the review form. They
+// are still accurate if PutAccess accepts the review's digest.
 func applyMappings(req *Request) (Result, error) {
 	in, conflict, err := readDraft(req)
 	if conflict != nil || err != nil {

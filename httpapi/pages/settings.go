@@ -17,7 +17,7 @@ var settingsPages = []Page{
 	},
 }
 
-// settingsData is the template data of the organization's settings page.
+// settingsData is the template data for the organization's settings page.
 type settingsData struct {
 	api.Organization
 	Lifetimes, Idles []DurationOption
@@ -29,8 +29,8 @@ type DurationOption struct {
 	Chosen  bool
 }
 
-// durationOptions returns the presets as options, with the current value selected. The current value is added if it is
-// not a preset.
+// durationOptions returns an option for each preset, and selects the current value. If the current value is not a
+// preset, an extra option is added for it.
 func durationOptions(current int64, presets ...int64) []DurationOption {
 	if !slices.Contains(presets, current) {
 		presets = append(presets, current)

@@ -72,11 +72,11 @@ type singleSignOnData struct {
 	Providers   []idp.Provider
 }
 
-// breakGlassAddress is the email address of a break-glass account. If the account has credentials, it can repair single
-// sign-on when the identity provider fails.
+// breakGlassAddress is the email address of a break-glass account. An account that has credentials can sign in and
+// repair single sign-on while the identity provider is failing.
 type breakGlassAddress struct {
 	Email string
-	Known bool // false if the caller may not list credentials, in which case Ready is meaningless
+	Known bool // whether Ready is valid; false if the caller may not list credentials
 	Ready bool // the account has a passkey or recovery codes
 }
 
@@ -109,7 +109,7 @@ type connectionDetails struct {
 	Last     *time.Time // time of the last sign-in; nil if none is found or the caller may not read the log
 	Unproved []string   // unverified domains, which are not routed to the connection
 	Others   bool       // whether any enabled connection lists its domains explicitly
-	Ahead    string     // name of the connection that shadows this one, if any; see shadowingConnection
+	Ahead    string     // name of the connection that takes precedence over this one, if any; see shadowingConnection
 	Request  string     // ID of the pending request to change the connection, if any
 }
 
@@ -173,8 +173,9 @@ func loadConnections(req *Request) ([]connectionDetails, error) {
 	return result, nil
 }
 
-// shadowingConnection returns the name of the connection that shadows the given one, or "" if there is none. If several
-// enabled connections list no domains, the oldest one handles all domains and shadows the others.
+// shadowingConnection returns the name of the connection that takes precedence over the given one, or "" if there is
+// none. If several enabled connections have no domain list, the oldest one handles all domains and the others are
+// unused.
 func shadowingConnection(oldestFirst []api.Connection, id string) string {
 	all := slices.DeleteFunc(slices.Clone(oldestFirst), func(c api.Connection) bool { return !c.Enabled || len(c.Domains) > 0 })
 	if slices.IndexFunc(all, func(c api.Connection) bool { return c.ID == id }) < 1 {
@@ -342,9 +343,9 @@ func initialConnectionForm(existing any, organization api.Organization) url.Valu
 	return values
 }
 
-// mergeConnectionForm applies the user's edits to the initial values of a connection form. The result includes unedited
-// fields too, because the admin service determines which ones differ from the active connection. The exception is the
-// initial expiry date of the client secret, which applies only to the existing secret.
+// mergeConnectionForm applies the user's edits to the initial values of a connection form. The result also includes
+// unedited fields, because the admin service determines which fields differ from the active connection. The initial
+// expiry date of the client secret is an exception, because that date applies only to the existing secret.
 func mergeConnectionForm(req *Request, initial url.Values) url.Values {
 	values, touched := maps.Clone(initial), req.editedFields(req.Form)
 	values.Del("client_secret_expires_at")

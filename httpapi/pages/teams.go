@@ -49,8 +49,8 @@ type teamData struct {
 	All    bool // the caller may see all users and teams, not only this team
 }
 
-// teamMember is a team member together with the sources of the membership. The sources determine what the page allows
-// to be changed.
+// teamMember is a team member and the sources of their membership. The sources determine what can be edited on the
+// page.
 type teamMember struct {
 	api.TeamMember
 	ByGroup bool // the membership comes from a group

@@ -50,7 +50,7 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations, logs, s
 // maxEventsShown is the number of recent events that the page shows.
 const maxEventsShown = 100
 
-// eventRow is an event together with the affected user. On the region's page, the At field holds the organization's
+// eventRow is an event and the user that it affects. On the region's event page, the At field holds the organization's
 // name.
 type eventRow struct {
 	api.Event
@@ -86,7 +86,7 @@ func showEvents(list api.Operation[api.EventQuery, api.Events]) func(*Request) (
 	}
 }
 
-// inOrganization returns a copy of a region page request, scoped to the given organization.
+// inOrganization returns a copy of req that is scoped to the given organization. It is used by region-level pages.
 func (req *Request) inOrganization(organization string) *Request {
 	scoped := *req
 	scoped.Organization = Organization{ID: organization}

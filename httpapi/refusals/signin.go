@@ -8,7 +8,7 @@ import (
 	"domicile/oidc"
 )
 
-// Page is the HTTP status and the message for a refused sign-in.
+// Page holds the HTTP status and the message to show when a sign-in is refused.
 type Page struct {
 	Status  int
 	Message ui.Message

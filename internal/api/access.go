@@ -32,8 +32,7 @@ type AccessFields struct {
 	Guard        Guard        `json:"guard"`
 }
 
-// Guard holds the thresholds for the access loss alert. The alert is sent when the identity provider removes access
-// from many users.
+// Guard holds the thresholds for the alert that is sent when the identity provider removes access from many users.
 type Guard struct {
 	_ struct{} `is:"partial" doc:"Thresholds for the access loss alert. The alert counts the users who lose a group membership or their account within the time window. If the count exceeds both thresholds, the owners and the operator are notified by email. The changes are still applied, and the lost access can be restored."`
 
@@ -85,12 +84,13 @@ type GroupTeam struct {
 	GroupState
 }
 
-// TakeOver is a request to move the mappings of deleted groups to new groups of the same name.
+// TakeOver is a request to move the mappings of deleted groups to new groups with the same name.
 type TakeOver struct {
 	Groups []string `json:"groups" is:"items=1000 length=200 text=name" doc:"The IDs or former names of the deleted groups, as they appear in the mappings. If empty, selects every deleted group whose name is now used by exactly one group."`
 }
 
-// Conversion lists the users who are handed over to the identity provider as part of a change to the group mappings.
+// Conversion lists the users that the identity provider will start to manage when a change to the group mappings is
+// applied.
 type Conversion struct {
 	Convert []string `json:"convert" is:"items=3000 length=128 text=word" doc:"The IDs of invited users to hand over to the identity provider as part of this change. Typically, these are the users that the preview lists as collisions."`
 }

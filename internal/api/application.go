@@ -13,7 +13,7 @@ type ApplicationOperations struct {
 	FinishApplicationRotation Operation[None, Application]                     `call:"POST /applications/:application/finish-rotation" may:"operator applications:write" doc:"Revoke an application's previous client secret"`
 }
 
-// ApplicationFields holds the editable fields of one of the operator's own applications.
+// ApplicationFields holds the editable fields of an application that the operator has registered.
 type ApplicationFields struct {
 	Name           string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the application"`
 	RedirectURIs   []string `json:"redirect_uris" is:"required items=10 length=2000 text=uri" flag:"redirect-uri" usage:"URI to which users are redirected with an authorization code (exact match)" doc:"The URIs to which users can be redirected with an authorization code. Each URI must use https, except that loopback addresses can use http. A public application can also use a custom scheme, such as com.example.app:/callback. It can use any port on 127.0.0.1 and [::1]."`

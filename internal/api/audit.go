@@ -30,7 +30,7 @@ type AuditRow struct {
 	Mentions     []Mention     `json:"mentions" label:"-" sheet:"-" doc:"The resources that the IDs in this entry refer to, if they are still known."`
 }
 
-// AuditChange is the old and new value of a changed field.
+// AuditChange holds the old and new values of a changed field.
 type AuditChange struct {
 	_ struct{} `doc:"The old and new value of a changed field. Both are empty for secrets and for the data of erased users."`
 

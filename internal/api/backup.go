@@ -15,7 +15,7 @@ type LastBackup struct {
 	Warnings []BackupWarning `json:"warnings,omitempty" label:"-" doc:"Problems with scheduled backups, as reported by the reachable nodes."`
 }
 
-// BackupWarning is a problem that a node has with scheduled backups.
+// BackupWarning describes a problem with scheduled backups on one node.
 type BackupWarning struct {
 	Node string `json:"node"`
 	Code string `json:"code" is:"enum=data_volume|unchecked|earlier_backups" doc:"The type of problem. data_volume: the backups are on the same volume as the node's data. unchecked: the leader cannot check the backup location, so it takes no backups. earlier_backups: the location contains backups of an earlier region, so the leader takes no backups."`

@@ -17,9 +17,9 @@ const (
 	Operator                           // runs the region and holds the operator token
 )
 
-// AtLeast reports whether a is at least as high as the required authority. Owner is higher than both BreakGlass and
-// Administrator, but neither of those two includes the other. Only Operator applies outside the caller's own
-// organization.
+// AtLeast reports whether a meets or exceeds the required authority. Owner ranks above both BreakGlass and
+// Administrator. BreakGlass does not include Administrator, or vice versa. Only Operator applies outside the caller's
+// own organization.
 func (a Authority) AtLeast(required Authority) bool {
 	if a == BreakGlass || required == BreakGlass {
 		return a == required || a >= Owner
@@ -27,8 +27,8 @@ func (a Authority) AtLeast(required Authority) bool {
 	return a >= required && a != 0
 }
 
-// Permission describes what a caller needs to run an operation. Every caller needs the minimum authority. A caller that
-// is restricted to a list of permissions also needs the scope.
+// Permission describes what a caller needs in order to run an operation. Every caller must have MinAuthority. A caller
+// that is restricted to a list of permissions must also have Scope.
 type Permission struct {
 	MinAuthority Authority // higher authorities are also allowed
 	Scope        string    // a subject and an action (read, set-up or write), such as "people:read"
@@ -55,8 +55,8 @@ func (c *Caller) Can(perm Permission) bool {
 	return c.Authority.AtLeast(perm.MinAuthority) && c.HasScope(perm.Scope)
 }
 
-// CanAccess reports whether the caller may access an organization. Other callers must not learn that the organization
-// exists.
+// CanAccess reports whether the caller may access an organization. If it returns false, the caller must not learn that
+// the organization exists.
 func (c *Caller) CanAccess(organization string) bool {
 	if c.Authority == Operator {
 		return len(c.Organizations) == 0 || slices.Contains(c.Organizations, organization)
@@ -64,7 +64,7 @@ func (c *Caller) CanAccess(organization string) bool {
 	return c.Organization != "" && c.Organization == organization
 }
 
-// impliedBy lists, for each permission, the permissions on other subjects that also grant it.
+// impliedBy maps each permission to the permissions that imply it but belong to a different subject.
 var impliedBy = map[string][]string{
 	"sessions:write": {"people:write"},
 	"owners:write":   {"teams:write", "region:write"},
@@ -83,8 +83,8 @@ func (c *Caller) HasScope(scope string) bool {
 		slices.ContainsFunc(impliedBy[scope], has)
 }
 
-// CanChangeOwners reports whether the caller may create, change and remove owners. It returns true if Authority is
-// zero, because such a caller is either the region itself or a user who is changing their own record.
+// CanChangeOwners reports whether the caller may create, change and remove owners. It also returns true if Authority is
+// zero. A zero Authority means that the caller is the region itself, or a user who is changing their own record.
 func (c *Caller) CanChangeOwners() bool {
 	return c.Authority == 0 || c.Can(Permission{Owner, "owners:write"})
 }

@@ -16,8 +16,8 @@ type Secret string
 // Format implements fmt.Formatter.
 func (Secret) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte(redacted)) }
 
-// UnmarshalText implements encoding.TextUnmarshaler. It rejects the redaction placeholder, which would otherwise
-// overwrite the real secret if a form submitted it.
+// UnmarshalText implements encoding.TextUnmarshaler. It rejects the redaction placeholder, so that a submitted form
+// cannot overwrite the real secret with the placeholder.
 func (s *Secret) UnmarshalText(text []byte) error {
 	if string(text) == redacted {
 		return errors.New("the value is the redaction placeholder; provide the actual secret")

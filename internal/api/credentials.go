@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// Credentials holds the local sign-in methods of an email address, which work without an identity provider.
+// Credentials holds the local sign-in methods for an email address. These methods work without an identity provider.
 type Credentials struct {
 	_ struct{} `doc:"The local sign-in methods of an email address, which work without an identity provider."`
 

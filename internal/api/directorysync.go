@@ -1,6 +1,6 @@
 package api
 
-// DirectorySyncOperations are the operations that request, review and activate SCIM for an organization.
+// DirectorySyncOperations are the operations for requesting, reviewing and activating SCIM for an organization.
 type DirectorySyncOperations struct {
 	RequestDirectorySync  Operation[None, Organization]               `call:"POST /organizations/:id/directory-sync/request" may:"owner directory-sync:set-up" doc:"Request SCIM for an organization" is:"refuses=403|409" more:"SCIM must be off. The operator reviews the request. To request SCIM together with a connection, set directory_sync in the connection request."`
 	WithdrawDirectorySync Operation[None, Organization]               `call:"POST /organizations/:id/directory-sync/withdraw" may:"owner directory-sync:write" doc:"Withdraw a request for SCIM" is:"refuses=403|409" more:"The SCIM state must be \"requested\" or \"approved\"."`

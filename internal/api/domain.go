@@ -39,7 +39,7 @@ type DomainRecord struct {
 	Value string `json:"value" label:"record value"`
 }
 
-// DomainLook is the result of the DNS check that a request performed.
+// DomainLook is the result of the DNS check performed during an API request.
 type DomainLook struct {
 	_ struct{} `doc:"The result of the DNS check that this request performed."`
 

@@ -37,7 +37,7 @@ type ImportOrganizationNew struct {
 	Suspended bool     `json:"suspended,omitempty"`
 }
 
-// ImportTeam is a team to import. If it has a SCIM ID, it is imported as a group of the identity provider.
+// ImportTeam is a team to import. A team that has a SCIM ID is imported as a group that the identity provider manages.
 type ImportTeam struct {
 	ReferenceID string          `json:"reference_id,omitempty" is:"text=exact"`
 	SCIMID      string          `json:"scim_id,omitempty" is:"text=exact" doc:"The ID that the identity provider uses for the group."`
@@ -67,7 +67,7 @@ type ImportPlace struct {
 	Role string `json:"role,omitempty" is:"enum=member|administrator" doc:"The role in the team. Defaults to member."`
 }
 
-// ImportAccount is a user's account at the identity provider of a connection.
+// ImportAccount is a user's account at a connected identity provider.
 type ImportAccount struct {
 	Issuer   string `json:"issuer" is:"required text=exact"`
 	ClientID string `json:"client_id" is:"required text=exact"`
@@ -108,7 +108,7 @@ type ImportOutcome struct {
 	Match *ImportMatch `json:"match,omitempty"`
 }
 
-// ImportMatch identifies the existing organization that an import found.
+// ImportMatch identifies the existing organization that an import matched.
 type ImportMatch struct {
 	_ struct{} `doc:"The existing organization that the import matched, if any."`
 

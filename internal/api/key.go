@@ -76,7 +76,7 @@ type KeyDescendant struct {
 	Expires      time.Time `json:"expires_at"`
 }
 
-// KeyDescendants lists the descendants of an API key. Each one appears after the key that created it.
+// KeyDescendants lists the descendants of an API key. Each descendant appears after the key that created it.
 type KeyDescendants struct {
 	Descendants []KeyDescendant `json:"descendants"`
 }

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// LossOperations are the operations that list and restore access that users have lost.
+// LossOperations are the operations for listing and restoring access that users have lost.
 type LossOperations struct {
 	ListLosses         Operation[Paging, Losses]                `call:"GET /organizations/:id/losses" may:"owner teams:read" doc:"List the recorded losses of access, newest first" more:"A loss is a record of access that was taken away. It covers group memberships and accounts that the identity provider removed or deactivated, as well as teams and roles removed by anyone. Changes by the identity provider, or by the same user, are grouped into one loss if they are less than ten minutes apart. A loss spans at most one hour and is kept for 30 days."`
 	GetLoss            Operation[Paging, LossWithPeople]        `call:"GET /organizations/:id/losses/:loss" may:"owner teams:read" doc:"Get the details of a loss, including who lost which access and why"`
@@ -10,8 +10,8 @@ type LossOperations struct {
 	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Remove the access that was restored from a loss"`
 }
 
-// Loss records the access that was removed in one series of changes, made either by the identity provider or by a
-// single user.
+// Loss records the access that was removed by one series of changes. All of the changes were made by the identity
+// provider, or all by the same user.
 type Loss struct {
 	ID          string    `json:"id"`
 	Begun       time.Time `json:"begun_at" label:"begun"`
@@ -41,7 +41,7 @@ type Losses struct {
 	NextPage
 }
 
-// LossWithPeople is a loss with a page of the affected users.
+// LossWithPeople holds a loss and one page of the users it affected.
 type LossWithPeople struct {
 	Loss
 	Steps []LossStep   `json:"steps" label:"-" doc:"Up to 200 steps of the loss, oldest first."`

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// MoveOperations are the operations that move an organization to another cluster. The first group runs on the source
-// cluster, and the second on the destination.
+// MoveOperations are the operations that move an organization to another cluster. The first group of operations runs on
+// the source cluster. The second group runs on the destination cluster.
 type MoveOperations struct {
 	GetMove       Operation[None, MoveStatus]        `call:"GET /organizations/:id/move" may:"owner organizations:read" doc:"Get the state of an organization's move" is:"after-move"`
 	RequestMove   Operation[Destination, MoveStatus] `call:"PUT /organizations/:id/move" may:"operator region:write" doc:"Ask the owners of an organization to consent to a move" is:"refuses=409"`
@@ -34,7 +34,7 @@ type Destination struct {
 	Key      string `json:"public_key" is:"required length=64 text=word"`
 }
 
-// MoveStatus is the status of an organization's most recent move.
+// MoveStatus describes an organization's most recent move.
 type MoveStatus struct {
 	State    string       `json:"state" is:"enum=none|requested|consented|frozen|left|arrived"`
 	Other    *Destination `json:"other,omitempty" doc:"The cluster that the organization is moving to or arrived from."`
@@ -66,7 +66,8 @@ type ArchiveOrder struct {
 	CopyFor *Destination `json:"copy_for,omitempty" doc:"If set, a test copy is created for this test region. A test copy excludes secrets, webhooks, logs, and users' names and email addresses."`
 }
 
-// Envelope is one line of an archive, or a receipt. Only the source and destination clusters can read or modify it.
+// Envelope holds either one line of an archive or a receipt. Only the source and destination clusters can read or
+// modify its contents.
 type Envelope struct {
 	_            struct{} `is:"open" doc:"An encrypted archive part, index or receipt. Pass it to the other cluster unchanged."`
 	Format       int      `json:"domicile_archive" is:"required" doc:"The version of the format."`

@@ -64,7 +64,7 @@ type Operations struct {
 	DomainOperations        `chapter:"Domains"`
 	OwnOperations           `chapter:"Session"`
 
-	Region struct { // region-wide variants of the operations on organizations
+	Region struct { // region-wide variants of organization-level operations
 		EventOperations   `chapter:"Events"`
 		WebhookOperations `chapter:"Webhooks"`
 	}
@@ -74,7 +74,7 @@ type Operations struct {
 	} `chapter:"Meta"`
 }
 
-// Do holds the operations of the API by name, as in api.Do.CreateRole.
+// Do holds every API operation as a named field, such as api.Do.CreateRole.
 var Do, specs = buildOperations()
 
 // Specs returns the specs of all API operations.
@@ -234,8 +234,8 @@ type Method[In, Out any] = func(context.Context, Call, In) (Out, error)
 type Handler struct {
 	Spec
 	method any // a Method with the operation's In and Out types
-	// Run runs the operation without requiring the caller to know its types. It passes a pointer to an empty request to
-	// the read function, which fills it in. Run returns a pointer to the response.
+	// Run runs the operation without requiring the caller to know the request and response types. The read callback
+	// receives a pointer to an empty request and must fill it in. Run returns a pointer to the response.
 	Run func(ctx context.Context, call Call, read func(in any) error) (out any, err error)
 }
 
@@ -266,7 +266,7 @@ func Run[In, Out any](ctx context.Context, runner Runner, o Operation[In, Out], 
 	return handler.method.(Method[In, Out])(ctx, call, in)
 }
 
-// Download is a response of arbitrary length that is generated while it is being sent.
+// Download is a streamed response of arbitrary length. Its content is generated as it is sent.
 type Download struct {
 	Name  string // file name; empty if the response is not a file
 	Write func(ctx context.Context, w io.WriteCloser) error

@@ -15,7 +15,7 @@ type OwnOperations struct {
 	ConfirmOwnPhone  Operation[PhoneConfirmation, OwnPhone] `call:"POST /session/phone/confirmation" may:"person" doc:"Confirm the phone number with a confirmation code" is:"refuses=401|403|409|429|503" more:"Must be called from the browser that requested the code. A code can be used once and expires after five minutes. Only same-origin requests are allowed."`
 }
 
-// Session describes the current session, for applications that are served from the same host.
+// Session describes the current session. It is intended for applications that are served from the same host.
 type Session struct {
 	User         SessionUser         `json:"user"`
 	Organization SessionOrganization `json:"organization"`

@@ -30,14 +30,14 @@ func (p *Patch[T]) UnmarshalJSON(data []byte) (err error) {
 	return err
 }
 
-// Apply returns a copy of current with the patch applied. The result shares no memory with current.
+// Apply returns a copy of the given value with the patch applied. The copy shares no memory with the original.
 func (p Patch[T]) Apply(current T) (next T, err error) {
 	err = applyFields(p.fields, current, &next)
 	return next, err
 }
 
-// applyFields decodes current, merged with patch, into the value that next points to. It is not generic, so it is
-// compiled only once.
+// applyFields merges the patch with the current value and decodes the result into next, which must be a pointer. The
+// function is not generic, so it is compiled only once.
 func applyFields(patch map[string]any, current, next any) error {
 	data, err := json.Marshal(current)
 	if err != nil {

@@ -2,7 +2,8 @@ package api
 
 import "time"
 
-// RecoveryOperations are the operations that manage the region's backups and restore an organization from one.
+// RecoveryOperations are the operations for managing the region's backups and for restoring an organization from a
+// backup.
 type RecoveryOperations struct {
 	ListBackups         Operation[None, Backups]       `call:"GET /backups" may:"operator backups:read" doc:"List the region's stored backups, newest first" is:"refuses=409" more:"Lists the backups in the location that is set as backup.to in the node configuration."`
 	CreateBackup        Operation[None, Download]      `call:"POST /backups" may:"operator backups:write" doc:"Create a backup in the region's backup location now" is:"refuses=409 media=application/jsonl" more:"The backup is verified and expires like a scheduled backup. The response streams a progress line every two seconds. On success, the last line describes the backup. Any other last line means that the backup failed."`
@@ -50,7 +51,7 @@ type Recovered struct {
 	Doubts   []string `json:"doubts,omitempty" doc:"Data that may have changed since the backup. Set if no copy was saved when the organization was deleted."`
 }
 
-// RecoveryStep is one item of a recovery, whether or not it is restored.
+// RecoveryStep describes one item that a recovery considers. The item is not necessarily restored.
 type RecoveryStep struct {
 	Part    string `json:"part"`
 	ID      string `json:"id"`

@@ -50,7 +50,8 @@ type ConnectionRequestEdit struct {
 	Version uint64 `json:"version" is:"max=9007199254740992" doc:"The version that you last read. If it is not the current version, the request fails with 412. If omitted or 0, the version is not checked."`
 }
 
-// ConnectionRequest is a connection request and the changes that it would make. It does not include the client secret.
+// ConnectionRequest describes a connection request, including the changes that it would make. The client secret is
+// omitted.
 type ConnectionRequest struct {
 	ID           string                 `json:"id"`
 	Organization ConnectionRequestOwner `json:"organization" label:"organization"`
@@ -98,7 +99,7 @@ type Change struct {
 	To    any    `json:"to" is:"required"`
 }
 
-// ConnectionRequests is a list or a page of connection requests.
+// ConnectionRequests is a list of connection requests, which may be paginated.
 type ConnectionRequests struct {
 	Requests []ConnectionRequest `json:"connection_requests"`
 	NextPage
@@ -116,7 +117,7 @@ type ConnectionRequestApproval struct {
 	TrustSharedCallback bool `json:"trust_shared_callback" flag:"trust-shared-callback" usage:"trust an identity provider that uses the shared redirect URI but does not identify itself in its responses (RFC 9207)" doc:"Whether to trust an identity provider that uses the shared redirect URI but does not identify itself in its responses (RFC 9207). If false, a connection to such an identity provider is rejected with 409. The decision is recorded in the audit log."`
 }
 
-// ConnectionRequestQuery selects a page of the connection requests of all organizations.
+// ConnectionRequestQuery selects a page of connection requests across all organizations.
 type ConnectionRequestQuery struct {
 	State string `json:"state" is:"enum=draft|submitted|changes_requested|approved|active|disabled" flag:"state" usage:"only requests in this state: draft, submitted, changes_requested, approved, active or disabled (applies when listing all organizations)" doc:"Only return requests in this state."`
 	Paging

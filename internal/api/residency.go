@@ -76,7 +76,7 @@ type RegionAdmin struct {
 	LastIP        string     `json:"last_ip"`
 }
 
-// Transfer records that data was transferred out of or into the cluster.
+// Transfer records a transfer of data into or out of the cluster.
 type Transfer struct {
 	At      time.Time `json:"at"`
 	Actor   string    `json:"actor"`

@@ -27,7 +27,7 @@ type ExtensionSchema struct {
 	Document json.RawMessage `json:"-"` // the complete JSON document, as it was received
 }
 
-// SchemaMeta is the metadata that the API adds to a schema, modeled on RFC 7643 §3.1.
+// SchemaMeta is the metadata that the API adds to a schema. Its format follows RFC 7643 §3.1.
 type SchemaMeta struct {
 	Created  time.Time `json:"created"`
 	Modified time.Time `json:"lastModified"`

@@ -13,7 +13,7 @@ type SignInTrial struct {
 	Domain     string `json:"delete_domain" is:"length=253 text=domain" flag:"delete-domain" usage:"preview removing this domain" doc:"Preview removing this verified domain from the organization."`
 }
 
-// SignInPreview describes how a change to sign-in would affect users.
+// SignInPreview describes how a change to the sign-in settings would affect users.
 type SignInPreview struct {
 	LockedOut  int            `json:"locked_out" label:"locked out" doc:"The number of users who can sign in now but would be locked out by the change."`
 	Sessions   int            `json:"sessions_ended" label:"sessions ended" doc:"The number of sessions that would end immediately."`

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// SyncLogOperations are the operations on the sync log, and dry runs of SCIM requests.
+// SyncLogOperations are the operations for reading the sync log and for performing dry runs of SCIM requests.
 type SyncLogOperations struct {
 	ListSyncLog   Operation[SyncQuery, SyncLog]       `call:"GET /organizations/:id/sync-log" may:"owner logs:read" doc:"List the SCIM activity of an organization's identity provider, newest first" more:"Lists every write and every failure of the last 30 days. Successful reads are not logged. The log holds up to 10,000 changes, 5,000 failures, and 2,000 requests that changed nothing. The limit on changes increases by one for each user and group. When a limit is reached, the oldest entries of the busiest day are dropped first."`
 	SaveSyncLog   Operation[SyncQuery, Download]      `call:"GET /organizations/:id/sync-log.csv" may:"owner logs:read" doc:"Download the sync log as CSV" is:"media=text/csv"`
@@ -14,7 +14,7 @@ type SyncLogOperations struct {
 	DryRunScim    Operation[ScimTrial, ScimRehearsal] `call:"POST /organizations/:id/scim/dry-run" may:"owner directory-sync:read" doc:"Run a SCIM request as a dry run" is:"large" more:"Nothing is written. The dry run succeeds even if the SCIM request would fail. The status and body fields contain the response that the identity provider would receive."`
 }
 
-// SyncRow is an entry in the sync log. It records a write or a failed request from the identity provider.
+// SyncRow is an entry in the sync log. It records a request from the identity provider that was a write or that failed.
 // Administrative actions, such as converting users, are also recorded.
 type SyncRow struct {
 	_ struct{} `doc:"A sync log entry. It records a write or a failed request from the identity provider. Administrative actions, such as converting users, are also recorded."`

@@ -59,7 +59,7 @@ type UserChange struct {
 	Active      *bool  `json:"active,omitempty" flag:"active" usage:"whether the user has access: true or false (owners only)" doc:"Whether the user has access. Setting it to false ends the user's sessions. Only owners can change this field. It cannot be changed in the same request as the email address."`
 }
 
-// User is a user of an organization. It is used for users from all sources.
+// User is a user in an organization. The same type is used no matter how the user was created.
 type User struct {
 	ID          string    `json:"id"`
 	UserName    string    `json:"user_name"`
@@ -81,7 +81,7 @@ type User struct {
 	Invitation *Invitation                `json:"invitation,omitempty"`
 }
 
-// UserWithGroups is a user and their direct group memberships. The user may be a deleted user.
+// UserWithGroups holds a user and their direct group memberships. It is also used for deleted users.
 type UserWithGroups struct {
 	User
 	Phone     string `json:"phone,omitempty" doc:"The user's effective phone number, such as +15550100199."`
@@ -97,7 +97,7 @@ type UserGroup struct {
 	DisplayName string `json:"display_name"`
 }
 
-// Deletion describes the deletion of a user who can still be restored.
+// Deletion holds the details of a user's deletion while the user can still be restored.
 type Deletion struct {
 	_ struct{} `doc:"Set for a deleted user who can still be restored."`
 
@@ -135,7 +135,7 @@ type UserRenaming struct {
 	DryRun bool `json:"dry_run" is:"required" flag:"dry-run" usage:"show the changes and collisions without renaming any users" doc:"Whether to report the changes without applying them."`
 }
 
-// UserRenamingResult lists the renames that were applied or, in a dry run, would be applied.
+// UserRenamingResult lists the renames that were applied. For a dry run, it lists the renames that would be applied.
 type UserRenamingResult struct {
 	_ struct{} `doc:"The result of renaming users. Each list is limited to 1,000 entries, but the counts cover all users."`
 
@@ -146,15 +146,15 @@ type UserRenamingResult struct {
 	Collisions     []RenamingCollision `json:"collisions"`
 }
 
-// Renaming is the old and new user name of one user.
+// Renaming holds a user's old and new user names.
 type Renaming struct {
 	ID   string `json:"id"`
 	From string `json:"from"`
 	To   string `json:"to"`
 }
 
-// RenamingCollision describes a user who cannot be renamed. The new name is already another user's name, or would be
-// assigned to another user first.
+// RenamingCollision describes a user who cannot be renamed. Another user either already has the new name or would be
+// assigned that name first.
 type RenamingCollision struct {
 	ID      string `json:"id"`
 	Address string `json:"address"`

@@ -24,7 +24,7 @@ type WebhookFields struct {
 	Attributes []string `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"user attribute that the webhook receives, such as department" doc:"The user attributes that the webhook receives. An organization can withhold any of these attributes."`
 }
 
-// Webhook is a webhook and its delivery status, without its signing secret.
+// Webhook describes a webhook and its delivery status. It does not include the signing secret.
 type Webhook struct {
 	ID string `json:"id"`
 	WebhookFields

@@ -41,8 +41,8 @@ func Count[T any](rows iter.Seq[T]) (n int) {
 	return n
 }
 
-// ExactOrSimilar chooses the predicate for a search. If any row satisfies the exact predicate, it returns that
-// predicate. Otherwise it falls back to the similar predicate.
+// ExactOrSimilar chooses which of two predicates a search should use. It returns the predicate for exact matches if any
+// row satisfies it, and the predicate for similar matches otherwise.
 func ExactOrSimilar[T any](rows iter.Seq[T], exact, similar func(T) bool) func(T) bool {
 	for row := range rows {
 		if exact(row) {

@@ -1,3 +1,3 @@
-// Package collections provides generic functions for slices and iterators that the standard library lacks. The
-// functions never modify their input.
+// Package collections provides generic slice and iterator functions that are not in the standard library. The functions
+// never modify their input.
 package collections

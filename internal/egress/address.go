@@ -15,12 +15,12 @@ const (
 	forbidden
 )
 
-// forbiddenRanges returns the ranges that are always blocked, regardless of the configuration. Each range is either
-// special-use (see RFC 6890 and the IANA special-purpose registries), or embeds an IPv4 address that would not be
-// checked.
+// forbiddenRanges returns the ranges that are always blocked, regardless of the configuration. Most are special-use
+// ranges (see RFC 6890 and the IANA special-purpose registries). The others embed an IPv4 address, which would bypass
+// the address check.
 func forbiddenRanges() []netip.Prefix {
 	return mustParsePrefixes(
-		"0.0.0.0/8",          // this network
+		"0.0.0.0/8",          // "this network" (RFC 6890)
 		"169.254.0.0/16",     // link-local, cloud metadata
 		"100.100.100.200/32", // cloud metadata inside CGNAT space
 		"192.0.0.0/24",       // IETF protocol assignments, cloud metadata

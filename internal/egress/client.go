@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	defaultConnectTimeout = 5 * time.Second // allows for two lost DNS queries or two lost TCP handshake packets
+	defaultConnectTimeout = 5 * time.Second // long enough to recover from two lost DNS queries or TCP handshake packets
 	defaultHeaderTimeout  = 10 * time.Second
 	defaultTotalTimeout   = 15 * time.Second
 	defaultMaxBody        = 768 << 10
@@ -43,7 +43,7 @@ type Config struct {
 	Ports         func() []uint16 // like AllowPorts, but called for each connection; may be nil
 	RootCAs       *x509.CertPool  // nil for the system roots
 
-	ConnectTimeout time.Duration // covers DNS plus TCP; applies again to the TLS handshake; default 5s
+	ConnectTimeout time.Duration // limit for DNS and TCP together, and separately for the TLS handshake; default 5s
 	HeaderTimeout  time.Duration // for receiving the response headers; default 10s
 	TotalTimeout   time.Duration // for the whole request, including the body; default 15s
 	MaxBody        int64         // maximum response size in bytes; default 768 KiB
@@ -54,8 +54,8 @@ type Config struct {
 	BeforeConnect func(netip.AddrPort) error // for tests; called after the address check; may be nil
 }
 
-// Client makes outbound requests and blocks those to disallowed addresses. It is safe for concurrent use and should be
-// shared.
+// Client makes outbound requests. It blocks requests to addresses that are not allowed. A Client is safe for concurrent
+// use and should be shared.
 type Client struct {
 	cfg       Config
 	addresses addressClassifier
@@ -81,7 +81,7 @@ func New(cfg Config) *Client {
 		TLSHandshakeTimeout:    cfg.ConnectTimeout,
 		ResponseHeaderTimeout:  cfg.HeaderTimeout,
 		MaxResponseHeaderBytes: maxHeaderBytes,
-		// no per-host connection limit, because tenants share hosts; callers apply per-tenant limits
+		// There is no per-host connection limit, because tenants share hosts. Callers apply per-tenant limits.
 		ForceAttemptHTTP2:   true,
 		HTTP2:               &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingAfter},
 		MaxIdleConns:        idleConnections,

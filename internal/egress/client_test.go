@@ -343,8 +343,8 @@ func TestClient_setsUserAgent(t *testing.T) {
 	}
 }
 
-// The default timeouts allow DNS and TCP to retry lost packets. They also allow for a server that responds slowly after
-// being idle.
+// The default timeouts are long enough for DNS and TCP to retry lost packets, and for a server that is slow to respond
+// after being idle.
 func TestNew_defaultTimeoutsAllowForRetries(t *testing.T) {
 	cfg := New(Config{}).cfg
 	if cfg.ConnectTimeout < 2*nextServerDelay+3*time.Second || cfg.HeaderTimeout < 10*time.Second ||
@@ -353,8 +353,8 @@ func TestNew_defaultTimeoutsAllowForRetries(t *testing.T) {
 	}
 }
 
-// The name first resolves to a public address, so a check before dialing would pass. The second lookup returns a
-// loopback address, and that is the address that the client dials.
+// In this DNS rebinding attack, the first lookup returns a public address, which would pass a check made before
+// dialing. The second lookup returns a loopback address, which the client then tries to dial.
 func TestAttack40_blocksDNSRebinding(t *testing.T) {
 	var lookups atomic.Int32
 	resolver := newFakeResolver(t, func() net.IP {
@@ -381,7 +381,8 @@ func TestAttack40_blocksDNSRebinding(t *testing.T) {
 	}
 }
 
-// newFakeResolver returns a resolver that calls next to answer each A query. All other queries return no records.
+// newFakeResolver returns a resolver that answers each A query by calling the given function. All other queries return
+// no records.
 func newFakeResolver(t *testing.T, next func() net.IP) *net.Resolver {
 	t.Helper()
 	conn, err := net.ListenPacket("udp4", "127.0.0.1:0")

@@ -10,9 +10,9 @@ import (
 	"golang.org/x/net/http/httpproxy"
 )
 
-// Collector is a telemetry collector configured by the operator. The OpenTelemetry exporters keep their own HTTP
-// client, because that client supports the certificates in OTEL_EXPORTER_OTLP_*. Callers must configure the exporter
-// with the Proxy method, and export with a context from WithCounting.
+// Collector is a telemetry collector configured by the operator. The OpenTelemetry exporters use their own HTTP client,
+// because that client supports the certificates set in the OTEL_EXPORTER_OTLP_* variables. Callers must therefore set
+// the Proxy method as the exporter's proxy function. They must also pass a context from WithCounting when they export.
 type Collector struct {
 	url   *url.URL
 	proxy func(*url.URL) (*url.URL, error)
@@ -38,8 +38,8 @@ func (c Collector) Proxy(req *http.Request) (*url.URL, error) {
 	return c.proxy(req.URL)
 }
 
-// String returns the collector's host and any proxy that HTTP_PROXY or HTTPS_PROXY selects for it. It omits
-// credentials.
+// String returns the collector's host. If HTTP_PROXY or HTTPS_PROXY selects a proxy for that host, the result also
+// includes the proxy. Credentials are omitted.
 func (c Collector) String() string {
 	if proxy, err := c.proxy(c.url); err == nil && proxy != nil {
 		return c.url.Host + " through " + proxy.Host

@@ -31,8 +31,8 @@ const (
 // DefaultCounter counts the outbound connections of this process. It is global, like net.DefaultResolver.
 var DefaultCounter = NewCounter()
 
-// WithCounting returns a context in which DefaultCounter counts every address that is dialed, whether or not the
-// connection succeeds.
+// WithCounting returns a context that enables connection counting. DefaultCounter counts every address that is dialed
+// with this context, whether or not the connection succeeds.
 func WithCounting(ctx context.Context, kind Kind, host string) context.Context {
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{ConnectDone: func(_, address string, err error) {
 		if !errors.Is(err, ErrRefusedAddress) { // no packet is sent to a rejected address
@@ -41,14 +41,15 @@ func WithCounting(ctx context.Context, kind Kind, host string) context.Context {
 	}})
 }
 
-// Dial opens a connection and counts it. It does not check the address, which must come from the operator.
+// Dial opens a connection and counts it. Dial does not check the address, so use it only for addresses that the
+// operator configured.
 func Dial(ctx context.Context, kind Kind, network, address string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(WithCounting(ctx, kind, address), network, address)
 }
 
-// The number of rows must be limited, because tenants can choose any host and a host's addresses can change. Once there
-// are maxAddresses rows, the new addresses of a host are combined into one row. Once there are maxHosts rows, new hosts
-// are combined too.
+// These constants limit the number of rows in a Counter. A limit is needed because tenants can choose any host, and a
+// host's addresses can change. After maxAddresses rows, all new addresses for a host share one row. After maxHosts
+// rows, new hosts are also combined.
 const (
 	maxAddresses  = 30_000
 	maxHosts      = 40_000

@@ -20,9 +20,10 @@ const (
 
 // DNSConfig configures a Resolver.
 type DNSConfig struct {
-	// recursive resolvers, as host:port; if empty, the system's name servers are used as a single resolver
+	// Servers lists the recursive resolvers as host:port. If it is empty, the system's name servers together act as a
+	// single resolver.
 	Servers []string
-	Timeout time.Duration // for a lookup on all servers; default 5s
+	Timeout time.Duration // timeout for one lookup across all servers; default 5s
 }
 
 // Resolver looks up TXT records. It is safe for concurrent use. The servers may have any address, because they are
@@ -59,7 +60,7 @@ func NewResolver(cfg DNSConfig) (*Resolver, error) {
 
 // Answer is one server's response to a TXT query.
 type Answer struct {
-	Records []string // each record's strings are joined (RFC 7208 §3.3); limited in number and length
+	Records []string // one entry per record, with its strings joined (RFC 7208 §3.3); count and length are capped
 	Err     error    // set if there was no usable response; safe to show to tenants
 }
 

@@ -15,9 +15,9 @@ const (
 	endpointMaxBody = 64 << 10
 )
 
-// ForEndpoint returns a client that is restricted to the scheme, host and port of one URL, and reads only small
-// responses. Use it for services of the platform that hosts the node, because the guarded client rejects their
-// addresses. The URL must come from the operator, never from a tenant.
+// ForEndpoint returns a client that can reach only the scheme, host and port of the given URL. The client reads only
+// small responses. Use it for the hosting platform's own services, whose addresses the guarded client rejects. The URL
+// must come from the operator, never from a tenant.
 func ForEndpoint(kind Kind, endpoint *url.URL) *http.Client {
 	return &http.Client{
 		Timeout:       endpointTimeout,

@@ -28,20 +28,20 @@ type StatusError struct{ Code int }
 // Error returns a message that contains only the status code.
 func (e *StatusError) Error() string { return fmt.Sprintf("unexpected status %d", e.Code) }
 
-// FieldTypeError reports a JSON field that has the wrong type. Name comes from the Go type that is being decoded, not
-// from the document.
+// FieldTypeError reports a JSON field that has the wrong type. The field name is taken from the destination Go type,
+// not from the JSON document.
 type FieldTypeError struct{ Name string }
 
 // Error returns a message that contains the field name.
 func (e *FieldTypeError) Error() string { return e.Name + " has the wrong type" }
 
-// Error describes a failed request. Its reason is safe to show to anyone, but its cause is for operators only.
+// Error describes a failed request. The Reason field is safe to show to anyone. The Cause field is only for operators.
 type Error struct {
 	Reason error // one of this package's sentinel errors, or a *FieldTypeError
 	Cause  error // may contain addresses; for logs only
 }
 
-// Error returns the message of the reason, without the cause.
+// Error returns the message of e.Reason. It omits e.Cause.
 func (e *Error) Error() string { return e.Reason.Error() }
 
 // Unwrap returns the reason and the cause, so that errors.Is matches either.

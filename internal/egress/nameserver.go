@@ -24,7 +24,7 @@ const (
 // second, and still accepts responses from the earlier servers.
 type nameservers struct {
 	list  func() []netip.AddrPort // in order of preference; if empty, the Go resolver chooses
-	delay time.Duration           // before the next server is also queried
+	delay time.Duration           // how long to wait before also querying the next server
 
 	mu           sync.Mutex
 	unresponsive map[netip.AddrPort]time.Time // time of each server's last failure; guarded by mu
@@ -34,8 +34,8 @@ func newNameservers(list func() []netip.AddrPort) *nameservers {
 	return &nameservers{list: list, delay: nextServerDelay, unresponsive: make(map[netip.AddrPort]time.Time)}
 }
 
-// SystemResolver returns a resolver that uses the system's name servers. If it is installed as net.DefaultResolver, the
-// process can reach its peers, identity providers and mail servers even when the first name server does not respond.
+// SystemResolver returns a resolver that uses the system's name servers. Install it as net.DefaultResolver, so that the
+// process can still reach its peers, identity providers and mail servers when the first name server does not respond.
 func SystemResolver() *net.Resolver {
 	resolver := newNameservers(systemServers).resolver()
 	resolver.PreferGo = false // use the native resolver on systems that require it
@@ -86,7 +86,7 @@ func (n *nameservers) recordResult(responder netip.AddrPort, unresponsive []neti
 	for _, server := range unresponsive {
 		n.unresponsive[server] = time.Now()
 	}
-	if len(n.unresponsive) > 100 { // the system's name servers may keep changing
+	if len(n.unresponsive) > 100 { // limit the map's size, because the system's name servers can change
 		clear(n.unresponsive)
 	}
 }

@@ -1,7 +1,7 @@
-// Package idp describes the known identity providers. Each one has an entry in providers.json, which specifies how to
-// recognize it and how it deviates from the standards. The entry also has the labels of the fields that an
-// administrator must fill in.
+// Package idp describes the known identity providers. Each one has an entry in providers.json. The entry specifies how
+// to recognize the identity provider and how it deviates from the standards. It also lists the labels of the fields
+// that an administrator must fill in.
 //
-// The package holds only data. SCIM deviations are not listed per identity provider: the SCIM service tolerates each
-// kind of deviation from any client (see scim/schema).
+// The package holds only data. It does not list SCIM deviations, because the SCIM service tolerates every known
+// deviation from every client (see scim/schema).
 package idp

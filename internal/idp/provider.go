@@ -17,12 +17,12 @@ type Provider struct {
 	Hosts []string `json:"hosts"` // issuer hosts; ".okta.com" matches every subdomain of okta.com
 	Path  string   `json:"path"`  // substring of the issuer path, for products that can run on any host
 
-	// Immutable is the claim that holds the identity provider's own user ID. SCIM requests may send the same ID as
-	// externalId. The sub claim is not enough, because some identity providers use a different subject for each
-	// application.
+	// Immutable names the claim that holds the identity provider's own user ID. SCIM requests may send the same ID in
+	// the externalId attribute. The sub claim is not enough, because some identity providers use a different subject
+	// for each application.
 	Immutable string `json:"immutable"`
-	// Authoritative means that email addresses count as verified unless the identity provider says otherwise. They can
-	// be trusted because they come from the organization's own tenant.
+	// Authoritative indicates that email addresses are treated as verified unless the identity provider marks them as
+	// unverified. The addresses can be trusted because they come from the organization's own tenant.
 	Authoritative bool `json:"authoritative"`
 	// VerifiedClaim is the claim to check if the identity provider does not send email_verified. It may be empty.
 	VerifiedClaim string `json:"verified_claim"`
@@ -55,7 +55,7 @@ type SignInGuide struct {
 	Notes        []string     `json:"notes"`
 }
 
-// GuideField pairs a field in the identity provider's settings with the Domicile URL to enter there.
+// GuideField describes a field in the identity provider's settings, and which Domicile URL to enter in that field.
 type GuideField struct {
 	Field string `json:"field"`
 	Value string `json:"value"` // name of the URL in api.ConnectionSetup
@@ -80,7 +80,7 @@ const (
 	FailureConsent       Failure = "consent"        // the organization has not consented to the application
 	FailureSecretExpired Failure = "secret_expired" // the client secret has expired
 	FailureSecretWrong   Failure = "secret_wrong"   // the client secret is wrong
-	// the sign-in page was open for too long or in two tabs; a retry will succeed
+	// FailureExpired means that the sign-in page was open for too long, or was open in two tabs. A retry will succeed.
 	FailureExpired Failure = "expired"
 )
 

@@ -14,7 +14,7 @@ type pattern struct {
 	format   string
 	literals []string
 	verbs    []byte
-	length   int // total length of the literals and the quotation marks of %q
+	length   int // total length of the literals, plus the quotation marks that %q adds
 }
 
 // NewCatalog returns a catalog of formats. Their verbs must be %d, %q, %s or %v, without flags.
@@ -30,7 +30,8 @@ func NewCatalog(formats []string) *Catalog {
 	return c
 }
 
-// maxParseLength limits the cost of Parse, which backtracks, on messages that repeat long user input.
+// maxParseLength limits the length of the messages that Parse examines. Parse uses backtracking, so it would be slow on
+// a message that includes long user input.
 const maxParseLength = 2048
 
 // Parse finds the format and arguments that produce exactly the given text. If several formats match, the one with the
@@ -55,7 +56,7 @@ func matchPattern(text string, literals []string, verbs []byte) ([]any, bool) {
 	if !ok || len(verbs) == 0 {
 		return nil, ok && text == ""
 	}
-	if len(verbs) == 1 { // The last argument can end in only one place.
+	if len(verbs) == 1 { // only one end position is possible for the last argument
 		if text, ok = strings.CutSuffix(text, literals[1]); !ok || text == "" {
 			return nil, false
 		}
@@ -75,7 +76,7 @@ func matchPattern(text string, literals []string, verbs []byte) ([]any, bool) {
 	return nil, false
 }
 
-// parseArg returns the value that produces text when it is formatted with verb.
+// parseArg is the inverse of formatting. It returns the value that the given verb would format as the given text.
 func parseArg(verb byte, text string) (any, bool) {
 	switch verb {
 	case 'd':

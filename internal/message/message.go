@@ -86,8 +86,8 @@ func splitFormat(format string) (literals []string, verbs []byte) {
 	}
 }
 
-// Errorf is like fmt.Errorf but does not support %w. The error keeps its format and arguments when it is used as an
-// argument of another message.
+// Errorf is like fmt.Errorf but does not support %w. If the returned error is used as an argument of another message,
+// its own format and arguments are preserved.
 func Errorf(format string, args ...any) error {
 	return &formatError{fmt.Sprintf(format, args...), New(format, args...)}
 }

@@ -10,8 +10,8 @@ import (
 // number is the version of the current release. Between releases, it is the next version with the suffix -dev.
 const number = "v0.14"
 
-// commit is set by the Makefile through a linker flag, so that it is known even if the go command's VCS stamping is
-// off.
+// commit is the Git commit of the build. The Makefile sets it with a linker flag, so that it is available even if the
+// go command's VCS stamping is off.
 var commit string
 
 // archived is the commit hash that git archive substituted into archive.txt. In a working copy, it is the unexpanded

@@ -30,7 +30,7 @@ var (
 )
 
 // Authorities is the content of a CA file, which holds one cluster's CAs and their revocation lists. The file is
-// trusted as a whole. A revocation therefore applies no matter which CA signed it, and it never expires.
+// trusted as a whole, so a revocation applies no matter which CA signed it. Revocations never expire.
 type Authorities struct {
 	Identity     Identity
 	certificates []*x509.Certificate // the first CA signs new certificates
@@ -175,8 +175,9 @@ func (a *Authorities) CheckTrusted(leaf *x509.Certificate) error {
 	return err
 }
 
-// verify checks a node's certificate at the given time. It checks the identity first, because "region eu, want us" is
-// more useful to an operator than "unknown authority". It then verifies the chain, which proves the identity.
+// verify checks that a node's certificate is valid at the given time. It checks the claimed identity first, because an
+// error such as "region eu, want us" is more useful to an operator than "unknown authority". It then verifies the
+// chain, which proves that the identity is authentic.
 func (a *Authorities) verify(leaf *x509.Certificate, usage x509.ExtKeyUsage, at time.Time) (Identity, error) {
 	node, err := a.claimedIdentity(leaf)
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// caFileWithRevoked returns the region's CA file with the given certificates revoked.
+// caFileWithRevoked returns a version of the region's CA file that revokes the given certificates.
 func (r region) caFileWithRevoked(t testing.TB, certificates ...[]byte) []byte {
 	t.Helper()
 	a, err := ParseAuthorities(r.cert)

@@ -26,9 +26,9 @@ const (
 	// Overhead is the number of bytes that Box.Seal adds to a plaintext.
 	Overhead = headerSize + nonceSize + tagSize
 
-	// messagesPerSalt is the number of messages that share a salt, and therefore a key. At this limit, random 96-bit
-	// nonces collide with a probability of 2^-49. A new salt costs 32 random bytes and a key derivation, which takes a
-	// few microseconds.
+	// messagesPerSalt is the maximum number of messages that share a salt, and therefore a key. At this limit, random
+	// 96-bit nonces collide with a probability of 2^-49. Switching to a new salt requires 32 random bytes and a key
+	// derivation, which takes a few microseconds.
 	messagesPerSalt = 1 << 24
 
 	// maxOpeners limits the number of derived keys that a Box caches for decryption. Each takes about 1 KB.
@@ -38,11 +38,11 @@ const (
 // header holds the format, key ID and salt. The encryption key for a message or stream is derived from these values.
 type header [headerSize]byte
 
-// Box encrypts and authenticates data with AES-256-GCM for one purpose and identity. To open the data, another Box
-// needs the same purpose and identity, and a key ring that contains the key.
+// Box encrypts and authenticates data with AES-256-GCM for one purpose and identity. Another Box can decrypt the data
+// only if it has the same purpose and identity, and its key ring contains the key.
 //
-// A Box is safe for concurrent use. Reuse it instead of creating one per message, because it generates a random salt at
-// creation and caches derived keys. It picks up new keys after Keyring.Replace.
+// A Box is safe for concurrent use. Reuse a Box instead of creating one per message, because each Box generates a
+// random salt and caches derived keys. After Keyring.Replace, a Box uses the new keys automatically.
 type Box struct {
 	roots   *atomic.Pointer[rootKeys] // shared with the Keyring
 	info    string                    // purpose and identity
@@ -58,7 +58,7 @@ type boxKeys struct {
 	sealing atomic.Pointer[sealer]
 
 	mu      sync.RWMutex
-	openers map[header]cipher.AEAD // ciphers of messages that passed authentication; guarded by mu
+	openers map[header]cipher.AEAD // cached ciphers that have successfully decrypted a message; guarded by mu
 }
 
 // sealer is the cipher for one salt, with a count of its uses.
@@ -114,9 +114,9 @@ func (b *Box) Seal(dst, plaintext, aad []byte) []byte {
 	return s.aead.Seal(dst[:len(dst)+nonceSize], nonce, plaintext, aad)
 }
 
-// SealDeterministic is like Seal but deterministic. Use it for values that must be identical on every node. With the
-// same active key, the same plaintext and aad always produce the same output, so an observer can tell whether two
-// messages are equal.
+// SealDeterministic is like Seal but deterministic. Use it for values that must be identical on every node. As long as
+// the active key is unchanged, equal plaintext and aad always produce equal output. An observer can therefore tell
+// whether two messages are equal.
 //
 // The salt is derived from the message, so each message has its own key and needs no random nonce. Each call costs two
 // key derivations.
@@ -214,8 +214,8 @@ func (k *boxKeys) deriveCipher(id keyID, head header) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-// cacheOpener caches a derived cipher. It must be called only after a message has been authenticated, so that forged
-// salts cannot evict valid entries.
+// cacheOpener caches a derived cipher. Call it only after a message has been authenticated. Otherwise, messages with
+// forged salts could evict valid entries.
 func (k *boxKeys) cacheOpener(head header, aead cipher.AEAD) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -85,7 +85,7 @@ func TestBox_changesSaltAtMessageLimit(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	// A salt may be used slightly more often than the limit while concurrent callers race to replace it.
+	// The use count of a salt may slightly exceed the limit while concurrent callers race to replace the salt.
 	for _, n := range salts {
 		if n > int(box.limit)+4 {
 			t.Errorf("%d messages under one salt, want at most %d", n, box.limit)
@@ -133,8 +133,8 @@ func FuzzBoxOpen(f *testing.F) {
 	f.Add([]byte{boxFormat})
 	f.Add(make([]byte, Overhead))
 	f.Fuzz(func(t *testing.T, sealed []byte) {
-		// Each process generates new keys, so only the first seed can be valid. Any other input that opens is a
-		// forgery.
+		// Each process generates new keys, so only the first seed input can be valid. Any other input that decrypts
+		// successfully is a forgery.
 		got, err := box.Open(nil, sealed, nil)
 		if err == nil && string(got) != "cookie" {
 			t.Fatalf("opened a forgery: %q", got)

@@ -8,7 +8,7 @@ import (
 	"errors"
 )
 
-// ErrPublicKey is returned if a string is not a valid public key of a cluster.
+// ErrPublicKey is returned if a string is not a valid cluster public key.
 var ErrPublicKey = errors.New("invalid cluster public key")
 
 // PublicKey returns the X25519 public key that other clusters use to encrypt data for this cluster. The key is derived
@@ -18,12 +18,12 @@ func (k *Keyring) PublicKey(id Identity) string {
 	return encodePublicKey(deriveExchangeKey(roots.keys[roots.active], id))
 }
 
-// SharedBox returns a Box that is shared between this cluster and one other cluster. Whoever carries messages between
-// the two cannot read them.
+// SharedBox returns a Box that this cluster shares with one other cluster. An intermediary that relays the messages
+// cannot read them.
 //
-// The own argument is this cluster's public key, which may be from before a rotation. If it matches no root key,
-// SharedBox returns ErrUnknownKey. The other argument is the other cluster's public key. If it is invalid, SharedBox
-// returns ErrPublicKey.
+// The "own" argument is this cluster's public key, and may predate a key rotation. If that key matches no root key,
+// SharedBox returns ErrUnknownKey. The "other" argument is the other cluster's public key. If that key is invalid,
+// SharedBox returns ErrPublicKey.
 func (k *Keyring) SharedBox(id Identity, own, other string) (*Box, error) {
 	raw, decodeErr := base64.RawURLEncoding.Strict().DecodeString(other)
 	public, err := ecdh.X25519().NewPublicKey(raw)

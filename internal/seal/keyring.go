@@ -34,8 +34,8 @@ var (
 	ErrNotAuthentic = errors.New("sealed data is not authentic")
 )
 
-// keyID identifies a root key, and is stored in all data that the key seals. Because the ID is derived from the key, a
-// corrupt or mixed-up key file is detected at load time rather than during decryption.
+// keyID identifies a root key. The ID is stored with all data that the key encrypts. Because the ID is derived from the
+// key, a corrupt or mismatched key file is detected at load time rather than during decryption.
 type keyID [4]byte
 
 func (id keyID) String() string { return hex.EncodeToString(id[:]) }
@@ -81,9 +81,9 @@ func (k *Keyring) Equal(other *Keyring) bool {
 	return a.active == b.active && maps.Equal(a.keys, b.keys)
 }
 
-// Rotate returns a key ring with all keys of k and a new active key. A node that lacks the new key cannot open data
-// sealed with it. So distribute the new key ring with the old key still active (see Activate), and activate the new key
-// afterward.
+// Rotate returns a key ring with all the keys in k and a new active key. A node that lacks the new key cannot decrypt
+// data that was sealed with it. To rotate safely, first distribute the new key ring with the old key still active (see
+// Activate). Then activate the new key.
 func (k *Keyring) Rotate() *Keyring { return addActiveKey(maps.Clone(k.roots.Load().keys)) }
 
 // addActiveKey adds a random key to keys and returns a key ring in which that key is active.
@@ -193,7 +193,7 @@ func (k *Keyring) Encode() []byte {
 	}
 	raw, err := json.MarshalIndent(file, "", "  ")
 	if err != nil {
-		panic(err) // strings always marshal
+		panic(err) // marshaling strings cannot fail
 	}
 	return append(raw, '\n')
 }
@@ -223,7 +223,7 @@ func deriveKeyID(key [keySize]byte) keyID {
 func expand(key []byte, info string, n int) []byte {
 	out, err := hkdf.Expand(sha256.New, key, info, n)
 	if err != nil {
-		panic(err) // only for n > 255 × 32
+		panic(err) // happens only if n > 255 × 32
 	}
 	return out
 }

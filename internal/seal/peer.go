@@ -49,8 +49,8 @@ func PeerTLS(certFile, keyFile, caFile string) (*PeerCredentials, error) {
 }
 
 // Refresh reloads the files if they have changed. If reloading fails, for example because the files belong to another
-// node, the previous credentials stay in use. Handshakes also reload the files, but they ignore errors. A health check
-// calls Refresh so that the operator sees those errors.
+// node, the previous credentials stay in use. Handshakes also reload the files but ignore any error, so a health check
+// calls Refresh to report such errors to the operator.
 func (p *PeerCredentials) Refresh() error {
 	_, err := p.refresh()
 	return err
@@ -67,8 +67,9 @@ func (p *PeerCredentials) NotAfter() time.Time { return p.cachedFiles().pair.Lea
 func (p *PeerCredentials) Certificate() *x509.Certificate { return p.cachedFiles().pair.Leaf }
 
 // CheckTrusted checks the node's own certificate against the CA file on disk, and returns an error if the certificate
-// is not trusted. This is how a node learns that its certificate was revoked, because Refresh does not load such a CA
-// file. If the CA file cannot be read or belongs to another cluster, the last valid CA file is used.
+// is not trusted. Refresh never loads a CA file that revokes the node's own certificate, so the node needs CheckTrusted
+// to detect the revocation. If the CA file cannot be read or belongs to another cluster, the last valid CA file is
+// used.
 func (p *PeerCredentials) CheckTrusted() error {
 	files := p.latestFiles()
 	authorities, err := LoadAuthorities(p.caFile)

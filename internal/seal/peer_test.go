@@ -129,7 +129,7 @@ func TestPeerTLS_rejectsOtherClusters(t *testing.T) {
 			outsider := newPeer(t, t.TempDir(), tt.outsider, "n1")
 			own := `this node belongs to region "us", cluster "` + us.identity(t).Cluster
 
-			// The foreign node connects to our node and skips verifying our certificate.
+			// The node from the other cluster connects to our node and does not verify our certificate.
 			insecureClient := outsider.ClientConfig("")
 			insecureClient.VerifyConnection = nil
 			_, _, serverErr, clientErr := handshake(t, server.ServerConfig(), insecureClient)
@@ -138,7 +138,7 @@ func TestPeerTLS_rejectsOtherClusters(t *testing.T) {
 				t.Error("the foreign node's connection was accepted")
 			}
 
-			// Our node connects to the foreign node, which again skips verification.
+			// Our node connects to the node from the other cluster, which again skips verification.
 			insecureServer := outsider.ServerConfig()
 			insecureServer.VerifyConnection = nil
 			_, _, serverErr, clientErr = handshake(t, insecureServer, server.ClientConfig(""))

@@ -16,11 +16,12 @@ import (
 )
 
 const (
-	// authorityValidity is long because a CA is not meant to expire. To rotate a region's CA, add a second one (see
-	// RenewAuthority).
+	// authorityValidity is the lifetime of a CA certificate. It is long because a CA is not meant to expire. To rotate
+	// a region's CA, add a second one (see RenewAuthority).
 	authorityValidity = 10 * 365 * 24 * time.Hour
 
-	// backdating makes a new certificate valid on nodes whose clocks are behind.
+	// backdating is subtracted from a new certificate's start time, so that nodes whose clocks are behind accept the
+	// certificate.
 	backdating = 5 * time.Minute
 
 	identityScheme = "domicile"

@@ -44,7 +44,7 @@ func TestReplace_updatesAllDerivedKeys(t *testing.T) {
 		t.Errorf("ring is %v and its clone %v, want %v and active key %s", ring, clone, next, first)
 	}
 
-	// Opening also caches the old key. The cache entry must be dropped when the key is removed.
+	// Decrypting also caches the old key. The cache entry must be dropped when the key is removed.
 	if _, err := box.Open(nil, old, nil); err != nil {
 		t.Errorf("open with the older key: %v", err)
 	}

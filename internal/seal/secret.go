@@ -18,7 +18,7 @@ const redacted = "[redacted]"
 // the value. In fmt, slog, JSON and YAML output, it appears as "[redacted]". The zero value means that there is no
 // secret. Secrets cannot be compared with ==; use Equal.
 type Secret struct {
-	_ [0]func() // disallow ==, which would compare addresses instead of comparing values in constant time
+	_ [0]func() // disallows ==, which would compare pointers; Equal compares the values in constant time
 
 	// text is a pointer to prevent a leak. When a Secret is an unexported field of another struct, fmt bypasses its
 	// methods and prints its fields. For a pointer, fmt prints only the address.
@@ -68,8 +68,8 @@ func (Secret) MarshalText() ([]byte, error) { return []byte(redacted), nil }
 // MarshalJSON returns "[redacted]" as a JSON string.
 func (Secret) MarshalJSON() ([]byte, error) { return []byte(`"` + redacted + `"`), nil }
 
-// UnmarshalText decodes a secret from a request body or a form. It rejects the placeholder "[redacted]", which would
-// otherwise overwrite the real secret if a form submitted it.
+// UnmarshalText decodes a secret from a request body or a form. It rejects the placeholder "[redacted]", so that a
+// submitted form cannot overwrite the real secret with the placeholder.
 func (s *Secret) UnmarshalText(text []byte) error {
 	if string(text) == redacted {
 		return errors.New("the value is the redaction placeholder; provide the actual secret")

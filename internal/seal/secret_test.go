@@ -16,7 +16,7 @@ import (
 
 const testSecret = "hunter2-and-more"
 
-// holder stores a Secret in an unexported field, where fmt cannot call its methods.
+// holder stores a Secret in an unexported field, so that fmt cannot call the Secret's methods.
 type holder struct {
 	name   string
 	secret Secret

@@ -23,8 +23,8 @@ type signature struct {
 	Signature   []byte    `json:"signature"`
 }
 
-// message returns the bytes to sign. Because the node's key is also used for TLS, the bytes start with a prefix that
-// never occurs in a TLS message.
+// message returns the bytes to sign. The node's key is also used for TLS, so the bytes start with a prefix that never
+// occurs in a TLS message. This keeps the two kinds of signature distinct.
 func (s *signature) message(text []byte) []byte {
 	return fmt.Appendf(nil, "domicile statement 1\n%s\n%x\n", s.At.Format(time.RFC3339Nano), sha256.Sum256(text))
 }
@@ -69,8 +69,8 @@ func (a *Authorities) Verify(signed []byte) (Statement, error) {
 	if jsonErr != nil || err != nil {
 		return Statement{}, errors.New("the last line is not a signature; the file was truncated or text was added to it")
 	}
-	// Check the signature before the certificate chain, so that a modified file is reported as modified regardless of
-	// the CA file.
+	// Check the signature before the certificate chain. That way, a modified file is reported as modified, no matter
+	// which CA file is used.
 	if leaf.CheckSignature(statementAlgorithms[leaf.PublicKeyAlgorithm].signature, s.message(text), s.Signature) != nil {
 		return Statement{}, ErrChanged
 	}

@@ -84,7 +84,8 @@ func (e *Event) SetError(kind string) {
 	}
 }
 
-// SetSeq records the seq of the request's write. If there are several writes, the highest seq is kept.
+// SetSeq records the ledger sequence number of the request's write. If the request makes several writes, the highest
+// number is kept.
 func (e *Event) SetSeq(seq uint64) {
 	if e == nil {
 		return
@@ -142,8 +143,8 @@ func NewEventLog(logger *slog.Logger, cfg EventLogConfig) *EventLog {
 	return &EventLog{log: logger, threshold: samplingThreshold(cfg.Sample), slow: cfg.Slow}
 }
 
-// Finish logs the event. Call it once, at the end of the request. Sampling is based on the trace ID. If logs and traces
-// use the same sample rate, every sampled trace therefore has a log line.
+// Finish logs the event. Call it once, at the end of the request. Sampling is based on the trace ID, so every sampled
+// trace has a log line if logs and traces use the same sample rate.
 func (l *EventLog) Finish(ctx context.Context, e *Event, latency time.Duration) {
 	if e == nil || !l.shouldLog(ctx, e, latency) || !l.log.Enabled(ctx, slog.LevelInfo) {
 		return

@@ -30,7 +30,7 @@ func NewLogger(w io.Writer, level *slog.LevelVar, format string) *slog.Logger {
 }
 
 // formatDurations replaces duration values with strings such as "1.5s", because JSON would otherwise show a number
-// without a unit. It reports whether it changed any attribute.
+// without a unit. It reports whether any attribute was changed.
 func formatDurations(attrs []slog.Attr) (changed bool) {
 	for i := range attrs {
 		switch value := attrs[i].Value.Resolve(); value.Kind() {

@@ -12,8 +12,8 @@ import (
 	"domicile/internal/release"
 )
 
-// NewRegistry returns a private registry with the Go runtime metrics, the process metrics and domicile_build_info.
-// Other packages pass their metrics to cmd, which adds them to this registry.
+// NewRegistry returns a private registry with the Go runtime metrics, the process metrics and domicile_build_info. The
+// cmd package adds the metrics from other packages to this registry.
 func NewRegistry() *prometheus.Registry {
 	reg := prometheus.NewRegistry()
 	reg.MustRegister(
@@ -32,8 +32,9 @@ func buildInfo() prometheus.Collector {
 	}, func() float64 { return 1 })
 }
 
-// ClusterInfo returns an info metric that distinguishes the clusters of a region. Queries join on this metric to get
-// the cluster ID. Adding a cluster label to every metric instead would change the existing series.
+// ClusterInfo returns an info metric that identifies the node's cluster within its region. Queries can join on this
+// metric to get the cluster ID. This avoids adding a cluster label to every metric, which would change the existing
+// series.
 func ClusterInfo(id string) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name:        "domicile_cluster_info",

@@ -109,8 +109,8 @@ func (o *Ops) routes() http.Handler {
 	return mux
 }
 
-// writeChecks writes one line per check and responds with 503 if any check failed. A warning gets a line only if its
-// probe returns an error.
+// writeChecks writes one line per check and responds with 503 if any check failed. For warnings, it writes a line only
+// if the probe returns an error.
 func writeChecks(w http.ResponseWriter, checks, warnings []Check) {
 	status := http.StatusOK
 	var lines strings.Builder

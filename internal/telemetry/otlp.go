@@ -48,7 +48,7 @@ func (f *failureLog) record(err error, count int) {
 	}
 }
 
-// ExportMetrics sends the metrics from gatherer to a collector once a minute, until stop is called.
+// ExportMetrics sends the gatherer's metrics to a collector once a minute, until the returned stop function is called.
 func ExportMetrics(
 	ctx context.Context, cfg ExportConfig, gatherer prometheus.Gatherer,
 ) (stop func(context.Context) error, err error) {

@@ -66,7 +66,7 @@ func TestExport_addsDefaultSignalPath(t *testing.T) {
 	}
 }
 
-// However long a collector outage lasts, only two lines are logged: one at the start and one at the end.
+// A collector outage produces only two log lines, no matter how long it lasts: one at the start and one at the end.
 func TestExport_logsOutageOnce(t *testing.T) {
 	c := newFakeCollector(t)
 	var log bytes.Buffer

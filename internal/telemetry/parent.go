@@ -23,7 +23,7 @@ func (t *Tracing) Parent(header http.Header) trace.SpanContext {
 	return trace.SpanContextFromContext(propagation.TraceContext{}.Extract(context.Background(), carrier))
 }
 
-// Continue returns a context whose spans join the trace of a trusted caller.
+// Continue returns a context in which new spans become part of a trusted caller's trace.
 func (t *Tracing) Continue(ctx context.Context, parent trace.SpanContext) context.Context {
 	if !t.parentBased {
 		parent = parent.WithTraceFlags(parent.TraceFlags().WithSampled(traceNumber(parent.TraceID()) < t.threshold))
@@ -34,7 +34,7 @@ func (t *Tracing) Continue(ctx context.Context, parent trace.SpanContext) contex
 // NewRequestID returns a new request ID. Use it instead of the trace ID when several requests may share one trace.
 func NewRequestID() string { return newTraceID().String() }
 
-// RequestID returns the X-Request-Id of the request that ctx belongs to, or "".
+// RequestID returns the X-Request-Id of the current request, or "" if ctx has none.
 func RequestID(ctx context.Context) string {
 	if e := EventFrom(ctx); e != nil && e.requestID != "" {
 		return e.requestID

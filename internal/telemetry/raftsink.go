@@ -146,8 +146,8 @@ func NewRaftSink(reg prometheus.Registerer) *RaftSink {
 	return s
 }
 
-// Install makes s the process-wide sink of both libraries. The cmd package calls it once, before any node starts.
-// Nothing else may call it.
+// Install makes s the process-wide sink for both metrics libraries. Only the cmd package may call Install. It does so
+// once, before any node starts.
 func (s *RaftSink) Install() error {
 	// Avoid DefaultConfig, which adds the host name to keys and starts a goroutine for runtime metrics. Timers are in
 	// milliseconds.

@@ -21,7 +21,7 @@ type FileSettings struct {
 	Sample                *float64
 }
 
-// Settings specifies which signals a node exports and where it sends them.
+// Settings specifies which signals (traces, metrics and logs) a node exports, and where it sends them.
 type Settings struct {
 	Traces, Metrics, Logs string // full URLs; empty if the signal is not exported
 	Service               string
@@ -99,7 +99,7 @@ func (e *environment) collectorURL(signal, file string) string {
 	if !e.exportsOTLP("OTEL_" + upper + "_EXPORTER") {
 		return ""
 	}
-	// If the URL for a signal is invalid, do not fall back to the general collector.
+	// If a signal's own URL is invalid, do not fall back to the URL that is shared by all signals.
 	name, path := "OTEL_EXPORTER_OTLP_"+upper+"_ENDPOINT", ""
 	if e.get(name) == "" {
 		name, path = "OTEL_EXPORTER_OTLP_ENDPOINT", "v1/"+signal
@@ -123,7 +123,8 @@ func (e *environment) collectorURL(signal, file string) string {
 	return (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}).String()
 }
 
-// exportsOTLP reports whether an environment variable that lists exporters allows OTLP. An unset variable allows it.
+// exportsOTLP reports whether the exporter list in the named environment variable allows OTLP. It returns true if the
+// variable is unset.
 func (e *environment) exportsOTLP(name string) bool {
 	list := strings.ToLower(e.get(name))
 	for exporter := range strings.SplitSeq(list, ",") {
@@ -147,7 +148,7 @@ func (e *environment) attribute(key string) (value string) {
 	return value
 }
 
-// sampler describes the behavior that a value of OTEL_TRACES_SAMPLER selects.
+// sampler describes the sampling behavior selected by OTEL_TRACES_SAMPLER.
 type sampler struct {
 	ratio       float64
 	parentBased bool

@@ -15,8 +15,8 @@ import (
 // maxUnsampledAttributes limits how many attributes an unsampled span stores. The same limit applies to errors.
 const maxUnsampledAttributes = 32
 
-// provider and tracer make the sampling decision before calling the SDK. Otherwise the SDK would allocate a full span
-// for every operation, in case the span has to be exported later.
+// The provider and tracer types make the sampling decision before calling the SDK. Otherwise the SDK would allocate a
+// full span for every operation, in case the span has to be exported later.
 type provider struct {
 	embedded.TracerProvider
 	tracing *Tracing

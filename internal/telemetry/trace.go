@@ -20,7 +20,7 @@ import (
 // generated for the logs.
 type TraceConfig struct {
 	Endpoint    string  // full URL for OTLP/HTTP
-	File        string  // file for spans as JSON lines; for development and tests
+	File        string  // file to which spans are written as JSON lines; for development and tests
 	Sample      float64 // fraction of traces to export, in [0, 1]; failed spans are always exported
 	ParentBased bool    // when continuing a caller's trace, use its sampling decision instead of Sample
 	Source      Source

@@ -19,7 +19,7 @@ var errWriterClosed = errors.New("log writer is closed")
 
 // WriterConfig configures a BufferedWriter. The zero value uses the defaults.
 type WriterConfig struct {
-	Bytes      int           // buffer size, beyond which lines are dropped; default 1 MiB
+	Bytes      int           // buffer size; lines that do not fit are dropped; default 1 MiB
 	FlushEvery time.Duration // maximum delay before a flush; default 250 ms, at most 1 s
 }
 

@@ -100,8 +100,8 @@ func formatPosition(text []byte, offset int) string {
 	return fmt.Sprintf("line %d, column %d", bytes.Count(before, []byte("\n"))+1, utf8.RuneCount(before[line:])+1)
 }
 
-// syntaxHint returns a hint to append to a syntax error, or "" if there is none. There is a hint if the first character
-// of text is invisible or suggests a common mistake.
+// syntaxHint returns a hint to append to a syntax error. It returns "" unless the first character of text is invisible
+// or suggests a common mistake.
 func syntaxHint(text []byte) string {
 	r, _ := utf8.DecodeRune(text)
 	switch {
@@ -134,9 +134,9 @@ func describeRune(r rune) string {
 	return fmt.Sprintf("an invisible character (%U)", r)
 }
 
-// ExplainYAML adds a hint to a YAML error if the text has invalid UTF-8, a Markdown code fence, or a character that
-// only looks like a space. The parser's own message is misleading in these cases: it points to the wrong cause, or
-// shows two keys that look identical.
+// ExplainYAML adds a hint to a YAML error if the text contains invalid UTF-8, a Markdown code fence, or a character
+// that looks like a space but is not one. The parser's own message is misleading in these cases: it points to the wrong
+// cause, or shows two keys that look identical.
 func ExplainYAML(text []byte, err error) error {
 	if err == nil {
 		return nil
@@ -157,9 +157,9 @@ func ExplainYAML(text []byte, err error) error {
 	return err
 }
 
-// findSpaceLookalike returns the first space-like character in a position where YAML requires a real space, or 0 if
-// there is none. It checks the indentation, the position after a list dash, both sides of the first colon, and the end
-// of the line.
+// findSpaceLookalike finds the first character that looks like a space, in a position where YAML requires a real space.
+// It returns 0 if there is none. It checks the indentation, the position after a list dash, both sides of the first
+// colon, and the end of the line.
 func findSpaceLookalike(line string) rune {
 	line = strings.TrimSuffix(line, "\r")
 	content := strings.TrimLeftFunc(line, isInvisible)

@@ -11,8 +11,8 @@ import (
 	"unicode/utf16"
 )
 
-// encodeUTF16 encodes s as UTF-16 with a byte-order mark. Editors call this format "Unicode". The arguments low and
-// high are the bit shifts for the first and second byte of each code unit.
+// encodeUTF16 encodes s as UTF-16 with a byte-order mark. Some editors call this format "Unicode". The low and high
+// arguments are the bit shifts for the first and second bytes of each code unit.
 func encodeUTF16(s string, low, high int) []byte {
 	var raw []byte
 	for _, unit := range utf16.Encode([]rune("\uFEFF" + s)) {

@@ -1,6 +1,7 @@
 package ui
 
-// LeaveApplication is the page that asks the user to confirm signing out at an application's request.
+// LeaveApplication is the sign-out confirmation page. It is shown when an application requests that the user be signed
+// out.
 type LeaveApplication struct {
 	Frame
 	Name        string // user's name; empty if unknown

@@ -17,12 +17,12 @@ type Brand struct {
 	Color   string // button color, such as "#1f6153"
 	OnColor string // color of the text on buttons
 	Support string // support URL, if any
-	Mark    string // logo URL; if empty, Domicile's logo is shown unless Own is set
+	Mark    string // logo URL; if empty and Own is false, Domicile's logo is shown
 	Icon    string // favicon URL; empty for the default
 	Sheet   string // URL of the style sheet with the brand's colors; empty for the default colors
 
-	Own      bool // the name and logo belong to an organization
-	Wordmark bool // the logo replaces the name
+	Own      bool // true if the name and logo are an organization's rather than the region's
+	Wordmark bool // true if the logo is shown instead of the name
 	Logo     Logo
 
 	assets assets
@@ -55,7 +55,7 @@ type BrandError struct {
 // Error implements error.
 func (e *BrandError) Error() string { return e.message.String() }
 
-// Message returns the error for translation.
+// Message returns the error message in translatable form.
 func (e *BrandError) Message() message.Message { return e.message }
 
 func newBrandError(field, format string, values ...any) error {
@@ -70,7 +70,7 @@ func NewBrand(c BrandSettings) (*Brand, error) { return Domicile.withSettings(c,
 // the operator's logo.
 func (b *Brand) ForOrganization(id, name string, c BrandSettings) *Brand {
 	own, err := b.withSettings(c, BrandsRoot+url.PathEscape(id)+"/")
-	if err != nil { // an archive may contain invalid values
+	if err != nil { // settings imported from an archive may be invalid
 		return b
 	}
 	if c.Name == "" && c.Logo == "" {
@@ -85,7 +85,7 @@ func (b *Brand) ForOrganization(id, name string, c BrandSettings) *Brand {
 	return own
 }
 
-// withSettings returns a copy of b with the settings applied. The URLs of any new assets start with root.
+// withSettings returns a copy of b with the settings applied. The root argument is the URL prefix for any new assets.
 func (b Brand) withSettings(c BrandSettings, root string) (*Brand, error) {
 	b.assets = newAssets(root)
 	if utf8.RuneCountInString(c.Name) > maxBrandName || strings.TrimSpace(c.Name) != c.Name ||

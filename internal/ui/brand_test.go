@@ -54,8 +54,8 @@ func TestNewBrand_appearsOnPages(t *testing.T) {
 	}
 }
 
-// An organization inherits the region's color and support URL unless it has its own. It inherits both the region's name
-// and its logo, or neither.
+// An organization inherits the region's color and support URL unless it has its own. The name and logo are inherited
+// together or not at all.
 func TestBrand_organizationInheritsFromRegion(t *testing.T) {
 	region, err := NewBrand(BrandSettings{
 		Name: "Harbour", Color: "#7a1fa2", Support: "https://harbour.example/help", Logo: newPNG(t, 8),

@@ -18,7 +18,7 @@ var (
 
 const (
 	minTextContrast   = 4.5 // required by WCAG 2.2, 1.4.3
-	targetContrast    = 6   // target for colors that can be adjusted freely
+	targetContrast    = 6   // desired contrast for colors that can be adjusted freely
 	minButtonContrast = 1.5 // below this, a button needs a border to be visible
 )
 
@@ -55,7 +55,7 @@ func formatCSSVariables(accent, button, deeper, background color) string {
 		button.textColor())
 }
 
-// mixToContrast blends c toward another color, just far enough to reach the wanted contrast against the background.
+// mixToContrast blends c with another color, just enough to reach the desired contrast against the background.
 func (c color) mixToContrast(other, background color, wanted float64) color {
 	mixed := c
 	for share := 0.0; contrast(mixed, background) < wanted; share += 0.05 {
@@ -64,8 +64,8 @@ func (c color) mixToContrast(other, background color, wanted float64) color {
 	return mixed
 }
 
-// textColor returns the text color to use when c is the background. It returns white if white has enough contrast.
-// Otherwise it returns black, which always has enough contrast in that case.
+// textColor returns the color to use for text on a background of color c. It returns white if white has enough
+// contrast, and black otherwise. At least one of the two always has enough contrast.
 func (c color) textColor() color {
 	if contrast(c, white) < minTextContrast {
 		return black

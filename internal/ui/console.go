@@ -20,9 +20,9 @@ type Console struct {
 	Operator     bool                   // the caller can also open the region's pages
 	Closed       func(path string) bool // reports whether a page is forbidden; nil if all are allowed
 	Menu         []Menu
-	Done         string                            // message about the previous form submission, if any
+	Done         string                            // result message for the previous form submission, if any
 	Undo         string                            // URL of the page that undoes the submission, if any
-	Faults       []FormError                       // errors of a rejected form
+	Faults       []FormError                       // validation errors, if the form was rejected
 	There        string                            // link to the conflicting resource, if any
 	Typed        url.Values                        // submitted values, if the form is being redisplayed
 	Keep         func(field, secret string) string // seals a submitted secret, so that a rejected form can retain it
@@ -49,8 +49,8 @@ func (c Console) template() string { return "console/" + c.File + ".html" }
 // Problem reports whether a submitted form was rejected.
 func (c Console) Problem() bool { return len(c.Faults) > 0 }
 
-// Value returns its second argument, the field's initial value. If the form was submitted, Render later replaces that
-// value with the user's input.
+// Value returns the field's initial value, which is passed as the second argument. If the form was submitted, Render
+// later replaces that value with the user's input.
 func (Console) Value(_, initial string) string { return initial }
 
 // fieldArgs builds the argument for the "field" template. The name argument is the field's name in the API. The options
@@ -65,7 +65,7 @@ func fieldArgs(page Console, name, label string, options ...any) map[string]any 
 }
 
 // lastDay returns the last day of a period that ends at the given RFC 3339 timestamp, or "" if the timestamp is
-// invalid. It subtracts one second first, because a date in a form means the end of that day.
+// invalid. A date in a form means the end of that day, so lastDay subtracts one second from the timestamp first.
 func lastDay(timestamp string) string {
 	end, err := time.Parse(time.RFC3339, timestamp)
 	if err != nil {

@@ -11,8 +11,9 @@ import (
 	"golang.org/x/net/html"
 )
 
-// Form is a console form that posts to its own page. It is parsed from the rendered HTML. Templates contain only plain
-// HTML forms. This file and formerror.go add the behavior that all forms share, so that no template can omit it.
+// Form is a console form that posts to the page that contains it. A Form is parsed from the rendered HTML. Templates
+// contain only plain HTML forms. This file and formerror.go add the behavior that all forms share, so that no template
+// can omit that behavior.
 //
 // The hidden fields of a form identify the resource, and the other fields hold the resource's values.
 type Form struct {
@@ -25,7 +26,7 @@ type Form struct {
 // Names of hidden fields that forms use internally. They are not part of any API operation.
 const (
 	fieldDigests = "_was"  // digests of the field values at the time the form was rendered
-	FieldKept    = "_kept" // holds a secret from a rejected form, as the field name, a space, and the result of Console.Keep
+	FieldKept    = "_kept" // a secret from a rejected form; the value is the field name, a space, and the result of Console.Keep
 )
 
 // control is an input, select or textarea element.
@@ -34,7 +35,7 @@ type control struct {
 	kind    string // type of an input, or "select" or "textarea"
 	start   int    // index of the start tag in Form.parts
 	end     int    // index of the part after which an error message can be inserted
-	options []int  // indexes of the options of a select
+	options []int  // indexes of the <option> elements, if the control is a <select>
 	details []int  // indexes of the enclosing <details> elements
 	label   string // text of the enclosing label
 }
@@ -180,8 +181,8 @@ func hashValues(values []string) string {
 }
 
 // Merge compares the submitted values with the current state of the form. If the user did not change a field, Merge
-// replaces its submitted value with the current value, and lists the field as untouched. If the user and someone else
-// changed a field to different values, Merge lists the field as a conflict.
+// replaces the submitted value with the current value and lists the field as untouched. If the user changed a field and
+// someone else has changed it to a different value, Merge lists the field as a conflict.
 func (f *Form) Merge(submitted url.Values) (untouched, conflicts []string) {
 	digests, err := url.ParseQuery(submitted.Get(fieldDigests))
 	if err != nil || f.hasDynamicRows() {
@@ -204,9 +205,9 @@ func (f *Form) Merge(submitted url.Values) (untouched, conflicts []string) {
 	return untouched, conflicts
 }
 
-// rewriteForms copies a page and calls the change function for each form that posts to that page. The function receives
-// the output so far and the offsets of the enclosing <details> elements. It must append the form to the output and
-// return the result.
+// rewriteForms copies a page and calls a callback for each form that posts to that page. The callback receives the
+// form, the output so far, and the offsets of the enclosing <details> elements. It must append the form to the output
+// and return the result.
 func rewriteForms(page []byte, change func(f *Form, before []byte, folds []int) []byte) []byte {
 	out := make([]byte, 0, len(page)+len(page)/8)
 	var openDetails []int

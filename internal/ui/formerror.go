@@ -19,11 +19,12 @@ type FormError struct {
 	At    string // HTML ID of the field, set by Render; empty if the page has no such field
 }
 
-// completeForms adds data to a page's forms that is not available to their templates. Each form gets a digest of its
-// field values. A rejected form also gets the submitted input, and an error message next to each invalid field.
+// completeForms adds data to a page's forms after rendering, because the templates do not have this data. Each form
+// gets a digest of its field values. A rejected form also gets the submitted input, and an error message next to each
+// invalid field.
 func (c *Console) completeForms(l *Language, page []byte) []byte {
 	return rewriteForms(page, func(f *Form, before []byte, openDetails []int) []byte {
-		added := make(map[int]string) // markup to insert after the part with each index
+		added := make(map[int]string) // maps a part's index to the markup to insert after that part
 		if len(f.Fields()) > 0 && !f.hasDynamicRows() {
 			added[0] = hiddenField(fieldDigests, f.encodeDigests())
 		}
@@ -103,8 +104,8 @@ func (f *Form) setTextarea(c *control, text string) {
 	f.parts[c.start].raw = append(slices.Clip(f.parts[c.start].raw), text...)
 }
 
-// retainSecrets stores submitted secrets in encrypted hidden fields. The user then does not have to reenter them after
-// a form is rejected, and they never appear in the page as plain text.
+// retainSecrets stores submitted secrets in encrypted hidden fields, so that the user does not have to reenter them
+// after a form is rejected. The secrets never appear in the page as plain text.
 func (f *Form) retainSecrets(l *Language, submitted url.Values, seal func(field, secret string) string, added map[int]string) {
 	for _, c := range f.controls {
 		if secret := submitted.Get(c.name); c.kind == "password" && secret != "" && seal != nil {
@@ -116,7 +117,7 @@ func (f *Form) retainSecrets(l *Language, submitted url.Values, seal func(field,
 	}
 }
 
-// showErrors shows each error next to its field, and focuses the field of the first error.
+// showErrors shows each error next to its field, and gives focus to the field with the first error.
 func (f *Form) showErrors(errs []FormError, added map[int]string) {
 	found := false
 	for i := range errs {
@@ -145,9 +146,9 @@ func (f *Form) showErrors(errs []FormError, added map[int]string) {
 
 var listIndex = regexp.MustCompile(`\[(\d+)\]`)
 
-// findControl returns the visible control for the field that an error refers to, or nil if there is none. For a list
-// item, it prefers that item's own control. For an object or a table, it prefers the control whose value is quoted in
-// the error, and falls back to the first control.
+// findControl returns the visible control for the field that an error refers to, or nil if there is none. If the error
+// refers to a list item, findControl prefers that item's own control. If it refers to an object or a table, findControl
+// prefers the control whose value is quoted in the error, and falls back to the first control.
 func (f *Form) findControl(formErr *FormError) *control {
 	if formErr.Field == "" {
 		return nil

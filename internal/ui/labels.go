@@ -134,12 +134,13 @@ var labels = map[string]string{
 	"directory_sync":            "Also request directory sync",
 }
 
-// valueLabels maps values of the fields client_secret and scim to display names.
+// valueLabels maps the values of the client_secret and scim fields to display text.
 var valueLabels = map[string]string{
 	"changed": "new", "off": "disabled", "requested": "In review", "approved": "Approved", "active": "Enabled",
 }
 
-// Label returns the display name for an API or ledger name. A name without a label is returned unchanged.
+// Label returns the display text for an identifier from the API or the ledger. If the identifier has no label, it is
+// returned unchanged.
 func (l *Language) Label(name string) string {
 	if label, ok := labels[name]; ok {
 		return l.Text(label)

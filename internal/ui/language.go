@@ -54,7 +54,7 @@ const languageName = "English"
 
 func readLanguages() []*Language {
 	english := readLanguage("en")
-	all := []*Language{english} // untranslated texts stay English
+	all := []*Language{english} // untranslated strings are shown in English
 	for _, folder := range must(textFiles.ReadDir("translations")) {
 		if folder.Name() != english.Code {
 			all = append(all, readLanguage(folder.Name()))
@@ -156,8 +156,8 @@ func (l *Language) pluralCategory(values []any) string {
 // Languages returns all languages, with English first.
 func (p *Pages) Languages() []*Language { return p.languages }
 
-// LanguageFor returns the language whose code the user has chosen. If no language has that code, it returns the best
-// match for the given Accept-Language header (RFC 9110 §12.5.4).
+// LanguageFor returns the language that the user has chosen, given its code. If no language has that code, it returns
+// the best match for the given Accept-Language header (RFC 9110 §12.5.4).
 func (p *Pages) LanguageFor(chosen, accept string) *Language {
 	for _, l := range p.languages {
 		if l.Code == chosen {

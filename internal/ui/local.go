@@ -20,8 +20,8 @@ type LocalSignIn struct {
 	Notice       string // optional message above the forms
 }
 
-// MailedCode is the page that asks for an emailed code. A code has actually been sent only if the input in the previous
-// step was valid.
+// MailedCode is the page that asks for an emailed code. The page can appear even though no code was sent, because a
+// code is sent only if the input in the previous step was valid.
 type MailedCode struct {
 	Frame
 	Action   string // URL that the form is submitted to
@@ -31,7 +31,8 @@ type MailedCode struct {
 	Address  bool   // the code confirms a new email address for the root user
 }
 
-// SetUp is the page that an enrollment link opens. It lets the user set up a passkey and recovery codes.
+// SetUp is the page that the user reaches through an enrollment link. It lets the user set up a passkey and recovery
+// codes.
 type SetUp struct {
 	Frame
 	Action       string // URL prefix for the forms, followed by /passkey or /codes
@@ -53,7 +54,7 @@ type RecoveryCodes struct {
 	Where   string // URL at which the codes can be used
 	Next    string // URL to add a passkey; empty if not offered
 	Link    string // URL to continue to
-	Action  string // label of Link
+	Action  string // text to display for Link
 }
 
 // Text returns the text for the user to save: the email address, the sign-in URL and the codes.
@@ -61,10 +62,10 @@ func (c RecoveryCodes) Text() string {
 	return c.Email + "\n" + c.Where + "\n\n" + strings.Join(c.Codes, "\n") + "\n"
 }
 
-// File returns Text as a data URL for download. The file must be embedded in the page, because the server does not keep
-// the codes after showing them.
+// File returns the result of Text as a data URL for download. The file must be embedded in the page, because the server
+// does not keep the codes after showing them.
 func (c RecoveryCodes) File() template.URL {
-	return template.URL("data:text/plain;charset=utf-8," + url.PathEscape(c.Text())) // escaped, so it stays a plain-text URL
+	return template.URL("data:text/plain;charset=utf-8," + url.PathEscape(c.Text())) // the text is escaped, so the result is always a plain-text data URL
 }
 
 // Keys is the page on which users manage their passkeys and recovery codes.

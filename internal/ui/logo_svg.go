@@ -27,8 +27,8 @@ func newUnsupportedError(name string) error {
 	return newBrandError("logo", "logo contains %q, which is not supported; save it as a plain SVG or a PNG", name)
 }
 
-// svgElements lists the allowed elements of the SVG namespace. The last two lines have elements from draft
-// specifications that Inkscape uses.
+// svgElements lists the allowed elements of the SVG namespace. The last two lines list elements that Inkscape uses but
+// that exist only in draft specifications.
 var svgElements = strings.Fields(`
 	svg g defs symbol use switch a view title desc metadata style color-profile
 	path rect circle ellipse line polyline polygon image text tspan textPath tref
@@ -139,7 +139,7 @@ func (n *svgNode) check(inMetadata bool) error {
 			return err
 		}
 		return n.checkAttributes()
-	case name == "foreignObject" && n.attribute("requiredExtensions") == illustratorNamespace: // Only Illustrator reads this.
+	case name == "foreignObject" && n.attribute("requiredExtensions") == illustratorNamespace: // Only Illustrator reads this element.
 	case name == "foreignObject", space == htmlNamespace, space == mathMLNamespace,
 		space == svgNamespace && !inMetadata && !slices.Contains(svgElements, name):
 		return newUnsupportedError(name)

@@ -17,8 +17,8 @@ type part struct {
 	attr []html.Attribute
 }
 
-// splitAtTags splits a page at the given tags. For speed, it parses only those tags, because tables contain a large
-// number of other tags. Searching for < and > is safe, because templates escape both characters in text and attributes.
+// splitAtTags splits a page at the given tags. For speed, it skips all other tags, which are numerous in tables. It is
+// safe to find tags by searching for < and >, because templates escape both characters in text and attributes.
 func splitAtTags(page []byte, tags ...string) []part {
 	var parts []part
 	var tagMarkup []byte

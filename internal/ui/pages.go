@@ -53,20 +53,20 @@ type Asset struct {
 type Pages struct {
 	languages []*Language
 	matcher   language.Matcher
-	byFile    map[*Language]func() map[string]*template.Template // built on first use of the language
+	byFile    map[*Language]func() map[string]*template.Template // built when the language is first used
 	assets    assets
 }
 
 // assets is a set of static files.
 type assets struct {
 	root   string            // URL prefix
-	byName map[string]Asset  // by hashed name
-	urls   map[string]string // by plain name
+	byName map[string]Asset  // by file name with content hash
+	urls   map[string]string // by original file name
 }
 
 func newAssets(root string) assets { return assets{root, map[string]Asset{}, map[string]string{}} }
 
-// New returns the Pages built from the embedded files. It panics if they are invalid, because that is a bug in the
+// New builds a Pages value from the embedded files. It panics if the files are invalid, because that is a bug in the
 // binary.
 var New = sync.OnceValue(readPages)
 

@@ -84,8 +84,8 @@ func samplePages() map[string]Page {
 // bundledScript matches the only kind of script that a page may load: an embedded file with a content hash in its name.
 var bundledScript = regexp.MustCompile(`<script src="(/static/[a-z]+\.[0-9a-f]{12}\.js)" defer></script>`)
 
-// Every page renders, escapes its values, declares its language and has no inline styles. A page may load only a
-// bundled script, and only if UsesScript returns true.
+// Every page renders without error. It escapes its values, declares its language and has no inline styles. A page may
+// load a script only if the script is bundled and UsesScript returns true.
 func TestRender(t *testing.T) {
 	pages := New()
 	asset := regexp.MustCompile(`(?:href|src)="(/static/[^"]*)"`)

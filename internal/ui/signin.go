@@ -9,7 +9,7 @@ import (
 // Frame holds the data for the layout that surrounds every page.
 type Frame struct {
 	Title  string // page title, without the product name
-	Self   string // URL of the page, to return to after choosing a language
+	Self   string // URL of this page; the browser returns here after the user chooses a language
 	Region string // name of the region that serves the page
 	Brand  *Brand // nil for the default brand
 	Dev    bool   // show a banner that marks this as a development region
@@ -20,7 +20,7 @@ func (f Frame) Look() *Brand { return cmp.Or(f.Brand, Domicile) }
 
 // Region is an entry in the region picker.
 type Region struct {
-	ID      string // identifies the region in the form that forwards the entered email address
+	ID      string // submitted with the form that forwards the email address to this region
 	Name    string // "European Union"
 	URL     string // URL of the same page in that region; unused for the current region
 	Current bool
@@ -33,7 +33,7 @@ type Login struct {
 	Remembered   bool   // this browser has signed in here before
 	Organization string // set if the user followed an organization's sign-in link, so no email address is needed
 	Slug         string // slug of Organization
-	Plain        string // URL of the page that asks for an email address instead
+	Plain        string // URL of the generic sign-in page, which asks for an email address
 	Email        string // initial value supplied by an application, if any
 	ReturnTo     string
 	Back         string // path back to the application that requested the sign-in, if any
@@ -86,9 +86,9 @@ type Message struct {
 	Advice    string // suggested next step, if any
 	Reference string // reference code to give to an administrator, if any
 	Action    string // button label; empty for no button
-	Retry     string // ID of the connection to retry the sign-in with; if empty, the button opens Link
+	Retry     string // ID of the connection on which the button retries the sign-in; if empty, the button opens Link
 	Send      string // if set, the button posts an empty form to this path
-	Another   string // ID of the connection for signing in with another account; empty if not offered
+	Another   string // ID of the connection used by the option to switch accounts; empty to hide the option
 	Login     bool   // force reauthentication, because the identity provider ignored the request to choose an account
 	ReturnTo  string // URL to open after signing in, if any
 	Link      string // path on this origin, or the URL of an application

@@ -15,9 +15,9 @@ type AuthorizeResult struct {
 	// Location is the application's redirect URI with the authorization response. It is empty if the user must sign in
 	// first.
 	Location string
-	// Request is the encrypted authorization request. It is set if the user must sign in. The caller keeps it during
-	// the sign-in and then passes it to Resume, no matter how long the sign-in took. Use InspectRequest to read the
-	// request's sign-in requirements.
+	// Request is the encrypted authorization request. It is set if the user must sign in. The caller stores the value
+	// and passes it to Resume after the sign-in, no matter how long the sign-in took. Use InspectRequest to read the
+	// sign-in requirements.
 	Request string
 	// Target is where the sign-in should start.
 	Target SignInTarget
@@ -43,8 +43,8 @@ type authCode struct {
 	Expires   directory.Time `json:"exp"`
 }
 
-// Authorize handles an authorization request from a browser with the given session cookie. Any error either has
-// KindUnavailable or is an *authserver.Error. The Redirect field of an *authserver.Error is set if the error may be
+// Authorize handles an authorization request from a browser with the given session cookie. It fails with either a
+// KindUnavailable error or an *authserver.Error. The Redirect field of an *authserver.Error is set if the error may be
 // sent to the application.
 func (s *Service) Authorize(ctx context.Context, session string, values url.Values) (AuthorizeResult, error) {
 	result, err := s.authorize(ctx, session, values)
@@ -126,8 +126,8 @@ func (s *Service) resume(ctx context.Context, session, sealed string) (Authorize
 }
 
 // Abandon cancels a pending authorization request because the user cannot or does not want to sign in. It always
-// returns an error. Normally this is an access_denied error that redirects to the application, but it can be any error
-// that Resume returns.
+// returns an error. Normally this is an access_denied error that redirects to the application. Abandon can also fail
+// with the same errors as Resume.
 func (s *Service) Abandon(ctx context.Context, sealed string) error {
 	r, err := s.loadRequest(ctx, sealed)
 	if err == nil {
@@ -196,7 +196,7 @@ func (s *Service) decide(ctx context.Context, r *request, session string) (Autho
 	switch {
 	case err != nil:
 		return AuthorizeResult{}, s.unavailableError(r, err)
-	case signedOut && r.resumed: // show a page to avoid a redirect loop if the browser drops its session cookie
+	case signedOut && r.resumed: // show a page instead of redirecting, which would loop if the browser drops its session cookie
 		return s.requireSignIn(r, SignInTarget{Hint: r.Hint, Unknown: r.Unknown})
 	case signedOut:
 		return s.requireSignIn(r, r.signInTarget(view))

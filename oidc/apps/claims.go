@@ -18,8 +18,8 @@ const (
 	scopeProfile = "profile"
 	scopeEmail   = "email"
 	scopePhone   = "phone"
-	// scopeOffline (§11) has no effect, because the operator decides which applications get refresh tokens. It is
-	// supported because client libraries expect it among the granted scopes.
+	// scopeOffline (OpenID Connect Core §11) has no effect, because the operator decides which applications get refresh
+	// tokens. The scope is supported only because client libraries expect to find it among the granted scopes.
 	scopeOffline = "offline_access"
 )
 
@@ -54,7 +54,7 @@ type Claims struct {
 	FamilyName  json.RawMessage      `json:"family_name,omitempty"`
 	Locale      json.RawMessage      `json:"locale,omitempty"`
 	Zone        json.RawMessage      `json:"zoneinfo,omitempty"`
-	// only the attributes configured for the application
+	// Attributes contains only the attributes that are configured for the application.
 	Attributes directory.Attributes `json:"attributes,omitempty"`
 	// true if attributes were omitted; the UserInfo endpoint returns all of them
 	AttributesTruncated bool   `json:"attributes_truncated,omitempty"`
@@ -183,8 +183,8 @@ func organizationClaim(principal Principal) claimOrganization {
 	return c
 }
 
-// teamClaims returns a user's teams, sorted by name. If the number of teams exceeds the limit, it keeps the teams that
-// come from the oldest groups.
+// teamClaims returns a user's teams, sorted by name. If there are more teams than the limit allows, the teams that are
+// mapped from the oldest groups are kept.
 func teamClaims(access *directory.Access, limit int) []claimTeam {
 	teams := make([]claimTeam, min(limit, len(access.Teams)))
 	for i := range teams {

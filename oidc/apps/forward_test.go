@@ -72,7 +72,7 @@ func TestMetadata(t *testing.T) {
 	}
 }
 
-// A return URL must be on the origin of a registered application.
+// A return URL must have the same origin as a registered application.
 func TestIsAllowedReturnURL(t *testing.T) {
 	h := newHarness(t)
 	for address, want := range map[string]bool{

@@ -34,8 +34,8 @@ func (s *Service) keyScope(id string) seal.Scope {
 	return directory.SigningKeyRow(id).SealContext(s.Identity.Region, s.Identity.Cluster, "")
 }
 
-// signingKey returns the active signing key and its key ID. A new region briefly has no key, until a background job on
-// the leader generates one.
+// signingKey returns the active signing key and its key ID. A new region has no key until a background job on the
+// leader generates one, shortly after startup.
 func (s *Service) signingKey(view *state.View, use directory.KeyUse) (crypto.Signer, string, error) {
 	key, ok := directory.ActiveSigningKey(view.SigningKeys(use), s.now())
 	if !ok {

@@ -17,7 +17,7 @@ import (
 type expectedUser struct {
 	Hint         string                   `json:"hint,omitempty"` // login_hint
 	Organization directory.OrganizationID `json:"org,omitempty"`  // only users of this organization satisfy the request
-	// set if the organization was identified by domain; used to select the connection
+	// Domain selects the connection. It is set if the request identified the organization by domain.
 	Domain    string `json:"domain,omitempty"`
 	Unknown   bool   `json:"unknown,omitempty"` // the requested organization is not in this region
 	movedSlug string // slug of an organization that moved to another region; needed only for the first redirect
@@ -37,7 +37,7 @@ type SignInTarget struct {
 type AccountChoice struct {
 	Application     string // application name
 	Organization    string // name of the requested organization, if it differs from the session's
-	ContinueRequest string // encrypted request for continuing as the current user; empty if not allowed
+	ContinueRequest string // encrypted request that continues as the current user; empty if that option is not allowed
 }
 
 // parseExpectedUser parses the login_hint and organization parameters. It may fail with KindUnavailable.

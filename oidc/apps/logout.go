@@ -24,8 +24,8 @@ type LogoutResult struct {
 	// provider. The caller stores the value in a cookie and passes it to ResumeLogout when the browser returns.
 	// SealedLocation is empty if Location is empty or too long for a cookie.
 	SealedLocation string
-	// Application and DisplayName are the application name and the user's name to show on the confirmation page.
-	// Application is empty if the request does not identify an application.
+	// Application and DisplayName are shown on the confirmation page. Application is the application's name, or empty
+	// if the request does not identify an application. DisplayName is the user's name.
 	Application string
 	DisplayName string
 	// Parameters must be submitted with the confirmation form.
@@ -60,7 +60,8 @@ func (r *postLogoutRedirect) location() string {
 
 // Logout validates a logout request (OpenID Connect RP-Initiated Logout §2) from a browser with the given session
 // cookie. Depending on the result, the caller either ends the browser's session, or prompts the user and then calls
-// ConfirmLogout. Any error either has KindUnavailable or is an *authserver.Error without Redirect.
+// ConfirmLogout. Logout fails with either a KindUnavailable error or an *authserver.Error whose Redirect field is
+// empty.
 func (s *Service) Logout(ctx context.Context, session string, values url.Values) (res LogoutResult, err error) {
 	defer s.countRequest("logout", &err)
 	if authErr := authserver.RejectDuplicates(values); authErr != nil {

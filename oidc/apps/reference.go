@@ -17,8 +17,9 @@ const PathReferenceID = directory.PathIssuer + "/reference-id"
 
 // SetReferenceID sets the reference ID of the user that an access token belongs to. It does not replace an existing
 // reference ID. The client secret is required because users can see their own tokens. Without the secret, a user could
-// claim another user's record in the application. Any error either has KindUnavailable or is an *authserver.Error
-// without Redirect.
+// claim another user's record in the application.
+//
+// SetReferenceID fails with either a KindUnavailable error or an *authserver.Error whose Redirect field is empty.
 func (s *Service) SetReferenceID(ctx context.Context, r authserver.Request) (err error) {
 	defer s.countRequest("reference_id", &err)
 	if authErr := authserver.RejectDuplicates(r.Form); authErr != nil {

@@ -75,7 +75,7 @@ func (s *Service) rotateRefreshToken(
 ) (directory.Time, error) {
 	errRevoked := authserver.NewError(authserver.CodeInvalidGrant, "the refresh token is no longer valid")
 	if _, ok := session.Chain(a.ID, t.Chain); !ok {
-		return 0, errRevoked // presenting the token again does not cause a ledger write
+		return 0, errRevoked // return early, so that resending the token does not cause a ledger write
 	}
 	result, err := s.proposeAsApplication(ctx, a, session, &command.RotateRefresh{
 		Session: session.Hash, Application: a.ID, Chain: t.Chain, TokenIndex: t.Rotation,

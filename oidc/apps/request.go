@@ -41,14 +41,14 @@ type request struct {
 	ForceLogin    bool                    `json:"again,omitempty"`  // prompt=login or its equivalent, max_age=0
 	SelectAccount bool                    `json:"choose,omitempty"` // prompt=select_account
 	MaxAge        int64                   `json:"age,omitempty"`    // max_age in seconds; 0 means no limit
-	// subject of id_token_hint; only this user satisfies the request
+	// Subject is the subject of id_token_hint. If it is set, only this user satisfies the request.
 	Subject  directory.ResourceID `json:"sub,omitempty"`
 	Received directory.Time       `json:"iat"` // when the request was first received
 	Seq      uint64               `json:"seq"` // ledger seq when the request was received; later sessions count as new
-	// after this time, the application may have discarded the request
+	// Expires is the time after which the application may have discarded the request.
 	Expires    directory.Time `json:"exp"`
 	SwitchUser bool           `json:"switch,omitempty"` // the browser is signed in at the IdP as a different user
-	resumed    bool           // whether the request was resumed after a sign-in or another page
+	resumed    bool           // whether the browser has returned from a sign-in or an intermediate page
 	expectedUser
 }
 
@@ -121,7 +121,7 @@ func (r *request) validateParams(values url.Values) *authserver.Error {
 	return nil
 }
 
-// parseScopes stores the supported scopes in q and ignores all others (OpenID Connect Core §3.1.2.1).
+// parseScopes stores the supported scopes in the request and ignores all others (OpenID Connect Core §3.1.2.1).
 func (r *request) parseScopes(text string) *authserver.Error {
 	requested := strings.Fields(text)
 	for _, scope := range allScopes {

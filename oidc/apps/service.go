@@ -22,7 +22,7 @@ const (
 	TokenLifetime = 2 * time.Minute
 	// CodeLifetime is how long an authorization code can be redeemed. RFC 6749 §4.1.2 requires it to be short.
 	CodeLifetime = time.Minute
-	// RequestLifetime is how long an application is expected to remember an authorization request.
+	// RequestLifetime is how long an application is assumed to remember an authorization request that it sent.
 	RequestLifetime = 15 * time.Minute
 )
 
@@ -115,9 +115,9 @@ func (s *Service) countRequest(request string, err *error) {
 	s.outcomes.WithLabelValues(request, authserver.Outcome(*err)).Inc()
 }
 
-// findInView calls match with the local view. If match returns false, findInView tries again with a confirmed view,
-// because the record may have just been created on another node. It returns the last view it used and the result of
-// match. The call may fail with KindUnavailable.
+// findInView calls the match function with the local view. If that returns false, findInView tries again with a
+// confirmed view, because the record may have just been created on another node. It returns the last view used and
+// whether that view matched. The call may fail with KindUnavailable.
 func (s *Service) findInView(ctx context.Context, match func(*state.View) bool) (*state.View, bool, error) {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil || match(view) {

@@ -18,8 +18,8 @@ type Link struct {
 	Name        string
 	Description string // shown to users; may be empty
 	URL         string // the application's start URL
-	Registered  bool   // whether URL is the initiate_login_uri, which allows automatic redirects
-	Default     bool   // whether users who sign in without a return URL are sent here
+	Registered  bool   // true if URL is the initiate_login_uri, so users can be redirected to it automatically
+	Default     bool   // true if users are sent here when they sign in without a return URL
 }
 
 // Links returns the region's applications with their start URLs, sorted by name. It omits applications that a browser

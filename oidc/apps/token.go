@@ -44,7 +44,8 @@ func (s *Service) openAccessToken(token string) (t accessToken, ok bool) {
 	return t, ok
 }
 
-// Token handles a token request. Any error either has KindUnavailable or is an *authserver.Error without Redirect.
+// Token handles a token request. It fails with either a KindUnavailable error or an *authserver.Error whose Redirect
+// field is empty.
 func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Tokens, err error) {
 	defer s.countRequest("token", &err)
 	if authErr := authserver.RejectDuplicates(r.Form); authErr != nil {

@@ -20,7 +20,8 @@ func normalizeEmail(input string) string {
 	return email
 }
 
-// account describes the root user, a break-glass address or an invited user of an organization.
+// account describes an account that may sign in locally: an organization's root user, a break-glass account or an
+// invited user.
 type account struct {
 	kind         directory.AccountKind
 	organization *directory.Organization
@@ -32,8 +33,8 @@ type account struct {
 	invitation *directory.Invitation // nil if there is no pending invitation
 }
 
-// findLocalAccount returns the account of a normalized address, and reports whether the account can sign in without the
-// identity provider. The ledger checks this again when the session opens.
+// findLocalAccount returns the account for a normalized email address, and reports whether the account can sign in
+// without the identity provider. The ledger checks this again when the session opens.
 func findLocalAccount(o *state.Organization, email string) (account, bool) {
 	acct, ok := findAccount(o, email)
 	return acct, ok && !acct.mustUseProvider()

@@ -44,8 +44,7 @@ func (s *Service) requestAddressChange(ctx context.Context, p Caller, input stri
 	case !s.canSendEmail():
 		return Cookie{}, s.refuseEmail(ctx)
 	}
-	// The limit applies to the organization, regardless of the address, so that this form cannot be used to send bulk
-	// email.
+	// Limit emails per organization rather than per address, so that this form cannot be used to send bulk email.
 	allowed, refusal := s.allowEmail(ctx, "", "address", string(root.account.organization.ID))
 	if refusal != nil {
 		return Cookie{}, refusal
@@ -67,7 +66,8 @@ func (s *Service) requestAddressChange(ctx context.Context, p Caller, input stri
 	return cookie, nil
 }
 
-// freshRootAccount returns the caller's account. The caller must be the root user and must have signed in recently.
+// freshRootAccount returns the root user's account. It fails unless the request comes from the root user, who must have
+// signed in recently.
 func (s *Service) freshRootAccount(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
 	owner, refusal := s.freshCallerAccount(ctx, p)
 	if refusal == nil && owner.account.kind != directory.AccountRoot {
@@ -155,9 +155,9 @@ type undoLink struct {
 	Seq          uint64                   `json:"seq"`
 }
 
-// SendAddressChangeNotice sends a notice to the root user's previous address. The notice describes the change with the
-// given seq and has a link to undo it. The error is a *directory.Error. It has KindNotFound if the change can no longer
-// be undone, or KindUnavailable after a temporary failure.
+// SendAddressChangeNotice emails the root user's previous address about an address change. The seq argument identifies
+// the change, and the email has a link to undo it. Any error is a *directory.Error. It has KindNotFound if the change
+// can no longer be undone, or KindUnavailable after a temporary failure.
 func (s *Service) SendAddressChangeNotice(ctx context.Context, org directory.OrganizationID, seq uint64) error {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {

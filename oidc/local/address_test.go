@@ -33,7 +33,7 @@ func (h *harness) signInAsRoot() (Caller, *localtest.Authenticator) {
 	return h.signIn(key), key
 }
 
-// addressChangeSeqs returns the seqs of the address changes that can be undone.
+// addressChangeSeqs returns the seq of each address change that can be undone.
 func (h *harness) addressChangeSeqs() []uint64 {
 	o, _ := h.FSM.View().Organization(acme)
 	var seqs []uint64
@@ -186,7 +186,8 @@ func TestAddressChange_concurrentConfirmationsSucceedOnce(t *testing.T) {
 	}
 }
 
-// The previous address is notified and can undo the change once, within a week, and only in the same region.
+// An email with an undo link is sent to the previous address. The link works only once, for one week, and only in the
+// same region.
 func TestUndoAddressChange(t *testing.T) {
 	h := newHarness(t)
 	root, key := h.signInAsRoot()

@@ -38,10 +38,10 @@ const (
 // node can therefore complete the flow, but only for the browser that started it.
 type challenge struct {
 	Format  int    `json:"v"`
-	ID      string `json:"id"` // the same for all steps of a sign-in; the ledger accepts it once
+	ID      string `json:"id"` // shared by all steps of a sign-in; the ledger accepts each ID only once
 	Expires int64  `json:"exp"`
-	// Decoy marks a fake challenge, which is issued if the address is unknown or the first step failed, for example. A
-	// decoy looks like a real challenge, but no code is sent and none is accepted.
+	// Decoy marks a fake challenge. Decoys are issued, for example, if the address is unknown or the first step failed.
+	// A decoy looks like a real challenge, but no code is sent and no code is accepted.
 	Decoy             bool   `json:"void"`
 	WebAuthnChallenge string `json:"signed"` // the value that the authenticator must sign
 	UserHandle        string `json:"handle"` // WebAuthn user handle for a new passkey

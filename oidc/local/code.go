@@ -105,9 +105,9 @@ func (s *Service) requestEmailCode(ctx context.Context, req EmailCodeRequest) (C
 	return s.issueCode(ctx, &c, &acct, &req.Browser, req.Network)
 }
 
-// findInvitingOrganization returns the organization in which the address can sign in with an emailed code. Any
-// organization can invite any address, so a new invitation must not divert users from the organization that they
-// already use. If several organizations qualify, the order of preference is:
+// findInvitingOrganization chooses the organization that a user signs in to with an emailed code. Any organization can
+// invite any address, so a new invitation must not divert users from the organization that they already use. If several
+// organizations qualify, the order of preference is:
 //   - the organization that owns the email domain
 //   - one that would allow the sign-in
 //   - one where the user has signed in before
@@ -135,8 +135,8 @@ func findInvitingOrganization(view *state.View, email string, now directory.Time
 		case o.SignedInSinceChange(user):
 			rank = 4
 		case acct.invitation == nil:
-			// This ranks below an earlier sign-in, because an import, a conversion or an address change can create a
-			// user without that user's consent.
+			// Rank this organization below one where the user has signed in. An import, a conversion or an address
+			// change can create a user without consent.
 			rank = 3
 		default:
 			rank = 2
@@ -165,7 +165,7 @@ func (s *Service) issueCode(
 	if !s.canSendEmail() {
 		return Cookie{}, s.refuseEmail(ctx)
 	}
-	stage := "" // emails sent before and after a successful first step have separate limits
+	stage := "" // emails that follow a successful first step have a separate limit
 	if c.FirstFactor.isSet() {
 		stage = "first step"
 	}

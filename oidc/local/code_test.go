@@ -255,8 +255,8 @@ func TestEmailCode_newInvitationDoesNotDivertUser(t *testing.T) {
 	}
 }
 
-// An organization can create a user with any address, without sending an invitation. Such a user must not divert that
-// address's sign-ins to the organization.
+// An organization can create a user for any address without sending an invitation. Doing so must not divert that
+// person's sign-ins to the organization.
 func TestEmailCode_accountWithoutConsentDoesNotDivertUser(t *testing.T) {
 	fields := command.UserFields{
 		Active: true, UserName: guestAddress, UserNameKey: guestAddress, Emails: []string{guestAddress}, Attributes: "{}",
@@ -299,8 +299,8 @@ func TestEmailCode_rejectedAfterPromotionToRoot(t *testing.T) {
 	h.wantRefusal(err, ReasonNotAllowed)
 }
 
-// A challenge allows five attempts. An attacker sees the same response before and after reaching the limit. A decoy
-// challenge also gives that response.
+// A challenge allows five attempts. The response to a wrong code does not reveal whether the limit was reached, or
+// whether the challenge is a decoy.
 func TestCode_limitsAttempts(t *testing.T) {
 	h := newHarness(t)
 	for email, want := range map[string]Reason{staffAddress: ReasonTooManyAttempts, "outsider@acme.example": ReasonCodeWrong} {

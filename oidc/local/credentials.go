@@ -23,7 +23,7 @@ type Caller struct {
 
 // Credentials describes a user's passkeys and recovery codes.
 type Credentials struct {
-	Prompt         Prompt // for registering a passkey; empty if passkeys are unsupported or Fresh is false
+	Prompt         Prompt // data for registering a passkey; empty if passkeys are unsupported or Fresh is false
 	Email          string
 	Passkeys       []directory.Passkey
 	Root           bool // whether this is the root user, whose address can be changed
@@ -32,8 +32,8 @@ type Credentials struct {
 	Fresh          bool // whether the sign-in is recent enough to make changes
 }
 
-// ListCredentials returns a user's passkeys and recovery codes. Any error is a *Refusal. Its class is ClassNotLocal for
-// a break-glass session or a session from an identity provider.
+// ListCredentials returns a user's passkeys and recovery codes. Any error is a *Refusal. The refusal has ClassNotLocal
+// if the session is a break-glass session or was opened through an identity provider.
 func (s *Service) ListCredentials(ctx context.Context, p Caller) (Credentials, error) {
 	list, refusal := s.listCredentials(ctx, p)
 	return list, s.logRefusal(ctx, "keys", refusal)

@@ -24,9 +24,9 @@ const (
 	EmergencyPath = "/login/emergency"
 )
 
-// link is the sealed content of an enrollment link. It allows one email address to enroll credentials in one
+// link is the sealed content of an enrollment link. It lets the owner of one email address enroll credentials in one
 // organization. The ledger stores the hashes of the most recent links for each address. The hashes are deleted when one
-// of the links is used or when the address's credentials change.
+// of the links is used or when the account's credentials change.
 type link struct {
 	Format       int                      `json:"v"`
 	Organization directory.OrganizationID `json:"org"`
@@ -201,8 +201,8 @@ type EnrollResult struct {
 	ClearCookie string        // name of a cookie to delete
 }
 
-// EnrollPasskey registers a passkey using an enrollment link. If the account supports recovery codes but has none, it
-// also generates them, in case the passkey is lost. Any error is a *Refusal.
+// EnrollPasskey registers a passkey using an enrollment link. If the account supports recovery codes but has none,
+// codes are generated as a backup for the passkey. Any error is a *Refusal.
 func (s *Service) EnrollPasskey(ctx context.Context, token string, browser Browser, reg Registration) (EnrollResult, error) {
 	result, refusal := s.enrollPasskey(ctx, token, &browser, reg)
 	return result, s.logRefusal(ctx, "set up", refusal)

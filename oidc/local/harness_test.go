@@ -24,7 +24,7 @@ const (
 	globex directory.OrganizationID = "globex"
 
 	rootAddress       = "root@acme.example"
-	breakGlassAddress = "spare@acme.example"   // break-glass
+	breakGlassAddress = "spare@acme.example"
 	guestAddress      = "guest@contractor.org" // invited, outside the organization's domains
 	staffAddress      = "staff@acme.example"   // invited, in the organization's domain
 	origin            = "https://eu.example.com"
@@ -195,8 +195,8 @@ func (h *harness) createPasskey(key *localtest.Authenticator, prompt Prompt) []b
 	return response
 }
 
-// signChallenge starts a passkey sign-in. It returns the browser that holds the challenge cookie, and the
-// authenticator's assertion.
+// signChallenge starts a passkey sign-in and signs the challenge. It returns a browser with the challenge cookie, along
+// with the authenticator's assertion.
 func (h *harness) signChallenge(key *localtest.Authenticator) (Browser, []byte) {
 	h.Helper()
 	prompt, err := h.BeginPasskeySignIn(h.Context())

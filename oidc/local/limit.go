@@ -11,7 +11,7 @@ import (
 )
 
 // Limits on guesses and emails, counted across all nodes of the region. A code has eight digits, and an address
-// receives at most ten codes in 15 minutes. An attacker who guesses for a whole day from several networks therefore has
+// receives at most ten codes in 15 minutes. Even an attacker who guesses for a whole day from several networks has only
 // a 1 in 20,000 chance of success.
 const (
 	maxEmailsPerNetwork = 5  // per address, organization and requesting network
@@ -25,8 +25,7 @@ const (
 //
 // Two measures make it hard for an attacker to exhaust another user's limit. First, each network may use only part of
 // the limit. Second, emails that follow a successful first step have their own limit, separate from emails that anyone
-// can request. Without that separation, an attacker could lock out an account that requires a first step, just when the
-// account is needed most.
+// can request. Otherwise, an attacker could block a two-step sign-in during an emergency just by requesting codes.
 func (s *Service) allowEmail(ctx context.Context, network string, key ...string) (bool, *Refusal) {
 	return s.countAttempt(ctx, false, s.deps.Now().Add(emailWindow),
 		attemptCounter{maxEmailsPerNetwork, append([]string{"mail", network}, key...)},
@@ -60,8 +59,8 @@ func (c *attemptCounter) key() directory.Hash {
 	return seal.HashToken("local attempts\x00" + strings.Join(c.parts, "\x00"))
 }
 
-// countAttempt increments the counters in the ledger and reports whether the attempt is within their limits. If decoy
-// is true, the ledger stores nothing. Callers set it for unknown addresses, for example.
+// countAttempt increments the counters in the ledger and reports whether the attempt is within their limits. If the
+// decoy argument is true, as it is for unknown addresses, the ledger stores nothing.
 func (s *Service) countAttempt(ctx context.Context, decoy bool, until time.Time, counters ...attemptCounter) (bool, *Refusal) {
 	cmd := &command.CountAttempt{Expires: directory.Time(until.UnixMicro()), Void: decoy}
 	for _, c := range counters {

@@ -23,8 +23,8 @@ import (
 const maxResponse = 32 << 10
 
 // newRelyingParty configures the WebAuthn relying party. Credentials must be discoverable, because users do not enter
-// an email address first. User verification is required, because it lets a single passkey count as two factors.
-// Attestation is not requested. Unsolicited extension outputs are ignored, because nothing depends on them.
+// an email address first. User verification is required, so that a single passkey counts as two factors. Attestation is
+// not requested. Unsolicited extension outputs are unused, so they are ignored.
 func newRelyingParty(domain, origin string) (*webauthn.WebAuthn, error) {
 	return webauthn.New(&webauthn.Config{
 		RPID:                  domain,

@@ -58,7 +58,8 @@ func TestPasskey_signsInInvitedUser(t *testing.T) {
 	}
 }
 
-// A break-glass address needs an emailed code after the passkey, and gets a short session as the root user.
+// A break-glass account must enter an emailed code after using the passkey. It then gets a short session as the root
+// user.
 func TestPasskey_breakGlassRequiresEmailedCode(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	h.updateAcme(func(f *command.OrganizationFields) {

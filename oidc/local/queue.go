@@ -54,8 +54,8 @@ func (q *emailQueue) tryAcquire() bool {
 
 func (q *emailQueue) release() { <-q.slots }
 
-// canSendEmail reports whether a code could be sent now. It is checked for known and unknown addresses alike, so that
-// the response does not reveal which users exist.
+// canSendEmail reports whether a code could be sent now. Callers check this for both known and unknown addresses, so
+// that the response does not reveal which users exist.
 func (s *Service) canSendEmail() bool {
 	return s.deps.Mail != nil && len(s.queue.slots) < cap(s.queue.slots)
 }
@@ -110,8 +110,8 @@ func (s *Service) waitToRetry(ctx context.Context, d time.Duration) bool {
 	return false
 }
 
-// send sends an email and waits until the mail server responds or ctx is done. Delivery continues after ctx is done,
-// because a slow mail server may still accept the email minutes later.
+// send sends an email and waits until the mail server responds or ctx is done. If ctx is done first, delivery continues
+// in the background, because a slow mail server may still accept the email minutes later.
 func (s *Service) send(ctx context.Context, msg mail.Message) error {
 	if s.deps.Mail == nil {
 		s.deps.Metrics.emails.WithLabelValues(emailFailed).Inc()

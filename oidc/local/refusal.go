@@ -19,7 +19,7 @@ const (
 	ReasonChallengeInvalid Reason = "challenge_invalid"
 	ReasonChallengeExpired Reason = "challenge_expired"
 	ReasonReplayed         Reason = "replayed"
-	// too many attempts for one challenge; the user sees the wrong-code message and can start over
+	// There were too many attempts for one challenge. The user is told that the code is wrong, and can start over.
 	ReasonTooManyAttempts  Reason = "too_many_tries"
 	ReasonCodeWrong        Reason = "code_wrong"
 	ReasonPasskey          Reason = "passkey_refused"

@@ -30,16 +30,16 @@ type Deps struct {
 	Region        directory.Region // the origin of LoginURL is the WebAuthn origin
 	SessionPrefix string           // prefix of this region's session tokens
 
-	// Mail sends an email, which may take minutes. KindInvalid and KindForbidden errors are permanent. After any other
-	// error, an email with a code is retried until the code expires. If Mail is nil, there is no mail server, and users
-	// who need an email cannot sign in.
+	// Mail sends an email, which may take minutes. KindInvalid and KindForbidden errors are permanent. Other errors are
+	// temporary, so an email that contains a code is retried until the code expires. If Mail is nil, there is no mail
+	// server, and sign-ins that require an email are not possible.
 	Mail func(ctx context.Context, msg mail.Message) error
 
 	// Record adds a failed attempt to an organization's sign-in log without blocking. If Record is nil, failures appear
 	// only in logs and metrics.
 	Record func(organization directory.OrganizationID, row directory.SignIn)
 
-	Language *ui.Language // for emails that were not requested from a browser; defaults to English
+	Language *ui.Language // language of emails that were not requested from a browser; defaults to English
 
 	Now     func() time.Time // defaults to time.Now
 	Logger  *slog.Logger     // if nil, nothing is logged

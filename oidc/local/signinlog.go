@@ -13,8 +13,9 @@ const (
 	ReasonEmailLimited  Reason = "mail_limited" // the address has reached its email limit
 )
 
-// recordFailure adds a failed step to an organization's sign-in log if the address has an account there. Unknown
-// addresses leave no entry. The entry is only buffered in memory, so timing does not reveal whether the account exists.
+// recordFailure adds a failed step to an organization's sign-in log if the address has an account there. Nothing is
+// recorded for unknown addresses. Recording only writes to memory, so both cases take about the same time and timing
+// does not reveal whether the account exists.
 func (s *Service) recordFailure(
 	ctx context.Context, organization directory.OrganizationID, email string, refusal *Refusal, browser *Browser,
 ) {

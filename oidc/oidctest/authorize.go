@@ -38,8 +38,8 @@ type authRequest struct {
 	query       url.Values
 }
 
-// parseAuthRequest parses an authorization request. If the client or the redirect URI is invalid, it returns a message
-// for an error page, because the browser must not be redirected in that case.
+// parseAuthRequest parses an authorization request. If the client or the redirect URI is invalid, the browser must not
+// be redirected. In that case, the second result is a message for an error page.
 func (p *Provider) parseAuthRequest(q url.Values) (authRequest, string) {
 	client, ok := p.client(q.Get("client_id"))
 	if !ok {

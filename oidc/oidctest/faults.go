@@ -66,7 +66,7 @@ const (
 	ResponseStateOther   Fault = "response_state_other"
 	ResponseDuplicate    Fault = "response_duplicate" // code and state each appear twice
 	ResponseError        Fault = "response_error"     // access_denied, with HTML in its description
-	IssNotSupported      Fault = "iss_not_supported"  // iss is neither advertised nor sent; persists even if listed in Once
+	IssNotSupported      Fault = "iss_not_supported"  // iss is neither advertised nor sent; stays active even if listed in Faults.Once
 )
 
 // Faults in the token endpoint.
@@ -99,7 +99,7 @@ const (
 	DiscoverySlash       Fault = "discovery_slash"        // issuer has a trailing slash added or removed
 	DiscoveryRedirect    Fault = "discovery_redirect"     // redirects to Faults.Foreign with status 307
 	DiscoveryHuge        Fault = "discovery_huge"         // 64 MiB response
-	DiscoveryForeign     Fault = "discovery_foreign"      // authorization endpoint at Faults.Foreign
+	DiscoveryForeign     Fault = "discovery_foreign"      // the authorization endpoint points to Faults.Foreign
 	DiscoveryForeignKeys Fault = "discovery_foreign_keys" // jwks_uri points to Faults.Foreign
 	DiscoveryFails       Fault = "discovery_fails"        // responds with status 500
 	DiscoveryHang        Fault = "discovery_hang"

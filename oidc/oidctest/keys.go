@@ -13,7 +13,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// keyName identifies a signing key. It is the name of the key's algorithm, or of the fault that uses the key.
+// keyName identifies a signing key. A key is named after its algorithm, or after the fault that uses it.
 type keyName string
 
 const (

@@ -21,8 +21,8 @@ const (
 	LogoutEventText Fault = "logout_event_text" // the event is a string instead of an object
 )
 
-// EndSessionNotAnnounced omits end_session_endpoint from the discovery document. It persists even if listed in
-// Faults.Once.
+// EndSessionNotAnnounced omits end_session_endpoint from the discovery document. This fault stays active even if it is
+// listed in Faults.Once.
 const EndSessionNotAnnounced Fault = "end_session_not_announced"
 
 // endSession implements RP-Initiated Logout 1.0. It ends the browser's session, notifies the session's clients over the

@@ -192,7 +192,8 @@ func (p *Provider) initIssuer(cfg Config) error {
 		return fmt.Errorf("start test provider: issuer %q is not a URL", p.issuer)
 	}
 	p.base = strings.TrimSuffix(p.issuer, "/")
-	// Cookies ignore ports, and several providers may share 127.0.0.1.
+	// Include the port in the cookie name, because browsers ignore ports for cookies and several providers may share
+	// 127.0.0.1.
 	p.cookie = "oidctest_" + portOf(p.listener.Addr())
 	return nil
 }

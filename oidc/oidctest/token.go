@@ -159,7 +159,7 @@ func unescape(s string) string {
 	return s
 }
 
-// assertionClaims are the claims of RFC 7523 section 3.
+// assertionClaims holds the claims of a client assertion (RFC 7523 section 3).
 type assertionClaims struct {
 	Issuer   string          `json:"iss"`
 	Subject  string          `json:"sub"`

@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	retryInterval = 30 * time.Second // minimum wait after a failed or forced fetch, if a cached copy is usable
+	retryInterval = 30 * time.Second // minimum wait before fetching again after a failed or forced fetch; applies only if a cached copy is usable
 	failureTTL    = 5 * time.Second  // how long a failure is cached if there is no usable copy
-	renewTimeout  = 3 * time.Second  // fetch timeout if a cached copy is usable; allows for one retransmission
+	renewTimeout  = 3 * time.Second  // fetch timeout when a cached copy is available as a fallback; long enough for one retransmission
 )
 
 // source holds the functions that fetch and parse a document, and the functions that share it with other nodes through
@@ -31,9 +31,10 @@ type rawDocument struct {
 	ttl     time.Duration // cache lifetime set by the identity provider; 0 if unspecified
 }
 
-// document caches a discovery document or key set. The document is fetched on demand, by one caller at a time, unless
-// the ledger has a newer copy. While the identity provider is down, a stale copy is served from this node or from the
-// ledger. A failure is cached briefly, so that all callers waiting for the same fetch get its error.
+// document caches a discovery document or key set. If the ledger has a newer copy, that copy is used. Otherwise the
+// document is fetched on demand, by one caller at a time. While the identity provider is down, a stale copy is served
+// from this node or from the ledger. A failure is cached briefly, so that all callers waiting for the same fetch get
+// the same error.
 type document[T any] struct {
 	source[T]
 	now        func() time.Time
@@ -95,10 +96,9 @@ func (d *document[T]) syncFromLedger(ctx context.Context) (T, bool) {
 	return stored.value, true
 }
 
-// refresh fetches the document unless this node or the ledger has a recent copy. A copy with a cache lifetime counts as
-// recent if it will still be fresh after the given interval. A copy without one counts as recent if it is younger than
-// the given age. Unlike the other methods, refresh returns an error if the fetch fails, even if an older copy is
-// usable.
+// refresh fetches the document unless this node or the ledger has a recent copy. If a copy has a cache lifetime, it is
+// recent if it will still be fresh after the given interval. Otherwise it is recent if it is younger than the given
+// age. Unlike the other methods, refresh returns an error whenever the fetch fails, even if an older copy is usable.
 func (d *document[T]) refresh(ctx context.Context, age, interval time.Duration) error {
 	recent := func(k rawDocument) bool {
 		limit := age
@@ -150,9 +150,9 @@ func (d *document[T]) cachedFailure() error {
 	return nil
 }
 
-// renew acquires fetchLock and fetches the document. It skips the fetch if another caller has fetched a copy since
-// knownAt, which is the fetch time of the caller's copy. It also skips the fetch if the accept function returns true
-// for the ledger's copy.
+// renew acquires fetchLock and fetches the document. The knownAt argument is the fetch time of the caller's copy. If
+// another caller has fetched a newer copy in the meantime, renew skips the fetch. It also skips the fetch if the accept
+// function returns true for the ledger's copy.
 //
 // If accept is nil, the caller has already rejected the available copies, so renew forces a fetch. Forced fetches
 // happen at most once per retryInterval.

@@ -78,8 +78,8 @@ func parseTokenResponse(resp *response) (Tokens, error) {
 }
 
 // parseMembers parses the body as a JSON object, or as a form that contains a token. It reports whether parsing
-// succeeded. The returned function looks up string values by name. Values of other types are ignored, because we do not
-// need expires_in and some identity providers encode it incorrectly.
+// succeeded. The returned function looks up string values by name. Values of other types are ignored. In particular,
+// expires_in is not needed, and some identity providers encode it incorrectly.
 func parseMembers(body []byte) (lookup func(name string) string, ok bool) {
 	var members map[string]json.RawMessage
 	if json.Unmarshal(body, &members) == nil && members != nil {

@@ -134,8 +134,8 @@ func FuzzTokensOf(f *testing.F) {
 	})
 }
 
-// A background refresh must wait long enough for a lost connection packet to be resent, which happens after one second.
-// A write to the ledger must wait long enough for a new leader to be elected.
+// The timeout for a background refresh must allow for one lost connection packet, which is resent after one second. The
+// timeout for a ledger write must allow for a leader election.
 func TestTimeouts_allowForRetries(t *testing.T) {
 	if renewTimeout < 3*time.Second || storeTimeout < 10*time.Second {
 		t.Error("a timeout expires before the first retry of its operation")

@@ -17,7 +17,7 @@ import (
 
 // Size limits for responses from identity providers, in bytes.
 const (
-	maxDocument      = 256 << 10 // discovery document, key set, userinfo
+	maxDocument      = 256 << 10 // applies to discovery documents, key sets and UserInfo responses
 	maxTokenResponse = 768 << 10 // large enough for a user in a thousand groups
 )
 

@@ -17,13 +17,13 @@ const (
 	maxRefreshInterval = 17 * time.Minute // longest expected time until the next call to Refresh
 )
 
-// Refresh fetches the documents of every identity provider that has an enabled connection. It contacts a few providers
-// at a time. This keeps the ledger's copies recent in case of an outage, and means that other nodes do not have to
-// fetch the documents. One node in the region calls Refresh every 15 minutes.
+// Refresh fetches the documents of every identity provider that has an enabled connection, a few providers at a time.
+// Regular refreshes keep the ledger's copies recent in case of an outage, and save other nodes from fetching the
+// documents. One node in the region calls Refresh every 15 minutes.
 //
 // Refresh skips documents that will still be fresh at the next call. It queues the fetched documents, and Run writes
-// them to the ledger. It returns an error if ctx is done or if any identity provider fails. The error reports how many
-// failed.
+// them to the ledger. Refresh returns an error if ctx is done or if any identity provider fails. The error reports how
+// many failed.
 func (c *Client) Refresh(ctx context.Context) error {
 	view, err := c.viewer.View(ctx, state.Local())
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	storeQueueSize       = 64               // if the queue is full, a document is dropped until its next fetch
+	storeQueueSize       = 64               // if the queue is full, the document is not stored until it is fetched again
 	storeTimeout         = 10 * time.Second // per document; matches the time that a command may wait for a new leader
 	storeAttempts        = 3                // a write is retried if another node wrote the document concurrently
 	maxLoggedConnections = 10               // per log line

@@ -119,7 +119,7 @@ func FuzzPath(f *testing.F) {
 	})
 }
 
-// TestHostile checks that the parsers reject hostile input, and accept filters that only look hostile.
+// TestHostile checks that the parsers reject malicious input, and accept harmless filters that look suspicious.
 func TestHostile(t *testing.T) {
 	user := schema.User()
 	for _, d := range []schema.Dialect{schema.Interop(), schema.Strict()} {

@@ -110,7 +110,7 @@ func CountTerms(n Node) int {
 	return 1
 }
 
-// Attributes returns the top-level resource keys that a filter uses, without duplicates. Each key is the name of a
+// Attributes returns the top-level resource keys that a filter refers to, without duplicates. Each key is the name of a
 // common or core attribute, or the URN of an extension.
 func Attributes(n Node) []string {
 	var names []string

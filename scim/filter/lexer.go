@@ -8,7 +8,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// Limits of a filter or path. Input that exceeds them is rejected, never truncated.
+// Limits for filters and paths. Input that exceeds a limit is rejected, never truncated.
 const (
 	MaxLength = 8 << 10 // bytes
 	MaxDepth  = 16      // levels of ( ), not and [ ]
@@ -123,8 +123,9 @@ const (
 	singleQuotes = "‘’‚‛‹›′"
 )
 
-// scanTypographicString consumes a string in typographic quotation marks. The closing mark may be a plain one, because
-// word processors do not always replace both. If no complete string of this kind follows, ok is false.
+// scanTypographicString consumes a string in typographic (curly) quotation marks. The closing mark may be a straight
+// quote, because word processors do not always replace both marks. If the input does not continue with such a string,
+// ok is false.
 func (l *lexer) scanTypographicString() (text string, ok bool) {
 	first, size := utf8.DecodeRuneInString(l.text[l.pos:])
 	for _, marks := range []string{doubleQuotes + `"`, singleQuotes + "'"} {

@@ -13,8 +13,8 @@ import (
 // Attributes). In particular, the caller must add id, meta, members and groups if they are needed.
 func Match(n Node, o schema.Object) bool { return n.match(o) }
 
-// MatchElement reports whether one element of a multi-valued attribute matches a value filter, which is the filter in
-// brackets. A simple value is treated as its own "value" sub-attribute.
+// MatchElement reports whether one element of a multi-valued attribute matches a value filter (the filter in brackets).
+// If the element is a simple value, the filter can refer to it as "value".
 func MatchElement(n Node, element any) bool {
 	o, ok := element.(schema.Object)
 	if !ok {
@@ -81,7 +81,7 @@ func (c Compare) StringAttribute() (attribute string, ok bool) {
 // MatchString reports whether a string value satisfies the comparison.
 func (c Compare) MatchString(text string) bool { return c.matchValue(c.Op, text) }
 
-// anyValue reports whether test returns true for any value of the attribute that ref refers to.
+// anyValue reports whether the test function returns true for any value of the given attribute.
 func anyValue(ref schema.Ref, o schema.Object, test func(any) bool) bool {
 	if ref.URN != "" {
 		o, _ = o[ref.URN].(schema.Object)

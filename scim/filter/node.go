@@ -9,7 +9,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// Op is a comparison operator of RFC 7644 Table 3.
+// Op is a comparison operator from RFC 7644 Table 3.
 type Op uint8
 
 // The comparison operators. The pr operator is represented by Present.

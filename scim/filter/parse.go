@@ -196,7 +196,7 @@ func (p *parser) resolve(start int, name string) (schema.Ref, error) {
 	return schema.Ref{}, p.errorfAt(start, "%s", p.types[0].ExplainUnresolved(name))
 }
 
-// isSecret reports whether an attribute or its parent attribute is never returned.
+// isSecret reports whether an attribute or its parent is marked as never returned to clients.
 func isSecret(ref schema.Ref) bool {
 	return ref.Attr.Returned == schema.ReturnedNever || ref.Target().Returned == schema.ReturnedNever
 }
@@ -387,7 +387,8 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 		}
 		normalized, isExact := schema.FormatTime(text, at)
 		if !isExact {
-			// Record the quirk, but ignore the result. Every profile accepts it here, because a query changes nothing.
+			// Record the quirk, but ignore the result of Tolerate. All profiles accept a loose time format in filters,
+			// because a query changes nothing.
 			p.Tolerate(schema.LooseTime, p.fullName(ref))
 		}
 		c.setString(normalized)

@@ -13,7 +13,7 @@ import (
 // approval is a single-use authorization for one client, issued by an owner or the operator. It does not contain the
 // client ID. Instead, the seal binds the approval to the client.
 type approval struct {
-	ID      string         `json:"id"` // also used as the ID of the resulting refresh token, so that the token can be found
+	ID      string         `json:"id"` // also the ID of the resulting refresh token, which links that token to the approval
 	Expires directory.Time `json:"exp"`
 }
 

@@ -17,7 +17,8 @@ const (
 	maxState      = 4000
 )
 
-// forwardedParams are the authorization request parameters that the page submits together with the user's decision.
+// forwardedParams lists the authorization request parameters that the authorization page sends back with the user's
+// decision.
 var forwardedParams = []string{
 	"response_type", "client_id", "redirect_uri", "scope", "state", "code_challenge", "code_challenge_method",
 }
@@ -26,8 +27,7 @@ var forwardedParams = []string{
 const (
 	// FieldApproval holds the approval code that Approve issued.
 	FieldApproval = "approval"
-	// FieldDeny is the field for denying a request. If the field is present, the request is denied, regardless of the
-	// field's value.
+	// FieldDeny is a form field. If the field is present with any value, the request is denied.
 	FieldDeny = "deny"
 )
 

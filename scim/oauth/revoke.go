@@ -53,7 +53,8 @@ func (s *Service) revokeGrant(ctx context.Context, client *directory.SCIMClient,
 	if err := s.revokeToken(ctx, client, refresh); err != nil {
 		return err
 	}
-	// read after the refresh token is revoked, so that the view includes all its access tokens
+	// Read the view after revoking the refresh token, so that the view includes every access token issued for that
+	// refresh token.
 	view, err := s.confirmedView(ctx)
 	if err != nil {
 		return err

@@ -107,8 +107,8 @@ func (s *Service) Metadata() Metadata {
 
 func (s *Service) now() directory.Time { return directory.Time(s.Now().UnixMicro()) }
 
-// confirmedView returns an up-to-date view of the ledger. This matters if another node has just created or deleted a
-// client.
+// confirmedView returns an up-to-date view of the ledger. A local view could miss a client that another node has just
+// created or deleted.
 func (s *Service) confirmedView(ctx context.Context) (*state.View, error) {
 	return s.Viewer.View(ctx, state.Confirmed())
 }

@@ -14,7 +14,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// Grant types of RFC 6749.
+// Grant types defined in RFC 6749.
 const (
 	grantClient  = "client_credentials"
 	grantCode    = "authorization_code"
@@ -103,7 +103,7 @@ func (r tokenRequest) exchangeRefreshToken(ctx context.Context) (Tokens, error) 
 	return Tokens{Access: access}, nil
 }
 
-// isValidRefreshToken reports whether hash identifies an unexpired refresh token of the client.
+// isValidRefreshToken reports whether the hash belongs to one of the client's unexpired refresh tokens.
 func (r tokenRequest) isValidRefreshToken(view *state.View, hash directory.Hash) bool {
 	token, ok := view.TokenByHash(hash)
 	return ok && token.Kind == directory.TokenRefresh && token.Client == r.client.ID &&

@@ -7,8 +7,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// Read reads a POST or PUT body that schema.DecodeJSON has decoded. It first passes the plain attribute names to
-// schema.Read. It then applies the keys that are paths, such as name.givenName, as if they were in an add operation
+// Read parses a POST or PUT body that was decoded by schema.DecodeJSON. It first passes the plain attributes to
+// schema.Read. It then applies the keys that are paths, such as name.givenName, as if they were in an "add" operation
 // without a path.
 func Read(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Object, []schema.QuirkUse, error) {
 	paths := schema.Object{}
@@ -38,9 +38,9 @@ func Read(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Object, []sc
 	return change.Attributes, change.Quirks, nil
 }
 
-// extractPaths separates the keys that are paths, such as name.givenName, from the other keys. It adds the former to
-// the paths object and returns the latter. The body is not modified, because it may be read again. If the body is
-// nested under a schema URN, the within parameter is that schema.
+// extractPaths copies the keys that are paths, such as name.givenName, into the paths object. It returns an object with
+// the remaining keys. The body is not modified, because it may be read again. If the body is nested under a schema URN,
+// the "within" parameter is that schema.
 func extractPaths(rt *schema.ResourceType, within *schema.Schema, body, paths schema.Object) schema.Object {
 	rest, cloned := body, false
 	cloneOnce := func() {

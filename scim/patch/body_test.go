@@ -7,7 +7,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// A POST or PUT body may use a path to a sub-attribute wherever an attribute name is allowed.
+// In a POST or PUT body, the path of a sub-attribute is allowed wherever an attribute name is.
 func TestRead(t *testing.T) {
 	for name, c := range map[string]struct {
 		rt         *schema.ResourceType

@@ -52,8 +52,8 @@ func checkWritable(v verb, path filter.Path) error {
 }
 
 // compileWithoutPath compiles an operation whose value is an object of attributes (RFC 7644 §3.5.2.1). The object's
-// keys may be paths. Unknown and readOnly attributes are ignored, because clients send whole resources here. If the
-// object is nested under a schema URN, the within parameter is that schema.
+// keys may be paths. Unknown and readOnly attributes are ignored, because clients often send a whole resource as the
+// value. If the object is nested under a schema URN, the "within" parameter is that schema.
 func (c *compiler) compileWithoutPath(v verb, within *schema.Schema, o schema.Object) error {
 	for _, key := range slices.Sorted(maps.Keys(o)) {
 		text, ref, known := c.reader.ResolveKey(c.rt, within, key)
@@ -107,14 +107,14 @@ func (c *compiler) compileSchemaOperation(v verb, urn string, value any) error {
 	return nil
 }
 
-// unassignErrorTypes maps each verb to the scimType that is returned when an operation tries to clear an attribute that
+// unassignErrorTypes holds the scimType to return, for each verb, when an operation tries to clear an attribute that
 // must always have a value.
 var unassignErrorTypes = [...]string{add: schema.InvalidValue, replace: schema.InvalidValue, remove: schema.Mutability}
 
 // compileAttribute compiles an operation on one attribute and validates its value.
 func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 	if v == add && value == "" && !path.Attr.Linked {
-		v = remove // IdP templates clear an attribute by adding ""; group members are never removed this way
+		v = remove // IdP templates clear an attribute by adding "". This never applies to group members.
 	}
 	s := step{verb: v, path: path, hasValue: isValueGiven(v, path, value), bare: isList(path) && isBareValue(value)}
 	if v == remove && s.hasValue {
@@ -155,8 +155,8 @@ func isList(path filter.Path) bool {
 	return path.Target().MultiValued && (path.Sub != nil || path.Filter == nil)
 }
 
-// isValueGiven reports whether the operation has a meaningful value. When removing from a list, an empty list is a
-// value that matches no elements. By contrast, null and "" mean that no value was given.
+// isValueGiven reports whether the operation has a value. Null and "" do not count as values. When removing from a
+// list, an empty list does count as a value, and it matches no elements.
 func isValueGiven(v verb, path filter.Path, value any) bool {
 	return !schema.IsUnassigned(value) || v == remove && isList(path) && value != nil && value != ""
 }
@@ -178,7 +178,7 @@ func (c *compiler) readValue(s step, value any) (any, error) {
 	name, a := s.path.String(), s.path.Target()
 	switch {
 	case s.verb == remove && !s.hasValue:
-		return nil, nil // remove has no value (RFC 7644 §3.5.2.2)
+		return nil, nil // a remove operation has no value (RFC 7644 §3.5.2.2)
 	case s.verb == remove:
 		return c.reader.ReadSelector(a, name, value)
 	case s.path.Sub == nil && s.path.Filter != nil:

@@ -11,8 +11,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// TestApply_matchesReference applies random PATCH documents and compares the results against a reference implementation. It
-// uses the strict dialect, which follows the RFC.
+// TestApply_matchesReference applies random PATCH documents and compares the results with those of a reference
+// implementation. It uses the strict dialect, which follows the RFC.
 func TestApply_matchesReference(t *testing.T) {
 	for seed := range uint64(400) {
 		runDifferential(t, seed)

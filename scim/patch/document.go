@@ -110,7 +110,7 @@ type compiler struct {
 	rt     *schema.ResourceType
 	reader schema.Reader
 	steps  []step
-	// terms counts the comparisons in member filters. It is limited by maxMemberTerms.
+	// terms is the number of comparisons in member filters. It must not exceed maxMemberTerms.
 	terms int
 }
 

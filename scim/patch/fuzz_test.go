@@ -124,7 +124,7 @@ func checkValidResource(t *testing.T, rt *schema.ResourceType, o schema.Object, 
 	}
 }
 
-// TestHostile checks that every hostile body and path is rejected in every dialect.
+// TestHostile checks that every malicious body and path is rejected in every dialect.
 func TestHostile(t *testing.T) {
 	rt := schema.User()
 	for _, d := range []schema.Dialect{schema.Interop(), schema.Strict()} {

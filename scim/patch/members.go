@@ -8,7 +8,7 @@ import (
 // Mode specifies how the members of a group change.
 type Mode uint8
 
-// The modes of a MembersChange.
+// Values for MembersChange.Mode.
 const (
 	// None leaves the members unchanged.
 	None Mode = iota
@@ -162,9 +162,9 @@ func (c *memberChanges) set(m schema.Member, present bool) {
 	c.order = append(c.order, m.ID)
 }
 
-// removeMatching applies a filter to the members that earlier steps added, and removes those that match. Only the
-// sub-attributes given in the document are compared. It also records the filter, so that the caller can apply it to the
-// group's existing members.
+// removeMatching removes the members that were added by earlier steps and match the filter. Only the sub-attributes
+// given in the document are compared. The filter is also recorded, so that the caller can apply it to the group's
+// existing members.
 func (c *memberChanges) removeMatching(n filter.Node) {
 	for _, p := range c.state {
 		if p.object == nil {

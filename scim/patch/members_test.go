@@ -133,8 +133,8 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-// TestMembers_matchModel checks the combined MembersChange against a simple model, using random documents and groups. The
-// model is a set of members that is updated after each operation.
+// TestMembers_matchModel checks the combined MembersChange against a simple model, using random documents and groups.
+// The model is a set of members that is updated after each operation.
 func TestMembers_matchModel(t *testing.T) {
 	rt := schema.Group()
 	current := mustParseResource(t, rt, `{"displayName":"G"}`)

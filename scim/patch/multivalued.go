@@ -100,8 +100,8 @@ func addValues(v *valueList, a *schema.Attribute, value any) {
 	}
 }
 
-// mergeDuplicate merges a duplicate element into the existing one. The existing element keeps its spelling of "value"
-// and "type".
+// mergeDuplicate merges a duplicate element into the existing one. The "value" and "type" of the existing element keep
+// their original spelling.
 func mergeDuplicate(existing, o schema.Object) schema.Object {
 	update := maps.Clone(o)
 	update["value"], update["type"] = existing["value"], existing["type"]
@@ -168,7 +168,7 @@ func replaceElement(v *valueList, i int, s step) {
 	v.set(i, merge(base, o))
 }
 
-// upsertQuirks maps each verb to the quirk that lets the operation create an element when no element matches.
+// upsertQuirks holds, for each verb, the quirk that allows the operation to create an element if none matches.
 var upsertQuirks = [...]schema.Quirk{add: schema.UpsertOnAdd, replace: schema.UpsertOnReplace}
 
 // upsert creates an element that matches the step's filter. If that is not possible or not allowed, it returns a

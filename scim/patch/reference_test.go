@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// referenceUser is a reference implementation of PATCH for a user that is stored in a plain map. It applies one
-// operation at a time, as described in RFC 7644 §3.5.2. It is not optimized and shares no code with the implementation
+// referenceUser is a user stored in a plain map. It serves as a reference implementation of PATCH, and applies one
+// operation at a time as described in RFC 7644 §3.5.2. It is not optimized and shares no code with the implementation
 // under test. Its error messages are scimType values.
 type referenceUser map[string]any
 
@@ -52,7 +52,7 @@ var (
 // multiValuedAttributes lists the multi-valued attributes that the reference implementation supports.
 var multiValuedAttributes = []string{"emails", "addresses"}
 
-// apply performs one operation. The given parameter is true if the operation has a value.
+// apply performs one operation. The parameter named "given" is true if the operation has a value.
 func (u referenceUser) apply(verb string, t target, value any, given bool) error {
 	if verb == "remove" && t.attr == "userName" {
 		return errMutability
@@ -194,8 +194,8 @@ func referenceApplyMultiValued(parent map[string]any, verb string, t target, val
 	return storeList(parent, t.attr, list, touched)
 }
 
-// matchesDescription reports whether an element matches all identifying sub-attributes in the description. The labels "primary"
-// and "display" are compared only if the description has no other sub-attributes.
+// matchesDescription reports whether an element matches all identifying sub-attributes in the description. The labels
+// "primary" and "display" are compared only if the description has no other sub-attributes.
 func matchesDescription(description, element map[string]any) bool {
 	criteria := overlay(nil, description)
 	identifying := maps.Clone(criteria)
@@ -320,8 +320,8 @@ func dedupeElements(list []map[string]any) []map[string]any {
 	return kept
 }
 
-// storeList stores the list in its parent object. If the operation changed an element that is primary, that element
-// becomes the only primary one.
+// storeList stores the list in its parent object. If the operation changed a primary element, no other element remains
+// primary.
 func storeList(parent map[string]any, attr string, list []map[string]any, touched map[int]bool) error {
 	winner := -1
 	for i := range list {

@@ -6,12 +6,11 @@ import (
 	"domicile/scim/schema"
 )
 
-// newElementMatcher returns a function that reports whether an element matches one of the given elements. Only the
-// identifying sub-attributes of each given element are compared. The given elements are indexed in a map, so matching
-// two long lists takes linear time.
+// newElementMatcher returns a function that reports whether an element matches one of the elements in a step's value.
+// Only identifying sub-attributes are compared. The matcher uses a map, so matching two long lists takes linear time.
 func newElementMatcher(a *schema.Attribute, value any) func(element any) bool {
 	given, _ := value.([]any)
-	nameSets := map[string][]string{} // distinct sets of identifying names, keyed by the joined names
+	nameSets := map[string][]string{} // sets of identifying sub-attribute names, keyed by their concatenation
 	keys := map[string]bool{}
 	for _, g := range given {
 		names := identifyingNames(a, g)

@@ -6,7 +6,7 @@ import "strings"
 // string.
 type Type uint8
 
-// The data types of RFC 7643 §2.3.
+// Data types defined in RFC 7643 §2.3.
 const (
 	TypeString Type = iota
 	TypeBoolean
@@ -26,7 +26,7 @@ func (t Type) String() string { return typeNames[t] }
 // Mutable is the mutability of an attribute (RFC 7643 §7). The zero value is readWrite.
 type Mutable uint8
 
-// The mutability values of RFC 7643 §7.
+// Mutability values defined in RFC 7643 §7.
 const (
 	ReadWrite Mutable = iota
 	ReadOnly
@@ -42,7 +42,7 @@ func (m Mutable) String() string { return mutableNames[m] }
 // Returned specifies when an attribute is included in a response (RFC 7643 §7). The zero value is "default".
 type Returned uint8
 
-// The "returned" values of RFC 7643 §7.
+// Values of the "returned" characteristic, defined in RFC 7643 §7.
 const (
 	ReturnedDefault Returned = iota
 	ReturnedAlways
@@ -58,7 +58,7 @@ func (r Returned) String() string { return returnedNames[r] }
 // Unique is the scope in which an attribute's value must be unique (RFC 7643 §7). The zero value is "none".
 type Unique uint8
 
-// The uniqueness values of RFC 7643 §7.
+// Uniqueness values defined in RFC 7643 §7.
 const (
 	UniqueNone Unique = iota
 	UniqueServer
@@ -70,7 +70,7 @@ var uniqueNames = [...]string{"none", "server", "global"}
 // String returns the name used in schema documents.
 func (u Unique) String() string { return uniqueNames[u] }
 
-// Attribute describes an attribute or sub-attribute (RFC 7643 §7). The zero values of its fields describe an optional,
+// Attribute describes an attribute or sub-attribute (RFC 7643 §7). By default, an attribute is an optional,
 // single-valued, case-insensitive, readWrite string. An Attribute must not be modified once it is part of a
 // ResourceType.
 type Attribute struct {

@@ -32,8 +32,8 @@ func (a *Attribute) isCanonical(v any) bool {
 	return false
 }
 
-// putCanonical is the fast path for setting a single-valued attribute, and reports whether it succeeded. It succeeds
-// only if the name and value are already canonical and the attribute was not already set under another spelling.
+// putCanonical is the fast path for setting a single-valued attribute. It reports whether it set the attribute. The
+// name and value must already be canonical, and the attribute must not have been set under another spelling.
 func (p *parser) putCanonical(o Object, in *Schema, key string, v any) bool {
 	in = cmp.Or(in, p.rt.Core)
 	a := findExact(in.Attributes, key)

@@ -62,7 +62,8 @@ type ExtensionDoc struct {
 	Required bool   `json:"required"`
 }
 
-// SchemaDocument returns the discovery document for a schema. base is the SCIM base URL without a trailing slash.
+// SchemaDocument returns the discovery document for a schema. The base URL of the SCIM endpoint must not end with a
+// slash.
 func SchemaDocument(s *Schema, base string) SchemaDoc {
 	return SchemaDoc{
 		Schemas:     []string{SchemaURN},
@@ -86,8 +87,8 @@ func nameFromURN(urn string) string {
 	return urn
 }
 
-// ResourceTypeDocument returns the discovery document for a resource type. base is the SCIM base URL without a trailing
-// slash.
+// ResourceTypeDocument returns the discovery document for a resource type. The base URL of the SCIM endpoint must not
+// end with a slash.
 func ResourceTypeDocument(rt *ResourceType, base string) ResourceTypeDoc {
 	doc := ResourceTypeDoc{
 		Schemas:          []string{ResourceTypeURN},

@@ -38,8 +38,8 @@ func (a *Attribute) IsEmpty(v any) bool {
 	return true
 }
 
-// canHaveLabels reports whether the attribute's elements can have labels. That requires a multi-valued attribute with
-// at least one sub-attribute that is not itself a label.
+// canHaveLabels reports whether the attribute's elements can have labels. The attribute must be multi-valued, and must
+// have at least one sub-attribute that is not a label.
 func (a *Attribute) canHaveLabels() bool {
 	return a.MultiValued &&
 		slices.ContainsFunc(a.SubAttributes, func(sub Attribute) bool { return !slices.Contains(labels, sub.Name) })

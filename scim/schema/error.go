@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 )
 
-// The scimType values of RFC 7644 §3.12 Table 9 and RFC 9865 §2.1.
+// The scimType values defined in RFC 7644 §3.12 (Table 9) and RFC 9865 §2.1.
 const (
 	InvalidFilter = "invalidFilter"
 	TooMany       = "tooMany"
@@ -38,7 +38,7 @@ type Error struct {
 // Error returns the detail, prefixed with the scimType.
 func (e *Error) Error() string { return e.ScimType + ": " + e.Detail }
 
-// NewError returns an Error whose detail is formatted from format and args.
+// NewError returns an Error whose detail is formatted as by fmt.Sprintf.
 func NewError(scimType, path, format string, args ...any) *Error {
 	return &Error{ScimType: scimType, Path: path, Detail: fmt.Sprintf(format, args...)}
 }

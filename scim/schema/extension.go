@@ -162,12 +162,12 @@ func isDefaultSub(name string) bool {
 		func(known string) bool { return strings.EqualFold(known, name) })
 }
 
-// defaultReferenceTypes is used for a reference attribute whose schema does not specify referenceTypes. RFC 7643 §7
-// requires the field, and clients generate types from it.
+// defaultReferenceTypes is used if a schema does not specify referenceTypes for a reference attribute. RFC 7643 §7
+// requires referenceTypes, and clients use the field to generate code.
 var defaultReferenceTypes = []string{"external"}
 
-// checkExtensionAttribute validates an attribute of a custom schema. The subs parameter is the number of its
-// sub-attributes. The sub parameter is true if the attribute is itself a sub-attribute.
+// checkExtensionAttribute validates an attribute of a custom schema. The "subs" parameter is the attribute's number of
+// sub-attributes. The "sub" parameter is true if the attribute is itself a sub-attribute.
 func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) error {
 	isComplex := a.Type == TypeComplex
 	rules := []struct {
@@ -270,7 +270,7 @@ func compactAttributes(list []Attribute) []compactAttribute {
 	return out
 }
 
-// CheckCompatible returns an error if replacing the old schema with the next one would change the meaning of stored
+// CheckCompatible returns an error if replacing the old schema with the new one would change the meaning of stored
 // values. Attributes may be added. Descriptions, canonical values, reference types and "returned" may change. Nothing
 // else may be changed or removed. The error is an *Error that names the attribute.
 func CheckCompatible(old, next *Schema) error {
@@ -337,8 +337,8 @@ func errorAt(location, format string, args ...any) error {
 	return e
 }
 
-// fieldReader reads the fields of one object in a schema document. It keeps the first error in err; values read after
-// an error must not be used.
+// fieldReader reads the fields of one object in a schema document. It keeps the first error in the err field. Values
+// that are read after an error must not be used.
 type fieldReader struct {
 	location string
 	o        Object // keyed by the canonical field names
@@ -398,7 +398,8 @@ func (f *fieldReader) getBool(name string) bool {
 	return flag
 }
 
-// getEnum returns the index of the field's value in allowed, ignoring case. A missing field defaults to index 0.
+// getEnum returns the index of the field's value in the list of allowed values, ignoring case. It returns 0 if the
+// field is missing.
 func (f *fieldReader) getEnum(name string, allowed []string) int {
 	if f.o[name] == nil {
 		return 0

@@ -10,8 +10,8 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// FuzzDecodeJSON checks that DecodeJSON agrees with encoding/json on all input that it accepts, and that it rejects all
-// other input with invalidSyntax.
+// FuzzDecodeJSON checks that DecodeJSON either returns the same value as encoding/json or rejects the input with
+// invalidSyntax.
 func FuzzDecodeJSON(f *testing.F) {
 	for _, text := range append(scimtest.FuzzSeeds(scimtest.HostileJSON()),
 		`{"a":[1,-0.5e+3,true,null,"x\u00e9\ud83d\ude00"]}`, `"\`, `[[[]]]`, `{"a":1,"a":2}`, ` 01`, "\ufeff1", `"\u0000"`) {
@@ -104,7 +104,7 @@ func checkStorable(t *testing.T, rt *ResourceType, o Object, plain Dialect) {
 	}
 }
 
-// TestHostile checks that every hostile body is rejected with invalidSyntax or invalidValue.
+// TestHostile checks that every malicious body is rejected with invalidSyntax or invalidValue.
 func TestHostile(t *testing.T) {
 	for _, rt := range []*ResourceType{User(), Group()} {
 		for _, d := range []Dialect{Interop(), Strict()} {

@@ -10,7 +10,7 @@ import (
 // Limits for a JSON body, in addition to the limit on its size.
 const (
 	MaxDepth = 32        // levels of nesting
-	MaxNodes = 1_500_000 // number of values, enough for 250,000 members; bounds the memory used by many small values
+	MaxNodes = 1_500_000 // enough JSON values for 250,000 members; limits the memory that many small values can use
 )
 
 // DecodeJSON decodes exactly one JSON value. Objects become map[string]any, arrays become []any, and numbers become
@@ -229,8 +229,8 @@ func (r *jsonReader) readString() (string, error) {
 	return "", r.fail("unterminated string")
 }
 
-// readEscapedString reads the rest of a string that contains an escape sequence. start is the offset of the string's
-// first character.
+// readEscapedString reads the rest of a string that contains an escape sequence. The "start" parameter is the offset of
+// the string's first character.
 func (r *jsonReader) readEscapedString(start int) (string, error) {
 	b := []byte(r.s[start:r.pos])
 	for r.pos < len(r.s) {

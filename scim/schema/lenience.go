@@ -19,8 +19,8 @@ func (u QuirkUse) IsOmission() bool {
 // explain the request, not a complete log.
 const maxQuirkUses = 32
 
-// pathLimit is long enough for the fully qualified name of any attribute. Such names must not be truncated, because the
-// last part of the name shows which attribute was ignored.
+// pathLimit is the maximum length of a recorded path. It fits the fully qualified name of any attribute. Such names
+// must not be truncated, because the last part shows which attribute was ignored.
 const pathLimit = maxURN + 2*maxName + len(":.")
 
 // Quirks collects the quirks that one request used. The zero value is ready to use.
@@ -74,8 +74,7 @@ func (l *Lenience) Find(rt *ResourceType, name string) (Ref, bool) {
 }
 
 // ResolveKey resolves an object key to an attribute. The object is either a request body or the value of a PATCH
-// operation without a path. It may also be nested in one of those under a schema URN, and then the within parameter is
-// that schema.
+// operation without a path. If the object is nested under a schema URN, the "within" parameter is that schema.
 //
 // The returned path is the key's full path from the root of the resource. Filters in brackets are not parsed.
 func (l *Lenience) ResolveKey(rt *ResourceType, within *Schema, key string) (path string, ref Ref, ok bool) {
@@ -102,7 +101,7 @@ func (l *Lenience) IgnoreUnknown(rt *ResourceType, path string) error {
 }
 
 // CheckMessageSchemas checks that a protocol message, such as a PATCH request, lists the given schema URN (RFC 7644
-// §3.1). v is the value of the message's "schemas" attribute.
+// §3.1). The caller passes the value of the message's "schemas" attribute.
 func (l *Lenience) CheckMessageSchemas(v any, urn string) error {
 	list, ok := v.([]any)
 	if text, isText := v.(string); isText && l.Tolerate(SingleForList, "schemas") {

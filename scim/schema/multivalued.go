@@ -30,8 +30,8 @@ func IsPrimary(element any) bool {
 	return primary
 }
 
-// MaxValues is the maximum number of elements of a multi-valued attribute in the stored document. MaxLinks is the
-// maximum number of members in one list.
+// MaxValues limits the number of elements that are stored for a multi-valued attribute. MaxLinks limits the number of
+// members in one list.
 const (
 	MaxValues = 1000
 	MaxLinks  = 250_000
@@ -131,9 +131,9 @@ func Preferred(list []any) any {
 	return list[0]
 }
 
-// KeepLabels preserves labels when a client replaces a list with a single value that has no labels. It returns the new
-// list, with the labels copied from the preferred element of the old list. A "display" label that merely repeats the
-// old value is not copied.
+// KeepLabels handles a list that a client replaced with a single unlabeled value. It returns the new list, with the
+// labels copied from the preferred element of the old list. A "display" label that only repeats the old value is not
+// copied.
 func KeepLabels(a *Attribute, old, bare []any) []any {
 	before, _ := Preferred(old).(Object)
 	if len(bare) != 1 || !a.canHaveLabels() {

@@ -115,7 +115,8 @@ func (rt *ResourceType) resolveName(s *Schema, name string) (ref, other Ref) {
 	return ref, other
 }
 
-// findAmbiguity returns two attributes that an ambiguous name could refer to. ok is false if the name is not ambiguous.
+// findAmbiguity reports whether a name is ambiguous. If so, it also returns two attributes that the name could refer
+// to.
 func (rt *ResourceType) findAmbiguity(name string) (ref, other Ref, ok bool) {
 	name, _, _ = strings.Cut(name, "[")
 	s, rest, _ := rt.splitURN(strings.TrimSpace(name))
@@ -181,8 +182,8 @@ func leadingName(text string) string {
 	return text
 }
 
-// cutURN removes a leading URN and its separator from a name. The exact result is false if a separator is wrong,
-// missing or repeated.
+// cutURN removes a leading URN and its separator from a name. The result named "exact" is false if a separator is
+// wrong, missing or repeated.
 func cutURN(name, urn string) (rest string, exact, ok bool) {
 	if n := len(urn); len(name) >= n && strings.EqualFold(name[:n], urn) {
 		rest = strings.TrimLeft(name[n:], ":.")

@@ -73,7 +73,8 @@ func TestParse_rejectsAmbiguousName(t *testing.T) {
 	}
 }
 
-// FuzzFind checks that the canonical name of a resolved attribute resolves to the same attribute, without any quirk.
+// FuzzFind checks that whenever Find resolves a name, the attribute's canonical name resolves to the same attribute
+// without any quirk.
 func FuzzFind(f *testing.F) {
 	for _, name := range []string{
 		"userName", "urn:x:badge:1.0:User.number", UserURN + ":emails.value", EnterpriseURN, "urn:",

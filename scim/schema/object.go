@@ -52,7 +52,7 @@ func Equal(a, b any) bool {
 // there is none. It does not descend into lists.
 func Get(o Object, path string) any {
 	if strings.Contains(path, ":") {
-		urn := "" // the longest match, since URNs may be prefixes of one another
+		urn := "" // use the longest match, because URNs may be prefixes of one another
 		for key, v := range o {
 			if _, ok := v.(Object); ok && len(key) > len(urn) && strings.HasPrefix(path, key+":") {
 				urn = key

@@ -45,7 +45,7 @@ func sortedKeys(o Object) []string {
 }
 
 // checkSchemas validates the "schemas" attribute, which RFC 7644 §3.1 requires in every body. The client's list is not
-// stored; the server computes it from the attributes that are present.
+// stored, because the server computes its own list from the attributes that are present.
 func (p *parser) checkSchemas(body Object) error {
 	v, _ := lookupIgnoreCase(body, "schemas")
 	if v == nil {
@@ -96,8 +96,8 @@ func (p *parser) readResource(body Object) (Object, error) {
 	return o, CheckRequired(p.rt, o)
 }
 
-// readAttributes reads the attributes of a body into o. If the body is nested under a schema URN, the within parameter
-// is that schema. Keys that are paths, such as name.givenName, are handled by patch.Read instead.
+// readAttributes reads the attributes of a body into o. If the body is nested under a schema URN, the "within"
+// parameter is that schema. Keys that are paths, such as name.givenName, are handled by patch.Read instead.
 func (p *parser) readAttributes(o Object, within *Schema, body Object) error {
 	for _, key := range sortedKeys(body) {
 		if p.putCanonical(o, within, key, body[key]) {

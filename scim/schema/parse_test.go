@@ -312,7 +312,7 @@ func TestQuirks_bounded(t *testing.T) {
 	body.WriteString(`,"emails":[{"value":"x","type":"work"}` +
 		strings.Repeat(`,{"value":"x","type":"work","colour":"red"}`, 100) + "]}")
 	_, quirks, err := Parse(User(), []byte(body.String()), Interop())
-	if err != nil || len(quirks) != maxQuirkUses+2 { // plus missingSchemas and duplicateValue
+	if err != nil || len(quirks) != maxQuirkUses+2 { // the two extra uses are missingSchemas and duplicateValue
 		t.Fatalf("%d quirks, %v", len(quirks), err)
 	}
 	if quirks[1].Path != "emails.colour" {

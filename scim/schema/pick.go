@@ -5,13 +5,13 @@ import (
 	"strings"
 )
 
-// Pick decodes only the named top-level attributes of a stored resource into o. The values are the same as those from
-// Decode. Pick skips other attributes without decoding them, and stops after the last named one.
+// Pick decodes only the named top-level attributes of a stored resource into o. It produces the same values as Decode.
+// Pick skips the other attributes without decoding them, and stops once it has found all the names.
 //
 // The stored resource must have been produced by Encode, and the names must not include "schemas".
 func Pick(stored string, names []string, o Object) error {
 	for pos, left := 0, len(names); left > 0 && pos < len(stored) && stored[pos] != '}'; {
-		end := skipString(stored, pos+1) // the key starts after { or ,
+		end := skipString(stored, pos+1) // the key follows an opening brace or a comma
 		name := stored[pos+2 : end-1]
 		pos = end + 1 // after the colon
 		if !slices.Contains(names, name) {

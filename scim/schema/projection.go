@@ -9,14 +9,14 @@ import (
 // (RFC 7644 §3.9). The zero value selects all attributes that are returned by default.
 type Projection struct {
 	rt *ResourceType
-	// The only field is true if the request has an "attributes" parameter. The response then contains just the named
+	// If the request has an "attributes" parameter, this field is true. The response then contains only the named
 	// attributes and those that are always returned.
 	only  bool
 	named []selection
 }
 
-// selection is an attribute, or some of its sub-attributes, named in a projection parameter. The attr field is empty if
-// the parameter named an entire schema.
+// selection identifies what a projection parameter names: an attribute, some of its sub-attributes, or an entire
+// schema. For an entire schema, the attr field is empty.
 type selection struct {
 	urn, attr string
 	subs      []string
@@ -172,8 +172,8 @@ func (p Projection) projectExtension(s *Schema, ext Object) Object {
 	return out
 }
 
-// projectAttribute returns the selected part of the value v, or nil if nothing is selected. The whole parameter is true
-// if the projection lists the attribute's entire schema.
+// projectAttribute returns the selected part of the value v, or nil if nothing is selected. The parameter named "whole"
+// is true if the projection lists the attribute's entire schema.
 func (p Projection) projectAttribute(urn string, a *Attribute, v any, whole bool) any {
 	switch a.Returned {
 	case ReturnedNever:

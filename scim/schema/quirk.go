@@ -247,10 +247,10 @@ type Dialect struct{ allowed uint32 }
 // Allows reports whether a quirk is part of the dialect.
 func (d Dialect) Allows(quirk Quirk) bool { return d.allowed&(1<<quirk) != 0 }
 
-// With returns a copy of the dialect that allows the quirk t.
+// With returns a copy of the dialect that allows the given quirk.
 func (d Dialect) With(quirk Quirk) Dialect { return Dialect{d.allowed | 1<<quirk} }
 
-// Without returns a copy of the dialect that does not allow the quirk t.
+// Without returns a copy of the dialect that does not allow the given quirk.
 func (d Dialect) Without(quirk Quirk) Dialect { return Dialect{d.allowed &^ (1 << quirk)} }
 
 // String returns the names of the allowed quirks, separated by spaces.
@@ -264,11 +264,11 @@ func (d Dialect) String() string {
 	return strings.Join(names, " ")
 }
 
-// Interop returns the default dialect, which allows every quirk that any client is known to need.
+// Interop returns the default dialect, which allows all known quirks.
 func Interop() Dialect { return Dialect{1<<quirkCount - 1} }
 
-// Strict returns a dialect without the quirks that contradict the RFCs, such as an object in place of a string. It
-// still allows unambiguous alternative spellings, such as "True" for a boolean.
+// Strict returns a dialect that rejects quirks that contradict the RFCs, such as sending an object instead of a string.
+// It still allows unambiguous alternative spellings, such as "True" for a boolean.
 func Strict() Dialect {
 	d := Interop()
 	for quirk := range quirkCount {

@@ -20,7 +20,7 @@ import (
 // directory. They are tested by the scimtest conversations.
 var serviceQuirks = []schema.Quirk{schema.RestoreInactive, schema.KeepExternalID, schema.UnknownMember}
 
-// Every entry in the quirk table is complete, and each conversation that an entry lists actually uses that quirk.
+// Every entry in the quirk table is complete. The conversations listed for a quirk must actually use that quirk.
 func TestQuirkTable_isComplete(t *testing.T) {
 	conversations, err := scimtest.Conversations()
 	if err != nil {

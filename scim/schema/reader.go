@@ -16,8 +16,8 @@ const MaxText = 64 << 10
 // values happens here.
 type Reader struct {
 	Lenience
-	// Partial makes the Reader keep a nil entry for each sub-attribute that the client cleared with null or "". This
-	// lets a PATCH distinguish cleared sub-attributes from omitted ones.
+	// If Partial is true, the Reader keeps a nil entry for each sub-attribute that the client cleared with null or "".
+	// This lets a PATCH distinguish cleared sub-attributes from omitted ones.
 	Partial bool
 	// SawUnknown is set when the Reader encounters an unknown sub-attribute that has a value. It remains set until the
 	// caller resets it.
@@ -26,9 +26,9 @@ type Reader struct {
 	selector bool
 }
 
-// ReadSelector reads a value that selects existing values, such as the value of a PATCH remove operation. Unlike
-// ReadValue, it accepts elements that have only labels. It rejects an element if all its sub-attributes are unknown or
-// readOnly, because such an element cannot match anything.
+// ReadSelector reads a value that is used to match existing elements, such as the value of a PATCH remove operation.
+// Unlike ReadValue, it accepts elements that have only labels. It rejects an element whose sub-attributes are all
+// unknown or readOnly, because such an element cannot match anything.
 func (r *Reader) ReadSelector(a *Attribute, path string, v any) (any, error) {
 	reader := Reader{Lenience: r.Lenience, selector: true}
 	value, err := reader.ReadValue(a, path, v)
@@ -36,8 +36,8 @@ func (r *Reader) ReadSelector(a *Attribute, path string, v any) (any, error) {
 	return value, err
 }
 
-// handleUnknown returns an error for an unknown sub-attribute, unless the dialect allows it to be ignored. The path is
-// reported without a list index, so that it is recorded only once per list.
+// handleUnknown returns an error for an unknown sub-attribute, unless the dialect ignores unknown attributes. The
+// reported path has no list index, so each unknown sub-attribute is recorded only once per list.
 func (r *Reader) handleUnknown(path, key string, v any) error {
 	path, _, _ = strings.Cut(path, "[")
 	path += "." + key
@@ -254,8 +254,8 @@ func (r *Reader) unwrap(a *Attribute, path string, o Object) Object {
 	return inner
 }
 
-// scalarToObject converts a scalar to an object when a client sends it for a complex attribute. A string that contains
-// JSON is decoded. Any other string or number becomes the "value" sub-attribute, if the attribute has one.
+// scalarToObject converts a scalar to an object, for clients that send a scalar for a complex attribute. A string that
+// contains JSON is decoded. Any other string or number becomes the "value" sub-attribute, if the attribute has one.
 func (r *Reader) scalarToObject(a *Attribute, path string, v any) (Object, error) {
 	text, isText := v.(string)
 	if isText {

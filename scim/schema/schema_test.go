@@ -70,7 +70,7 @@ func TestProjection(t *testing.T) {
 	tests := []struct {
 		name                 string
 		attributes, excluded []string
-		want                 string // without schemas and id
+		want                 string // expected JSON, without "schemas" and "id"
 	}{
 		{
 			"no parameters", nil, nil,

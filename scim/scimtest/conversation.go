@@ -94,7 +94,7 @@ func (a *Assertion) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// Query lists the query parameters of a request, in the order in which the script gives them.
+// Query lists the query parameters of a request, in the same order as in the script.
 type Query []Parameter
 
 // Parameter is a query parameter.

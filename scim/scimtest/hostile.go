@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Input is an unusual test input. A server must either reject it or process it quickly and with little memory. Name
-// describes what is unusual about it.
+// Input is an unusual or malicious test input. A server must either reject it or process it quickly and with little
+// memory. The Name field describes the input.
 type Input struct{ Name, Text string }
 
 // HostileFilters returns filters on users that a parser must reject. Examples are excessive nesting or length, too many
@@ -56,7 +56,7 @@ func HostileFilters() []Input {
 	}
 }
 
-// ExtremeFilters returns filters that look hostile but are valid. A server must evaluate them quickly.
+// ExtremeFilters returns valid filters that resemble attacks. A server must evaluate them quickly.
 func ExtremeFilters() []Input {
 	return []Input{
 		{"a nested quantifier", `userName co "` + strings.Repeat("(a+)+", 1_000) + `$"`},

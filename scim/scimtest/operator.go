@@ -134,9 +134,9 @@ func length(node any) any {
 	return nil
 }
 
-// matches reports whether any node matches the expected regular expression. Go's regexp package does not support
-// lookahead. The scripts use it only in the form ^((?!word).)+$, which means "does not contain word", so that form is
-// handled as a special case.
+// matches reports whether any node matches the expected regular expression. The scripts use one lookahead pattern,
+// ^((?!word).)+$, which means "does not contain word". That pattern is handled as a special case, because Go's regexp
+// package does not support lookahead.
 func matches(list []any, want any) (bool, error) {
 	pattern, _ := want.(string)
 	if word, ok := strings.CutPrefix(pattern, "^((?!"); ok {

@@ -57,8 +57,8 @@ func (r Report) Failures() []Failure {
 	return all
 }
 
-// Allow marks failures as expected. It moves each failure that isExpected accepts from Failures to Refusals. For
-// example, a strict server is expected to reject requests that depend on a quirk.
+// Allow marks failures as expected. If isExpected returns true for a failure, the failure is moved from Failures to
+// Refusals. For example, a strict server is expected to reject requests that depend on a quirk.
 func (r Report) Allow(isExpected func(Failure) bool) {
 	for i := range r {
 		var kept []Failure

@@ -139,7 +139,7 @@ func randomUUID() string {
 	return h[:8] + "-" + h[8:12] + "-4" + h[13:16] + "-a" + h[17:20] + "-" + h[20:]
 }
 
-// player holds the state of one conversation.
+// player replays one conversation and holds its state.
 type player struct {
 	ctx     context.Context // context of the Run call that created the player
 	client  http.Client
@@ -172,7 +172,7 @@ func (p *player) play(s Step) []outcome {
 	return outcomes
 }
 
-// sendAndCheck sends the request of a step and checks the response.
+// sendAndCheck sends a step's request and checks the response.
 func (p *player) sendAndCheck(s Step) outcome {
 	failure := func(text string) outcome { return outcome{name: s.Name, failures: []string{text}} }
 	if err := pause.For(p.ctx, time.Duration(s.SleepMs)*time.Millisecond); err != nil && s.SleepMs > 0 {

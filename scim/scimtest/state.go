@@ -25,7 +25,7 @@ func summarizeResponse(status int, body []byte) Response {
 	return Response{Status: status, ScimType: scimErr.ScimType, Detail: scimErr.Detail}
 }
 
-// playSingle runs a step that has no concurrent steps. If checkUnchanged is set, it also verifies that a rejected
+// playSingle runs a step that has no parallel substeps. If checkUnchanged is set, it also verifies that a rejected
 // request did not change the tenant's data.
 func (p *player) playSingle(s Step) outcome {
 	if !p.checkUnchanged || s.Method == http.MethodGet {

@@ -47,7 +47,8 @@ func (r Report) Tally() Tally {
 	return r.TallyBy(func(result Result) []string { return []string{result.IdP} })
 }
 
-// TallyBy counts the results by name. The names function returns the names under which each result is counted.
+// TallyBy groups the results and counts each group. For each result, the given function returns the names of the groups
+// to count it in.
 func (r Report) TallyBy(names func(Result) []string) Tally {
 	counts := make(map[string]*Count)
 	for _, result := range r {
@@ -78,8 +79,8 @@ func compareNatural(a, b string) int {
 	return strings.Compare(a, b)
 }
 
-// cutSortKey splits off the leading number of s, or the first byte if s does not start with a digit. A number is padded
-// with zeros so that it sorts correctly as a string.
+// cutSortKey splits off the number at the start of s. If s does not start with a digit, it splits off the first byte
+// instead. A number is padded with zeros so that it sorts correctly as a string.
 func cutSortKey(s string) (part, rest string) {
 	n := 0
 	for n < len(s) && '0' <= s[n] && s[n] <= '9' {

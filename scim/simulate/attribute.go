@@ -26,7 +26,7 @@ func stringAttr(r resource, name string) string {
 type attribute struct {
 	schema    string // extension URN; empty for the core schema
 	name      string
-	valueType string // for a multi-valued attribute, the type of the value, such as "work"
+	valueType string // selects an element of a multi-valued attribute by its type, such as "work"
 	subAttr   string
 	valueOf   func(*Person) string
 }
@@ -50,10 +50,10 @@ func (a *attribute) path() string {
 	return path
 }
 
-// isActive reports whether a is the "active" attribute, the only boolean in any mapping.
+// isActive reports whether this is the "active" attribute, which is the only boolean attribute in any mapping.
 func (a *attribute) isActive() bool { return a.name == "active" }
 
-// set stores value in r at the attribute's location.
+// set sets the attribute's value in the given resource.
 func (a *attribute) set(r resource, value any) {
 	if a.schema != "" {
 		r = ensureObject(r, a.schema)

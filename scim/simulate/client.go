@@ -26,13 +26,13 @@ type httpBehavior struct {
 	headers           []parameter   // additional headers
 	spaceAsPlus       bool          // encode spaces in queries as "+"
 	timeout           time.Duration // timeout of each attempt
-	maxAttempts       int           // attempts per request before the task is deferred to the next round
+	maxAttempts       int           // attempts per request; after that, the task is deferred to the next round
 	retryDelay        time.Duration // delay before the first retry; doubles with each retry
-	throttleDelay     time.Duration // delay after a 429 without Retry-After; 0 uses the normal backoff
+	throttleDelay     time.Duration // delay after a 429 response without Retry-After; if 0, the normal backoff is used
 	ignoresRetryAfter bool
 }
 
-// scimClient sends requests with an IdP's HTTP behavior, and limits their concurrency and rate.
+// scimClient sends requests the way a particular IdP does. It also limits the concurrency and rate of requests.
 type scimClient struct {
 	httpBehavior
 	base       string
@@ -80,8 +80,8 @@ func (resp *response) detail() string {
 	return string(resp.body[:min(len(resp.body), 120)])
 }
 
-// errUnavailable marks temporary failures, which a retry may fix: connection errors, timeouts, and 429 or 5xx responses
-// other than 501.
+// errUnavailable indicates a temporary failure that a retry may fix. This covers connection errors, timeouts, 429
+// responses, and all 5xx responses except 501.
 var errUnavailable = errors.New("server unavailable")
 
 // send sends a request and retries until it gets a definitive response. If all attempts fail, the error wraps

@@ -11,8 +11,8 @@ type Dialect struct {
 	Name   string // name on the command line
 	Title  string // product name
 	Quirks string // notable behavior that SCIM servers have to handle
-	// Concurrency is the number of requests in flight. No IdP documents this number, so the values are estimates based
-	// on their traffic patterns.
+	// Concurrency is the maximum number of concurrent requests. No IdP documents this number, so the values are
+	// estimated from each IdP's traffic patterns.
 	Concurrency int
 
 	httpBehavior   httpBehavior

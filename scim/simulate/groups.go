@@ -14,7 +14,7 @@ type groupBehavior struct {
 	readQuery          []parameter
 	update             func(groupChange) []request
 	batchSize          int  // members per request; if 0, the server's bulk.maxOperations is used
-	requestPerMember   bool // incremental cycles send one concurrent request per membership change
+	requestPerMember   bool // in incremental cycles, each membership change is a separate, concurrent request
 	listsAll           bool // each cycle starts by listing all groups
 }
 
@@ -142,8 +142,8 @@ func updateEntraCompliantGroup(c groupChange) []request {
 	return append(requests, removeMembersByFilter(&c, "remove", nil)...)
 }
 
-// removeMembersByFilter returns requests that remove members using filtered paths. Any given operations are placed at
-// the start of the first request. They are sent even if there are no members to remove.
+// removeMembersByFilter returns requests that remove members using filtered paths. The extra operations, if any, are
+// placed at the start of the first request. These operations are sent even if there are no members to remove.
 func removeMembersByFilter(c *groupChange, op string, before []operation) []request {
 	var requests []request
 	for batch := range slices.Chunk(c.removed, c.batchSize) {

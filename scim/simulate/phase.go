@@ -44,7 +44,7 @@ func (s *session) runPhase(ctx context.Context, name string, tasks []task) error
 	done := 0
 	s.Progress(Progress{name, 0, len(tasks)})
 	attempts := maxRounds
-	if !s.connected { // like the IdP's test button, the connection test is not retried
+	if !s.connected { // the connection test is not retried, just as in a real IdP
 		attempts = 1
 	}
 	for round := 0; len(tasks) > 0; round++ {

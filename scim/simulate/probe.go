@@ -5,8 +5,8 @@ import (
 	"net/http"
 )
 
-// probeStep is one request in an IdP's connection test. Its request function receives the IDs of the resources that
-// earlier steps created.
+// probeStep is one request in an IdP's connection test. The function that builds the request receives the IDs of the
+// resources that earlier steps created.
 type probeStep struct {
 	request    func(ids map[string]string) request
 	wantStatus []int

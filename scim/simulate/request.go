@@ -94,7 +94,7 @@ func quote(value string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(value) + `"`
 }
 
-// eqFilter returns a filter parameter that matches resources in which an attribute has the given value.
+// eqFilter returns a query parameter with the filter `attribute eq "value"`.
 func eqFilter(attribute, value string) parameter {
 	return parameter{"filter", attribute + " eq " + quote(value)}
 }

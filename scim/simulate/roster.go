@@ -84,7 +84,7 @@ func (p *plan) newPerson(key int) Person {
 		person.Mobile = fmt.Sprintf("+49 151 %07d", key)
 	}
 	if key > 0 {
-		person.Manager = d.intN(min(key, key/8+1)) // forms a tree with about eight reports per manager
+		person.Manager = d.intN(min(key, key/8+1)) // gives each manager about eight direct reports
 	}
 	p.setName(&person, pick(d, givenNames), pick(d, familyNames))
 	return person
@@ -196,8 +196,8 @@ func (p *plan) changePeople(r *Roster, d *rng, headcount int) {
 	}
 }
 
-// applyLifecycleChanges reactivates some suspended people. If the IdP deletes users, it also deletes some suspended
-// people. Finally, it restores one previously deleted person.
+// applyLifecycleChanges reactivates some suspended people. If the IdP deletes users, this function also deletes some
+// suspended people. Finally, it restores one previously deleted person.
 func (p *plan) applyLifecycleChanges(r *Roster, d *rng) {
 	deleted := r.personKeys(func(n *Person) bool { return n.Deleted })
 	suspended := r.personKeys(func(n *Person) bool { return !n.Active && !n.Deleted })
@@ -283,8 +283,8 @@ func (t *Team) churnMembers(d *rng, staff []int) {
 	}
 }
 
-// displayForm returns the display name from a name list entry such as "Žofie/zofie" or "Ada". userNameForm returns the
-// spelling that is used in user names.
+// displayForm returns the display name in an entry of a name list, such as "Žofie/zofie" or "Ada". userNameForm returns
+// the spelling that is used in user names.
 func displayForm(entry string) string {
 	name, _, _ := strings.Cut(entry, "/")
 	return name

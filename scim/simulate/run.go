@@ -18,13 +18,13 @@ type Config struct {
 	Base    string // SCIM base URL, to which /Users is appended
 	Token   seal.Secret
 
-	Users, Groups int    // counts for the initial cycle; Groups is ignored if the dialect has no groups
+	Users, Groups int    // size of the directory in the initial cycle; Groups is ignored if the dialect has no groups
 	Cycles        int    // number of incremental cycles after the initial one
 	Seed          uint64 // determines the directory and its changes
 
 	Concurrency int           // maximum requests in flight; 0 uses the dialect's default
 	Rate        float64       // maximum requests per second; 0 means no limit
-	MaxWait     time.Duration // maximum retry delay, since real IdPs may wait for hours; 0 means 15 s
+	MaxWait     time.Duration // caps the retry delay, because real IdPs may wait for hours; 0 means 15 s
 	CleanUp     bool          // delete the generated users and groups at the end
 	Client      *http.Client  // if nil, a client that does not follow redirects is used
 	Progress    func(Progress)

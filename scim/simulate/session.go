@@ -161,14 +161,14 @@ type createSpec struct {
 	key          string // the value to look up
 	request      request
 	listsAll     bool
-	maybeCreated *bool // whether an earlier attempt may have succeeded; points into knownUser or knownTeam
+	maybeCreated *bool // true if an earlier attempt may have succeeded; points to a field of knownUser or knownTeam
 }
 
 // findOrCreate creates a resource, or finds the existing one using the IdP's lookup method. Some IdPs look up the
 // resource before they retry a failed create request. Others do so only after a 409 response.
 func (s *session) findOrCreate(ctx context.Context, c *createSpec) (r resource, created bool, err error) {
 	conflict := false
-	for range s.client.maxAttempts + 2 { // a 409 and the lookup after it do not count as attempts
+	for range s.client.maxAttempts + 2 { // a 409 response and the subsequent lookup do not count as attempts
 		if c.find.beforeCreate || conflict || *c.maybeCreated && c.listsAll {
 			r, err = s.findResource(ctx, c)
 			if err != nil || r != nil {

@@ -7,7 +7,7 @@ import (
 )
 
 // userTasks returns a task for each user who must be created or updated. Managers can be set only after all users have
-// IDs, so they are set in a second pass in which withManager is true.
+// IDs. They are therefore set in a second pass, with withManager set to true.
 func (s *session) userTasks(withManager bool) []task {
 	var tasks []task
 	for key := range s.roster.People {
@@ -79,7 +79,8 @@ func (s *session) lookupKey(p *Person) string {
 	return p.UserName
 }
 
-// createUser creates a user, or links to an existing one. The caller is responsible for updating an existing user.
+// createUser creates a user, or links to an existing one. It does not update an existing user, so the caller must do
+// that.
 func (s *session) createUser(ctx context.Context, key int) error {
 	ub, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
 	want := s.desiredValues(key, false)
@@ -116,8 +117,8 @@ func (s *session) reportMismatches(object, source string, want, got values) {
 	}
 }
 
-// refreshUser reads a user, as the IdP does before an update, and stores the result as the known state. If the previous
-// state was confirmed, any mismatch is recorded as a difference.
+// refreshUser reads a user, as the IdP does before an update, and stores the result as the known state. If the server
+// had confirmed the previous state, any mismatch is recorded as a difference.
 func (s *session) refreshUser(ctx context.Context, key int) (missing bool, err error) {
 	ub, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
 	var r resource
@@ -139,7 +140,7 @@ func (s *session) refreshUser(ctx context.Context, key int) (missing bool, err e
 	return false, nil
 }
 
-// getIfExists reads one resource. For a 404 response, the missing result is true and the error is nil.
+// getIfExists reads one resource. On a 404 response, it reports the resource as missing and returns no error.
 func (s *session) getIfExists(ctx context.Context, r request) (_ resource, missing bool, err error) {
 	resp, err := s.client.send(ctx, r)
 	switch {

@@ -88,8 +88,8 @@ func replaceUser(u userChange) []request {
 	return []request{newPut(userPath(u.id), user)}
 }
 
-// replaceUserFromTemplate is like replaceUser, but imitates OneLogin's template engine. That engine does not fill in
-// the ID, and it leaves a trailing "?" in the URL.
+// replaceUserFromTemplate is like replaceUser, but imitates OneLogin's template engine. OneLogin does not fill in the
+// ID, and leaves a trailing "?" in the URL.
 func replaceUserFromTemplate(u userChange) []request {
 	r := newPut(userPath(u.id), u.behavior.fullUser(u.after))
 	r.suffix = "?"
@@ -112,8 +112,8 @@ func patchByPath(u userChange) []request {
 	return []request{newPatch(userPath(u.id), ops...)}
 }
 
-// patchEntraUser imitates Entra without the aadOptscim062020 flag. It sends one capitalized operation per attribute,
-// and booleans as strings.
+// patchEntraUser imitates Entra without the aadOptscim062020 flag. It sends one operation per attribute, capitalizes
+// the operation names, and sends booleans as strings.
 func patchEntraUser(u userChange) []request {
 	var ops []operation
 	for _, a := range u.changedAttrs() {

@@ -145,7 +145,7 @@ func (s *session) indexSimulated(listed []resource) map[string]resource {
 }
 
 // reportLeftovers records a difference for each resource in byID. A resource whose name is in the roster is reported as
-// a duplicate. Any other resource should have been deleted.
+// a duplicate. Any other resource is reported as one that should not exist.
 func (s *session) reportLeftovers(byID map[string]resource, inRoster func(name string) bool) {
 	for id, r := range byID {
 		if inRoster(resourceName(r)) {
@@ -156,8 +156,8 @@ func (s *session) reportLeftovers(byID map[string]resource, inRoster func(name s
 	}
 }
 
-// verifyEachResource reads every user and group by ID. It checks each membership from both sides, in the group's "members" and
-// in the user's "groups".
+// verifyEachResource reads every user and group by ID. It checks each membership from both sides: in the group's
+// "members" and in the user's "groups".
 func (s *session) verifyEachResource(ctx context.Context) error {
 	groupIDs := make([]map[string]bool, len(s.people)) // each user's group IDs, indexed by Person.Key
 	for i := range groupIDs {

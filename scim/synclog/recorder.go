@@ -18,14 +18,14 @@ import (
 const (
 	maxFailures       = 2000     // maximum number of buffered rows
 	flushThreshold    = 200      // number of buffered rows that triggers an early flush
-	maxBatchBytes     = 96 << 10 // approximate size limit per command, so that a command fits in a log entry
-	failuresPerSecond = 20       // limit per organization and node; further rows are only counted
+	maxBatchBytes     = 96 << 10 // approximate maximum size of a command; a command must fit in a log entry
+	failuresPerSecond = 20       // per organization and node; rows over the limit are counted but not stored
 	maxUsedTokens     = 20_000   // maximum number of tokens tracked at a time
 
 	recorderTick  = time.Second
 	ticksPerCycle = 60
-	// flushTimeout limits each flush in Run. Unsent commands are retried a second later, so the timeout does not need
-	// to outlast an election.
+	// flushTimeout is the timeout for each flush in Run. It can be shorter than an election, because unsent commands
+	// are retried a second later.
 	flushTimeout = 500 * time.Millisecond
 )
 
@@ -45,7 +45,7 @@ type Recorder struct {
 
 	mu            sync.Mutex // guards the fields below; never held during a flush
 	uses          map[directory.TokenID]*tokenUse
-	newUses       int // number of tokens that became active and have not been reported yet
+	newUses       int // number of newly active tokens that have not been reported yet
 	failures      map[directory.OrganizationID]*rowBuffer
 	buffered      int             // buffered rows across all organizations
 	loggedIgnored map[string]bool // sets of ignored attribute names already logged in this cycle
@@ -83,7 +83,7 @@ func NewRecorder(proposer command.Proposer, now func() time.Time, reg prometheus
 	}
 }
 
-// RecordUse records that an organization's token was used at the given time from the given IP address. It never blocks.
+// RecordUse records the time and IP address at which an organization's token was used. It never blocks.
 func (r *Recorder) RecordUse(org directory.OrganizationID, token directory.TokenID, at directory.Time, ip string) {
 	if r == nil {
 		return
@@ -164,8 +164,8 @@ func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 	}
 }
 
-// markIgnoredLogged records that a set of ignored attribute names was logged for the organization. It reports whether
-// that set had already been logged in this cycle.
+// markIgnoredLogged marks a set of ignored attribute names as logged for the organization. It reports whether the set
+// was already logged in this cycle.
 func (r *Recorder) markIgnoredLogged(org directory.OrganizationID, names []string) bool {
 	key := string(org) + "\n" + strings.Join(names, "\n")
 	logged := r.loggedIgnored[key]
@@ -183,8 +183,8 @@ func (r *Recorder) requestFlush() {
 	}
 }
 
-// Run flushes the buffers until ctx is done. It flushes rows every second and token uses every minute, or sooner if
-// many are buffered. Call Flush afterward to write the remaining data.
+// Run flushes the buffers until ctx is done. Rows are flushed every second, and token usage every minute. A flush
+// happens sooner if a lot of data is buffered. Call Flush afterward to write the remaining data.
 func (r *Recorder) Run(ctx context.Context) {
 	flush := func(endOfCycle bool) {
 		ctx, cancel := context.WithTimeout(ctx, flushTimeout)
@@ -214,7 +214,7 @@ func (r *Recorder) Flush(ctx context.Context) {
 	}
 }
 
-// flush sends the data that is due. If endOfCycle is true, that includes the token uses.
+// flush sends the data that is due. If endOfCycle is true, it also sends token usage.
 //
 // Commands that failed earlier are retried first, with their original request IDs. This prevents duplicate rows for as
 // long as the ledger remembers those IDs.
@@ -250,7 +250,7 @@ func (r *Recorder) send(ctx context.Context) bool {
 	return true
 }
 
-// releaseRows subtracts the rows of a sent command from the number of buffered rows.
+// releaseRows decreases the count of buffered rows after a command has been sent.
 func (r *Recorder) releaseRows(c command.Command) {
 	rows, ok := c.Payload.(*command.AppendSyncLog)
 	if !ok {
@@ -327,7 +327,7 @@ func appendSuppressedCount(detail string, n int) string {
 // maxDetail is the maximum length of a row's detail in the ledger, in bytes.
 const maxDetail = 500
 
-// countRowsThatFit returns how many rows, from the start of the slice, fit in one command.
+// countRowsThatFit returns how many of the leading rows fit in one command.
 func countRowsThatFit(rows []directory.SyncRow) int {
 	size := 0
 	for i := range rows {

@@ -234,7 +234,7 @@ func createToken(s *spyLedger, org directory.OrganizationID, id string) {
 	}}})
 }
 
-// countUses returns the total number of token uses in the commands.
+// countUses returns the total number of token usage records in the commands.
 func countUses(t *testing.T, commands []command.Command) int {
 	t.Helper()
 	n := 0
@@ -279,7 +279,8 @@ func TestRecorder_writesLatestTokenUse(t *testing.T) {
 	}
 }
 
-// If many tokens become active, they are reported early, and then not again until the end of the next cycle.
+// If many tokens become active at once, they are reported early. They are not reported again until the end of the next
+// cycle.
 func TestRecorder_reportsManyTokensEarly(t *testing.T) {
 	r := newManualRecorder(t)
 	use := func(n int, at directory.Time) {
@@ -304,7 +305,7 @@ func TestRecorder_reportsManyTokensEarly(t *testing.T) {
 	}
 	use(command.MaxTokenUses+1, 3)
 	r.tick()
-	r.flush(t.Context(), true) // ends the cycle in which they were already reported
+	r.flush(t.Context(), true) // end the cycle in which the tokens were reported early
 	if commands := r.takeCommands(); len(commands) != 0 {
 		t.Errorf("reported again: %d", countUses(t, commands))
 	}

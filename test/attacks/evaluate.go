@@ -10,7 +10,7 @@ import (
 // testRef identifies a test that a row requires. The row passes only if the test and all its subtests run and pass.
 type testRef struct {
 	pkg      string // package path relative to the module root
-	test     string // test name, or a name prefix if it ends in "_"
+	test     string // test name; a name that ends in "_" is treated as a prefix
 	minCount int    // minimum number of leaf tests; 0 means 1
 }
 
@@ -47,8 +47,8 @@ func (r rowResult) String() string {
 	return fmt.Sprintf("ok    %d", r.passed)
 }
 
-// evaluate counts the passed and failed tests of a row. A parent test is counted only if it failed even though none of
-// its subtests failed.
+// evaluate counts the passed and failed tests of a row. Parent tests are not counted, unless a parent failed while none
+// of its subtests did.
 func (tr *testResults) evaluate(r row) rowResult {
 	var result rowResult
 	for _, ref := range r.tests {

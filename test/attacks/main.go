@@ -37,7 +37,7 @@ func run(ctx context.Context) error {
 	return errors.Join(report(os.Stdout, results), err)
 }
 
-// report prints the result tables, followed by the missing, unlisted and failed tests. It returns an error if there are
+// report prints the result tables, followed by any missing, unlisted or failed tests. It returns an error if there are
 // any such tests.
 func report(out io.Writer, results *testResults) error {
 	var missing []string

@@ -4,7 +4,7 @@ package main
 // discovery, form post and logout.
 type plan struct {
 	name    string
-	test    string // test in httpapi that has a subtest named after each module
+	test    string // name of the test in package httpapi; it has one subtest per module
 	modules []string
 }
 

@@ -11,8 +11,8 @@ import (
 )
 
 // products holds the regions under test. The first runs the binary given by -binary. If -beside is set, the second runs
-// the binary given by that flag. The regions take turns on each row, because the machine's speed changes from minute to
-// minute.
+// the binary given by that flag. The regions take turns running each benchmark, because the machine's speed changes
+// from minute to minute.
 type products []*product
 
 // startProducts starts a region for each binary. On error, it still returns the regions that were started, so that the
@@ -47,8 +47,8 @@ func (all products) each(measure func(*product) error) error {
 	return nil
 }
 
-// rotate returns the products in the order in which they run in the given round. The order alternates between rounds,
-// because the first product's garbage collection and snapshots slow down the second.
+// rotate returns the products in their running order for the given round. The order alternates between rounds, because
+// the first product's garbage collection and snapshots slow down the second.
 func (all products) rotate(round int) products {
 	first := round % len(all)
 	return slices.Concat(all[first:], all[:first])
@@ -68,7 +68,7 @@ func (p *product) recordCost(row string, value float64) {
 	p.costs[i].rounds = append(p.costs[i].rounds, value)
 }
 
-// comparisonGoal allows a row to cost up to 10% more than it does in the release given by -beside.
+// comparisonGoal allows each benchmark to cost up to 10% more than with the release given by -beside.
 var comparisonGoal = goal{max: 1.1}
 
 // compare prints the cost of the first region relative to the second. It includes only rows that were measured in both

@@ -14,8 +14,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// etcd is the etcd baseline. It consists of three processes of Debian's etcd-server with default settings. The
-// benchmark writes 1 KB values using etcd's Go client.
+// etcd runs three processes of Debian's etcd-server with default settings, as a baseline. The benchmark writes 1 KB
+// values using etcd's Go client.
 type etcd struct {
 	commands []*exec.Cmd
 	clients  []*clientv3.Client
@@ -53,7 +53,7 @@ func startEtcd(ctx context.Context, dir string, ports []string) (*etcd, error) {
 	return e, e.connect(ctx, endpoints)
 }
 
-// connect opens one client per node. Callers are spread across the nodes, as they are for Domicile.
+// connect opens one client per node. As in the Domicile benchmarks, callers are spread across the nodes.
 func (e *etcd) connect(ctx context.Context, endpoints []string) error {
 	for _, endpoint := range endpoints {
 		c, err := clientv3.New(clientv3.Config{

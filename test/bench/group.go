@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// groupRounds holds the measurements, for one region, of creating a group that contains all users.
+// groupRounds holds one region's measurements for creating a group that contains all users.
 type groupRounds struct {
 	bystanders bystanders
 	idle       waitResult // bystanders' longest wait before the first round
@@ -43,9 +43,8 @@ func measureGroups(ctx context.Context, w io.Writer, all products, rounds int) e
 	return all.each(func(p *product) error { return results[p].report(w, p) })
 }
 
-// measure deletes the all-users group and then times how long it takes to create it again. The request always goes to a
-// follower. Forwarding affects latency, so a fixed node would be unfair when the compared products have different
-// leaders.
+// measure deletes the all-users group and then times its re-creation. The request always goes to a follower, because
+// forwarding adds latency. Using a fixed node would be unfair if that node were the leader in only one of the products.
 func (r *groupRounds) measure(ctx context.Context, p *product) error {
 	leader, err := p.Leader(ctx)
 	if err != nil {

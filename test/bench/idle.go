@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// idleRow names the row that compares the CPU usage of three idle nodes and three idle etcd members.
+// idleRow is the name of the report row that compares the CPU usage of three idle nodes with that of three idle etcd
+// members.
 const idleRow = "idle"
 
 const (
@@ -16,7 +17,7 @@ const (
 	idleTime       = 30 * time.Second
 )
 
-// idleGoal is the maximum ratio of an idle region's CPU time to etcd's.
+// idleGoal limits the CPU time of an idle region relative to etcd.
 var idleGoal = goal{max: 2}
 
 // measureIdle measures the CPU time of all clusters over the same interval, during which nothing else runs.

@@ -15,7 +15,7 @@ import (
 	"text/tabwriter"
 )
 
-// largeRow is one operation on a large directory.
+// largeRow is the benchmark for one operation on a large directory.
 type largeRow struct {
 	name      string
 	clients   int

@@ -180,7 +180,7 @@ func measureSmall(ctx context.Context, s settings, dir string) error {
 // benchCase is an operation that can be measured with different numbers of clients.
 type benchCase struct {
 	name    string
-	owner   *product // nil for a baseline, whose results apply to all products
+	owner   *product // nil for a baseline; baseline results are shared by all products
 	measure func(clients int, d time.Duration) sample
 }
 
@@ -243,7 +243,8 @@ func (p *product) measureSingleCreate(ctx context.Context, d time.Duration) samp
 	}}, d, noCPU)
 }
 
-// fixedClientCount reports whether the named case runs with only one client count, and returns that count.
+// fixedClientCount reports whether the named case always runs with the same number of clients. If so, it also returns
+// that number.
 func fixedClientCount(name string) (count int, fixed bool) {
 	if name == singleCreate {
 		return 1, true

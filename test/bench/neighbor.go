@@ -11,8 +11,8 @@ import (
 )
 
 // The noisy neighbor cases measure a small organization's latency while another organization sends as many requests as
-// it can. Reads and creates are measured separately, each with a few clients. There is a fixed number of noisy clients,
-// which retry immediately when they are rate limited.
+// it can. Reads and writes are measured separately, each with a few clients. The number of noisy clients is fixed, and
+// they retry immediately when they are rate limited.
 const (
 	noisyClients    = 64
 	neighborClients = 4
@@ -110,8 +110,8 @@ func (p *product) startNoise(count int) (stop func()) {
 	}
 }
 
-// bystanders are clients of a neighboring organization that alternate between reads and writes. There is one for each
-// node.
+// bystanders are clients that belong to a neighboring organization. They alternate between reads and writes. There is
+// one client for each node.
 type bystanders []client
 
 // waitResult holds the longest time that a bystander waited for a response.

@@ -82,9 +82,9 @@ func userDocument(name string) []byte {
 			`"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{"employeeNumber":"%[1]s","costCenter":"4130","organization":"Universal","division":"Theme Park","department":"Tour Operations"}}`, name)
 }
 
-// Users are created with Bulk requests, which cost a third as much as individual requests. The number of clients times
-// the batch size must fit in the leader's queue. The client count is high because some releases run the operations of a
-// Bulk request sequentially.
+// Users are created with Bulk requests, which cost a third as much as individual requests. All batches in flight must
+// fit in the leader's queue together. Many clients are used, because some releases run the operations of a Bulk request
+// sequentially.
 const (
 	populateClients   = 60
 	populateBatchSize = 60
@@ -123,11 +123,12 @@ func (p *product) populate(count int) ([]string, error) {
 	return ids, errors.Join(errs...)
 }
 
-// maxBulkRetries limits how often a Bulk request is retried while the node has no leader. Retries are one second apart.
-// They are safe because no part of the request was applied.
+// maxBulkRetries is the maximum number of retries for a Bulk request while the node has no leader. Retries are one
+// second apart. They are safe because no part of the request was applied.
 const maxBulkRetries = 20
 
-// bulkCreate creates len(ids) users with one Bulk request and stores their IDs in ids.
+// bulkCreate creates one user for each element of the slice, using a single Bulk request. It stores the new IDs in the
+// slice.
 func (p *product) bulkCreate(c *conn, ids []string, document func(n int) []byte) error {
 	body := []byte(`{"schemas":["urn:ietf:params:scim:api:messages:2.0:BulkRequest"],"Operations":[`)
 	for n := range ids {
@@ -219,7 +220,7 @@ func (p *product) createClients(count int) []client {
 	return clients
 }
 
-// readClients returns clients that send GET requests to the paths that the path function generates.
+// readClients returns clients that send GET requests. The given function generates the request paths.
 func (p *product) readClients(op string, count int, path func(n int) string) []client {
 	clients := make([]client, count)
 	for i := range clients {

@@ -18,10 +18,10 @@ const (
 	etcdPut      = "etcd put 1 KB"
 )
 
-// goal is the minimum or maximum that a measurement should meet. The zero value means no goal.
+// goal is a lower or upper limit for a measurement. The zero value means no goal.
 type goal struct{ min, max float64 }
 
-// evaluate returns a text that describes the goal and says whether the value meets it.
+// evaluate returns a description of the goal that says whether the value meets it.
 func (g goal) evaluate(value float64) string {
 	text, met := fmt.Sprintf("≥ %g", g.min), value >= g.min
 	if g.max > 0 {

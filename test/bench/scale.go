@@ -16,7 +16,7 @@ import (
 	"domicile/test/region"
 )
 
-// largePrefix starts the name of every row that uses the large directory, so that -only can select these rows.
+// largePrefix is the name prefix for all rows that use the large directory. It lets -only select these rows.
 const largePrefix = "large: "
 
 // Names of the large-directory rows that are measured by dedicated code and are not listed in largeRows.
@@ -143,11 +143,11 @@ func restartGoal(users int) goal {
 	return goal{max: 1.5}
 }
 
-// measureMemory prints how much heap memory a node uses per user. The before parameter holds each node's heap size from
-// before the users were added.
+// measureMemory prints how much heap memory a node uses per user. The caller passes each node's heap size from before
+// the users were added.
 func measureMemory(ctx context.Context, w io.Writer, p *product, before []float64, users int) error {
-	// Exclude memory that is not used for the users. Command results are retained for a few seconds and then evicted by
-	// later writes. The newest log entries are also cached in memory, so write small entries to push out the large Bulk
+	// Exclude memory that does not hold user data. Command results are kept for a few seconds and then evicted by later
+	// writes. The newest log entries are also cached in memory, so write small entries to push out the large Bulk
 	// entries.
 	time.Sleep(20 * time.Second)
 	if err := awaitSnapshots(ctx, p.Region); err != nil {
@@ -174,8 +174,8 @@ func measureMemory(ctx context.Context, w io.Writer, p *product, before []float6
 	return err
 }
 
-// awaitSnapshots waits until no node has written a snapshot for a while. This matters because a snapshot in progress
-// keeps an older view in memory. A node starts a new snapshot within seconds of becoming idle.
+// awaitSnapshots waits until the nodes have stopped writing snapshots. A snapshot in progress would skew the
+// measurement, because it keeps an older view in memory. A node starts a new snapshot within seconds of becoming idle.
 func awaitSnapshots(ctx context.Context, r *region.Region) error {
 	const quiet = 5 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, restartTimeout)

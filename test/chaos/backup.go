@@ -18,8 +18,8 @@ import (
 // The faults in this file make the backup location fail when a backup is due. Requests must not be affected, and
 // afterward the region must create a valid backup without intervention.
 
-// hangBackups makes the backup location hang, like a network mount whose server is down. It replaces the first file
-// that a node reads from that location with a named pipe, so the read blocks.
+// hangBackups makes the backup location hang, like a network mount whose server is down. It uses a named pipe in place
+// of the first file that a node reads there, so that the read blocks.
 func hangBackups(ctx context.Context, t *trial) error {
 	marker := filepath.Join(t.cluster.backupDir, "domicile-backups.json")
 	return t.withTinyBackupDisk(ctx, func() error { return syscall.Mkfifo(marker, 0o600) }, func() error {
@@ -47,9 +47,9 @@ func fillBackups(ctx context.Context, t *trial) error {
 	})
 }
 
-// withTinyBackupDisk mounts a tiny file system over the backup location. It unmounts it once the check function
-// confirms that a node has hit the fault. It also transfers leadership, because a new leader checks the backup location
-// immediately.
+// withTinyBackupDisk mounts a tiny file system over the backup location. It then transfers leadership, because a new
+// leader checks the backup location immediately. The file system is unmounted once the check function confirms that a
+// node has hit the fault.
 func (t *trial) withTinyBackupDisk(ctx context.Context, prepare, check func() error) error {
 	tc := t.cluster
 	if err := errors.Join(tc.deleteBackups(), syscall.Mount("tmpfs", tc.backupDir, "tmpfs", 0, "size=8k"),

@@ -20,8 +20,8 @@ import (
 	"domicile/test/region"
 )
 
-// capture records the source and destination of all connections that pass through the router. A node can leave its
-// namespace only through the router.
+// capture records the source and destination of all connections that pass through the router. All traffic that leaves a
+// node's namespace goes through the router.
 type capture struct {
 	socket *os.File
 
@@ -86,8 +86,8 @@ func (c *capture) capturedFlows() map[flow]bool {
 	return maps.Clone(c.flows)
 }
 
-// compareResidency compares the residency reports of both regions with all connections that their nodes have opened
-// since they started.
+// compareResidency checks the residency reports of both regions. It compares each report with all connections that the
+// region's nodes have opened since startup.
 func compareResidency(ctx context.Context, h *harness) error {
 	us, eu := h.target.region, h.other.region
 	return errors.Join(sleep(ctx, 5*time.Second), h.packets.compare(ctx, us, eu), h.packets.compare(ctx, eu, us))

@@ -33,8 +33,8 @@ type team struct {
 // region may take to create its first signing key.
 const catchUpTimeout = 30 * time.Second
 
-// checkAllClaims checks the claims of every signed-in user on every ready node. It requests the claims both as a
-// reverse proxy and as an application.
+// checkAllClaims checks the claims of every signed-in user on every ready node. It requests the claims twice: once as a
+// reverse proxy, and once as an application.
 func (f *signInFixture) checkAllClaims(ctx context.Context) error {
 	for _, node := range f.region.Nodes {
 		if node.PID() == 0 || !node.Ready(ctx) {
@@ -105,8 +105,8 @@ func (f *signInFixture) getWithSession(
 	return resp, resp.Body.Close()
 }
 
-// forwardAuth checks the user's session as a reverse proxy would. The supported result is false if the release does not
-// have the endpoint.
+// forwardAuth checks the user's session as a reverse proxy would. It also reports whether the release supports the
+// endpoint.
 func (f *signInFixture) forwardAuth(
 	ctx context.Context, node *region.Node, u *testUser,
 ) (header http.Header, supported bool, err error) {

@@ -16,7 +16,7 @@ type outcome string
 
 const (
 	outcomeResponded   outcome = "answered"  // any status other than 503
-	outcomeUnavailable outcome = "refused"   // status 503; a write may still have been applied if only its response timed out
+	outcomeUnavailable outcome = "refused"   // status 503; a write may still have been applied, with only the response timing out
 	outcomeLost        outcome = "lost"      // possibly sent, but no response arrived
 	outcomeUnreachable outcome = "unreached" // never sent
 )

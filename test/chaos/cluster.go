@@ -73,7 +73,7 @@ func startCluster(ctx context.Context, n *network, s settings, id, name string) 
 	if err != nil {
 		return nil, err
 	}
-	err = r.AwaitLevel(ctx, command.MaxLevel) // the feed is not available until the level has been raised
+	err = r.AwaitLevel(ctx, command.MaxLevel) // the feed is unavailable until the ledger's level has been raised
 	tc, clusterErr := newTestCluster(r, s.dir)
 	if err = errors.Join(err, clusterErr); err != nil {
 		return nil, errors.Join(err, r.Close())
@@ -204,7 +204,8 @@ func (tc *testCluster) unhealthyReason(ctx context.Context) string {
 		}
 		for _, member := range state.Members {
 			if !member.Voter {
-				// a node with a new disk becomes ready before it is a voter; another fault now would break the quorum
+				// A node with a new disk becomes ready before it is a voter. Another fault at this point would break
+				// the quorum.
 				return member.Node + " is not a voter yet"
 			}
 		}

@@ -75,7 +75,7 @@ func moveToMemory(dir string) error {
 	return os.RemoveAll(old)
 }
 
-// unmount unmounts the nodes' tmpfs file systems so that the run's directory can be removed.
+// unmount unmounts each node's tmpfs, so that the run's directory can be removed.
 func unmount(nodes []*testNode) error {
 	for _, tn := range nodes {
 		inMemory, err := isTmpfs(diskPath(tn))
@@ -127,8 +127,8 @@ func failDisk(ctx context.Context, t *trial) error {
 	return err
 }
 
-// fillDisk returns a fault that temporarily fills the leader's disk to the given percentage with a ballast file. The
-// node may reject requests, transfer leadership or exit, but the region must stay available.
+// fillDisk returns a fault that temporarily fills the leader's disk to the given percentage by writing a large file.
+// The node may reject requests, transfer leadership or exit, but the region must stay available.
 func fillDisk(percent int64) func(context.Context, *trial) error {
 	return func(ctx context.Context, t *trial) error {
 		leader, err := t.cluster.leader(ctx)
@@ -159,7 +159,7 @@ func (t *trial) killIfStuck(ctx context.Context, tn *testNode) error {
 	return tn.node.Kill()
 }
 
-// writeBallast writes to the file at path until the given percentage of its file system is used.
+// writeBallast grows the given file until its file system is filled to the given percentage.
 func writeBallast(path string, percent int64) error {
 	file, err := os.Create(path)
 	if err != nil {

@@ -20,7 +20,7 @@ type harness struct {
 	stopLoad context.CancelFunc
 }
 
-// bystanders is the number of writers in the other region. That region has the same number of readers.
+// bystanders is the number of writers, and also the number of readers, in the region that has no faults.
 const bystanders = 3
 
 // startHarness starts both regions and their clients.
@@ -74,7 +74,7 @@ type row struct {
 	goal       goal
 	limit      time.Duration
 	trials     int
-	gaps       []time.Duration // longest gap in the measured spans of each trial
+	gaps       []time.Duration // for each trial, the longest gap in its measured spans
 	overallGap time.Duration   // longest gap in any trial, including restarts
 	stats      *stats
 	err        error // set if the fault could not be injected or the region did not recover
@@ -110,8 +110,8 @@ func (r *row) worst() time.Duration {
 	return slices.Max(r.gaps)
 }
 
-// runNemeses runs every selected nemesis. It stops early if the region does not recover, because all later rows would
-// fail for the same reason.
+// runNemeses runs every selected nemesis (kind of fault). It stops early if the region does not recover, because all
+// remaining nemeses would fail for the same reason.
 func (h *harness) runNemeses(ctx context.Context) []row {
 	var rows []row
 	for _, n := range nemeses(h.kills) {
@@ -203,7 +203,7 @@ func (h *harness) auditConsumers(ctx context.Context) []row {
 	}
 }
 
-// auditOtherRegion audits the region that had no faults and returns its row.
+// auditOtherRegion audits the region that had no faults, and returns the report row for that region.
 func (h *harness) auditOtherRegion(ctx context.Context) row {
 	if ctx.Err() == nil {
 		h.other.audit(ctx)

@@ -31,14 +31,14 @@ type mirror struct {
 	state         regionFacts
 	cursor        string        // feed position that the state corresponds to
 	unsaved       []api.Event   // events that were read but not saved before a simulated crash
-	pending       *feedSnapshot // compared with the state once the cursor reaches the snapshot's position
+	pending       *feedSnapshot // snapshot to compare with the state once the cursor reaches its position
 	discrepancies []discrepancy
 	lags          []time.Duration
 }
 
-// A discrepancy is a possible violation. It is dismissed if the organization turns out to have been deleted or moved
-// before the discrepancy was found. In that case, the organization's unread events were replaced by a deletion or move
-// event, which the mirror reads only later.
+// A discrepancy is a possible violation. It is dismissed if it turns out that the organization had already been deleted
+// or moved. Deleting or moving an organization replaces its unread events with a single event, and the mirror reads
+// that event only later.
 type discrepancy struct {
 	organization string // empty matches any organization
 	at           time.Time
@@ -179,8 +179,8 @@ func (m *mirror) applyPage(page *api.Events) {
 	}
 }
 
-// checkUnsaved checks a page that was requested again after a crash. The page must start with the same events as before
-// the crash.
+// checkUnsaved checks a page that was read again after a crash. The page must start with the events that were read
+// before the crash.
 func (m *mirror) checkUnsaved(reread []api.Event) {
 	for _, event := range m.unsaved {
 		if len(reread) > 0 && reread[0].ID == event.ID {
@@ -211,8 +211,8 @@ func (m *mirror) advance(next string) {
 	m.cursor = next
 }
 
-// checkPending compares the mirror's state with the pending snapshot if the cursor has reached the snapshot's position.
-// The snapshot then replaces the state.
+// checkPending compares the mirror's state with the pending snapshot, once the cursor has reached the snapshot's
+// position. It then replaces the state with the snapshot.
 func (m *mirror) checkPending() {
 	if m.pending == nil || events.Cursor(m.pending.position) != m.cursor {
 		return
@@ -366,7 +366,7 @@ func (f facts) differences(want facts) (all []string) {
 	return slices.Sorted(slices.Values(all))
 }
 
-// facts returns the facts that a mirror should have for the organization in the inventory.
+// facts converts the inventory to the facts that a mirror should have for the organization.
 func (i *inventory) facts(org *orgModel) facts {
 	team := "team " + string(directory.AutomaticTeam(directory.OrganizationID(org.id), directory.ResourceID(org.group)))
 	all := facts{"organization": org.slug, "group " + org.group: groupName, team: groupName}

@@ -28,7 +28,7 @@ func (*counter) matcher(displayName string) func(int64) bool {
 	return func(version int64) bool { return displayName == strconv.FormatInt(version, 10) }
 }
 
-// membership tracks whether a user is in the shared group. The user is a member at odd versions.
+// membership tracks whether a user is in the shared group. An odd version number means that the user is a member.
 type membership struct {
 	register
 	member string

@@ -83,7 +83,7 @@ func killWhenFrozen(ctx context.Context, t *trial, o region.Organization, second
 }
 
 // provisionDuringMove creates users on whichever node accepts them. It stops when the new cluster has accepted 10
-// users, and returns the total number created.
+// users, and returns the total number of users created.
 func provisionDuringMove(ctx context.Context, o region.Organization, from, to *region.Region) (created int, err error) {
 	nodes := slices.Concat(from.Nodes, to.Nodes)
 	for atDestination := 0; atDestination < 10 && err == nil; created++ {
@@ -107,7 +107,7 @@ func provisionDuringMove(ctx context.Context, o region.Organization, from, to *r
 	return created, err
 }
 
-// retry calls do until it succeeds or ctx is done, and returns the last error.
+// retry calls the given function until it succeeds or ctx is done, and returns the last error.
 func retry(ctx context.Context, do func(try int) error) error {
 	for try := 0; ; try++ {
 		if err := do(try); err == nil || sleep(ctx, 20*time.Millisecond) != nil {

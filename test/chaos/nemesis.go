@@ -165,7 +165,7 @@ type trial struct {
 	cluster   *testCluster
 	rng       *rand.Rand
 	spanStart time.Time // start of the span being measured, or zero if there is none
-	measured  []span    // spans whose gaps are compared with the goal; the limit applies to the whole trial
+	measured  []span    // only gaps in these spans are compared with the goal, whereas the limit applies to the whole trial
 	ended     time.Time
 
 	startExtraCluster func(context.Context) (*testCluster, error)
@@ -192,7 +192,7 @@ func (t *trial) stopMeasuring() {
 	}
 }
 
-// awaitNewLeader waits until the nodes report a new leader. It does not ask the old leader or any frozen nodes.
+// awaitNewLeader waits until the nodes report a new leader. It does not query the old leader or any frozen nodes.
 func (t *trial) awaitNewLeader(ctx context.Context, old *testNode, frozen ...*testNode) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -241,8 +241,8 @@ func killLeaderWithoutDNS(ctx context.Context, t *trial) error {
 	return killLeader(ctx, t)
 }
 
-// freezeSuccessor freezes a follower and requests two leadership transfers. The first targets that follower and must
-// fail. The second may go to any node. Clients of the other nodes must not be affected.
+// freezeSuccessor freezes a follower and requests two leadership transfers. The first transfer targets the frozen
+// follower and must fail. The second may target any node. Clients of the other nodes must not be affected.
 func freezeSuccessor(ctx context.Context, t *trial) error {
 	leader, err := t.cluster.leader(ctx)
 	if err != nil {
@@ -276,12 +276,11 @@ func pauseLeader(ctx context.Context, t *trial) error {
 	return errors.Join(err, leader.node.Signal(syscall.SIGCONT))
 }
 
-// partitionDuration is how long a node is cut off. It exceeds the time that a node waits for a leader before returning
-// 503.
+// partitionDuration is how long a node is cut off. It is longer than a node waits for a leader before returning 503.
 const partitionDuration = 8 * time.Second
 
 // partitionLeader returns a fault that drops packets between the leader and the other nodes in the selected directions.
-// Clients can still reach the old leader, so it must respond to every request.
+// Clients can still reach the old leader, which must respond to every request.
 func partitionLeader(selectDirections func(one string, others []string) []direction) func(context.Context, *trial) error {
 	return func(ctx context.Context, t *trial) error {
 		leader, err := t.cluster.leader(ctx)
@@ -310,8 +309,8 @@ func stopLeader(ctx context.Context, t *trial) error {
 	return t.stop(leader)
 }
 
-// stop shuts a node down gracefully. The measured span ends when the node exits, because its restart takes CPU time
-// away from the other nodes.
+// stop shuts a node down gracefully. Measuring stops when the node exits, because the restart would take CPU time away
+// from the other nodes.
 func (t *trial) stop(tn *testNode) error {
 	t.beginFault(tn, faultShutdown)
 	defer t.stopMeasuring()

@@ -124,7 +124,7 @@ func (n *network) addService(name string) (string, error) {
 }
 
 // expose makes a loopback address available to the nodes over HTTPS until the run ends. The nodes trust the server's
-// certificate because newReceiver installs it as a CA.
+// certificate, because newReceiver installs that certificate as a CA.
 func (n *network) expose(target string) (string, error) {
 	host := fmt.Sprintf("idp-%d.example.com", n.services)
 	address, err := n.addService(host)

@@ -48,7 +48,8 @@ func (tn *testNode) endFault() {
 	}
 }
 
-// faultSince returns the fault that has affected the node since the given time, or faultNone.
+// faultSince returns the fault that affected the node at or after the given time. It returns faultNone if there was no
+// such fault.
 func (tn *testNode) faultSince(began time.Time) faultKind {
 	if kind := faultKind(tn.fault.Load()); kind != faultNone {
 		return kind
@@ -68,8 +69,8 @@ func (tn *testNode) start() error {
 	return nil
 }
 
-// restartedSince reports whether the node has been restarted since t. If so, a connection that was opened at t is
-// broken.
+// restartedSince reports whether the node has been restarted since the given time. If so, connections that were opened
+// at that time are broken.
 func (tn *testNode) restartedSince(t time.Time) bool { return t.UnixNano() < tn.restartedAt.Load() }
 
 // probeInterval is how often the simulated load balancer checks readiness. It is much shorter than the drain delay of

@@ -126,8 +126,8 @@ func (r *receiver) receive(d delivery) (receiverMode, time.Duration) {
 	return r.mode, r.modeEnd.Sub(d.at)
 }
 
-// audit compares the deliveries since the last audit with the feed. It collects the deliveries before the mirror
-// catches up, so that the mirror has seen every delivered event.
+// audit compares the feed with the deliveries that arrived since the last audit. It collects the deliveries first and
+// then lets the mirror catch up. This ensures that the mirror has seen every delivered event.
 func (r *receiver) audit(ctx context.Context, m *mirror) {
 	r.mu.Lock()
 	arrived := r.arrived
@@ -168,7 +168,7 @@ type deliveryChecker struct {
 	organization string
 	start        directory.EventPosition
 	feed         map[string]expectedEvent // by event ID
-	pending      []string                 // IDs of the events that have not been delivered in order yet
+	pending      []string                 // IDs of the events that are still waiting for their in-order delivery
 	repeats      int
 	lags         []time.Duration
 }
@@ -194,11 +194,11 @@ func (c *deliveryChecker) expect(e *api.Event) {
 // minRetainedEvents is the minimum number of events that an organization's feed retains.
 const minRetainedEvents = 5000
 
-// skipToSnapshot handles a snapshot.needed event by dropping the pending events up to its position. Such an event is
-// valid only if the feed was full when the event was sent.
+// skipToSnapshot handles a snapshot.needed event by dropping the pending events up to the event's position. Such an
+// event is valid only if the feed was full when the event was sent.
 //
-// The number of skipped events may be small. A webhook that has fallen behind resumes at the oldest event, and that
-// event is the next to expire.
+// The number of skipped events can be small, because a webhook that has fallen behind resumes at the oldest event,
+// which is the next one to expire.
 func (c *deliveryChecker) skipToSnapshot(got delivery) error {
 	lost, err := events.ParseCursor(got.id)
 	if err != nil {

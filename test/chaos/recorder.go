@@ -37,7 +37,7 @@ type stats struct {
 	lost        int // requests to faulted nodes that got no response
 	slowest     time.Duration
 	violations  int
-	examples    []string // messages of the first few violations
+	examples    []string // messages for the first few violations
 }
 
 // maxExamples is the maximum number of violation messages in a stats value.
@@ -46,7 +46,7 @@ const maxExamples = 8
 // minLeaderWait is how long a node waits for a leader before it returns 503, minus a margin for clock error.
 const minLeaderWait = 4500 * time.Millisecond
 
-// recorder validates each completed request of a region's clients and writes it to the history file.
+// recorder validates each request that a region's clients complete, and writes the request to the history file.
 type recorder struct {
 	mu      sync.Mutex
 	current *stats
@@ -173,8 +173,8 @@ func (r *recorder) writeHistory(o *op, fault faultKind) {
 // span is a time interval.
 type span struct{ from, to time.Time }
 
-// longestGap returns the longest interval between acknowledgments, among the intervals that overlap the span.
-// Acknowledgments from faulted nodes count only if includeFaulted is true.
+// longestGap returns the longest interval between two acknowledgments. It considers only intervals that overlap the
+// span. Acknowledgments from faulted nodes count only if includeFaulted is true.
 func longestGap(acks []ack, during span, includeFaulted bool) time.Duration {
 	last, longest := time.Time{}, time.Duration(0)
 	for _, a := range acks {

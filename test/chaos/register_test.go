@@ -4,7 +4,7 @@ import "testing"
 
 func TestRegister_validatesReads(t *testing.T) {
 	type step struct {
-		do      string // attempt, ack, begin (a read), see
+		do      string // action: "attempt", "ack", "begin" (start a read) or "see" (finish a read)
 		value   int64
 		wantErr bool
 	}
@@ -66,7 +66,7 @@ func TestRegister_handlesVersionsWithEqualValues(t *testing.T) {
 	if m.observe(m.floor(), m.matcher(false)) == nil {
 		t.Error("a missing member after three toggles was not detected")
 	}
-	m.attempt() // not acknowledged, so both values are valid until a read returns the newer one
+	m.attempt() // the write is not acknowledged, so both values are valid until a read returns the newer one
 	floor := m.floor()
 	if err := m.observe(floor, m.matcher(true)); err != nil {
 		t.Error(err)

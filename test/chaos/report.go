@@ -35,7 +35,7 @@ func printReport(out io.Writer, rows []row, elapsed time.Duration) (failed int) 
 			failed++
 		}
 	}
-	_ = w.Flush() // out is the terminal
+	_ = w.Flush() // ignore the error, because the output goes to the terminal
 	fmt.Fprintf(out, "\ntimes are in milliseconds; 503, slowest and errors refer to nodes without a fault; took %s\n",
 		elapsed.Round(time.Second))
 	for i := range rows {

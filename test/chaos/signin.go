@@ -38,7 +38,7 @@ type signInFixture struct {
 
 	groups   []*group
 	users    []*testUser
-	sequence int // increases with each SCIM request; selects the node
+	sequence int // incremented for each SCIM request, and used to select the node
 	verified int // number of responses whose claims were verified
 }
 
@@ -54,7 +54,7 @@ type group struct {
 	members  []*testUser
 }
 
-// testUser is a user who joined the organization in one of the supported ways.
+// testUser is a user of the organization. Each test user was added in one of the supported ways.
 type testUser struct {
 	email, id string
 	role      string

@@ -106,8 +106,8 @@ func killDatabase(ctx context.Context, t *trial) error {
 	return errors.Join(m.kill(), m.start(), pause(), m.database.Kill(), m.database.Start(ctx))
 }
 
-// audit waits until the tables reflect all events, compares them with the in-memory mirror, and returns the number of
-// rows. The in-memory mirror is itself compared with every node. The writers must be paused.
+// audit waits until the tables reflect all events. It then compares the tables with the in-memory mirror, and returns
+// the number of rows. The in-memory mirror is in turn compared with every node. The writers must be paused.
 func (m *postgresMirror) audit(ctx context.Context) (rows int) {
 	found, err := m.read(ctx)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"domicile/test/region"
 )
 
-// release is a line of RELEASES.
+// release is an entry in the RELEASES file.
 type release struct{ version, commit string }
 
 func readReleases() ([]release, error) {
@@ -75,7 +75,7 @@ type step struct {
 	condition stepCondition
 }
 
-// stepCondition selects the old releases for which a step runs.
+// stepCondition restricts a step to upgrades from certain releases.
 type stepCondition int
 
 const (
@@ -229,8 +229,8 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 	}
 }
 
-// endQuietMode sends the request that ends quiet mode, and checks the response status. This request is the first
-// feature of level 6.
+// endQuietMode sends the request that ends quiet mode, and checks the response status. The test uses this request
+// because it was the first feature added in level 6.
 func endQuietMode(ctx context.Context, r *region.Region, node *region.Node, want int) error {
 	status, raw, err := region.Call(ctx, r.Client, http.MethodPost, node.URL+"/api/v1/quiet/end", r.Operator,
 		"application/json", map[string]any{})

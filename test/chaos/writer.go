@@ -127,8 +127,8 @@ func (w *writer) run(ctx context.Context) {
 // step performs one random write. Half of the writes increment a counter, a quarter toggle a membership, and a quarter
 // create or delete a user.
 //
-// Half of the writers only increment counters, so they never revoke access. This matters because a write that revokes
-// access waits for unresponsive nodes. That delay must not count as a gap in the region's availability.
+// A write that revokes access waits for unresponsive nodes, and that delay must not count as a gap in the region's
+// availability. Half of the writers therefore only increment counters, which never revokes access.
 func (w *writer) step(ctx context.Context) {
 	switch roll := w.rng.IntN(100); {
 	case roll < 50 || w.countersOnly:
@@ -234,7 +234,7 @@ type write struct {
 	register     *register
 	method, path string
 	body         []byte
-	retryStatus  int // status that counts as success if an earlier attempt may have been applied; 0 if none
+	retryStatus  int // extra status that counts as success on a retry, because an earlier attempt may have been applied; 0 if none
 }
 
 func (w *writer) sendAndAck(ctx context.Context, wr write) {

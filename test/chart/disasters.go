@@ -13,13 +13,13 @@ import (
 	"domicile/test/region"
 )
 
-// Scripts for procedures whose commands are not in the manual. The manual either describes them only in prose or
-// advises against them.
+// These scripts cover procedures for which the manual lists no commands. The manual either describes the procedures
+// only in prose or advises against them.
 const (
 	stopRegion = "helm " + upgrade + "replicas=0 --wait\nkubectl wait --for=delete --timeout=2m pod/us-{0,1,2}\n"
 
-	// stopAfterRestore saves the Helm revision of the restore in $restore, and then stops the region. The current
-	// revision started the region, so the restore is the previous revision.
+	// stopAfterRestore stores the Helm revision of the restore in $restore, and then stops the region. That is the
+	// previous revision, because the current one started the region.
 	stopAfterRestore  = "restore=$(($(helm get all us --template '{{.Release.Version}}') - 1))\n" + stopRegion
 	rollBackToRestore = "helm rollback us $restore --wait --wait-for-jobs"
 
@@ -33,7 +33,7 @@ const (
 )
 
 // createBackupClaim creates the shared volume claim that values/backups.yaml refers to. The claim gets the same labels
-// as the nodes' claims. This verifies that the manual's commands do not delete it even then.
+// as the nodes' claims, in order to verify that the manual's commands still do not delete it.
 func (s *scenario) createBackupClaim(ctx context.Context) error {
 	var node claim
 	if err := s.kube.get(ctx, core+"/"+claims+"/data-us-0", &node); err != nil {
@@ -82,13 +82,13 @@ func (s *scenario) checkMemoryLimit(ctx context.Context) error {
 	return s.checkOpsResponse(ctx, "us-0", "/metrics", "go_gc_gomemlimit_bytes 4.096e+09")
 }
 
-// checkOpenShiftValues checks that the OpenShift values remove any user and group IDs that a Helm release has set.
+// checkOpenShiftValues checks that the Helm values for OpenShift remove any user and group IDs that a release has set.
 func (s *scenario) checkOpenShiftValues(ctx context.Context) error {
 	return s.runScript(ctx, `helm upgrade us deploy/chart --reuse-values -f test/chart/values/openshift.yaml --dry-run=server |
 		grep -F 'securityContext: {"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile"'`)
 }
 
-// checkVolumeRetained checks that Kubernetes retains the previous volume of us-1 and its data.
+// checkVolumeRetained checks that Kubernetes retains the previous volume of pod us-1, including the data on it.
 func (s *scenario) checkVolumeRetained(ctx context.Context) error {
 	var list struct {
 		Items []struct {

@@ -12,7 +12,8 @@ import (
 
 const publicHost = "us.domicile.example"
 
-// createSecrets creates the Secrets that the manual requires, and an HTTP client that trusts the public certificate.
+// createSecrets creates the Secrets that the manual requires. It also creates an HTTP client that trusts the public
+// certificate.
 func (s *scenario) createSecrets(ctx context.Context) (errs error) {
 	pki := func(dir string, args ...string) {
 		errs = errors.Join(errs,

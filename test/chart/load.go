@@ -69,7 +69,7 @@ func (l *loadGenerator) createUser(ctx context.Context, scim region.API) error {
 	return scim.Do(ctx, http.MethodGet, "/Users/"+created.ID, nil, nil)
 }
 
-// checkUserCount checks that the number of users in the region equals the number of acknowledged creates.
+// checkUserCount checks that the region has exactly one user for each acknowledged create request.
 func (l *loadGenerator) checkUserCount(ctx context.Context, scim region.API) error {
 	var list struct{ TotalResults int64 }
 	if err := scim.Do(ctx, http.MethodGet, "/Users?count=0", nil, &list); err != nil {

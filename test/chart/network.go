@@ -37,8 +37,8 @@ func addNetwork(ctx context.Context, n int) (file, address string, err error) {
 	return fmt.Sprint("/run/netns/pod", n), fmt.Sprintf("198.18.%d.2", n), nil
 }
 
-// forward listens on an IP address and port, and proxies each connection to the address that the target function
-// returns. Like kube-proxy, it never tries a second target.
+// forward listens on an IP address and port, and proxies each connection to a target. The given function selects the
+// target. Like kube-proxy, forward never tries a second target.
 func forward(ctx context.Context, ip string, port int, target func() string) error {
 	if err := execute(ctx, "ip", "addr", "replace", ip+"/32", "dev", "lo"); err != nil {
 		return err

@@ -37,8 +37,8 @@ func (p *process) runProbes(ctx context.Context) {
 	}
 }
 
-// probeResults runs a probe periodically. It yields true for each success, and false for each failure once the failure
-// threshold has been reached.
+// probeResults runs a probe periodically. It yields true for each success. Once the failure threshold has been reached,
+// it yields false for each failure.
 func (p *process) probeResults(ctx context.Context, probe *probe) iter.Seq[bool] {
 	var url string
 	for _, port := range p.Spec.Containers[0].Ports {

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// process runs one pod. The test fails whenever a real kubelet would restart or kill the pod.
+// process runs one pod. The test fails in any situation in which a real kubelet would restart or kill the pod.
 type process struct {
 	pod
 	*machine

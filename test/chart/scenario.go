@@ -24,7 +24,8 @@ const (
 	allPods  = "us-0 us-1 us-2"
 )
 
-// A step runs a Helm command, a section of the manual or a shell script, and describes the expected result.
+// A step describes an action and its expected result. The action is a Helm command, a section of the manual or a shell
+// script.
 type step struct {
 	name, helm, manual, script string
 	before, after              func(*scenario, context.Context) error
@@ -32,7 +33,7 @@ type step struct {
 	underLoad                  bool   // run the step under load; no request may fail
 	replacedPods               string // pods that must be replaced, separated by spaces
 	replacedVolumes            string // volumes that must be replaced, separated by spaces
-	wantErr                    string // if the step must fail, the expected output of Helm or a Job
+	wantErr                    string // expected output of Helm or a Job; set only if the step must fail
 }
 
 var steps = []step{
@@ -221,7 +222,7 @@ func (s *scenario) runStep(ctx context.Context, step step) error {
 		s.checkReplaced(ctx, claims, disks, step.replacedVolumes))
 }
 
-// readLogs returns the contents of the given log files. The entry is empty for a Job that has not run.
+// readLogs returns the contents of the given log files. If a Job has not run, its log is returned as an empty string.
 func readLogs(files []string) (logs []string) {
 	for _, file := range files {
 		log, _ := os.ReadFile(file)
@@ -255,8 +256,9 @@ func (s *scenario) checkSize(ctx context.Context, nodes int) error {
 	return nil
 }
 
-// checkReplaced checks that exactly the expected objects of a kind were replaced. The before parameter maps object
-// names to their earlier UIDs. A deleted volume counts as replaced, but a deleted pod does not.
+// checkReplaced checks which objects of the given kind were replaced, and compares them with the expected list. The
+// caller passes the objects' earlier UIDs, keyed by name. A deleted volume counts as replaced, but a deleted pod does
+// not.
 func (s *scenario) checkReplaced(ctx context.Context, kind string, before map[string]string, want string) error {
 	now, err := s.kube.uids(ctx, kind)
 	var names []string

@@ -50,7 +50,7 @@ func (p *process) mount(ctx context.Context, v volume, target string) error {
 	return fmt.Errorf("volume %s has an unsupported type", v.Name)
 }
 
-// applyFSGroup gives the pod's fsGroup ownership of a volume, following the OnRootMismatch policy.
+// applyFSGroup makes the pod's fsGroup the owner of a volume, following the OnRootMismatch policy.
 func (p *process) applyFSGroup(disk string) error {
 	var root syscall.Stat_t
 	if err := syscall.Stat(disk, &root); err != nil || int(root.Gid) == p.Spec.SecurityContext.FSGroup ||

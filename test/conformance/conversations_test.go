@@ -112,7 +112,8 @@ func tallyAll(r scimtest.Report) scimtest.Tally {
 	return r.TallyBy(func(scimtest.Result) []string { return []string{"all"} })
 }
 
-// checkAllRejected checks that the strict profile rejected every replayed step that is listed in strictRejections.
+// checkAllRejected checks that the steps listed in strictRejections were rejected under the strict profile. Steps that
+// were not replayed are ignored.
 func checkAllRejected(t *testing.T, strict scimtest.Report) {
 	t.Helper()
 	rejected := make(map[[2]string]bool)

@@ -6,7 +6,7 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// A strictRejection is the expected response when a step uses a quirk under the strict profile.
+// A strictRejection is the response that is expected under the strict profile for a step that uses a quirk.
 type strictRejection struct {
 	conversation string
 	step         string

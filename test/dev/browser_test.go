@@ -216,8 +216,8 @@ func newSignedInBrowser(t *testing.T, r dev.RegionManifest, email, name string) 
 	return browser
 }
 
-// sendCallback simulates a response from the identity provider. It navigates to the callback URL with the given values
-// plus the state and iss parameters. The identity provider's page must be open.
+// sendCallback simulates a response from the identity provider. It navigates to the callback URL with the given values,
+// and adds the "state" and "iss" parameters. The identity provider's page must be open.
 func sendCallback(t *testing.T, browser context.Context, values url.Values) {
 	t.Helper()
 	query := authorizationRequest(t, browser)

@@ -35,7 +35,7 @@ func submitForm(t *testing.T, browser context.Context, action string, fields ...
 func TestBrowser_onboardsCustomerInConsole(t *testing.T) { onboardCustomer(t, true) }
 
 // Onboarding also works without JavaScript. The owner is invited and signs in with an emailed code. If a form is
-// submitted after the session has ended, its input is not lost.
+// submitted after the session has ended, the form's input is preserved.
 func TestBrowser_onboardsCustomerWithoutJavaScript(t *testing.T) {
 	owner, console, email := onboardCustomer(t, false)
 	step(t, owner, "open the people page", chromedp.Navigate(console+"/people"),

@@ -46,7 +46,7 @@ func TestManifest_listsRegionsNodesAndOrganizations(t *testing.T) {
 }
 
 // The demo users belong to groups that are mapped to teams, and one group is mapped to a role. `domicile dev` prints an
-// explain command, whose output shows both mappings.
+// example "explain" command. The output of that command must show both mappings.
 func TestDemo_mapsGroupsToTeams(t *testing.T) {
 	_, command, found := strings.Cut(devEnv.out.String(), "bin/domicile explain ")
 	if !found {

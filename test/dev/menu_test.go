@@ -26,7 +26,7 @@ type pageInfo struct {
 	Texts  []string `json:"texts"` // all text except code and the names of users and applications
 	Loaded []string `json:"loaded"`
 	Bytes  int      `json:"bytes"`
-	Menu   []string `json:"menu"` // menu links; for a user without a menu, the links on the page
+	Menu   []string `json:"menu"` // links in the menu; if the user has no menu, the links on the page
 }
 
 // pageInfoScript collects a pageInfo. A page with live updates reloads its own URL repeatedly, but that URL is counted
@@ -92,8 +92,9 @@ func signInByEmail(t *testing.T, browser context.Context, r dev.RegionManifest, 
 	clickAndWait(t, browser, "type the code", "main form button")
 }
 
-// A user with each role opens every page in the menu, in German and in dark mode on a phone. Every page must load, fit
-// the screen and be translated. It must also be small and make no requests to other hosts.
+// For each role, a user opens every page in the menu. The browser emulates a phone in dark mode, with German as its
+// language. Every page must load, fit the screen and be translated. Pages must also be small and make no requests to
+// other hosts.
 func TestBrowser_rendersEveryMenuPage(t *testing.T) {
 	us := devEnv.Regions[0]
 	acme := "/organizations/" + us.Organizations[0].ID

@@ -187,8 +187,8 @@ func (c *consumer) awaitRows(t *testing.T, after string, want map[string]string)
 	}
 }
 
-// The example mirrors eventually match the data that the API lists. This holds even if users change while the mirrors
-// are down, or if events expire before they are read.
+// The example mirrors eventually match the data in the API. This holds even if users change while the mirrors are down,
+// or if events expire before the mirrors read them.
 func TestMirrors_convergeWithAPI(t *testing.T) {
 	us := devEnv.Regions[0]
 	acme := us.Organizations[0]

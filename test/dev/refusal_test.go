@@ -52,9 +52,8 @@ func TestBrowser_explainsIdentityProviderError(t *testing.T) {
 	}
 }
 
-// A user stays at the identity provider until the sign-in transaction's cookie expires, so the callback matches no
-// transaction. A new sign-in then starts automatically. It succeeds because the user now has a session at the identity
-// provider.
+// The sign-in cookie expires while the user is at the identity provider, so the callback matches no transaction. A new
+// sign-in then starts automatically. It succeeds because the user now has a session at the identity provider.
 func TestBrowser_restartsExpiredSignIn(t *testing.T) {
 	us := devEnv.Regions[0]
 	browser := newBrowser(t)

@@ -34,7 +34,7 @@ func (f *fixture) getWithCookies(t *testing.T, node *region.Node, path string, c
 	return resp
 }
 
-// cookiesOf returns the browser's cookies for the region, filtered by name prefix.
+// cookiesOf returns the browser's cookies for the region. Only cookies with the given name prefix are included.
 func (f *fixture) cookiesOf(t *testing.T, browser *oidctest.Browser, prefix string) []*http.Cookie {
 	t.Helper()
 	origin, err := url.Parse(f.Nodes[0].URL)
@@ -119,7 +119,7 @@ func TestAttack36_deactivationEndsSessionUnderLoad(t *testing.T) {
 	var (
 		clients            sync.WaitGroup
 		stop               atomic.Bool
-		acknowledged, last atomic.Int64 // Unix nanoseconds; last is the start of the latest successful request
+		acknowledged, last atomic.Int64 // in Unix nanoseconds; "last" is when the latest successful request started
 		served, rejected   atomic.Int64
 	)
 	for i := range 100 {
@@ -161,8 +161,8 @@ func TestAttack36_deactivationEndsSessionUnderLoad(t *testing.T) {
 }
 
 // A user is deactivated while a node is paused. When the node resumes, it cannot reach the rest of the region, so it
-// does not know that the session has ended. The node may accept that session until the cutoff, but no longer. It must
-// never respond with 401 to another user who is still signed in.
+// does not know that the session has ended. The node may accept that session only until the cutoff. It must never
+// respond with 401 to a different user who is still signed in.
 func TestAttack37_pausedNodeStopsAcceptingEndedSession(t *testing.T) {
 	r := startRegion(t, nil)
 	ada, bob := newIdPUser("ada", "Ada Byron"), newIdPUser("bob", "Bob")

@@ -170,8 +170,8 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 	wantRestoreError("is running and holds data of this region")
 	destroy(r.Nodes[1])
 	destroy(r.Nodes[2])
-	// The other two nodes start first, with no data. They must wait, even though each is configured to bootstrap a
-	// three-node region.
+	// The other two nodes start first, with no data. They must wait for the restored node, even though both are
+	// configured to bootstrap a three-node region.
 	for _, node := range r.Nodes[1:] {
 		if err := node.Start(); err != nil {
 			t.Fatal(err)

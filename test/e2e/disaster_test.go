@@ -141,7 +141,7 @@ func TestDisaster_emptyRegionLeavesBackupsIntact(t *testing.T) {
 	t.Parallel()
 	r := startBucketRegion(t, func(int, *config.Config) {})
 	r.awaitMetric(backupVerifiedMetric)
-	const old = "us-20200101T000000Z.backup" // old enough for any retention policy to delete it
+	const old = "us-20200101T000000Z.backup" // so old that any retention policy would delete it
 	r.bucket.Denied.Store(true)
 	r.bucket.Rename(r.backups()[0], "us/"+old)
 	before := r.bucket.Objects()

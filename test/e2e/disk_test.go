@@ -77,7 +77,7 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 	awaitDigest(t, r)
 }
 
-// The gauges for the Raft log's free list report bbolt's statistics.
+// The metrics for the Raft log's free list match bbolt's statistics.
 func TestMetrics_reportRaftLogFreeList(t *testing.T) {
 	r := startRegion(t, func(o *region.Options) { o.Size = 1 })
 	for _, name := range []string{

@@ -53,7 +53,7 @@ func rewriteLog(t *testing.T, r *region.Region, node *region.Node, old, replacem
 	t.Fatalf("the log of %s does not contain %q", node.Name, old)
 }
 
-// All three nodes have diverged. Following the manual, the operator keeps one node and replaces the others.
+// The data on all three nodes has diverged. The operator follows the manual, keeping one node and replacing the others.
 func TestDivergence_operatorKeepsOneNodeAsDocumented(t *testing.T) {
 	t.Parallel()
 	ctx, r := t.Context(), startRegion(t, nil)

@@ -111,7 +111,7 @@ func createUsersUntilDone(ctx context.Context, t *testing.T, f *fixture, i int) 
 	}
 }
 
-// If a node has another cluster's data directory or certificate, it does not join and logs the reason.
+// A node with another cluster's data directory or certificate refuses to join, and logs the reason.
 func TestForeignNodes_areRejected(t *testing.T) {
 	us := startRegion(t, nil)
 	eu := startRegion(t, func(o *region.Options) { o.ID = "eu" })
@@ -136,7 +136,7 @@ func TestForeignNodes_areRejected(t *testing.T) {
 		stray, err := region.Prepare(t.Context(), region.Options{Binary: binary, Dir: t.TempDir(), ID: "us", Size: 1,
 			Configure: func(_ int, c *config.Config) {
 				c.Peer.BootstrapExpect = 0
-				// a different region, and a different cluster of the same region
+				// Try both a different region and a different cluster in the same region.
 				c.Peer.Seeds = []string{eu.Nodes[0].Peer, us.Nodes[0].Peer}
 			}})
 		if err != nil {

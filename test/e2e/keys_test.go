@@ -247,8 +247,8 @@ func TestRotateKeyring_needsNoRestart(t *testing.T) {
 	check("after a crash")
 }
 
-// Residency reports and audit exports can be verified while the region is down. The report includes outgoing calls from
-// before a restart.
+// Residency reports and audit exports can be verified while the region is down. A residency report includes outgoing
+// calls that were made before a restart.
 func TestAuditFiles_canBeVerifiedOffline(t *testing.T) {
 	t.Parallel()
 	ada := newIdPUser("ada", "Ada")

@@ -154,8 +154,8 @@ func (f *fixture) getSession(t *testing.T, browser *oidctest.Browser, node *regi
 
 func hostOf(node *region.Node) string { return strings.TrimPrefix(node.URL, "http://") }
 
-// rerouteTransport stands in for a load balancer. It reroutes requests from one host to another if their path starts
-// with pathPrefix.
+// rerouteTransport simulates a load balancer. If a request's path starts with pathPrefix, the request is rerouted from
+// one host to another.
 type rerouteTransport struct{ from, to, pathPrefix string }
 
 func (r rerouteTransport) RoundTrip(request *http.Request) (*http.Response, error) {

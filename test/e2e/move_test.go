@@ -11,8 +11,8 @@ import (
 	"domicile/test/region"
 )
 
-// After a move between two clusters of a region, the SCIM token and the client secret still work. The organization's
-// webhook receives the move event from the old cluster and later events from the new one.
+// An organization moves between two clusters of a region. Its SCIM token and client secret still work afterward. Its
+// webhook receives the move event from the old cluster, and later events from the new one.
 func TestMove_keepsCredentialsAndWebhook(t *testing.T) {
 	single := func(o *region.Options) { o.Size = 1 }
 	one, two := startRegion(t, single), startRegion(t, single)

@@ -120,8 +120,8 @@ type probe struct {
 	token, body        string
 }
 
-// probes returns requests for each kind of service that authenticates users or machines. Some of them use a session or
-// token that was created after the partition began, which the isolated node does not know about.
+// probes returns requests for each kind of service that authenticates users or machines. Some requests use a session or
+// token that was created after the partition began. The isolated node does not know these credentials.
 func (p *partition) probes(leaverID string, fresh []*http.Cookie, newToken string) []probe {
 	scim := strings.TrimPrefix(p.org.SCIM(p.isolated), p.isolated.URL)
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","path":"active","value":true}]}`

@@ -19,7 +19,7 @@ import (
 )
 
 // A backup is taken while an email is pending. A region is then restored from that backup, as in a disaster recovery
-// drill. It must send nothing until an operator ends quiet mode.
+// drill. The region must not send anything until an operator ends quiet mode.
 func TestRestore_startsInQuietMode(t *testing.T) {
 	addresses, err := port.Free(1)
 	if err != nil {
@@ -69,7 +69,7 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 		"--backup", file); err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // also after a restart
+	for range 2 { // the second iteration runs after a restart
 		if err := r.Launch(t.Context(), node); err != nil {
 			t.Fatal(err)
 		}
@@ -96,8 +96,8 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 	}
 }
 
-// A node is removed under load. The test keeps sending it requests for as long as a load balancer would need to notice
-// that the node is not ready.
+// A node is removed under load. The test keeps sending requests to that node for a while, as a load balancer would
+// until it notices that the node is not ready.
 func TestMembers_removalUnderLoadCausesNoErrors(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)

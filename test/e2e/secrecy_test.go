@@ -16,7 +16,7 @@ import (
 )
 
 // Nodes must not leak names, email addresses, codes, tokens, passwords, keys or secrets. After a full run, the test
-// searches for them in every file that a node wrote, in its metrics and status, and in a backup.
+// searches for these values in every file that a node wrote, in each node's metrics and status, and in a backup.
 func TestAttack57_nodesLeakNoSecretsOrPersonalData(t *testing.T) {
 	inbox := newMailbox(t)
 	r := startRegion(t, func(o *region.Options) {

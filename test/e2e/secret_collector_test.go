@@ -168,7 +168,7 @@ func (c *secretCollector) rotateClientSecret(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.idp.SetClient(oidctest.Client{ID: "acme", Secret: rotated})
-	awaitDigest(t, c.Region) // wait until all nodes have the secret; a sign-in that started earlier would have to restart
+	awaitDigest(t, c.Region) // wait until all nodes have the secret; otherwise a sign-in might have to restart
 }
 
 // signInToApplication registers an application and uses the browser to sign in to it. It then rotates the application's
@@ -315,8 +315,8 @@ func (c *secretCollector) fetchPasskeyOptions(t *testing.T, browser *oidctest.Br
 	return []byte(html.UnescapeString(found[1]))
 }
 
-// runAuthenticator passes the options to an authenticator and returns its response. It records the credential ID and
-// the fields of the response, which contain the key and the challenge.
+// runAuthenticator passes the options to an authenticator and returns its response. It records the credential ID as a
+// secret. It also records the response's fields, because they contain the key and the challenge.
 func (c *secretCollector) runAuthenticator(t *testing.T, options []byte, do func([]byte) ([]byte, error)) string {
 	t.Helper()
 	resp, err := do(options)

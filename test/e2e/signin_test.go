@@ -90,8 +90,8 @@ func (f *fixture) listSignIns(t *testing.T, node *region.Node, query string) []m
 	return resp.Rows
 }
 
-// A wrong recovery code for a break-glass account is logged with the email address that was entered. Attempts with
-// other addresses are not logged.
+// If a break-glass account is used with a wrong recovery code, the attempt is logged with the email address that was
+// entered. Attempts with other addresses are not logged.
 func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)

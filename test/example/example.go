@@ -26,7 +26,7 @@ const Dir = "../../deploy/examples"
 type Application struct {
 	Name     string   // name of its directory
 	Callback string   // path of its redirect URI
-	Command  []string // command that starts it, run in its directory
+	Command  []string // start command; runs in the application's directory
 }
 
 // BuildGo builds the Go example application.

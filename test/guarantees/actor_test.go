@@ -53,13 +53,14 @@ func (sc *stepContext) findOrCreateCredential(name string, create func(*stepCont
 	return nil
 }
 
-// newSubstep returns a stepContext for a preparatory request, with its own actor and intent.
+// newSubstep returns a stepContext for a request that prepares the current step. The new context has its own actor and
+// intent.
 func (sc *stepContext) newSubstep() *stepContext {
 	return &stepContext{world: sc.world, organization: sc.organization, rng: sc.rng}
 }
 
-// chooseActor returns a random actor, usually one that is allowed to run the operation. To get such an actor, it may
-// sign in a user or create a credential.
+// chooseActor returns a random actor, usually one that is allowed to run the operation. If necessary, chooseActor signs
+// in a user or creates a credential.
 func (sc *stepContext) chooseActor(row api.Spec) *actor {
 	if sc.deleted || sc.chance(30) || row.MinAuthority == api.Operator && sc.chance(85) {
 		return operator

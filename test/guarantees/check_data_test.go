@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// exports lists the operations that return logs and events. An organization's export consists of their results and the
-// observed lists.
+// exports lists the operations that return logs and events. An organization's export consists of the results of these
+// operations plus the lists in its observation.
 var exports = []api.Spec{
 	do.ListAudit.Spec, do.SaveAudit.Spec, do.ExportAudit.Spec, do.ListSyncLog.Spec, do.SaveSyncLog.Spec,
 	do.ListSignIns.Spec, do.SaveSignIns.Spec,
@@ -47,8 +47,8 @@ func (t *transition) checkErasure() {
 		}
 	}
 	for _, user := range t.before.allUsers() {
-		// A user who was lost when the organization was deleted does not count as erased. Another backup may still
-		// restore that user.
+		// A user who disappeared because the organization was deleted does not count as erased. Another backup may
+		// still restore that user.
 		if !exists[user.id()] && !t.deletedWithoutCopy {
 			t.erased[user.id()] = true
 		}
@@ -82,7 +82,7 @@ func (t *transition) checkExports(marker string) {
 // listedAttributes are the attributes that the mirrors and applications are configured to receive.
 var listedAttributes = []string{"title", "custom"}
 
-// discloses reports whether an attribute should be sent to a recipient that is configured with listedAttributes.
+// discloses reports whether an attribute should be sent to recipients that are configured to receive listedAttributes.
 func (o *organization) discloses(name string) bool {
 	withheld := o.now.record().strs("withheld_attributes")
 	if strings.HasPrefix(name, "urn:") {
@@ -91,8 +91,8 @@ func (o *organization) discloses(name string) bool {
 	return name == "title" && !slices.Contains(withheld, name)
 }
 
-// checkWithheld checks that no withheld attribute was sent to a recipient. This works because each attribute value
-// starts with the attribute's name.
+// checkWithheld checks that no withheld attribute was sent to a recipient. Attributes can be recognized in the received
+// data, because each value starts with the attribute's name.
 func (w *world) checkWithheld(o *organization, recipient string, received []byte) {
 	for name, prefix := range map[string]string{"title": "title.", schemaURN + ":a0": "a0."} {
 		if !bytes.Contains(received, []byte(prefix+o.markerPrefix())) {

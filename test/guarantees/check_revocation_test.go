@@ -9,8 +9,7 @@ import (
 
 var credentialKinds = []string{"token", "client", "key", "setup link", "session"}
 
-// checkRevocations checks that a revocation, rotation or restriction is undone only if the caller explicitly chose to
-// undo it.
+// checkRevocations checks that a revocation, rotation or restriction is undone only at the caller's explicit request.
 func (t *transition) checkRevocations() {
 	for _, choice := range t.chosen {
 		delete(t.revoked, choice)
@@ -72,8 +71,8 @@ func (t *transition) checkSettings() {
 	}
 }
 
-// checkRevokedSecrets sends requests with the revoked credentials, because a credential that is missing from a list
-// might still work.
+// checkRevokedSecrets checks that revoked credentials are rejected. It sends real requests, because a credential might
+// still work even if it is no longer listed.
 func (t *transition) checkRevokedSecrets() {
 	for _, c := range t.credentials {
 		path := operationPath(do.GetOrganization.Spec, t.id)

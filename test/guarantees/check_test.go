@@ -22,7 +22,8 @@ const (
 // model records the history of an organization.
 type model struct {
 	names map[string]string // resource names by ID, for traces
-	// removedEmails holds the email addresses of users that the identity provider deactivated or deleted, by user ID.
+	// removedEmails holds, by user ID, the email address of each user whom the identity provider deactivated or
+	// deleted.
 	removedEmails  map[string]string
 	inactiveOwners map[string]bool            // IDs of owners who are deactivated or deleted
 	revoked        map[string]bool            // IDs of revoked credentials and disabled connections
@@ -147,8 +148,8 @@ func (t *transition) checkRemovedUsers() {
 			t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s", encode(successors))
 		}
 		if t.deletedWithoutCopy && t.after.find("user", id) == nil && t.after.find("deleted user", id) == nil {
-			// No copy was saved before the deletion, so the region has no record of a user who was created and removed
-			// after the backup.
+			// The user was created and removed after the backup. No copy was saved before the organization was deleted,
+			// so the region has no record of this user.
 			delete(t.removedEmails, id)
 		}
 	}
@@ -158,11 +159,11 @@ func hasEmail(email string) func(object) bool {
 	return func(user object) bool { return email != "" && primaryEmail(user) == email }
 }
 
-// ownerFields lists the user fields that only some callers may change if the user is an owner.
+// ownerFields lists the fields of an owner that only certain callers may change.
 var ownerFields = []string{"role", "active", "source", "user_name", "display_name", "emails"}
 
-// rolePreservingOperations lists the operations that leave a deactivated or deleted owner's role intact. The model
-// needs this list because the API does not show the role of such an owner.
+// rolePreservingOperations lists the operations that do not change the role of an owner who is deactivated or deleted.
+// The model needs this list because the API does not show the role of such an owner.
 var rolePreservingOperations = []string{
 	"sign-in", "SCIM PATCH Users", "SCIM DELETE Users", do.DeleteUser.ID, do.UpdateUser.ID, do.CreateOrganizationKey.ID,
 }

@@ -104,7 +104,7 @@ func run(t *testing.T, level uint64, steps []step) (r result) {
 	return r
 }
 
-// shorten removes as many steps from a failing sequence as it can while still reproducing the same violation.
+// shorten minimizes a failing sequence. It removes steps as long as the sequence still reproduces the same violation.
 func shorten(t *testing.T, steps []step, failed result) result {
 	steps = steps[:failed.steps]
 	for size := len(steps) / 2; size > 0; size /= 2 {
@@ -191,8 +191,8 @@ func TestGuarantees(t *testing.T) {
 	}
 }
 
-// During an upgrade, this release serves requests at the previous level. Guarantees that need the newest level do not
-// hold there, so this test checks only availability.
+// During an upgrade, this release serves requests at the previous level. Some guarantees require the newest level, so
+// this test checks only availability.
 func TestPreviousLevel_causesNoInternalErrors(t *testing.T) {
 	end := time.Now().Add(*duration / 10)
 	for seed := *firstSeed; seed < *firstSeed+previousLevelSeeds || time.Now().Before(end); seed++ {
@@ -219,8 +219,8 @@ func (totals *tally) uncoveredOperations() (operations []string) {
 	return operations
 }
 
-// otherOperations lists operations that are not in the API's table but must also succeed at least once. Otherwise their
-// checks would pass without testing anything.
+// otherOperations lists operations that are not in the API's table but must also succeed at least once. If they never
+// succeeded, the checks for them would pass without testing anything.
 var otherOperations = []string{
 	"sign-in", "move", "test copy", "erasure in a copy", "SCIM POST Users", "SCIM PUT Users", "SCIM PATCH Users",
 	"SCIM DELETE Users",

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 )
 
-// object is a JSON object. The test reads responses without the product's types, so that it also sees fields that are
-// added later.
+// object is a JSON object. The test does not decode responses into the product's types, so that it also sees any fields
+// that are added later.
 type object map[string]any
 
 func (o object) str(name string) string {

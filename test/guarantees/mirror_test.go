@@ -56,8 +56,8 @@ func (w *world) compareMirrors() {
 	}
 }
 
-// read applies one page of events, or a snapshot if the cursor has expired. It reports whether there may be more
-// events.
+// read reads and applies one page of events. If the cursor has expired, it applies a snapshot instead. It reports
+// whether there may be more events.
 func (m *mirror) read(w *world, r *region) bool {
 	page := w.send(r, &m.key, http.MethodGet, do.Region.ListEvents.Path+"?after="+url.QueryEscape(m.cursor), nil)
 	events := page.json().objects("events")

@@ -76,7 +76,7 @@ func (w *world) observe(o *organization) *observation {
 	}
 	seen.record()["withheld_attributes"] = sortedArray(seen.record().strs("withheld_attributes"))
 	for _, connection := range seen.resources["connection"] {
-		delete(connection, "name") // The name is generated, and its number depends on the other connections.
+		delete(connection, "name") // The name is generated, and contains a number that depends on the other connections.
 	}
 	for _, user := range seen.resources["user"] {
 		teams, attributes := map[string]any{}, map[string]any{}
@@ -147,8 +147,8 @@ func (o *observation) find(kind, id string) object {
 
 var expiryField = regexp.MustCompile(`"expires_at":"([^"]+)"`)
 
-// expiredBy returns a predicate that reports whether a resource has expired by the given time. It also matches if only
-// part of the resource has expired, such as an invitation or a role.
+// expiredBy returns a predicate that reports whether a resource has expired by the given time. The predicate is also
+// true if only part of the resource has expired, such as an invitation or a role.
 func (o *observation) expiredBy(now time.Time) func(object) bool {
 	return func(resource object) bool {
 		return slices.ContainsFunc(expiryField.FindAllStringSubmatch(encode(resource)+string(o.access[resource.id()]),

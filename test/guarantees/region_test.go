@@ -25,7 +25,7 @@ import (
 	"domicile/oidc"
 )
 
-// region is one node with its ledger and its backup location.
+// region is a single-node region with its ledger and backup location.
 type region struct {
 	directory.Region
 	ledger   *fsmtest.Ledger

@@ -69,7 +69,7 @@ type action struct {
 	target    *organization
 	actor     *actor
 	response  response
-	// chosen holds what the caller explicitly opted in to: the IDs and email addresses that were given access, and the
+	// chosen holds the caller's explicit choices. These are the IDs and email addresses that were given access, and the
 	// settings that were relaxed.
 	chosen []string
 	// removed is the ID of a user whom the identity provider deactivated or deleted.
@@ -109,7 +109,7 @@ func pick[T any](sc *stepContext, from ...T) T {
 func (sc *stepContext) pickPerson() *person { return pick(sc, sc.people...) }
 
 // pickResource returns a random resource of the given kind that meets all conditions, or nil if there is none.
-// Occasionally it picks from another organization.
+// Occasionally, the resource belongs to another organization.
 func (sc *stepContext) pickResource(kind string, conditions ...func(object) bool) object {
 	from := sc.organization
 	if sc.chance(3) {
@@ -166,7 +166,7 @@ func (sc *stepContext) doWithQuery(row api.Spec, query string, body any, ids ...
 
 // perform calls the send function, records the action in the trace, and checks the guarantees.
 func (sc *stepContext) perform(operation, description string, body any, send func() response) response {
-	sc.advance(11 * time.Second) // Pass the deadline of earlier commands, so that the ledger drops their results.
+	sc.advance(11 * time.Second) // Advance past the deadline of earlier commands, so that the ledger drops their results.
 	a := sc.next
 	sc.next = action{}
 	sc.operation = operation
@@ -192,7 +192,7 @@ func (sc *stepContext) perform(operation, description string, body any, send fun
 
 var uuid = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 
-// withNames replaces the IDs in text with names, which are the same in every run of a seed.
+// withNames replaces the IDs in the text with names. Unlike IDs, names are the same in every run with the same seed.
 func (w *world) withNames(text string) string {
 	return uuid.ReplaceAllStringFunc(text, func(id string) string {
 		for _, o := range w.organizations {

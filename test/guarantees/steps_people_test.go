@@ -23,7 +23,7 @@ func (sc *stepContext) pickFromList(path, field string) object {
 	return pick(sc, sc.send(sc.region, operator, http.MethodGet, path, nil).json().objects(field)...)
 }
 
-// actAsUser makes a signed-in user the actor, and reports whether such a user was found.
+// actAsUser selects a signed-in user as the actor, and reports whether it found such a user.
 func (sc *stepContext) actAsUser() bool {
 	return sc.as(sc.signedInActor(pick(sc, "member", "administrator", "owner"))).actor != nil
 }
@@ -36,7 +36,7 @@ var peopleSteps = []stepKind{
 			"email": email, "role": pick(sc, roles...), "confirm": sc.chance(30), "expires_at": sc.randomExpiry(),
 		}
 		if invited := sc.withChosen(email).do(do.InviteUser.Spec, invitation); invited.ok() && sc.chance(30) {
-			sc.advance(time.Minute) // An invitation can be sent once a minute.
+			sc.advance(time.Minute) // An invitation can be sent at most once a minute.
 			sc.newSubstep().do(do.SendInvitation.Spec, object{}, invited.json().id())
 		}
 	}},

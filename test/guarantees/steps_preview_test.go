@@ -79,8 +79,8 @@ func (sc *stepContext) renameUsers() {
 	}
 }
 
-// disableConnection disables a connection. It signs in the provisioned users before and after the change. The users who
-// end up locked out must match the preview.
+// disableConnection disables a connection, and tries to sign in the provisioned users before and after the change. The
+// preview must have predicted which users are locked out.
 func (sc *stepContext) disableConnection() {
 	id := sc.pickResource("connection", has("enabled", true)).id()
 	canSignIn := func(user object) bool { return sc.newSubstep().signIn(primaryEmail(user)) == user.id() }

@@ -44,7 +44,8 @@ func replaceOp(path string, value any) object {
 	return object{"op": "replace", "path": path, "value": value}
 }
 
-// scim sends a request as the identity provider. Sometimes it first does a dry run, which must predict the status.
+// scim sends a request as the identity provider. Sometimes it does a dry run first. The dry run must return the same
+// status as the real request.
 func (sc *stepContext) scim(method, resource, id string, body any) {
 	intent, path := sc.next, "/"+resource
 	if method != http.MethodPost {

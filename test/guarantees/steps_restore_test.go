@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/command"
 )
 
-// restoreRequest returns a request to restore from a random backup. The request may opt in to a restore step that is
-// held back by default. The second result lists the IDs of those steps.
+// restoreRequest returns a request to restore from a random backup. The request may opt in to restore steps that are
+// held back by default. The second result lists the IDs of the selected steps.
 func (sc *stepContext) restoreRequest() (request object, also []string) {
 	request = object{"backup": pick(sc, sc.backups...), "exactly": !sc.deleted && sc.chance(20)}
 	if sc.chance(35) {
@@ -130,8 +130,8 @@ func (sc *stepContext) restoreAndUndo() {
 	}
 }
 
-// temporaryAccess returns the IDs of users and teams with temporary access, which stands in for a group membership.
-// There are two cases:
+// temporaryAccess returns the IDs of users and teams with temporary access. Temporary access takes the place of a group
+// membership in two cases:
 //   - The access was restored from a loss.
 //   - A converted user was a member of a team that has been deleted since the observation.
 func (sc *stepContext) temporaryAccess(before *observation) map[string]bool {
@@ -161,7 +161,7 @@ func mayRemainAfterUndo(c change, before, after *observation, temporary map[stri
 	if shared && slices.Contains([]string{"user_name", "emails", "display_name"}, c.field) {
 		return true // An address cannot be restored if another user has it.
 	}
-	if c.field == "invitation" && c.before != "" && c.after != "" { // A change of address sends the invitation again.
+	if c.field == "invitation" && c.before != "" && c.after != "" { // Changing the address resends the invitation.
 		return before.find(c.kind,
 			c.id).object("invitation")["expires_at"] == after.find(c.kind, c.id).object("invitation")["expires_at"]
 	}
@@ -198,7 +198,7 @@ func (sc *stepContext) deleteOrganization() {
 	sc.deletedWithoutCopy = deleted.ok() && (full || sc.level < command.TenthLevel)
 }
 
-// restoreDeleted restores a deleted organization. If a copy was saved before the deletion, no user may be lost.
+// restoreDeleted restores a deleted organization. If a copy was saved before the deletion, all users must be restored.
 func (sc *stepContext) restoreDeleted() {
 	before, lossy := sc.now, sc.deletedWithoutCopy
 	s := sc.newSubstep()

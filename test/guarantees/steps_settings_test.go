@@ -7,7 +7,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// newConnection returns the request for a connection with a new client.
+// newConnection returns the request body for creating a connection with a new client.
 func (w *world) newConnection(domain string, justInTime bool) object {
 	w.unique++
 	return object{
@@ -43,7 +43,7 @@ func (sc *stepContext) updateOrganization(field string, change object) {
 	sc.withChosen(field).do(do.UpdateOrganization.Spec, change)
 }
 
-// requestConnection requests a change to a connection and takes the request through review.
+// requestConnection requests a change to a connection, and then completes the review of that request.
 func (sc *stepContext) requestConnection() {
 	connection := pick(sc, sc.now.resources["connection"]...)
 	created := sc.newSubstep().do(do.CreateConnectionRequest.Spec, object{"connection": connection.id(), "max_age": 3600})
@@ -72,7 +72,7 @@ func (sc *stepContext) requestConnection() {
 }
 
 // restartDirectorySync turns SCIM off, which makes provisioned users and groups editable. It then requests directory
-// sync again and takes the request through review.
+// sync again, and completes the review of that request.
 func (sc *stepContext) restartDirectorySync() {
 	sc.as(operator).updateOrganization("scim", object{"scim": "off"})
 	sc.newSubstep().do(do.DeleteGroup.Spec, nil, sc.pickResource("group").id())
@@ -90,7 +90,8 @@ func (sc *stepContext) restartDirectorySync() {
 	}
 }
 
-// changeRegion runs the operations on the region's own resources. None of them may change an organization.
+// changeRegion runs the operations that manage region-wide resources. These operations must not change any
+// organization.
 func (sc *stepContext) changeRegion() {
 	sc.operation = "changing the region"
 	sc.trace = append(sc.trace, "the operator changes the applications, roles and settings of "+sc.region.ID)
@@ -110,7 +111,7 @@ func (sc *stepContext) changeRegion() {
 	sc.check(&action{operation: sc.operation, actor: operator})
 }
 
-// settingSteps change the settings of an organization and how its users sign in.
+// settingSteps change an organization's settings and sign-in methods.
 var settingSteps = []stepKind{
 	{4, func(sc *stepContext) {
 		withheld := pick(sc, []string{}, []string{"title"}, []string{"custom"}, []string{"title", schemaURN + ":a0"})

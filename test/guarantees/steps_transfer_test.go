@@ -79,8 +79,8 @@ func (sc *stepContext) testCopy() {
 	}
 }
 
-// importRow returns either a new row for a person, or a row that was imported earlier. In the latter case, the user may
-// since have been erased.
+// importRow returns a new import row for a person, or repeats a row that was imported earlier. The user in a repeated
+// row may have been erased in the meantime.
 func (sc *stepContext) importRow() object {
 	if len(sc.imported) > 0 && sc.chance(50) {
 		return pick(sc, sc.imported...)
@@ -109,7 +109,7 @@ func (sc *stepContext) importPerson() {
 	if want["outcome"] != got["outcome"] || encode(want["notes"]) != encode(got["notes"]) {
 		sc.fail(previews, "the import differs from its dry run", "%s, then %s", encode(want), encode(got))
 	}
-	// Skip invited users. Their invitation may expire, after which importing them again is allowed.
+	// Skip invited users, because they can be imported again once their invitation expires.
 	if got["outcome"] != "refused" && sc.now.find("user", got.id())["invitation"] == nil {
 		sc.imported = append(sc.imported, row)
 	}

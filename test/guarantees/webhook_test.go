@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// A delivery is a request that the webhook receiver got.
+// A delivery is a request that arrived at the webhook receiver.
 type delivery struct {
 	header http.Header
 	body   []byte

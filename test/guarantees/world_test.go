@@ -29,7 +29,7 @@ type world struct {
 	provider      *oidctest.Provider
 	receiver      *httptest.Server // webhook receiver
 	loopback      http.Transport
-	clientDomains map[string]string // maps each client ID to the domain whose users can sign in with it
+	clientDomains map[string]string // email domain of the users who can sign in with each client, by client ID
 	regions       []*region
 	organizations []*organization
 
@@ -54,7 +54,7 @@ type organization struct {
 	now                *observation
 	deleted            bool
 	deletedWithoutCopy bool            // the organization was deleted, and no copy could be saved
-	converted          map[string]bool // users converted from or to SCIM, who may have kept their teams
+	converted          map[string]bool // users who were converted to or from SCIM and may have kept their teams
 
 	credentials []*credential
 	browsers    map[string]*oidctest.Browser // by user ID
@@ -106,8 +106,8 @@ func newWorld(t *testing.T, level uint64) *world {
 
 var dnsServers sync.Map // by test
 
-// sharedDNS returns a DNS server that is shared by all runs of a test. It is shared because a DNS server does not stop
-// until the test ends.
+// sharedDNS returns the DNS server that all runs of a test share. A separate server for each run would stay up until
+// the test ends.
 func sharedDNS(t *testing.T) *dnstest.Server {
 	start, _ := dnsServers.LoadOrStore(t, sync.OnceValue(func() *dnstest.Server { return dnstest.New(t) }))
 	return start.(func() *dnstest.Server)()

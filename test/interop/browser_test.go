@@ -28,7 +28,7 @@ func newBrowserUser(login string) *browserUser {
 	}}
 }
 
-// A page is the last response that the browse method received.
+// A page is the final response to a call to browse.
 type page struct {
 	url    *url.URL
 	status int
@@ -125,7 +125,7 @@ func (u *browserUser) fillForm(body string) (action string, fields url.Values, o
 	for _, input := range inputTag.FindAllStringSubmatch(found[2], -1) {
 		a := parseAttributes(input[1])
 		button := strings.HasPrefix(input[0], "<button")
-		other := button && pressed // Enter presses the first button only
+		other := button && pressed // the Enter key activates only the first button
 		if pressed = pressed || button; other || a["name"] == "" {
 			continue
 		}

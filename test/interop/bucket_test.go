@@ -35,7 +35,7 @@ type bucket struct {
 
 const accessKey, secretKey = "region-us", "a key of this run alone"
 
-// startBucket starts a server with one bucket, which has Object Lock and a default retention.
+// startBucket starts an S3 server with one bucket. The bucket has Object Lock enabled and a default retention period.
 func startBucket(dir string) (*bucket, error) {
 	addresses, err := port.Free(1)
 	if err != nil {

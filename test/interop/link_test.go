@@ -11,7 +11,7 @@ import (
 	"domicile/test/example"
 )
 
-// link.sql assigns exactly one row to each user, even under concurrent requests. Its failure cases behave as the manual
+// link.sql links each user to exactly one row, even under concurrent requests. It handles failures as the manual
 // describes.
 func TestRecipes_linkEachUserToOneRow(t *testing.T) {
 	database := example.StartDatabase(t)

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// A program is a running Node.js script of this suite.
+// A program is one of this suite's Node.js scripts, running as a process.
 type program struct {
 	in    io.WriteCloser
 	lines *bufio.Scanner

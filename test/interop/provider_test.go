@@ -128,8 +128,8 @@ func TestCertifiedProvider_supportsRPInitiatedLogout(t *testing.T) {
 	eventually(t, "ada is signed out", func(n *region.Node) bool { return sessionLogin(t, ada, n) == "" })
 }
 
-// An application's prompt=login is forwarded to the identity provider, which authenticates the user again. The
-// application's logout request is also forwarded, and the user then returns to the application.
+// If an application sends prompt=login, the parameter is forwarded to the identity provider, which authenticates the
+// user again. The application's logout request is also forwarded, and the user then returns to the application.
 func TestCertifiedProvider_receivesApplicationPromptAndLogout(t *testing.T) {
 	client := map[string]any{
 		"client_id": "domicile", "client_secret": secret, "redirect_uris": []string{"http://127.0.0.1/none"},

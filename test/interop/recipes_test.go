@@ -74,7 +74,7 @@ func TestRecipes(t *testing.T) {
 		return u
 	}
 
-	// The rows are not linked yet, so this is when an impostor could claim them.
+	// The rows are not linked yet, so an impostor could try to claim them now.
 	createImpostors(t, d)
 	each("a user of the other region cannot claim a row", func(t *testing.T, r recipe) {
 		d.newUser("ada").openAndClick(t, r.eu, "Sign in").wantText(t, "User 100: ada@acme.example", "Organization: Impostors")
@@ -125,7 +125,7 @@ func TestRecipes(t *testing.T) {
 		check(t, r.database.Kill())
 		check(t, r.database.Start(t.Context()))
 		for until := time.Now().Add(5 * time.Second); ada.browse(t, r.us).status != http.StatusOK && time.Now().Before(until); {
-			time.Sleep(100 * time.Millisecond) // a pool may hand out a broken connection once
+			time.Sleep(100 * time.Millisecond) // a connection pool may return a broken connection once
 		}
 		ada.browse(t, r.us).wantText(t, "User 1:")
 	})
@@ -134,7 +134,7 @@ func TestRecipes(t *testing.T) {
 	check(t, d.operator(0).Do(t.Context(), http.MethodPut, acme+"/users/"+d.userID(t, "alan")+"/roles/auditor",
 		map[string]any{}, nil))
 	replaceAttribute(t, d, "alan", "emails", []map[string]any{{"value": "turing@acme.example", "primary": true}})
-	setReferenceID(t, d.operator(0), acme, d.userID(t, "alan"), "100") // a row of another customer
+	setReferenceID(t, d.operator(0), acme, d.userID(t, "alan"), "100") // this row belongs to another customer
 	each("the next page has a new role, and the same row", func(t *testing.T, r recipe) {
 		alan.browse(t, r.us).wantText(t, "User 2: turing@acme.example", "Roles: member, auditor")
 	})
@@ -195,7 +195,7 @@ func TestRecipes(t *testing.T) {
 	each("sessions resume when the region is back", func(t *testing.T, r recipe) { ada.browse(t, r.us).wantText(t, "User 1:") })
 }
 
-// createImpostors creates an organization in the "eu" region that belongs to another customer but uses Acme's domain.
+// createImpostors creates an organization for another customer in the "eu" region. The organization uses Acme's domain.
 // One of its users has Ada's email address, marked as verified. Another has the reference ID of Alan's row.
 func createImpostors(t *testing.T, d *devInstance) {
 	t.Helper()

@@ -107,7 +107,7 @@ func (tn *tenant) connect(t *testing.T, fields map[string]any) connection {
 	return created
 }
 
-// sessionLogin returns the login name of the user's session at a node, or "" if the user is not signed in.
+// sessionLogin returns the login name that a node reports for the user's session, or "" if the user is not signed in.
 func sessionLogin(t *testing.T, u *browserUser, node *region.Node) string {
 	t.Helper()
 	status, body, err := u.get(t.Context(), node.URL+"/api/v1/session")

@@ -47,8 +47,8 @@ func Free(count int) ([]string, error) {
 	return addresses, nil
 }
 
-// DevBase finds a range of 300 ports for `domicile dev` and returns the first port in it. The search goes upward from
-// the given port. It checks only the ports that `domicile dev` uses at startup.
+// DevBase finds a range of 300 ports for `domicile dev` and returns the first port in the range. The search starts at
+// the given port and goes upward. Only the ports that `domicile dev` uses at startup are checked.
 func DevBase(from int) (int, error) {
 	for base := from; base < 32_000; base += 300 {
 		free := true

@@ -95,7 +95,7 @@ func (s *Server) Start(ctx context.Context) error {
 	defer cancel()
 	for {
 		select {
-		case <-s.exited: // startup fails until all processes of a killed server have exited, so retry
+		case <-s.exited: // retry, because startup fails until all processes of a killed server have exited
 			s.process = nil
 		default:
 		}
@@ -140,7 +140,7 @@ func (s *Server) launch() error {
 
 // Kill kills the server and all of its child processes with SIGKILL.
 func (s *Server) Kill() error {
-	if err := s.process.Process.Signal(syscall.SIGSTOP); err != nil { // keep it from starting new children
+	if err := s.process.Process.Signal(syscall.SIGSTOP); err != nil { // prevent the server from starting new child processes
 		return err
 	}
 	// Each child has its own process group, so the children must be killed one by one.

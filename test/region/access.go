@@ -15,7 +15,7 @@ import (
 	"domicile/internal/api"
 )
 
-// teamMembers maps each team ID to the set of its members' user IDs.
+// teamMembers holds the user IDs of each team's members, keyed by team ID.
 type teamMembers map[string]map[string]bool
 
 // sampleSize is the approximate number of users whose access is checked on each node.

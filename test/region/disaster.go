@@ -46,7 +46,7 @@ func (r *Region) AwaitUnready(ctx context.Context, text string) error {
 }
 
 // RestoreAsDocumented restores the region after LoseAllDisks. It takes the commands from the "Restore a backup" section
-// of the given manual page, and runs them on the first node without a terminal.
+// of the given manual page, and runs them non-interactively on the first node.
 func (r *Region) RestoreAsDocumented(ctx context.Context, page string) error {
 	text, err := os.ReadFile(page)
 	if err != nil {

@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// FailDisk injects I/O errors into the node: in each thread, every second fdatasync call fails. Because bbolt syncs
-// twice per transaction, the change is usually on disk even though the node sees an error. FailDisk requires strace,
-// which exits when the node does.
+// FailDisk injects I/O errors into the node, so that every other fdatasync call in each thread fails. Because bbolt
+// syncs twice per transaction, the change is usually on disk even though the node sees an error. FailDisk requires
+// strace, which exits together with the node.
 func (n *Node) FailDisk() error {
 	cmd := exec.Command("strace", "-f", "-p", strconv.Itoa(n.PID()), "-o", "/dev/null", "-e", "trace=fdatasync",
 		"-e", "inject=fdatasync:error=EIO:when=2+2")

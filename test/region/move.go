@@ -7,7 +7,8 @@ import (
 	"domicile/internal/api"
 )
 
-// PrepareMove requests the move of an organization. It then consents to the move, using an API key created by an owner.
+// PrepareMove submits a request to move an organization. It then consents to the move, using an API key created by an
+// owner.
 func (r *Region) PrepareMove(ctx context.Context, o Organization, to *Region) error {
 	var destination api.Destination
 	if err := to.AdminAPI(to.Nodes[0]).Do(ctx, http.MethodGet, "/destination", nil, &destination); err != nil {

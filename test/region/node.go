@@ -92,7 +92,8 @@ func (n *Node) Start() error {
 	args := slices.Concat(n.command[1:], []string{"serve", "--config", n.Config(), "--with-parent"})
 	cmd := exec.Command(n.command[0], args...)
 	cmd.Stdout, cmd.Stderr = log, log
-	// Use a separate process group, so that only the parent receives Ctrl-C and can stop the nodes gracefully.
+	// Use a separate process group, so that only the parent receives Ctrl-C. The parent then stops the nodes
+	// gracefully.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if _, err := cmd.StdinPipe(); err != nil {
 		// The stdin pipe stays open until the parent process exits. When it closes, the node exits too.

@@ -19,8 +19,8 @@ const (
 	ownerPassword = "owner"
 )
 
-// createKeyAsOwner signs in as an owner of the organization and creates an API key. The owner and the sign-in
-// connection are temporary, and are removed before it returns.
+// createKeyAsOwner signs in as an owner of the organization and creates an API key. It creates a temporary owner and
+// connection for this purpose, and removes them before returning.
 func (r *Region) createKeyAsOwner(ctx context.Context, o Organization, permission string) (key string, err error) {
 	provider, transport, err := r.startProvider()
 	if err != nil {

@@ -32,23 +32,23 @@ type Options struct {
 
 	// Configure, if not nil, modifies the configuration of node n before it is written. Nodes are numbered from 0.
 	Configure func(n int, c *config.Config)
-	// Hosts gives each node its own IP address. Setting it turns off the loopback-only development mode. If Hosts is
-	// nil, all nodes listen on loopback.
+	// Hosts gives each node its own IP address, and turns off the loopback-only development mode. If Hosts is nil, all
+	// nodes listen on loopback.
 	Hosts []string
 	// Port is the base port for nodes on loopback. The first node uses Port+1 for its public listener, Port+11 for
 	// operations, and Port+21 for peers. If Port is 0, free ports are chosen.
 	Port int
-	// Relays routes peer connections through relays, so that Isolate can partition a node. It requires Linux, and all
-	// nodes must run on this machine.
+	// If Relays is true, peer connections go through relays, so that Isolate can partition a node. This requires Linux,
+	// and all nodes must run on this machine.
 	Relays bool
 	// Launcher, if not nil, returns a command prefix that runs the binary in the environment of node n.
 	Launcher func(n int) []string
-	// Expose takes the loopback address of an identity provider and returns an HTTPS URL for it. Nodes that use Hosts
-	// can reach that URL.
+	// Expose takes the loopback address of an identity provider and returns an HTTPS URL for it. The nodes can reach
+	// that URL even if Hosts is set.
 	Expose func(address string) (string, error)
 }
 
-// Region is a region of node processes.
+// Region is a group of node processes that form one region.
 type Region struct {
 	Options
 	Nodes    []*Node
@@ -151,7 +151,7 @@ func LoadOrCreateSecret(path string) (seal.Secret, error) {
 	return secret, nil
 }
 
-// writeKeys creates any missing keys and certificates with the commands that an operator would run.
+// writeKeys creates any missing keys and certificates, using the same commands as an operator.
 func (r *Region) writeKeys(ctx context.Context) error {
 	if !exists(r.PKI("ca.pem")) {
 		if err := Run(ctx, r.Binary, "pki", "init", "--region", r.ID, "--dir", r.PKI("")); err != nil {
@@ -232,7 +232,7 @@ func (r *Region) AwaitReady(ctx context.Context) error {
 	return nil
 }
 
-// levelTimeout is how long the leader may take to raise the level once every node supports it.
+// levelTimeout is how long the leader may take to raise the ledger's level once every node supports the new level.
 const levelTimeout = 5 * time.Second
 
 // AwaitLevel waits until the ledger of every node is at the given level.
@@ -256,7 +256,8 @@ func (r *Region) AwaitLevel(ctx context.Context, want uint64) error {
 	}
 }
 
-// AwaitComparison waits until every node has compared its full state with all other nodes and found no difference.
+// AwaitComparison waits until every node has compared its full state with that of all other nodes, and has found no
+// difference.
 func (r *Region) AwaitComparison(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()

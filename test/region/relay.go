@@ -50,8 +50,8 @@ func openRelays(nodes []*Node) (*relays, error) {
 	return r, nil
 }
 
-// listenOnUnassignedPort listens on a port that is not assigned to any of the nodes. The system might otherwise pick
-// one of those ports, because they are free until the nodes start.
+// listenOnUnassignedPort listens on a port that is not assigned to any of the nodes. The nodes' ports are free until
+// the nodes start, so the system could otherwise pick one of them.
 func listenOnUnassignedPort(nodes []*Node) (net.Listener, error) {
 	for {
 		listener, err := net.Listen("tcp4", "127.0.0.1:0")
@@ -186,7 +186,8 @@ func (r *relays) pump(to, from net.Conn, a, b *Node) {
 	}
 }
 
-// dialingNode returns the node whose process owns the other end of a connection, or nil if no node owns it anymore.
+// dialingNode returns the node that opened a connection. It returns nil if no node's process owns the other end
+// anymore.
 func (r *relays) dialingNode(conn net.Conn) *Node {
 	socket, err := socketOf(conn.RemoteAddr(), conn.LocalAddr())
 	if err != nil {

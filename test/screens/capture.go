@@ -25,7 +25,7 @@ var displayModes = []struct {
 }
 
 // capture saves screenshots of the current page. It uses every display mode if allModes is set, and only the first mode
-// otherwise. If axe-core is configured, it also checks the page's accessibility in each mode.
+// otherwise. If axe-core is configured, capture also checks the page's accessibility in each mode.
 func (s *screenshotter) capture(browser context.Context, name string) error {
 	for i, mode := range displayModes {
 		if i > 0 && !s.allModes {

@@ -11,7 +11,7 @@ import (
 	"domicile/test/region"
 )
 
-// A kill records that a leader was killed.
+// A kill describes one occasion on which the leader was killed.
 type kill struct {
 	node, phase string
 	gap         time.Duration // time until a new leader was elected

@@ -136,7 +136,7 @@ func (o *row) verdict(kills int) string {
 	return "equal"
 }
 
-// runDialect runs one dialect against a node that is initially a follower.
+// runDialect simulates one dialect against a node that is initially a follower.
 func (s *settings) runDialect(ctx context.Context, r *region.Region, d simulate.Dialect) (row, error) {
 	followers, err := r.Followers(ctx)
 	if err != nil {

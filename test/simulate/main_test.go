@@ -87,7 +87,7 @@ func TestSimulate_succeedsForEveryDialect(t *testing.T) {
 			c.CleanUp = true
 			c.Users = 20
 			c.Groups = 2
-			c.Cycles = 1 // finds and deletes the resources of the first run
+			c.Cycles = 1 // the second run finds and deletes the first run's resources
 			requireNoDifferences(t, runSimulation(t, c))
 			for _, path := range []string{"/Users", "/Groups"} {
 				if n := countResources(t, r, f, path); n != 0 {
@@ -117,7 +117,7 @@ func TestSimulate_survivesUnreliableNetwork(t *testing.T) {
 	}
 }
 
-// The simulation detects a server whose behavior does not match its responses.
+// The simulation detects a server whose data does not match what its responses claim.
 func TestSimulate_detectsServerDefects(t *testing.T) {
 	r := startRegion(t)
 	for i, defect := range defects() {

@@ -4,7 +4,7 @@ package texttest
 const Rejected = "(refused)"
 
 // Spellings maps each kind to example inputs and their expected results. If an input contains several values, the
-// results are separated by " | ". Such an input is rejected where a single value is expected.
+// results are separated by " | ". Fields that expect a single value reject such input.
 var Spellings = map[string]map[string]string{
 	"domain": {
 		`"hopper.example, b.example"`: "hopper.example | b.example",

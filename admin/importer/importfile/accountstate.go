@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// These lists hold the ways in which databases and localized spreadsheets spell booleans, and the account states that
-// common services use. All entries are normalized as by normalizeKeyword.
+// These lists contain the spellings of booleans in databases and localized spreadsheets, and the account states that
+// common services use. All entries are in the form that normalizeKeyword returns.
 var (
 	yesWords = strings.Fields("true t yes y 1 wahr ja vrai oui verdadero sí waar vero verdadeiro sim sant sand prawda")
 	noWords  = strings.Fields("false f no n 0 falsch nein faux non falso onwaar nee não falskt falsk nej fałsz")
@@ -102,8 +102,8 @@ func (r *row) isRestricted() bool {
 	return deleted || inactive
 }
 
-// parseUnverified reports whether the row marks the email address as unverified. It returns nil if the row does not
-// say.
+// parseUnverified reports whether the row marks the email address as unverified. It returns nil if the row has no
+// verification status.
 func (r *row) parseUnverified(address string) (*bool, error) {
 	listed := func(field string) bool {
 		return slices.ContainsFunc(parseList(r.get(field)), func(other string) bool {
@@ -166,8 +166,8 @@ func restrictionMatcher(header string) func(cell string) bool {
 	return func(cell string) bool { return slices.Contains(inactiveWords, normalizeKeyword(cell)) }
 }
 
-// suggestField returns the state field that best fits an unmapped column. Suggesting the wrong field would invert the
-// meaning of the column's values.
+// suggestField returns the state field that best fits an unmapped column. The choice matters, because the wrong field
+// can invert the meaning of the column's values.
 func suggestField(header string) string {
 	switch header = normalizeHeader(header); {
 	case denyHeader.MatchString(header) && !negatedHeader.MatchString(header):

@@ -21,11 +21,12 @@ var fallbackHeaders = map[string]string{
 	"user_name":   "userprincipalname",
 }
 
-// stateFields are the fields that may have several columns. A user is restricted if any one of the columns indicates
-// it.
+// stateFields are the account state fields. Each can be mapped to several columns. A restriction in any one of those
+// columns applies to the user.
 var stateFields = []string{"active", "disabled", "deleted", "email_verified"}
 
-// SetColumn applies the flag --column NAME=HEADER. If HEADER is empty, the field or column NAME is skipped.
+// SetColumn applies the flag --column NAME=HEADER. If HEADER is empty, the import skips the field or column called
+// NAME.
 func (o *Options) SetColumn(name, header string) error {
 	field, err := text.ParseChoice(name, Fields())
 	if o.Columns == nil {
@@ -194,8 +195,9 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 		}
 	}
 	var errs []error
-	// Auth0 prefixes every string with an apostrophe. However, a name such as 't Hooft also starts with one. A column
-	// with a single value therefore counts as escaped only if the email or ID column is escaped too.
+	// Auth0 escapes every string with a leading apostrophe. However, a name such as 't Hooft also starts with an
+	// apostrophe. If a column has only one distinct value, it is therefore treated as escaped only if the email or ID
+	// column is escaped too.
 	escaped := func(i int) bool { return columns[i].first != "" && !columns[i].hasUnescaped }
 	allEscaped := slices.ContainsFunc(slices.Concat(t.columns["email"], t.columns["id"]), escaped)
 	for i, c := range columns {
@@ -208,8 +210,8 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 	return errors.Join(errs...)
 }
 
-// checkRestriction records the first cell that may restrict an account. It is called only for rows that are active
-// according to the mapped columns.
+// checkRestriction records the first cell that may restrict an account. It is called only for rows that the mapped
+// columns mark as active.
 func (s *columnStats) checkRestriction(line int, cell string) {
 	if s.restricts != nil && s.firstRestriction == "" && s.restricts(strings.TrimPrefix(unescape(cell), "'")) {
 		s.firstRestriction = fmt.Sprintf("line %d has %q", line, directory.Truncate(cell, 40))

@@ -29,8 +29,8 @@ func ParseSCIMPath(input string) (string, error) {
 	return path, nil
 }
 
-// ParseTokenHash parses a SHA-256 hash in the formats that databases and sha256sum print, and returns it in hex. It
-// returns "" for empty input. The error never includes the input.
+// ParseTokenHash parses a SHA-256 hash, as printed by databases or sha256sum, and returns the hash in hex. It returns
+// "" for empty input. The error never includes the input.
 func ParseTokenHash(input string) (string, error) {
 	parts := strings.Fields(input)
 	if len(parts) == 0 {

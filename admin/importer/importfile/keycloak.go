@@ -132,7 +132,8 @@ type realmImport struct {
 	memberships map[string][]orgMembership                     // by user name
 	accounts    map[*Organization]map[string]api.ImportAccount // by identity provider alias; Subject is empty
 	groups      map[string]realmGroup                          // realm groups by path; Name is the team name
-	// A realm group is attributed to an organization if one of the group's members belongs only to that organization.
+	// A realm group is attributed to an organization if the group has a member who belongs to that organization and no
+	// other.
 	attributed map[orgGroup]bool
 	brokered   map[string]bool // aliases of identity providers other than social providers
 }
@@ -306,8 +307,8 @@ func (r *realmImport) addOrganization(org *realmOrganization) *Organization {
 	return o
 }
 
-// addUser adds a user to each of their organizations. In the first organization, the user keeps their ID. In each
-// additional one, a separate user is created.
+// addUser adds a user to each of their organizations. The user keeps their ID in the first organization. A separate
+// user is created in each additional organization.
 func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgMembership) {
 	prof := profile{
 		givenName: user.FirstName, familyName: user.LastName, locale: user.attribute("locale"), inactive: !user.Enabled,
@@ -378,9 +379,9 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 	}
 }
 
-// addAccounts adds the user's accounts at the organization's identity providers. If the user depends on a provider that
-// is not imported, the user cannot sign in until a connection to that provider exists. Signing in with an emailed code
-// would bypass the provider.
+// addAccounts adds the user's accounts at the organization's identity providers. If the user's provider is not
+// imported, the user cannot sign in until a connection to that provider exists. An emailed code is not allowed, because
+// it would bypass the provider.
 func (r *realmImport) addAccounts(person *api.ImportPerson, user *realmUser, o *Organization) {
 	brokered := false
 	for _, identity := range user.FederatedIdentities {

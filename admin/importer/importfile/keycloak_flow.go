@@ -40,7 +40,7 @@ func (r *realm) admissionRestriction(p *realmProvider) string {
 }
 
 // simulateFlow traces the path of a new user through a flow. It reports whether the flow creates the user, and whether
-// all users are certain to pass every step.
+// every user is guaranteed to pass all steps.
 func (r *realm) simulateFlow(alias string, seen map[string]bool) (creates, passes bool) {
 	i := slices.IndexFunc(r.AuthenticationFlows, func(f realmFlow) bool { return f.Alias == alias })
 	if i < 0 || seen[alias] {

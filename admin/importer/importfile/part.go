@@ -67,8 +67,8 @@ func (o *Organization) Parts() iter.Seq[*Part] {
 	}
 }
 
-// chunkMemberships splits memberships into chunks of at most maxRowMemberships. It yields one empty chunk if there are
-// none.
+// chunkMemberships splits memberships into chunks of at most maxRowMemberships. If there are no memberships, it yields
+// one empty chunk.
 func chunkMemberships(memberships []api.ImportPlace) iter.Seq[[]api.ImportPlace] {
 	if len(memberships) == 0 {
 		return slices.Values([][]api.ImportPlace{nil})

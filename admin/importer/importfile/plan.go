@@ -27,9 +27,11 @@ type Options struct {
 	CreateOrganizations bool              // create organizations that appear in table rows but do not exist
 	Columns             map[string]string // custom header by field; an empty header skips the field
 	Realm               string            // realm to import if the export has several
-	// the IDs in SCIM lists come from the SaaS application and are imported as reference IDs
+	// SCIMReferences means that the IDs in SCIM lists come from the SaaS application. They are imported as reference
+	// IDs.
 	SCIMReferences bool
-	// the path is the default for all organizations; the token applies only to Options.Organization
+	// SCIM describes the SCIM endpoint. Its path is the default for all organizations. Its token applies only to
+	// Options.Organization.
 	SCIM        api.ImportSCIM
 	TrustEmails bool // treat all email addresses as verified, regardless of the files
 	LDAPUsers   bool // import Keycloak's copies of users from LDAP or another user storage
@@ -185,15 +187,15 @@ func (p *Plan) defaultOrganization() (*Organization, error) {
 	return p.findOrAddOrganization("--organization", api.ImportOrganization{KnownAs: p.options.Organization}), nil
 }
 
-// isKnownAs reports whether name is consistent with the name that earlier rows gave the organization.
+// isKnownAs reports whether the given name is consistent with the organization's name in earlier rows.
 func (o *Organization) isKnownAs(name string) bool {
 	name = directory.Fold(name)
 	return name == "" || o.KnownAs == "" || name == directory.Fold(o.KnownAs) ||
 		o.New != nil && name == directory.Fold(o.New.Name)
 }
 
-// checkOrganization rejects a row if earlier rows used its organization name and its organization ID for two different
-// organizations.
+// checkOrganization rejects a row if, according to earlier rows, its organization name and organization ID refer to
+// different organizations.
 func (p *Plan) checkOrganization(named api.ImportOrganization) error {
 	byID, byName := p.known["id "+named.ReferenceID], p.known["name "+directory.Fold(named.KnownAs)]
 	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.isKnownAs(named.KnownAs) &&
@@ -361,8 +363,8 @@ func (p *Person) deactivate() {
 
 func (p *Person) isUnverified() bool { return p.EmailUnverified != nil && *p.EmailUnverified }
 
-// rejectUnverifiedDuplicates removes each person whose email address is unverified and is also used by another person.
-// A verified address takes precedence regardless of row order.
+// rejectUnverifiedDuplicates removes each person whose unverified email address is also used by another person. A
+// verified address takes precedence regardless of row order.
 func (p *Plan) rejectUnverifiedDuplicates(o *Organization) {
 	holders := make(map[string]*Person)
 	for _, person := range o.People {

@@ -36,7 +36,7 @@ var spreadsheetError = regexp.MustCompile(`^(#(N/[ADB]|NV|GETTING_DATA)|#[¡¿]?
 // typeName matches the type names that PowerShell and JavaScript print instead of a list or object.
 var typeName = regexp.MustCompile(`^(System\.(\w+\[\]|Collections\..*)|Microsoft\.[\w.]+Collection|\[object Object\](,\[object Object\])*)$`)
 
-// checkCells rejects a row that has a formula error or a type name in a mapped column. Otherwise, rows with the same
+// checkCells rejects a row if a mapped column contains a formula error or a type name. Otherwise, rows with the same
 // error text would be merged into one user or team.
 func (r *row) checkCells() error {
 	var problems []string

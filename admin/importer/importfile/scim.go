@@ -101,8 +101,8 @@ var coreAttributes = strings.Fields("schemas id externalId meta userName name di
 	"locale timezone active password emails phoneNumbers ims photos addresses groups entitlements roles x509Certificates members")
 
 // isResource reports whether a document outside a ListResponse is a SCIM user or group. An ID and a name are not
-// enough, because users from other APIs have those too. The document must declare a SCIM schema, or contain only SCIM
-// attributes in their standard spelling.
+// enough, because user objects from other APIs have those too. The document must either declare a SCIM schema or
+// contain only SCIM attributes with their standard spelling.
 func isResource(document json.RawMessage) bool {
 	var attributes map[string]json.RawMessage
 	if json.Unmarshal(document, &attributes) != nil {
@@ -212,8 +212,8 @@ func (l *scimLists) checkComplete(kind string, resources []*scimResource, total 
 	return nil
 }
 
-// addMembers reads memberships from both groups and users, because a service may list them on only one side. Members
-// that are not in any list are kept, because an earlier import may have created them.
+// addMembers reads memberships from both groups and users, because a service may include them in only one of the two.
+// Members that are missing from the lists are kept, because an earlier import may have created them.
 func (l *scimLists) addMembers(o *Organization) {
 	group := func(where string, id scimID) int {
 		index, _ := o.addTeam(newTeam(where, "", api.ImportTeam{SCIMID: string(id)})) // a team with only an ID cannot conflict

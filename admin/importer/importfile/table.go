@@ -201,8 +201,8 @@ func newReader(content []byte, separator rune) *csv.Reader {
 	return r
 }
 
-// readTable detects the separator and the header row by choosing the combination that yields the most known columns. It
-// then reads the rows below the header.
+// readTable reads a CSV file. To detect the separator and the header row, it picks the combination with the most
+// recognized columns. It then reads the rows below the header.
 func (p *Plan) readTable(name string, content []byte) error {
 	separators := ",;\t|"
 	if match := separatorLine.FindSubmatch(content); match != nil {

@@ -19,8 +19,8 @@ func Execute(ctx context.Context, root *cobra.Command, args []string) error {
 // started with a hyphen. New IDs always start with a letter or digit.
 var legacyID = regexp.MustCompile(`^-[A-Za-z0-9_-]{42}$`)
 
-// escapeLegacyID keeps an ID with a leading hyphen from being parsed as a flag, by moving it behind a "--" argument. It
-// assumes that the ID is the command's last positional argument.
+// escapeLegacyID prevents an ID with a leading hyphen from being parsed as a flag. It moves the ID after a "--"
+// argument, and assumes that the ID is the command's last positional argument.
 func escapeLegacyID(root *cobra.Command, args []string) []string {
 	i := slices.IndexFunc(args, legacyID.MatchString)
 	if i < 1 || slices.Contains(args[:i], "--") || takesValue(root, args, args[i-1]) {

@@ -41,7 +41,8 @@ func openBackupLocation(ctx context.Context, file string) (backupLocation, error
 	return backupLocation{store, keyring}, err
 }
 
-// find returns the backup that matches the selector. It prints a warning if the backup may belong to the wrong region.
+// find returns the backup that matches the selector. It prints a warning if the backup might belong to the wrong
+// region.
 func (l backupLocation) find(cmd *cobra.Command, selector string) (backup.Backup, *backup.Discontinuity, error) {
 	stop := showWaiting(cmd.ErrOrStderr(), l.store.Location)
 	found, doubt, err := l.store.Select(cmd.Context(), selector)

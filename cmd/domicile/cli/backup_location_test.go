@@ -67,7 +67,7 @@ func (n *stoppedNode) must(err error) {
 
 func (n *stoppedNode) path(name string) string { return filepath.Join(n.dir, name) }
 
-// writeBackup creates a ledger at the level that v0.11 uses, applies the given number of changes, and writes a backup.
+// writeBackup creates a ledger at the v0.11 level, applies the given number of changes, and writes a backup.
 func (n *stoppedNode) writeBackup(name string, changes int) {
 	ledger := fsmtest.New(n.t, state.Identity{Region: "us", Cluster: n.identity.Cluster}, command.EighthLevel)
 	for i := range changes {
@@ -200,7 +200,8 @@ func TestClient_printsReasonWhileRetrying(t *testing.T) {
 	}
 }
 
-// The backup fails only after the command has printed progress, so the error arrives after the response has started.
+// The backup fails after the command has printed progress. At that point the response has already started, but the
+// error must still be reported.
 func TestBackupNow_showsProgressAndLateErrors(t *testing.T) {
 	progressSeen, markSeen := context.WithTimeout(t.Context(), time.Minute)
 	defer markSeen()

@@ -52,7 +52,7 @@ func (t *target) addFlags(cmd *cobra.Command) {
 	t.AddFlag(cmd)
 }
 
-// client returns an API client for the region and token that the flags or environment variables select.
+// client returns an API client. The region and token come from the flags or from environment variables.
 func (t *target) client() (*client, error) {
 	c, err := t.resolve()
 	if err != nil {
@@ -126,7 +126,7 @@ type client struct {
 	http          *http.Client
 	retryTimeout  time.Duration   // how long to retry while the region is busy; 0 disables retries
 	maxRetryAfter time.Duration   // stop retrying if Retry-After is at least this long; 0 means no limit
-	progress      *progressWriter // receives the reason for a long wait; may be nil
+	progress      *progressWriter // used to explain long waits to the user; may be nil
 }
 
 const (
@@ -160,8 +160,8 @@ type apiError struct {
 	retryAfter time.Duration // from the Retry-After header; 0 if the header is absent
 }
 
-// Error returns the field and detail of each problem with the request. For server errors it adds the request ID, which
-// the operator can use to find the request in the logs.
+// Error describes each problem with the request. For server errors, it includes the request ID, so that the operator
+// can find the request in the logs.
 func (e *apiError) Error() string {
 	msg := e.Detail
 	if msg == "" {
@@ -328,9 +328,9 @@ func (c *client) downloadOnce(ctx context.Context, method, path string, in any) 
 	return nil, parseErrorResponse(resp, body)
 }
 
-// eachPage decodes the pages of a list, using the largest page size that the region allows. For each page, it decodes
-// the given field of the response into the slice that items points to, and calls visit. It stops if visit returns false.
-// It is not generic, so it is compiled only once.
+// eachPage fetches a list page by page, using the largest page size that the region allows. It decodes the given field
+// of each response into *items and then calls visit, stopping if visit returns false. eachPage is deliberately not
+// generic, so that it is compiled only once.
 func (c *client) eachPage(ctx context.Context, path, field string, query url.Values, items any, visit func() bool) error {
 	query = maps.Clone(query)
 	if query == nil {

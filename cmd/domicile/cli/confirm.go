@@ -20,15 +20,15 @@ var destructiveVerbs = []string{
 	"delete", "drop-previous-secret", "end", "erase", "finish", "keep", "remove", "rename", "revoke", "take-role", "unfreeze",
 }
 
-// confirmationOptional lists the destructive commands that were first released without a confirmation. Scripts can
-// still run them without --yes.
+// confirmationOptional lists the destructive commands that did not ask for confirmation in their first release. Scripts
+// can still run these commands without --yes.
 var confirmationOptional = []string{
 	"app delete", "connection delete", "connection drop-previous-secret", "credentials delete", "domain delete", "link delete",
 	"member remove", "request delete", "schema delete", "scim-client delete", "session end", "token revoke",
 	"user delete", "user erase",
 }
 
-// addConfirmation adds a confirmation prompt and the --yes flag to cmd and its subcommands, if they are destructive.
+// addConfirmation adds a confirmation prompt and the --yes flag to every destructive command in the tree rooted at cmd.
 func addConfirmation(cmd *cobra.Command) {
 	for _, child := range cmd.Commands() {
 		addConfirmation(child)

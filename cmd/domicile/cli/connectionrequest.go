@@ -68,8 +68,8 @@ func newConnectionRequestCreateCommand(res resource[api.ConnectionRequest]) *cob
 	return cmd
 }
 
-// withoutSecretExpiry returns the registration without the secret's expiration date. Use it for updates that keep the
-// client secret, because that secret's expiration date is already stored.
+// withoutSecretExpiry returns the registration with the client secret's expiration date cleared. Use it for updates
+// that keep the existing secret, whose expiration date is already stored.
 func withoutSecretExpiry(r api.Registration) api.Registration {
 	r.SecretExpires = nil
 	return r

@@ -104,8 +104,8 @@ func eventUserPath(e *api.Event) string {
 	return eventOrganizationPath(e) + "/users/" + url.PathEscape(e.User.ID)
 }
 
-// addUsers caches the user names that appear in events. Looking a name up later could fail, because the user may have
-// been deleted by then.
+// addUsers caches the user names that appear in events. A later lookup would fail if the user has been deleted in the
+// meantime.
 func (n nameCache) addUsers(events []api.Event) {
 	for i := range events {
 		if e := &events[i]; e.User != nil && e.User.UserName != "" {

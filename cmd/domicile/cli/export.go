@@ -20,7 +20,8 @@ import (
 	"domicile/internal/api"
 )
 
-// skippedInExport lists the read operations that an organization export omits. It maps each operation ID to the reason.
+// skippedInExport lists the read operations that are skipped when an organization is exported. It maps each operation
+// ID to the reason for skipping it.
 var skippedInExport = map[string]string{
 	api.Do.ExportAudit.ID:        "the entries are in audit.json",
 	api.Do.GetUser.ID:            "the data is in users.json",
@@ -52,7 +53,7 @@ const (
 	csvOfLog      = "returns the same log entries as CSV"
 )
 
-// detailOperations maps the ID of a list operation to the operation that fetches the details of one row.
+// detailOperations maps each list operation, by ID, to the operation that fetches the details of a single row.
 var detailOperations = map[string]api.Spec{
 	api.Do.ListUsers.ID: api.Do.GetUserAccess.Spec, api.Do.ListTeams.ID: api.Do.ListTeamMembers.Spec,
 	api.Do.ListLosses.ID: api.Do.GetLoss.Spec, api.Do.ListSyncLog.ID: api.Do.GetSyncRow.Spec,
@@ -123,7 +124,7 @@ type exportedFile struct {
 	Rows     *int   `json:"rows,omitempty"` // nil if the file is not a list
 }
 
-// summary returns a line that shows the export directory and the number of rows in each non-empty list.
+// summary returns a one-line summary with the export directory and the row count of each non-empty list.
 func (i *exportIndex) summary(dir string) string {
 	var counts []string
 	for _, file := range i.Files {
@@ -141,7 +142,7 @@ type exportOrigin struct {
 	Time   time.Time `json:"exported_at"`
 }
 
-// fetchOrigin returns the region's name and URL, taken from its OpenAPI document, and the current time.
+// fetchOrigin reads the region's name and URL from its OpenAPI document, and returns them with the current time.
 func (c *client) fetchOrigin(ctx context.Context) (exportOrigin, error) {
 	var document struct {
 		Servers []struct{ URL, Description string }
@@ -190,8 +191,8 @@ func (e *exporter) run(ctx context.Context) (err error) {
 	return e.writeJSON("index.json", e.index)
 }
 
-// operationPath returns the URL path of an operation. organization is the API path of an organization, and id
-// identifies a resource in that organization.
+// operationPath returns the URL path of an operation. The organization argument is the organization's API path, and the
+// id argument identifies a resource in that organization.
 func operationPath(organization string, o api.Spec, id string) string {
 	_, path, _ := strings.Cut(o.Endpoint(strings.TrimPrefix(organization, api.OrganizationsPath+"/"), url.PathEscape(id)), " ")
 	return path
@@ -215,7 +216,7 @@ func (e *exporter) writeJSON(name string, value any) error {
 	return printJSON(w, value)
 }
 
-// writeList streams the rows of a list to a file. It adds any details that the list omits to each row.
+// writeList streams the rows of a list to a file. Each row is first completed with any details that the list omits.
 func (e *exporter) writeList(ctx context.Context, file exportedFile, o api.Spec, all iter.Seq2[[]orderedObject, error]) error {
 	out, err := e.dir.create(file.Name)
 	if err != nil {
@@ -253,7 +254,7 @@ func (e *exporter) writeList(ctx context.Context, file exportedFile, o api.Spec,
 	return w.Flush()
 }
 
-// addDetails returns row with the details that the list omits.
+// addDetails completes a row with the details that the list operation omits, and returns the result.
 func (e *exporter) addDetails(ctx context.Context, list api.Spec, row orderedObject) (orderedObject, error) {
 	id := row.getString("id")
 	_, needsDetails := detailOperations[list.ID]
@@ -323,8 +324,8 @@ func (e *exporter) writeRow(ctx context.Context, w *bufio.Writer, list api.Spec,
 	return err
 }
 
-// getSCIM sends a SCIM GET request through the dry run endpoint. That endpoint returns the response that the identity
-// provider would get, and does not need a SCIM token.
+// getSCIM sends a SCIM GET request through the dry-run endpoint, which needs no SCIM token. The response is the same
+// one that the identity provider would get.
 func (c *client) getSCIM(ctx context.Context, organization, path string, out any) error {
 	var resp api.ScimRehearsal
 	req := api.ScimTrial{Method: http.MethodGet, Path: path}
@@ -343,7 +344,7 @@ func (c *client) getSCIM(ctx context.Context, organization, path string, out any
 // scimPages returns an iterator over the pages of an organization's users or groups in SCIM format.
 func scimPages(ctx context.Context, c *client, organization, kind string) iter.Seq2[[]orderedObject, error] {
 	return func(yield func([]orderedObject, error) bool) {
-		// memberships are in other files
+		// memberships are exported to other files
 		query := url.Values{"count": {"200"}, "cursor": {""}, "excludedAttributes": {"groups,members"}}
 		for more := true; more; more = query.Get("cursor") != "" {
 			var page struct {

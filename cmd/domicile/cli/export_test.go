@@ -22,8 +22,8 @@ import (
 	"domicile/internal/api"
 )
 
-// newShellWithCustomer returns a shell with one organization, and that organization's secrets. The organization has
-// resources of every kind, and more users than fit on one page.
+// newShellWithCustomer returns a shell whose region has one organization. It also returns that organization's secrets.
+// The organization has resources of every kind, and more users than fit on one page.
 func newShellWithCustomer(t *testing.T, changes ...func(*services.Parts)) (s *shell, secrets []string) {
 	s = newShell(t, changes...)
 	s.run("org", "create", "acme", "--name", `Müller/"Söhne" <GmbH> & Co`, "--domain", "acme.example", "--root-email",
@@ -66,7 +66,7 @@ func newShellWithCustomer(t *testing.T, changes ...func(*services.Parts)) (s *sh
 	return s, []string{string(token.Token), string(key.Secret), string(hook.Secret), "hush hush"}
 }
 
-// runAt runs a command against the given address instead of the region's own.
+// runAt runs a command against the given address instead of the test region's address.
 func (s *shell) runAt(ctx context.Context, address string, args ...string) error {
 	root := New("test")
 	root.SetOut(s.t.Output())
@@ -74,8 +74,8 @@ func (s *shell) runAt(ctx context.Context, address string, args ...string) error
 	return Execute(ctx, root, append(args, "--url", address, "--token-file", s.tokenFile))
 }
 
-// startProxy starts a reverse proxy in front of the region and returns its URL. If intercept returns true, it has
-// handled the request, and the request is not forwarded.
+// startProxy starts a reverse proxy in front of the region and returns its URL. Each request is first passed to the
+// intercept function. If that function returns true, the request is not forwarded.
 func (s *shell) startProxy(intercept func(http.ResponseWriter, *http.Request) (handled bool)) string {
 	region, err := url.Parse(s.url)
 	if err != nil {

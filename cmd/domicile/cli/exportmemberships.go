@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// memberships holds the groups and teams of each user, and the members of each group. The API omits these from its
-// lists, and fetching them with one request per user would take too long for 100,000 users.
+// memberships holds each user's groups and teams, and each group's members. The API's list responses omit this data,
+// and one request per user would take too long for 100,000 users.
 type memberships struct {
 	users  map[string]*userMemberships
 	groups map[string]*groupWithMembers
@@ -32,7 +32,7 @@ type groupWithMembers struct {
 	members []*memberRef
 }
 
-// groupMembersPage is one page of a group's members, which the group list omits.
+// groupMembersPage is one page of a group's members. The API omits members when it lists groups.
 type groupMembersPage struct {
 	Members []*memberRef `json:"members"`
 	api.NextPage
@@ -84,7 +84,7 @@ func (c *client) fetchMemberships(ctx context.Context, organization string) (mem
 	}
 }
 
-// addMember adds a member to a group. member is the ID of a user or of another group.
+// addMember adds a user or a nested group, given by ID, to a group.
 func (m *memberships) addMember(group *groupWithMembers, member string) {
 	if user, ok := m.users[member]; ok {
 		user.Groups = append(user.Groups, &group.memberRef)

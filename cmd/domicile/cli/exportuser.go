@@ -64,7 +64,8 @@ func newUserExportCommand(t *target) *cobra.Command {
 type personalData struct {
 	exportOrigin
 	User api.UserWithGroups `json:"user"`
-	// SCIM is the user with all attributes. It is empty unless an identity provider provisioned the user.
+	// SCIM is the user's SCIM resource, with all attributes. It is empty unless an identity provider provisioned the
+	// user.
 	SCIM        json.RawMessage     `json:"scim,omitempty"`
 	Attributes  []api.UserAttribute `json:"attributes,omitzero"` // in the form that applications receive
 	Access      *api.UserAccess     `json:"access,omitempty"`
@@ -165,8 +166,8 @@ func (c *client) fetchPersonalData(ctx context.Context, organization, id string)
 	return data, nil
 }
 
-// fetchUserLogRows returns the log rows about a user, newest first. It searches by user ID. Some rows have no user ID,
-// so it also searches by user name and email address. Searches match similar names too, so a row is kept only if the
+// fetchUserLogRows returns the log rows about a user, newest first. It searches by user ID, and also by user name and
+// email address because some rows have no user ID. A search can also match similar names, so a row is kept only if the
 // inspect function confirms the match.
 func fetchUserLogRows[T any](
 	ctx context.Context, c *client, path, field string, user *api.UserWithGroups,

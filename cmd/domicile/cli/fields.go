@@ -24,8 +24,8 @@ func fieldLabel(f *api.Field) string {
 // expandAll is a predicate for api.FieldsOf that expands every nested object into its fields.
 func expandAll(reflect.StructField) bool { return true }
 
-// expandUnlabeled is a predicate for api.FieldsOf that expands only nested objects without a label. An object with a
-// label is displayed as a single value.
+// expandUnlabeled is a predicate for api.FieldsOf that expands a nested object only if it has no label. A labeled
+// object is displayed as a single value.
 func expandUnlabeled(f reflect.StructField) bool { return f.Tag.Get("label") == "" }
 
 // fieldFlags holds the flags defined by an API type's struct tags.

@@ -13,8 +13,8 @@ import (
 	"domicile/internal/newfile"
 )
 
-// writeOutput calls write with the file at path, or with standard output if path is "-". It returns the writer for the
-// command's messages. If the data goes to standard output, messages go to standard error.
+// writeOutput passes the output file to the write function. A path of "-" selects standard output. The returned writer
+// is where the command should print its messages: standard error if the data goes to standard output.
 func writeOutput(cmd *cobra.Command, path string, write func(io.Writer) error) (messages io.Writer, err error) {
 	if path == "-" || isSameFile(path, cmd.OutOrStdout()) {
 		return cmd.ErrOrStderr(), write(cmd.OutOrStdout())
@@ -102,7 +102,7 @@ func writeSpecialFile(ctx context.Context, path string, write func(io.Writer) er
 	}
 }
 
-// outputDir is a new directory whose files get their final names only after all of them have been written.
+// outputDir is a new output directory. Its files have temporary names until all of them have been written.
 type outputDir struct {
 	path  string
 	files []outputFile
@@ -113,8 +113,8 @@ type outputFile struct {
 	path string
 }
 
-// writeOutputDir calls write to fill a new or empty directory. On failure, it removes the files that were written. It
-// also removes the directory, unless the directory existed before.
+// writeOutputDir calls the write function to fill a new or empty directory. On failure, writeOutputDir removes the
+// files written so far, and also removes the directory if it created it.
 func writeOutputDir(path string, write func(*outputDir) error) (err error) {
 	mkdirErr := os.Mkdir(path, 0o700)
 	if mkdirErr != nil && !errors.Is(mkdirErr, os.ErrExist) {

@@ -111,7 +111,7 @@ func (f *importFlags) parse(files int) (err error) {
 // maxImportFileSize is the maximum size of an import file in bytes. A realm with 100,000 users takes about 150 MiB.
 const maxImportFileSize = 1 << 30
 
-// readImportFiles reads the files at the given paths. For a directory, it reads the .json and .csv files in it.
+// readImportFiles reads the files at the given paths. If a path is a directory, its .json and .csv files are read.
 func readImportFiles(paths []string, stdin io.Reader) (files []importfile.File, err error) {
 	for _, path := range paths {
 		names := []string{path}

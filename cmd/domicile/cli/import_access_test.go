@@ -51,8 +51,8 @@ const (
 	usersOnly = `{"realm":"saas","users":[%s]}`
 )
 
-// realmArgs writes a Keycloak realm export with the identity provider and the given users, and returns the arguments to
-// import it.
+// realmArgs writes a Keycloak realm export that contains the identity provider and the given users. It returns the
+// command-line arguments for importing that export.
 func (r realmTest) realmArgs(secret, users string) []string {
 	return []string{writeFile(r.t, "realm.json",
 		`{"realm":"saas","users":[`+users+`],"identityProviders":[{"alias":"idp","providerId":"oidc",

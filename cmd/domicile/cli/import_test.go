@@ -185,7 +185,8 @@ func TestImport_resumesAfterFailure(t *testing.T) {
 	}
 }
 
-// A concurrent request claims an email address after the import has prepared its commands, but before they are applied.
+// The import first prepares its commands. Before they are applied, a concurrent request claims one of the email
+// addresses.
 func TestImport_handlesConcurrentInvite(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
@@ -202,8 +203,8 @@ func TestImport_handlesConcurrentInvite(t *testing.T) {
 	}
 }
 
-// RoundTrip redirects requests for the region's public address to the test server. Other requests are sent unchanged,
-// but only if they go to the loopback address.
+// RoundTrip redirects requests for the region's public address to the test server. Any other request must be for the
+// loopback address, and is sent unchanged.
 func (s *shell) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r = r.Clone(r.Context()); r.URL.Host == "us.example.com" {
 		server, _ := url.Parse(s.url)
@@ -254,7 +255,7 @@ func writeKeycloakExport(t *testing.T, issuer string) string {
 func TestImport_importsKeycloakRealm(t *testing.T) {
 	s := newShell(t, func(p *services.Parts) { p.Dev = true }) // the provider has no TLS
 	provider, err := oidctest.New(oidctest.Config{
-		// the email differs, so only the account link can match her
+		// Ann's email address differs here, so she can be matched only by her account link.
 		Users:   []oidctest.User{{Subject: "sub-ann", Email: "ann.lee@acme.example", Password: "pw"}},
 		Clients: []oidctest.Client{{ID: "saas", Secret: "s3cret"}},
 	})
@@ -416,7 +417,7 @@ func TestImport_takesOverSCIMEndpoint(t *testing.T) {
 	}
 }
 
-// continueProvisioning sends the requests of an identity provider that is unaware of the import.
+// continueProvisioning sends SCIM requests like an identity provider that is unaware of the import.
 func continueProvisioning(t *testing.T, idp identityProvider) {
 	t.Helper()
 	want := func(got []string, want ...string) {

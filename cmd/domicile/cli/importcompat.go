@@ -22,8 +22,8 @@ func isNewFieldError(err error) bool {
 	return ok && apiErr.Status == http.StatusBadRequest && newImportField.MatchString(apiErr.Field)
 }
 
-// postCompatible sends a part of the import without the fields that v0.13 does not support. If omitting those fields
-// would make a row grant more access, the row is rejected instead.
+// postCompatible sends one part of the import, omitting the fields that v0.13 does not support. A row is rejected
+// instead if it would grant more access without those fields.
 func (r *importRun) postCompatible(part api.ImportPart) (api.ImportOutcomes, error) {
 	if part.Organization.IgnoreNames {
 		part.Organization.IgnoreNames = false
@@ -35,7 +35,8 @@ func (r *importRun) postCompatible(part api.ImportPart) (api.ImportOutcomes, err
 	part.People = nil
 	for _, person := range people {
 		if upgradeReason(person) == "" {
-			// A region with a v0.13 node has no unverified email addresses, so there are none to mark as verified.
+			// While a region has a v0.13 node, it cannot contain unverified email addresses, so no address needs to be
+			// marked as verified.
 			person.EmailUnverified, person.KeepAttributes = nil, false
 			part.People = append(part.People, person)
 		}
@@ -63,8 +64,8 @@ func upgradeReason(person api.ImportPerson) string {
 	return ""
 }
 
-// checkNameMatch checks whether the region would match org to an existing organization by name alone. If so, or if the
-// caller lacks the permission to check, it returns a reason to reject org. Otherwise it returns "".
+// checkNameMatch returns a reason to reject org if the region would match it to an existing organization by name alone.
+// It also returns a reason if the caller lacks the permission to check for such a match. Otherwise it returns "".
 func (r *importRun) checkNameMatch(org api.ImportOrganization) (reason string, err error) {
 	out, err := r.post(api.ImportPart{DryRun: true, Organization: org})
 	if err != nil || out.Organization.Outcome == api.ImportCreated || out.Organization.Outcome == api.ImportRefused {

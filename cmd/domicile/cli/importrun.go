@@ -60,8 +60,8 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 	return errors.Join(r.print(t), cmp.Or(runErr, r.rejectionError()))
 }
 
-// send sends one part of the import. A request without teams or users consists of a single row. If the API rejects such
-// a request as invalid, send returns a rejected outcome for that row instead of an error.
+// send sends one part of the import. A part without teams or users contains exactly one row. If the API rejects such a
+// part as invalid, send reports that row as rejected and returns no error.
 func (r *importRun) send(part api.ImportPart) (out api.ImportOutcomes, err error) {
 	part.DryRun = r.DryRun
 	if out, err = r.post(part); isNewFieldError(err) {

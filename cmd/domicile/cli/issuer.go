@@ -26,8 +26,8 @@ func NewIssuerCheck(cmd *cobra.Command) *IssuerCheck {
 	return c
 }
 
-// Requested reports whether a flag enabled the check. Environment variables alone do not enable it. A script that only
-// works on files may have another region's URL in its environment, or may have no network access.
+// Requested reports whether a flag enabled the check. Environment variables alone do not enable it, because a script
+// that only works on files may have another region's URL in its environment, or may have no network access.
 func (c *IssuerCheck) Requested() bool {
 	return c.enabled || cmp.Or(c.url, c.tokenFile, c.dev, c.region) != ""
 }

@@ -58,8 +58,8 @@ func lostAccessTable(users []api.LossOfUser) table {
 	return tbl
 }
 
-// describeLostAccess describes one item that a user lost. If the item is no longer lost, the description includes its
-// current state.
+// describeLostAccess describes one item that a user lost. If the item's state has changed since the loss, the
+// description includes the current state.
 func describeLostAccess(item *api.LostThing) string {
 	desc := "account"
 	switch item.What {
@@ -111,8 +111,9 @@ func newLossRestoreCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// parseTimeFlag parses the value of --since or --until, which is a date, or a time as printed in tables. For --since,
-// it returns the start of that day or second. For --until, it returns the end. It returns nil if the value is empty.
+// parseTimeFlag parses the value of --since or --until. The value is either a date or a time in the format that tables
+// use. The result is the start of that day or second for --since, and the end for --until. It is nil if the value is
+// empty.
 func parseTimeFlag(flag, value string, normalize func(string) (string, error)) (*time.Time, error) {
 	normalized, err := normalize(value)
 	if err != nil {

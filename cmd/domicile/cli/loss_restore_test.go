@@ -69,8 +69,8 @@ func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 	}
 }
 
-// A mapping still shows the name of a deleted group, and "mapping take-over" moves the mapping to a new group with the
-// same name.
+// After a group is deleted, its mapping still shows the group's name. "mapping take-over" moves the mapping to a new
+// group with the same name.
 func TestMappingTakeOver_replacesDeletedGroup(t *testing.T) {
 	s := newShellWithGroups(t, "IT")
 	s.run("mapping", "apply", "acme",
@@ -95,8 +95,8 @@ func TestMappingTakeOver_replacesDeletedGroup(t *testing.T) {
 	}
 }
 
-// A user may edit a group name in an exported file and forget the ID next to it. The old ID must not silently take
-// precedence.
+// A user may edit a group name in an exported file and forget to update the ID next to it. The old ID must not silently
+// take precedence.
 func TestMappingApply_rejectsMismatchedNameAndID(t *testing.T) {
 	s := newShellWithGroups(t, "Interns", "Admins")
 	s.run("mapping", "apply", "acme",

@@ -217,8 +217,8 @@ func newMappingUndoCommand(t *target) *cobra.Command {
 }
 
 // previewMappings returns the effect that the given mappings would have: all counts, and the first page of affected
-// users. If convert is true, a first preview finds the users to convert. Their IDs are added to the mappings, which are
-// then previewed again.
+// users. If convert is true, it runs two previews. The first finds the users to convert, and the second uses the
+// mappings with those users' IDs added.
 func (t *target) previewMappings(
 	cmd *cobra.Command, organization string, mappings map[string]any, convert bool,
 ) (api.AccessPreview, error) {
@@ -234,8 +234,8 @@ func (t *target) previewMappings(
 	return t.previewMappings(cmd, organization, mappings, false)
 }
 
-// applyMappings previews group mappings, asks for confirmation, and applies them. If their effect has changed since the
-// preview, it shows the new preview and asks again.
+// applyMappings previews group mappings, asks for confirmation, and applies them. If the effect of the mappings has
+// changed since the preview, applyMappings shows a new preview and asks again.
 func (t *target) applyMappings(cmd *cobra.Command, organization string, mappings any, flags *applyFlags) error {
 	data, err := json.Marshal(mappings)
 	if err != nil {

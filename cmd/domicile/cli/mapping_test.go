@@ -39,8 +39,8 @@ func (s *shell) createGroup(organization, name string) {
 	})
 }
 
-// Mapping files may use any of the encodings that editors produce. An error names the file or the invalid entry, and is
-// reported before anything changes.
+// Mapping files may use any encoding that editors produce. Errors are reported before anything changes, and they
+// identify the file or the invalid entry.
 func TestMapping_decodesAndValidatesFiles(t *testing.T) {
 	const good = `{"mode":"auto","auto":{"roles":[{"group":"küche & \"Bar\"","role":"administrator"}]}}`
 	s := newShellWithGroups(t, `Küche & "Bar"`)

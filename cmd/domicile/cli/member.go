@@ -32,7 +32,7 @@ func newMemberCommand() *cobra.Command {
 		keep, newMemberScaleCommand(t))
 }
 
-// formatMemberRole returns a node's Raft role: leader, voter, or learner if it has no vote yet.
+// formatMemberRole returns a node's Raft role: leader, voter or learner. A learner is a node that cannot vote yet.
 func formatMemberRole(m *api.Member) string {
 	switch {
 	case m.Leader:

@@ -72,8 +72,8 @@ type scaler struct {
 
 var errResizeWhileStopped = errors.New("cannot resize a stopped region")
 
-// run retries until scaling succeeds or ctx is done, because elections, new permissions and volume deletions all take
-// some time.
+// run retries until scaling succeeds or ctx is done. Retries are needed because elections, permission changes and
+// volume deletions all take time.
 func (s *scaler) run(ctx context.Context) error {
 	var lastErr error
 	for {
@@ -122,9 +122,9 @@ func (s *scaler) runOnce(ctx context.Context) error {
 
 const membersPath = api.Base + "/members"
 
-// moveLeadership transfers leadership to a remaining node if the leader is about to be removed. Otherwise the new
-// leader might be the next node to be removed. That would cause a second election, during which requests would fail on
-// the node that was removed first.
+// moveLeadership transfers leadership to a remaining node if the leader is about to be removed. Without the transfer,
+// the next node to be removed might be elected, which would force a second election. During that election, requests to
+// the node that was removed first would fail.
 func (s *scaler) moveLeadership(ctx context.Context, members []api.Member) error {
 	leader := slices.IndexFunc(members, func(m api.Member) bool { return m.Leader })
 	if leader < 0 {
@@ -150,9 +150,9 @@ func (s *scaler) nodesToRemove() (nodes []string) {
 	return nodes
 }
 
-// removeNodes removes the nodes that will have no pod after scaling. It selects nodes by ordinal only, never because
-// they are unreachable. If one removal is rejected, it continues with the other nodes. Once a dead node has been
-// removed, the rejected removal may succeed on the next attempt.
+// removeNodes removes the nodes that will have no pod after scaling. Nodes are selected only by ordinal, never for
+// being unreachable. If one removal is rejected, removeNodes continues with the other nodes, because removing a dead
+// node may let the rejected removal succeed on the next attempt.
 func (s *scaler) removeNodes(ctx context.Context, members []api.Member) (errs error) {
 	for _, node := range s.nodesToRemove() {
 		if !slices.ContainsFunc(members, func(m api.Member) bool { return m.Node == node }) {

@@ -24,11 +24,13 @@ type scaleFixture struct {
 	replicas, annotated int
 	members, removed    string // space-separated node names; us-1 is always down
 	leader              string // defaults to us-0
-	failingChange       string // a change that fails
+	failingChange       string // the change that the fake servers make fail
 }
 
-// serve starts the fake servers. It returns a shell that appears to run in a pod, the pod's service account directory,
-// and a function that lists the changes made so far.
+// serve starts the fake servers. It returns:
+//   - a shell that appears to run in a pod
+//   - the pod's service account directory
+//   - a function that lists the changes made so far
 func (f scaleFixture) serve(t *testing.T) (*shell, string, func() string) {
 	var mu sync.Mutex
 	var changes []string

@@ -139,7 +139,7 @@ func (f *mirrorFixture) startMirror(address string) (stop func() error, ended <-
 	return stop, done
 }
 
-// withKey returns a copy of s that uses a new API key with the events:read permission.
+// withKey returns a copy of the fixture that uses a new API key with the events:read permission.
 func (f *mirrorFixture) withKey(args ...string) *mirrorFixture {
 	f.t.Helper()
 	var key api.CreatedKey
@@ -149,7 +149,7 @@ func (f *mirrorFixture) withKey(args ...string) *mirrorFixture {
 	return &other
 }
 
-// withCluster returns a copy of s that uses the same database with another cluster.
+// withCluster returns a copy of the fixture that uses the same database but a different cluster.
 func (f *mirrorFixture) withCluster(cluster *shell) *mirrorFixture {
 	other := *f
 	other.shell = cluster

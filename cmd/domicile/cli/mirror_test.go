@@ -142,8 +142,8 @@ func testMirrorAttributes(f *mirrorFixture) {
 	f.wantRows(attributes+" GROUP BY 1", "{}")
 }
 
-// An application may define views and foreign keys on the mirrored tables. They survive a new snapshot and do not block
-// the mirror.
+// An application may define views and foreign keys on the mirrored tables. These must survive a new snapshot and must
+// not block the mirror.
 func testMirrorForeignKeys(f *mirrorFixture) {
 	f.createUsers("ada", "alan", "grace", "linus", "rosa")
 	f.setReferenceID("alan", "42")
@@ -184,7 +184,7 @@ func testMirrorForeignKeys(f *mirrorFixture) {
 	f.wantRows(countAcmeRows, "0")
 }
 
-// Readers never see part of a snapshot. They never see part of a change either, even if its events span several pages.
+// Readers never see a partially applied snapshot or change, even if the events of a change span several pages.
 func testMirrorAtomicUpdates(f *mirrorFixture) {
 	var names []string
 	for i := range 1100 {

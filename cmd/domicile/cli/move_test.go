@@ -24,8 +24,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// newOtherCluster returns a shell for a second cluster. region is the index of the cluster's region, 0 or 1. The
-// cluster defines the custom role that newShellWithCustomer uses.
+// newOtherCluster returns a shell for a second cluster, in the region with the given index (0 or 1). The cluster
+// defines the custom role that newShellWithCustomer uses.
 func newOtherCluster(t *testing.T, region int, changes ...func(*services.Parts)) *shell {
 	var ledger *fsmtest.Ledger
 	s := newShell(t, func(p *services.Parts) {
@@ -62,7 +62,8 @@ func (s *shell) consentToMove(region string) string {
 	return acme.ID
 }
 
-// exportFiles exports acme and returns the contents of the files by name. The named files are omitted.
+// exportFiles exports acme and returns the contents of each file, keyed by file name. Files listed in the without
+// argument are omitted.
 func (s *shell) exportFiles(without ...string) map[string]string {
 	dir, files := s.t.TempDir(), make(map[string]string)
 	s.run("org", "export", "acme", "--out", dir)

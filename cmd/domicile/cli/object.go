@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// orderedObject is a JSON object that preserves the order of its members, including members that this release does not
-// know.
+// orderedObject is a JSON object that preserves the order of its members. It also preserves members that are unknown to
+// this release.
 type orderedObject []objectMember
 
 type objectMember struct {
@@ -63,8 +63,8 @@ func (o orderedObject) without(names ...string) orderedObject {
 	return slices.DeleteFunc(slices.Clone(o), func(m objectMember) bool { return slices.Contains(names, m.name) })
 }
 
-// merge returns a copy of the object with the members of the given value appended. An appended member replaces an
-// existing member of the same name.
+// merge returns a copy of the object, extended with the members of the given value. If a member name occurs in both,
+// the new member replaces the old one.
 func (o orderedObject) merge(value any) (orderedObject, error) {
 	data, err := json.Marshal(value)
 	if err != nil {

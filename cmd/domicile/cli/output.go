@@ -37,8 +37,8 @@ func ExitCode(err error) int {
 	return 1
 }
 
-// ValidateArgs wraps check so that errors about arguments and required flags become usage errors. Every command should
-// use it for its Args field.
+// ValidateArgs wraps an argument validator so that errors about arguments and required flags become usage errors. Every
+// command should use ValidateArgs for its Args field.
 func ValidateArgs(check cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		err := check(cmd, args)
@@ -68,7 +68,8 @@ func NewParentCommand(use, short string, children ...*cobra.Command) *cobra.Comm
 	return cmd
 }
 
-// newCommandGroup returns a parent command for subcommands that call a region's API, with the flags that they share.
+// newCommandGroup returns a parent command for subcommands that call a region's API. It adds the flags that the
+// subcommands share.
 func newCommandGroup(use, short string, t *target, children ...*cobra.Command) *cobra.Command {
 	cmd := NewParentCommand(use, short, children...)
 	t.addFlags(cmd)
@@ -154,7 +155,7 @@ func sanitizeLines(text string) string {
 // ErrorMessage returns the message to print for a command's error, with control characters escaped.
 func ErrorMessage(err error) string { return sanitizeLines(err.Error()) }
 
-// print writes value as JSON or t as text, depending on the output format.
+// print writes either the value as JSON or the table as text, depending on the output format.
 func (o *Output) print(w io.Writer, value any, t table) error {
 	if o.IsJSON() {
 		return printJSON(w, value)
@@ -190,7 +191,8 @@ func printJSON(w io.Writer, value any) error {
 // that the text after the backslash is not mistaken for an escape sequence.
 var htmlUnescaper = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&")
 
-// marshalReadable encodes value as indented JSON that is safe to print. Every line after the first starts with prefix.
+// marshalReadable encodes a value as indented JSON that is safe to print. Every line after the first starts with the
+// given prefix.
 func marshalReadable(value any, prefix string) ([]byte, error) {
 	data, err := json.Marshal(value)
 	if err != nil {

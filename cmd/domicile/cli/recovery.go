@@ -34,7 +34,7 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 			if err := confirmRecovery(cmd, t, &plan, yes); err != nil {
 				return err
 			}
-			body["backup"] = plan.Backup.Name // pin the backup, because a time could select a different one by now
+			body["backup"] = plan.Backup.Name // use the backup's name, because the same time might now select a different backup
 			for total := (api.Recovered{}); ; {
 				result, err := sendRecovery(t, cmd, o, args, body)
 				if err != nil {
@@ -61,8 +61,8 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 }
 
 // mergeRecovery adds the result of one restore request to the running total. Every response repeats the steps that
-// cannot be applied, so the earlier copies of those steps are dropped. One kind is reported only once and is therefore
-// kept: the steps for names that a deleted organization could not reclaim.
+// cannot be applied, so earlier copies of those steps are dropped. The exception is steps about names that a deleted
+// organization could not reclaim. Those are reported only once, so they are kept.
 func mergeRecovery(total, result api.Recovered) api.Recovered {
 	earlier := slices.DeleteFunc(total.Steps, func(s api.RecoveryStep) bool {
 		return s.Outcome != "done" && (s.Part != "settings" || s.Change != "returns")
@@ -94,14 +94,14 @@ func undoCommand(organization string, r *api.Recovered) string {
 // responds with Retry-After.
 const backupRetryTimeout = 10 * time.Minute
 
-// enableBackupRetries makes the client retry while the region is busy with a backup. The client does not retry if the
-// backup location has failed.
+// enableBackupRetries makes the client retry while the region is busy with a backup. Failures of the backup location
+// are not retried.
 func (c *client) enableBackupRetries() {
 	c.retryTimeout = backupRetryTimeout
 	c.maxRetryAfter = api.BackupLocationRetry
 }
 
-// sendRecovery sends one request that restores an organization or previews the restore.
+// sendRecovery sends a single request to restore an organization or to preview the restore.
 func sendRecovery(
 	t *target, cmd *cobra.Command, o api.Operation[api.Recovery, api.Recovered], args []string, in any,
 ) (result api.Recovered, err error) {

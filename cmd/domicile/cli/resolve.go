@@ -20,9 +20,9 @@ func argPlaceholder(kind string) string {
 	}[kind], strings.ToUpper(kind)+"-ID")
 }
 
-// resolvePath returns an API client and the URL path of an operation. args holds the names or IDs for the path
-// parameters. Some operations exist for both organizations and the region. For those, omitting the organization selects
-// the region.
+// resolvePath returns an API client and the URL path of an operation. The arguments are the names or IDs for the path
+// parameters. If an operation exists both for organizations and for the region, omitting the organization selects the
+// region's variant.
 func (t *target) resolvePath(cmd *cobra.Command, o api.Spec, args []string) (c *client, path string, err error) {
 	subpath, inOrganization := strings.CutPrefix(o.Path, api.OrganizationsPath+"/:id")
 	subpath = strings.TrimPrefix(subpath, api.Base)

@@ -13,7 +13,7 @@ import (
 
 // resource defines how commands display one kind of API resource, whose type is T.
 type resource[T any] struct {
-	// not embedded, because the compiler would generate wrappers of all its methods for each T
+	// A named field, because embedding would make the compiler generate method wrappers for every T.
 	target    *target
 	columns   string                     // columns of the list view, in the format of listTable
 	emptyText string                     // printed for an empty list

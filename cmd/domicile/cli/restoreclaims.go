@@ -13,8 +13,8 @@ import (
 	"domicile/internal/pause"
 )
 
-// claimGuard blocks a restore on Kubernetes while stopped nodes still have their volumes. The chart's own check is not
-// enough, because a rollback recreates the Job without rendering the chart.
+// claimGuard blocks a restore on Kubernetes while stopped nodes still have their volumes. The Helm chart has a similar
+// check, but a rollback bypasses that check by recreating the Job without rendering the chart.
 type claimGuard struct {
 	claims  []string
 	account string

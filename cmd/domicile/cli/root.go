@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// New returns the root command. Its subcommands are those of this package, plus any that the caller passes.
+// New returns the root command, with this package's subcommands and any others that the caller passes.
 func New(version string, others ...*cobra.Command) *cobra.Command {
 	root := NewParentCommand("domicile",
 		"Directory sync (SCIM 2.0) and enterprise sign-in (OpenID Connect) in regions that never share data",

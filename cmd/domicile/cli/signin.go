@@ -73,8 +73,8 @@ func newSessionEndCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// endSession ends one session. name is either a session ID, or the name of a user who has exactly one session. The ID
-// is tried first.
+// endSession ends one session. The name argument is first tried as a session ID, and then as the name of a user who has
+// exactly one session.
 func (t *target) endSession(cmd *cobra.Command, organization, name string) error {
 	_, err := callOperation(t, cmd, api.Do.EndSession, []string{organization, name}, nil)
 	if errorStatus(err) == http.StatusNotFound {
@@ -104,7 +104,7 @@ func (t *target) endSession(cmd *cobra.Command, organization, name string) error
 }
 
 // listUserSessions returns the sessions of the named user. If there is no such user, it treats the name as an email
-// address and returns the sessions with that address. This covers the root user and break-glass accounts.
+// address and returns the sessions for that address. This fallback finds the root user and break-glass accounts.
 func (c *client) listUserSessions(ctx context.Context, path, name string) ([]api.PersonSession, error) {
 	query := make(url.Values)
 	id, err := c.resolveUser(ctx, path, name, currentUsers)

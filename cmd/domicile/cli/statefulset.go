@@ -32,8 +32,8 @@ func (s *statefulSet) dataClaimPath(ordinal int) string {
 	return s.claimPath("data-" + s.nodeName(ordinal))
 }
 
-// replicas returns the StatefulSet's replica count, or 0 if the StatefulSet does not exist yet. It can be missing
-// because some tools also run upgrade hooks during installation.
+// replicas returns the StatefulSet's replica count, or 0 if the StatefulSet does not exist yet. The StatefulSet may be
+// missing because some tools run upgrade hooks during the first installation too.
 func (s *statefulSet) replicas(ctx context.Context) (int, error) {
 	var set struct{ Spec struct{ Replicas int } }
 	_, err := s.call(ctx, http.MethodGet, "/apis/apps/v1/namespaces/"+s.namespace+"/statefulsets/"+s.name, nil, &set)
@@ -46,9 +46,9 @@ type sizeAnnotation struct {
 	Metadata struct {
 		Annotations struct {
 			Nodes int `json:"domicile/nodes,string"`
-			// Policy prevents Helm from deleting the claim. When a Helm revision restores a backup, its manifest
+			// Policy prevents Helm from deleting the claim. The manifest of a Helm revision that restores a backup
 			// includes the claim. If a rollback to that revision fails, Helm assumes that it owns the claim, even if
-			// the StatefulSet has since replaced the claim.
+			// the StatefulSet has since created a new one.
 			Policy string `json:"helm.sh/resource-policy"`
 		} `json:"annotations"`
 	} `json:"metadata"`
@@ -69,8 +69,8 @@ func (s *statefulSet) loadSize(ctx context.Context) (int, error) {
 	return claim.Metadata.Annotations.Nodes, err
 }
 
-// deleteVolume deletes a node's volume claim. It returns an error until the claim no longer exists. Kubernetes keeps
-// the claim until the old pod has stopped.
+// deleteVolume deletes a node's volume claim. Kubernetes keeps the claim until the old pod has stopped, and
+// deleteVolume returns an error as long as the claim exists.
 func (s *statefulSet) deleteVolume(ctx context.Context, ordinal int) error {
 	found, err := s.call(ctx, http.MethodDelete, s.dataClaimPath(ordinal), nil, new(struct{}))
 	if err == nil && found {

@@ -110,8 +110,8 @@ func newVerifyCommand(short string, run func(cmd *cobra.Command, ca, file string
 	return cmd
 }
 
-// readStatement reads a file that a node has signed, and verifies it against the given CA file. caFlag is the name of
-// the flag that specifies the CA file, for use in error messages.
+// readStatement reads a file that a node has signed, and verifies it against the given CA file. Error messages refer to
+// the CA file by the flag name in caFlag.
 func readStatement(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statement, err error) {
 	authorities, err := seal.LoadAuthorities(ca)
 	if err != nil {

@@ -16,11 +16,11 @@ type stringsValue struct {
 	isList   bool
 	kindName string
 	kind     text.Kind
-	allowed  []string // if empty, any string of the kind is allowed
+	allowed  []string // allowed values; if empty, any valid string of this kind is allowed
 }
 
-// StringsVar defines a repeatable flag whose values are normalized and stored in p. kind is the name of a kind in
-// package text.
+// StringsVar defines a repeatable flag whose values are normalized and stored in p. The kind argument names the
+// text.Kind that is used to normalize them.
 func StringsVar(flags *pflag.FlagSet, p *[]string, name, kind, usage string) {
 	value := &stringsValue{values: p, isList: true, kindName: kind}
 	value.kind, _ = text.KindOf(kind)

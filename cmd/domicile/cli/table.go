@@ -141,8 +141,8 @@ func formatValue(v reflect.Value, f *api.Field) string {
 	}
 }
 
-// formatStructFields formats the non-zero fields of a struct for display in one cell. A boolean field is represented by
-// its label.
+// formatStructFields formats the non-zero fields of a struct for display in one cell. For a boolean field that is true,
+// only the label is shown.
 func formatStructFields(v reflect.Value) []string {
 	var parts []string
 	for _, field := range api.FieldsOf(v.Type(), expandAll) {

@@ -105,8 +105,8 @@ func TestArguments_normalizePastedText(t *testing.T) {
 	s.expectError(1, `"hopper" is not a domain name; use a format like`, "org", "create", "bad", "--domain", "hopper")
 }
 
-// If an API key cannot look up organizations by slug, the error names the missing permission, and the organization ID
-// still works.
+// If an API key is not allowed to look up organizations by slug, the error names the missing permission. Using the
+// organization ID still works.
 func TestKey_slugLookupRequiresReadPermission(t *testing.T) {
 	s := newShell(t)
 	var org api.Organization

@@ -54,7 +54,7 @@ func (c *client) resolveUser(ctx context.Context, path, name string, scope userS
 	return requireSingleMatch(found, name, func(u api.UserWithGroups) (id, label string) { return u.ID, u.UserName })
 }
 
-// hasNameOrEmail reports whether name is the user's user name or one of their email addresses.
+// hasNameOrEmail reports whether the given name matches the user name or any email address of u.
 func hasNameOrEmail(u *api.UserWithGroups, name string) bool {
 	same := func(other string) bool { return strings.EqualFold(other, name) }
 	return same(u.UserName) || slices.ContainsFunc(u.Emails, same)

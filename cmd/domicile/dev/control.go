@@ -22,7 +22,8 @@ import (
 // command.
 func controlSocket(dir string) string { return filepath.Join(dir, "control.sock") }
 
-// maxSocketPath is the kernel's limit for the path of a socket, without the trailing zero byte.
+// maxSocketPath is the maximum length of a Unix socket path, excluding the trailing zero byte. The kernel imposes this
+// limit.
 const maxSocketPath = len(syscall.RawSockaddrUnix{}.Path) - 1
 
 // actions maps each ACTION of "domicile dev ACTION NODE" to its implementation.
@@ -114,8 +115,8 @@ func (in *installation) controlHandler() http.Handler {
 	return mux
 }
 
-// allowRejoin lets a removed node rejoin its region if the node's data directory is empty. It is the equivalent of
-// "member allow".
+// allowRejoin lets a removed node rejoin its region, provided that the node's data directory is empty. It does the same
+// as "domicile member allow".
 func (in *installation) allowRejoin(ctx context.Context, node *region.Node) {
 	if files, err := os.ReadDir(node.Data()); err != nil || len(files) > 0 {
 		return

@@ -35,8 +35,8 @@ type Options struct {
 // portCount is the size of the port range that starts at BasePort, including unused ports.
 const portCount = 300
 
-// Validate rejects options that would make Run fail partway: an invalid port range, or a directory whose path is too
-// long for a socket.
+// Validate rejects options that would make Run fail partway through: an invalid port range, or a directory whose path
+// is too long for a socket.
 func (o *Options) Validate() error {
 	if o.BasePort < 1 || o.BasePort > 1<<16-portCount {
 		return fmt.Errorf("%d ports are needed, so the base port must be 1 to %d, not %d", portCount, 1<<16-portCount,
@@ -109,7 +109,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 }
 
-// wipe removes an earlier dev installation. It returns an error if dir contains anything else.
+// wipe removes an earlier dev installation. It returns an error if the directory does not look like a dev installation.
 func wipe(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) || err == nil && len(entries) == 0 {
@@ -175,8 +175,8 @@ func (in *installation) start(ctx context.Context) error {
 // secretFile returns the path of the client secret file. All clients of the demo identity provider share that secret.
 func (in *installation) secretFile() string { return filepath.Join(in.Dir, "idp-client-secret") }
 
-// startProvider starts the demo identity provider. It has one client per region, plus a spare client and spare accounts
-// that belong to no organization yet.
+// startProvider starts the demo identity provider with one client per region. There is also a spare client and some
+// spare accounts, which do not belong to any organization yet.
 func (in *installation) startProvider(secret seal.Secret) (*oidctest.Provider, error) {
 	cfg := oidctest.Config{Addr: region.Loopback(in.BasePort + 200), Demo: true}
 	for _, rl := range in.layouts {
@@ -267,8 +267,9 @@ func (in *installation) onNodeExit(node *region.Node, err error) {
 	in.fail(in.saveManifest())
 }
 
-// saveManifest writes dev.json with the current process IDs. It does nothing until startup is complete, so a failed
-// start leaves the previous file intact. That file holds data that cannot be recovered, such as tokens.
+// saveManifest writes dev.json with the current process IDs. It does nothing until startup is complete, so that a
+// failed start leaves the previous file intact. This matters because the file holds tokens and other data that cannot
+// be recovered.
 func (in *installation) saveManifest() error {
 	in.mu.Lock()
 	defer in.mu.Unlock()

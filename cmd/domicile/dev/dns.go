@@ -29,8 +29,8 @@ func (in *installation) startDNS() error {
 // maxRecordSize is the maximum size of a demo TXT record in bytes.
 const maxRecordSize = 1 << 10
 
-// handlePutDNS handles PUT /dns/{name}. The request body becomes the only TXT record of the name. An empty body removes
-// the record.
+// handlePutDNS handles PUT /dns/{name}. The request body becomes the only TXT record for that domain name. An empty
+// body removes the record.
 func (in *installation) handlePutDNS(w http.ResponseWriter, r *http.Request) {
 	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRecordSize))
 	if err != nil {
@@ -46,8 +46,8 @@ func (in *installation) handlePutDNS(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// Publish makes text the only TXT record of a domain name, or removes the record if text is empty. It updates the DNS
-// server of the dev command that is running in dir.
+// Publish sets the only TXT record for a domain name, or removes the record if the given text is empty. The record is
+// served by the dev command that is running in dir.
 func Publish(ctx context.Context, dir, name, text string) error {
 	return sendControlRequest(ctx, dir, http.MethodPut, "dns", name, text)
 }

@@ -14,7 +14,7 @@ import (
 // regionLayout holds the name and the ports of a region.
 type regionLayout struct {
 	id, name string
-	base     int // first of the region's 100 ports; the load balancer uses this port, and the nodes use the following ones
+	base     int // first of the region's 100 ports; the load balancer listens on it, and the nodes use the ports after it
 }
 
 func (rl regionLayout) balancerAddr() string { return region.Loopback(rl.base) }
@@ -28,7 +28,7 @@ func regionLayouts(base int) []regionLayout {
 	return []regionLayout{{id: "us", name: "United States", base: base}, {id: "eu", name: "European Union", base: base + 100}}
 }
 
-// prepare creates the files of a region, unless they exist from an earlier run.
+// prepare creates a region's files, unless they already exist from an earlier run.
 func (o *Options) prepare(ctx context.Context, rl regionLayout, all []regionLayout) (*region.Region, error) {
 	backups, err := filepath.Abs(filepath.Join(o.Dir, rl.id, "backups"))
 	if err == nil {

@@ -17,8 +17,8 @@ import (
 	"domicile/test/region"
 )
 
-// smtpAddr returns the SMTP address of the mail sink. The sink receives all emails from both regions and shows them on
-// a web page at inboxAddr.
+// smtpAddr returns the SMTP address of the mail sink. The sink receives all emails from both regions and displays them
+// on a web page at inboxAddr.
 func (o *Options) smtpAddr() string  { return region.Loopback(o.BasePort + 225) }
 func (o *Options) inboxAddr() string { return region.Loopback(o.BasePort + 226) }
 
@@ -30,7 +30,7 @@ func (o *Options) mailConfig(rl regionLayout) config.Mail {
 	}
 }
 
-// phoneConfig returns the node configuration for text messages, which the mail sink receives through a webhook.
+// phoneConfig returns the node configuration for sending text messages to the mail sink's webhook.
 func (o *Options) phoneConfig() config.Phone {
 	return config.Phone{Webhook: "http://" + o.inboxAddr() + phonePath, SecretFile: o.phoneSecretFile()}
 }

@@ -72,7 +72,7 @@ type IdPManifest struct {
 }
 
 // SpareManifest describes the unused parts of the demo identity provider: a client that belongs to no organization, and
-// an email domain whose accounts have no users yet.
+// an email domain whose accounts have not been provisioned yet.
 type SpareManifest struct {
 	ClientID     string `json:"client_id"`
 	ClientSecret string `json:"client_secret"`
@@ -84,7 +84,7 @@ type SpareManifest struct {
 type LoginManifest struct {
 	Email    string `json:"email"`
 	Password string `json:"password"`
-	Owner    bool   `json:"owner,omitempty"` // whether the user owns their organization and can use all of its console
+	Owner    bool   `json:"owner,omitempty"` // whether the user is an organization owner, with full access to the organization's console
 }
 
 var ownerSuffix = map[bool]string{true: "  owner of their organization"}

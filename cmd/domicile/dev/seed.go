@@ -57,7 +57,8 @@ func createConsoleLink(ctx context.Context, admin region.API) (string, error) {
 	return created.URL, err
 }
 
-// seed configures a region and creates its demo organization, unless it exists from an earlier run.
+// seed configures a region and creates its demo organization, unless the organization already exists from an earlier
+// run.
 func seed(
 	ctx context.Context, rl regionLayout, admin region.API, issuer, secret string, old Manifest,
 ) (OrganizationManifest, error) {
@@ -120,8 +121,8 @@ func createDemoOrganization(
 	return o, mapAdministrators(ctx, admin, path+"/access")
 }
 
-// ownerConsoleURL returns a link that starts an IdP-initiated sign-in for the owner, so that one click at the demo
-// identity provider opens the console. The link grants no access by itself; the owner signs in as usual.
+// ownerConsoleURL returns a link that starts an IdP-initiated sign-in for the owner. One click at the demo identity
+// provider then opens the console. The link grants no access by itself; the owner signs in as usual.
 func ownerConsoleURL(rl regionLayout, connection ConnectionManifest) string {
 	d := demos[rl.id]
 	query := url.Values{"login_hint": {d.email(d.people[0])}, "target_link_uri": {"/console"}}

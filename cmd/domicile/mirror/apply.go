@@ -12,8 +12,8 @@ import (
 var (
 	putOrganization, putPerson, putTeam = organizations.upsertRowSQL(), people.upsertRowSQL(), teams.upsertRowSQL()
 
-	// Past events about an erased user carry no user record, so the user's row may be missing. These statements then
-	// insert nothing.
+	// Old events about an erased user contain no user record, so the user's row may be missing. In that case, these
+	// statements insert nothing.
 	fromPerson    = " FROM domicile.people WHERE organization_id = $1 AND NOT deleted AND id = "
 	putMembership = memberships.upsertSQL("SELECT organization_id, $2::text, id, $4::text" + fromPerson + "$3")
 	putRoles      = roles.upsertSQL("SELECT organization_id, id, unnest($3::text[])" + fromPerson + "$2")
@@ -58,8 +58,8 @@ func (t *transaction) apply(ctx context.Context, events []api.Event) error {
 	return nil
 }
 
-// emitStatements calls run for each SQL statement that applies e. It ignores events about groups, connections and
-// sessions, and event types added by later releases.
+// emitStatements passes each SQL statement for an event to the run function. It ignores events about groups,
+// connections and sessions, and event types added by later releases.
 func emitStatements(e *api.Event, run func(statement string, args ...any)) {
 	remove := func(id string, statements []string) {
 		run(setDeleteTarget, e.Organization, id)

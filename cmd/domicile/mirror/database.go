@@ -25,7 +25,7 @@ type Database struct {
 	conn   *pgx.Conn // nil if not connected
 }
 
-// SchemaName matches valid schema names, which are those that need no quoting in queries.
+// SchemaName matches valid schema names. A valid name needs no quoting in queries.
 var SchemaName = regexp.MustCompile(`^[a-z_][a-z0-9_]{0,62}$`)
 
 // NewDatabase parses a database URL. Its errors never include the URL, which may contain a password.
@@ -71,13 +71,13 @@ func (d *Database) State(ctx context.Context) (s State, err error) {
 // errConcurrentUpdate means that another mirror has changed the schema since its state was read.
 var errConcurrentUpdate = errors.New("another mirror updated the schema first")
 
-// update runs do in a transaction with exclusive access to the schema. It returns errConcurrentUpdate if the stored
-// state no longer matches from.
+// update calls the given function in a transaction that has exclusive access to the schema. It returns
+// errConcurrentUpdate if the stored state no longer matches the expected state.
 func (d *Database) update(ctx context.Context, from *State, do func(*transaction) error) error {
 	return d.transact(ctx, func(t *transaction) error {
-		// The idle timeout keeps a hung mirror from holding the lock. The statement timeout is disabled because a limit
-		// meant for the application's queries would abort every snapshot. Constraints are checked immediately because
-		// deferred foreign keys would fail too late to be handled.
+		// The idle timeout keeps a hung mirror from holding the lock. The statement timeout is disabled, because a
+		// limit that suits the application's queries would abort every snapshot. Constraints are checked immediately,
+		// because a deferred foreign key violation would be reported too late to handle.
 		err := t.run(ctx, fmt.Sprintf(`SET LOCAL idle_in_transaction_session_timeout = '5min'; SET LOCAL statement_timeout = 0;
 			SET CONSTRAINTS ALL IMMEDIATE; SELECT pg_advisory_xact_lock(%d)`, d.lockID()))
 		if err != nil {
@@ -96,8 +96,8 @@ func (d *Database) update(ctx context.Context, from *State, do func(*transaction
 	})
 }
 
-// lockID returns the key of the schema's advisory lock, which can be taken before any table exists. The key must be the
-// same in all releases.
+// lockID returns the key of the schema's advisory lock. An advisory lock is used because it can be taken before any
+// table exists. The key must be the same in all releases.
 func (d *Database) lockID() int64 {
 	hash := fnv.New64a()
 	_, _ = hash.Write([]byte("domicile mirror " + d.schema))

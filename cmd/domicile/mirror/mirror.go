@@ -23,7 +23,7 @@ type Feed interface {
 	Events(ctx context.Context, organization, after string, wait time.Duration) (api.Events, error)
 }
 
-// ErrMissed means that events were missed, and a snapshot is needed.
+// ErrMissed means that the mirror has missed events and must load a new snapshot.
 var ErrMissed = errors.New("events were missed, or the region was restored")
 
 // PermanentError wraps an error that retrying cannot fix. It stops the mirror.
@@ -50,7 +50,7 @@ type Mirror struct {
 
 	source           api.EventSource
 	state            State
-	syncedAttributes []string  // the source's attributes as of the last sync; nil before the first sync
+	syncedAttributes []string  // attributes that the source had at the last sync; nil before the first sync
 	failingSince     time.Time // zero if the last attempt succeeded
 	following        bool      // whether the feed has responded since the last failure
 	missedPosition   string    // position from which the feed cannot resume
@@ -92,8 +92,8 @@ func (m *Mirror) Run(ctx context.Context) error {
 	}
 }
 
-// follow calls step until it fails. It identifies the source first, because a different cluster may be serving the same
-// address after a failure.
+// follow calls step repeatedly until an error occurs. It identifies the source first, because after a failure the same
+// address may be served by a different cluster.
 func (m *Mirror) follow(ctx context.Context) error {
 	if err := m.resolveSource(ctx); err != nil {
 		return err
@@ -119,8 +119,8 @@ func (m *Mirror) resolveSource(ctx context.Context) (err error) {
 	}
 	id := ""
 	if m.Of != "" {
-		// Check the stored ID first. If the organization was deleted, its name is unknown or belongs to a different
-		// organization.
+		// Try the stored ID first. If the organization was deleted, its name may no longer exist or may now belong to
+		// another organization.
 		if m.state.Organization != "" {
 			m.source, err = m.Feed.Source(ctx, m.state.Organization)
 			if _, permanent := errors.AsType[PermanentError](err); !permanent && (err != nil || m.source.Gone) {
@@ -135,8 +135,8 @@ func (m *Mirror) resolveSource(ctx context.Context) (err error) {
 	return err
 }
 
-// step loads a snapshot, applies the next events or clears the tables, depending on the state of the schema and the
-// source.
+// step performs one action, depending on the state of the schema and the source: it loads a snapshot, applies the next
+// events, or clears the tables.
 func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
 	if m.state, err = m.Database.State(ctx); err != nil {
 		return false, err

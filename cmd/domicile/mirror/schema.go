@@ -13,8 +13,8 @@ import (
 // migrations[i] upgrades the schema from version i to version i+1. A released migration must never change. The
 // transaction that runs the migrations also loads a snapshot, which fills any new tables and columns.
 //
-// The tables have no foreign keys and no unique constraint on reference IDs. The region enforces those rules, and
-// loading a snapshot may violate them temporarily.
+// The tables have no foreign keys, and no unique constraint on reference IDs. The region already enforces these
+// constraints, and loading a snapshot may violate them temporarily.
 var migrations = []string{`
 	CREATE TABLE domicile.mirror_version (version integer NOT NULL);
 	INSERT INTO domicile.mirror_version VALUES (0);
@@ -129,7 +129,7 @@ func (t *transaction) migrate(ctx context.Context, from int) error {
 	if from == len(migrations) {
 		return nil
 	}
-	// IF NOT EXISTS would require the permission to create schemas, even if the schema exists.
+	// Avoid IF NOT EXISTS, which requires permission to create schemas even if the schema already exists.
 	var exists bool
 	if err := t.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_namespace WHERE nspname = $1)`,
 		t.schema).Scan(&exists); err != nil {
@@ -155,7 +155,8 @@ func (t *transaction) saveSource(ctx context.Context, source *api.EventSource, p
 		source.Region, source.Cluster, source.Organization, sanitizeAll(source.Attributes), position)
 }
 
-// advance stores the feed position and the time up to which the tables are current. A nil asOf means now.
+// advance stores the feed position, and records that the tables were up to date as of the given time. If asOf is nil,
+// the current time is used.
 func (t *transaction) advance(ctx context.Context, position string, asOf *time.Time) error {
 	return t.run(ctx, `UPDATE domicile.mirror SET position = $1, as_of = greatest(as_of, least($2, now()))`, position, asOf)
 }

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	snapshotIdleTimeout = time.Minute // how long the region may send nothing during a snapshot
+	snapshotIdleTimeout = time.Minute // maximum time to wait for more data while downloading a snapshot
 	progressInterval    = 2 * time.Second
 )
 
@@ -100,7 +100,7 @@ func (s *staging) replace(
 		if err := s.flush(ctx, t); err != nil {
 			return err
 		}
-		// Without fresh statistics, the comparison may read one table once for each row of the other.
+		// Without fresh statistics, PostgreSQL may scan one table once for every row of the other.
 		merge = append(merge, fmt.Sprintf("ANALYZE pg_temp.%s, domicile.%s", stagingTableName(t), t.name))
 	}
 	for _, t := range slices.Backward(tables) {

@@ -14,8 +14,8 @@ type table struct {
 	key    []string
 	values []string
 	row    func(*api.Event) []any // returns the key and value columns; nil if one event produces several rows
-	// softDelete clears a row instead of deleting it if a foreign key blocks the deletion. The last value column must
-	// then be "deleted".
+	// If softDelete is set and a foreign key blocks the deletion of a row, the row is cleared instead. The last value
+	// column of such a table must be "deleted".
 	softDelete bool
 }
 
@@ -112,8 +112,8 @@ func (t *table) upsertRowSQL() string {
 // deleteSQL returns a statement that deletes the rows that match a condition. The condition refers to the table by the
 // alias t.
 //
-// An application's foreign key may reference one of the rows. Failing in that case would stop the mirror and block
-// later deactivations. So if softDelete is set, such a row is marked as deleted instead, and keeps only its key.
+// An application's foreign key may reference one of the rows. An error in that case would stop the mirror and block
+// later deactivations. If softDelete is set, the row is therefore marked as deleted instead, and keeps only its key.
 func (t *table) deleteSQL(condition string) string {
 	all := fmt.Sprintf("DELETE FROM domicile.%s t WHERE %s", t.name, condition)
 	if !t.softDelete {

@@ -66,7 +66,7 @@ func (b *backups) watchVolume(ctx context.Context, logger *slog.Logger) {
 	}
 }
 
-// warnings returns the codes of this node's api.BackupWarning values.
+// warnings returns this node's backup warnings as api.BackupWarning codes.
 func (b *backups) warnings() (codes []string) {
 	if b.scheduler == nil {
 		return nil

@@ -100,7 +100,8 @@ func TestResidency_listsTheSourceOfRoleCredentials(t *testing.T) {
 	}
 }
 
-// The path in the systemd unit has a "-" prefix, because the unit must also start on a machine without that directory.
+// The backup path in the systemd unit has a "-" prefix, so that the unit also starts on machines where the directory
+// does not exist.
 func TestDeploy_unitCanWriteDocumentedBackupPath(t *testing.T) {
 	manual := string(readFile(t, "../../../docs/backup.md"))
 	example := regexp.MustCompile(`(?m)^  to: (/\S+)`).FindStringSubmatch(manual)
@@ -111,8 +112,8 @@ func TestDeploy_unitCanWriteDocumentedBackupPath(t *testing.T) {
 	}
 }
 
-// NFS compares numeric user IDs, but the installation package lets each machine choose its own ID for the user. While
-// that is so, the manual must explain how to set a fixed ID.
+// NFS compares numeric user IDs, but the installation package lets each machine choose its own ID for the service user.
+// The manual must therefore explain how to set a fixed ID.
 func TestDeploy_manualExplainsFixedUserIDForNFS(t *testing.T) {
 	user := regexp.MustCompile(`(?m)^u (\w+) - `).FindSubmatch(readFile(t, "../../../deploy/package/domicile.sysusers"))
 	advice := regexp.MustCompile("(?m)^.*NFS.*`useradd .*--uid \\d+ .* (\\w+)`").FindSubmatch(readFile(t,

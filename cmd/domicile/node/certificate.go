@@ -16,8 +16,8 @@ const certificateWarningPeriod = 14 * 24 * time.Hour
 // certificateProblem describes a problem with the public certificate, or returns "" if there is none. The description
 // includes a number of days, so it changes daily.
 //
-// A node keeps running with an expired certificate. Otherwise all nodes would stop at once, even though they still work
-// behind a proxy that does not verify the certificate.
+// An expired certificate does not stop the node. If it did, all nodes would stop at once, even though they can still
+// work behind a proxy that does not verify the certificate.
 func (l *liveSettings) certificateProblem(now time.Time) string {
 	pair := l.certificate.Load()
 	if pair == nil {
@@ -37,8 +37,8 @@ func (l *liveSettings) certificateProblem(now time.Time) string {
 	return ""
 }
 
-// watchCertificate reloads the public certificate every minute and logs each new problem with it, until ctx is
-// canceled.
+// watchCertificate reloads the public certificate every minute until ctx is canceled. It logs each new problem with the
+// certificate.
 func (l *liveSettings) watchCertificate(ctx context.Context, logger *slog.Logger) {
 	ticker := time.NewTicker(time.Minute)
 	defer ticker.Stop()

@@ -28,16 +28,16 @@ type CheckResult struct {
 	Warnings []string
 }
 
-// Check assembles a node from a configuration file as Serve does. It only probes the disk and the network, and leaves
-// no files behind. Nodes are checked before they are restarted, so it is not an error if a running node holds the ports
-// or the data directory's lock.
+// Check assembles a node from a configuration file, as Serve does. It only probes the disk and the network, and leaves
+// no files behind. Check is often run just before a restart, so it succeeds even if a running node holds the ports or
+// the data directory's lock.
 func Check(ctx context.Context, file string) (CheckResult, error) {
 	cfg, err := config.Load(file)
 	if err != nil {
 		return CheckResult{}, err
 	}
 	if _, err := os.Lstat(cfg.Traces.File); errors.Is(err, fs.ErrNotExist) && cfg.Traces.File != "" {
-		defer os.Remove(cfg.Traces.File) // created by assemble
+		defer os.Remove(cfg.Traces.File) // the assemble function creates this file
 	}
 	export := exportSettings(cfg)
 	export.Logs = "" // do not export the logs of a check
@@ -66,7 +66,7 @@ func Check(ctx context.Context, file string) (CheckResult, error) {
 	}, errors.Join(errs...)
 }
 
-// allowList is a configuration key that allows private networks, together with its value.
+// allowList holds the key and value of a setting that allows private networks.
 type allowList struct {
 	key      string
 	networks []netip.Prefix
@@ -81,9 +81,9 @@ func checkAllowLists(cfg config.Config) []string {
 		allowList{"phone.allow_private", cfg.Phone.AllowPrivate})
 }
 
-// checkServiceAllowLists is like checkAllowLists, but covers the lists for which Check reports warnings instead of
-// errors. Earlier releases accepted blocked networks in these lists. The check runs before every start, so an error
-// would stop existing nodes from starting.
+// checkServiceAllowLists is like checkAllowLists, but for the lists whose problems Check reports only as warnings.
+// Earlier releases accepted blocked networks in these lists. Check runs before every start, so an error would keep
+// existing nodes from starting.
 func checkServiceAllowLists(cfg config.Config) []string {
 	return findBlockedNetworks(cfg, allowList{"backup.s3.allow_private", cfg.Backup.S3.AllowPrivate}, allowList{
 		"mail.oauth.allow_private", cfg.Mail.OAuth.AllowPrivate,
@@ -105,8 +105,8 @@ func findBlockedNetworks(cfg config.Config, lists ...allowList) (problems []stri
 	return problems
 }
 
-// checkCanListen checks that address is local and that the process may bind its port. It uses UDP, which does not
-// conflict with a running node.
+// checkCanListen checks that the address is local and that the process is allowed to bind the port. It binds a UDP
+// socket to avoid conflicts with a running node.
 func checkCanListen(ctx context.Context, address string) error {
 	socket, err := new(net.ListenConfig).ListenPacket(ctx, "udp", address)
 	if errors.Is(err, syscall.EADDRINUSE) {
@@ -118,8 +118,8 @@ func checkCanListen(ctx context.Context, address string) error {
 	return socket.Close()
 }
 
-// checkWritable checks that a file can be created in directory. If the directory does not exist yet, it checks the
-// parent.
+// checkWritable checks that a file can be created in the given directory. If the directory does not exist yet, its
+// parent is checked instead.
 func checkWritable(directory string) error {
 	if _, err := os.Lstat(directory); errors.Is(err, fs.ErrNotExist) {
 		return checkWritable(filepath.Dir(directory))
@@ -203,8 +203,8 @@ func (n *node) serviceWarnings(ctx context.Context) []string {
 		func(s string) bool { return s == "" })
 }
 
-// mailOAuthWarning returns the reason why the node is not allowed to call mail.oauth.token_url, or "" if it is allowed.
-// It does not send a request to the URL.
+// mailOAuthWarning returns a warning if the node is not allowed to call mail.oauth.token_url, and "" otherwise. It does
+// not send a request to the URL.
 func mailOAuthWarning(ctx context.Context, cfg config.Config) string {
 	oauth := cfg.Mail.OAuth
 	address, err := url.Parse(oauth.TokenURL)

@@ -13,8 +13,8 @@ import (
 	"domicile/internal/telemetry"
 )
 
-// CheckConfig validates a configuration file on its own, without needing the files that it refers to. It assembles the
-// node as Serve does, with throwaway keys in a temporary directory. It opens no connections and runs no commands.
+// CheckConfig validates a configuration file without needing any of the files that it refers to. It assembles the node
+// as Serve does, using throwaway keys in a temporary directory. It opens no connections and runs no commands.
 func CheckConfig(ctx context.Context, file string) error {
 	cfg, err := config.Load(file)
 	if err != nil {
@@ -35,8 +35,8 @@ func CheckConfig(ctx context.Context, file string) error {
 	return n.close()
 }
 
-// useThrowawayKeys writes the files that a node requires to dir, and updates cfg to use them. It clears the paths of
-// optional files.
+// useThrowawayKeys creates a node's required files in dir, and updates cfg to use them. It clears the paths of optional
+// files.
 func useThrowawayKeys(cfg *config.Config, dir string) error {
 	ca, caKey, err := seal.NewAuthority(cfg.Region, time.Now())
 	if err != nil {

@@ -62,8 +62,9 @@ func exportedMetrics(t *testing.T) map[string][]string {
 	return metricLabels(n.registry)
 }
 
-// metricLabels returns the labels of each metric in the registry. It uses descriptors, because they exist before the
-// first sample does. A descriptor exposes its name and labels only through its string form, so that string is parsed.
+// metricLabels returns the labels of each metric in the registry. It reads the descriptors, which exist even for
+// metrics without samples. The name and labels are parsed from a descriptor's string form, because there is no other
+// way to get them.
 func metricLabels(registry *prometheus.Registry) map[string][]string {
 	descriptions := make(chan *prometheus.Desc)
 	go func() {
@@ -148,8 +149,8 @@ func TestDeploy_rulesAndDashboardUseExistingMetrics(t *testing.T) {
 			checkQuery(t, panel.Title, target.Expr, known)
 		}
 	}
-	// The Prometheus Operator renames any label that it also sets itself. The chart and the dashboard undo this only
-	// for the label "endpoint".
+	// The Prometheus Operator renames a metric's label if it clashes with one of the operator's own labels. The chart
+	// and the dashboard undo this only for the "endpoint" label.
 	for name, labels := range known {
 		for _, reserved := range []string{
 			"cluster", "domicile_cluster", "namespace", "service", "pod", "container", "job", "instance", "region",

@@ -29,7 +29,7 @@ func providerPorts(node state.Viewer) []uint16 {
 	return view.Settings().ProviderPorts
 }
 
-// newServices creates the services on top of the cluster, and the HTTP handler in front of them.
+// newServices creates the services, which are backed by the cluster, and the HTTP handler that exposes them.
 func newServices(
 	cfg config.Config, k keys, o *observability, node *cluster.Node, backups *backup.Store,
 ) (*services.Services, http.Handler, error) {
@@ -92,8 +92,8 @@ func newServices(
 	return all, handler, err
 }
 
-// applicationEgressConfig returns the HTTP client configuration for calls to the operator's applications. Logout calls
-// run in a background job and do not block any request, so only the job's timeout applies.
+// applicationEgressConfig returns the HTTP client configuration for calls to the operator's applications. Logout
+// requests are sent by a background job and block no incoming request, so only the job's timeout applies.
 func applicationEgressConfig(cfg config.Config, agent string) egress.Config {
 	return egress.Config{
 		AllowPrivate:  cfg.Applications.AllowPrivate,

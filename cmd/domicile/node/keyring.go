@@ -13,7 +13,7 @@ import (
 	"domicile/internal/textfile"
 )
 
-// keyringCommandTimeout gives key service clients time for their own retries, each of which can take a minute.
+// keyringCommandTimeout is long enough for a key service's client to retry. Each of its attempts can take a minute.
 const keyringCommandTimeout = 4 * time.Minute
 
 // loadKeyring reads the key ring from keyring_file, or from the output of keyring_command.

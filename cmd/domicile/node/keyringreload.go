@@ -29,8 +29,8 @@ type keyringReloads struct {
 
 func newKeyringReloads() *keyringReloads { return &keyringReloads{requests: make(chan struct{}, 1)} }
 
-// request triggers a reload without waiting for it. A key service may take minutes to respond, and must not delay the
-// reload of other settings.
+// request triggers a reload and returns immediately. A key service may take minutes to respond, which must not delay
+// the reload of other settings.
 func (r *keyringReloads) request() {
 	select {
 	case r.requests <- struct{}{}:
@@ -44,9 +44,9 @@ func (r *keyringReloads) lastError() string {
 	return msg
 }
 
-// watchKeyring reloads the key ring until ctx is canceled. A key ring file is polled. A key ring command runs only on
-// request, because it may cost money or need a fresh credential. The command is retried only while the region is not
-// ready for the new key ring.
+// watchKeyring reloads the key ring until ctx is canceled. If the key ring comes from a file, the file is polled. If it
+// comes from a command, the command runs only on request, because each run may cost money or need a fresh credential.
+// The command is retried only while the region is not ready for the new key ring.
 func (n *node) watchKeyring(ctx context.Context) {
 	reloads, fromFile := n.keys.reloads, len(n.cfg.KeyringCommand) == 0
 	interval, retrying := keyringInterval, false
@@ -128,7 +128,7 @@ func (n *node) replaceKeyring(ctx context.Context, next *seal.Keyring) error {
 	return nil
 }
 
-// checkDropped returns an error if any of the dropped keys may still be needed.
+// checkDropped returns an error if a key that was removed from the key ring may still be needed.
 func checkDropped(usage api.Keyring, dropped []string) error {
 	for _, key := range usage.Keys {
 		if key.Unused || !slices.Contains(dropped, key.ID) {
@@ -153,9 +153,9 @@ func checkDropped(usage api.Keyring, dropped []string) error {
 	return nil
 }
 
-// checkActivation returns an error if another node might not have the given key, and so could not decrypt this node's
-// data. It returns nil if the key is already active on another node. Rejecting the key would then protect nothing, and
-// could prevent this node from decrypting the other node's data.
+// checkActivation returns an error if another node might lack the given key, and would therefore be unable to decrypt
+// this node's data. The exception is a key that is already active on another node. Rejecting such a key would protect
+// nothing, and could keep this node from decrypting that node's data.
 func checkActivation(nodes []api.NodeReport, self, key string) error {
 	var lacking, unreachable []string
 	for _, node := range nodes {

@@ -18,8 +18,8 @@ func newMemoryGauge() prometheus.Collector {
 	}, func() float64 { return memoryLimit(os.ReadFile) })
 }
 
-// memoryLimit returns the memory available to this process in bytes, or 0 if that is unknown. The result is the minimum
-// of the machine's total memory, the limit of the process's cgroup, and the limits of the parent cgroups.
+// memoryLimit returns the memory available to this process in bytes, or 0 if unknown. The result is the machine's total
+// memory or the lowest cgroup limit, whichever is smaller. The limits of parent cgroups count too.
 func memoryLimit(read func(string) ([]byte, error)) float64 {
 	limit := math.Inf(1)
 	if text, err := read("/proc/meminfo"); err == nil {

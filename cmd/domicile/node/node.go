@@ -27,7 +27,7 @@ import (
 	"domicile/internal/telemetry"
 )
 
-// node holds everything that is built from a configuration. It is assembled, then opened, then run.
+// node holds all components that are built from a configuration. Its lifecycle is assemble, open, run.
 type node struct {
 	*observability
 	services  *services.Services
@@ -186,8 +186,8 @@ func clusterConfig(cfg config.Config, k keys) cluster.Config {
 	}
 }
 
-// ledgerDigest is the response body of /digest. Nodes at the same seq and ledger time must have the same digest; if
-// they differ, one of them is corrupt.
+// ledgerDigest is the response body of /digest. Nodes at the same seq and ledger time must have the same digest. If
+// their digests differ, one of the nodes has corrupt data.
 type ledgerDigest struct {
 	Seq    uint64 `json:"seq"`
 	Digest string `json:"digest"`
@@ -299,9 +299,8 @@ func (n *node) run(ctx context.Context) error {
 	return group.Wait()
 }
 
-// flushTimeout is how long a stopping node tries to flush its buffered log entries. It equals the time that a single
-// write waits for a leader. The timeout applies to the whole flush instead of to each entry, because the region may be
-// down.
+// flushTimeout is how long a stopping node tries to flush its buffered log entries. It matches the time that a single
+// write waits for a leader. The timeout covers the whole flush rather than each entry, because the region may be down.
 const flushTimeout = 5 * time.Second
 
 // flush writes buffered sync log and sign-in log entries to the ledger.

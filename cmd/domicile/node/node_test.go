@@ -134,7 +134,7 @@ func (l *logBuffer) String() string {
 	return l.text.String()
 }
 
-// serve runs the node as Serve does until the test ends. It returns the node and its log.
+// serve runs the node until the test ends, in the same way as Serve. It returns the node and its log.
 func (tn *testNode) serve() (*node, *logBuffer) {
 	tn.t.Helper()
 	cfg, err := config.Load(tn.configPath())
@@ -201,7 +201,7 @@ func (tn *testNode) probe(path string) (int, string) {
 	return resp.StatusCode, string(text)
 }
 
-// Check must accept a valid configuration, and reject the same invalid ones as Serve.
+// Check must accept a valid configuration, and must reject every configuration that Serve rejects.
 func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 	for name, corrupt := range map[string]func(*testNode){
 		"unknown log level": func(tn *testNode) { tn.replaceInFile("domicile.yaml", "level: error", "level: warning") },
@@ -416,8 +416,8 @@ func lastReloadLogEntry(t *testing.T, log *logBuffer) reloadLogEntry {
 	return r
 }
 
-// A reload applies the settings that can change at run time, logs those that need a restart, and keeps the previous
-// values for invalid files.
+// A reload applies the settings that can change at run time, and logs the settings that need a restart. If a file is
+// invalid, the previous value is kept.
 func TestReload_appliesReloadableSettings(t *testing.T) {
 	tn := newTestNode(t)
 	n, log := tn.serve()

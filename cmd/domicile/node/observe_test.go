@@ -37,7 +37,7 @@ func newCollector(t *testing.T) *collector {
 func (c *collector) host() string { return c.Listener.Addr().String() }
 
 // runAndExport runs a node with additional configuration until the node has produced logs, metrics and traces. It
-// returns the allowed collectors from the residency report.
+// returns the collectors that the residency report lists as allowed.
 func runAndExport(t *testing.T, configuration string, header http.Header) (allowed string) {
 	t.Run("node", func(t *testing.T) {
 		tn := newTestNode(t)

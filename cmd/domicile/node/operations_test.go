@@ -36,7 +36,7 @@ func TestCheck_rejectsBlockedNetworksInAllowPrivate(t *testing.T) {
 	}
 }
 
-// A renewed certificate is served and reflected in the expiry metric without a reload.
+// Without a reload, the node serves a renewed certificate and updates the expiry metric.
 func TestCertificate_renewalNeedsNoReload(t *testing.T) {
 	tn := newTestNode(t)
 	n, _ := tn.serve()
@@ -70,7 +70,7 @@ func gaugeValue(t *testing.T, n *node, name string) float64 {
 	return 0
 }
 
-// The section of operations.md on creating a region must also explain how to create the first organization.
+// In operations.md, the section about creating a region must also explain how to create the first organization.
 func TestDocs_explainCreatingFirstOrganization(t *testing.T) {
 	_, section, _ := strings.Cut(string(readFile(t, "../../../docs/operations.md")), "## Create a region")
 	section, _, _ = strings.Cut(section, "\n## ")

@@ -67,7 +67,8 @@ func (s settings) changedKeys(other settings) []string {
 	return keys
 }
 
-// reloadable lists the settings that a running node can reload. The keys of a group are always applied together.
+// reloadable lists the groups of settings that a running node can reload. The settings in a group are always applied
+// together.
 var reloadable = []struct {
 	keys  []string
 	apply func(*node, config.Config) error
@@ -108,7 +109,7 @@ func (n *node) reload(file string) {
 	var errs []error
 	fresh, err := config.Load(file)
 	if err != nil {
-		// Use the last valid configuration, because the files that it refers to may have changed.
+		// Fall back to the last valid configuration and continue, because the files that it refers to may have changed.
 		errs, fresh = append(errs, err), n.latest
 	}
 	n.latest = fresh
@@ -155,7 +156,8 @@ func (n *node) reload(file string) {
 // nonNil returns a non-nil copy of keys, so that an empty list is logged as [] instead of null.
 func nonNil(keys []string) []string { return append([]string{}, keys...) }
 
-// reloadOnSignal reloads the configuration on each signal and watches the key ring, until ctx is canceled.
+// reloadOnSignal reloads the configuration whenever a signal arrives, and also watches the key ring. It runs until ctx
+// is canceled.
 func (n *node) reloadOnSignal(ctx context.Context, signals <-chan os.Signal, file string) {
 	var watcher sync.WaitGroup
 	defer watcher.Wait()

@@ -21,11 +21,12 @@ import (
 	"domicile/internal/seal"
 )
 
-// destinationsPerPage limits a node report so that it fits in one frame of the peer connection.
+// destinationsPerPage limits the number of destinations in a node report, so that the report fits in one frame of the
+// peer connection.
 const destinationsPerPage = 1000
 
-// residencyReport returns this node's part of the residency report as JSON. The from argument is the index of the first
-// called destination to include.
+// residencyReport returns this node's part of the residency report as JSON. The list of outbound destinations is
+// paginated, and starts at the given index.
 func (n *node) residencyReport(from int) ([]byte, error) {
 	machine, _ := os.Hostname()              // empty if unknown
 	mounts, _ := os.ReadFile("/proc/mounts") // empty if unknown
@@ -87,7 +88,8 @@ func hostOf(address string) string {
 	return ""
 }
 
-// describeVolume returns the path of dir and the file system that it is on, given the contents of /proc/mounts.
+// describeVolume describes a directory by its path and file system. The mounts argument is the contents of
+// /proc/mounts.
 func describeVolume(dir, mounts string) string {
 	if abs, err := filepath.Abs(dir); err == nil {
 		dir = abs
@@ -116,7 +118,8 @@ func (n *node) egressCountsFile() (string, *seal.Box) {
 		n.keys.credentials.Identity().String())
 }
 
-// loadEgressCounts restores the saved outbound call counts. If there are none, the report shows that counting started now.
+// loadEgressCounts restores the saved outbound call counts. If none were saved, counting starts at the current time,
+// and the report shows that time.
 func (n *node) loadEgressCounts() {
 	file, box := n.egressCountsFile()
 	saved := savedEgressCounts{Since: time.Now().UTC().Truncate(time.Second)}
@@ -136,8 +139,8 @@ func (n *node) loadEgressCounts() {
 	}
 }
 
-// persistEgressCountsLoop saves the outbound call counts every few minutes. It also saves them one second after the first
-// call to a new destination, and when ctx is canceled.
+// persistEgressCountsLoop saves the outbound call counts every few minutes. It also saves them one second after the
+// first call to a new destination, and when ctx is canceled.
 func (n *node) persistEgressCountsLoop(ctx context.Context) {
 	for ctx.Err() == nil {
 		select {

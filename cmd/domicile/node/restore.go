@@ -11,7 +11,8 @@ import (
 	"domicile/cmd/domicile/node/config"
 )
 
-// Restore creates the configured node's data directory from a backup. Errors about the backup are prefixed with name.
+// Restore creates the configured node's data directory from a backup. The name argument identifies the backup in error
+// messages.
 func Restore(
 	ctx context.Context, cfg config.Config, name string, backup io.ReadSeeker, logger *slog.Logger,
 ) (storage.BackupSummary, error) {

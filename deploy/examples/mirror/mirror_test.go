@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// A mirror that is fed by a webhook ends with the correct state and feed position, even if a deactivation is delivered
-// ahead of older events.
+// A mirror that receives events from a webhook reaches the correct state and feed position, even if a deactivation is
+// delivered before older events.
 func TestMirror_handlesEarlyDeactivation(t *testing.T) {
 	m := &mirror{Rows: make(map[string]json.RawMessage)}
 	deliver := func(id, eventType string, active bool) {

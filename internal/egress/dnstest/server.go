@@ -36,13 +36,13 @@ type Server struct {
 	wg      sync.WaitGroup
 
 	mu      sync.Mutex
-	records map[string][][]string // TXT records, each a list of strings, keyed by name without the final dot; guarded by mu
-	hosts   map[string]*host      // by name without the final dot; guarded by mu
+	records map[string][][]string // TXT records by name, without the trailing dot; each record is a list of strings; guarded by mu
+	hosts   map[string]*host      // keyed by name, without the trailing dot; guarded by mu
 	mode    Mode                  // guarded by mu
 	queries map[string]int        // number of queries by network; guarded by mu
 }
 
-// host holds the addresses that successive lookups of one name return.
+// host holds the addresses to return for successive lookups of one name.
 type host struct {
 	answers [][]netip.Addr
 	queries map[dnsmessage.Type]int // number of queries by type, A or AAAA
@@ -78,7 +78,7 @@ func New(t TB) *Server {
 	return nil
 }
 
-// Listen starts a server without records at host:port.
+// Listen starts a server on the given host:port address. The server initially has no records.
 func Listen(address string) (*Server, error) {
 	stream, err := net.Listen("tcp", address)
 	if err != nil {
@@ -133,8 +133,8 @@ func (s *Server) SetTXTStrings(name string, texts ...string) {
 	s.records[name] = [][]string{texts}
 }
 
-// SetAddresses sets the addresses that successive lookups of a name return. A lookup consists of one A and one AAAA
-// query. The last answer is repeated for all later lookups.
+// SetAddresses sets the addresses to return for a name, one list per lookup. A lookup consists of one A query and one
+// AAAA query. The last list is reused for all later lookups.
 func (s *Server) SetAddresses(name string, answers ...[]netip.Addr) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -273,7 +273,7 @@ func (s *Server) buildResponse(header dnsmessage.Header, question dnsmessage.Que
 	}
 	packed, err := message.Pack()
 	if err != nil {
-		panic(err) // the test set records that do not fit in a message
+		panic(err) // the records that the test configured do not fit in a message
 	}
 	return packed
 }

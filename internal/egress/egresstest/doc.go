@@ -1,3 +1,3 @@
-// Package egresstest ensures that tests of the egress guard never connect to another machine, no matter which addresses
-// they use. It does not change which addresses the guard rejects.
+// Package egresstest prevents tests of the egress guard from connecting to another machine, no matter which addresses
+// the tests use. It does not change which addresses the guard rejects.
 package egresstest

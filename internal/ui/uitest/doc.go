@@ -1,2 +1,2 @@
-// Package uitest provides test helpers that check that user-facing strings are translated into every language.
+// Package uitest provides test helpers for checking that user-facing strings are translated into every language.
 package uitest

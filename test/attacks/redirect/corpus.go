@@ -89,8 +89,7 @@ func controlCharacterURLs() []string {
 	return all
 }
 
-// encodedURLs returns URLs in which slashes, dots and control characters appear only after one or more rounds of
-// decoding.
+// encodedURLs returns URLs with encoded slashes, dots and control characters. Some are encoded more than once.
 func encodedURLs() []string {
 	var all []string
 	for _, slash := range []string{
@@ -110,8 +109,8 @@ func encodedURLs() []string {
 		"/%0d%0aLocation:%20//"+Evil, "%2f%2e%2e%2f%2f"+Evil)
 }
 
-// userinfoURLs returns URLs that put the server's own host in the userinfo part and the attacker's host in the host
-// part, and vice versa.
+// userinfoURLs returns URLs that contain both the server's host and the attacker's host. One is in the userinfo part,
+// and the other is the real host.
 func userinfoURLs(origin string) []string {
 	scheme, host, _ := strings.Cut(origin, "://")
 	own := origin
@@ -160,8 +159,8 @@ func hostAndPortURLs() []string {
 	return all
 }
 
-// dotSegmentURLs returns paths that start with two slashes after their dot segments are removed. An application may
-// then use such a path as a URL.
+// dotSegmentURLs returns paths that start with two slashes once their dot segments are removed. An application may then
+// mistake such a path for a URL.
 func dotSegmentURLs() []string {
 	var all []string
 	for _, up := range []string{

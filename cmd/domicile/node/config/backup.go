@@ -12,17 +12,15 @@ import (
 
 // Backup configures where the leader stores backups and how long they are kept. It must be the same on every node.
 type Backup struct {
-	// directory that every node mounts, or s3://bucket/prefix; if empty, scheduled backups are disabled
+	// To is a directory that every node mounts, or s3://bucket/prefix. If it is empty, scheduled backups are disabled.
 	To    string        `yaml:"to"`
 	Every time.Duration `yaml:"every"` // defaults to 1h
 	Keep  Keep          `yaml:"keep"`
 	S3    S3            `yaml:"s3,omitempty"` // required if To is a bucket
 }
 
-// Keep is the retention policy. It keeps:
-//   - every backup from the number of hours given by Hours
-//   - one backup per day for the number of days given by Days
-//   - one backup per week for the number of weeks given by Weeks
+// Keep is the retention policy for backups. Hours sets how long every backup is kept. Days sets how long one backup per
+// day is kept, and Weeks sets how long one backup per week is kept.
 //
 // If all fields are zero, the default is 48 hours, 30 days and 12 weeks.
 type Keep struct {
@@ -41,7 +39,8 @@ type S3 struct {
 	Role string `yaml:"role,omitempty"`
 	// URL of the credential source, without a path; defaults to Amazon's
 	RoleEndpoint string `yaml:"role_endpoint,omitempty"`
-	// private networks of the service; if empty, only public addresses are allowed
+	// AllowPrivate lists the private networks in which the service may run. If it is empty, only public addresses are
+	// allowed.
 	AllowPrivate []netip.Prefix `yaml:"allow_private"`
 }
 

@@ -35,8 +35,8 @@ type Config struct {
 	// Region is the ID of the region that this node serves. It is required, and must match the region in the node's
 	// certificate.
 	Region string `yaml:"region"`
-	// Regions lists all hosting regions, including this one, for the sign-in page and for error messages. It is
-	// required.
+	// Regions lists all hosting regions, including this one. It is required. The list is used on the sign-in page and
+	// in error messages.
 	Regions []Region `yaml:"regions"`
 	// DataDir is the directory for the log, the snapshots and the node's identity. It is required.
 	DataDir string `yaml:"data_dir"`
@@ -60,11 +60,11 @@ type Config struct {
 	// KeyringFile is the path of the region's key ring, which "domicile pki init" creates. It must have the same
 	// contents on every node of the region. Exactly one of KeyringFile and KeyringCommand is required.
 	KeyringFile string `yaml:"keyring_file"`
-	// KeyringCommand is a program, followed by its arguments, that prints the key ring. It is an alternative to
-	// KeyringFile, and runs when the node starts or reloads.
+	// KeyringCommand is a command and its arguments. The command must print the key ring, and runs whenever the node
+	// starts or reloads. It is an alternative to KeyringFile.
 	KeyringCommand []string `yaml:"keyring_command,omitempty"`
-	// OperatorTokenFile is the path of the operator token for the administration API. If it is empty, no operator token
-	// is accepted.
+	// OperatorTokenFile is the path of the file that contains the operator token for the administration API. If it is
+	// empty, no operator token is accepted.
 	OperatorTokenFile string `yaml:"operator_token_file"`
 	// Peer configures the connections between the nodes of the region.
 	Peer Peer `yaml:"peer"`
@@ -86,7 +86,7 @@ type Config struct {
 	Log Log `yaml:"log"`
 	// Traces configures the export of traces.
 	Traces Traces `yaml:"traces"`
-	// Metrics configures a collector that receives metrics, in addition to /metrics.
+	// Metrics configures the export of metrics to a collector. The /metrics endpoint is available either way.
 	Metrics Metrics `yaml:"metrics,omitempty"`
 	// OTelVariables lets OTEL_* environment variables set the collectors, the sampler and the service name. Settings in
 	// the configuration file take precedence.
@@ -112,7 +112,8 @@ type Peer struct {
 	Listen    string   `yaml:"listen"`    // defaults to "0.0.0.0:7946"
 	Advertise string   `yaml:"advertise"` // host:port that the other nodes dial; required
 	Seeds     []string `yaml:"seeds"`     // host:port of some nodes of the region; may include this node
-	// number of nodes that create a new region together; if 0, the node only joins
+	// BootstrapExpect is the number of nodes that together create a new region. If it is 0, the node can only join an
+	// existing region.
 	BootstrapExpect int    `yaml:"bootstrap_expect"`
 	CertificateFile string `yaml:"certificate_file"` // created by "domicile pki node"; required
 	KeyFile         string `yaml:"key_file"`         // required
@@ -127,7 +128,8 @@ type IdP struct {
 // DNS configures the resolvers that are used to verify domains. All of them are queried, and their responses must
 // agree.
 type DNS struct {
-	// up to 8 host:port addresses; if empty, the system's resolvers are used as a single resolver
+	// Servers lists up to 8 host:port addresses. If it is empty, the system's resolvers are used, and count as one
+	// resolver.
 	Servers []string `yaml:"servers"`
 }
 
@@ -197,7 +199,8 @@ func (b *Brand) Choices() ui.BrandSettings {
 // same on every node.
 type Phone struct {
 	Webhook string `yaml:"webhook"` // HTTPS URL; if empty, no codes are sent
-	// path of the base64-encoded secret for signing requests; required if Webhook is set
+	// SecretFile is the path of the file with the base64-encoded secret for signing requests. It is required if Webhook
+	// is set.
 	SecretFile   string         `yaml:"secret_file"`
 	AllowPrivate []netip.Prefix `yaml:"allow_private"` // private networks of the service; none by default
 }
@@ -232,8 +235,8 @@ type Traces struct {
 	// fraction of successful requests to sample, 0 to 1 (default 0.01); errors are always sampled
 	Sample *float64 `yaml:"sample"`
 	File   string   `yaml:"file"` // optional file to which spans are appended as JSON lines, for development
-	// TrustForwarded makes the node continue the trace of every request from a trusted proxy. The proxies must then
-	// replace any traceparent header that their clients send.
+	// TrustForwarded makes the node continue any trace that a trusted proxy forwards with a request. The proxies must
+	// then replace any traceparent header that their clients send.
 	TrustForwarded bool `yaml:"trust_forwarded,omitempty"`
 }
 
@@ -387,7 +390,7 @@ func (c *Config) validate() error {
 
 const headerCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
 
-// validateAddresses checks the addresses to listen on and to dial.
+// validateAddresses checks the addresses that the node listens on or dials.
 func (c *Config) validateAddresses(errorf func(format string, args ...any)) {
 	for _, listen := range []struct{ key, address string }{{"listen", c.Listen}, {"ops_listen", c.OpsListen}} {
 		address, err := netip.ParseAddrPort(listen.address)

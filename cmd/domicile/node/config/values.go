@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Values returns the value of each key as a string, indexed by the key's path in the file, such as "peer.listen". It is
+// Values returns each setting's value as a string. The map keys are paths in the file, such as "peer.listen". Values is
 // used to compare two configurations.
 func (c Config) Values() map[string]string {
 	values := make(map[string]string)

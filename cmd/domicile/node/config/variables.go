@@ -11,8 +11,8 @@ import (
 
 var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// expand replaces ${NAME} in every string value. It replaces only the variables that the file lists, so any other "${"
-// is left as it is. The file has already been parsed, so a variable's value is never interpreted as YAML.
+// expand replaces ${NAME} in every string value. Only the variables listed in the file are replaced; any other "${" is
+// left unchanged. The file has already been parsed, so a variable's value is never interpreted as YAML.
 func (c *Config) expand() error {
 	var pairs []string
 	var errs []error

@@ -41,7 +41,7 @@ type Ledger interface {
 	state.Viewer
 }
 
-// Parts holds the dependencies of the services. All fields are required unless their comment says what nil means.
+// Parts holds the dependencies of the services. A field is required unless its comment says that it may be nil.
 type Parts struct {
 	Ledger   Ledger
 	Operator admin.Operator
@@ -218,8 +218,8 @@ func (s *Services) newHTTPDeps(
 	}
 }
 
-// newSessionResolver returns a function that looks up the signed-in user. The region's OpenID provider uses it to serve
-// applications.
+// newSessionResolver returns a function that looks up the signed-in user. The region's OpenID provider calls that
+// function when it serves applications.
 func newSessionResolver(signIn *oidc.Service) func(context.Context, string) (apps.Principal, error) {
 	return func(ctx context.Context, cookie string) (apps.Principal, error) {
 		who, err := signIn.Resolve(ctx, cookie)

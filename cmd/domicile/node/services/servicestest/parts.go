@@ -20,7 +20,7 @@ import (
 // OperatorToken is the operator token that the test services accept.
 const OperatorToken = "dom_us_operator"
 
-// Regions returns the region that Parts uses, followed by a second region that users can choose.
+// Regions returns two regions: the one that Parts uses, and a second one that users can choose.
 func Regions() []directory.Region {
 	return []directory.Region{
 		{ID: "us", Name: "United States", URL: "https://us.example.com", LoginURL: "https://us.example.com/login"},
@@ -28,8 +28,8 @@ func Regions() []directory.Region {
 	}
 }
 
-// Parts returns the dependencies of one node's services. The services can connect only to loopback, verify domains with
-// the given DNS server, and send no email. Tests override fields as needed.
+// Parts returns the dependencies for one node's services. The services can connect only to loopback addresses. They
+// verify domains with the given DNS server and send no email. Tests override fields as needed.
 func Parts(t testing.TB, ledger *fsmtest.Ledger, dns *dnstest.Server) services.Parts {
 	t.Helper()
 	resolver, err := egress.NewResolver(egress.DNSConfig{Servers: []string{dns.Address}})
