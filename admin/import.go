@@ -28,7 +28,7 @@ func (s *Service) importPart(ctx context.Context, call api.Call, in api.ImportPa
 			return err
 		}
 		if view.Level() < command.EighthLevel || s.deps.Resources == nil {
-			return directory.Unavailable(5*time.Second, nil, "cannot import until all nodes of the region run this release")
+			return directory.Unavailable(5*time.Second, nil, "cannot import until all nodes in the region are upgraded to this release")
 		}
 		draft := importer.NewDraft(view, s.deps.Try)
 		if out, err = s.withDraft(draft).importIntoDraft(ctx, call, draft, &in); err != nil || in.DryRun {

@@ -246,7 +246,7 @@ func (s *Service) updateOrganization(
 		if org.SignIn.RequireSSO && !wasRequired && call.Authority != api.Operator && o.HasEnabledConnection() &&
 			connection.LastSignIn(o) == 0 {
 			return directory.Errorf(directory.KindConflict, "sign_in.require_sso",
-				"no user has signed in through the identity provider yet; complete one such sign-in first so that users are not locked out")
+				"no user has signed in through the identity provider yet; complete one sign-in first to avoid locking users out")
 		}
 		result, err := s.Propose(ctx, call, &command.UpdateOrganization{
 			ExpectVersion: org.Version, OrganizationFields: command.OrganizationFields(org.OrganizationFields),

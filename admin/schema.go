@@ -40,7 +40,7 @@ func (s *Service) putSchema(ctx context.Context, call api.Call, in api.Extension
 		return api.PutSchema{}, toAPISchemaError(directory.KindInvalid, err)
 	}
 	if parsed.ID != call.ID {
-		return api.PutSchema{}, directory.Errorf(directory.KindInvalid, "id", "id must be %q, as in the URL", call.ID)
+		return api.PutSchema{}, directory.Errorf(directory.KindInvalid, "id", "id must be %q to match the URL", call.ID)
 	}
 	put := &directory.Schema{URN: call.ID, Resource: in.Resource, Document: string(schema.CanonicalSchema(parsed))}
 	if err := put.Validate(); err != nil {

@@ -165,5 +165,5 @@ func (s *Service) getSyncRow(_ context.Context, call api.Call, o *state.Organiza
 		}
 	}
 	return api.SyncRow{}, directory.Errorf(directory.KindNotFound, "",
-		"sync log row %q not found; rows are deleted after 30 days, or sooner if there are too many in one day", call.ID)
+		"sync log row %q not found; rows are deleted after 30 days, or sooner if the daily limit is exceeded", call.ID)
 }

@@ -16,7 +16,7 @@ func (s *Service) checkCanSetActive(o *state.Organization, call api.Call, u *dir
 		return directory.Errorf(directory.KindConflict, "active", "the root user cannot be activated or deactivated")
 	case emailChanged:
 		return directory.Errorf(directory.KindInvalid, "active",
-			"cannot change active and email in the same request; send separate requests")
+			"cannot change the active and email fields in the same request; send separate requests")
 	case u.Active:
 		return s.access.CheckNotLastOwner(o, call, u.ID)
 	}

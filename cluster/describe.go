@@ -35,7 +35,7 @@ func (s *session) handleDescribe(_ context.Context, r *wire.Reader, w *wire.Writ
 
 func (n *Node) describe(from int) ([]byte, error) {
 	if n.config.Describe == nil {
-		return nil, errors.New("this node does not provide a report")
+		return nil, errors.New("this node cannot create a residency report")
 	}
 	return n.config.Describe(from)
 }

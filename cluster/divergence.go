@@ -28,7 +28,7 @@ var disputedKey = []byte("DomicileDisputed")
 
 var (
 	errDiffers  = errors.New("this node's data differs from its leader's")
-	errDisputed = errors.New("the region's nodes hold different data; writes are stopped until an operator chooses a node to keep")
+	errDisputed = errors.New("the region's nodes hold different data; writes are stopped until an operator chooses which node's data to keep")
 	errExcluded = errors.New("this node is excluded because its data differs from that of the other nodes")
 )
 
@@ -146,7 +146,7 @@ func (n *Node) checkDivergence(ctx context.Context, s subject) {
 			n.divergence.differsFromLeader.Store(false)
 		}
 		if n.setSplit(s, 0) {
-			n.logger.Info("a majority of the voters has this node's data again", "compared", subjectNames[s])
+			n.logger.Info("a majority of the voters agrees with this node's data again", "compared", subjectNames[s])
 		}
 	case agreement.Inconclusive:
 	}

@@ -100,7 +100,7 @@ var joiningKey = []byte("DomicileJoining")
 func markJoining(disk *storage.Storage) (bool, error) {
 	hasState, err := raft.HasExistingState(disk.Logs, disk.Stable, disk.Snapshots)
 	if err != nil {
-		return false, fmt.Errorf("read the log: %w", err)
+		return false, fmt.Errorf("cannot read the log: %w", err)
 	}
 	if !hasState {
 		return true, disk.Stable.SetUint64(joiningKey, 1)
@@ -192,7 +192,7 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 				return err
 			}
 		}
-		return errors.Join(errors.New("none of the reachable nodes knows a leader"), callErr)
+		return errors.Join(errors.New("none of the reachable nodes knows of a leader"), callErr)
 	}
 	objection = cmp.Or(check.run(ctx), objection)
 	if callErr != nil {
@@ -312,7 +312,7 @@ func (m *membership) bootstrap(ctx context.Context, responses map[string]helloRe
 	}
 	err := await(ctx, m.raft.BootstrapCluster(configuration))
 	if err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
-		return fmt.Errorf("bootstrap the cluster: %w", err)
+		return fmt.Errorf("cannot bootstrap the cluster: %w", err)
 	}
 	m.logger.Info("bootstrapped the cluster", "members", len(configuration.Servers))
 	return nil

@@ -77,7 +77,7 @@ func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 	case n.keeping <- struct{}{}: // Concurrent runs would demote voters based on stale polls.
 		defer func() { <-n.keeping }()
 	case <-ctx.Done():
-		return unavailableError(ctx.Err(), "another request to keep this node is still running")
+		return unavailableError(ctx.Err(), "another request to keep this node's data is still running")
 	}
 	s := subjectState
 	if n.divergence.isDisputed() {
@@ -95,7 +95,7 @@ func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 		}
 	}
 	if _, err := n.Propose(ctx, command.Command{Actor: actor, Payload: &command.KeepNode{Name: n.identity.Node}}); err != nil {
-		n.logger.Error("failed to record the choice in the audit log", "error", err)
+		n.logger.Error("failed to record the operator's choice in the audit log", "error", err)
 	}
 	if s == subjectEntries {
 		return nil
@@ -175,7 +175,7 @@ func (n *Node) demoteNext(ctx context.Context, s subject, catchUpDeadline time.T
 	if err := await(ctx, n.raft.DemoteVoter(demoted, 0, 0)); err != nil {
 		return unavailableError(err, "%s could not be demoted; try again", peer.NodeName(demoted))
 	}
-	n.logger.Warn("demoted a voter that does not confirm this node's data", "member", peer.NodeName(demoted))
+	n.logger.Warn("demoted a voter whose data is not confirmed to match this node's", "member", peer.NodeName(demoted))
 	return nil
 }
 

@@ -115,7 +115,7 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 			m.logger.Info("a node restarted without its data; removing its previous incarnation", "member",
 				peer.NodeName(joiner.ID))
 			if err := await(ctx, m.raft.RemoveServer(existing.ID, 0, 0)); err != nil {
-				return fmt.Errorf("remove the previous incarnation: %w", err)
+				return fmt.Errorf("cannot remove the node's previous incarnation: %w", err)
 			}
 		}
 	}
@@ -280,7 +280,7 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 	if servers[i].ID == m.self.ID {
 		// The leader transfers leadership first, and the caller retries with the new leader.
 		if err := m.handOver(ctx, ""); err != nil {
-			return fmt.Errorf("transfer leadership before removal: %w", err)
+			return fmt.Errorf("cannot transfer leadership before removing the node: %w", err)
 		}
 		return errNotLeader
 	}

@@ -39,21 +39,21 @@ func newMetrics(n *Node) *metrics {
 		gauges: n.gauges(),
 		proposeSeconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "domicile_cluster_propose_seconds", Buckets: seconds,
-			Help: "Time from a write request to its response on the node that received it, by outcome.",
+			Help: "Time from receiving a write request to sending its response, by outcome.",
 		}, []string{"outcome"}),
 		queueSeconds:     histogram("queue_seconds", "Time a command waits in the leader's queue.", seconds),
-		batchCommands:    histogram("batch_commands", "Commands per log entry.", []float64{1, 2, 4, 8, 16, 32, 64, 128, 256}),
-		queueFull:        counter("queue_full_total", "Writes rejected because the leader's queue was full."),
-		retries:          counter("retries_total", "Retries of writes after a leader change or a lost response."),
-		forwardedIn:      counter("forwarded_in_total", "Writes received from other nodes."),
-		forwardedOut:     counter("forwarded_out_total", "Writes forwarded to the leader, including retries."),
-		readIndexSeconds: histogram("read_index_seconds", "Time to confirm a read.", seconds),
-		readsShared:      counter("reads_shared_total", "Reads that shared a confirmation with another read."),
-		leaderChanges:    counter("leader_changes_total", "Leader changes seen by this node."),
+		batchCommands:    histogram("batch_commands", "Number of commands per log entry.", []float64{1, 2, 4, 8, 16, 32, 64, 128, 256}),
+		queueFull:        counter("queue_full_total", "Number of writes rejected because the leader's queue was full."),
+		retries:          counter("retries_total", "Number of write retries after a leader change or a lost response."),
+		forwardedIn:      counter("forwarded_in_total", "Number of writes received from other nodes."),
+		forwardedOut:     counter("forwarded_out_total", "Number of writes forwarded to the leader, including retries."),
+		readIndexSeconds: histogram("read_index_seconds", "Time taken to confirm a read.", seconds),
+		readsShared:      counter("reads_shared_total", "Number of reads that shared a confirmation with another read."),
+		leaderChanges:    counter("leader_changes_total", "Number of leader changes seen by this node."),
 		crashTakeovers: counter("crash_takeovers_total",
-			"Elections that this node started because the leader's process had exited."),
+			"Number of elections that this node started because the leader's process had exited."),
 		refusedPeers: counter("refused_peers_total",
-			"Peer connections rejected because of a wrong region, cluster, node or certificate."),
+			"Number of peer connections rejected because the region, cluster, node or certificate was wrong."),
 	}
 }
 
@@ -71,7 +71,7 @@ func (n *Node) gauges() []prometheus.Collector {
 	divergence := func(state directory.Divergence) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "domicile_cluster_divergence", ConstLabels: prometheus.Labels{"state": string(state)},
-			Help: "1 if this node's data has diverged from other nodes: the node is excluded, or no version of the data has a majority.",
+			Help: "1 if this node's data has diverged from that of other nodes. Either the node is excluded, or no version of the data has a majority.",
 		}, func() float64 { return boolToFloat(n.divergence.state() == state) })
 	}
 	return []prometheus.Collector{
@@ -79,7 +79,7 @@ func (n *Node) gauges() []prometheus.Collector {
 		divergence(directory.DivergenceDisputed),
 		divergence(directory.DivergenceMismatched),
 		gauge("compared_timestamp_seconds",
-			"Last time that all nodes in service had the same full state, or 0 if that has not happened since this node started.", func() float64 {
+			"Time when all nodes in service were last found to have identical state, or 0 if that has not happened since this node started.", func() float64 {
 				return float64(max(0, n.comparisons.status().lastMatch.Unix()))
 			}),
 		gauge("is_leader", "1 while this node is the leader.", func() float64 {
@@ -92,7 +92,7 @@ func (n *Node) gauges() []prometheus.Collector {
 			return boolToFloat(n.Ready() == nil)
 		}),
 		gauge("quiet",
-			"1 while the restored region is in quiet mode and sends no emails or outbound requests; end it with domicile quiet end.", func() float64 { return boolToFloat(n.Quiet()) }),
+			"1 while the region is in quiet mode after a restore, and sends no emails or outbound requests. To end quiet mode, run domicile quiet end.", func() float64 { return boolToFloat(n.Quiet()) }),
 		gauge("term", "The node's current Raft term.", func() float64 { return float64(n.raft.CurrentTerm()) }),
 		gauge("commit_index", "Index of the last log entry known to be committed.", func() float64 {
 			return float64(n.raft.CommitIndex())
@@ -103,13 +103,13 @@ func (n *Node) gauges() []prometheus.Collector {
 		gauge("seq", "Sequence number of the last command applied to the state.", func() float64 {
 			return float64(n.fsm.View().Seq())
 		}),
-		gauge("organizations", "Organizations in the ledger.", func() float64 {
+		gauge("organizations", "Number of organizations in the ledger.", func() float64 {
 			return float64(n.fsm.View().OrganizationCount())
 		}),
-		gauge("frozen_organizations", "Organizations that reject writes because they are being moved.", func() float64 {
+		gauge("frozen_organizations", "Number of organizations that reject writes because they are being moved.", func() float64 {
 			return float64(n.fsm.View().FrozenCount())
 		}),
-		gauge("sessions", "Sessions in the ledger, including expired ones that have not been deleted yet.",
+		gauge("sessions", "Number of sessions in the ledger, including expired sessions that have not been deleted yet.",
 			func() float64 { return float64(n.fsm.View().SessionCount()) }),
 		gauge("last_backup_timestamp_seconds",
 			"Start time of the last completed backup on any node, or 0 if there is none.", func() float64 {
@@ -118,11 +118,11 @@ func (n *Node) gauges() []prometheus.Collector {
 		gauge("log_bytes", "Size in bytes of the log entries that are not covered by a snapshot.", func() float64 {
 			return float64(n.storage.LogBytes())
 		}),
-		gauge("queue_commands", "Commands that the leader has accepted but not yet completed.", func() float64 {
+		gauge("queue_commands", "Number of commands that the leader has accepted but not yet completed.", func() float64 {
 			return float64(n.batcher.pending.Load())
 		}),
 		gauge("last_confirmed_seconds",
-			"Time since a leader last confirmed this node's state. A value above one year means that it was never confirmed.", func() float64 {
+			"Time since a leader last confirmed this node's state. A value above one year means that the state has never been confirmed.", func() float64 {
 				return n.reads.age().Seconds()
 			}),
 		gauge("voters", "Number of voting nodes.", func() float64 { return float64(n.countServers(raft.Voter)) }),
@@ -130,7 +130,7 @@ func (n *Node) gauges() []prometheus.Collector {
 		gauge("clock_offset_seconds", "How far the ledger's time is ahead of this node's clock.", func() float64 {
 			return n.ledgerClockOffset().Seconds()
 		}),
-		gauge("certificate_expiry_timestamp_seconds", "When the node's certificate expires.", func() float64 {
+		gauge("certificate_expiry_timestamp_seconds", "Time when the node's certificate expires.", func() float64 {
 			_ = n.config.Credentials.Refresh() // On error, the current certificate remains in use.
 			return float64(n.config.Credentials.NotAfter().Unix())
 		}),

@@ -143,7 +143,7 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	}
 	listener, err := config.Bind(ctx, config.Listen)
 	if err != nil {
-		return fmt.Errorf("listen for peers: %w", err)
+		return fmt.Errorf("cannot listen for peer connections: %w", err)
 	}
 	if config.Advertise == "" {
 		config.Advertise = listener.Addr().String()

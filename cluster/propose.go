@@ -236,7 +236,7 @@ func (n *Node) forward(ctx context.Context, leader *leader, r *request) (command
 	}
 	result := command.DecodeResult(resp)
 	if err := resp.Done(); err != nil {
-		return command.Result{}, fmt.Errorf("decode the leader's response: %w", err)
+		return command.Result{}, fmt.Errorf("cannot decode the leader's response: %w", err)
 	}
 	n.applied.forMember(leader.address.ID).advance(result.Seq)
 	return result, nil

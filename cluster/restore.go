@@ -78,7 +78,7 @@ func (c Config) withQuietMode(view *state.View) *state.View {
 // reject it.
 func (c Config) checkNotRemoved(view *state.View) error {
 	if name := c.Credentials.Identity().Node; view.IsNodeRemoved(name) {
-		return fmt.Errorf("%s was removed from the region; restore with the certificate of another node or of a new node", name)
+		return fmt.Errorf("%s was removed from the region; run the restore with the certificate of another node, or of a new node", name)
 	}
 	return nil
 }
@@ -107,7 +107,7 @@ func (c Config) checkCanBeSoleFounder(ctx context.Context) error {
 		return errors.New("an advertise address is required")
 	}
 	if len(c.Seeds) > 0 && !slices.Contains(c.Seeds, c.Advertise) {
-		return fmt.Errorf("%s is not among its seeds, so the other, empty nodes could bootstrap a cluster without it; restore on one of the seeds, or add this node to the seeds of every node", c.Advertise)
+		return fmt.Errorf("%s is not among its seeds, so the other nodes, which have no data, could bootstrap a cluster without it; run the restore on one of the seeds, or add this node to the seeds of every node", c.Advertise)
 	}
 	return c.checkSeedsHaveNoData(ctx)
 }
@@ -117,7 +117,7 @@ func (c Config) checkCanBeSoleFounder(ctx context.Context) error {
 func (c Config) checkSeedsHaveNoData(ctx context.Context) error {
 	listener, err := c.Bind(ctx, c.Listen)
 	if err != nil {
-		return fmt.Errorf("listen on the peer address (the node must be stopped): %w", err)
+		return fmt.Errorf("cannot listen on the peer address (the node must be stopped): %w", err)
 	}
 	self := peer.Address{ID: peer.NewServerID(c.Credentials.Identity().Node, seal.NewID()), Host: c.Advertise}
 	link := peer.NewLink(peer.Config{
@@ -131,7 +131,7 @@ func (c Config) checkSeedsHaveNoData(ctx context.Context) error {
 			continue
 		}
 		if hello, err := m.hello(ctx, seed); err == nil && hello.members > 0 {
-			return fmt.Errorf("%s at %s is running and holds data of this region; either let this node join that one, or stop that node and empty its data directory", peer.NodeName(hello.self.ID), seed)
+			return fmt.Errorf("%s at %s is running and holds data of this region; either let this node join the running node, or stop the running node and empty its data directory", peer.NodeName(hello.self.ID), seed)
 		}
 	}
 	return ctx.Err()

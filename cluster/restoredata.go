@@ -126,7 +126,7 @@ func replay(disk *storage.Storage, config Config) (*state.View, error) {
 	for index := covered + 1; index <= last; index++ {
 		entry := new(raft.Log)
 		if err := disk.Logs.GetLog(index, entry); err != nil {
-			return nil, fmt.Errorf("read log entry %d: %w", index, err)
+			return nil, fmt.Errorf("cannot read log entry %d: %w", index, err)
 		}
 		if stateMachine.Apply(entry); halted != nil {
 			return nil, halted

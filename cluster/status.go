@@ -185,7 +185,7 @@ func (n *Node) Digest() (seq uint64, digest string) {
 	return view.Seq(), hex.EncodeToString(sum[:])
 }
 
-var errNotCaughtUp = errors.New("not caught up with the cluster since startup")
+var errNotCaughtUp = errors.New("this node has not caught up with the cluster since it started")
 
 // Ready returns nil if this node should receive requests, or an error that explains why it should not. It never blocks.
 func (n *Node) Ready() error {
@@ -205,7 +205,7 @@ func (n *Node) Ready() error {
 		return err
 	}
 	if n.members.isRemoved() {
-		return errors.New("removed from the region; stop it, or " + n.members.rejoinHint())
+		return errors.New("this node was removed from the region; stop it, or " + n.members.rejoinHint())
 	}
 	if err := n.checkRecentlyConfirmed(); err != nil {
 		return err
@@ -214,7 +214,7 @@ func (n *Node) Ready() error {
 		return errNotCaughtUp
 	}
 	if level := n.fsm.View().Level(); level < command.MaxLevel && !n.readiness.levelSettled.Load() {
-		return fmt.Errorf("waiting for the level to rise from %d to the highest one that all members support", level)
+		return fmt.Errorf("waiting for the level to be raised from %d to the highest level that all nodes support", level)
 	}
 	return nil
 }

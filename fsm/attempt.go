@@ -45,7 +45,7 @@ func tooManyAttempts() *directory.Error {
 func validateAttempt(tx *txn, cmd *command.CountAttempt) *directory.Error {
 	if len(cmd.Counts) < 1 || len(cmd.Counts) > directory.MaxAttemptCounts {
 		return directory.Errorf(directory.KindInvalid, "counts",
-			"an attempt must be counted against at least 1 and at most %d keys",
+			"an attempt must be counted against 1 to %d keys",
 			directory.MaxAttemptCounts)
 	}
 	if cmd.Expires <= tx.now || cmd.Expires > tx.now+directory.MaxAttemptTTL {

@@ -86,7 +86,7 @@ func prepareConnectionRequest(
 		return checkVersion(p.ExpectVersion, old.Version)
 	case !old.State.IsEditable():
 		return directory.Errorf(directory.KindConflict, "state",
-			"the connection request is %s and cannot be edited; create a new one", old.State)
+			"the connection request cannot be edited in the state %s; create a new one", old.State)
 	}
 	// Clone the strings so that the new record does not keep the old record's buffer alive.
 	next.Note, next.Reviewer = strings.Clone(old.Note), strings.Clone(old.Reviewer)

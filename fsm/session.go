@@ -173,10 +173,10 @@ func validateSessionSelector(e *command.EndSessions) *directory.Error {
 	switch {
 	case e.Connection == "" && (e.Subject != "" || e.ProviderSID != ""):
 		return directory.Errorf(directory.KindInvalid, "connection",
-			"a connection is required to select sessions by subject or identity provider session")
+			"a connection is required when sessions are selected by subject or by the identity provider's session ID")
 	case e.All == hasFilter:
 		return directory.Errorf(directory.KindInvalid, "",
-			"specify a session, a user or a connection, or else select all sessions")
+			"specify a session, a user or a connection, or select all sessions")
 	}
 	return nil
 }
@@ -221,7 +221,7 @@ func findMatchingSessions(tx *txn, o *state.Organization, e *command.EndSessions
 
 func touchSessions(tx *txn, s *command.TouchSessions) (command.Result, *directory.Error) {
 	if len(s.Uses) > command.MaxSessionUses {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d uses can be recorded at once",
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d usage records can be written at once",
 			command.MaxSessionUses)
 	}
 	changed := false

@@ -121,7 +121,7 @@ func revokeToken(tx *txn, o *state.Organization, r *command.RevokeToken) (comman
 
 func touchTokens(tx *txn, cmd *command.TouchTokens) (command.Result, *directory.Error) {
 	if len(cmd.Uses) > command.MaxTokenUses {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d uses can be recorded at once",
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d usage records can be written at once",
 			command.MaxTokenUses)
 	}
 	for i := range cmd.Uses {

@@ -18,7 +18,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	}
 	if next.Organization == "" && next.WantsLogs() && tx.state.Level() < command.SeventhLevel {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "types",
-			"only an organization's own webhooks can receive its logs")
+			"only webhooks that belong to an organization can receive that organization's logs")
 	}
 	o, ok := tx.state.Organization(next.Organization)
 	if !ok && next.Organization != "" {

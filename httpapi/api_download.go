@@ -66,7 +66,7 @@ func startStream(c *gin.Context, contentType string) (streamWriter, error) {
 // request's context.
 func clearReadDeadline(c *gin.Context) error {
 	if err := http.NewResponseController(c.Writer).SetReadDeadline(time.Time{}); err != nil {
-		return fmt.Errorf("clear read deadline: %w", err)
+		return fmt.Errorf("cannot clear read deadline: %w", err)
 	}
 	return nil
 }

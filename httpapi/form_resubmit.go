@@ -14,7 +14,7 @@ func (srv *server) renderResubmitPage(c *gin.Context) error {
 	page := ui.Message{
 		Frame: srv.frame("Your session has ended"), Tone: ui.ToneNotice, Heading: "Your session has ended",
 		Text:   "Your input has been preserved.",
-		Advice: "Open a new tab and sign in, then return to this page and submit the form again. If you used a link to get here, open it again.",
+		Advice: "Sign in using a new tab, then return to this page and submit the form again. If you got here through a link, open that link again.",
 		Action: "Sign in using a new tab", Link: withReturnTo(pathLogin, c.Request.URL.RequestURI()), Typed: c.Request.PostForm,
 	}
 	if c.Param("organization") == "" {

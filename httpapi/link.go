@@ -29,7 +29,7 @@ func (srv *server) getLink(c *gin.Context) error {
 		Tone:    ui.ToneCalm,
 		Heading: "Open the console in this browser",
 		Text:    "This browser will have operator permissions for 12 hours.",
-		Advice:  "The link works once. If you did not request it, close this page.",
+		Advice:  "This link can be used only once. If you did not request it, close this page.",
 		Action:  "Open the console",
 		Send:    c.Request.URL.EscapedPath(),
 	})

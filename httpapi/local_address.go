@@ -65,7 +65,7 @@ func (srv *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue 
 	return srv.render(c, http.StatusOK, ui.Message{
 		Frame:   srv.frame("Change address"),
 		Tone:    ui.ToneCalm,
-		Heading: "The address was changed",
+		Heading: "Email address changed",
 		Text:    "The root account’s email address is now %s. All of its sessions have ended.",
 		Values:  []any{changed.Email},
 		Advice:  "Sign in with the same passkey as before. Your recovery codes work with the new address.",

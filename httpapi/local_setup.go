@@ -25,7 +25,7 @@ func (srv *server) renderEnrollmentPage(c *gin.Context, status int, notice strin
 		return srv.renderLocalRefusal(c, err, c.Request.URL.Path, "")
 	}
 	return srv.render(c, status, ui.SetUp{
-		Frame:        srv.frame("Set up your sign-in"),
+		Frame:        srv.frame("Set up your sign-in method"),
 		Action:       local.EnrollmentPath + token,
 		Organization: setup.Organization,
 		Email:        setup.Email,
@@ -122,7 +122,7 @@ func (srv *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollR
 		Codes:   collections.Map(enrolled.Recovery, seal.Secret.Reveal),
 		Where:   enrolled.RecoveryURL,
 		Link:    next,
-		Action:  "I have saved them, continue to sign-in",
+		Action:  "I have saved them. Continue to sign-in",
 	}
 	if srv.Local.SupportsPasskeys() {
 		page.Next = local.EnrollmentPath + enrolled.NextToken

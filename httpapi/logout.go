@@ -241,7 +241,7 @@ func revocationError(reason oidc.Reason) logoutError {
 	case oidc.ReasonSubjectUnknown:
 		return logoutError{http.StatusNotFound, "not_found", "user not found in the connection's organization"}
 	case oidc.ReasonSubjectProtected:
-		return logoutError{http.StatusUnprocessableEntity, "unprocessable", "the sessions of this user cannot be revoked"}
+		return logoutError{http.StatusUnprocessableEntity, "unprocessable", "this user's sessions cannot be revoked"}
 	default:
 		return logoutError{http.StatusUnauthorized, "invalid_token", "the token is invalid"}
 	}

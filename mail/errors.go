@@ -63,9 +63,9 @@ func classifyError(step string, err error) error {
 func classifyMailFromError(err error) error {
 	reply, ok := errors.AsType[*smtp.SMTPError](err)
 	if ok && reply.Code == codeTooLarge && (reply.EnhancedCode[0] <= 0 || slices.Contains(sizeCodes, reply.EnhancedCode)) {
-		return fmt.Errorf("declare the message size: %w: the mail server responded with %s", ErrRejected, formatCodes(reply))
+		return fmt.Errorf("cannot declare the message size: %w: the mail server responded with %s", ErrRejected, formatCodes(reply))
 	}
-	return serverError("set the sender", err)
+	return serverError("cannot set the sender", err)
 }
 
 // sizeCodes are the enhanced status codes for a message that is too large for the system or the mailbox (RFC 3463).

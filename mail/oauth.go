@@ -45,10 +45,10 @@ func (o *OAuth) accessToken(ctx context.Context, now time.Time) (string, error) 
 	token, err := credentials.Token(context.WithValue(ctx, oauth2.HTTPClient, o.HTTP))
 	if tokenErr, ok := errors.AsType[*oauth2.RetrieveError](err); ok && tokenErr.Response != nil {
 		// Do not wrap err, because its message quotes the response.
-		return "", fmt.Errorf("get a token for the mail server: the token endpoint responded with %d %q",
+		return "", fmt.Errorf("cannot get a token for the mail server: the token endpoint responded with %d %q",
 			tokenErr.Response.StatusCode, tokenErr.ErrorCode)
 	} else if err != nil {
-		return "", fmt.Errorf("get a token for the mail server: %w", err)
+		return "", fmt.Errorf("cannot get a token for the mail server: %w", err)
 	}
 	o.token = token
 	return token.AccessToken, nil
@@ -63,7 +63,7 @@ func (o *OAuth) authenticate(ctx context.Context, client *smtp.Client, username 
 		o.mu.Lock()
 		o.token = nil // the token may have been revoked
 		o.mu.Unlock()
-		return serverError("authenticate with the mail server", err)
+		return serverError("cannot authenticate with the mail server", err)
 	}
 	return nil
 }

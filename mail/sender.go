@@ -114,7 +114,7 @@ func (s *Sender) Send(ctx context.Context, m Message) error {
 	case s.slots <- struct{}{}:
 		defer func() { <-s.slots }()
 	case <-ctx.Done():
-		return fmt.Errorf("wait for a connection to the mail server: %w", ctx.Err())
+		return fmt.Errorf("cannot get a free connection to the mail server: %w", ctx.Err())
 	}
 	f := &frame{s.config.Brand(ctx, string(m.Organization)), s.config.Region}
 	from := &mail.Address{Name: cmp.Or(s.from.Name, f.Name), Address: s.from.Address}
@@ -127,7 +127,7 @@ func (s *Sender) Send(ctx context.Context, m Message) error {
 	}
 	err = s.deliver(ctx, to, message)
 	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("send an email to the mail server: %w", ctx.Err())
+		return fmt.Errorf("cannot send an email to the mail server: %w", ctx.Err())
 	}
 	return err
 }
@@ -135,7 +135,7 @@ func (s *Sender) Send(ctx context.Context, m Message) error {
 func (s *Sender) deliver(ctx context.Context, to string, message []byte) error {
 	conn, err := s.dial(egress.WithCounting(ctx, egress.ToMail, s.config.Server), "tcp", s.config.Server)
 	if err != nil {
-		return fmt.Errorf("connect to the mail server: %w", err)
+		return fmt.Errorf("cannot connect to the mail server: %w", err)
 	}
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	defer conn.Close()
@@ -162,21 +162,21 @@ func (s *Sender) greet(ctx context.Context, conn net.Conn) (*smtp.Client, error)
 	case StartTLS:
 		secure, err := startTLS(conn, domainOf(s.from.Address), tlsConfig)
 		if err != nil {
-			return nil, serverError("start TLS with the mail server", err)
+			return nil, serverError("cannot start TLS with the mail server", err)
 		}
 		client = smtp.NewClient(secure)
 	case Implicit:
 		secure := tls.Client(conn, tlsConfig)
 		_ = conn.SetDeadline(time.Now().Add(greetingTimeout)) // the SMTP client sets its own deadlines later
 		if err := secure.HandshakeContext(ctx); err != nil {
-			return nil, fmt.Errorf("start TLS with the mail server: %w", err)
+			return nil, fmt.Errorf("cannot start TLS with the mail server: %w", err)
 		}
 		client = smtp.NewClient(secure)
 	default:
 		client = smtp.NewClient(conn)
 	}
 	if err := client.Hello(domainOf(s.from.Address)); err != nil {
-		return nil, serverError("greet the mail server", err)
+		return nil, serverError("cannot greet the mail server", err)
 	}
 	return client, nil
 }
@@ -193,7 +193,7 @@ func (s *Sender) authenticate(ctx context.Context, client *smtp.Client) error {
 		mechanism = sasl.NewLoginClient(s.config.Username, s.config.Password.Reveal())
 	}
 	if err := client.Auth(mechanism); err != nil {
-		return serverError("authenticate with the mail server", err)
+		return serverError("cannot authenticate with the mail server", err)
 	}
 	return nil
 }
@@ -208,19 +208,19 @@ func (s *Sender) submit(client *smtp.Client, conn net.Conn, to string, message [
 		return classifyMailFromError(err)
 	}
 	if err := client.Rcpt(to, nil); err != nil {
-		return classifyError("set the recipient", err)
+		return classifyError("cannot set the recipient", err)
 	}
 	body, err := client.Data()
 	if err != nil {
-		return classifyError("send the message data", err)
+		return classifyError("cannot send the message data", err)
 	}
 	_ = conn.SetDeadline(time.Now().Add(dataTimeout)) // applies until the client starts waiting for the response
 	if _, err := body.Write(message); err != nil {
-		return serverError("send the message data", err)
+		return serverError("cannot send the message data", err)
 	}
 	err = body.Close()
 	if _, responded := errors.AsType[*smtp.SMTPError](err); err != nil && !responded {
 		return fmt.Errorf("%w: %w", ErrUnconfirmed, err)
 	}
-	return classifyError("send the message data", err)
+	return classifyError("cannot send the message data", err)
 }

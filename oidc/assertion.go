@@ -42,21 +42,21 @@ func NewSigningKey(
 	public := jose.JSONWebKey{Key: signer.Public(), Algorithm: use.Algorithm(), Use: "sig"}
 	thumbprint, err := public.Thumbprint(crypto.SHA256)
 	if err != nil {
-		return command.PutSigningKey{}, fmt.Errorf("new signing key: %w", err)
+		return command.PutSigningKey{}, fmt.Errorf("cannot create a signing key: %w", err)
 	}
 	public.KeyID = base64.RawURLEncoding.EncodeToString(thumbprint)
 	if use == directory.KeyCertificate {
 		if err := addCertificate(&public, signer, identity.Region, now); err != nil {
-			return command.PutSigningKey{}, fmt.Errorf("new signing key: %w", err)
+			return command.PutSigningKey{}, fmt.Errorf("cannot create a signing key: %w", err)
 		}
 	}
 	published, err := json.Marshal(public)
 	if err != nil {
-		return command.PutSigningKey{}, fmt.Errorf("new signing key: %w", err)
+		return command.PutSigningKey{}, fmt.Errorf("cannot create a signing key: %w", err)
 	}
 	sealed, err := keyring.Seal(SigningKeyScope(identity, public.KeyID), private)
 	if err != nil {
-		return command.PutSigningKey{}, fmt.Errorf("new signing key: %w", err)
+		return command.PutSigningKey{}, fmt.Errorf("cannot create a signing key: %w", err)
 	}
 	return command.PutSigningKey{ID: public.KeyID, Use: use, Private: sealed, Public: string(published), Expect: expect}, nil
 }
@@ -125,7 +125,7 @@ func (s *Service) ClientCertificate(ctx context.Context) ([]byte, error) {
 func parseCertifiedKey(key *directory.SigningKey) (*jose.JSONWebKey, error) {
 	var public jose.JSONWebKey
 	if err := json.Unmarshal([]byte(key.Public), &public); err != nil {
-		return nil, fmt.Errorf("read signing key %s: %w", key.ID, err)
+		return nil, fmt.Errorf("cannot read signing key %s: %w", key.ID, err)
 	}
 	if len(public.Certificates) == 0 || len(public.CertificateThumbprintSHA256) == 0 {
 		return nil, fmt.Errorf("signing key %s has no certificate", key.ID)

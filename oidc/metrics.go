@@ -27,38 +27,38 @@ type Metrics struct {
 func NewMetrics(reg prometheus.Registerer) *Metrics {
 	checks := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "domicile_session_checks_total",
-		Help: "Session checks, by outcome: ok, refused (the session is unknown, expired or ended) or unavailable (the node is cut off from the cluster).",
+		Help: "Number of session checks, by outcome: ok, refused (the session is unknown, expired or ended) or unavailable (the node is cut off from the cluster).",
 	}, []string{"outcome"})
 	touches := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "domicile_session_uses_total",
-		Help: "Session activity updates to be saved in the ledger, by outcome: written or dropped.",
+		Help: "Number of session activity updates submitted to the ledger, by outcome: written or dropped.",
 	}, []string{"outcome"})
 	m := &Metrics{
 		starts: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_signin_starts_total",
-			Help: "Sign-ins started, by outcome: ok or the refusal reason.",
+			Help: "Number of attempts to start a sign-in, by outcome: ok or the refusal reason.",
 		}, []string{"outcome"}),
 		signins: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_signins_total",
-			Help: "Callbacks from identity providers, by outcome: ok or the refusal reason.",
+			Help: "Number of callbacks from identity providers, by outcome: ok or the refusal reason.",
 		}, []string{"outcome"}),
 		logouts:   newLogoutCounter(),
 		providers: provider.NewMetrics(reg),
 		previousSecret: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_oidc_previous_secret_total",
-			Help: "Code exchanges that succeeded only with the previous client secret. An increase indicates an unfinished secret rotation.",
+			Help: "Number of code exchanges that succeeded only with the previous client secret. An increase indicates an unfinished secret rotation.",
 		}),
 		olderCertificate: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_oidc_older_certificate_total",
-			Help: "Code exchanges in which the identity provider accepted the older of the two client certificates.",
+			Help: "Number of code exchanges in which the identity provider accepted the older of the two client certificates.",
 		}),
 		created: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_oidc_just_in_time_users_total",
-			Help: "Users created just in time at sign-in.",
+			Help: "Number of users created by just-in-time provisioning.",
 		}),
 		recorded: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_signin_refusals_recorded_total",
-			Help: "Refused sign-ins submitted to the organizations' sign-in logs, by outcome: written, folded (merged into a similar entry) or dropped.",
+			Help: "Number of refused sign-ins submitted to the organizations' sign-in logs, by outcome: written, folded (merged into a similar entry) or dropped.",
 		}, []string{"outcome"}),
 		touchesWritten:   touches.WithLabelValues("written"),
 		touchesDropped:   touches.WithLabelValues("dropped"),

@@ -201,7 +201,7 @@ func (r *Refusal) Error() string {
 
 // Unwrap returns a *directory.Error of the matching kind, followed by the underlying cause, if any.
 func (r *Refusal) Unwrap() []error {
-	own := &directory.Error{Kind: r.Reason.Class().kind(), Detail: "the sign-in was refused, reference " + r.Reference}
+	own := &directory.Error{Kind: r.Reason.Class().kind(), Detail: "the sign-in was refused; reference code: " + r.Reference}
 	if r.Err == nil {
 		return []error{own}
 	}

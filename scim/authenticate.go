@@ -122,7 +122,7 @@ func checkAvailable(o *directory.Organization, settings *directory.Settings) err
 	switch settings.SCIMBlockOf(o) {
 	case directory.SCIMBlockedByState:
 		return &Error{Status: statusNotFound, Detail: fmt.Sprintf(
-			"SCIM is not active for this organization: it is %s; the token is valid and will work once SCIM is activated", o.SCIM)}
+			"SCIM is not active for this organization (status: %s); the token is valid and will work once SCIM is activated", o.SCIM)}
 	case directory.SCIMBlockedByPlan:
 		plan := settings.Allows(o.Plan)
 		return &Error{Status: statusForbidden, Detail: fmt.Sprintf(
@@ -171,7 +171,7 @@ func (e *Engine) wrongRegionError(id string) error {
 	for _, region := range e.Regions {
 		if region.ID == id {
 			return unauthenticatedError(fmt.Sprintf(
-				"this token belongs to region %s (%s); use the base URL that begins with %s, or create a new token if the organization has moved",
+				"this token belongs to region %s (%s); use the base URL that begins with %s; if the organization has moved, create a new token instead",
 				region.ID, region.Name, region.SCIMBase("")))
 		}
 	}

@@ -17,19 +17,19 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	m := &Metrics{
 		operations: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_scim_operations_total",
-			Help: "SCIM operations, by resource, operation and outcome (ok, noop, refused, failed).",
+			Help: "Number of SCIM operations, by resource, operation and outcome (ok, noop, refused, failed).",
 		}, []string{"resource", "operation", "outcome"}),
 		quirks: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_scim_courtesies_total",
-			Help: "Tolerated deviations from the SCIM RFCs, by name.",
+			Help: "Number of times a deviation from the SCIM RFCs was tolerated, by quirk name.",
 		}, []string{"name"}),
 		conflicts: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_scim_write_conflicts_total",
-			Help: "Writes that were retried because of a concurrent write.",
+			Help: "Number of writes that were retried because of a concurrent write.",
 		}),
 		scanned: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_scim_scanned_resources_total",
-			Help: "Resources scanned because a filter or sort could not use an index.",
+			Help: "Number of resources scanned because a filter or sort could not use an index.",
 		}),
 	}
 	reg.MustRegister(m.operations, m.quirks, m.conflicts, m.scanned)

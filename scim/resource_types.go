@@ -127,7 +127,7 @@ func (c *typeCache) build(o *state.Organization) (*resourceTypes, error) {
 	for stored := range o.Schemas() {
 		extension, err := schema.ParseExtension([]byte(stored.Document))
 		if err != nil {
-			return nil, fmt.Errorf("schema %s of organization %s: %w", stored.URN, o.Record().ID,
+			return nil, fmt.Errorf("cannot parse schema %s of organization %s: %w", stored.URN, o.Record().ID,
 				directory.Errorf(directory.KindInternal, "", "%v", err))
 		}
 		for kind := range byKind {

@@ -134,7 +134,7 @@ func previewWarnings(o *state.Organization, next *directory.Rules, d *Difference
 	}
 	losesOwner := func(r RoleDifference) bool { return r.Role == directory.RoleOwner && r.Lose > 0 }
 	if d.Owners <= 1 && slices.ContainsFunc(d.Roles, losesOwner) {
-		warn("%d of the organization's owners would remain", d.Owners)
+		warn("the number of owners after this change would be %d", d.Owners)
 	}
 	if last, ok := o.LastSync(); ok && now-last < syncWindow {
 		warn("the identity provider is currently sending changes, so these numbers may change")
@@ -168,7 +168,7 @@ func previewWarnings(o *state.Organization, next *directory.Rules, d *Difference
 		groups []string
 		format string
 	}{
-		{deleted, "group %q was deleted: its mapping has no effect until the identity provider creates it again"},
+		{deleted, "group %q was deleted; its mapping has no effect until the identity provider recreates the group"},
 		{empty, "group %q is empty"},
 		{recreated, "group %q was deleted, and a new group has the same name; update the mappings to use the new group"},
 		{nested, "group %q contains other groups, whose members are not included"},

@@ -113,7 +113,7 @@ func replaceDeletedGroups(
 		if !ok {
 			if len(requested) > 0 {
 				missing = directory.Errorf(directory.KindInvalid, "groups",
-					"cannot replace group %q: exactly one existing group must have that name", group.name)
+					"cannot replace group %q: there must be exactly one existing group with that name", group.name)
 			}
 			return origin
 		}

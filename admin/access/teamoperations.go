@@ -247,7 +247,7 @@ func (s *Service) RemoveMember(ctx context.Context, call api.Call, _ api.None) (
 		for _, reason := range t.Why {
 			if reason.Group != nil {
 				return api.None{}, directory.Errorf(directory.KindConflict, "",
-					"the manual assignment was removed, but the user is still in the team through group %q, which is managed by %s; remove the user from that group",
+					"the manual assignment was removed, but the user is still in the team through group %q; remove the user from that group in %s",
 					reason.Group.DisplayName, o.Record().PrincipalName())
 			}
 		}

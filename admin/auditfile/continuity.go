@@ -45,7 +45,7 @@ func (log *Log) VerifyContinuity(earlier *Log, at time.Time) error {
 	}
 	for chain, rows := range earlier.chains {
 		if len(rows) > 0 && !expired(rows[len(rows)-1]) && !connectsTo(log.chains[chain], rows[len(rows)-1]) {
-			return errors.New("the log does not connect to the earlier export: too many rows have been pruned since then, or the log was rewritten")
+			return errors.New("the log does not connect to the earlier export: either too many rows have been pruned since that export, or the log was rewritten")
 		}
 	}
 	return nil

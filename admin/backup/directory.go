@@ -42,7 +42,7 @@ func (d Directory) checkMounted() error {
 		return err
 	}
 	if !d.AllowLocalDisk && fileDevice(info) == fileDevice(root) {
-		return fmt.Errorf("%s is on the node's own disk, so the backups would be lost with the node; mount a file system that all nodes share at this path", d.Path)
+		return fmt.Errorf("%s is on the node's own disk, so the backups would be lost with the node; mount a shared file system at this path on all nodes", d.Path)
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func claimLocation(ctx context.Context, location Location, identity seal.Identit
 		return err
 	}
 	if err := writeFile(ctx, location, ownerFileName, append(text, '\n')); err != nil {
-		return fmt.Errorf("write the owner file in %s: %w", location, err)
+		return fmt.Errorf("cannot write the owner file in %s: %w", location, err)
 	}
 	return compareOwner(ctx, location, identity) // Another region may have claimed the location at the same time.
 }
@@ -70,7 +70,7 @@ func checkOwner(ctx context.Context, location Location, identity seal.Identity) 
 func compareOwner(ctx context.Context, location Location, identity seal.Identity) error {
 	found, err := readOwner(ctx, location)
 	if err != nil {
-		return fmt.Errorf("read the owner file in %s: %w", location, err)
+		return fmt.Errorf("cannot read the owner file in %s: %w", location, err)
 	}
 	if want := (locationOwner{identity.Region, identity.Cluster}); found != want {
 		return fmt.Errorf("%s contains the backups of region %q cluster %s; use a separate backup location for region %q cluster %s",

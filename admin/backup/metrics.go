@@ -4,9 +4,9 @@ import "github.com/prometheus/client_golang/prometheus"
 
 var (
 	verifiedDesc = prometheus.NewDesc("domicile_backup_proven_timestamp_seconds",
-		"Creation time of the newest scheduled backup that this node verified while it was the leader, or 0 if there is none.", nil, nil)
+		"Creation time of the newest scheduled backup that this node verified as the leader, or 0 if there is none.", nil, nil)
 	blockedDesc = prometheus.NewDesc("domicile_backup_blocked",
-		"1 if this node is the leader and has stopped taking and deleting backups. The reason is unchecked if the node cannot check the backup location, or earlier_backups if the location contains backups of an earlier region.", []string{"reason"}, nil)
+		"1 if this node is the leader and has stopped taking and deleting backups, by reason (unchecked: the backup location cannot be checked; earlier_backups: the location contains backups of an earlier region).", []string{"reason"}, nil)
 )
 
 // Describe implements prometheus.Collector.

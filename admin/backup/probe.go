@@ -32,14 +32,14 @@ func (s *Store) Probe(ctx context.Context) error {
 	name := "domicile-probe-" + seal.NewID()
 	return s.withTimeout(ctx, writeTimeout, func(ctx context.Context) error {
 		if err := writeFile(ctx, s.Location, name, []byte(name)); err != nil {
-			return fmt.Errorf("write %s in %s: %w", name, s.Location, err)
+			return fmt.Errorf("cannot write %s in %s: %w", name, s.Location, err)
 		}
 		var errs []error
 		if err := s.readProbe(ctx, name); err != nil {
-			errs = append(errs, fmt.Errorf("read %s in %s: %w", name, s.Location, err))
+			errs = append(errs, fmt.Errorf("cannot read %s in %s: %w", name, s.Location, err))
 		}
 		if err := s.Location.Delete(ctx, name); err != nil {
-			errs = append(errs, fmt.Errorf("delete %s in %s: %w", name, s.Location, err))
+			errs = append(errs, fmt.Errorf("cannot delete %s in %s: %w", name, s.Location, err))
 		}
 		return errors.Join(errs...)
 	})

@@ -11,7 +11,7 @@ import (
 	"domicile/internal/egress"
 )
 
-const invalidCredentials = "the service rejects the credentials: check the keys or the role in backup.s3"
+const invalidCredentials = "the storage service rejects the credentials: check the keys or the role in backup.s3"
 
 // errArchived is returned for an object that a lifecycle rule has moved to an archive storage class, where it cannot be
 // read.
@@ -20,7 +20,7 @@ var errArchived = errors.New("the backup is in an archive storage class: restore
 // s3ErrorHints explains the S3 error codes that a misconfiguration can cause.
 var s3ErrorHints = map[string]string{
 	minio.NoSuchBucket:             "the bucket does not exist: check backup.to and backup.s3.endpoint",
-	minio.AccessDenied:             "the credentials lack a permission for the bucket",
+	minio.AccessDenied:             "the credentials lack a permission that is required for the bucket",
 	"InvalidAccessKeyId":           invalidCredentials,
 	"SignatureDoesNotMatch":        invalidCredentials,
 	"AuthorizationHeaderMalformed": "the bucket is in another region: check backup.s3.location",

@@ -182,7 +182,7 @@ func (s *Scheduler) prune(ctx context.Context, lineage Lineage) error {
 		s.warnVersions.Do(func() { s.Logger.Warn(VersionsWarning, "location", s.Location.String()) })
 	}
 	if len(errs) > 0 {
-		return fmt.Errorf("delete old backups in %s: %w", s.Location, errors.Join(errs...))
+		return fmt.Errorf("cannot delete old backups in %s: %w", s.Location, errors.Join(errs...))
 	}
 	return nil
 }

@@ -76,7 +76,7 @@ type Discontinuity struct {
 }
 
 func (d *Discontinuity) String() string {
-	return fmt.Sprintf("%s (%d changes) does not continue the older backup %s (%d changes): between the two backups, the region was restored or bootstrapped without data",
+	return fmt.Sprintf("%s (%d changes) does not continue the older backup %s (%d changes): the region was restored, or bootstrapped without data, after the older backup was taken",
 		d.Selected.Name, d.Selected.Header.Seq, d.Older.Name, d.Older.Header.Seq)
 }
 
@@ -116,7 +116,7 @@ func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinui
 		// read error is fatal, because the unreadable backup might be a better choice.
 		if e.Err != nil &&
 			(j == 0 || !isDamaged(e.Err) && !errors.Is(e.Err, fs.ErrNotExist) && !errors.Is(e.Err, errArchived)) {
-			return Backup{}, nil, fmt.Errorf("%w; select a backup by its name", e.Err)
+			return Backup{}, nil, fmt.Errorf("%w; select a backup by its file name", e.Err)
 		}
 	}
 	return entries[0].Backup, s.findDiscontinuity(entries[0], entries[1:]), nil

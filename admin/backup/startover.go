@@ -36,7 +36,7 @@ func (s *Store) StartOver(ctx context.Context, confirm func([]Backup) error, pro
 			return writeFile(ctx, s.Location, keepFileName(b), []byte(keepFileContent))
 		})
 		if err != nil {
-			return nil, fmt.Errorf("write %s in %s: %w", keepFileName(b), s.Location, err)
+			return nil, fmt.Errorf("cannot write %s in %s: %w", keepFileName(b), s.Location, err)
 		}
 		progress(len(backups) - i)
 	}

@@ -145,7 +145,7 @@ func (s *Store) write(ctx context.Context, b Backup, take TakeFunc) error {
 		})
 	}
 	if err != nil {
-		return fmt.Errorf("back up to %s: %w", s.Location, err)
+		return fmt.Errorf("cannot back up to %s: %w", s.Location, err)
 	}
 	return nil
 }
@@ -178,7 +178,7 @@ func (f verifyingFile) Close() error {
 // verify reads a backup to the end to check that it is complete.
 func (s *Store) verify(ctx context.Context, b Backup) error {
 	if err := s.Read(ctx, b.Name, func(io.Reader) error { return nil }); err != nil {
-		return fmt.Errorf("verify the backup: %w", err)
+		return fmt.Errorf("cannot verify the backup: %w", err)
 	}
 	return nil
 }

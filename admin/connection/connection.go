@@ -258,7 +258,7 @@ func (s *Service) applyRegistration(next *directory.Connection, in *registration
 	}
 	if len(secret) == 0 && in.AuthMethod.NeedsSecret() {
 		return directory.Errorf(directory.KindInvalid, "client_secret",
-			"a client secret is required for a new connection, and when the issuer or client ID changes")
+			"a client secret is required when creating a connection or changing its issuer or client ID")
 	}
 	if !bytes.Equal(secret, next.ClientSecret) {
 		next.PreviousSecret = nil

@@ -188,7 +188,7 @@ func (s *Service) editConnectionRequest(
 			old, err := findConnectionRequest(o, call, body.Version)
 			if err == nil && !old.State.IsEditable() {
 				err = directory.Errorf(directory.KindConflict, "state",
-					"the connection request is %s and cannot be edited; create a new one", old.State)
+					"the connection request cannot be edited in the state %s; create a new one", old.State)
 			}
 			return old, err
 		})
@@ -356,7 +356,7 @@ func checkClientUnused(
 		return nil
 	case holder.Organization == request.Organization:
 		return directory.Errorf(directory.KindConflict, "client_id",
-			"client_id is already used with this issuer by the connection %q; to change that connection, create a request for it", connectionName(o, holder))
+			"client_id is already used with this issuer by the connection %q; create a request to change that connection instead", connectionName(o, holder))
 	default:
 		return directory.Errorf(directory.KindConflict, "client_id",
 			"client_id is already used with this issuer by another connection in this region; register a separate client at the identity provider")
@@ -510,7 +510,7 @@ func checkStepAllowed(
 	view *state.View, o *state.Organization, request *directory.ConnectionRequest, step directory.ConnectionRequestStep,
 ) error {
 	if !request.State.AllowsStep(step) {
-		return directory.Errorf(directory.KindConflict, "state", "the request is %s, so the step %q is not allowed",
+		return directory.Errorf(directory.KindConflict, "state", "the request is %s, so the %q step is not allowed",
 			request.State, step)
 	}
 	if step == directory.StepSubmit || step == directory.StepApprove || step == directory.StepActivate {

@@ -203,7 +203,7 @@ func ParseCursor(text string) (directory.EventPosition, error) {
 		return p, nil
 	}
 	return directory.EventPosition{}, directory.Errorf(directory.KindInvalid, "after",
-		"the after parameter must be an event ID or the value of next from an earlier response")
+		"the \"after\" parameter must be an event ID or the \"next\" value from an earlier response")
 }
 
 // Cursor formats a position as an event ID.

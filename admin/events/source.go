@@ -23,7 +23,7 @@ func (s *Service) getSource(ctx context.Context, call api.Call, _ api.None) (api
 	}
 	if view.Level() < command.EighthLevel {
 		return api.EventSource{}, directory.Errorf(directory.KindUnavailable, "",
-			"some nodes in the region are not running this release yet")
+			"some nodes in the region have not been upgraded to this release yet")
 	}
 	source := api.EventSource{
 		Region:       view.Identity().Region,

@@ -18,7 +18,7 @@ func (p *Part) findByAddress(r *personRow) (*directory.User, error) {
 		// A user name that is not an email address identifies a user only within the identity provider.
 		provisioned := r.SCIMID != "" && (user.Source == directory.SourceSCIM || user.Email() == "")
 		if !provisioned && directory.EmailDomain(r.UserNameKey) == "" && !slices.Contains(user.Emails, r.email()) {
-			return nil, rejectf("an existing user has this user name, but a name alone does not identify a user; if they are the same user, set the user's reference ID to the row's ID")
+			return nil, rejectf("an existing user has this user name, but a name alone does not identify a user; if the row describes that user, set the user's reference ID to the row's ID")
 		}
 		return user, nil
 	}

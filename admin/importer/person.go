@@ -152,7 +152,7 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 	case r.UserName == "":
 		return nil, rejectf("the row has no email address, and no existing user has this ID")
 	case r.isUnverified() && p.Draft.view.Level() < command.TenthLevel:
-		return nil, rejectf("the email address is unverified, and the region cannot store unverified addresses until all nodes run this release; import again after the upgrade")
+		return nil, rejectf("the email address is unverified, and the region cannot store unverified addresses until all nodes run this release; retry the import after the upgrade")
 	case r.SCIMID != "":
 		cmd.Source = directory.SourceSCIM
 	case o.Record().AccountKind(r.UserNameKey) != directory.AccountNone:
@@ -178,10 +178,10 @@ func noteDifferences(user *directory.User, r *personRow, row *api.ImportOutcome)
 	case r.UserName == "" || user.Active == r.Active:
 	case user.Active && user.Source == directory.SourceSCIM:
 		addNote(row,
-			"the existing user is active and was not deactivated; to end their access, deactivate them again at the identity provider")
+			"the existing user is active, and the import did not deactivate them; to end their access, deactivate them again at the identity provider")
 	case user.Active:
 		addNote(row,
-			"the existing user is active and was not deactivated; to end their access, run domicile user update --active false")
+			"the existing user is active, and the import did not deactivate them; to end their access, run domicile user update --active false")
 	default:
 		addNote(row, "the existing user is inactive and was not reactivated")
 	}

@@ -15,7 +15,7 @@ type expirySweeper struct{ Deps }
 func (s expirySweeper) run(ctx context.Context) error {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
-		return fmt.Errorf("check for expired records: %w", err)
+		return fmt.Errorf("cannot check for expired records: %w", err)
 	}
 	if !view.HasExpiredRecords(toLedgerTime(s.Now())) {
 		return nil

@@ -51,7 +51,7 @@ func (f *failureNotifier) run(ctx context.Context) error {
 	}
 	view, err := f.Viewer.View(ctx, state.Confirmed()) // the view must include the emails that earlier leaders recorded
 	if err != nil {
-		return fmt.Errorf("check for unreported sync failures: %w", err)
+		return fmt.Errorf("cannot check for unreported sync failures: %w", err)
 	}
 	var group errgroup.Group // sending one email can take ten minutes and must not delay the others
 	group.SetLimit(queueWorkers)
@@ -135,7 +135,7 @@ func (f *failureNotifier) notify(ctx context.Context, o *state.Organization, p *
 		f.updateServerBackoff(serverFailed)
 		switch {
 		case serverFailed:
-			return fmt.Errorf("notify owners of sync failures: %w", err)
+			return fmt.Errorf("cannot notify owners of sync failures: %w", err)
 		case errors.Is(err, mail.ErrDeferred):
 			f.scheduleRetry(ctx, org, p, minServerBackoff, maxServerBackoff, err)
 			return nil
@@ -151,7 +151,7 @@ func (f *failureNotifier) notify(ctx context.Context, o *state.Organization, p *
 		p.done = true
 		return nil
 	case directory.KindUnavailable, directory.KindExpired:
-		return fmt.Errorf("record sync failure notification: %w", err)
+		return fmt.Errorf("cannot record the sync failure notification: %w", err)
 	}
 	f.scheduleRetry(ctx, org, p, minEmailInterval, maxRejectedBackoff, err)
 	return nil

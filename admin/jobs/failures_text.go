@@ -60,7 +60,7 @@ func (c composer) failureLine(row *directory.SyncRow) string {
 // failedDeactivationText returns the paragraphs that list failed deactivations.
 func (c composer) failedDeactivationText(rows []*directory.SyncRow) []string {
 	text := []string{
-		c.Text("Your identity provider could not deactivate these people, so they still have access. Fix the cause, and send the change again:"),
+		c.Text("Your identity provider could not deactivate these people, so they still have access. Fix the cause, then retry the deactivation:"),
 	}
 	for _, row := range rows[:min(len(rows), maxListedFailures)] {
 		text = append(text, c.failureLine(row))

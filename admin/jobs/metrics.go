@@ -47,7 +47,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		}, []string{"kind", "outcome"}),
 		messages: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_errands_total",
-			Help: "Number of outbox message delivery attempts, by kind and outcome (delivered, refused, failed, given_up, not_sent).",
+			Help: "Number of attempts to deliver an outbox message, by kind and outcome (delivered, refused, failed, given_up, not_sent).",
 		}, []string{"kind", "outcome"}),
 	}
 	m.initSeries()
@@ -115,7 +115,7 @@ func NewGauges(viewer state.Viewer, now func() time.Time) *Gauges {
 			"Seconds until a connection's client secret or client certificate expires. Reported only for enabled connections with a known expiry time.",
 			[]string{"connection"}, nil),
 		refused: prometheus.NewDesc("domicile_webhook_refused_seconds",
-			"Seconds since a webhook started rejecting its next event; 0 if the webhook accepts events.",
+			"Seconds since a webhook started rejecting its oldest undelivered event; 0 if the webhook is accepting events.",
 			[]string{"webhook"}, nil),
 	}
 }

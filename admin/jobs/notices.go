@@ -94,12 +94,12 @@ var notices = [...]notice{
 		kind: directory.MessageConnectionRequest, detail: "submitted", to: toOperators, page: reviewsPage,
 		subject: "{organization} wants to connect an identity provider",
 		summary: "An owner of {organization} has requested single sign-on through {issuer}.",
-		advice:  "Review the changes, then approve the request or ask for changes.",
+		advice:  "Review the request, then approve it or return it with a note.",
 	}, {
 		kind: directory.MessageConnectionRequest, detail: "draft", to: toOwner, page: requestPage,
-		subject: "Your request to connect {issuer} is a draft again",
+		subject: "Your request to connect {issuer} was returned to draft",
 		summary: "The request was withdrawn or edited. Your current settings remain active.",
-		advice:  "Submit it again when it is ready.",
+		advice:  "Submit the request again when it is ready.",
 	}, {
 		kind: directory.MessageConnectionRequest, detail: "changes_requested", to: toOwner, page: requestPage,
 		subject: "Your request to connect {issuer} needs changes",
@@ -109,7 +109,7 @@ var notices = [...]notice{
 		kind: directory.MessageConnectionRequest, detail: "approved", to: toOwner, page: requestPage,
 		subject: "Your request to connect {issuer} is approved",
 		summary: "The connection is not active yet.",
-		advice:  "Enable it when you are ready.",
+		advice:  "Enable the connection when you are ready.",
 	}, {
 		kind: directory.MessageConnectionRequest, detail: "active", to: toOwner, page: requestPage,
 		subject: "Single sign-on through {issuer} is enabled for {organization}",
@@ -134,7 +134,7 @@ var notices = [...]notice{
 		kind: directory.MessageDirectorySync, detail: "approved", to: toOwner, page: directorySyncPage,
 		subject: "Directory sync is approved for {organization}",
 		summary: "You can now enable it, so that your identity provider can send people and groups.",
-		advice:  "Enable it, and create a token for your identity provider.",
+		advice:  "Enable directory sync, then create a token for your identity provider.",
 	}, {
 		kind: directory.MessageDirectorySync, detail: "active", to: toOwner, page: directorySyncPage,
 		subject: "Directory sync is enabled for {organization}",
@@ -144,7 +144,7 @@ var notices = [...]notice{
 		kind: directory.MessageSecret, to: toOwner, page: signInPage,
 		subject: "Renew the client secret of {organization} before {detail}",
 		summary: "The client secret or certificate that connects {organization} with {issuer} expires on {detail}. After that, no one can sign in.",
-		advice:  "Create a new client secret at the identity provider and enter it in the console, or upload our latest certificate to the identity provider. The old one keeps working in the meantime, so no one is locked out.",
+		advice:  "Create a new client secret at the identity provider and enter it in the console, or upload our latest certificate to the identity provider. The old secret or certificate keeps working in the meantime, so no one is locked out.",
 	}, {
 		kind: directory.MessageConnection, detail: directory.DetailAlgorithmOffered, to: toOwner, page: signInPage,
 		subject: "{issuer} uses a new signing algorithm",
@@ -221,7 +221,7 @@ var notices = [...]notice{
 		kind: directory.MessageDomain, detail: "verified", to: toOwner, page: domainsPage,
 		subject: "{subject} is verified for {organization}",
 		summary: "We found the DNS record. People with an address in this domain now sign in to {organization}.",
-		advice:  "Leave the record in place: we check it every week.",
+		advice:  "Do not remove the record. We check it every week.",
 	}, {
 		kind: directory.MessageDomain, detail: "missed", to: toOwner, page: domainsPage,
 		subject: "The DNS record for {subject} is missing",
@@ -265,7 +265,7 @@ var changeLabels = map[string]string{
 	"scopes":                  "Scopes",
 	"domains":                 "Domains",
 	"just_in_time":            "Create people at their first sign-in",
-	"vouches_for_domains":     "Trust its email addresses",
+	"vouches_for_domains":     "Trust email addresses from this identity provider",
 	"algorithm":               "Signing algorithm",
 	"passkey added":           "New passkey",
 	"passkey deleted":         "Passkey removed",

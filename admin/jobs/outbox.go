@@ -98,7 +98,7 @@ func newOutbox(deps Deps) *outbox {
 func (o *outbox) run(ctx context.Context) error {
 	local, err := o.Viewer.View(ctx, state.Local())
 	if err != nil {
-		return fmt.Errorf("read outbox messages: %w", err)
+		return fmt.Errorf("cannot read outbox messages: %w", err)
 	}
 	if local.MessageCount() == 0 && o.isIdle() {
 		return nil
@@ -108,7 +108,7 @@ func (o *outbox) run(ctx context.Context) error {
 	}
 	view, err := o.Viewer.View(ctx, state.Confirmed()) // the view must include the deliveries that earlier leaders made
 	if err != nil {
-		return fmt.Errorf("read outbox messages: %w", err)
+		return fmt.Errorf("cannot read outbox messages: %w", err)
 	}
 	o.refillQueues(view)
 	o.startWorkers(ctx)

@@ -17,7 +17,7 @@ type reminders struct{ Deps }
 func (r reminders) run(ctx context.Context) error {
 	view, err := r.Viewer.View(ctx, state.Local()) // the ledger ignores a repeated reminder
 	if err != nil {
-		return fmt.Errorf("check for expiring secrets: %w", err)
+		return fmt.Errorf("cannot check for expiring secrets: %w", err)
 	}
 	now := toLedgerTime(r.Now())
 	var errs []error
@@ -33,9 +33,9 @@ func (r reminders) run(ctx context.Context) error {
 		switch directory.KindOf(err) {
 		case 0, directory.KindNotFound: // KindNotFound means that the connection was deleted in the meantime.
 		case directory.KindUnavailable, directory.KindExpired:
-			return fmt.Errorf("record secret expiry reminder: %w", err)
+			return fmt.Errorf("cannot record the secret expiry reminder: %w", err)
 		default:
-			errs = append(errs, fmt.Errorf("record secret expiry reminder for connection %s: %w", connection.ID, err))
+			errs = append(errs, fmt.Errorf("cannot record the secret expiry reminder for connection %s: %w", connection.ID, err))
 		}
 	}
 	return errors.Join(errs...)

@@ -18,7 +18,7 @@ type signingKeys struct{ Deps }
 func (k signingKeys) run(ctx context.Context) error {
 	view, err := k.Viewer.View(ctx, state.Local())
 	if err != nil {
-		return fmt.Errorf("read signing keys: %w", err)
+		return fmt.Errorf("cannot read signing keys: %w", err)
 	}
 	var errs []error
 	for _, use := range directory.KeyUses() {
@@ -27,7 +27,7 @@ func (k signingKeys) run(ctx context.Context) error {
 			continue
 		}
 		if err := k.createKey(ctx, use, newest); err != nil {
-			errs = append(errs, fmt.Errorf("create signing key for %s: %w", use, err))
+			errs = append(errs, fmt.Errorf("cannot create a signing key for %s: %w", use, err))
 		}
 	}
 	return errors.Join(errs...)

@@ -79,7 +79,7 @@ func hostOf(address string) string {
 	return ""
 }
 
-var errQuiet = conflict("moves are disabled while the region is in quiet mode, because it may have been restored for a drill")
+var errQuiet = conflict("moves are disabled while the region is in quiet mode, because this region may be only a test restore")
 
 func conflict(format string, args ...any) error {
 	return directory.Errorf(directory.KindConflict, "", format, args...)

@@ -137,7 +137,7 @@ func (s *Service) finish(ctx context.Context, call api.Call, in api.Envelope) (a
 		case in.Organization != call.Organization:
 			return conflict("the receipt belongs to another organization")
 		case in.FromKey != move.Other.Key || got.Frozen != move.Frozen:
-			return conflict("the organization was unfrozen after this archive was created, so it may exist in both clusters; delete it in the destination cluster and move it again")
+			return conflict("the organization was unfrozen after this archive was created and may now exist in both clusters; delete the organization in the destination cluster and move it again")
 		}
 		return nil
 	})

@@ -69,7 +69,7 @@ func (s *Service) SendCode(ctx context.Context, call api.Call) (sealed string, s
 	if err := s.countAttempt(ctx, maxCodes, codeWindow, "sent", call.Organization, call.User); err != nil {
 		if directory.KindOf(err) == directory.KindTooLarge {
 			s.sent.WithLabelValues(codeLimited).Inc()
-			return "", sent, rateLimitError(codeWindow, "too many codes requested; try again in an hour")
+			return "", sent, rateLimitError(codeWindow, "too many codes were requested; try again in an hour")
 		}
 		return "", sent, err
 	}

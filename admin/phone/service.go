@@ -69,7 +69,7 @@ func New(deps Deps) *Service {
 		Deps: deps, box: deps.Keyring.Box("telephone code", deps.Identity.Region, deps.Identity.Cluster),
 		sent: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_phone_codes_total",
-			Help: "Confirmation codes for phone numbers, by outcome: sent, failed, refused (the number cannot receive messages) or limited (the user requested too many codes).",
+			Help: "Number of requests for a phone confirmation code, by outcome: sent, failed, refused (the phone number cannot receive messages) or limited (the user requested too many codes).",
 		}, []string{"outcome"}),
 	}
 	for _, outcome := range []string{codeSent, codeFailed, codeRefused, codeLimited} {

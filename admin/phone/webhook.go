@@ -26,7 +26,7 @@ type Webhook struct {
 func NewWebhook(address string, secret seal.Secret, client *egress.Client, now func() time.Time) (*Webhook, error) {
 	key, err := webhook.ParseKey(secret)
 	if err != nil {
-		return nil, fmt.Errorf("phone webhook secret: %w", err)
+		return nil, fmt.Errorf("invalid phone webhook secret: %w", err)
 	}
 	return &Webhook{url: address, key: key, client: client.HTTP(), now: now}, nil
 }

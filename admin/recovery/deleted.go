@@ -165,7 +165,7 @@ func (r *recovery) recreate(
 		if slices.Contains(r.Also, step.ID) {
 			r.recordStep(step, outcomeDone, "")
 		} else {
-			r.recordStep(step, outcomeHeldBack, "the API key that created it was revoked after the organization was deleted")
+			r.recordStep(step, outcomeHeldBack, "the API key that created this item was revoked after the organization was deleted")
 		}
 	}
 	for _, name := range missing {

@@ -164,7 +164,7 @@ func (p *planner) restoreTeams() {
 			s.Change = changeRestore
 		}
 		if !exists && !p.wants("roles") && len(slices.Collect(p.then.GrantsIn(old.ID))) > 0 {
-			s.remark = "its members are not restored, because they belong to the part \"roles\""
+			s.remark = "the team's members are not restored, because they belong to the part \"roles\""
 		}
 		p.applyStep(s.withFields(teamValues(old.ID)))
 	}

@@ -292,7 +292,7 @@ func (r *recovery) prepareUndo(ctx context.Context, now *state.View) error {
 		saved, err := r.service.Backups.AddWithoutWaiting(ctx, r.service.Now(), r.service.Take)
 		if err != nil {
 			return directory.Errorf(directory.KindConflict, "without_undo",
-				"nothing was changed: failed to take the backup that is needed to undo this restore: %v", err)
+				"nothing was changed: cannot take the backup that is needed to undo this restore: %v", err)
 		}
 		r.result.Undo = saved.Name
 	}

@@ -27,7 +27,7 @@ func checkBackupUsable(then orgView, t *directory.Tombstone) error {
 	beforeArrival := then.region.At() < t.Arrived || then.region.At() == t.Arrived && then.IsTestCopy()
 	if t.Deleted == 0 || then.region.Level() < command.SeventhLevel || beforeArrival {
 		return directory.Errorf(directory.KindConflict, "backup",
-			"cannot restore a deleted organization from this backup, because it is unknown who was erased since it was taken; specify a newer backup")
+			"cannot restore a deleted organization from this backup, because the record of erasures since the backup is incomplete; specify a newer backup")
 	}
 	return nil
 }
@@ -40,7 +40,7 @@ func applyTombstone(fork *state.State, o *state.Organization, t *directory.Tombs
 		d.unchanged[hash] = true
 	}
 	d.warnf("group memberships, user data, roles, teams and group mappings come from the backup; check the roles and start a full sync at the identity provider")
-	d.warnf("log entries since the backup are lost, and open invitations need a new link")
+	d.warnf("log entries written after the backup are lost, and pending invitations need a new link")
 	root := o.Record().RootEmail
 	if fork.DropRevokedCredentials(o, t); root != o.Record().RootEmail {
 		d.warnf("the root user was replaced after the backup; set the new root user again")
@@ -103,7 +103,7 @@ func (d *draft) reconcileUsers() {
 		}
 	}
 	if added > 0 {
-		d.warnf("users who were added after the backup are missing: %d", added)
+		d.warnf("users who were added after the backup are missing (count: %d)", added)
 	}
 	if doubted > 0 {
 		d.warnf("some users are restored as deactivated, because their email address may have changed or the identity provider may now manage them (count: %d)", doubted)
@@ -129,7 +129,7 @@ func (d *draft) endRestoredAccess(user *directory.User) {
 	ended := d.o.RemoveRestoredFromLoss(0, user.Number)
 	if d.fork.DropRestoredGrants(d.o, 0, user.Number, func(*directory.Grant) bool { return true }) || ended {
 		d.fork.DropStaleOverrides(d.o, user.Number)
-		d.warnf("access that was restored from a loss has ended")
+		d.warnf("temporary access that was restored after a loss has ended")
 	}
 }
 

@@ -84,7 +84,7 @@ func keyUsage(view *state.View, nodes []api.NodeReport, backups backupInventory)
 		key(id).Secrets++
 	}
 	if view.FrozenCount() > 0 {
-		ring.Unknown = append(ring.Unknown, "a move that is waiting for its receipt")
+		ring.Unknown = append(ring.Unknown, "a move whose receipt is still pending")
 	}
 	for _, id := range backups.keys {
 		key(id).Backups++

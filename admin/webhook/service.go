@@ -159,7 +159,7 @@ func (s *Service) applyFields(call api.Call, w *directory.Webhook, in *api.Webho
 	switch {
 	case err != nil || u.Host == "" || u.Fragment != "" || u.Scheme != "https" && !s.Dev:
 		return directory.Errorf(directory.KindInvalid, "url",
-			"the URL must start with https and must not contain a fragment (#)")
+			"the URL must start with https:// and must not contain a fragment (#)")
 	case u.User != nil && w.URL != oldURL: // an existing webhook with such a URL can still be paused
 		return directory.Errorf(directory.KindInvalid, "url",
 			"the URL must not contain a user name or password; use the signature to authenticate events")
@@ -267,7 +267,7 @@ func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookRepla
 	return s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
 		if in.Skip == (in.After != "") {
 			return nil, directory.Errorf(directory.KindInvalid, "after",
-				"either specify an event to resume after or skip the rejected event, but not both")
+				"either specify an event to resume after, or skip the rejected event; you cannot do both")
 		}
 		if in.Skip && w.Failing == 0 {
 			return nil, directory.Errorf(directory.KindConflict, "skip", "there is no rejected event to skip")

@@ -99,7 +99,7 @@ func (c *Cluster) addSlot(address string) {
 	c.setAddress(i, address)
 	cert, key, err := seal.IssueNode(c.caPEM, c.caKey, s.name, nil, time.Now(), time.Hour)
 	if err != nil {
-		c.t.Fatalf("issue a certificate: %v", err)
+		c.t.Fatalf("cannot issue a certificate: %v", err)
 	}
 	for name, content := range map[string][]byte{"node.crt": cert, "node.key": []byte(key.Reveal()), "ca.crt": c.caPEM} {
 		if err := os.WriteFile(filepath.Join(s.dir, name), content, 0o600); err != nil {
@@ -188,7 +188,7 @@ func (c *Cluster) Stop(i int) {
 	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 	defer cancel()
 	if err := c.nodes[i].node.Swap(nil).Shutdown(ctx); err != nil {
-		c.t.Errorf("shut down node %d: %v", i, err)
+		c.t.Errorf("cannot shut down node %d: %v", i, err)
 	}
 }
 
@@ -250,7 +250,7 @@ func (c *Cluster) WaitIdle() {
 	c.t.Helper()
 	c.WaitReady()
 	for _, i := range c.Running() {
-		Eventually(c.t, c.nodes[i].name+" has the newest level, and knows all members", func() bool {
+		Eventually(c.t, c.nodes[i].name+" has the highest level and knows all members", func() bool {
 			view, err := c.Node(i).View(c.t.Context(), state.Local())
 			return err == nil && view.Level() == command.MaxLevel &&
 				len(slices.Collect(view.KnownNodes())) == len(c.Node(i).Members())

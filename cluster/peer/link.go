@@ -349,7 +349,7 @@ func (l *Link) dialAddress(ctx context.Context, protocol string, to Address, add
 	if err := secure.HandshakeContext(ctx); err != nil {
 		_ = tracked.Close()
 		l.recordFailure(to, err)
-		return nil, fmt.Errorf("TLS handshake with peer %s: %w", address, err)
+		return nil, fmt.Errorf("TLS handshake with peer %s failed: %w", address, err)
 	}
 	if secure.ConnectionState().NegotiatedProtocol != protocol {
 		_ = tracked.Close()
@@ -357,7 +357,7 @@ func (l *Link) dialAddress(ctx context.Context, protocol string, to Address, add
 	}
 	if _, err := secure.Write(encodeHello(to, l.config.Self)); err != nil {
 		_ = tracked.Close()
-		return nil, fmt.Errorf("send hello to peer %s: %w", address, err)
+		return nil, fmt.Errorf("cannot send the hello message to peer %s: %w", address, err)
 	}
 	recordPeerCertificate(secure)
 	return secure, nil

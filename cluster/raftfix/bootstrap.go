@@ -19,7 +19,7 @@ func UndoTornBootstrap(logs raft.LogStore, stable raft.StableStore, snapshots ra
 	}
 	last, err := logs.LastIndex()
 	if err != nil {
-		return fmt.Errorf("read the log: %w", err)
+		return fmt.Errorf("cannot read the log: %w", err)
 	}
 	stored, err := snapshots.List()
 	if err != nil || last > 0 || len(stored) > 0 {

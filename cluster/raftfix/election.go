@@ -40,7 +40,7 @@ func BackOffElections(ctx context.Context, r *raft.Raft) error {
 			}
 		}
 		if err := r.ReloadConfig(config); err != nil {
-			return fmt.Errorf("change the election timeout: %w", err)
+			return fmt.Errorf("cannot change the election timeout: %w", err)
 		}
 		select {
 		case <-changes:

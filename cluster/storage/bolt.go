@@ -40,7 +40,7 @@ func boltOptions(lockTimeout time.Duration) *bbolt.Options {
 func openBolt(settings Settings, dir string, logger *slog.Logger) (*raftboltdb.BoltStore, error) {
 	path := filepath.Join(dir, boltFile)
 	if err := os.Remove(filepath.Join(dir, compactFile)); err != nil && !errors.Is(err, os.ErrNotExist) {
-		logger.Warn("cannot remove the temporary file of an interrupted compaction", "error", err)
+		logger.Warn("cannot remove the temporary file left by an interrupted compaction", "error", err)
 	}
 	store, err := openBoltFile(path, settings.lockTimeout)
 	if err != nil {

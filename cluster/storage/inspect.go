@@ -26,7 +26,7 @@ func Inspect(dir string, keyring *seal.Keyring, id seal.Identity) error {
 		return checkNewDirectory(dir)
 	}
 	if err != nil {
-		return fmt.Errorf("read node file: %w", err)
+		return fmt.Errorf("cannot read the node file: %w", err)
 	}
 	record, err := parseNodeFile(raw)
 	if err != nil {
@@ -58,13 +58,13 @@ func inspectSnapshot(dir string, keyring *seal.Keyring, id seal.Identity) error 
 	defer file.Close()
 	found, line, err := readLabel(file, labelSnapshot)
 	if err != nil {
-		return fmt.Errorf("inspect the newest snapshot: %w", err)
+		return fmt.Errorf("cannot inspect the newest snapshot: %w", err)
 	}
 	if err := found.check(id); err != nil {
-		return fmt.Errorf("inspect the newest snapshot: %w", err)
+		return fmt.Errorf("cannot inspect the newest snapshot: %w", err)
 	}
 	if _, err := snapshotBox(keyring, id).NewReader(file, line); err != nil {
-		return fmt.Errorf("inspect the newest snapshot: %w", err)
+		return fmt.Errorf("cannot inspect the newest snapshot: %w", err)
 	}
 	return nil
 }

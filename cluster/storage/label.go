@@ -93,7 +93,7 @@ func readLine(r io.Reader) ([]byte, error) {
 			return line, fmt.Errorf("%w: the first line is truncated", seal.ErrNotAuthentic)
 		}
 		if err != nil {
-			return line, fmt.Errorf("read the first line: %w", err)
+			return line, fmt.Errorf("cannot read the first line: %w", err)
 		}
 		line = append(line, next[0])
 		if next[0] == '\n' {

@@ -21,7 +21,7 @@ func lockDirectory(dir string, timeout time.Duration) (*os.File, error) {
 	path := filepath.Join(dir, lockFile)
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("lock the data directory: %w", err)
+		return nil, fmt.Errorf("cannot lock the data directory: %w", err)
 	}
 	deadline := time.Now().Add(timeout)
 	for {

@@ -30,24 +30,24 @@ func newMetrics() *metrics {
 	m := &metrics{
 		appendSeconds: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "domicile_storage_append_seconds",
-			Help:    "Time to encrypt entries and append them to the log, including fsync.",
+			Help:    "Time taken to encrypt entries and append them to the log, including fsync.",
 			Buckets: []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10},
 		}),
 		snapshotSeconds: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "domicile_storage_snapshot_seconds",
-			Help:    "Time to write a snapshot, whether taken locally or received from the leader.",
+			Help:    "Time taken to write a snapshot, whether created locally or received from the leader.",
 			Buckets: []float64{.01, .05, .1, .5, 1, 5, 10, 30, 60, 300},
 		}),
-		appendBytes:   prometheus.NewCounter(counter("append_bytes_total", "Encrypted bytes appended to the log.")),
-		fileBytes:     gauge("log_file_bytes", "Size of the log file."),
-		freePageBytes: gauge("log_free_page_bytes", "Bytes in free pages of the log file. The file is compacted at startup."),
-		diskFreeBytes: gauge("disk_free_bytes", "Bytes available to this process on the disk that holds the data directory."),
-		diskLimit:     gauge("disk_limit_bytes", "Free space threshold in bytes below which writes are rejected."),
-		snapshotBytes: gauge("snapshot_bytes", "Size of the newest snapshot before encryption."),
+		appendBytes:   prometheus.NewCounter(counter("append_bytes_total", "Number of encrypted bytes appended to the log.")),
+		fileBytes:     gauge("log_file_bytes", "Size of the log file in bytes."),
+		freePageBytes: gauge("log_free_page_bytes", "Size in bytes of the free pages in the log file. The file is compacted at startup."),
+		diskFreeBytes: gauge("disk_free_bytes", "Number of bytes available to this process on the disk that holds the data directory."),
+		diskLimit:     gauge("disk_limit_bytes", "Minimum free disk space in bytes. Writes are rejected below this limit."),
+		snapshotBytes: gauge("snapshot_bytes", "Size in bytes of the newest snapshot before encryption."),
 		slowCalls: prometheus.NewCounterVec(counter("slow_calls_total",
-			"Disk operations that took longer than two seconds."), []string{"op"}),
+			"Number of disk operations that took longer than two seconds."), []string{"op"}),
 		stalls: prometheus.NewCounter(counter("stalls_total",
-			"Disk operations that exceeded the stall timeout, which stops the node.")),
+			"Number of disk operations that exceeded the stall timeout. Such an operation stops the node.")),
 	}
 	for _, op := range ops {
 		m.slowCalls.WithLabelValues(op)

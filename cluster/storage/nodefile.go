@@ -46,7 +46,7 @@ func LoadNodeFile(dir string, id seal.Identity) (incarnation string, created boo
 		return record.Incarnation, true, nil
 	}
 	if err != nil {
-		return "", false, fmt.Errorf("read node file: %w", err)
+		return "", false, fmt.Errorf("cannot read the node file: %w", err)
 	}
 	record, err := parseNodeFile(raw)
 	if err != nil {
@@ -101,7 +101,7 @@ func ReadNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 		return NodeFile{}, fmt.Errorf("%s is not a node's data directory: %s is missing", dir, nodeFile)
 	}
 	if err != nil {
-		return NodeFile{}, fmt.Errorf("read node file: %w", err)
+		return NodeFile{}, fmt.Errorf("cannot read the node file: %w", err)
 	}
 	record, err := parseNodeFile(raw)
 	if err != nil {

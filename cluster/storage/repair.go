@@ -16,11 +16,11 @@ import (
 func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logger) error {
 	first, err := logs.FirstIndex()
 	if err != nil {
-		return fmt.Errorf("read the log: %w", err)
+		return fmt.Errorf("cannot read the log: %w", err)
 	}
 	last, err := logs.LastIndex()
 	if err != nil {
-		return fmt.Errorf("read the log: %w", err)
+		return fmt.Errorf("cannot read the log: %w", err)
 	}
 	var covered uint64
 	if newest != nil {
@@ -35,13 +35,13 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 	var entry raft.Log
 	err = logs.GetLog(newest.Index, &entry)
 	if err != nil && !errors.Is(err, raft.ErrLogNotFound) {
-		return fmt.Errorf("read log entry %d: %w", newest.Index, err)
+		return fmt.Errorf("cannot read log entry %d: %w", newest.Index, err)
 	}
 	if err != nil || entry.Term == newest.Term {
 		return truncateStaleTail(logs, newest.Index, newest.Term, last, logger)
 	}
 	if err := logs.DeleteRange(first, last); err != nil {
-		return fmt.Errorf("delete the log that contradicts snapshot %s: %w", newest.ID, err)
+		return fmt.Errorf("cannot delete the log that contradicts snapshot %s: %w", newest.ID, err)
 	}
 	logger.Warn("deleted a log that contradicted the newest snapshot; no committed entries were lost",
 		"first", first, "last", last, "snapshot", newest.ID, "entry_term", entry.Term, "snapshot_term", newest.Term)
@@ -69,7 +69,7 @@ func truncateStaleTail(logs raft.LogStore, covered, coveredTerm, last uint64, lo
 		var entry raft.Log
 		err := logs.GetLog(index, &entry)
 		if err != nil && !errors.Is(err, raft.ErrLogNotFound) {
-			return fmt.Errorf("read log entry %d: %w", index, err)
+			return fmt.Errorf("cannot read log entry %d: %w", index, err)
 		}
 		if err == nil && entry.Term >= term {
 			keep, term = index, entry.Term
@@ -79,7 +79,7 @@ func truncateStaleTail(logs raft.LogStore, covered, coveredTerm, last uint64, lo
 		return nil
 	}
 	if err := logs.DeleteRange(keep+1, last); err != nil {
-		return fmt.Errorf("truncate the log: %w", err)
+		return fmt.Errorf("cannot truncate the log: %w", err)
 	}
 	logger.Warn("truncated uncommitted entries that a failed write left at the end of the log",
 		"first", keep+1, "last", last, "term", term)

@@ -45,11 +45,11 @@ func openSnapshots(config Config, tally *logTally, metrics *metrics) (*sealedSna
 	logger := config.Logger
 	leftovers, err := filepath.Glob(filepath.Join(dir, "*"+temporarySuffix))
 	if err != nil {
-		return nil, fmt.Errorf("look for unfinished snapshots: %w", err)
+		return nil, fmt.Errorf("cannot search for unfinished snapshots: %w", err)
 	}
 	for _, path := range leftovers {
 		if err := os.RemoveAll(path); err != nil {
-			return nil, fmt.Errorf("remove an unfinished snapshot: %w", err)
+			return nil, fmt.Errorf("cannot remove an unfinished snapshot: %w", err)
 		}
 		logger.Info("removed an unfinished snapshot", "path", path)
 	}
@@ -198,7 +198,7 @@ func (s *sealedSnapshots) readNewest(restore func(io.Reader) error) (*raft.Snaps
 	restoreErr := restore(plain)
 	_, err = io.Copy(io.Discard, plain)
 	if err := errors.Join(err, plain.Close()); err != nil {
-		return nil, fmt.Errorf("the newest snapshot cannot be used: open snapshot %s: %w: %s", newest, err, advice)
+		return nil, fmt.Errorf("the newest snapshot cannot be used: cannot open snapshot %s: %w: %s", newest, err, advice)
 	}
 	if restoreErr != nil { // the file is intact, but its content was rejected
 		return nil, fmt.Errorf("the newest snapshot %s cannot be restored: %w", newest, restoreErr)
@@ -288,7 +288,7 @@ func (ss *sealedSink) finish() error {
 		return fmt.Errorf("close snapshot: %w", errors.Join(err, ss.inner.Cancel()))
 	}
 	if size, ok := plainSize(ss.sealed); !ok || size != ss.plain {
-		err := fmt.Errorf("%d plaintext bytes produced %d encrypted bytes, which corresponds to %d plaintext bytes",
+		err := fmt.Errorf("snapshot size mismatch: %d plaintext bytes produced %d encrypted bytes, but that encrypted size corresponds to %d plaintext bytes",
 			ss.plain, ss.sealed, size)
 		return fmt.Errorf("close snapshot: %w", errors.Join(err, ss.inner.Cancel()))
 	}
@@ -314,7 +314,7 @@ func (ss *sealedSink) Cancel() error {
 		return nil
 	}
 	ss.closed = true
-	ss.err = errors.New("close snapshot: already canceled")
+	ss.err = errors.New("cannot close the snapshot: it was already canceled")
 	return errors.Join(ss.file.Close(), ss.inner.Cancel())
 }
 

@@ -232,11 +232,11 @@ func (s *Storage) NextIndexAndTerm() (index, term uint64, err error) {
 	}
 	last, err := s.Logs.LastIndex()
 	if err != nil {
-		return 0, 0, fmt.Errorf("read the log: %w", err)
+		return 0, 0, fmt.Errorf("cannot read the log: %w", err)
 	}
 	current, err := s.Stable.GetUint64([]byte(CurrentTerm))
 	if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
-		return 0, 0, fmt.Errorf("read the term: %w", err)
+		return 0, 0, fmt.Errorf("cannot read the term: %w", err)
 	}
 	return max(index, last) + 1, max(term, current) + 1, nil
 }

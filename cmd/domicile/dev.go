@@ -26,7 +26,7 @@ func newDevCommand() *cobra.Command {
 			}
 			executable, err := os.Executable()
 			if err != nil {
-				return fmt.Errorf("locate the domicile executable: %w", err)
+				return fmt.Errorf("cannot find the domicile executable: %w", err)
 			}
 			o.Executable, o.Out = executable, cmd.OutOrStdout()
 			if out.IsJSON() {
@@ -37,7 +37,7 @@ func newDevCommand() *cobra.Command {
 		},
 	}
 	out.AddFlag(cmd)
-	cmd.PersistentFlags().StringVar(&o.Dir, "data", ".dev", "data directory of the development environment")
+	cmd.PersistentFlags().StringVar(&o.Dir, "data", ".dev", "data directory for the development environment")
 	cmd.Flags().BoolVar(&o.Fresh, "fresh", false, "delete the contents of the data directory before starting")
 	cmd.Flags().IntVar(&o.BasePort, "base-port", 7100, "first of the 300 consecutive ports to use")
 	for _, action := range []struct{ name, short, result string }{

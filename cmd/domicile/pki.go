@@ -64,7 +64,7 @@ func newPKINodeCommand(out *cli.Output) *cobra.Command {
 			return out.PrintResult(cmd.OutOrStdout(), "node %s: wrote %s.pem and %s.key to %s", node, node, node, dir)
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", ".", "directory that contains ca.pem and ca.key; the new files are written to it")
+	cmd.Flags().StringVar(&dir, "dir", ".", "directory that contains ca.pem and ca.key, and where the new files are written")
 	cmd.Flags().StringVar(&node, "node", "", "node name, unique in the region, for example us-1")
 	cli.StringsVar(cmd.Flags(), &hosts, "host", "word",
 		"host name or IP address that other nodes use to reach this node (repeatable)")
@@ -79,7 +79,7 @@ func newPKINodeCommand(out *cli.Output) *cobra.Command {
 func initRegion(dir, region string) error {
 	cert, key, err := seal.NewAuthority(region, time.Now())
 	if err != nil {
-		return fmt.Errorf("create the CA for region %s: %w", region, err)
+		return fmt.Errorf("cannot create the CA for region %s: %w", region, err)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("create directory %s: %w", dir, err)
@@ -110,7 +110,7 @@ func issueNode(dir, node string, hosts []string, write func(string, []byte) erro
 	}
 	cert, key, err := seal.IssueNode(caCert, caKey, node, hosts, time.Now(), nodeValidity)
 	if err != nil {
-		return fmt.Errorf("issue a certificate for %s: %w", node, err)
+		return fmt.Errorf("cannot issue a certificate for %s: %w", node, err)
 	}
 	if err := write(filepath.Join(dir, node+".pem"), cert); err != nil {
 		return err

@@ -29,7 +29,7 @@ func newPKIAuthorityCommand() *cobra.Command {
 	nodes := cli.NewIssuerCheck(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if nodes.Requested() && !*finish {
-			return cli.Usagef("running nodes can only be checked with --finish")
+			return cli.Usagef("checking running nodes requires --finish")
 		}
 		file := filepath.Join(*dir, "ca.pem")
 		authorities, err := seal.LoadAuthorities(file)
@@ -102,7 +102,7 @@ func addAuthority(ctx context.Context, dir string, current []byte) (string, erro
 func newPKIRevokeCommand(out *cli.Output) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "revoke CERTIFICATE-FILE",
-		Short:   "Revoke a node's certificate in ca.pem",
+		Short:   "Revoke a node's certificate and record the revocation in ca.pem",
 		Args:    cli.ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile pki revoke pki/us-3.pem --dir pki",
 	}

@@ -29,7 +29,7 @@ func newServeCommand() *cobra.Command {
 				if err := node.CheckConfig(ctx, file); err != nil {
 					return err
 				}
-				return out.PrintResult(cmd.OutOrStdout(), "the configuration is valid; the files it refers to were not checked")
+				return out.PrintResult(cmd.OutOrStdout(), "the configuration is valid; referenced files were not checked")
 			}
 			if withParent {
 				var stop context.CancelFunc
@@ -41,9 +41,9 @@ func newServeCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&file, "config", "/etc/domicile/domicile.yaml", "configuration file")
 	out.AddFlag(cmd)
-	cmd.Flags().BoolVar(&check, "check", false, "validate the configuration and the files it refers to, then exit")
+	cmd.Flags().BoolVar(&check, "check", false, "validate the configuration and all referenced files, then exit")
 	cmd.Flags().BoolVar(&configOnly, "check-config", false,
-		"validate the configuration but not the files it refers to, then exit")
+		"validate the configuration without checking referenced files, then exit")
 	cmd.Flags().BoolVar(&withParent, "with-parent", false, "stop when standard input is closed")
 	must(cmd.Flags().MarkHidden("with-parent"))
 	return cmd

@@ -90,7 +90,7 @@ func (k *Key) Validate(now Time) error {
 	case len(k.Rights) == 0 && k.Kind != KeyConsoleLink, len(k.Rights) > maxKeyPermissions:
 		return Errorf(KindInvalid, "rights", "an API key must have 1 to %d permissions", maxKeyPermissions)
 	case len(k.Organizations) > maxKeyOrganizations || k.Organization != "" && len(k.Organizations) > 0:
-		return Errorf(KindInvalid, "organizations", "a region API key can be restricted to at most %d organizations",
+		return Errorf(KindInvalid, "organizations", "a region-level API key can be restricted to at most %d organizations",
 			maxKeyOrganizations)
 	case len(k.ReturnURL) > maxReturnURL:
 		return Errorf(KindInvalid, "return_url", "%s must be at most %d characters", "return_url", maxReturnURL)

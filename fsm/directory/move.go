@@ -58,7 +58,7 @@ func (m *Move) CheckWritable() *Error {
 	case MoveFrozen:
 		return Unavailable(5*time.Second, nil, "the organization is being moved; try again in a moment")
 	case MoveLeft:
-		return Errorf(KindMoved, "", "the organization has moved to %s, cluster %s", m.Other.Region.URL, m.Other.ID)
+		return Errorf(KindMoved, "", "the organization has moved to %s (cluster %s)", m.Other.Region.URL, m.Other.ID)
 	}
 	return nil
 }

@@ -66,7 +66,7 @@ func (s *Settings) Validate() error {
 		seen[plan.Name] = true
 	}
 	if s.DefaultPlan != "" && !seen[s.DefaultPlan] {
-		return Errorf(KindInvalid, "default_plan", "default_plan must be one of the plans")
+		return Errorf(KindInvalid, "default_plan", "default_plan must name one of the configured plans")
 	}
 	if !s.NewSCIM.Valid() {
 		return Errorf(KindInvalid, "new_scim", "new_scim must be off, requested, approved or active")

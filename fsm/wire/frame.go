@@ -71,7 +71,7 @@ func ReadFrame(r *bufio.Reader, buf *[]byte) (tag byte, body []byte, err error) 
 		return 0, nil, toUnexpectedEOF(err)
 	}
 	if size > maxFrame {
-		return 0, nil, fmt.Errorf("%w: frame of %d bytes", ErrMalformed, size)
+		return 0, nil, fmt.Errorf("%w: frame of %d bytes exceeds the maximum size", ErrMalformed, size)
 	}
 	if uint64(cap(*buf)) < size {
 		*buf = make([]byte, size)

@@ -35,11 +35,11 @@ func New(now func() time.Time, reg prometheus.Registerer) *Limiter {
 		buckets: newBuckets(now), pause: pauseTime,
 		limited: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_scim_limited_total",
-			Help: "SCIM requests rejected with 429 because the organization exceeded its rate limit.",
+			Help: "Number of SCIM requests rejected with status 429 because the organization exceeded its rate limit.",
 		}),
 		throttled: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_signin_limited_total",
-			Help: "Requests rejected with 429 because a client network or an organization exceeded a rate limit, by type of request.",
+			Help: "Number of requests rejected with status 429 because a client network or an organization exceeded a rate limit, by request type.",
 		}, []string{"what"}),
 	}
 	reg.MustRegister(l.limited, l.throttled)

@@ -47,7 +47,7 @@ func Document(routes []*Route, region directory.Region) ([]byte, error) {
 		"info": object{
 			"title":       "Domicile administration API",
 			"version":     "1",
-			"description": "Manage the organizations in a hosting region, including their SCIM tokens, OAuth 2.0 clients, OpenID Connect connections, extension schemas, users and sync logs, as well as the region's settings, nodes and backups. Errors are returned as problem details (RFC 9457).",
+			"description": "Manage the organizations in a hosting region, including their SCIM tokens, OAuth 2.0 clients, OpenID Connect connections, extension schemas, users and sync logs. You can also manage the region's settings, nodes and backups. Errors are returned as problem details (RFC 9457).",
 		},
 		"servers": []object{{"url": region.URL, "description": region.Name}},
 		"tags":    tagObjects(slices.Sorted(maps.Keys(tags))),
@@ -60,7 +60,7 @@ func Document(routes []*Route, region directory.Region) ([]byte, error) {
 				},
 				"key": object{
 					"type": "http", "scheme": "bearer",
-					"description": "A region or organization API key. The key must have the permission that the operation lists. A write permission includes the corresponding read and setup permissions.",
+					"description": "An API key for the region or for an organization. The key must have the permission that the operation requires. A write permission includes the corresponding read and setup permissions.",
 				},
 				"session": object{
 					"type": "apiKey", "in": "cookie", "name": "__Host-domicile_session",

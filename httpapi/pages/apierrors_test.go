@@ -96,7 +96,7 @@ var unreachableFromForms = []string{
 	"delete_policy must be delete or deactivate",
 	"expires_at must not be later than the expiry of the API key used for this request",
 	"ID %s is already in use",
-	"id must be %q, as in the URL",
+	"id must be %q to match the URL",
 	"id must be a URN of at most %d characters",
 	"mode must be auto or manual",
 	"new_scim must be off, requested, approved or active",

@@ -62,6 +62,6 @@ func rotateApplication(req *Request) (Result, error) {
 
 var deleteApplicationPrompt = confirmPrompt{
 	Title:  "Delete the application?",
-	Text:   "Users will no longer be able to sign in to it, and its tokens will become invalid immediately.",
+	Text:   "Users will no longer be able to sign in to this application, and its tokens will become invalid immediately.",
 	Button: "Delete application",
 }

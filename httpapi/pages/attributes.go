@@ -14,7 +14,7 @@ var attributePages = []Page{
 		Show: showAttributes, Actions: map[string]Action{
 			"withhold": setWithheld(true, "This attribute is now withheld.", "All custom attributes are now withheld."),
 			"release": setWithheld(false, "This attribute is no longer withheld.",
-				"Custom attributes are now withheld only if you select them individually."),
+				"Custom attributes are no longer withheld by default. You can still withhold them individually."),
 		},
 	},
 }

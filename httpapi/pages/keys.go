@@ -34,7 +34,7 @@ var regionKeyPages = []Page{
 }
 
 var revokeKeyPrompt = confirmPrompt{
-	Title: "Revoke the key “%s”?", Text: "Programs that use it will lose access immediately.", Button: "Revoke",
+	Title: "Revoke the key “%s”?", Text: "Any client that uses this key will lose access immediately.", Button: "Revoke",
 }
 
 // keyToRevoke is the data for the revoke-key template.
@@ -67,7 +67,7 @@ func confirmRevokeKey(
 func revokeKey(revoke api.Operation[api.KeyRevocation, api.None], cascade bool) Action {
 	result := Result{Text: "The key was revoked."}
 	if cascade {
-		result = Result{Text: "The key and all keys and links that it created were revoked."}
+		result = Result{Text: "The key was revoked, along with all keys and links that were created with it."}
 	}
 	return func(req *Request) (Result, error) {
 		_, err := runOp(req, revoke, api.KeyRevocation{Cascade: cascade}, req.Form.Get("id"))

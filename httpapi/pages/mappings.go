@@ -372,7 +372,7 @@ func readDraft(req *Request) (in mappingDraft, conflict, err error) {
 	in.AccessFields = merger.merge(base, &in.AccessFields, &current.AccessFields)
 	in.Version = current.Version
 	conflict = directory.Errorf(directory.KindConflict, "",
-		"someone else changed the mappings while you were editing. Their changes were merged into yours. Review them before you continue")
+		"someone else changed the mappings while you were editing. Their changes were merged into yours. Review the result before you continue")
 	return in, directory.JoinErrors(append([]error{conflict}, merger.conflicts...)...), nil
 }
 

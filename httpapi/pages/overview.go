@@ -115,7 +115,7 @@ func (o *overviewData) checkSignIn(req *Request) error {
 		return err
 	case !connected || !needProvider:
 	case len(organization.BreakGlass) > 0:
-		o.warn("If your identity provider fails, no one will be able to sign in, because the break-glass address is not set up yet.", req.URL("/sign-in"))
+		o.warn("The break-glass address is not set up yet. If your identity provider fails, no one will be able to sign in.", req.URL("/sign-in"))
 	default:
 		o.warn("If your identity provider fails, no owner will be able to sign in. Add a break-glass address.",
 			req.URL("/settings")+"#break_glass")
@@ -127,14 +127,14 @@ func (o *overviewData) checkSignIn(req *Request) error {
 func (o *overviewData) checkConnection(req *Request, c *connectionDetails) {
 	pageURL := req.URL("/sign-in")
 	if c.Enabled && c.EndsSoon() {
-		o.warn("Your identity provider’s client secret expires soon. Replace it, or no one will be able to sign in.", pageURL)
+		o.warn("Your identity provider’s client secret expires soon. Replace the secret, or no one will be able to sign in.", pageURL)
 	}
 	if c.AlgorithmOffered != "" {
-		o.warn("Your identity provider uses a new signing algorithm, so sign-ins are refused until you accept it.", pageURL)
+		o.warn("Your identity provider uses a new signing algorithm. Sign-ins are refused until you accept the new algorithm.", pageURL)
 	}
 	if c.Refused {
 		o.Warnings = append(o.Warnings, Warning{
-			"%s rejects the new client secret. Replace it before the old one expires.", c.Name, pageURL,
+			"%s rejects the new client secret. Enter the correct secret before the old one expires.", c.Name, pageURL,
 		})
 	}
 	if c.Unused() {
@@ -252,7 +252,7 @@ func (o *overviewData) checkDirectorySync(req *Request) error {
 		sync.LastUsed != nil, req.URL("/directory-sync"),
 	})
 	if sync.SCIMPaused {
-		o.warn("Directory sync is paused: people who join or leave are not updated.", req.URL("/directory-sync"))
+		o.warn("Directory sync is paused. New people are not added, and people who leave are not removed.", req.URL("/directory-sync"))
 	}
 	if sync.SCIM != "active" {
 		return nil

@@ -34,7 +34,7 @@ var peoplePages = []Page{
 			"give":     confirmIfOwner(assignRole),
 			"take":     buttonAction(api.Do.TakeRole, Result{Text: "The role was removed."}, "role"),
 			"delete":   deletePerson,
-			"sign-out": buttonAction(api.Do.EndUserSessions, Result{Text: "All of their sessions have ended."}),
+			"sign-out": buttonAction(api.Do.EndUserSessions, Result{Text: "All of this person’s sessions have ended."}),
 		},
 	},
 }

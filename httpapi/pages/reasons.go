@@ -29,34 +29,34 @@ var signInChecks = []struct {
 		"provider_expired":      tookTooLong, "transaction_missing": tookTooLong, "transaction_invalid": tookTooLong,
 		"transaction_expired": tookTooLong, "replayed": tookTooLong,
 	}},
-	{"It accepts our client ID and secret", map[string]string{
-		"exchange_refused":      "Your identity provider refused to complete the sign-in. Check that the redirect URI there matches ours.",
+	{"Your identity provider accepts the client ID and secret", map[string]string{
+		"exchange_refused":      "Your identity provider refused to complete the sign-in. Check that the correct redirect URI is registered there.",
 		"client_secret_refused": "Your identity provider rejected the client secret. Enter the correct secret, or choose another authentication method.",
 		"client_secret_expired": "The client secret has expired. Create a new one at your identity provider, and enter it here.",
 		"code_spent":            "Your identity provider rejected the first of two client secrets. Try again. Once sign-in works, remove the old one.",
 		"no_signing_key":        "The region has no signing key yet. Try again in a minute.",
 	}},
-	{"Its ID token is valid", map[string]string{
+	{"The ID token is valid", map[string]string{
 		"token_algorithm":         "The token uses a signing algorithm that is not supported. Choose RS256 or ES256 at your identity provider.",
-		"token_algorithm_changed": "Your identity provider uses a new signing algorithm. If this is intended, accept it under “Single sign-on”.",
-		"token_time":              "The token is too old, or the clocks differ by more than five minutes.",
+		"token_algorithm_changed": "Your identity provider uses a new signing algorithm. If this is intended, accept the new algorithm under “Single sign-on”.",
+		"token_time":              "The token is too old, or your identity provider’s clock differs from ours by more than five minutes.",
 		"token_auth_time":         "Too much time has passed since the person signed in at the identity provider.",
 		"token_acr":               "The person did not use the authentication method that the connection requires.",
 		"token_form":              notVerified, "token_type": notVerified, "token_signature": notVerified,
 		"token_claims": notVerified, "token_issuer": notVerified,
 		"token_audience": notVerified, "token_nonce": notVerified, "token_subject": notVerified, "token_hash": notVerified,
 	}},
-	{"The account belongs to a person here", map[string]string{
+	{"The account matches a person in your organization", map[string]string{
 		"not_provisioned":   "No person here matches this account. Add the person to directory sync, or check that the user name and email address match.",
 		"suspended":         suspendedOrganization,
 		"inactive":          "The person is deactivated. Activate them at your identity provider.",
-		"link_conflict":     "The person with this user name or email address signs in with a different account.",
+		"link_conflict":     "The person with this user name or email address is already linked to a different account.",
 		"foreign_account":   "The account does not belong to any of your domains.",
 		"newcomer_taken":    "Another person already has this user name or email address.",
 		"newcomer_email":    "Your identity provider did not confirm that the email address is verified.",
 		"newcomer_domain":   "The email address is not in a verified domain of this connection.",
 		"newcomer_reserved": "Break-glass accounts and the root user sign in with a code or passkey, not through the identity provider. To give the root user’s email address to someone else, first change the root user’s address. The root user can do this at /account/keys, or can ask the operator.",
-		"userinfo":          "Your identity provider did not send the person’s email address. Configure it to include the address in the ID token.",
+		"userinfo":          "Your identity provider did not send the person’s email address. Configure the identity provider to include the address in the ID token.",
 		"userinfo_subject":  "Your identity provider sent data about two different people.",
 	}},
 	{"The person signs in without an identity provider", map[string]string{
@@ -75,7 +75,7 @@ const (
 	suspendedOrganization = "The service operator has suspended the organization."
 
 	tookTooLong  = "The sign-in took too long, or was started in another tab. You don’t need to do anything."
-	notVerified  = "The response from your identity provider could not be verified. Check its token settings."
+	notVerified  = "The response from your identity provider could not be verified. Check the token settings at your identity provider."
 	wrongCode    = "The code was incorrect."
 	wrongPasskey = "The passkey was not accepted."
 )

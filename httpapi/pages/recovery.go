@@ -84,7 +84,7 @@ func recoverOrganization(req *Request) (Result, error) {
 	done := Result{Text: "%d changes were made.", Args: []any{result.Done}}
 	if result.Left > 0 {
 		done = Result{
-			Text: "%d changes were made and %d remain. Restore again to continue.", Args: []any{result.Done, result.Left},
+			Text: "%d changes were made and %d remain. Run the restore again to continue.", Args: []any{result.Done, result.Left},
 		}
 	}
 	if result.Undo != "" {

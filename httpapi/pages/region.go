@@ -132,7 +132,7 @@ var confirmEndQuietAndDiscard = confirmPrompt{
 
 func endQuiet(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.EndQuiet, api.EndQuiet{Drop: req.Form.Get("do") == "loud-drop"})
-	return Result{Text: "The region now sends emails, webhooks and logout notifications."}, err
+	return Result{Text: "The region has resumed sending emails, webhooks and logout notifications."}, err
 }
 
 func allowMember(req *Request) (Result, error) {

@@ -265,7 +265,7 @@ func replaceSecret(req *Request) (Result, error) {
 	changed, err := runForm(req, api.Do.RotateSecret, req.Form, req.Form.Get("connection"))
 	if changed.Refused {
 		return Result{
-			Text: "Your identity provider rejects the new secret. The old one still works. Replace the new secret, or wait until your identity provider activates it.",
+			Text: "Your identity provider rejects the new secret. The old one still works. Enter a different secret, or wait until your identity provider activates the new one.",
 		}, err
 	}
 	return Result{Text: "The new secret is now in use. The old one remains valid until you remove it."}, err

@@ -50,7 +50,7 @@ func LocalPage(refusal *local.Refusal) Page {
 	case local.ClassEmail:
 		return Page{http.StatusServiceUnavailable, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "We cannot send a code right now",
-			Text:   "Our mail server is not responding. The details that you entered are correct.",
+			Text:   "Our mail server is not responding. There is nothing wrong with the details that you entered.",
 			Advice: "Try again in a few minutes, or use a passkey if you have one.", Action: "Start again",
 		}}
 	case local.ClassUnavailable:

@@ -11,10 +11,10 @@ type AccessOperations struct {
 	GetAccess          Operation[None, Access]                        `call:"GET /organizations/:id/access" may:"administrator teams:read" doc:"Get an organization's group mappings"`
 	PreviewAccess      Operation[AccessTrial, AccessPreview]          `call:"POST /organizations/:id/access/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access if the group mappings were changed" is:"large" more:"This is a dry run. The list of users is paginated, but the counts cover all users."`
 	PutAccess          Operation[AccessChange, Access]                `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"large refuses=409" more:"Requires the digest from the preview of these mappings. If the effect of the mappings has changed since that preview, the request is rejected and the error includes a new preview."`
-	TakeOverGroups     Operation[TakeOver, Access]                    `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign the mappings of deleted groups to new groups of the same name" more:"Use this if the identity provider deleted a group and re-created it without its externalId."`
+	TakeOverGroups     Operation[TakeOver, Access]                    `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign the mappings of deleted groups to new groups with the same name" more:"Use this if the identity provider deleted a group and re-created it without its externalId."`
 	ListAccessVersions Operation[None, AccessVersions]                `call:"GET /organizations/:id/access/versions" may:"administrator teams:read" doc:"List the previous versions of the group mappings, newest first" is:"refuses=404" more:"To restore a version, preview and apply it like any other change."`
 	ListGroups         Operation[GroupQuery, Groups]                  `call:"GET /organizations/:id/groups" may:"administrator teams:read" doc:"List the groups from the identity provider, with their teams and roles"`
-	DeleteGroup        Operation[None, None]                          `call:"DELETE /organizations/:id/groups/:group" may:"administrator teams:write" doc:"Delete a group that is left over from an identity provider" is:"refuses=409" more:"Allowed only while SCIM is off."`
+	DeleteGroup        Operation[None, None]                          `call:"DELETE /organizations/:id/groups/:group" may:"administrator teams:write" doc:"Delete a leftover group that an identity provider created" is:"refuses=409" more:"Allowed only while SCIM is off."`
 	GetUserAccess      Operation[None, UserAccess]                    `call:"GET /organizations/:id/users/:user/access" may:"administrator teams:read" doc:"Get a user's roles and teams, with the reason for each"`
 	ExplainUserAccess  Operation[ExplanationQuery, AccessExplanation] `call:"GET /organizations/:id/users/:user/access/explanation" may:"administrator teams:read" doc:"Explain why a user does or does not have a role or team"`
 	ListRolesToGive    Operation[None, Roles]                         `call:"GET /organizations/:id/roles" may:"administrator teams:read" doc:"List the assignable roles other than owner and administrator"`
@@ -92,13 +92,13 @@ type TakeOver struct {
 // Conversion lists the users that the identity provider will start to manage when a change to the group mappings is
 // applied.
 type Conversion struct {
-	Convert []string `json:"convert" is:"items=3000 length=128 text=word" doc:"The IDs of invited users to hand over to the identity provider as part of this change. Typically, these are the users that the preview lists as collisions."`
+	Convert []string `json:"convert" is:"items=3000 length=128 text=word" doc:"The IDs of invited users that the identity provider should manage after this change. Typically, these are the users that the preview lists as collisions."`
 }
 
 // AccessChange is a request to apply previewed group mappings.
 type AccessChange struct {
 	AccessFields
-	Confirm string `json:"confirm" is:"enum=administrator|owner" doc:"The new default role. An owner must repeat it here as confirmation if the change gives every user a role higher than member."`
+	Confirm string `json:"confirm" is:"enum=administrator|owner" doc:"The new default role, repeated as confirmation. If the change gives every user a role higher than member, an owner must set this field."`
 	Conversion
 	Version uint64 `json:"version" is:"max=9007199254740992" doc:"The version of the mappings that you last read. If it is not the current version, the request fails with 412. If omitted or 0, the mappings are replaced unconditionally."`
 	Preview string `json:"preview" is:"length=64 text=word" doc:"The digest of the preview that you reviewed. If the effect of the mappings has changed since that preview, the request fails with 409 and the error includes a new preview."`
@@ -134,7 +134,7 @@ type AccessPreview struct {
 
 	WarningMessages []message.Message `json:"-"` // Warnings in translatable form
 
-	Collisions []Collision `json:"collisions" doc:"Invited users that the identity provider could not create because they already exist. You can hand them over to the identity provider when you apply the mappings."`
+	Collisions []Collision `json:"collisions" doc:"Users that the identity provider could not create because they had already been invited. When you apply the mappings, you can let the identity provider manage these users."`
 
 	Teams []TeamChange   `json:"teams" doc:"The teams that would be created or removed, or whose members would change. Limited to the first 1,000 by name."`
 	Roles []RoleChange   `json:"roles"`
@@ -147,7 +147,7 @@ type Collision struct {
 	ID        string    `json:"id"`
 	UserName  string    `json:"user_name"`
 	At        time.Time `json:"at" doc:"When the identity provider's request was last rejected."`
-	Converted bool      `json:"converted,omitempty" doc:"Whether this change hands the user over to the identity provider."`
+	Converted bool      `json:"converted,omitempty" doc:"Whether the identity provider will manage the user after this change."`
 }
 
 // TeamChange summarizes how a change to the group mappings affects a team.
@@ -203,7 +203,7 @@ type AccessExplanation struct {
 type GroupWithoutTeam struct {
 	UserGroup
 	Filter   string `json:"filter"`
-	Formerly string `json:"formerly,omitempty" doc:"The previous name of the group and its team, if the group was renamed."`
+	Formerly string `json:"formerly,omitempty" doc:"If the group was renamed, its previous name, which was also the name of its team."`
 }
 
 // UserInTeam is a user's membership in a team.
@@ -220,9 +220,9 @@ type Reason struct {
 	Role     string     `json:"role"`
 	Group    *UserGroup `json:"group,omitempty"`
 	Restored bool       `json:"restored,omitempty" doc:"Whether the access was lost and then restored by an owner."`
-	Loss     string     `json:"loss_id,omitempty" doc:"The ID of the loss from which the access was restored."`
+	Loss     string     `json:"loss_id,omitempty" doc:"The ID of the access loss that the owner reversed."`
 	Since    *time.Time `json:"since,omitempty" doc:"When the user joined the group or was assigned the role."`
 	Actor    string     `json:"actor,omitempty" doc:"Who added the user to the group or assigned the role."`
-	Request  string     `json:"request_id,omitempty" doc:"The ID of the identity provider's request that made the change. Available as long as the request is in the sync log."`
+	Request  string     `json:"request_id,omitempty" doc:"The ID of the identity provider request that made the change. Available only while the request is still in the sync log."`
 	Expires  *time.Time `json:"expires_at,omitempty"`
 }

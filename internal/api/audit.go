@@ -9,8 +9,8 @@ type AuditOperations struct {
 	ListRegionAudit Operation[AuditQuery, Audit]    `call:"GET /audit" may:"operator logs:read" doc:"List the region's audit log entries, newest first" more:"The log covers settings, nodes, keys, applications, roles, webhooks, backups, and the creation and deletion of organizations. Entries are kept for one year."`
 	SaveRegionAudit Operation[AuditQuery, Download] `call:"GET /audit.csv" may:"operator logs:read" doc:"Download the region's audit log as CSV" is:"media=text/csv"`
 
-	ExportAudit       Operation[None, Download] `call:"GET /organizations/:id/audit.jsonl" may:"owner logs:read" doc:"Download an organization's complete, signed audit log with its hash chains" is:"media=text/plain"`
-	ExportRegionAudit Operation[None, Download] `call:"GET /audit.jsonl" may:"operator logs:read" doc:"Download the region's complete, signed audit log with its hash chains" is:"media=text/plain"`
+	ExportAudit       Operation[None, Download] `call:"GET /organizations/:id/audit.jsonl" may:"owner logs:read" doc:"Download an organization's complete audit log, including its signature and hash chains" is:"media=text/plain"`
+	ExportRegionAudit Operation[None, Download] `call:"GET /audit.jsonl" may:"operator logs:read" doc:"Download the region's complete audit log, including its signature and hash chains" is:"media=text/plain"`
 }
 
 // AuditRow is an entry in the audit log of an organization or of the region.

@@ -4,7 +4,7 @@ import "time"
 
 // LastBackup describes the region's most recent backup.
 type LastBackup struct {
-	_ struct{} `doc:"The most recent backup that any node transferred completely."`
+	_ struct{} `doc:"The most recent completed backup from any node."`
 
 	At   *time.Time `json:"at" label:"last backup" none:"never" doc:"When the backup started. It contains every write that was acknowledged before this time. Null if no backup has been taken."`
 	By   string     `json:"by,omitempty" doc:"Who took the backup: operator or an API key."`

@@ -36,7 +36,7 @@ type Registration struct {
 	ACRValues      []string   `json:"acr_values" is:"items=10 length=200 text=word" flag:"acr" usage:"acceptable authentication context class" doc:"The acceptable authentication context classes. The identity provider must return one of them. If empty, no class is requested."`
 	SharedRedirect bool       `json:"shared_redirect" flag:"shared-redirect" usage:"use the redirect URI that all connections share" doc:"Whether to use the redirect URI that all connections share. Use this if the registration at the identity provider cannot be changed. The identity provider must identify itself in its responses (RFC 9207), unless the operator sets trust_shared_callback."`
 	JustInTime     bool       `json:"just_in_time" flag:"just-in-time" usage:"create users at their first sign-in if their email address is in the organization's domains" doc:"Whether to create users at their first sign-in. Applies only to users who have a verified email address in one of the organization's domains."`
-	Authoritative  bool       `json:"vouches_for_domains" flag:"vouches-for-domains" usage:"treat email addresses as verified if the identity provider omits email_verified, as AD FS does" doc:"Whether to treat an email address as verified if the identity provider omits email_verified, as AD FS does. Enable this only if the organization controls the identity provider, and users cannot get an address in the organization's domains that is not theirs."`
+	Authoritative  bool       `json:"vouches_for_domains" flag:"vouches-for-domains" usage:"treat email addresses as verified if the identity provider omits email_verified, as AD FS does" doc:"Whether to treat an email address as verified if the identity provider omits email_verified, as AD FS does. Enable this only if the organization controls the identity provider, and users cannot claim someone else's address in the organization's domains."`
 }
 
 // NewConnection is a request to create or replace a connection. Omitted fields get their default values.
@@ -77,7 +77,7 @@ type Connection struct {
 	Domains          []string `json:"domains" is:"items=100 length=253" doc:"The organization's domains whose users sign in through this connection. The identity provider is authoritative for email addresses in these domains. A domain can belong to only one enabled connection; a conflict returns 409. If empty, the connection serves every domain that is not assigned to another enabled connection."`
 	Enabled          bool     `json:"enabled" label:"state" words:"disabled enabled" doc:"Whether users can sign in through the connection."`
 	Algorithm        string   `json:"algorithm" is:"readonly" doc:"The identity provider's signing algorithm. It is empty until the first sign-in, which pins it. While the identity provider advertises the pinned algorithm, tokens signed with any other algorithm are rejected."`
-	AlgorithmOffered string   `json:"algorithm_offered" is:"readonly" doc:"The algorithm that the identity provider used for an otherwise valid token, which was rejected because a different algorithm is pinned. Empty if no such token was received."`
+	AlgorithmOffered string   `json:"algorithm_offered" is:"readonly" doc:"The signing algorithm of a token that was rejected only because a different algorithm is pinned. Empty if no such token was received."`
 	ConnectionSetup
 	Created   time.Time  `json:"created_at"`
 	Modified  time.Time  `json:"updated_at"`

@@ -4,7 +4,7 @@ import "time"
 
 // Credentials holds the local sign-in methods for an email address. These methods work without an identity provider.
 type Credentials struct {
-	_ struct{} `doc:"The local sign-in methods of an email address, which work without an identity provider."`
+	_ struct{} `doc:"The local sign-in methods for an email address. These methods work without an identity provider."`
 
 	ID          string     `json:"id"`
 	Email       string     `json:"email" is:"length=254"`

@@ -41,7 +41,7 @@ type DomainRecord struct {
 
 // DomainLook is the result of the DNS check performed during an API request.
 type DomainLook struct {
-	_ struct{} `doc:"The result of the DNS check that this request performed."`
+	_ struct{} `doc:"The result of the DNS check performed during this request."`
 
 	Outcome   string           `json:"outcome" is:"enum=found|missing|unclear" doc:"The result of the check. found: every resolver that responded returned the record. missing: no resolver returned it. unclear: the resolvers disagree or none responded, so the check is ignored."`
 	Resolvers []DomainSighting `json:"resolvers" label:"-"`

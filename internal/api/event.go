@@ -7,10 +7,10 @@ import (
 
 // EventOperations are the operations on the event feed.
 type EventOperations struct {
-	ListEvents  Operation[EventQuery, Events] `call:"GET /events" may:"owner events:read" doc:"List the events of *" is:"after-move waits refuses=403|404|410" more:"Events are returned in order, each exactly once. An event is available as soon as the request that caused it has completed. To stream new events as server-sent events, send Accept: text/event-stream. To reconnect without missing events, send Last-Event-ID. Status 410 means that some events are no longer available; read a snapshot to catch up."`
+	ListEvents  Operation[EventQuery, Events] `call:"GET /events" may:"owner events:read" doc:"List the events for *" is:"after-move waits refuses=403|404|410" more:"Events are returned in order, each exactly once. An event is available as soon as the request that caused it has completed. To stream new events as server-sent events, send Accept: text/event-stream. To reconnect without missing events, send Last-Event-ID. Status 410 means that some events are no longer available; read a snapshot to catch up."`
 	GetSnapshot Operation[None, Download]     `call:"GET /events/snapshot" may:"owner events:read" doc:"Get a snapshot of * as a series of events" is:"media=application/x-ndjson" more:"Each line holds one event. The last event has the type snapshot.end. Use that event's ID to continue reading the feed."`
 
-	GetEventSource Operation[None, EventSource] `call:"GET /events/source" may:"owner events:read" doc:"Get the event source of *" is:"after-move" more:"Store the source with your copy of the data. Before you resume reading or load a new snapshot, check that the source has not changed."`
+	GetEventSource Operation[None, EventSource] `call:"GET /events/source" may:"owner events:read" doc:"Get the event source for *" is:"after-move" more:"Store the source with your copy of the data. Before you resume reading or load a new snapshot, check that the source has not changed."`
 }
 
 // Event describes a change to an organization's data that is reported to applications.
@@ -39,7 +39,7 @@ type Event struct {
 // EventCause identifies who caused an event.
 type EventCause struct {
 	Actor   string `json:"actor" doc:"Who caused the event, in the same format as in the audit log."`
-	Request string `json:"request_id,omitempty" doc:"The X-Request-Id of the identity provider's request."`
+	Request string `json:"request_id,omitempty" doc:"The X-Request-Id of the identity provider request that caused the event."`
 }
 
 // EventUser is a user as it appears in events.
@@ -49,7 +49,7 @@ type EventUser struct {
 	UserName    string                     `json:"user_name,omitempty"`
 	DisplayName string                     `json:"display_name,omitempty"`
 	Emails      []string                   `json:"emails,omitempty" doc:"The user's email addresses in lowercase, with the primary address first."`
-	Verified    *bool                      `json:"email_verified,omitempty" doc:"Whether the primary email address is currently in one of the organization's domains and was not imported as unverified."`
+	Verified    *bool                      `json:"email_verified,omitempty" doc:"Whether the primary email address is verified. This is true if the address is currently in one of the organization's domains and was not imported as unverified."`
 	ExternalID  string                     `json:"external_id,omitempty"`
 	Phone       string                     `json:"phone,omitempty" doc:"The user's effective phone number, such as +15550100199."`
 	Confirmed   bool                       `json:"phone_confirmed,omitempty" doc:"Whether the user has confirmed the phone number with a code."`
@@ -90,7 +90,7 @@ type EventSession struct {
 // EventQuery selects the events that follow a position in the feed.
 type EventQuery struct {
 	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"ID of the last event that you received" doc:"The ID of the last event that you received. Use \"latest\" to start after the newest event, or \"oldest\" to get all retained events. If omitted, reading starts at the beginning of the feed, which is possible only if no events have expired."`
-	Last  int    `json:"last" is:"min=0 max=1000" doc:"The number of events before the end of the feed at which to start reading. This is an alternative to the after parameter."`
+	Last  int    `json:"last" is:"min=0 max=1000" doc:"Start reading this many events before the end of the feed. This is an alternative to the after parameter."`
 	Size  int    `json:"page_size" is:"min=1 max=1000 default=200" doc:"The maximum number of events to return."`
 	Logs  bool   `json:"logs" doc:"Whether to include audit log and sign-in log entries, as audit.… and sign-in.… events. Also requires the logs:read permission."`
 	Wait  int    `json:"wait" is:"min=0 max=30" doc:"The number of seconds to wait for an event if none is available."`

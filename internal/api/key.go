@@ -7,11 +7,11 @@ type KeyOperations struct {
 	CreateKey                      Operation[NewRegionKey, CreatedKey]       `call:"POST /keys" may:"operator keys:write" doc:"Create an API key that acts as the operator, limited to the given permissions" is:"made refuses=403"`
 	ListKeys                       Operation[None, Keys]                     `call:"GET /keys" may:"operator keys:read" doc:"List the region's API keys and the operator's console sessions"`
 	RevokeKey                      Operation[KeyRevocation, None]            `call:"DELETE /keys/:key" may:"operator keys:write" doc:"Revoke a region API key or console session immediately" is:"refuses=404"`
-	ListKeyDescendants             Operation[None, KeyDescendants]           `call:"GET /keys/:key/descendants" may:"operator keys:read" doc:"List the API keys and setup links created with a region API key" more:"Includes keys and links that were created indirectly, through other keys. You can also use this for a revoked key."`
+	ListKeyDescendants             Operation[None, KeyDescendants]           `call:"GET /keys/:key/descendants" may:"operator keys:read" doc:"List the API keys and setup links that were created using a region API key" more:"Includes keys and links that were created indirectly, through other keys. You can also use this for a revoked key."`
 	CreateOrganizationKey          Operation[NewKey, CreatedKey]             `call:"POST /organizations/:id/keys" may:"owner keys:write" doc:"Create an API key that acts as an owner of the organization, limited to the given permissions" is:"made"`
 	ListOrganizationKeys           Operation[None, Keys]                     `call:"GET /organizations/:id/keys" may:"owner keys:read" doc:"List an organization's API keys"`
 	RevokeOrganizationKey          Operation[KeyRevocation, None]            `call:"DELETE /organizations/:id/keys/:key" may:"owner keys:write" doc:"Revoke an organization's API key immediately" is:"refuses=404"`
-	ListOrganizationKeyDescendants Operation[None, KeyDescendants]           `call:"GET /organizations/:id/keys/:key/descendants" may:"owner keys:read" doc:"List the API keys and setup links created with an organization's API key" more:"Includes keys and links that were created indirectly, through other keys. You can also use this for a revoked key."`
+	ListOrganizationKeyDescendants Operation[None, KeyDescendants]           `call:"GET /organizations/:id/keys/:key/descendants" may:"owner keys:read" doc:"List the API keys and setup links that were created using an organization's API key" more:"Includes keys and links that were created indirectly, through other keys. You can also use this for a revoked key."`
 	CreateSetupLink                Operation[NewSetupLink, CreatedSetupLink] `call:"POST /organizations/:id/setup-links" may:"owner keys:write" doc:"Create a setup link for an administrator who has no account" is:"made" more:"Anyone with the link can complete the listed steps for this organization, and nothing else. The sign-in step allows creating, editing, checking and submitting connection requests. The domains step allows claiming and verifying domains. The directory-sync step allows requesting SCIM and creating tokens. Break-glass addresses and group mappings remain under the control of the organization's owners."`
 	ListSetupLinks                 Operation[None, SetupLinks]               `call:"GET /organizations/:id/setup-links" may:"owner keys:read" doc:"List an organization's setup links"`
 	RevokeSetupLink                Operation[None, None]                     `call:"DELETE /organizations/:id/setup-links/:link" may:"owner keys:write" doc:"Revoke a setup link and end its sessions immediately"`
@@ -35,7 +35,7 @@ type NewRegionKey struct {
 // Key describes an API key, without its secret value.
 type Key struct {
 	ID            string     `json:"id"`
-	Kind          string     `json:"kind" is:"enum=program|browser" doc:"The type of key. program: an API key. browser: a console link and the browser session that it started."`
+	Kind          string     `json:"kind" is:"enum=program|browser" doc:"The type of key. program: an API key. browser: a console link, including the browser session started from that link."`
 	Name          string     `json:"name" is:"length=200"`
 	Hint          string     `json:"hint" label:"ends with" doc:"The last four characters of the key."`
 	Rights        []string   `json:"rights" none:"all" doc:"The permissions of the key. If empty, the key has all permissions of its creator."`

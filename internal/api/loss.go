@@ -4,10 +4,10 @@ import "time"
 
 // LossOperations are the operations for listing and restoring access that users have lost.
 type LossOperations struct {
-	ListLosses         Operation[Paging, Losses]                `call:"GET /organizations/:id/losses" may:"owner teams:read" doc:"List the recorded losses of access, newest first" more:"A loss is a record of access that was taken away. It covers group memberships and accounts that the identity provider removed or deactivated, as well as teams and roles removed by anyone. Changes by the identity provider, or by the same user, are grouped into one loss if they are less than ten minutes apart. A loss spans at most one hour and is kept for 30 days."`
+	ListLosses         Operation[Paging, Losses]                `call:"GET /organizations/:id/losses" may:"owner teams:read" doc:"List the recorded losses of access, newest first" more:"A loss is a record of access that was taken away. It covers group memberships and accounts that the identity provider removed or deactivated. It also covers teams and roles, no matter who removed them. Changes by the identity provider, or by the same user, are grouped into one loss if they are less than ten minutes apart. A loss spans at most one hour and is kept for 30 days."`
 	GetLoss            Operation[Paging, LossWithPeople]        `call:"GET /organizations/:id/losses/:loss" may:"owner teams:read" doc:"Get the details of a loss, including who lost which access and why"`
 	RestoreLoss        Operation[LossRestoration, LossRestored] `call:"POST /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Restore all or part of the access that users lost" is:"refuses=409" more:"A restored group membership is marked as restored and is added on top of the identity provider's data. It lasts until the identity provider adds the user to the group again, or until you end the restoration. Teams and roles are restored as manual assignments, which last until a group grants the same access again. SCIM responses still reflect what the identity provider last sent. Deactivated users are not reactivated, and deleted users must be restored individually."`
-	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Remove the access that was restored from a loss"`
+	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Remove the access that was granted when a loss was restored"`
 }
 
 // Loss records the access that was removed by one series of changes. All of the changes were made by the identity
@@ -16,12 +16,12 @@ type Loss struct {
 	ID          string    `json:"id"`
 	Begun       time.Time `json:"begun_at" label:"begun"`
 	Last        time.Time `json:"last_at" label:"last"`
-	Actor       string    `json:"actor" label:"by" doc:"Who started the changes: a token or client of the identity provider, or a user."`
+	Actor       string    `json:"actor" label:"by" doc:"Who started the changes. This is either a user, or a token or client that the identity provider uses."`
 	People      int       `json:"people" doc:"The number of users who lost access."`
 	Memberships int       `json:"memberships" doc:"The number of group memberships that were lost."`
 	Much        bool      `json:"much" doc:"Whether the loss exceeded the warning thresholds in the guard setting. If so, the owners and the operator were notified."`
 	Partial     bool      `json:"partial,omitempty" doc:"Whether the oldest details of the loss were discarded to save space."`
-	Restored    int       `json:"restored" doc:"The total number of restored group memberships, teams and roles. A group membership is counted only while the restoration still applies to it."`
+	Restored    int       `json:"restored" doc:"The total number of restored group memberships, teams and roles. A group membership is counted only while its restoration is still in effect."`
 	RestoredBy  string    `json:"restored_by,omitempty" label:"restored by"`
 	Until       time.Time `json:"restorable_until" label:"restorable until"`
 	LossCause             // the cause that affected the most users
@@ -79,7 +79,7 @@ type LostThing struct {
 	Now     string     `json:"now" is:"enum=lost|restored|returned" doc:"The current state. restored: an owner restored the access. returned: the user regained the access in another way."`
 	At      *time.Time `json:"at,omitempty" doc:"When the access was lost. Omitted for losses that were recorded before v0.6."`
 	Actor   string     `json:"actor,omitempty" label:"by"`
-	Request string     `json:"request_id,omitempty" label:"request" doc:"The ID of the identity provider's request that caused the loss."`
+	Request string     `json:"request_id,omitempty" label:"request" doc:"The ID of the identity provider request that caused the loss."`
 	LossCause
 }
 

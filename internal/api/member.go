@@ -8,7 +8,7 @@ type Member struct {
 
 	ID      string `json:"id" doc:"The ID of the node. It changes when the node starts with a new data directory."`
 	Node    string `json:"node" doc:"The name in the node's certificate."`
-	Address string `json:"address" doc:"The host and port for connections from other nodes."`
+	Address string `json:"address" doc:"The host and port that other nodes use to connect to this node."`
 	Voter   bool   `json:"voter" doc:"Whether the node is a Raft voter. False until the node has caught up."`
 	Leader  bool   `json:"leader"`
 	Self    bool   `json:"self" doc:"Whether this is the node that handled the request."`
@@ -22,7 +22,7 @@ type Member struct {
 	DiskFull    bool       `json:"disk_full,omitempty" label:"-" doc:"Whether the node rejects writes because its disk is almost full."`
 	Issuer      string     `json:"issuer,omitempty" label:"-" doc:"The ID of the CA that signed the node's peer certificate. The ID is the first 16 hex digits of the CA's SHA-256 fingerprint. Omitted if unknown."`
 
-	Divergence string `json:"divergence,omitempty" is:"enum=excluded|disputed|mismatched" doc:"Set if the node's data differs from that of other nodes. excluded: a majority of nodes agree on different data, so this node serves no requests. disputed: no majority agrees on the data, and writes are stopped. mismatched: no majority agrees on the data, but the region keeps serving requests."`
+	Divergence string `json:"divergence,omitempty" is:"enum=excluded|disputed|mismatched" doc:"Set if the node's data differs from the data on other nodes. excluded: a majority of nodes agree with each other but not with this node, so this node serves no requests. disputed: there is no majority, and writes are stopped. mismatched: there is no majority, but the region keeps serving requests."`
 }
 
 // Members is a list of the region's nodes.
@@ -33,7 +33,7 @@ type Members struct {
 
 // RemovedMember is a node that an operator has removed.
 type RemovedMember struct {
-	_ struct{} `doc:"A node that an operator has removed. No node can join with the same name until an operator allows it."`
+	_ struct{} `doc:"A node that an operator has removed. Its name cannot be used to join the region again until an operator allows it."`
 
 	Node    string    `json:"node"`
 	Removed time.Time `json:"removed" doc:"When the node was removed."`

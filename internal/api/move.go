@@ -13,7 +13,7 @@ type MoveOperations struct {
 	ConsentToMove Operation[MoveConsent, MoveStatus] `call:"POST /organizations/:id/move/consent" may:"owner organizations:write" doc:"Consent to a move" is:"refuses=409" more:"Only an owner can consent, either directly or with an API key that an owner created. The operator cannot consent, and neither can API keys that the operator created."`
 	CancelMove    Operation[None, None]              `call:"DELETE /organizations/:id/move" may:"owner organizations:write" doc:"Decline or cancel a move" is:"refuses=409" more:"Not allowed while the organization is frozen."`
 	FreezeMove    Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/freeze" may:"operator region:write" doc:"Block writes to an organization so that its next archive is final" is:"refuses=409"`
-	UnfreezeMove  Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/unfreeze" may:"operator region:write" doc:"Allow writes to a frozen organization by unfreezing it" is:"refuses=409" more:"First make sure that the organization has not been imported into the destination cluster, and that its final archive will not be imported later."`
+	UnfreezeMove  Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/unfreeze" may:"operator region:write" doc:"Allow writes to a frozen organization by unfreezing it" is:"refuses=409" more:"Before you unfreeze the organization, make sure that it has not been imported into the destination cluster. Also make sure that its final archive will not be imported later."`
 	CreateArchive Operation[ArchiveOrder, Download]  `call:"POST /organizations/:id/archive" may:"operator region:write" doc:"Download an organization's archive, encrypted for another cluster" is:"large media=application/jsonl refuses=409" more:"Each line holds one envelope. The parts come first, followed by the index. An archive without the index is incomplete."`
 	FinishMove    Operation[Envelope, MoveStatus]    `call:"POST /organizations/:id/move/finish" may:"operator region:write" doc:"Delete a moved organization from this cluster, using the destination's receipt" is:"after-move refuses=409"`
 
@@ -39,7 +39,7 @@ type MoveStatus struct {
 	State    string       `json:"state" is:"enum=none|requested|consented|frozen|left|arrived"`
 	Other    *Destination `json:"other,omitempty" doc:"The cluster that the organization is moving to or arrived from."`
 	Modified *time.Time   `json:"updated_at,omitempty" label:"since"`
-	Tasks    []MoveTask   `json:"tasks" doc:"The manual tasks that the move requires. Returned until the organization has left this cluster."`
+	Tasks    []MoveTask   `json:"tasks" doc:"The manual tasks that the move requires. They are no longer returned after the organization has left this cluster."`
 
 	WithinRegion bool `json:"within_region,omitempty" label:"-" doc:"Whether the other cluster is in the same region."`
 }

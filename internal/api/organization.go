@@ -76,7 +76,7 @@ type Organization struct {
 	OrganizationFields
 	SCIMNote string    `json:"scim_note,omitempty" doc:"The note that the operator added when approving or returning the request for SCIM."`
 	SCIMBase string    `json:"scim_base,omitempty" label:"scim base" is:"format=uri" doc:"The SCIM base URL to configure in the identity provider. Set only while SCIM is active."`
-	SCIMPath string    `json:"scim_path,omitempty" doc:"The SCIM base path that was taken over by an import. Returned only when you get a single organization."`
+	SCIMPath string    `json:"scim_path,omitempty" doc:"The SCIM base path that was imported from the previous service. Returned only when you get a single organization."`
 	LoginURL string    `json:"login_url" label:"login" is:"format=uri"`
 	Created  time.Time `json:"created_at"`
 	Modified time.Time `json:"updated_at"`

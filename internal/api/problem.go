@@ -4,7 +4,7 @@ package api
 type Problem struct {
 	_ struct{} `doc:"A problem details object (RFC 9457)."`
 
-	Type      string  `json:"type" doc:"Either about:blank, or urn:domicile:problem: followed by the type of problem."`
+	Type      string  `json:"type" doc:"The problem type. The value is either \"about:blank\" or a URN that starts with \"urn:domicile:problem:\"."`
 	Title     string  `json:"title"`
 	Status    int     `json:"status"`
 	Detail    string  `json:"detail,omitempty"`

@@ -4,7 +4,7 @@ import "time"
 
 // Quiet is the status of quiet mode, in which a restored region holds back all outgoing messages.
 type Quiet struct {
-	_ struct{} `doc:"The status of quiet mode. A restored region sends no emails, webhooks or logout notifications until an operator confirms that it is the production region."`
+	_ struct{} `doc:"The status of quiet mode. After a region is restored from a backup, it sends no emails, webhooks or logout notifications until an operator confirms that it is the production region."`
 
 	Since    *time.Time `json:"since" label:"quiet since" none:"not quiet" doc:"When the region was restored. Null if the region is not in quiet mode."`
 	Mails    int        `json:"mails" doc:"The number of pending emails."`

@@ -5,8 +5,8 @@ import "time"
 // RecoveryOperations are the operations for managing the region's backups and for restoring an organization from a
 // backup.
 type RecoveryOperations struct {
-	ListBackups         Operation[None, Backups]       `call:"GET /backups" may:"operator backups:read" doc:"List the region's stored backups, newest first" is:"refuses=409" more:"Lists the backups in the location that is set as backup.to in the node configuration."`
-	CreateBackup        Operation[None, Download]      `call:"POST /backups" may:"operator backups:write" doc:"Create a backup in the region's backup location now" is:"refuses=409 media=application/jsonl" more:"The backup is verified and expires like a scheduled backup. The response streams a progress line every two seconds. On success, the last line describes the backup. Any other last line means that the backup failed."`
+	ListBackups         Operation[None, Backups]       `call:"GET /backups" may:"operator backups:read" doc:"List the region's stored backups, newest first" is:"refuses=409" more:"Lists the backups in the location that the backup.to setting specifies in the node configuration."`
+	CreateBackup        Operation[None, Download]      `call:"POST /backups" may:"operator backups:write" doc:"Create a backup in the region's backup location now" is:"refuses=409 media=application/jsonl" more:"The backup is verified, and later expires, in the same way as a scheduled backup. The response streams a progress line every two seconds. On success, the last line describes the backup. If the last line does not describe a backup, the backup failed."`
 	PreviewRecovery     Operation[Recovery, Recovered] `call:"POST /organizations/:id/recovery/preview" may:"operator region:write" doc:"Preview restoring an organization from a backup" is:"refuses=409 waits" more:"This is a dry run. Each step is applied to a copy of the current data, so the preview also shows which steps would be rejected."`
 	RecoverOrganization Operation[Recovery, Recovered] `call:"POST /organizations/:id/recovery" may:"operator region:write" doc:"Restore an organization from a backup" is:"refuses=409 waits" more:"Restores data that was deleted or manually changed since the backup. Other organizations are not affected. A deleted organization is first restored to its state at the time of deletion. A large recovery stops after 10 seconds and returns the number of remaining steps. Repeat the request until that number is 0."`
 }
@@ -30,10 +30,10 @@ type Backup struct {
 type Recovery struct {
 	Backup  string   `json:"backup" is:"length=200 text=name" flag:"from" usage:"name of the backup, or a time such as 2030-01-31T12:00:00Z to use the last backup before that time; omit if you only want to undo a deletion" doc:"The name of the backup, or a time. A time selects the last backup taken before it. Omit this field if you only want to undo the deletion of the organization."`
 	Parts   []string `json:"parts" is:"items=20 enum=settings|brand|schemas|people|teams|rules|roles|domains|sign-in|webhooks|credentials" flag:"only" usage:"restore only this part: settings, brand, schemas, people, teams, rules, roles, domains, sign-in, webhooks or credentials" doc:"The parts to restore. If empty, all parts are restored."`
-	Also    []string `json:"also" is:"items=1000 length=255 text=word" flag:"also" usage:"ID of an item to include that is not restored by default" doc:"The IDs of items to include that are not restored by default."`
+	Also    []string `json:"also" is:"items=1000 length=255 text=word" flag:"also" usage:"ID of an additional item to restore, for items that are not restored by default" doc:"The IDs of additional items to restore. Use this for items that are not restored by default."`
 	Exactly bool     `json:"exactly" flag:"exactly" usage:"also remove items that were created manually after the backup" doc:"Whether to also remove items that were created manually after the backup."`
 
-	WithoutUndo bool `json:"without_undo" flag:"without-undo" usage:"do not take a backup first; without it, you cannot undo the restore" doc:"Whether to skip the backup that is normally taken first. Use this when continuing an earlier request."`
+	WithoutUndo bool `json:"without_undo" flag:"without-undo" usage:"skip the backup that is normally taken first, so the restore cannot be undone" doc:"Whether to skip the backup that is normally taken first. Use this when continuing an earlier request."`
 }
 
 // Recovered is the result of a recovery or of its preview.
@@ -48,7 +48,7 @@ type Recovered struct {
 
 	Undo     string   `json:"undo,omitempty" doc:"The backup that was taken before the recovery. To undo the recovery, restore this backup. In that request, set \"exactly\" to true and pass the IDs from \"undo_also\" in \"also\"."`
 	UndoAlso []string `json:"undo_also,omitempty" doc:"The IDs of the items that the recovery disabled, revoked or replaced. Select these items when you undo the recovery."`
-	Doubts   []string `json:"doubts,omitempty" doc:"Data that may have changed since the backup. Set if no copy was saved when the organization was deleted."`
+	Doubts   []string `json:"doubts,omitempty" doc:"Data that may have changed since the backup. Set if the organization was deleted without a copy being saved."`
 }
 
 // RecoveryStep describes one item that a recovery considers. The item is not necessarily restored.
@@ -58,7 +58,7 @@ type RecoveryStep struct {
 	Name    string `json:"name"`
 	Change  string `json:"change" is:"enum=returns|changes|goes" doc:"The type of change. returns: the item is re-created. changes: the item is reset to its state in the backup. goes: the item is removed because it was created after the backup."`
 	Outcome string `json:"outcome" is:"enum=done|chosen|refused|skipped|untried" doc:"The result of the step. chosen: the step is applied only if you list its ID in the \"also\" field. refused: the item cannot be restored. skipped: the item is left unchanged, and no data is lost. untried: the preview ran out of time before this step."`
-	Why     string `json:"why,omitempty" doc:"An explanation of why the step was rejected, was skipped or must be selected explicitly. It can also describe what the step does not restore."`
+	Why     string `json:"why,omitempty" doc:"Why the step was rejected, was skipped, or must be selected explicitly. This field can also describe what the step does not restore."`
 
 	Fields []RecoveryField `json:"fields,omitempty" doc:"The fields that the step changes, or would change if it were selected."`
 	Widens bool            `json:"widens,omitempty" doc:"Whether the step grants more access or discloses more data."`

@@ -13,11 +13,11 @@ type RequestOperations struct {
 	CheckConnectionRequest    Operation[None, Discovery]                                 `call:"GET /organizations/:id/connection-requests/:request/discovery" may:"break-glass sign-in:read" doc:"Fetch the identity provider's discovery document again" is:"asks-others refuses=400|429"`
 	SubmitConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/submit" may:"break-glass sign-in:set-up" doc:"Submit a connection request for review" is:"refuses=403|409|412" more:"The request must be in the draft or changes_requested state."`
 	WithdrawConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/withdraw" may:"break-glass sign-in:write" doc:"Withdraw a connection request and make it a draft again" is:"refuses=403|409|412" more:"The request must be in the submitted, changes_requested or approved state."`
-	ReturnConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/return" may:"operator sign-in:write" doc:"Request changes to a connection request" is:"refuses=403|409|412" more:"The request must be in the submitted state. Use the note to explain what must change. The note is sent by email."`
+	ReturnConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/return" may:"operator sign-in:write" doc:"Request changes by returning a connection request to its author" is:"refuses=403|409|412" more:"The request must be in the submitted state. Use the note to explain what must change. The note is sent by email."`
 	ApproveConnectionRequest  Operation[ConnectionRequestApproval, ConnectionRequest]    `call:"POST /organizations/:id/connection-requests/:request/approve" may:"operator sign-in:write" doc:"Approve a connection request" is:"refuses=403|409|412" more:"The request must be in the submitted state. Set the version field to the version that you reviewed. The request's domains do not have to be verified yet, but users are not routed through a domain until it is verified."`
 	ActivateConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/activate" may:"break-glass sign-in:write" doc:"Activate an approved connection request" is:"refuses=403|409|412" more:"Applies the requested changes immediately. They can affect the connection, the organization's break-glass addresses and its phone policy."`
 	DisableConnectionRequest  Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/disable" may:"operator sign-in:write" doc:"Disable the connection that belongs to a connection request" is:"refuses=403|409|412" more:"The request must be in the active state. Ends all sessions that were created through the connection."`
-	EnableConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/enable" may:"operator sign-in:write" doc:"Enable the connection that belongs to a disabled connection request" is:"refuses=403|409|412" more:"The request must be in the disabled state."`
+	EnableConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/enable" may:"operator sign-in:write" doc:"Enable the connection again for a connection request that was disabled" is:"refuses=403|409|412" more:"The request must be in the disabled state."`
 	ReviewConnectionRequests  Operation[ConnectionRequestQuery, ConnectionRequests]      `call:"GET /connection-requests" may:"operator sign-in:read" doc:"List the connection requests of all organizations"`
 }
 
@@ -29,14 +29,14 @@ type RequestFields struct {
 	BreakGlass   []string    `json:"break_glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"email address that can sign in if the identity provider fails; must be in one of the domains" doc:"The email addresses that can sign in if the identity provider fails. These accounts can access only the sign-in settings. Each address must be in one of the organization's domains or their subdomains."`
 	Phone        PhonePolicy `json:"phone"`
 
-	FreeDomains bool `json:"free_domains" doc:"Whether to reject the request immediately if one of its domains belongs to another connection. By default, the check is deferred until activation, because the domain may be available by then."`
+	FreeDomains bool `json:"free_domains" doc:"Whether to reject the request immediately if one of its domains belongs to another connection. By default, this check runs only at activation, because the domain may have become available by then."`
 
 	DirectorySync bool `json:"directory_sync" flag:"directory-sync" usage:"also request SCIM" doc:"Whether to also request SCIM. Approving the connection request then also approves SCIM. An owner can activate SCIM once the connection is active."`
 }
 
 // NewConnectionRequest is the input for creating a draft connection request.
 type NewConnectionRequest struct {
-	_ struct{} `doc:"The request includes only the fields that you set and that differ from the active settings. Activating the request leaves all other fields unchanged."`
+	_ struct{} `doc:"A field becomes part of the connection request only if you set it to a value that differs from the active setting. Activating the request leaves all other fields unchanged."`
 
 	RequestFields
 	Connection string `json:"connection" is:"length=128 text=word" doc:"The ID of the connection to change. To request a new connection, omit this field and set issuer and client_id."`
@@ -44,7 +44,7 @@ type NewConnectionRequest struct {
 
 // ConnectionRequestEdit is the input for updating a connection request.
 type ConnectionRequestEdit struct {
-	_ struct{} `doc:"Fields that are omitted or equal to the active settings are not changed when the request is activated. After an update, the request returns to the draft state."`
+	_ struct{} `doc:"Activating the request does not change fields that you omit or that match the active settings. After an update, the request returns to the draft state."`
 
 	RequestFields
 	Version uint64 `json:"version" is:"max=9007199254740992" doc:"The version that you last read. If it is not the current version, the request fails with 412. If omitted or 0, the version is not checked."`

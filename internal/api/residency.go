@@ -6,7 +6,7 @@ import "time"
 type ResidencyOperations struct {
 	GetResidency  Operation[None, Residency] `call:"GET /residency" may:"operator region:read" doc:"Report where the region's data is stored, which hosts its nodes contact, and who administers it"`
 	SaveResidency Operation[None, Download]  `call:"GET /residency.txt" may:"operator region:read" doc:"Download the signed residency report" is:"media=text/plain"`
-	GetKeyring    Operation[None, Keyring]   `call:"GET /keyring" may:"operator region:read" doc:"Get the usage of each encryption key in the key ring"`
+	GetKeyring    Operation[None, Keyring]   `call:"GET /keyring" may:"operator region:read" doc:"Get the encryption keys in the key ring and what each key is used for"`
 	Reseal        Operation[None, Keyring]   `call:"POST /keyring/reseal" may:"operator region:write" doc:"Re-encrypt all stored secrets with the active key" is:"refuses=409" more:"All nodes must be reachable and have the same active key. If the request times out, repeat it to continue where it stopped."`
 }
 
@@ -31,14 +31,14 @@ type Residency struct {
 type NodeReport struct {
 	Node    string `json:"node"`
 	Address string `json:"address"`
-	Problem string `json:"problem,omitempty" doc:"The reason why the node's details are missing."`
+	Problem string `json:"problem,omitempty" doc:"Why the node's details are missing from the report."`
 
 	Version       string    `json:"version"`
 	Machine       string    `json:"machine" doc:"The host name of the node."`
 	Volume        string    `json:"volume" doc:"The data directory and the file system that contains it."`
 	KeyringFrom   string    `json:"keyring_from"`
 	Keys          []string  `json:"keys" doc:"The IDs of the keys in the node's key ring."`
-	KeyringError  string    `json:"keyring_error,omitempty" doc:"Why the node could not load the current key ring from its file or command."`
+	KeyringError  string    `json:"keyring_error,omitempty" doc:"Why the node could not load the current key ring from the configured file or command."`
 	ActiveKey     string    `json:"active_key"`
 	Resealed      bool      `json:"resealed" doc:"Whether the node's log and snapshots depend only on the active key."`
 	OperatorToken bool      `json:"operator_token" doc:"Whether the node accepts the operator token."`
@@ -52,7 +52,7 @@ type NodeReport struct {
 // Allowed lists the destinations that a node is configured to contact for one kind of connection.
 type Allowed struct {
 	Kind string `json:"kind"`
-	Gets string `json:"gets" doc:"The data that is sent to these destinations."`
+	Gets string `json:"gets" doc:"A description of the data that is sent to these destinations."`
 	To   string `json:"to" doc:"The allowed destinations. Empty if none are contacted."`
 }
 
@@ -88,7 +88,7 @@ type Transfer struct {
 // Keyring reports which data still depends on each encryption key.
 type Keyring struct {
 	Keys    []SealingKey   `json:"keys"`
-	Unknown []string       `json:"unknown" doc:"The nodes and backups for which it is unknown which keys they need."`
+	Unknown []string       `json:"unknown" doc:"The nodes and backups whose required keys could not be determined."`
 	Errors  []KeyringError `json:"errors,omitempty" doc:"The nodes that could not load the current key ring from their configured file or command."`
 }
 

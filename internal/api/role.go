@@ -8,7 +8,7 @@ type RoleOperations struct {
 	ListRoles  Operation[None, Roles]             `call:"GET /roles" may:"operator teams:read" doc:"List the custom roles"`
 	GetRole    Operation[None, Role]              `call:"GET /roles/:role" may:"operator teams:read" doc:"Get a role"`
 	UpdateRole Operation[Patch[RoleFields], Role] `call:"PATCH /roles/:role" may:"operator teams:write" doc:"Update a role"`
-	DeleteRole Operation[None, None]              `call:"DELETE /roles/:role" may:"operator teams:write" doc:"Delete an unused role" is:"refuses=409" more:"Fails if the role is assigned to a user or mapped from a group."`
+	DeleteRole Operation[None, None]              `call:"DELETE /roles/:role" may:"operator teams:write" doc:"Delete an unused role" is:"refuses=409" more:"Fails if the role is assigned to a user, or if a group is mapped to the role."`
 }
 
 // RoleFields holds the editable fields of a custom role.
@@ -19,7 +19,7 @@ type RoleFields struct {
 
 // NewRole is a request to add a custom role to the region.
 type NewRole struct {
-	ID string `json:"id" is:"required length=63 text=word" flag:"id" usage:"ID of the role, as applications receive it" doc:"The ID of the role, as applications receive it. It can contain lowercase letters, digits and hyphens, but cannot start or end with a hyphen. Cannot be changed later."`
+	ID string `json:"id" is:"required length=63 text=word" flag:"id" usage:"role ID that is sent to applications" doc:"The role ID that is sent to applications. It can contain lowercase letters, digits and hyphens, but cannot start or end with a hyphen. Cannot be changed later."`
 	RoleFields
 }
 

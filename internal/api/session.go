@@ -4,7 +4,7 @@ import "time"
 
 // SessionOperations are the operations on sessions and the sign-in log.
 type SessionOperations struct {
-	ListSignIns     Operation[SignInQuery, SignInLog]       `call:"GET /organizations/:id/sign-ins" may:"owner logs:read" doc:"List successful and refused sign-ins, newest first" is:"refuses=404" more:"Refusals appear after a few seconds. Entries are kept for one year. The log holds up to 5,000 refusals and 5,000 successful sign-ins. The limit on sign-ins increases by one for each user and group. Erasing a user removes their entries."`
+	ListSignIns     Operation[SignInQuery, SignInLog]       `call:"GET /organizations/:id/sign-ins" may:"owner logs:read" doc:"List successful and refused sign-ins, newest first" is:"refuses=404" more:"Refusals appear after a few seconds. Entries are kept for one year. The log holds up to 5,000 refusals. It also holds up to 5,000 successful sign-ins, plus one more for each user and each group. Erasing a user removes their entries."`
 	SaveSignIns     Operation[SignInQuery, Download]        `call:"GET /organizations/:id/sign-ins.csv" may:"owner logs:read" doc:"Download the sign-in log as CSV" is:"media=text/csv"`
 	PreviewSignIn   Operation[SignInTrial, SignInPreview]   `call:"POST /organizations/:id/sign-in-preview" may:"owner logs:read" doc:"Preview which users a change would sign out or lock out" is:"refuses=404|409" more:"This is a dry run and changes nothing."`
 	ListSessions    Operation[SessionQuery, PersonSessions] `call:"GET /organizations/:id/sessions" may:"owner people:read" doc:"List an organization's active sessions" is:"refuses=404"`

@@ -11,9 +11,9 @@ type SignInRow struct {
 	Way        string    `json:"way" is:"enum=provider|local|break_glass" doc:"The sign-in method. provider: through the identity provider. local: with a passkey or code. break_glass: with a break-glass address."`
 	Outcome    string    `json:"outcome" is:"enum=signed_in|refused" doc:"Whether the sign-in succeeded or was refused."`
 	Reason     string    `json:"reason,omitempty" doc:"For refusals, the reason code, such as not_provisioned."`
-	Exact      string    `json:"exact_reason,omitempty" doc:"For refusals, the most specific reason code. It can differ from the reason field, which maps some newer codes to older ones. For example, newcomer_domain appears there as newcomer_email."`
+	Exact      string    `json:"exact_reason,omitempty" doc:"For refusals, the most specific reason code. It can differ from the reason field, which maps some newer codes to older ones. For example, the reason field reports newcomer_domain as newcomer_email."`
 	Reference  string    `json:"reference,omitempty" doc:"For refusals, the reference that was shown to the user. It also appears in the node's log."`
-	More       int       `json:"more,omitempty" doc:"The number of similar refusals at about the same time that have no entry of their own."`
+	More       int       `json:"more,omitempty" doc:"The number of similar refusals that occurred at about the same time and were not logged separately."`
 	Connection string    `json:"connection,omitempty" doc:"For sign-ins through an identity provider, the ID of the connection."`
 	User       string    `json:"user,omitempty" doc:"The user who signed in. For refusals, the user that the identity was matched to, if any."`
 	UserName   string    `json:"user_name,omitempty" doc:"The user name. Available as long as the user exists or can be restored."`

@@ -7,7 +7,7 @@ import (
 
 // SyncLogOperations are the operations for reading the sync log and for performing dry runs of SCIM requests.
 type SyncLogOperations struct {
-	ListSyncLog   Operation[SyncQuery, SyncLog]       `call:"GET /organizations/:id/sync-log" may:"owner logs:read" doc:"List the SCIM activity of an organization's identity provider, newest first" more:"Lists every write and every failure of the last 30 days. Successful reads are not logged. The log holds up to 10,000 changes, 5,000 failures, and 2,000 requests that changed nothing. The limit on changes increases by one for each user and group. When a limit is reached, the oldest entries of the busiest day are dropped first."`
+	ListSyncLog   Operation[SyncQuery, SyncLog]       `call:"GET /organizations/:id/sync-log" may:"owner logs:read" doc:"List the SCIM activity of an organization's identity provider, newest first" more:"Lists every write and every failure from the last 30 days. Successful reads are not logged. The log holds up to 5,000 failures and 2,000 requests that changed nothing. It also holds up to 10,000 changes, plus one more for each user and each group. When a limit is reached, the oldest entries from the busiest day are dropped first."`
 	SaveSyncLog   Operation[SyncQuery, Download]      `call:"GET /organizations/:id/sync-log.csv" may:"owner logs:read" doc:"Download the sync log as CSV" is:"media=text/csv"`
 	GetSyncRow    Operation[None, SyncRow]            `call:"GET /organizations/:id/sync-log/:row" may:"owner logs:read" doc:"Get a sync log entry, including its document"`
 	ReplaySyncRow Operation[None, ScimRehearsal]      `call:"POST /organizations/:id/sync-log/:row/replay" may:"owner logs:read" doc:"Replay a request from the sync log as a dry run" more:"Fails with 400 if the entry is not a request, or if the request body is no longer stored."`
@@ -17,7 +17,7 @@ type SyncLogOperations struct {
 // SyncRow is an entry in the sync log. It records a request from the identity provider that was a write or that failed.
 // Administrative actions, such as converting users, are also recorded.
 type SyncRow struct {
-	_ struct{} `doc:"A sync log entry. It records a write or a failed request from the identity provider. Administrative actions, such as converting users, are also recorded."`
+	_ struct{} `doc:"A sync log entry. It records a request from the identity provider that was a write or that failed. Administrative actions, such as converting users, are also recorded."`
 
 	ID         string          `json:"id"`
 	At         time.Time       `json:"at"`
@@ -46,7 +46,7 @@ type SyncCounts struct {
 	Failures    uint64     `json:"failures" doc:"The total number of failures, including those that are no longer in the log."`
 	LastFailure *time.Time `json:"last_failure_at"`
 	NotifiedAt  *time.Time `json:"notified_at" doc:"When the owners were last notified."`
-	Missing     *time.Time `json:"missing_until" doc:"If the log was full, the end of the period for which some entries are missing. Null if no entries are missing."`
+	Missing     *time.Time `json:"missing_until" doc:"If entries were dropped because the log was full, the end of the affected period. Null if no entries are missing."`
 }
 
 // SyncLog is a page of the sync log, newest first.

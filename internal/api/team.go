@@ -11,7 +11,7 @@ type TeamOperations struct {
 	DeleteTeam       Operation[None, None]              `call:"DELETE /organizations/:id/teams/:team" may:"administrator teams:write" doc:"Delete a manually created team" is:"refuses=409" more:"Fails if any group is mapped to the team."`
 	ListTeamMembers  Operation[Paging, TeamMembers]     `call:"GET /organizations/:id/teams/:team/members" may:"person teams:read" doc:"List a team's members, with the reasons for their membership"`
 	PutTeamMember    Operation[Given, UserAccess]       `call:"PUT /organizations/:id/teams/:team/members/:user" may:"person teams:write" doc:"Manually add a user to a team, or change the user's role in it" is:"refuses=409"`
-	RemoveTeamMember Operation[None, None]              `call:"DELETE /organizations/:id/teams/:team/members/:user" may:"person teams:write" doc:"Remove a user's manually assigned team membership or role" is:"refuses=409" more:"Returns 409 if the user is still a team member through a group from the identity provider."`
+	RemoveTeamMember Operation[None, None]              `call:"DELETE /organizations/:id/teams/:team/members/:user" may:"person teams:write" doc:"Remove a user's manually assigned team membership or role" is:"refuses=409" more:"Returns 409 if the user still belongs to the team through an identity provider group."`
 }
 
 // TeamFields holds the editable fields of a team.
@@ -24,7 +24,7 @@ type Team struct {
 	ID string `json:"id"`
 	TeamFields
 	ReferenceID string     `json:"reference_id,omitempty" doc:"The team's ID in your own database."`
-	Source      string     `json:"source" is:"enum=hand|group" doc:"Whether the team was created manually (hand) or from a group of the identity provider (group)."`
+	Source      string     `json:"source" is:"enum=hand|group" doc:"How the team was created. hand: manually. group: from an identity provider group."`
 	Group       *UserGroup `json:"group,omitempty" doc:"The group that the team was created from."`
 	Members     int        `json:"members"`
 	Twin        bool       `json:"same_name,omitempty" label:"same name" doc:"Whether another team has the same name."`
@@ -64,7 +64,7 @@ type TeamMembers struct {
 // Given is a request to manually assign a role in a team.
 type Given struct {
 	Role     string     `json:"role" is:"length=63 text=slug" flag:"role" usage:"member or administrator" doc:"The role in the team: member or administrator. Defaults to member."`
-	Override bool       `json:"override" flag:"override" usage:"override the role from group mappings, even if the new role is lower; lasts as long as the user is in the team" doc:"Whether this role overrides the team role from other sources, even if this role is lower. The override ends when the user is no longer a team member through any other source."`
+	Override bool       `json:"override" flag:"override" usage:"override the role from group mappings, even if the new role is lower; lasts as long as the user is in the team" doc:"Whether this role overrides any team role from other sources, even a higher one. The override ends when no other source makes the user a team member."`
 	Expires  *time.Time `json:"expires_at,omitempty" flag:"expires" usage:"time until the assignment expires, such as 30d" doc:"When the assignment expires. If omitted, it never expires."`
 }
 

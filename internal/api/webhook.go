@@ -4,15 +4,15 @@ import "time"
 
 // WebhookOperations are the operations on webhooks.
 type WebhookOperations struct {
-	CreateWebhook         Operation[WebhookFields, CreatedWebhook] `call:"POST /webhooks" may:"owner events:write" doc:"Create a webhook for the events of *" is:"made" more:"Events are delivered in order and at least once. They are signed according to the Standard Webhooks specification. Only events that occur after the webhook is created are delivered."`
-	ListWebhooks          Operation[None, Webhooks]                `call:"GET /webhooks" may:"owner events:read" doc:"List the webhooks of *"`
-	GetWebhook            Operation[None, Webhook]                 `call:"GET /webhooks/:webhook" may:"owner events:read" doc:"Get a webhook of * with its recent deliveries"`
-	UpdateWebhook         Operation[Patch[WebhookFields], Webhook] `call:"PATCH /webhooks/:webhook" may:"owner events:write" doc:"Update a webhook of *"`
-	DeleteWebhook         Operation[None, None]                    `call:"DELETE /webhooks/:webhook" may:"owner events:write" doc:"Delete a webhook of *"`
-	RotateWebhookSecret   Operation[None, CreatedWebhook]          `call:"POST /webhooks/:webhook/rotate-secret" may:"owner events:write" doc:"Rotate the signing secret for a webhook of *" is:"refuses=409" more:"Until you finish the rotation, events are signed with both the new and the previous secret."`
-	FinishWebhookRotation Operation[None, Webhook]                 `call:"POST /webhooks/:webhook/finish-rotation" may:"owner events:write" doc:"Finish the secret rotation for a webhook of *"`
-	ReplayWebhook         Operation[WebhookReplay, Webhook]        `call:"POST /webhooks/:webhook/replay" may:"owner events:write" doc:"Replay or skip events for a webhook of *" is:"query refuses=409|410" more:"Resends events with their original IDs, or skips the event that is failing."`
-	TestWebhook           Operation[None, Delivery]                `call:"POST /webhooks/:webhook/test" may:"owner events:write" doc:"Send a test event to a webhook of *" is:"asks-others"`
+	CreateWebhook         Operation[WebhookFields, CreatedWebhook] `call:"POST /webhooks" may:"owner events:write" doc:"Create a webhook for *" is:"made" more:"Events are delivered in order and at least once. They are signed according to the Standard Webhooks specification. Only events that occur after the webhook is created are delivered."`
+	ListWebhooks          Operation[None, Webhooks]                `call:"GET /webhooks" may:"owner events:read" doc:"List the webhooks for *"`
+	GetWebhook            Operation[None, Webhook]                 `call:"GET /webhooks/:webhook" may:"owner events:read" doc:"Get a webhook for *, including its recent deliveries"`
+	UpdateWebhook         Operation[Patch[WebhookFields], Webhook] `call:"PATCH /webhooks/:webhook" may:"owner events:write" doc:"Update a webhook for *"`
+	DeleteWebhook         Operation[None, None]                    `call:"DELETE /webhooks/:webhook" may:"owner events:write" doc:"Delete a webhook for *"`
+	RotateWebhookSecret   Operation[None, CreatedWebhook]          `call:"POST /webhooks/:webhook/rotate-secret" may:"owner events:write" doc:"Rotate a webhook's signing secret for *" is:"refuses=409" more:"Until you finish the rotation, events are signed with both the new and the previous secret."`
+	FinishWebhookRotation Operation[None, Webhook]                 `call:"POST /webhooks/:webhook/finish-rotation" may:"owner events:write" doc:"Finish rotating a webhook's signing secret for *"`
+	ReplayWebhook         Operation[WebhookReplay, Webhook]        `call:"POST /webhooks/:webhook/replay" may:"owner events:write" doc:"Replay or skip a webhook's events for *" is:"query refuses=409|410" more:"Resends events with their original IDs, or skips the event that is failing."`
+	TestWebhook           Operation[None, Delivery]                `call:"POST /webhooks/:webhook/test" may:"owner events:write" doc:"Send a test event to a webhook for *" is:"asks-others"`
 }
 
 // WebhookFields holds the editable fields of a webhook.
@@ -30,7 +30,7 @@ type Webhook struct {
 	WebhookFields
 	Rotating bool       `json:"rotating" doc:"Whether events are also signed with the previous secret."`
 	Cursor   string     `json:"cursor" doc:"The ID of the last event that was delivered or abandoned."`
-	Failing  *time.Time `json:"failing_since" label:"failing since" none:"no" doc:"When delivery of the next event started to fail. Null if delivery is not failing."`
+	Failing  *time.Time `json:"failing_since" label:"failing since" none:"no" doc:"When attempts to deliver the next event began failing. Null if delivery is not failing."`
 	Gone     *time.Time `json:"gone_since" label:"gone since" none:"no" doc:"When the webhook was paused because the receiver responded with 410 Gone. Null if that has not happened. To resume delivery where it stopped, set paused to false."`
 	Resume   *time.Time `json:"waits_until" label:"waits until" none:"no" doc:"When delivery will resume, if the receiver requested a delay with a Retry-After header. Null if there is no such delay."`
 	Created  time.Time  `json:"created_at"`
@@ -45,7 +45,7 @@ type Delivery struct {
 	Time    time.Time `json:"time"`
 	Status  int       `json:"status" doc:"The HTTP status of the response, or 0 if there was no response."`
 	Took    int       `json:"duration_ms"`
-	Problem string    `json:"problem,omitempty" doc:"The reason why there was no response. If the response was a redirect, the redirect target."`
+	Problem string    `json:"problem,omitempty" doc:"If there was no response, the reason why. If the response was a redirect, the redirect target."`
 }
 
 // CreatedWebhook is a webhook with its new signing secret. No other response includes the secret.

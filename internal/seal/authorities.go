@@ -24,7 +24,7 @@ const (
 
 // Reasons why a node's certificate is not trusted.
 var (
-	ErrRevoked          = errors.New("it is revoked")
+	ErrRevoked          = errors.New("it has been revoked")
 	ErrUnknownAuthority = errors.New("it was issued by an unknown authority")
 	ErrExpired          = errors.New("it has expired or is not yet valid")
 )
@@ -67,7 +67,7 @@ func (a *Authorities) add(block *pem.Block) error {
 		return err
 	}
 	if block.Type != blockCertificate {
-		return fmt.Errorf("unexpected PEM block %q among the certificates", block.Type)
+		return fmt.Errorf("unexpected PEM block %q in the CA file", block.Type)
 	}
 	certificate, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {

@@ -108,7 +108,7 @@ func (k *Keyring) Activate(id string) (*Keyring, error) {
 			return newKeyring(known, keys), nil
 		}
 	}
-	return nil, fmt.Errorf("activate key %q: not found in the key ring", id)
+	return nil, fmt.Errorf("cannot activate key %q: not found in the key ring", id)
 }
 
 // WithoutKey returns a copy of the key ring that omits the key with the given ID. The active key cannot be removed.
@@ -117,7 +117,7 @@ func (k *Keyring) WithoutKey(id string) (*Keyring, error) {
 	keys := maps.Clone(roots.keys)
 	maps.DeleteFunc(keys, func(known keyID, _ [keySize]byte) bool { return known.String() == id && known != roots.active })
 	if len(keys) == len(roots.keys) {
-		return nil, fmt.Errorf("remove key %q: the key is active or is not in the key ring", id)
+		return nil, fmt.Errorf("cannot remove key %q: the key is active or is not in the key ring", id)
 	}
 	return newKeyring(roots.active, keys), nil
 }
@@ -138,27 +138,27 @@ func (k *Keyring) ActiveID() string { return k.roots.Load().active.String() }
 // are not 32 base64-encoded bytes, and IDs that do not match their keys. Error messages contain key IDs but never keys.
 func ParseKeyring(raw []byte) (*Keyring, error) {
 	if err := textfile.CheckJSON(raw); err != nil {
-		return nil, fmt.Errorf("parse key ring: the content %w", err)
+		return nil, fmt.Errorf("cannot parse key ring: the content %w", err)
 	}
 	decoder := json.NewDecoder(bytes.NewReader(raw))
 	decoder.DisallowUnknownFields()
 	var file keyringFile
 	if err := decoder.Decode(&file); err != nil {
 		// The decoder's error is not wrapped, because it may quote the file.
-		return nil, errors.New("parse key ring: expected a JSON object of the form {\"active\":…,\"keys\":{…}}")
+		return nil, errors.New("cannot parse key ring: expected a JSON object of the form {\"active\":…,\"keys\":{…}}")
 	}
 	if len(file.Keys) > maxKeys {
-		return nil, fmt.Errorf("parse key ring: more than %d keys", maxKeys)
+		return nil, fmt.Errorf("cannot parse key ring: it has more than %d keys", maxKeys)
 	}
 	keys := make(map[keyID][keySize]byte, len(file.Keys))
 	for name, text := range file.Keys {
 		key, err := base64.StdEncoding.Strict().DecodeString(text)
 		if err != nil || len(key) != keySize {
-			return nil, fmt.Errorf("parse key ring: key %q must be %d bytes, encoded as base64", name, keySize)
+			return nil, fmt.Errorf("cannot parse key ring: key %q must be %d bytes, encoded as base64", name, keySize)
 		}
 		id := deriveKeyID([keySize]byte(key))
 		if id.String() != name {
-			return nil, fmt.Errorf("parse key ring: the key listed under ID %q actually has the ID %q", name, id)
+			return nil, fmt.Errorf("cannot parse key ring: the key listed under ID %q actually has the ID %q", name, id)
 		}
 		keys[id] = [keySize]byte(key)
 	}
@@ -167,18 +167,18 @@ func ParseKeyring(raw []byte) (*Keyring, error) {
 			return newKeyring(id, keys), nil
 		}
 	}
-	return nil, fmt.Errorf("parse key ring: active key %q is not among the keys", file.Active)
+	return nil, fmt.Errorf("cannot parse key ring: active key %q is not among the keys", file.Active)
 }
 
 // LoadKeyring reads a key ring file. Like ReadSecretFile, it rejects a file that other users can read.
 func LoadKeyring(path string) (*Keyring, error) {
 	raw, err := textfile.ReadPrivate(path)
 	if err != nil {
-		return nil, fmt.Errorf("load key ring: %w", err)
+		return nil, fmt.Errorf("cannot load key ring: %w", err)
 	}
 	ring, err := ParseKeyring(raw)
 	if err != nil {
-		return nil, fmt.Errorf("load key ring %s: %w", path, err)
+		return nil, fmt.Errorf("cannot load key ring %s: %w", path, err)
 	}
 	return ring, nil
 }

@@ -158,7 +158,7 @@ func (p *PeerCredentials) refresh() (*peerFiles, error) {
 	old := p.cachedFiles()
 	fresh, err := p.readFiles(old)
 	if err != nil {
-		return old, fmt.Errorf("load peer credentials: %w", err)
+		return old, fmt.Errorf("cannot load peer credentials: %w", err)
 	}
 	if fresh == old {
 		return old, nil

@@ -69,14 +69,14 @@ func IssueNode(
 ) (certPEM []byte, keyPEM Secret, err error) {
 	authority, err := tls.X509KeyPair(caCertPEM, []byte(caKeyPEM.Reveal()))
 	if err != nil {
-		return nil, Secret{}, fmt.Errorf("issue node certificate: invalid CA: %w", err)
+		return nil, Secret{}, fmt.Errorf("cannot issue node certificate: invalid CA: %w", err)
 	}
 	identity, err := AuthorityIdentity(authority.Leaf)
 	if err != nil {
-		return nil, Secret{}, fmt.Errorf("issue node certificate: %w", err)
+		return nil, Secret{}, fmt.Errorf("cannot issue node certificate: %w", err)
 	}
 	if !isValidName(node) {
-		return nil, Secret{}, fmt.Errorf("issue node certificate: invalid node name %q", node)
+		return nil, Secret{}, fmt.Errorf("cannot issue node certificate: invalid node name %q", node)
 	}
 	identity.Node = node
 	notAfter := now.Add(validity)
@@ -84,7 +84,7 @@ func IssueNode(
 		notAfter = authority.Leaf.NotAfter
 	}
 	if !notAfter.After(now) {
-		return nil, Secret{}, errors.New("issue node certificate: the certificate would already be expired")
+		return nil, Secret{}, errors.New("cannot issue node certificate: the certificate would already be expired")
 	}
 	template := &x509.Certificate{
 		Subject:               pkix.Name{CommonName: node},
@@ -105,7 +105,7 @@ func IssueNode(
 	key := newECKey()
 	certPEM, err = signCertificate(template, authority.Leaf, key, authority.PrivateKey)
 	if err != nil {
-		return nil, Secret{}, fmt.Errorf("issue node certificate: %w", err)
+		return nil, Secret{}, fmt.Errorf("cannot issue node certificate: %w", err)
 	}
 	keyPEM, err = encodeKey(key)
 	return certPEM, keyPEM, err
@@ -137,7 +137,7 @@ func AuthorityIdentity(cert *x509.Certificate) (Identity, error) {
 
 func newAuthority(identity Identity, now time.Time) (certPEM []byte, keyPEM Secret, err error) {
 	if !isValidLabel(identity.Region) {
-		return nil, Secret{}, fmt.Errorf("create CA: invalid region name %q", identity.Region)
+		return nil, Secret{}, fmt.Errorf("cannot create CA: invalid region name %q", identity.Region)
 	}
 	template := &x509.Certificate{
 		Subject:               pkix.Name{CommonName: "domicile " + identity.Region},
@@ -178,7 +178,7 @@ func (i Identity) uri() *url.URL {
 // must exactly match the output of Identity.uri, with no port, query or escapes.
 func parseIdentity(cert *x509.Certificate) (Identity, error) {
 	if len(cert.URIs) != 1 || cert.URIs[0].Scheme != identityScheme {
-		return Identity{}, errors.New("the certificate has no domicile identity")
+		return Identity{}, errors.New("the certificate has no domicile identity URI")
 	}
 	uri := cert.URIs[0]
 	identity := Identity{Cluster: uri.Host}

@@ -34,7 +34,7 @@ func (k *Keyring) Open(scope Scope, s Sealed) (Secret, error) {
 	}
 	plaintext, err := k.rows.Open(nil, s, scope.associatedData())
 	if err != nil {
-		return Secret{}, fmt.Errorf("open %s of row %s: %w", scope.Field, scope.Row, err)
+		return Secret{}, fmt.Errorf("cannot decrypt %s of row %s: %w", scope.Field, scope.Row, err)
 	}
 	return NewSecret(string(plaintext)), nil
 }

@@ -109,7 +109,7 @@ func readSecret(path string, parse func([]byte) (string, error)) (Secret, error)
 		return Secret{}, fmt.Errorf("read secret: %s %w", path, err)
 	}
 	if text == "" {
-		return Secret{}, fmt.Errorf("read secret: %s is empty", path)
+		return Secret{}, fmt.Errorf("cannot read secret: %s is empty", path)
 	}
 	return NewSecret(text), nil
 }

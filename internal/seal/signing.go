@@ -24,26 +24,26 @@ func NewSigningKey(algorithm string) (Secret, error) {
 	case "RS256", "PS256":
 		key, err := rsa.GenerateKey(rand.Reader, 2048)
 		if err != nil {
-			return Secret{}, fmt.Errorf("new signing key: %w", err)
+			return Secret{}, fmt.Errorf("cannot generate signing key: %w", err)
 		}
 		return encodeKey(key)
 	}
-	return Secret{}, fmt.Errorf("new signing key: unsupported algorithm %q", algorithm)
+	return Secret{}, fmt.Errorf("cannot generate signing key: unsupported algorithm %q", algorithm)
 }
 
 // ParseSigningKey parses a PEM-encoded PKCS #8 private key. Errors never include key material.
 func ParseSigningKey(keyPEM Secret) (crypto.Signer, error) {
 	block, _ := pem.Decode([]byte(keyPEM.Reveal()))
 	if block == nil {
-		return nil, errors.New("parse signing key: the key is not PEM-encoded")
+		return nil, errors.New("cannot parse signing key: the key is not PEM-encoded")
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
-		return nil, errors.New("parse signing key: the key is not in PKCS #8 format")
+		return nil, errors.New("cannot parse signing key: the key is not in PKCS #8 format")
 	}
 	signer, ok := key.(crypto.Signer)
 	if !ok {
-		return nil, fmt.Errorf("parse signing key: key type %T cannot be used for signing", key)
+		return nil, fmt.Errorf("cannot parse signing key: key type %T cannot be used for signing", key)
 	}
 	return signer, nil
 }
@@ -58,7 +58,7 @@ func SelfSignedCertificate(key crypto.Signer, name string, notBefore, notAfter t
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
-		return nil, fmt.Errorf("create certificate for signing key: %w", err)
+		return nil, fmt.Errorf("cannot create certificate for signing key: %w", err)
 	}
 	return der, nil
 }
@@ -74,7 +74,7 @@ func newECKey() *ecdsa.PrivateKey {
 func encodeKey(key crypto.Signer) (Secret, error) {
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
-		return Secret{}, fmt.Errorf("encode private key: %w", err)
+		return Secret{}, fmt.Errorf("cannot encode private key: %w", err)
 	}
 	return NewSecret(string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))), nil
 }

@@ -18,7 +18,7 @@ import (
 const chunkSize = 64 << 10
 
 // errClosed is returned by Write after Close.
-var errClosed = errors.New("write to a closed sealed stream")
+var errClosed = errors.New("cannot write to a closed sealed stream")
 
 // NewWriter returns a writer that encrypts data in 64 KiB chunks and writes it to w. Close writes the last chunk but
 // does not close w. Without the last chunk, reading the stream fails at the end. The associated data aad is not stored,
@@ -26,7 +26,7 @@ var errClosed = errors.New("write to a closed sealed stream")
 func (b *Box) NewWriter(w io.Writer, aad []byte) (io.WriteCloser, error) {
 	s := b.currentKeys().newSealer(streamFormat)
 	if _, err := w.Write(s.header[:]); err != nil {
-		return nil, fmt.Errorf("write sealed stream: %w", err)
+		return nil, fmt.Errorf("cannot write sealed stream: %w", err)
 	}
 	return &streamWriter{
 		w:           w,
@@ -46,17 +46,17 @@ func (b *Box) NewReader(r io.Reader, aad []byte) (io.Reader, error) {
 	var head header
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			return nil, fmt.Errorf("read sealed stream: %w: too short", ErrNotAuthentic)
+			return nil, fmt.Errorf("cannot read sealed stream: %w: too short", ErrNotAuthentic)
 		}
-		return nil, fmt.Errorf("read sealed stream: %w", err)
+		return nil, fmt.Errorf("cannot read sealed stream: %w", err)
 	}
 	id, head, _, err := splitHeader(head[:], streamFormat)
 	if err != nil {
-		return nil, fmt.Errorf("read sealed stream: %w", err)
+		return nil, fmt.Errorf("cannot read sealed stream: %w", err)
 	}
 	aead, err := b.currentKeys().deriveCipher(id, head)
 	if err != nil {
-		return nil, fmt.Errorf("read sealed stream: %w", err)
+		return nil, fmt.Errorf("cannot read sealed stream: %w", err)
 	}
 	return &streamReader{
 		r:           bufio.NewReaderSize(r, chunkSize+tagSize+1),
@@ -139,7 +139,7 @@ func (s *streamWriter) flush(last bool) {
 	s.sealed = s.aead.Seal(s.sealed[:0], s.nextNonce(last), s.plain, s.aad)
 	s.plain = s.plain[:0]
 	if _, err := s.w.Write(s.sealed); err != nil {
-		s.err = fmt.Errorf("write sealed stream: %w", err)
+		s.err = fmt.Errorf("cannot write sealed stream: %w", err)
 	}
 }
 
@@ -172,7 +172,7 @@ func (s *streamReader) Read(p []byte) (int, error) {
 func (s *streamReader) fill() {
 	peeked, err := s.r.Peek(chunkSize + tagSize + 1)
 	if err != nil && !errors.Is(err, io.EOF) {
-		s.err = fmt.Errorf("read sealed stream: %w", err)
+		s.err = fmt.Errorf("cannot read sealed stream: %w", err)
 		return
 	}
 	last := err != nil
@@ -180,7 +180,7 @@ func (s *streamReader) fill() {
 	index := s.count
 	plain, err := s.aead.Open(s.plain[:0], s.nextNonce(last), sealed, s.aad)
 	if err != nil || (last && len(plain) == 0 && index > 0) {
-		s.err = fmt.Errorf("read sealed stream: %w: chunk %d is modified, out of order or truncated", ErrNotAuthentic, index)
+		s.err = fmt.Errorf("cannot read sealed stream: %w: chunk %d is modified, out of order or truncated", ErrNotAuthentic, index)
 		return
 	}
 	s.rest = plain

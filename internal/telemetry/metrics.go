@@ -47,7 +47,7 @@ func ClusterInfo(id string) prometheus.Collector {
 func DroppedLines(w *BufferedWriter) prometheus.Collector {
 	return prometheus.NewCounterFunc(prometheus.CounterOpts{
 		Name: "domicile_log_lines_dropped_total",
-		Help: "Log lines dropped because the log sink was too slow.",
+		Help: "Number of log lines dropped because the log sink was too slow.",
 	}, func() float64 { return float64(w.Dropped()) })
 }
 
@@ -64,7 +64,7 @@ func NewHTTPMetrics(reg prometheus.Registerer) *HTTPMetrics {
 	h := &HTTPMetrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_http_requests_total",
-			Help: "Completed requests, by route class, method and status class.",
+			Help: "Number of completed requests, by route class, method and status class.",
 		}, []string{"class", "method", "status"}),
 		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "domicile_http_request_seconds",
@@ -73,7 +73,7 @@ func NewHTTPMetrics(reg prometheus.Registerer) *HTTPMetrics {
 		}, []string{"class"}),
 		inFlight: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "domicile_http_requests_in_flight",
-			Help: "Requests in progress, by route class.",
+			Help: "Number of requests in progress, by route class.",
 		}, []string{"class"}),
 	}
 	reg.MustRegister(h.requests, h.duration, h.inFlight)

@@ -49,7 +49,7 @@ type Ops struct {
 func NewOps(cfg OpsConfig) (*Ops, error) {
 	listener, err := net.Listen("tcp", cfg.Addr)
 	if err != nil {
-		return nil, fmt.Errorf("open private listener: %w", err)
+		return nil, fmt.Errorf("cannot open private listener: %w", err)
 	}
 	o := &Ops{cfg: cfg, listener: listener}
 	o.server = &http.Server{
@@ -82,7 +82,7 @@ func (o *Ops) Serve(ctx context.Context) error {
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}
-	return fmt.Errorf("serve private listener: %w", err)
+	return fmt.Errorf("cannot serve on the private listener: %w", err)
 }
 
 func (o *Ops) routes() http.Handler {

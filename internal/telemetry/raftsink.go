@@ -43,7 +43,7 @@ const milli = 1e-3
 
 func raftGauges() []raftMetric {
 	return []raftMetric{
-		{"raft.peers", "domicile_raft_peers", "Servers in the raft configuration.", 1, nil},
+		{"raft.peers", "domicile_raft_peers", "Number of servers in the Raft configuration.", 1, nil},
 		{
 			"raft.leader.oldestLogAge", "domicile_raft_oldest_log_age_seconds",
 			"Age of the oldest entry in the leader's log.", milli, nil,
@@ -56,15 +56,15 @@ func raftGauges() []raftMetric {
 			"raft.boltdb.freelistBytes", "domicile_raft_boltdb_freelist_bytes",
 			"Size of the log store's free list, in bytes.", 1, nil,
 		},
-		{"raft.boltdb.freePageBytes", "domicile_raft_boltdb_free_page_bytes", "Bytes in free pages of the log store.", 1, nil},
+		{"raft.boltdb.freePageBytes", "domicile_raft_boltdb_free_page_bytes", "Number of bytes in the log store's free pages.", 1, nil},
 	}
 }
 
 func raftCounters() []raftMetric {
 	return []raftMetric{
-		{"raft.apply", "domicile_raft_applies_total", "Entries that this node proposed as leader.", 1, nil},
-		{"raft.state.candidate", "domicile_raft_candidacies_total", "Elections that this node started.", 1, nil},
-		{"raft.state.leader", "domicile_raft_leaderships_total", "Times this node became leader.", 1, nil},
+		{"raft.apply", "domicile_raft_applies_total", "Number of entries that this node proposed as leader.", 1, nil},
+		{"raft.state.candidate", "domicile_raft_candidacies_total", "Number of elections that this node started.", 1, nil},
+		{"raft.state.leader", "domicile_raft_leaderships_total", "Number of times that this node became the leader.", 1, nil},
 	}
 }
 
@@ -75,31 +75,31 @@ func raftSamples() []raftMetric {
 	size := []float64{1, 2, 4, 8, 16, 32, 64, 128, 256}
 	rate := []float64{10, 100, 1000, 10_000, 100_000, 1_000_000}
 	return []raftMetric{
-		{"raft.commitTime", "domicile_raft_commit_seconds", "Time to commit an entry, on the leader.", milli, fast},
+		{"raft.commitTime", "domicile_raft_commit_seconds", "Time taken by the leader to commit an entry.", milli, fast},
 		{
 			"raft.leader.lastContact", "domicile_raft_leader_last_contact_seconds",
 			"Time since the leader last heard from a follower.", milli, fast,
 		},
 		{
 			"raft.leader.dispatchLog", "domicile_raft_leader_dispatch_seconds",
-			"Time the leader takes to store entries.", milli, fast,
+			"Time taken by the leader to store entries.", milli, fast,
 		},
 		{
-			"raft.fsm.applyBatch", "domicile_raft_fsm_apply_seconds", "Time the FSM takes to apply a batch of entries.",
+			"raft.fsm.applyBatch", "domicile_raft_fsm_apply_seconds", "Time taken by the FSM to apply a batch of entries.",
 			milli, fast,
 		},
-		{"raft.fsm.applyBatchNum", "domicile_raft_fsm_apply_entries", "Entries per batch applied by the FSM.", 1, size},
+		{"raft.fsm.applyBatchNum", "domicile_raft_fsm_apply_entries", "Number of entries in each batch that the FSM applies.", 1, size},
 		{
 			"raft.rpc.installSnapshot", "domicile_raft_install_snapshot_seconds",
-			"Time to install a snapshot sent by the leader.", milli, slow,
+			"Time taken to install a snapshot from the leader.", milli, slow,
 		},
 		{
 			"raft.rpc.appendEntries.storeLogs", "domicile_raft_follower_store_seconds",
-			"Time a follower takes to store entries.", milli, fast,
+			"Time taken by a follower to store entries.", milli, fast,
 		},
 		{
 			"raft.replication.appendEntries.rpc", "domicile_raft_replication_seconds",
-			"Round-trip time of replicating entries to a follower.", milli, fast,
+			"Round-trip time for replicating entries to a follower.", milli, fast,
 		},
 		{
 			"raft.thread.main.saturation", "domicile_raft_main_saturation_ratio",
@@ -111,9 +111,9 @@ func raftSamples() []raftMetric {
 		},
 		{
 			"raft.boltdb.storeLogs", "domicile_raft_boltdb_store_seconds",
-			"Time to write entries to the log store, including fsync.", milli, fast,
+			"Time taken to write entries to the log store, including fsync.", milli, fast,
 		},
-		{"raft.boltdb.logsPerBatch", "domicile_raft_boltdb_batch_entries", "Entries per write to the log store.", 1, size},
+		{"raft.boltdb.logsPerBatch", "domicile_raft_boltdb_batch_entries", "Number of entries in each write to the log store.", 1, size},
 		{
 			"raft.boltdb.writeCapacity", "domicile_raft_boltdb_write_capacity",
 			"Estimated write capacity of the log store, in entries per second.", 1, rate,
@@ -153,11 +153,11 @@ func (s *RaftSink) Install() error {
 	// milliseconds.
 	if _, err := hashicorp.NewGlobal(&hashicorp.Config{TimerGranularity: time.Millisecond, FilterDefault: true},
 		hashicorpSink{s}); err != nil {
-		return fmt.Errorf("install raft metrics: %w", err)
+		return fmt.Errorf("cannot install Raft metrics: %w", err)
 	}
 	if _, err := armon.NewGlobal(&armon.Config{TimerGranularity: time.Millisecond, FilterDefault: true},
 		armonSink{s}); err != nil {
-		return fmt.Errorf("install log store metrics: %w", err)
+		return fmt.Errorf("cannot install log store metrics: %w", err)
 	}
 	return nil
 }

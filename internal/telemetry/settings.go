@@ -41,7 +41,7 @@ func Resolve(file FileSettings, getenv func(string) string) Settings {
 	if env.choice("OTEL_SDK_DISABLED", "true", "false") == "true" {
 		env.getenv = nil
 		if file.Traces+file.Metrics+file.Logs != "" {
-			env.warn("OTEL_SDK_DISABLED does not stop exports to the collectors in the configuration file")
+			env.warn("OTEL_SDK_DISABLED does not stop exports to the collectors that are set in the configuration file")
 		}
 	}
 	s := Settings{

@@ -92,7 +92,7 @@ func (t *Tracing) newExporter(ctx context.Context, cfg TraceConfig, collector eg
 	if cfg.File != "" {
 		f, err := os.OpenFile(cfg.File, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 		if err != nil {
-			return nil, fmt.Errorf("open trace file: %w", err)
+			return nil, fmt.Errorf("cannot open trace file: %w", err)
 		}
 		t.file = f
 		return newLineExporter(f), nil
@@ -109,7 +109,7 @@ func (t *Tracing) newExporter(ctx context.Context, cfg TraceConfig, collector eg
 		}),
 	)
 	if err != nil {
-		return nil, fmt.Errorf("open trace exporter: %w", err)
+		return nil, fmt.Errorf("cannot open trace exporter: %w", err)
 	}
 	return exporter, nil
 }

@@ -131,7 +131,7 @@ func (n *svgNode) check(inMetadata bool) error {
 	name, space := n.XMLName.Local, n.XMLName.Space
 	switch {
 	case name == "svg" && space != svgNamespace:
-		return newBrandError("logo", "logo must have xmlns=%q in its svg element", svgNamespace)
+		return newBrandError("logo", "logo must declare xmlns=%q on its svg element", svgNamespace)
 	case name == "script":
 		return errScript
 	case name == "foreignObject" && n.isFigmaEffect():

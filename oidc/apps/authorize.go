@@ -225,7 +225,7 @@ func (s *Service) reauthenticate(r *request, session *directory.Session, target 
 		r.ForceLogin, r.Seq = true, session.Seq
 	case r.isNewSession(session):
 		return AuthorizeResult{}, s.redirectError(r, authserver.NewError(authserver.CodeLoginRequired,
-			"the user was not reauthenticated, or is not the requested user"))
+			"the user did not reauthenticate, or is not the user that the application requested"))
 	}
 	return s.requireSignIn(r, target)
 }

@@ -44,7 +44,7 @@ func (s *Service) SetReferenceID(ctx context.Context, r authserver.Request) (err
 	}
 	if !valid || t.Application != application.ID {
 		return authserver.NewError(authserver.CodeInvalidGrant,
-			"access_token is invalid: it has expired, was issued to another client, or its session has ended")
+			"access_token has expired, was issued to another client, or belongs to a session that has ended")
 	}
 	reference := directory.Reference{
 		Kind: directory.ReferenceUser, ID: string(principal.User.ID), Value: r.Form.Get("reference_id"),

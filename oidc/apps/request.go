@@ -112,7 +112,7 @@ func (r *request) validateParams(values url.Values) *authserver.Error {
 	// PKCE is required for every application (RFC 9700 §2.1.1). The method must be S256. With the default method, the
 	// challenge is the verifier itself (RFC 7636 §4.3), which offers no protection.
 	if r.Challenge == "" || values.Get("code_challenge_method") != methodS256 {
-		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge with code_challenge_method S256 is required")
+		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge is required, and code_challenge_method must be S256")
 	}
 	if raw, err := base64.RawURLEncoding.Strict().DecodeString(r.Challenge); err != nil || len(raw) != challengeSize {
 		return authserver.NewError(authserver.CodeInvalidRequest,

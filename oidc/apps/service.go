@@ -87,7 +87,7 @@ func New(deps Deps) *Service {
 		codes: box("application code"), tokens: box("application access token"), refreshes: box("application refresh token"),
 		outcomes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_app_requests_total",
-			Help: "Requests from applications and their users, by request type and outcome (ok, sign_in, unavailable or the error code).",
+			Help: "Number of requests from applications and their users, by request type and outcome (ok, sign_in, unavailable or the error code).",
 		}, []string{"request", "outcome"}),
 	}
 	if deps.Registry != nil {

@@ -42,8 +42,8 @@ func (c *challenge) formatCode() string {
 func (s *Service) confirmAddressEmail(org *directory.Organization, c *challenge, l *ui.Language) mail.Message {
 	return mail.Message{
 		ID: "root-address." + seal.NewID(), To: c.Email, Organization: org.ID, Language: l,
-		Subject: l.Text("%s is your code to confirm your address for %s", c.formatCode(), org.Name),
-		Text:    []string{l.Text("Enter this code to use this address for the root account of %s:", org.Name)},
+		Subject: l.Text("%s is your code to confirm your email address for %s", c.formatCode(), org.Name),
+		Text:    []string{l.Text("Enter this code to confirm the new email address for the root account of %s:", org.Name)},
 		Code:    c.formatCode(),
 		After:   []string{codeValidityText(l)},
 		Why:     l.Text("You received this email because someone entered your address. If you weren’t expecting it, you can ignore this email. Nothing changes without the code."),
@@ -76,20 +76,20 @@ func (s *Service) enrollmentEmail(acct *account, link string) mail.Message {
 	msg := mail.Message{
 		ID: "signin-setup." + seal.NewID(), To: acct.email, Organization: acct.organization.ID, Language: l, Name: acct.name,
 		Subject: l.Text("Set up your sign-in to %s", name),
-		Button:  mail.Button{Title: l.Text("Set up your sign-in"), URL: link},
+		Button:  mail.Button{Title: l.Text("Set up your sign-in method"), URL: link},
 		After:   []string{l.Text("This link is only for you. It can be used once and expires in 24 hours.")},
 		Why:     l.Text("You received this email because an owner of %s or the operator of the service entered your address. If you weren’t expecting it, contact them before you continue.", name),
 	}
 	switch {
 	case acct.kind == directory.AccountRoot:
 		msg.Text = []string{
-			l.Text("This is the address of the root account of %s. The root account signs in with a passkey, not through the identity provider.", name),
+			l.Text("This email address belongs to the root account of %s. The root account signs in with a passkey, not through the identity provider.", name),
 		}
 		msg.After = append(msg.After,
 			l.Text("Save this web address in case you lose the passkey: %s", s.origin+EmergencyPath+acct.brandQuery()))
 	case acct.kind == directory.AccountBreakGlass:
 		msg.Text = []string{
-			l.Text("You can use this address to repair single sign-on for %s if its identity provider fails. Set up a passkey now so that you are prepared.", name),
+			l.Text("If the identity provider for %s fails, you can sign in with this email address to repair single sign-on. Set up a passkey now so that you are prepared.", name),
 		}
 		msg.After = append(msg.After,
 			l.Text("Save this web address for break-glass sign-in: %s", s.origin+EmergencyPath+acct.brandQuery()))

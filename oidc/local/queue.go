@@ -138,7 +138,7 @@ func (s *Service) send(ctx context.Context, msg mail.Message) error {
 func (s *Service) deliver(ctx context.Context, msg mail.Message) error {
 	if err := s.deps.Mail(ctx, msg); err != nil {
 		s.deps.Metrics.emails.WithLabelValues(emailFailed).Inc()
-		return fmt.Errorf("send sign-in email: %w", err)
+		return fmt.Errorf("cannot send sign-in email: %w", err)
 	}
 	s.deps.Metrics.emails.WithLabelValues(emailSent).Inc()
 	return nil

@@ -82,7 +82,7 @@ func New(deps Deps) (*Service, error) {
 	}
 	if domain := strings.ToLower(page.Hostname()); !isIPAddress(domain) {
 		if s.relyingParty, err = newRelyingParty(domain, s.origin); err != nil {
-			return nil, fmt.Errorf("configure passkeys for %s: %w", domain, err)
+			return nil, fmt.Errorf("cannot configure passkeys for %s: %w", domain, err)
 		}
 	}
 	return s, nil

@@ -136,7 +136,7 @@ func (p *Provider) login(w http.ResponseWriter, r *http.Request) {
 	user, ok := p.authenticate(r.PostForm)
 	if !ok {
 		a.hint = r.PostForm.Get("email")
-		p.renderLogin(w, http.StatusUnauthorized, a, "The email address or password is wrong.")
+		p.renderLogin(w, http.StatusUnauthorized, a, "The email address or password is incorrect.")
 		return
 	}
 	p.issueCode(w, a, p.openSession(w, user.Subject))

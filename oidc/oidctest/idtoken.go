@@ -204,7 +204,7 @@ func (p *Provider) signWithPublicKey(payload []byte) (string, error) {
 	}
 	der, err := x509.MarshalPKIXPublicKey(key.private.Public())
 	if err != nil {
-		return "", fmt.Errorf("marshal public key: %w", err)
+		return "", fmt.Errorf("cannot marshal public key: %w", err)
 	}
 	secret := pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der})
 	signed, err := p.signPayload(signOptions{key: keyName(jose.RS256), typ: "JWT", secret: secret}, payload)

@@ -106,7 +106,7 @@ func newKey(name keyName) (*signingKey, error) {
 		return nil, fmt.Errorf("test provider cannot sign with %q", name)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("generate %s key: %w", name, err)
+		return nil, fmt.Errorf("cannot generate %s key: %w", name, err)
 	}
 	return key, nil
 }

@@ -115,7 +115,7 @@ func (p *Provider) LogoutToken(clientID, sub, sid string) (string, error) {
 	p.applyLogoutFaults(&c)
 	payload, err := c.MarshalJSON()
 	if err != nil {
-		return "", fmt.Errorf("marshal logout token: %w", err)
+		return "", fmt.Errorf("cannot marshal logout token: %w", err)
 	}
 	if p.shouldInject(LogoutAlgNone) {
 		return newUnsignedToken("none", payload), nil

@@ -138,11 +138,11 @@ func New(cfg Config) (*Provider, error) {
 	}
 	parsed, err := template.New("pages").Parse(pages)
 	if err != nil {
-		return nil, fmt.Errorf("start test provider: %w", err)
+		return nil, fmt.Errorf("cannot start test provider: %w", err)
 	}
 	listener, err := net.Listen("tcp", cfg.Addr)
 	if err != nil {
-		return nil, fmt.Errorf("start test provider: %w", err)
+		return nil, fmt.Errorf("cannot start test provider: %w", err)
 	}
 	p := &Provider{
 		demo:           cfg.Demo,
@@ -189,7 +189,7 @@ func (p *Provider) initIssuer(cfg Config) error {
 	}
 	u, err := url.Parse(p.issuer)
 	if err != nil || u.Host == "" {
-		return fmt.Errorf("start test provider: issuer %q is not a URL", p.issuer)
+		return fmt.Errorf("cannot start test provider: issuer %q is not a URL", p.issuer)
 	}
 	p.base = strings.TrimSuffix(p.issuer, "/")
 	// Include the port in the cookie name, because browsers ignore ports for cookies and several providers may share

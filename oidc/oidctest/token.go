@@ -221,11 +221,11 @@ func (p *Provider) clientKeys(c Client) (jose.JSONWebKeySet, error) {
 	}
 	resp, err := p.outbound.Get(c.KeysURL)
 	if err != nil {
-		return set, fmt.Errorf("fetch client keys: %w", err)
+		return set, fmt.Errorf("cannot fetch client keys: %w", err)
 	}
 	defer resp.Body.Close()
 	if err := json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(&set); err != nil {
-		return set, fmt.Errorf("read client keys: %w", err)
+		return set, fmt.Errorf("cannot read client keys: %w", err)
 	}
 	return set, nil
 }

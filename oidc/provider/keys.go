@@ -71,7 +71,7 @@ func parseKeys(body []byte) ([]verificationKey, error) {
 		return nil, errors.New("invalid JSON Web Key Set")
 	}
 	if len(set.Keys) > maxKeys {
-		return nil, errors.New("too many keys")
+		return nil, errors.New("the key set has too many keys")
 	}
 	var keys []verificationKey
 	for _, raw := range set.Keys {

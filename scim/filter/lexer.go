@@ -36,7 +36,7 @@ func (l *lexer) errorfAt(pos int, format string, args ...any) error {
 // control characters.
 func (l *lexer) validate() error {
 	if len(l.text) > MaxLength {
-		return schema.NewError(l.scimType, "", "%s has %d bytes; at most %d are allowed", l.label, len(l.text), MaxLength)
+		return schema.NewError(l.scimType, "", "%s is %d bytes long; at most %d are allowed", l.label, len(l.text), MaxLength)
 	}
 	if !utf8.ValidString(l.text) {
 		return schema.NewError(l.scimType, "", "%s is not valid UTF-8", l.label)
@@ -114,7 +114,7 @@ func (l *lexer) scanString() (v any, text string, err error) {
 		}
 	}
 	l.pos = len(l.text)
-	return nil, "", l.errorfAt(start, "the string is not closed by a double quote")
+	return nil, "", l.errorfAt(start, "the string is not closed; add a closing double quote")
 }
 
 // Typographic quotation marks that word processors substitute for " and '.

@@ -128,7 +128,7 @@ func (p *parser) parseGroup(closing byte, inner func() (Node, error)) (Node, err
 	opened := p.pos - 1
 	p.depth++
 	if p.depth > MaxDepth {
-		return nil, p.errorf("more than %d levels of nesting", MaxDepth)
+		return nil, p.errorf("the filter has more than %d levels of nesting", MaxDepth)
 	}
 	n, err := inner()
 	if err != nil {
@@ -148,7 +148,7 @@ func (p *parser) parseGroup(closing byte, inner func() (Node, error)) (Node, err
 
 func (p *parser) parseTerm() (Node, error) {
 	if p.terms++; p.terms > MaxTerms {
-		return nil, p.errorf("more than %d comparisons", MaxTerms)
+		return nil, p.errorf("the filter has more than %d comparisons", MaxTerms)
 	}
 	start := p.pos
 	name := p.scanName(p.typeForNames())
@@ -301,7 +301,7 @@ func (p *parser) fullName(ref schema.Ref) string {
 func (p *parser) parseOperand(ref schema.Ref) (v any, text string, err error) {
 	start := p.pos
 	if p.atEnd() {
-		return nil, "", p.errorf("a value is expected, but the input ends here")
+		return nil, "", p.errorf("a value is expected at the end of the input")
 	}
 	if p.text[p.pos] == '"' {
 		return p.scanString()

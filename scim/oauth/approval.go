@@ -48,7 +48,7 @@ func (s *Service) Approve(ctx context.Context, call api.Call, _ api.None) (api.S
 	}
 	if len(client.RedirectURIs) == 0 {
 		return api.ScimClientApproval{}, directory.Errorf(directory.KindConflict, "redirect_uris",
-			"the client has no redirect URI, so it uses client credentials and needs no approval")
+			"the client needs no approval: it has no redirect URI, so it uses client credentials")
 	}
 	if oauthErr := checkSCIMEnabled(view, client.Organization); oauthErr != nil {
 		return api.ScimClientApproval{}, directory.Errorf(directory.KindConflict, "", "%s", oauthErr.Detail)

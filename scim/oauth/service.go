@@ -61,7 +61,7 @@ func New(deps Deps) *Service {
 		codes:     deps.Keyring.Box("oauth code", deps.Identity.Region, deps.Identity.Cluster),
 		outcomes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_oauth_requests_total",
-			Help: "Requests from OAuth 2.0 clients, by request type and outcome (ok, unavailable, or the error code).",
+			Help: "Number of requests from OAuth 2.0 clients, by request type and outcome (ok, unavailable, or the error code).",
 		}, []string{"request", "outcome"}),
 	}
 	if deps.Registry != nil {

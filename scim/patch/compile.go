@@ -192,7 +192,7 @@ func (c *compiler) readValue(s step, value any) (any, error) {
 func (c *compiler) compileSchemas(s step, value any) error {
 	if s.verb == remove || s.path.Filter != nil {
 		return schema.NewError(schema.Mutability, "schemas",
-			"schemas cannot be removed; replace it, or remove an extension by its URN")
+			"the schemas attribute cannot be removed; replace it, or remove an extension by its URN")
 	}
 	list, ok := value.([]any)
 	if !ok {

@@ -148,7 +148,7 @@ func (p *parser) put(o Object, ref Ref, v any) error {
 		o = ensureObject(o, ref.URN)
 	}
 	if old, repeated := o[ref.Attr.Name]; repeated && !Equal(old, value) {
-		return NewError(InvalidSyntax, ref.String(), "%s appears twice, with different spellings and different values", ref)
+		return NewError(InvalidSyntax, ref.String(), "%s appears twice with different spellings, and the values differ", ref)
 	}
 	o[ref.Attr.Name] = value
 	return nil

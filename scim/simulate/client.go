@@ -188,7 +188,7 @@ func (c *scimClient) roundTrip(ctx context.Context, r request) (response, http.H
 	defer resp.Body.Close()
 	raw, err := readBody(resp)
 	if err != nil {
-		return response{}, nil, fmt.Errorf("read response body: %w", err)
+		return response{}, nil, fmt.Errorf("cannot read the response body: %w", err)
 	}
 	return response{status: resp.StatusCode, body: raw}, resp.Header, nil
 }

@@ -196,7 +196,7 @@ func (s *session) refreshGroup(ctx context.Context, key int) error {
 	members := s.rosterMembers(r)
 	if k.confirmed && !maps.Equal(members, k.members) {
 		s.findings.add(KindMismatch, t.Name,
-			"has members in the GET before an update that differ from those the server acknowledged")
+			"had different members in the GET before an update than the server had acknowledged")
 	}
 	k.members = members
 	return nil

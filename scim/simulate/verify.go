@@ -239,7 +239,7 @@ func (s *session) verifyUser(ctx context.Context, key int, wantGroups map[string
 	}
 	if !maps.Equal(gotGroups, wantGroups) {
 		s.findings.add(KindMismatch, p.UserName,
-			fmt.Sprintf("lists %d groups, which do not match the %d groups that have the user as a member",
+			fmt.Sprintf("lists %d groups, but they differ from the %d groups that contain the user",
 				len(gotGroups), len(wantGroups)))
 	}
 	return nil

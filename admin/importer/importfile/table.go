@@ -220,7 +220,7 @@ func (p *Plan) readTable(name string, content []byte) error {
 		}
 	}
 	if maxColumns == 0 {
-		return errors.New("found no header row with a column such as email, team or organization; map a column with a flag such as --column email=Contact")
+		return errors.New("no header row with a column such as email, team or organization was found; map a column, for example with --column email=Contact")
 	}
 	t := &table{file: name}
 	newRowReader := func() *csv.Reader {

@@ -32,7 +32,7 @@ func formatRecipients(a *api.Attribute) string {
 
 func newUserAttributesCommand(t *target) *cobra.Command {
 	res := resource[api.UserAttribute]{
-		target: t, columns: "ATTRIBUTE name, VALUE", emptyText: "No attributes, or all are withheld.",
+		target: t, columns: "ATTRIBUTE name, VALUE", emptyText: "The user has no attributes, or all of them are withheld.",
 		computed: map[string]func(*api.UserAttribute) string{"VALUE": (*api.UserAttribute).Text},
 	}
 	return newListCommand(res, "attributes", api.Do.ListUserAttributes, "")

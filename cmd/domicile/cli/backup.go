@@ -34,7 +34,7 @@ func newBackupCommand() *cobra.Command {
 var backupWarnings = map[string]string{
 	api.BackupOnDataVolume:              backup.DataVolumeWarning,
 	string(backup.ReasonUnchecked):      "backups are stopped because the leader cannot check the backup location; run domicile backup probe on the leader",
-	string(backup.ReasonEarlierBackups): "backups are stopped because the backup location contains backups of an earlier region; run domicile restore to restore that region, or domicile backup start-over to continue without its data",
+	string(backup.ReasonEarlierBackups): "backups are stopped because the backup location contains backups of an earlier region; run domicile restore to restore that region, or run domicile backup start-over to continue without its data",
 }
 
 func warningRows(last *api.LastBackup) (rows [][]string) {
@@ -127,7 +127,7 @@ func (c *client) downloadBackup(
 		summary = &verified
 	}
 	if _, err := io.Copy(io.Discard, copied); err != nil {
-		return 0, nil, fmt.Errorf("the download of the backup was interrupted after %d bytes: %w", counter.size, err)
+		return 0, nil, fmt.Errorf("the backup download was interrupted after %d bytes: %w", counter.size, err)
 	}
 	return counter.size, summary, nil
 }

@@ -273,7 +273,7 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 				return err
 			case len(kept) == 0:
 				return t.PrintResult(cmd.OutOrStdout(),
-					"%s contains no backup that blocks an empty region; nothing was changed", l.store.Location)
+					"%s contains no backups that prevent an empty region from starting; nothing was changed", l.store.Location)
 			}
 			return t.PrintResult(cmd.OutOrStdout(),
 				"all backups up to %s will be kept forever; an empty region can now start", kept[0].Name)

@@ -23,7 +23,7 @@ func newBackupNowCommand(t *target) *cobra.Command {
 				return err
 			}
 			c.enableBackupRetries()
-			stop := showWaiting(t.progress, "the region to begin the backup")
+			stop := showWaiting(t.progress, "the region to start the backup")
 			body, err := c.download(cmd.Context(), o.Method, o.Path, nil)
 			stop()
 			if err != nil {

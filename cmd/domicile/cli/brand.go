@@ -15,7 +15,7 @@ import (
 func newBrandCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	res := resource[api.Brand]{target: t, firstRows: "name, logo", extraRows: logoRow}
-	return newCommandGroup("brand", "Manage the name, logo and color on an organization's pages and emails", t,
+	return newCommandGroup("brand", "Manage the name, logo and color used in an organization's pages and emails", t,
 		newShowCommand(res, "get", do.GetBrand, "Show an organization's brand"),
 		newBrandSetCommand(res),
 		newActionCommand(t, "delete", do.DeleteBrand, "Delete an organization's brand, including its logo",
@@ -39,7 +39,7 @@ func newBrandSetCommand(res resource[api.Brand]) *cobra.Command {
 	o := api.Do.UpdateBrand.Spec
 	cmd := &cobra.Command{
 		Use:     usageLine("set", o),
-		Short:   `Update an organization's brand; only the specified fields change, and "" clears a field`,
+		Short:   `Update an organization's brand; only the specified fields change, and an empty value clears a field`,
 		Args:    ValidateArgs(cobra.ExactArgs(1)),
 		Example: `domicile brand set acme --name "Harbour Cloud" --logo harbour.png --color 7a1fa2`,
 	}

@@ -47,7 +47,7 @@ func (t *target) addFlags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
 	f.StringVar(&t.url, "url", "", "URL of the region, for example https://us.example.com (env DOMICILE_URL)")
 	f.StringVar(&t.tokenFile, "token-file", "", "file that contains the operator token (env DOMICILE_TOKEN_FILE)")
-	f.StringVar(&t.dev, "dev", "", "data `directory` of a running domicile dev; replaces --url and --token-file")
+	f.StringVar(&t.dev, "dev", "", "data `directory` of a running \"domicile dev\" environment; replaces --url and --token-file")
 	f.StringVar(&t.region, "region", "", "with --dev, the region to use (default: the first region)")
 	t.AddFlag(cmd)
 }
@@ -247,13 +247,13 @@ func (c *client) newRequest(ctx context.Context, method, path string, in any) (*
 	if in != nil {
 		data, err := json.Marshal(in)
 		if err != nil {
-			return nil, fmt.Errorf("build the request: %w", err)
+			return nil, fmt.Errorf("cannot build the request: %w", err)
 		}
 		body = bytes.NewReader(data)
 	}
 	req, err := http.NewRequestWithContext(ctx, method, c.base+path, body)
 	if err != nil {
-		return nil, fmt.Errorf("build the request: %w", err)
+		return nil, fmt.Errorf("cannot build the request: %w", err)
 	}
 	req.Header.Set("Authorization", "Bearer "+c.token.Reveal())
 	if in != nil {
@@ -274,7 +274,7 @@ func (c *client) callOnce(ctx context.Context, method, path string, in, out any)
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseSize))
 	if err != nil {
-		return fmt.Errorf("read the response: %w", err)
+		return fmt.Errorf("cannot read the response: %w", err)
 	}
 	if resp.StatusCode >= http.StatusMultipleChoices {
 		return parseErrorResponse(resp, body)
@@ -283,7 +283,7 @@ func (c *client) callOnce(ctx context.Context, method, path string, in, out any)
 		return nil
 	}
 	if err := json.Unmarshal(body, out); err != nil {
-		return fmt.Errorf("read the response from %s: %w", c.base, err)
+		return fmt.Errorf("cannot read the response from %s: %w", c.base, err)
 	}
 	return nil
 }
@@ -323,7 +323,7 @@ func (c *client) downloadOnce(ctx context.Context, method, path string, in any) 
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseSize))
 	if err != nil {
-		return nil, fmt.Errorf("read the response: %w", err)
+		return nil, fmt.Errorf("cannot read the response: %w", err)
 	}
 	return nil, parseErrorResponse(resp, body)
 }
@@ -344,7 +344,7 @@ func (c *client) eachPage(ctx context.Context, path, field string, query url.Val
 		}
 		reflect.ValueOf(items).Elem().SetZero() // Unmarshal would merge the page into the previous items.
 		if err := json.Unmarshal(page[field], items); err != nil {
-			return fmt.Errorf("read the response from %s: %w", c.base, err)
+			return fmt.Errorf("cannot read the response from %s: %w", c.base, err)
 		}
 		if !visit() {
 			return nil

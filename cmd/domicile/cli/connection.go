@@ -32,7 +32,7 @@ func newConnectionCommand() *cobra.Command {
 		newShowCommand(res, "get", do.GetConnection,
 			"Show a connection and the URLs to register with the identity provider"), rotate,
 		newActionCommand(t, "drop-previous-secret", do.DropPreviousSecret,
-			"Delete a connection's previous client secret to finish a rotation", "Deleted the previous client secret."),
+			"Delete a connection's previous client secret, which completes a secret rotation", "Deleted the previous client secret."),
 		newConnectionAlgorithmCommand(res),
 		newShowCommand(res, "enable", do.EnableConnection, ""),
 		newShowCommand(res, "disable", do.DisableConnection,
@@ -114,7 +114,7 @@ func newConnectionAlgorithmCommand(res resource[api.Connection]) *cobra.Command 
 		Args:  ValidateArgs(cobra.ExactArgs(2)),
 	}
 	accept := cmd.Flags().String("accept", "", "algorithm to accept: the offered one (such as ES256) or the current one")
-	anyAlgorithm := cmd.Flags().Bool("any", false, "unpin the algorithm, so that the next sign-in determines it")
+	anyAlgorithm := cmd.Flags().Bool("any", false, "unpin the algorithm; the algorithm used at the next sign-in is pinned instead")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *anyAlgorithm == (*accept != "") {
 			return Usagef("specify exactly one of --accept and --any")

@@ -30,7 +30,7 @@ func newConnectionRequestCommand() *cobra.Command {
 		newConnectionRequestStepCommand(res, "submit", do.SubmitConnectionRequest, "Submit a request for review"),
 		newConnectionRequestStepCommand(res, "withdraw", do.WithdrawConnectionRequest,
 			"Withdraw a request, turning it back into a draft"),
-		newConnectionRequestReviewCommand(res, "return", do.ReturnConnectionRequest, "Return a request for changes (operator)"),
+		newConnectionRequestReviewCommand(res, "return", do.ReturnConnectionRequest, "Return a request to its author for changes (operator)"),
 		newConnectionRequestReviewCommand(res, "approve", do.ApproveConnectionRequest, "Approve a request (operator)"),
 		newConnectionRequestStepCommand(res, "activate", do.ActivateConnectionRequest, "Activate an approved request"),
 		newConnectionRequestStepCommand(res, "disable", do.DisableConnectionRequest,
@@ -91,7 +91,7 @@ func toJSONMap(body any) (map[string]any, error) {
 func newConnectionRequestEditCommand(res resource[api.ConnectionRequest]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   usageLine("edit", api.Do.EditConnectionRequest.Spec),
-		Short: "Update the specified fields of a request, turning it back into a draft",
+		Short: "Update the specified fields of a request; the request becomes a draft again",
 		Args:  ValidateArgs(cobra.ExactArgs(2)),
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.RequestFields]())

@@ -12,7 +12,7 @@ func newDirectorySyncCommand() *cobra.Command {
 	return newCommandGroup("directory-sync", "Manage and review requests for directory sync (SCIM)", t,
 		newShowCommand(res, "request", do.RequestDirectorySync, ""),
 		newShowCommand(res, "withdraw", do.WithdrawDirectorySync, "Withdraw the request"),
-		newShowCommand(res, "return", do.ReturnDirectorySync, "Return the request with a note (operator)"),
+		newShowCommand(res, "return", do.ReturnDirectorySync, "Return the request to its author with a note (operator)"),
 		newShowCommand(res, "approve", do.ApproveDirectorySync, "Approve the request (operator)"),
 		newShowCommand(res, "activate", do.ActivateDirectorySync, ""))
 }

@@ -22,13 +22,13 @@ func newDomainCommand() *cobra.Command {
 		newShowCommand(res, "get", do.GetDomain, "Show a domain and its DNS verification record"), newDomainVerifyCommand(res),
 		newActionCommand(t, "delete", do.DeleteDomain, "Delete a domain", "Deleted domain %s."),
 		newShowCommand(resource[api.DomainLookup]{target: t, firstRows: "name, known"}, "lookup", do.LookUpDomain,
-			"Show whether a domain belongs to an organization in this region, and to which one"))
+			"Show which organization in this region, if any, a domain belongs to"))
 }
 
 func newDomainClaimCommand(res resource[api.Domain]) *cobra.Command {
 	return &cobra.Command{
 		Use:   usageLine("claim", api.Do.GetDomain.Spec),
-		Short: "Claim a domain and show the DNS record that verifies it",
+		Short: "Claim a domain and show the DNS record needed to verify it",
 		Args:  ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return res.show(cmd, api.Do.ClaimDomain.Spec, args[:1], api.NewDomain{Name: args[1]})

@@ -57,7 +57,7 @@ func (c *client) fetchMemberships(ctx context.Context, organization string) (mem
 	for events := json.NewDecoder(body); ; {
 		var event api.Event
 		if err := events.Decode(&event); err != nil {
-			return m, fmt.Errorf("the download of the snapshot was interrupted: %w", err)
+			return m, fmt.Errorf("the snapshot download was interrupted: %w", err)
 		}
 		switch event.Type {
 		case "user.created":

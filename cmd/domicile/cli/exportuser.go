@@ -26,7 +26,7 @@ func newUserExportCommand(t *target) *cobra.Command {
 		Long:    "Exports all data that the region stores about a person as JSON, even if the user has been deleted. Use it to respond\nto data access and data portability requests. The log entries in the export may mention other people.",
 		Example: "domicile user export acme ann@acme.example --out ann.json",
 	}
-	cmd.Flags().StringVar(&file, "out", "", "output file, which must not exist (mode 0600), or - for standard output")
+	cmd.Flags().StringVar(&file, "out", "", "output file to create with mode 0600, or - for standard output; the file must not exist yet")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if file == "" {
 			return Usagef("--out FILE is required")

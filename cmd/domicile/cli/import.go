@@ -56,7 +56,7 @@ func newImportCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.BoolVar(&flags.dryRun, "dry-run", false, "show what would and would not be imported, without changing anything")
 	f.StringVar(&flags.Organization, "organization", "",
-		"slug, ID or reference ID of the organization for rows that do not specify one")
+		"default organization (slug, ID or reference ID) for rows that do not specify one")
 	f.BoolVar(&flags.CreateOrganizations, "create-organizations", false,
 		"create the organizations named in a CSV file if they do not exist")
 	f.StringArrayVar(&flags.columns, "column", nil,

@@ -59,7 +59,7 @@ func upgradeReason(person api.ImportPerson) string {
 	case person.EmailUnverified != nil && *person.EmailUnverified:
 		return "the email address is unverified, which the region cannot record yet"
 	case person.ProviderPending:
-		return "the user's identity provider has no connection, so the user could sign in with an email code instead"
+		return "there is no connection to the user's identity provider, so the user would be able to sign in with an email code instead"
 	}
 	return ""
 }

@@ -145,7 +145,7 @@ func (r *importRun) importConnection(o *importfile.Organization, c *importfile.C
 		person.Accounts = remaining
 		person.ProviderPending = person.ProviderOnly
 		r.addFinding(importfile.Finding{
-			Source: person.Source, Why: "skipped the linked account at " + c.What + ", whose connection was not imported",
+			Source: person.Source, Why: "skipped the linked account at " + c.What + ", because its connection was not imported",
 		})
 	}
 	return nil

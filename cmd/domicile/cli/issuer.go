@@ -41,7 +41,7 @@ func (c *IssuerCheck) Run(cmd *cobra.Command, issuer string) error {
 	}
 	region, err := callOperation(&c.target, cmd, api.Do.ListMembers, nil, nil)
 	if err != nil {
-		return fmt.Errorf("check the running nodes: %w", err)
+		return fmt.Errorf("cannot check the running nodes: %w", err)
 	}
 	return checkIssuers(region.Members, issuer)
 }
@@ -58,7 +58,7 @@ func checkIssuers(members []api.Member, issuer string) error {
 			problems = append(problems,
 				fmt.Sprintf("%s has a certificate from CA %s: copy the new certificate and key to that node", m.Node, m.Issuer))
 		case m.State == "down":
-			problems = append(problems, m.Node+" does not respond: start it, or remove it from the region")
+			problems = append(problems, m.Node+" does not respond: start the node, or remove it from the region")
 		default:
 			problems = append(problems,
 				"the certificate of "+m.Node+" is unknown: try again, or upgrade the node that responded")

@@ -19,14 +19,14 @@ func newKeyCommand() *cobra.Command {
 		emptyText: "This API key has not created any API keys or setup links that are still valid.",
 	}
 	cmd := newCommandGroup("key", "Manage API keys and their permissions", t,
-		newShowCommand(res, "create", do.CreateKey, "Create an API key and show it once",
+		newShowCommand(res, "create", do.CreateKey, "Create an API key and print it; the key is shown only once",
 			"domicile key create --name Payroll --right people:read --right teams:write --expires-in 90d"),
 		newListCommand(res, "list", do.ListKeys, "List API keys and the browsers that are signed in to the console"),
 		newListCommand(descendants, "descendants", do.ListKeyDescendants,
 			"List the API keys and setup links that an API key created, directly or through other keys"),
 		newKeyRevokeCommand(descendants))
 	cmd.PersistentFlags().StringVar(&t.owner, "of", "",
-		"organization that the API key belongs to and acts as an owner of (default: the region)")
+		"organization that the API key belongs to; the key acts as an owner there (default: the region)")
 	return cmd
 }
 
@@ -75,7 +75,7 @@ func newSetupLinkCommand() *cobra.Command {
 	}
 	return newCommandGroup("setup-link",
 		"Manage setup links, which let outside administrators connect their identity provider without an account", t,
-		newShowCommand(res, "create", do.CreateSetupLink, "Create a setup link and show it once",
+		newShowCommand(res, "create", do.CreateSetupLink, "Create a setup link and print it; the link is shown only once",
 			"domicile setup-link create acme --name it@acme.example --step sign-in --step domains"),
 		newListCommand(res, "list", do.ListSetupLinks, ""),
 		newActionCommand(t, "revoke", do.RevokeSetupLink, "Revoke a setup link and sign out anyone who opened it",

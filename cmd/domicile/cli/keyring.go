@@ -83,7 +83,7 @@ func (t *target) printKeyringStatus(cmd *cobra.Command, o api.Operation[api.None
 		cmd.PrintErrf("%s is still using its previous keyring: %s\n", sanitize(nodeErr.Node), sanitize(nodeErr.Error))
 	}
 	if len(ring.Unknown) > 0 {
-		cmd.PrintErrf("The following could not be checked and may still need any of the keys: %s\n",
+		cmd.PrintErrf("Any of the keys may still be needed, because the following could not be checked: %s\n",
 			sanitize(strings.Join(ring.Unknown, ", ")))
 	}
 	return t.print(cmd.OutOrStdout(), ring, tbl)

@@ -41,13 +41,13 @@ func newKubernetesClient(accountDir, notInPod string) (*kubernetesClient, error)
 	for _, file := range []string{"token", "ca.crt", "namespace"} {
 		content, err := os.ReadFile(filepath.Join(accountDir, file))
 		if err != nil {
-			return nil, fmt.Errorf("read the service account: %w", err)
+			return nil, fmt.Errorf("cannot read the service account: %w", err)
 		}
 		files[file] = strings.TrimSpace(string(content))
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM([]byte(files["ca.crt"])) {
-		return nil, fmt.Errorf("read the service account: ca.crt in %s contains no certificate", accountDir)
+		return nil, fmt.Errorf("cannot read the service account: ca.crt in %s contains no certificate", accountDir)
 	}
 	c := newClient("https://"+net.JoinHostPort(host, port), seal.NewSecret(files["token"]))
 	c.http.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
@@ -81,7 +81,7 @@ func (k *kubernetesClient) call(ctx context.Context, method, path string, patch,
 		return false, fmt.Errorf("%s %s: Kubernetes returned %s: %s", method, path, resp.Status, sanitize(status.Message))
 	}
 	if err := body.Decode(out); err != nil {
-		return false, fmt.Errorf("decode the response from Kubernetes: %w", err)
+		return false, fmt.Errorf("cannot decode the response from Kubernetes: %w", err)
 	}
 	return true, nil
 }

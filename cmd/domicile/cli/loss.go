@@ -24,7 +24,7 @@ func newLossCommand() *cobra.Command {
 
 func newLossGetCommand(t *target) *cobra.Command {
 	o := api.Do.GetLoss.Spec
-	return newOperationCommand("get", o, "Show the access that each user lost, including when, why and who removed it",
+	return newOperationCommand("get", o, "Show the access that each user lost, when and why it was lost, and who removed it",
 		func(cmd *cobra.Command, args []string, _ any) error {
 			c, path, err := t.resolvePath(cmd, o, args)
 			if err != nil {

@@ -20,7 +20,7 @@ func newMappingCommand() *cobra.Command {
 		newShowCommand(res, "get", api.Do.GetAccess, "Show the active group mappings"),
 		newMappingExportCommand(t), newMappingPreviewCommand(t), newMappingApplyCommand(t), newMappingHistoryCommand(t),
 		newMappingUndoCommand(t), newMappingTakeOverCommand(res),
-		newMappingWaitCommand(t, "wait", "Receive groups without applying group mappings until you run activate", true),
+		newMappingWaitCommand(t, "wait", "Receive groups, but postpone applying the group mappings until you run mapping activate", true),
 		newMappingWaitCommand(t, "activate", "Preview the effect of the group mappings, then activate them", false))
 }
 
@@ -83,7 +83,7 @@ func newMappingTakeOverCommand(res resource[api.Access]) *cobra.Command {
 func newMappingExportCommand(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use:     "export ORGANIZATION",
-		Short:   "Export the group mappings of both modes in the format that apply reads",
+		Short:   "Export the group mappings of both modes, in the input format of mapping apply",
 		Args:    ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile mapping export acme > acme.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -126,7 +126,7 @@ func newMappingApplyCommand(t *target) *cobra.Command {
 		Use:     "apply ORGANIZATION FILE",
 		Short:   "Preview the group mappings in a file, then apply them",
 		Args:    ValidateArgs(cobra.ExactArgs(2)),
-		Long:    "Reads group mappings in the format that export writes. Groups and teams can be specified by name. If both a name and\nan ID are given, they must match. Settings that the file omits are reset to their defaults.",
+		Long:    "Reads group mappings in the output format of domicile mapping export. Groups and teams can be specified by name. If\nboth a name and an ID are given, they must match. Settings that the file omits are reset to their defaults.",
 		Example: "domicile mapping apply acme acme.json",
 	}
 	flags := addApplyFlags(cmd)
@@ -200,7 +200,7 @@ func newMappingUndoCommand(t *target) *cobra.Command {
 		Args:  ValidateArgs(cobra.ExactArgs(1)),
 	}
 	flags := addApplyFlags(cmd)
-	version := cmd.Flags().Uint64("version", 0, "version to restore, as listed by history (default: the previous version)")
+	version := cmd.Flags().Uint64("version", 0, "version to restore, as listed by mapping history (default: the previous version)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		versions, err := t.listMappingVersions(cmd, args[0])
 		if err != nil {

@@ -75,7 +75,7 @@ func newMirrorCommand() *cobra.Command {
 	cmd.PersistentFlags().StringVar(&schema.file, "to-file", "",
 		"`file` that contains the database URL, postgres://USER:PASSWORD@HOST/DATABASE")
 	cmd.PersistentFlags().StringVar(&schema.name, "schema", "domicile",
-		"database schema for the tables; each region needs its own")
+		"database schema for the tables; each region needs a separate schema")
 	_ = cmd.MarkPersistentFlagRequired("to-file")
 	cmd.Flags().StringVar(&m.Of, "of", "", "mirror only this organization (default: all)")
 	cmd.Flags().BoolVar(&m.Once, "once", false, "exit when the tables are up to date")
@@ -88,7 +88,7 @@ func newMirrorCommand() *cobra.Command {
 func newMirrorStatusCommand(t *target, schema *mirrorSchema) *cobra.Command {
 	var limit time.Duration
 	cmd := &cobra.Command{
-		Use: "status", Short: "Show how far behind the tables are", Args: ValidateArgs(cobra.NoArgs),
+		Use: "status", Short: "Show how far the tables lag behind the region", Args: ValidateArgs(cobra.NoArgs),
 		Long:    "Queries only the database. Every ten seconds, a running mirror records that the tables are up to date, even if there\nare no new events.",
 		Example: "domicile mirror status --to-file postgres-url --max-behind 1m",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -118,7 +118,7 @@ func newMirrorStatusCommand(t *target, schema *mirrorSchema) *cobra.Command {
 			return err
 		},
 	}
-	durationVar(cmd.Flags(), &limit, "max-behind", "fail if the tables may be further behind than this, for example 1m")
+	durationVar(cmd.Flags(), &limit, "max-behind", "fail if the tables may lag by more than this duration, for example 1m")
 	return cmd
 }
 

@@ -23,12 +23,12 @@ func newMoveCommand() *cobra.Command {
 		newShowCommand(res, "get", do.GetMove, "Show the status of a move and the tasks to complete afterwards"),
 		newMoveDestinationCommand(t),
 		newMoveStepCommand(res, "request", do.RequestMove, "to",
-			"output `file` of the move destination command, run on the destination cluster"),
+			"`file` created by running move destination on the destination cluster"),
 		newShowCommand(res, "consent", do.ConsentToMove, "Consent to a move, using an API key created by an owner"),
 		newActionCommand(t, "cancel", do.CancelMove, "", "Organization %s no longer has a move in progress."),
 		newShowCommand(res, "freeze", do.FreezeMove, ""),
 		newShowCommand(res, "unfreeze", do.UnfreezeMove,
-			"Allow writes to a frozen organization again, if it has not arrived in the destination cluster"),
+			"Allow writes to a frozen organization again, provided it has not arrived in the destination cluster"),
 		newMoveArchiveCommand(t), newMoveImportCommand(t),
 		newMoveStepCommand(res, "finish", do.FinishMove, "receipt",
 			"receipt `file` that the move import command wrote on the destination cluster"),
@@ -67,7 +67,7 @@ func readMoveFile[T any](cmd *cobra.Command, file string) (*T, error) {
 	}
 	value := new(T)
 	if json.Unmarshal(data, value) != nil {
-		return nil, fmt.Errorf("%s is not the file that this step expects from the other cluster", file)
+		return nil, fmt.Errorf("%s is not the expected file; this step needs a file produced by the other cluster", file)
 	}
 	return value, nil
 }
@@ -121,7 +121,7 @@ func newMoveArchiveCommand(t *target) *cobra.Command {
 	since := cmd.Flags().String("since", "",
 		"earlier archive `file` that the destination cluster has already imported; only the changes since then are written")
 	copyFor := cmd.Flags().String("copy-for", "",
-		"write a copy without personal data for a test region, given that region's destination `file`")
+		"write a test copy without personal data; `file` is the test region's output of move destination")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		var order api.ArchiveOrder
 		if *out == "" {

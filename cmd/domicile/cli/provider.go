@@ -15,7 +15,7 @@ func newProviderCommand() *cobra.Command {
 		target: t, columns: "ISSUER issuer, CONNECTIONS connection_count, DISCOVERY fetched_at, KEYS keys_fetched_at, LAST MOVE", emptyText: "No identity providers.",
 		computed: map[string]func(*api.Provider) string{"LAST MOVE": formatLastEndpointMove}, extraRows: providerRows,
 	}
-	return newCommandGroup("provider", "Inspect the region's identity providers and changes to their endpoints", t,
+	return newCommandGroup("provider", "Inspect the region's identity providers and their endpoint changes", t,
 		newListCommand(res, "list", api.Do.ListProviders, "List identity providers"), newProviderShowCommand(res))
 }
 

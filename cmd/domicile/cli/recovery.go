@@ -140,7 +140,7 @@ func (t *target) printRecovery(cmd *cobra.Command, r *api.Recovered, doneLabel s
 	}
 	cmd.PrintErrf("Backup: %s. Users who gain access: %d. Users who lose access: %d.\n", r.Backup.Name, r.Gain, r.Lose)
 	if len(r.Doubts) > 0 {
-		cmd.PrintErrln("No copy of the organization was saved when it was deleted, so changes since the backup are unknown:")
+		cmd.PrintErrln("Changes since the backup are unknown, because no copy was saved when the organization was deleted:")
 	}
 	for _, doubt := range r.Doubts {
 		cmd.PrintErrln("  - " + sanitize(doubt))

@@ -25,7 +25,7 @@ func (g *claimGuard) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringSliceVar(&g.claims, "unless-claims", nil,
 		"when running in a Kubernetes pod, fail if a volume claim with one of these `names` exists")
 	cmd.Flags().DurationVar(&g.timeout, "claims-timeout", time.Minute,
-		"how long --unless-claims keeps trying to reach Kubernetes")
+		"how long to keep trying to reach Kubernetes for the --unless-claims check")
 	addServiceAccountFlag(cmd, &g.account)
 }
 

@@ -13,7 +13,7 @@ func newRoleCommand() *cobra.Command {
 		emptyText: "No custom roles. Every organization has the built-in roles owner, administrator and member.",
 	}
 	return newCommandGroup("role",
-		"Manage custom roles for your applications, in addition to owner, administrator and member", t,
+		"Manage custom roles, which your applications can use alongside owner, administrator and member", t,
 		newShowCommand(res, "create", do.CreateRole, "Create a role", "domicile role create --id billing --name Billing"),
 		newListCommand(res, "list", do.ListRoles, ""),
 		newShowCommand(res, "get", do.GetRole, "Show a role"),

@@ -43,7 +43,7 @@ func newSchemaPutCommand(t *target) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&resource, "resource", "",
-		"resource type that the schema extends, User or Group, if the file does not specify it")
+		"resource type that the schema extends (User or Group); used if the file does not specify one")
 	return cmd
 }
 

@@ -38,7 +38,7 @@ func newSignInCommand() *cobra.Command {
 
 func newSignInPreviewCommand(t *target) *cobra.Command {
 	return newShowCommand(resource[api.SignInPreview]{target: t}, "preview", api.Do.PreviewSignIn,
-		"Show who would be signed out or locked out by a change, without applying it",
+		"Preview who would be signed out or locked out by a change",
 		"domicile sign-in preview acme --require-sso", "domicile sign-in preview acme --delete-domain acme.example")
 }
 

@@ -40,7 +40,7 @@ func newSimulateCommand() *cobra.Command {
 	}
 	cmd := &cobra.Command{
 		Use:   "simulate DIALECT --base URL --token-file FILE",
-		Short: "Provision a test directory the way a given identity provider does, and verify the result",
+		Short: "Simulate an identity provider that provisions a test directory, and verify the result",
 		Long: `Runs a SCIM client that behaves like the chosen identity provider. It tests the connection, provisions a generated
 test directory, and changes the directory in cycles: it adds, renames, suspends and deletes users, and adds, changes
 and deletes groups. It retries requests the way that identity provider does. Finally, it reads everything back and

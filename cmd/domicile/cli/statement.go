@@ -19,7 +19,7 @@ func newResidencyCommand() *cobra.Command {
 	t := new(target)
 	report := newDownloadCommand(t, "report", api.Do.SaveResidency.Spec,
 		"Write a signed report of the region's nodes, volumes, backups, keys, outbound destinations and administrators")
-	verify := newVerifyCommand("Verify the signature of a residency report; does not need a running region",
+	verify := newVerifyCommand("Verify the signature of a residency report (no running region required)",
 		func(cmd *cobra.Command, ca, file string) error {
 			s, err := readStatement(cmd, "--ca", ca, file)
 			if err != nil {
@@ -43,7 +43,7 @@ func newAuditExportCommand(t *target) *cobra.Command {
 
 func newAuditVerifyCommand(t *target) *cobra.Command {
 	var after, afterCA string
-	cmd := newVerifyCommand("Verify that an audit log export is complete and unmodified; does not need a running region", func(cmd *cobra.Command, ca, file string) error {
+	cmd := newVerifyCommand("Verify that an audit log export is complete and unmodified (no running region required)", func(cmd *cobra.Command, ca, file string) error {
 		s, log, err := readAuditLog(cmd, "--ca", ca, file)
 		if err != nil {
 			return err
@@ -136,7 +136,7 @@ func readStatement(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statemen
 		return s, fmt.Errorf("%s: %w%s; use the original file, or create a new one", file, err,
 			describeFirstChange(seal.UnverifiedText(data)))
 	case errors.Is(err, seal.ErrUnknownAuthority):
-		return s, fmt.Errorf("%s: signed under a CA that is not in %s; if the CA has been replaced, pass the ca.pem from the time of signing with %s", file, ca, caFlag)
+		return s, fmt.Errorf("%s: signed under a CA that is not in %s; if the CA has been replaced, use %s to pass the ca.pem from the time of signing", file, ca, caFlag)
 	case errors.Is(err, seal.ErrRevoked):
 		return s, fmt.Errorf("%s: %w; if you received the file before the revocation, use %s to pass the ca.pem from that time", file, err, caFlag)
 	}

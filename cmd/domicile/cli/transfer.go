@@ -109,7 +109,7 @@ func (o *orgTransfer) move(ctx context.Context) error {
 	start := time.Now()
 	arrival, err := o.switchOver(ctx)
 	if err != nil {
-		return fmt.Errorf("%w\nThe organization may be frozen. Run this command again. Alternatively, if the organization is not in the destination cluster, run: domicile move unfreeze %s", err, o.id)
+		return fmt.Errorf("%w\nThe organization may be frozen. Run this command again to resume the move. Or, if the organization is not in the destination cluster, unfreeze it with: domicile move unfreeze %s", err, o.id)
 	}
 	o.cmd.PrintErrf("Move complete; the last step took %.1f s\n", time.Since(start).Seconds())
 	return o.printArrival(o.cmd, &arrival)

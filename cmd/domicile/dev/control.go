@@ -83,11 +83,11 @@ func listenControl(dir string) (net.Listener, error) {
 		return nil, fmt.Errorf("another dev command is already running in %s", dir)
 	}
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("remove the old control socket: %w", err)
+		return nil, fmt.Errorf("cannot remove the old control socket: %w", err)
 	}
 	listener, err := net.Listen("unix", path)
 	if err != nil {
-		return nil, fmt.Errorf("open the control socket: %w", err)
+		return nil, fmt.Errorf("cannot open the control socket: %w", err)
 	}
 	return listener, os.Chmod(path, 0o600)
 }

@@ -39,7 +39,7 @@ const portCount = 300
 // is too long for a socket.
 func (o *Options) Validate() error {
 	if o.BasePort < 1 || o.BasePort > 1<<16-portCount {
-		return fmt.Errorf("%d ports are needed, so the base port must be 1 to %d, not %d", portCount, 1<<16-portCount,
+		return fmt.Errorf("%d ports are needed, so the base port must be between 1 and %d, not %d", portCount, 1<<16-portCount,
 			o.BasePort)
 	}
 	dir, err := filepath.Abs(o.Dir)
@@ -209,7 +209,7 @@ func (in *installation) startProvider(secret seal.Secret) (*oidctest.Provider, e
 	}
 	provider, err := oidctest.New(cfg)
 	if err != nil {
-		return nil, fmt.Errorf("start the demo identity provider: %w", err)
+		return nil, fmt.Errorf("cannot start the demo identity provider: %w", err)
 	}
 	in.manifest.IdP.Issuer = provider.Issuer()
 	in.stopFuncs = append(in.stopFuncs, provider.Close)
@@ -233,7 +233,7 @@ func (in *installation) startRegion(ctx context.Context, rl regionLayout) error 
 	in.manifest.Regions = append(in.manifest.Regions, manifest)
 	listener, err := net.Listen("tcp", rl.balancerAddr())
 	if err != nil {
-		return fmt.Errorf("start the balancer of %s: %w", rl.id, err)
+		return fmt.Errorf("cannot start the load balancer for region %s: %w", rl.id, err)
 	}
 	b := newBalancer(r.Nodes)
 	watchCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))

@@ -18,7 +18,7 @@ func (o *Options) dnsAddr() string { return region.Loopback(o.BasePort + 230) }
 func (in *installation) startDNS() error {
 	server, err := dnstest.Listen(in.dnsAddr())
 	if err != nil {
-		return fmt.Errorf("start the demo DNS server: %w", err)
+		return fmt.Errorf("cannot start the demo DNS server: %w", err)
 	}
 	in.dns = server
 	in.stopFuncs = append(in.stopFuncs, server.Close)

@@ -47,11 +47,11 @@ func (in *installation) startMail() error {
 	sink := new(mailtest.Sink)
 	smtpListener, err := net.Listen("tcp", in.smtpAddr())
 	if err != nil {
-		return fmt.Errorf("start the mail sink: %w", err)
+		return fmt.Errorf("cannot start the mail sink: %w", err)
 	}
 	inbox, err := net.Listen("tcp", in.inboxAddr())
 	if err != nil {
-		return fmt.Errorf("start the mail sink: %w", err)
+		return fmt.Errorf("cannot start the mail sink: %w", err)
 	}
 	server := sink.Server()
 	go func() { in.fail(server.Serve(smtpListener)) }()

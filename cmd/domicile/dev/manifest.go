@@ -102,7 +102,7 @@ func ReadManifest(dir string) (Manifest, error) {
 	var m Manifest
 	raw, err := os.ReadFile(manifestFile(dir))
 	if err != nil {
-		return m, fmt.Errorf("read the dev installation in %s: %w", dir, err)
+		return m, fmt.Errorf("cannot read the dev installation in %s: %w", dir, err)
 	}
 	if err := json.Unmarshal(raw, &m); err != nil {
 		return m, fmt.Errorf("read %s: %w", manifestFile(dir), err)

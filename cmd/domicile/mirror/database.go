@@ -135,7 +135,7 @@ func (d *Database) connect(ctx context.Context) error {
 	d.conn = conn
 	if encoding := conn.PgConn().ParameterStatus("server_encoding"); encoding != "UTF8" {
 		d.Close()
-		return permanentErrorf("the database has the encoding %s, but UTF8 is required to store user names", encoding)
+		return permanentErrorf("the database uses the encoding %s, but UTF8 is required to store user names", encoding)
 	}
 	return nil
 }

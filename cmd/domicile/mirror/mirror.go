@@ -142,7 +142,7 @@ func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
 		return false, err
 	}
 	if m.state.Region != "" && !sameFeed(&m.state.EventSource, &m.source) {
-		return false, permanentErrorf("schema %s is a copy of %s, but this is %s; choose another --schema",
+		return false, permanentErrorf("schema %s is a copy of %s, but the current source is %s; choose another --schema",
 			m.Database.schema, Describe(&m.state.EventSource), Describe(&m.source))
 	}
 	switch same := slices.Equal(m.state.Attributes, m.source.Attributes); {

@@ -49,7 +49,7 @@ func (m *Mirror) download(ctx context.Context, s *staging) (position string, err
 		var event api.Event
 		idleTimer.Reset(snapshotIdleTimeout)
 		if err := lines.Decode(&event); err != nil {
-			return "", fmt.Errorf("the download of the snapshot was interrupted: %w", err)
+			return "", fmt.Errorf("the snapshot download was interrupted: %w", err)
 		}
 		if event.Type == "snapshot.end" {
 			m.Log.Info("comparing the snapshot with the tables", s.counts()...)

@@ -137,7 +137,7 @@ func checkCanJoin(cfg config.Config) error {
 	if peers := cfg.Peer; hasData(cfg) || peers.BootstrapExpect == 1 || len(peerAddresses(peers)) > 1 {
 		return nil
 	}
-	return fmt.Errorf("this node has no data, and peer.seeds lists no other node to create or join a region with; add seeds, or change peer.bootstrap_expect from %d to 1 for a single-node region", cfg.Peer.BootstrapExpect)
+	return fmt.Errorf("this node has no data and cannot create or join a region, because peer.seeds lists no other node; add seeds, or change peer.bootstrap_expect from %d to 1 for a single-node region", cfg.Peer.BootstrapExpect)
 }
 
 func hasData(cfg config.Config) bool {

@@ -170,7 +170,7 @@ func checkActivation(nodes []api.NodeReport, self, key string) error {
 		}
 	}
 	if len(lacking) > 0 {
-		return fmt.Errorf("the new active key %s is not yet on %s; first give every node a key ring that contains this key, with the old key still active",
+		return fmt.Errorf("the new active key %s is not yet on %s; first add this key to the key ring of every node, leaving the old key active",
 			key, strings.Join(lacking, ", "))
 	}
 	if len(unreachable) > 0 {

@@ -113,15 +113,15 @@ func (l *liveSettings) loadCertificate(cfg config.Config) error {
 func (f keyPairFiles) load() (*tls.Certificate, error) {
 	certificate, err := textfile.Read(f.certificate)
 	if err != nil {
-		return nil, fmt.Errorf("load the public certificate: %w", err)
+		return nil, fmt.Errorf("cannot load the public certificate: %w", err)
 	}
 	key, err := textfile.Read(f.key)
 	if err != nil {
-		return nil, fmt.Errorf("load the key of the public certificate: %w", err)
+		return nil, fmt.Errorf("cannot load the private key for the public certificate: %w", err)
 	}
 	pair, err := tls.X509KeyPair(certificate, key)
 	if err != nil {
-		return nil, fmt.Errorf("load the public certificate %s with the key %s: %w", f.certificate, f.key, err)
+		return nil, fmt.Errorf("cannot load the public certificate %s with the key %s: %w", f.certificate, f.key, err)
 	}
 	return &pair, nil
 }
@@ -144,12 +144,12 @@ func (l *liveSettings) loadBrand(cfg config.Config) error {
 	if cfg.Brand.Logo != "" {
 		file, err := os.Open(cfg.Brand.Logo)
 		if err != nil {
-			return fmt.Errorf("load the logo: %w", err)
+			return fmt.Errorf("cannot load the logo: %w", err)
 		}
 		defer file.Close()
 		logo, err := io.ReadAll(io.LimitReader(file, ui.MaxLogo+1))
 		if err != nil {
-			return fmt.Errorf("load the logo: %w", err)
+			return fmt.Errorf("cannot load the logo: %w", err)
 		}
 		choices.Logo = string(logo)
 	}

@@ -15,7 +15,7 @@ func LoopbackOnly(t testing.TB, public ...string) func(netip.AddrPort) error {
 			return nil
 		}
 		if !slices.Contains(public, target.Addr().String()) {
-			t.Errorf("the guard let %s through", target)
+			t.Errorf("the guard allowed a connection to %s", target)
 		}
 		return syscall.ECONNREFUSED
 	}

@@ -326,7 +326,7 @@ func (c *Config) validate() error {
 		errorf("exactly one of keyring_file and keyring_command is required")
 	}
 	if !slices.ContainsFunc(c.Regions, func(r Region) bool { return r.ID == c.Region }) {
-		errorf("regions must list region %q", c.Region)
+		errorf("regions must list region %q, which this node serves", c.Region)
 	}
 	for i, region := range c.Regions {
 		if directory.ValidateSlug(region.ID) != nil {
@@ -420,7 +420,7 @@ func (c *Config) validateAddresses(errorf func(format string, args ...any)) {
 	for i, one := range listeners {
 		for _, other := range listeners[i+1:] {
 			if addressesConflict(one.address, other.address) {
-				errorf("%s and %s are the same address (%s)", one.key, other.key, one.address)
+				errorf("%s and %s are the same address (%s); they must be different", one.key, other.key, one.address)
 			}
 		}
 	}

@@ -119,7 +119,7 @@ func New(p Parts) (*Services, error) {
 		Record:        s.SignIn.Record,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("start the local sign-in service: %w", err)
+		return nil, fmt.Errorf("cannot start the local sign-in service: %w", err)
 	}
 	engine := scim.New(scim.Deps{
 		Proposer: p.Ledger,
@@ -169,7 +169,7 @@ func New(p Parts) (*Services, error) {
 		Logger:         p.Logger,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("start the administration API: %w", err)
+		return nil, fmt.Errorf("cannot start the administration API: %w", err)
 	}
 	s.Apps = apps.New(apps.Deps{
 		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Identity: identity, Region: p.Region, HTTP: p.Applications,
