@@ -175,7 +175,7 @@ func TestSignIn(t *testing.T) {
 func TestSignIn_rejectsWrongPassword(t *testing.T) {
 	rp := newRelyingParty(t, oidctest.Config{})
 	status, body := rp.signInWith(oidctest.NewBrowser(nil), "wrong")
-	if status != http.StatusUnauthorized || !strings.Contains(body, "is wrong") ||
+	if status != http.StatusUnauthorized || !strings.Contains(body, "is incorrect") ||
 		!strings.Contains(body, `value="ada@acme.example"`) {
 		t.Errorf("response %d %s", status, body)
 	}

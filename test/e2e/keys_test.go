@@ -152,7 +152,7 @@ func TestRevokedNode_reportsRevocation(t *testing.T) {
 	copyPKIFile(t, r, "ca.pem", r.Nodes[:2]...)
 	waitForReason("rejects this node's certificate")
 	copyPKIFile(t, r, "ca.pem", revoked)
-	waitForReason("certificate of us-3: it is revoked")
+	waitForReason("certificate of us-3: it has been revoked")
 	for _, node := range r.Nodes {
 		if got := countInLog(node, "refused a peer connection") + countInLog(node, "bad certificate"); got > 2 {
 			t.Errorf("%s logged %d refusals", node.Name, got)
@@ -286,11 +286,11 @@ func TestAuditFiles_canBeVerifiedOffline(t *testing.T) {
 			return region.Run(t.Context(), binary, append([]string{command, "verify", file, "--ca", ca}, args...)...)
 		}
 		mustSucceed(t, verify(earlierCA))
-		mustFail(t, verify(f.PKI("ca.pem")), "if the CA has been replaced, pass the ca.pem from the time of signing with --ca")
+		mustFail(t, verify(f.PKI("ca.pem")), "if the CA has been replaced, use --ca to pass the ca.pem")
 		want := "changed after it was signed; use the original file"
 		if command == "audit" {
 			mustFail(t, verify(earlierCA, "--after", file, "--after-ca", f.PKI("ca.pem")),
-				"from the time of signing with --after-ca")
+				"use --after-ca to pass the ca.pem")
 			want = "was changed: row "
 		}
 		text, err := os.ReadFile(file)
