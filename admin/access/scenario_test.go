@@ -90,7 +90,7 @@ var scenarios = []struct {
 		the provider makes group Sales of Ada
 		an owner makes team Payments
 		nobody may rename team Sales: identity provider group "Sales"; rename that group
-		nobody may delete team Sales: created from the identity provider group "Sales"
+		nobody may delete team Sales: comes from the identity provider group "Sales"
 		nobody may make another team Sales: a team created from a group is already named
 		nobody may make another team Payments: is already named "Payments"
 		groups lead to teams by hand

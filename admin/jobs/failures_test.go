@@ -254,7 +254,7 @@ func TestFailureEmail_listsNewestFailures(t *testing.T) {
 	o, _ = env.FSM.View().Organization("acme")
 	l = env.composer().failureEmail(o)
 	if text := l.String(); !strings.Contains(text, "Add ana@acme.example: userName") ||
-		!strings.Contains(text, "1 change by your identity provider was refused") ||
+		!strings.Contains(text, "1 change from your identity provider was rejected") ||
 		strings.Contains(text, "latest") {
 		t.Errorf("the text is\n%s", text)
 	}
@@ -269,7 +269,7 @@ func TestFailureEmail_countsExpiredFailures(t *testing.T) {
 	env.MustApply("acme", &command.AppendSyncLog{Rows: make([]directory.SyncRow, 1)})
 	o, _ := env.FSM.View().Organization("acme")
 	if l := env.composer().failureEmail(o); !strings.Contains(l.String(),
-		"1 change by your identity provider was refused") || len(l.Text) != 1 {
+		"1 change from your identity provider was rejected") || len(l.Text) != 1 {
 		t.Errorf("the text is\n%s", l.String())
 	}
 }

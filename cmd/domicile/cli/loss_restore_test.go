@@ -87,7 +87,7 @@ func TestMappingTakeOver_replacesDeletedGroup(t *testing.T) {
 			DisplayName: "IT", DisplayNameKey: "it",
 		},
 	})
-	if out := s.run("mapping", "get", "acme"); !strings.Contains(out, "a new group has the same name") {
+	if out := s.run("mapping", "get", "acme"); !strings.Contains(out, "the new group with the same name") {
 		t.Errorf("unexpected mappings:\n%s", out)
 	}
 	if out := s.run("mapping", "take-over", "acme", "it"); !strings.Contains(out, "IT → administrator") {

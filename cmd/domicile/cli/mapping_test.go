@@ -244,5 +244,5 @@ func TestExplain_explainsSingleTeamOrRole(t *testing.T) {
 		t.Errorf("while mappings are on hold: %s", out)
 	}
 	s.run("mapping", "apply", "acme", writeFile(t, "auto.json", `{"mode":"auto"}`), "--yes")
-	s.expectError(1, "IT has 2 matches; specify one by ID", "explain", "acme", "ada", "IT")
+	s.expectError(1, "IT matches 2 teams; specify one by ID", "explain", "acme", "ada", "IT")
 }
