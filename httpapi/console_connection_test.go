@@ -106,7 +106,7 @@ func TestConsole_flagsUnusedConnection(t *testing.T) {
 	tn.checkConsolePage(b, "/sign-in", nil, []string{"No one has signed in through this connection yet"})
 	other := tn.addSubsidiary("new.example")
 	tn.checkConsolePage(b, "/sign-in", []string{
-		"No one has signed in through this connection yet", "once these domains are verified: new.example",
+		"No one has signed in through this connection yet", "when these domains are verified: new.example",
 	}, nil)
 	tn.checkConsolePage(b, "", []string{
 		"No one has signed in through " + strings.TrimPrefix(other.provider.Issuer(), "https://"),
@@ -299,7 +299,7 @@ func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
 	}
 	tn.propose(&command.PutConnection{ID: "second", Issuer: tn.provider.Issuer(), ClientID: "second", Enabled: true})
 	body := tn.env.get(b, "/console/acme/sign-in").body
-	if !strings.Contains(body, "not in use, because all your domains are assigned to ") ||
+	if !strings.Contains(body, "This connection is not used, because all your domains belong to ") ||
 		strings.Count(body, "all verified domains") != 1 {
 		t.Errorf("the page shows both connections as covering all domains\n%s", body)
 	}

@@ -108,9 +108,9 @@ func TestAuthenticate_explainsWhySCIMIsUnavailable(t *testing.T) {
 		{func(*command.OrganizationFields) {}, 0, 0, ""},
 		{func(f *command.OrganizationFields) { f.Plan = "free" }, 403, 0, `plan "free"`},
 		{func(f *command.OrganizationFields) { f.SCIMPaused = true }, 503, 300, "paused"},
-		{func(f *command.OrganizationFields) { f.SCIM, f.SCIMPaused = directory.SCIMOff, true }, 404, 0, "it is off"},
-		{func(f *command.OrganizationFields) { f.SCIM = directory.SCIMRequested }, 404, 0, "it is requested"},
-		{func(f *command.OrganizationFields) { f.SCIM = directory.SCIMApproved }, 404, 0, "it is approved"},
+		{func(f *command.OrganizationFields) { f.SCIM, f.SCIMPaused = directory.SCIMOff, true }, 404, 0, "status: off"},
+		{func(f *command.OrganizationFields) { f.SCIM = directory.SCIMRequested }, 404, 0, "status: requested"},
+		{func(f *command.OrganizationFields) { f.SCIM = directory.SCIMApproved }, 404, 0, "status: approved"},
 	} {
 		org, token := env.createOrganizationWith(t, func(f *command.OrganizationFields) {
 			f.Profile = directory.ProfileStrict

@@ -16,7 +16,7 @@ func TestProbe(t *testing.T) {
 		t.Errorf("left %v, %v", left, err)
 	}
 	for op, want := range map[string]string{
-		"list": "list ", "open": "read domicile-probe-", "delete": "delete domicile-probe-",
+		"list": "list ", "open": "cannot read domicile-probe-", "delete": "cannot delete domicile-probe-",
 	} {
 		if err := newFixture(newFailingLocation(location, op)).Probe(t.Context()); err == nil ||
 			!strings.HasPrefix(err.Error(), want) {

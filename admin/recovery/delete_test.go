@@ -213,7 +213,7 @@ func TestDelete_withoutACopyKeepsSecurityChanges(t *testing.T) {
 			done := w.restore(api.Recovery{Backup: backup})
 			w.wantHeldBack(done, "cat", "entra", "hook", "sign_in.require_sso", "token", "withheld_attributes:title")
 			for _, want := range []string{
-				"group memberships", "connection https://login.example/1", "webhook App", "are missing: 1",
+				"group memberships", "connection https://login.example/1", "webhook App", "are missing (count: 1)",
 				"may now manage them (count: 1)",
 			} {
 				if !strings.Contains(strings.Join(done.Doubts, "\n"), want) {

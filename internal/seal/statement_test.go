@@ -29,7 +29,7 @@ func TestStatement(t *testing.T) {
 	}
 	for wantErr, forged := range map[string][]byte{
 		"changed after": bytes.Replace(signed, []byte("Ireland"), []byte("Iceland"), 1),
-		"cut off":       signed[:len(signed)-9],
+		"truncated":     signed[:len(signed)-9],
 		"was added":     append(bytes.Clone(signed), "And in Ohio.\n"...),
 		"not trusted":   mustSign(t, newPeer(t, t.TempDir(), newRegion(t, "eu"), "eu-1"), time.Now()),
 		"expired":       mustSign(t, node, time.Now().AddDate(5, 0, 0)),

@@ -336,7 +336,7 @@ func testMirrorErrors(f *mirrorFixture) {
 	f.catchUp(copier...)
 
 	f.withCluster(newOtherCluster(f.t, 1)).wantMirrorError("is a copy of region us")
-	f.withCluster(newOtherCluster(f.t, 0)).wantMirrorError("this is region us (cluster cluster-2)")
+	f.withCluster(newOtherCluster(f.t, 0)).wantMirrorError("the current source is region us (cluster cluster-2)")
 	f.wantMirrorError("is a copy of region us", "--of", "acme")
 	f.wantMirrorError(`"people" already exists`, "--schema", "public")
 	f.wantMirrorError("password authentication failed", to(f.server.URL("copier:wrong", f.database))...)

@@ -20,7 +20,7 @@ func TestResidencyReport_includesKeyringError(t *testing.T) {
 	writeFile(t, tn.path("keyring.json"), []byte("{"))
 	hangUp()
 	waitForLog(t, log, "rejected the new key ring")
-	if report, err := n.residencyReport(0); err != nil || !strings.Contains(string(report), `"keyring_error":"load key ring`) {
+	if report, err := n.residencyReport(0); err != nil || !strings.Contains(string(report), `"keyring_error":"cannot load key ring`) {
 		t.Errorf("got %s, %v", report, err)
 	}
 }
