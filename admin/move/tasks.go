@@ -22,7 +22,7 @@ func manualTasks(view *state.View, o *state.Organization, from, to *directory.Re
 	arrived := view.Move(id).State == directory.MoveArrived
 	for c := range o.Connections() {
 		add(from.RedirectURI(c) != to.RedirectURI(c), "owner",
-			"Add this redirect URI at the identity provider. No one can sign in until it is added.", to.RedirectURI(c))
+			"Add this redirect URI at the identity provider. Without it, nobody can sign in.", to.RedirectURI(c))
 	}
 	for i := range all {
 		all[i].Before = true
