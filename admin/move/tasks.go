@@ -28,32 +28,32 @@ func manualTasks(view *state.View, o *state.Organization, from, to *directory.Re
 		all[i].Before = true
 	}
 	add(from.URL == to.URL, "operator", "Route this address to the new cluster.", to.SCIMBase(id))
-	add(true, "operator", "Update applications to use the new cluster for sign-in and events.",
+	add(true, "operator", "Let applications sign people in at the new cluster, and read its events.",
 		to.Origin()+directory.PathIssuer)
 	add(usesSCIM && from.URL != to.URL, "owner", "Enter the new SCIM address at the identity provider.", to.SCIMBase(id))
 	add(crossRegion && arrived, "owner",
-		"Replace SCIM tokens, OAuth clients and API keys that were created before the move. They no longer work.", "")
+		"Replace SCIM tokens, OAuth clients and API keys from before the move. They no longer work.", "")
 	for token := range o.TokensOf(directory.TokenBearer, "") {
-		add(crossRegion && !arrived, "owner", "Recreate this SCIM token and enter it at the identity provider.",
+		add(crossRegion && !arrived, "owner", "Create this SCIM token again, and enter it at the identity provider.",
 			token.Name)
 	}
 	for client := range o.SCIMClients() {
-		add(crossRegion && !arrived, "owner", "Recreate this OAuth client and enter it at the identity provider.",
+		add(crossRegion && !arrived, "owner", "Create this OAuth client again, and enter it at the identity provider.",
 			client.Name)
 	}
 	for c := range o.Connections() {
 		add(from.URL != to.URL, "owner", "If the identity provider has a logout URI, replace it.", to.BackchannelURI(c.ID))
 		add(c.AuthMethod == directory.AuthPrivateKey, "owner",
-			"Register the new cluster’s key or certificate with the identity provider.", to.ClientKeysURI())
+			"Give the identity provider the key or certificate of the new cluster.", to.ClientKeysURI())
 	}
 	for key := range view.KeysOf(id) {
-		add(crossRegion && !arrived && key.Kind == directory.KeyAPI, "owner", "Recreate this API key.", key.Name)
+		add(crossRegion && !arrived && key.Kind == directory.KeyAPI, "owner", "Create this API key again.", key.Name)
 	}
 	for webhook := range view.WebhooksOf(id) {
-		add(crossRegion, "owner", "Restart this webhook if its receiver is allowed to receive data from the new region.",
+		add(crossRegion, "owner", "Restart this webhook if its receiver may get data from the new region.",
 			cmp.Or(webhook.Name, webhook.URL))
 	}
-	add(state.Invitations.Count(o) > 0, "owner", "Resend pending invitations.", "")
+	add(state.Invitations.Count(o) > 0, "owner", "Send open invitations again.", "")
 	add(scope&state.WithPasskeys == 0 && o.CredentialsCount() > 0, "people", "Set up passkeys and recovery codes again.", "")
 	add(true, "people", "Sign in again.", to.LoginURL)
 	return all
