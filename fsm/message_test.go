@@ -90,7 +90,7 @@ func TestMessages_haveUniquePositions(t *testing.T) {
 	ackAllMessages(l)
 	for n := range 3 {
 		l.do("acme", l.detailedSignIn(0, n))
-		l.do("acme", l.joinSessionCommand(n, "told", n))
+		l.do("acme", l.joinSessionCommand(n, "notified", n))
 	}
 	ended := l.do("acme", &command.EndSessions{ID: "session-0"})
 	l.fsm = cloneViaSnapshot(t, l.fsm)

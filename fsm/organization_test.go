@@ -26,7 +26,7 @@ func TestUpdateOrganization_suspensionEndsSessions(t *testing.T) {
 	l.do("acme", l.signInCommand(0, 0))
 	l.do("acme", l.signInCommand(1, 1))
 	l.do("acme", &command.JoinSession{
-		Session: testHash(0), Application: "told", Code: testHash(100), CodeExpiry: l.now + 60_000_000,
+		Session: testHash(0), Application: "notified", Code: testHash(100), CodeExpiry: l.now + 60_000_000,
 	})
 	fields := command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
@@ -34,7 +34,7 @@ func TestUpdateOrganization_suspensionEndsSessions(t *testing.T) {
 	}
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
 	if sessions, logouts := l.sessions(), l.messages(directory.MessageLogout); sessions != "" ||
-		logouts != "acme told user-0 session-0" {
+		logouts != "acme notified user-0 session-0" {
 		t.Errorf("remaining sessions: %q; logouts sent to applications: %q", sessions, logouts)
 	}
 	l.checkAndRestore()

@@ -22,7 +22,7 @@ func newSessionLedger(t testing.TB, users int) *ledger {
 	}})
 	redirects := []string{"https://app.example/callback"}
 	l.do("", &command.PutApplication{
-		ID: "told", ApplicationFields: directory.ApplicationFields{
+		ID: "notified", ApplicationFields: directory.ApplicationFields{
 			Name: "Told", RedirectURIs: redirects, BackChannelURI: "https://app.example/logout",
 		},
 	})
@@ -266,19 +266,19 @@ func TestJoinSession(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	l.do("acme", l.detailedSignIn(0, 0))
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
-	l.mustReject("nowhere", l.joinSessionCommand(0, "told", 0), directory.KindNotFound)
-	l.mustReject("other", l.joinSessionCommand(0, "told", 0), directory.KindUnauthenticated)
-	l.mustReject("acme", l.joinSessionCommand(1, "told", 0), directory.KindUnauthenticated)
+	l.mustReject("nowhere", l.joinSessionCommand(0, "notified", 0), directory.KindNotFound)
+	l.mustReject("other", l.joinSessionCommand(0, "notified", 0), directory.KindUnauthenticated)
+	l.mustReject("acme", l.joinSessionCommand(1, "notified", 0), directory.KindUnauthenticated)
 	l.mustReject("acme", l.joinSessionCommand(0, "nothing", 0), directory.KindNotFound)
-	late := l.joinSessionCommand(0, "told", 0)
+	late := l.joinSessionCommand(0, "notified", 0)
 	late.CodeExpiry = l.now - 1
 	l.mustReject("acme", late, directory.KindUnauthenticated)
-	l.do("acme", l.joinSessionCommand(0, "told", 0))
+	l.do("acme", l.joinSessionCommand(0, "notified", 0))
 	l.mustReject("acme", l.joinSessionCommand(0, "quiet", 0), directory.KindReplayed)
-	l.do("acme", l.joinSessionCommand(0, "told", 1))
+	l.do("acme", l.joinSessionCommand(0, "notified", 1))
 	l.do("acme", l.joinSessionCommand(0, "quiet", 2))
 	session, _ := l.fsm.View().Session(testHash(0))
-	if want := []directory.ApplicationID{"told", "quiet"}; !slices.Equal(session.Applications, want) {
+	if want := []directory.ApplicationID{"notified", "quiet"}; !slices.Equal(session.Applications, want) {
 		t.Errorf("applications %v, want %v", session.Applications, want)
 	}
 	for i := range directory.MaxSessionApplications {
@@ -315,14 +315,14 @@ func TestSessions_applicationsAreNotifiedWhenSessionEnds(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := newSessionLedger(t, 1)
 			l.do("acme", l.detailedSignIn(0, 0))
-			l.do("acme", l.joinSessionCommand(0, "told", 0))
+			l.do("acme", l.joinSessionCommand(0, "notified", 0))
 			l.do("acme", l.joinSessionCommand(0, "quiet", 1))
 			if end == nil {
 				l.now += 600_000_000
 				end = &command.CloseSession{}
 			}
 			l.do("acme", end)
-			if got, want := l.messages(directory.MessageLogout), "acme told user-0 session-0"; got != want ||
+			if got, want := l.messages(directory.MessageLogout), "acme notified user-0 session-0"; got != want ||
 				l.fsm.View().SessionCount() != 0 {
 				t.Errorf("messages %q, want %q; %d sessions", got, want, l.fsm.View().SessionCount())
 			}
