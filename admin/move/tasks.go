@@ -9,7 +9,8 @@ import (
 )
 
 // manualTasks returns the tasks that must be done manually for a move between clusters. Both the source and the
-// destination can compute the list.
+// destination can compute the list. The descriptions keep their released wording, because they are the only way for a
+// client to tell the tasks apart.
 func manualTasks(view *state.View, o *state.Organization, from, to *directory.Region) (all []api.MoveTask) {
 	add := func(needed bool, assignee, description, value string) {
 		if needed {
