@@ -96,7 +96,7 @@ var importTable = map[string][]string{
 // Only tests, other test packages and the development mode may import a test package. A test package may import
 // anything unless it has its own row in importTable.
 func isTestPackage(pkg string) bool {
-	return strings.HasSuffix(path.Base(pkg), "test") || isWithin(pkg, "test")
+	return strings.HasSuffix(path.Base(pkg), "test") || isPackageOrSubpackage(pkg, "test")
 }
 
 const developmentMode = "cmd/domicile/dev"
@@ -178,7 +178,7 @@ const (
 )
 
 // source is one parsed Go file.
-type source struct {
+type sourceFile struct {
 	path  string // slash-separated, relative to the module root
 	pkg   string // directory of the file
 	test  bool   // a _test.go file
@@ -191,16 +191,16 @@ type source struct {
 type codebase struct {
 	*testing.T
 	fset  *token.FileSet
-	files []source
+	files []sourceFile
 }
 
 func TestArchitecture(t *testing.T) {
 	c := codebase{T: t, fset: token.NewFileSet()}
 	c.parse()
 	for name, rule := range map[string]func(codebase){
-		"tables": codebase.checkTables, "imports": codebase.checkImports, "libraries": codebase.checkLibraries,
+		"tables": codebase.checkListedPackagesExist, "imports": codebase.checkImports, "libraries": codebase.checkLibraries,
 		"determinism": codebase.checkDeterminism, "map order": codebase.checkMapRanges,
-		"package comments": codebase.checkPackageComments, "sizes": codebase.checkSizes,
+		"package comments": codebase.checkPackageComments, "sizes": codebase.checkSizeLimits,
 		"no init, no skip":         codebase.checkBannedFunctions,
 		"machine-specific strings": codebase.checkMachineSpecificStrings,
 	} {
@@ -216,7 +216,7 @@ func (c codebase) walk(visit func(name string)) {
 			return err
 		}
 		hidden := len(entry.Name()) > 1 && entry.Name()[0] == '.'
-		if entry.IsDir() && (hidden || name == "bin" || entry.Name() == "node_modules" || isOtherModule(name)) {
+		if entry.IsDir() && (hidden || name == "bin" || entry.Name() == "node_modules" || isNestedModule(name)) {
 			return fs.SkipDir
 		}
 		if entry.Type().IsRegular() && name != ".git" { // .git is a file in a linked worktree
@@ -229,8 +229,8 @@ func (c codebase) walk(visit func(name string)) {
 	}
 }
 
-// isOtherModule reports whether a directory is the root of a nested module. Nested modules are exempt from these rules.
-func isOtherModule(name string) bool {
+// isNestedModule reports whether a directory is the root of a nested module. Nested modules are exempt from these rules.
+func isNestedModule(name string) bool {
 	_, err := os.Stat(path.Join(name, "go.mod"))
 	return name != "." && err == nil
 }
@@ -249,7 +249,7 @@ func (c *codebase) parse() {
 			c.Errorf("%v", err)
 			return
 		}
-		c.files = append(c.files, source{
+		c.files = append(c.files, sourceFile{
 			path: name, pkg: path.Dir(name), test: strings.HasSuffix(name, "_test.go"), lines: bytes.Count(text, []byte("\n")),
 			text: text, tree: tree,
 		})
@@ -257,23 +257,23 @@ func (c *codebase) parse() {
 }
 
 // errorAt reports a rule violation at the position of node.
-func (c codebase) errorAt(node ast.Node, format string, args ...any) {
+func (c codebase) reportViolation(node ast.Node, format string, args ...any) {
 	c.Helper()
 	position := c.fset.Position(node.Pos())
 	c.Errorf("%s:%d: %s", position.Filename, position.Line, fmt.Sprintf(format, args...))
 }
 
 // matches reports whether pkg matches any of the patterns.
-func matches(pkg string, patterns []string) bool {
+func matchesAnyPattern(pkg string, patterns []string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		parent, wild := strings.CutSuffix(pattern, "/...")
 		return pattern == everything || pattern == pkg || wild && strings.HasPrefix(pkg, parent+"/")
 	})
 }
 
-// isWithin reports whether an import path is the named package or one of its subpackages. A path with a major version
+// isPackageOrSubpackage reports whether an import path is the named package or one of its subpackages. A path with a major version
 // suffix also matches.
-func isWithin(imported, name string) bool {
+func isPackageOrSubpackage(imported, name string) bool {
 	return imported == name || strings.HasPrefix(imported, name+"/")
 }
 
@@ -296,8 +296,8 @@ func importPath(spec *ast.ImportSpec) string {
 	return name
 }
 
-// checkTables checks that every package named in the tables exists, because a rule for a missing package has no effect.
-func (c codebase) checkTables() {
+// checkListedPackagesExist checks that every package named in the tables exists, because a rule for a missing package has no effect.
+func (c codebase) checkListedPackagesExist() {
 	named := append(slices.Collect(maps.Keys(importTable)), slices.Collect(maps.Keys(deterministic))...)
 	for _, allowed := range importTable {
 		named = append(named, allowed...)
@@ -307,7 +307,7 @@ func (c codebase) checkTables() {
 	}
 	slices.Sort(named)
 	for _, name := range slices.Compact(named) {
-		inPackage := func(f source) bool { return matches(f.pkg, []string{name, name + "/..."}) }
+		inPackage := func(f sourceFile) bool { return matchesAnyPattern(f.pkg, []string{name, name + "/..."}) }
 		if !slices.ContainsFunc(c.files, inPackage) {
 			c.Errorf("a table refers to package %s, which does not exist", name)
 		}
@@ -319,7 +319,7 @@ func (c codebase) checkImports() {
 	for _, f := range c.files {
 		allowed, known := allowedImports(f.pkg)
 		if !known && !f.test {
-			c.errorAt(f.tree.Name,
+			c.reportViolation(f.tree.Name,
 				"package %s has no row in the import table; add one, and describe the package in ARCHITECTURE.md", f.pkg)
 			continue
 		}
@@ -332,10 +332,10 @@ func (c codebase) checkImports() {
 				continue
 			}
 			if isTestPackage(target) && !isTestPackage(f.pkg) && f.pkg != developmentMode {
-				c.errorAt(spec, "%s imports %s: test packages are for tests and the development mode", f.pkg, target)
+				c.reportViolation(spec, "%s imports %s: test packages are for tests and the development mode", f.pkg, target)
 			}
-			if !matches(target, allowed) {
-				c.errorAt(spec, "%s must not import %s: not in the import table", f.pkg, target)
+			if !matchesAnyPattern(target, allowed) {
+				c.reportViolation(spec, "%s must not import %s: not in the import table", f.pkg, target)
 			}
 		}
 	}
@@ -349,8 +349,8 @@ func (c codebase) checkLibraries() {
 		}
 		for _, spec := range f.tree.Imports {
 			for _, library := range libraries {
-				if isWithin(importPath(spec), library.name) && !matches(f.pkg, library.packages) {
-					c.errorAt(spec, "%s must not import %s, which is restricted to %s: %s",
+				if isPackageOrSubpackage(importPath(spec), library.name) && !matchesAnyPattern(f.pkg, library.packages) {
+					c.reportViolation(spec, "%s must not import %s, which is restricted to %s: %s",
 						f.pkg, importPath(spec), strings.Join(append(library.packages, "tests"), ", "), library.reason)
 				}
 			}
@@ -380,18 +380,18 @@ func (c codebase) checkDeterminism() {
 		ast.Inspect(f.tree, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.GoStmt:
-				c.errorAt(n, "%s starts a goroutine: two ledgers that apply the same log must be equal", f.pkg)
+				c.reportViolation(n, "%s starts a goroutine: two ledgers that apply the same log must be equal", f.pkg)
 			case *ast.SelectorExpr:
 				if x, ok := n.X.(*ast.Ident); ok && clock != "" && x.Name == clock && slices.Contains(clockCalls, n.Sel.Name) {
-					c.errorAt(n, "%s reads a clock; use the leader's timestamp instead", f.pkg)
+					c.reportViolation(n, "%s reads a clock; use the leader's timestamp instead", f.pkg)
 				}
 			case *ast.Ident:
 				if n.Name == "float32" || n.Name == "float64" {
-					c.errorAt(n, "%s uses floats: their bytes and sums may differ between nodes", f.pkg)
+					c.reportViolation(n, "%s uses floats: their bytes and sums may differ between nodes", f.pkg)
 				}
 			case *ast.BasicLit:
 				if n.Kind == token.FLOAT {
-					c.errorAt(n, "%s uses floats: their bytes and sums may differ between nodes", f.pkg)
+					c.reportViolation(n, "%s uses floats: their bytes and sums may differ between nodes", f.pkg)
 				}
 			}
 			return true
@@ -400,15 +400,15 @@ func (c codebase) checkDeterminism() {
 }
 
 func (c codebase) checkPureImport(spec *ast.ImportSpec, pkg, name string, allowed []string) {
-	if slices.Contains(purePackages, name) || isWithin(name, module) {
+	if slices.Contains(purePackages, name) || isPackageOrSubpackage(name, module) {
 		return
 	}
-	if slices.ContainsFunc(impure, func(p string) bool { return isWithin(name, p) }) {
-		c.errorAt(spec, "%s must not import %s: deterministic packages must not use I/O or randomness", pkg, name)
+	if slices.ContainsFunc(impure, func(p string) bool { return isPackageOrSubpackage(name, p) }) {
+		c.reportViolation(spec, "%s must not import %s: deterministic packages must not use I/O or randomness", pkg, name)
 	}
 	thirdParty := strings.Contains(strings.Split(name, "/")[0], ".")
-	if thirdParty && !slices.ContainsFunc(allowed, func(p string) bool { return isWithin(name, p) }) {
-		c.errorAt(spec, "%s must not import %s: a change in the library could change what the ledger computes", pkg, name)
+	if thirdParty && !slices.ContainsFunc(allowed, func(p string) bool { return isPackageOrSubpackage(name, p) }) {
+		c.reportViolation(spec, "%s must not import %s: a change in the library could change what the ledger computes", pkg, name)
 	}
 }
 
@@ -430,14 +430,14 @@ func (c codebase) checkMapRanges() {
 		lines := bytes.Split(f.text, []byte("\n"))
 		report := func(n ast.Node) {
 			if !mapOrder.Match(lines[c.fset.Position(n.Pos()).Line-1]) {
-				c.errorAt(n,
+				c.reportViolation(n,
 					"%s iterates over a map, whose order is random; sort the keys or add the comment `// any order: <reason>`", f.pkg)
 			}
 		}
 		ast.Inspect(f.tree, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.CallExpr:
-				if f, ok := n.Fun.(*ast.SelectorExpr); ok && isSorted(f) {
+				if f, ok := n.Fun.(*ast.SelectorExpr); ok && isSlicesSortedFunc(f) {
 					return false
 				}
 			case *ast.RangeStmt:
@@ -455,8 +455,8 @@ func (c codebase) checkMapRanges() {
 	}
 }
 
-// isSorted reports whether f is slices.Sorted or slices.SortedFunc.
-func isSorted(f *ast.SelectorExpr) bool {
+// isSlicesSortedFunc reports whether f is slices.Sorted or slices.SortedFunc.
+func isSlicesSortedFunc(f *ast.SelectorExpr) bool {
 	x, ok := f.X.(*ast.Ident)
 	return ok && x.Name == "slices" && (f.Sel.Name == "Sorted" || f.Sel.Name == "SortedFunc")
 }
@@ -502,7 +502,7 @@ func (l lenientImporter) Import(name string) (*types.Package, error) {
 // checkPackageComments checks that every package has a doc.go with a package comment.
 func (c codebase) checkPackageComments() {
 	documented := make(map[string]bool)
-	first := make(map[string]source)
+	first := make(map[string]sourceFile)
 	for _, f := range c.files {
 		if f.test {
 			continue
@@ -516,12 +516,12 @@ func (c codebase) checkPackageComments() {
 	}
 	for _, pkg := range slices.Sorted(maps.Keys(first)) {
 		if !documented[pkg] {
-			c.errorAt(first[pkg].tree.Name, "package %s needs a doc.go that describes what it does and what it never does", pkg)
+			c.reportViolation(first[pkg].tree.Name, "package %s needs a doc.go that describes what it does and what it never does", pkg)
 		}
 	}
 }
 
-func (c codebase) hasPackageComment(f source) bool {
+func (c codebase) hasPackageComment(f sourceFile) bool {
 	want := "Package " + f.tree.Name.Name + " "
 	if f.tree.Name.Name == "main" {
 		want = "Command "
@@ -529,10 +529,10 @@ func (c codebase) hasPackageComment(f source) bool {
 	return f.tree.Doc != nil && strings.HasPrefix(f.tree.Doc.Text(), want)
 }
 
-func (c codebase) checkSizes() {
+func (c codebase) checkSizeLimits() {
 	for _, f := range c.files {
 		if f.lines > maxFileLines {
-			c.errorAt(f.tree.Name, "file has %d lines, but the limit is %d; split it by topic", f.lines, maxFileLines)
+			c.reportViolation(f.tree.Name, "file has %d lines, but the limit is %d; split it by topic", f.lines, maxFileLines)
 		}
 		if f.test {
 			continue
@@ -544,7 +544,7 @@ func (c codebase) checkSizes() {
 			}
 			length := c.fset.Position(function.End()).Line - c.fset.Position(function.Pos()).Line + 1
 			if length > maxFunctionLines {
-				c.errorAt(function, "function %s has %d lines, but the limit is %d", function.Name.Name, length,
+				c.reportViolation(function, "function %s has %d lines, but the limit is %d", function.Name.Name, length,
 					maxFunctionLines)
 			}
 		}
@@ -559,12 +559,12 @@ func (c codebase) checkBannedFunctions() {
 			switch n := n.(type) {
 			case *ast.FuncDecl:
 				if n.Recv == nil && n.Name.Name == "init" {
-					c.errorAt(n, "init functions are not allowed; do the wiring explicitly in cmd")
+					c.reportViolation(n, "init functions are not allowed; do the wiring explicitly in cmd")
 				}
 			case *ast.CallExpr:
 				if s, ok := n.Fun.(*ast.SelectorExpr); ok && f.test && isTestingParam(s.X) &&
 					slices.Contains([]string{"Skip", "Skipf", "SkipNow"}, s.Sel.Name) {
-					c.errorAt(n, "tests must not be skipped")
+					c.reportViolation(n, "tests must not be skipped")
 				}
 			}
 			return true

@@ -33,7 +33,7 @@ func (s *Service) toAPIApplication(a *directory.Application) api.Application {
 
 // setApplicationFields copies the requested fields to an application and validates them.
 func setApplicationFields(call api.Call, a *directory.Application, in *api.ApplicationFields) error {
-	if err := disclosure.CheckList(call, in.Attributes, a.Attributes); err != nil {
+	if err := disclosure.CheckAttributeList(call, in.Attributes, a.Attributes); err != nil {
 		return err
 	}
 	a.ApplicationFields = directory.ApplicationFields(*in)

@@ -16,7 +16,7 @@ import (
 
 // listAttributes returns the attributes that an organization's users can have, and the recipients of each attribute.
 func (s *Service) listAttributes(ctx context.Context, call api.Call, _ api.None) (api.Attributes, error) {
-	view, o, err := s.Read(ctx, call)
+	view, o, err := s.ReadOrganization(ctx, call)
 	if err != nil {
 		return api.Attributes{}, err
 	}
@@ -27,11 +27,11 @@ func (s *Service) listAttributes(ctx context.Context, call api.Call, _ api.None)
 		Attributes: collections.Map(attributeNames(o), func(name string) api.Attribute {
 			attr := api.Attribute{
 				Name:     name,
-				Withheld: directory.ListsAttribute(org.Withheld, name),
-				Profile:  directory.ListsAttribute(directory.ProfileAttributes, name),
+				Withheld: directory.ContainsAttribute(org.Withheld, name),
+				Profile:  directory.ContainsAttribute(directory.ProfileAttributes, name),
 			}
 			for _, r := range recipients {
-				if directory.ListsAttribute(r.Attributes, name) && (r.Expires == 0 || now < r.Expires) {
+				if directory.ContainsAttribute(r.Attributes, name) && (r.Expires == 0 || now < r.Expires) {
 					attr.Recipients = append(attr.Recipients, api.Recipient{Kind: r.Kind, Name: r.Name})
 				}
 			}
@@ -50,7 +50,7 @@ func attributeNames(o *state.Organization) []string {
 			continue
 		}
 		for _, a := range extension.Attributes {
-			if a.Stored() {
+			if a.IsStored() {
 				names = append(names, stored.URN+":"+a.Name)
 			}
 		}
@@ -58,12 +58,12 @@ func attributeNames(o *state.Organization) []string {
 	return names
 }
 
-// validateWithheld checks that each newly withheld extension attribute is defined in one of the organization's schemas.
+// validateWithheldAttributes checks that each newly withheld extension attribute is defined in one of the organization's schemas.
 // Without this check, a misspelled name would be accepted and the real attribute would still be sent.
-func validateWithheld(o *state.Organization, withheld []string) error {
+func validateWithheldAttributes(o *state.Organization, withheld []string) error {
 	for _, name := range withheld {
 		if strings.Contains(name, ":") && !slices.Contains(o.Record().Withheld, name) &&
-			!directory.ListsAttribute(attributeNames(o), name) {
+			!directory.ContainsAttribute(attributeNames(o), name) {
 			return directory.Errorf(directory.KindInvalid, "withheld_attributes",
 				"attribute %q is not defined in any of the organization's schemas", name)
 		}
@@ -77,11 +77,11 @@ func (s *Service) listUserAttributes(
 ) (out api.UserAttributes, err error) {
 	user, ok := o.User(directory.ResourceID(call.ID))
 	if !ok {
-		return out, userNotFound(directory.ResourceID(call.ID))
+		return out, userNotFoundError(directory.ResourceID(call.ID))
 	}
 	for name, value := range user.AllAttributes() {
-		withheld := directory.ListsAttribute(o.Record().Withheld, name)
-		if call.User != "" || !withheld && disclosure.CanRead(call, name) {
+		withheld := directory.ContainsAttribute(o.Record().Withheld, name)
+		if call.User != "" || !withheld && disclosure.CanReadAttribute(call, name) {
 			out.Attributes = append(out.Attributes, api.UserAttribute{
 				Name: name, Value: json.RawMessage(value), Withheld: withheld,
 			})

@@ -26,20 +26,20 @@ func (s *Service) listAudit(ctx context.Context, call api.Call, in api.AuditQuer
 	if err != nil {
 		return api.Audit{}, err
 	}
-	log, all, err := s.auditRows(ctx, call, &in)
+	log, all, err := s.queryAuditLog(ctx, call, &in)
 	if err != nil {
 		return api.Audit{}, err
 	}
 	rest := collections.Filter(all, func(row *directory.AuditRow) bool { return older(row.Seq, row.Ordinal) })
-	rows, next := paging.Take(rest, size, func(row *directory.AuditRow) string {
+	rows, next := paging.TakePage(rest, size, func(row *directory.AuditRow) string {
 		return directory.FormatPair(row.Seq, row.Ordinal)
 	})
 	return api.Audit{NextPage: next, Oldest: log.oldest, Rows: collections.Map(rows, log.toAPIRow)}, nil
 }
 
-// saveAudit returns a CSV file of all audit rows that match a query.
-func (s *Service) saveAudit(ctx context.Context, call api.Call, in api.AuditQuery) (api.Download, error) {
-	log, rows, err := s.auditRows(ctx, call, &in)
+// downloadAuditCSV returns a CSV file of all audit rows that match a query.
+func (s *Service) downloadAuditCSV(ctx context.Context, call api.Call, in api.AuditQuery) (api.Download, error) {
+	log, rows, err := s.queryAuditLog(ctx, call, &in)
 	if err != nil {
 		return api.Download{}, err
 	}
@@ -48,13 +48,13 @@ func (s *Service) saveAudit(ctx context.Context, call api.Call, in api.AuditQuer
 
 // exportAudit returns an entire audit log as a signed, verifiable file.
 func (s *Service) exportAudit(ctx context.Context, call api.Call, _ api.None) (api.Download, error) {
-	_, newestFirst, err := s.auditRows(ctx, call, new(api.AuditQuery))
+	_, newestFirst, err := s.queryAuditLog(ctx, call, new(api.AuditQuery))
 	if err != nil {
 		return api.Download{}, err
 	}
 	rows := slices.Collect(newestFirst)
 	slices.Reverse(rows)
-	file, err := auditfile.Write(call.Organization, slices.Values(rows))
+	file, err := auditfile.Encode(call.Organization, slices.Values(rows))
 	if err == nil {
 		file, err = s.deps.Operator.Sign(file)
 	}
@@ -69,11 +69,11 @@ type auditLog struct {
 	oldest       *time.Time          // time of the oldest row; nil if the log is empty
 }
 
-// auditRows returns the audit rows that match a query, newest first.
-func (s *Service) auditRows(
+// queryAuditLog returns the audit rows that match a query, newest first.
+func (s *Service) queryAuditLog(
 	ctx context.Context, call api.Call, q *api.AuditQuery,
 ) (*auditLog, iter.Seq[*directory.AuditRow], error) {
-	inPeriod, err := periodFilter(q.Period)
+	inPeriod, err := newPeriodFilter(q.Period)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -81,17 +81,17 @@ func (s *Service) auditRows(
 	if err != nil {
 		return nil, nil, err
 	}
-	log, rows, first := &auditLog{view: view}, view.RegionAudit(), view.RegionAuditFrom(0)
+	log, rows, first := &auditLog{view: view}, view.RegionAuditRows(), view.RegionAuditRowsFrom(0)
 	if call.Organization != "" {
 		if log.o, err = ledger.FindOrganization(view, call); err != nil {
 			return nil, nil, err
 		}
-		rows, first, log.deletedTeams = log.o.Audit(), log.o.AuditFrom(0), deletedTeamNames(log.o)
+		rows, first, log.deletedTeams = log.o.AuditRows(), log.o.AuditRowsFrom(0), deletedTeamNames(log.o)
 	}
 	log.oldest = firstRowTime(first, func(row *directory.AuditRow) directory.Time { return row.At })
 	matchesUser := func(*directory.AuditRow) bool { return true }
 	if q.User != "" {
-		matchesUser = log.userFilter(q.User, rows)
+		matchesUser = log.newUserFilter(q.User, rows)
 	}
 	event := strings.TrimRight(directory.Fold(strings.TrimSpace(q.Event)), ".*")
 	search := directory.Fold(strings.TrimSpace(q.Search))
@@ -102,8 +102,8 @@ func (s *Service) auditRows(
 	}), nil
 }
 
-// userFilter returns a predicate that matches a row if its actor or subject is the user being searched for.
-func (l *auditLog) userFilter(query string, rows iter.Seq[*directory.AuditRow]) func(*directory.AuditRow) bool {
+// newUserFilter returns a predicate that matches a row if its actor or subject is the user being searched for.
+func (l *auditLog) newUserFilter(query string, rows iter.Seq[*directory.AuditRow]) func(*directory.AuditRow) bool {
 	if l.o == nil { // the region's log identifies actors only by the names stored in the ledger
 		return func(row *directory.AuditRow) bool { return row.Actor == query || row.Subject == query }
 	}
@@ -119,7 +119,7 @@ func (l *auditLog) userFilter(query string, rows iter.Seq[*directory.AuditRow]) 
 	}
 	exact := newUserMatcher(l.o, query)
 	partial := newUserMatcher(l.o, query)
-	return collections.ExactOrSimilar(rows, func(row *directory.AuditRow) bool {
+	return collections.ChooseMatcher(rows, func(row *directory.AuditRow) bool {
 		return matchesActorOrSubject(row, exact.matchesExactly)
 	},
 		func(row *directory.AuditRow) bool { return matchesActorOrSubject(row, partial.matchesPartially) })
@@ -189,7 +189,7 @@ func (l *auditLog) resolveMentions(row *directory.AuditRow) []api.Mention {
 // still in the audit log.
 func deletedTeamNames(o *state.Organization) map[string]string {
 	names := make(map[string]string)
-	for row := range o.Audit() {
+	for row := range o.AuditRows() {
 		if row.Event == "team.deleted" {
 			names[row.Subject] = row.Detail
 		}
@@ -215,7 +215,7 @@ func resolveOrganizationMentions(
 	}
 	for _, text := range values {
 		for _, word := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" ,:", r) }) {
-			if kind, name := describeID(view, o, word); kind != "" {
+			if kind, name := lookupKindAndName(view, o, word); kind != "" {
 				mentions = append(mentions, api.Mention{ID: word, Kind: kind, Name: name})
 			} else if name, ok := deletedTeams[word]; ok {
 				mentions = append(mentions, api.Mention{ID: word, Kind: "deleted_team", Name: name})
@@ -225,9 +225,9 @@ func resolveOrganizationMentions(
 	return mentions
 }
 
-// describeID returns the kind and name of the resource with the given ID. The kind is empty if there is no such
+// lookupKindAndName returns the kind and name of the resource with the given ID. The kind is empty if there is no such
 // resource.
-func describeID(view *state.View, o *state.Organization, id string) (kind, name string) {
+func lookupKindAndName(view *state.View, o *state.Organization, id string) (kind, name string) {
 	if user, ok := o.User(directory.ResourceID(id)); ok {
 		return "user", cmp.Or(user.DisplayName, user.UserName)
 	}

@@ -28,9 +28,9 @@ func (s *Service) linkURL(secret string) api.Secret {
 	return api.Secret(s.deps.Region.Origin() + EnterPath + secret)
 }
 
-// CallerByKey authenticates an API key and returns its caller. The error is KindUnauthenticated if the key is not
+// AuthenticateKey authenticates an API key and returns its caller. The error is KindUnauthenticated if the key is not
 // valid.
-func (s *Service) CallerByKey(ctx context.Context, secret, ip string) (api.Caller, error) {
+func (s *Service) AuthenticateKey(ctx context.Context, secret, ip string) (api.Caller, error) {
 	key, err := s.findKeyBySecret(ctx, secret)
 	if err != nil {
 		return api.Caller{}, err
@@ -42,9 +42,9 @@ func (s *Service) CallerByKey(ctx context.Context, secret, ip string) (api.Calle
 	return newKeyCaller(key), nil
 }
 
-// CallerByCookie authenticates a link session's cookie and returns the caller. A browser receives this cookie when it
+// AuthenticateCookie authenticates a link session's cookie and returns the caller. A browser receives this cookie when it
 // opens a link. The error is KindUnauthenticated if the cookie is not valid.
-func (s *Service) CallerByCookie(ctx context.Context, cookie, ip string) (api.Caller, error) {
+func (s *Service) AuthenticateCookie(ctx context.Context, cookie, ip string) (api.Caller, error) {
 	if len(cookie) > maxCredentialLength {
 		return api.Caller{}, invalidKeyError()
 	}
@@ -78,7 +78,7 @@ func newKeyCaller(key *directory.Key) api.Caller {
 		Name:          key.Name,
 		Authority:     api.Operator,
 		Organization:  string(key.Organization),
-		Rights:        key.EffectivePermissions(),
+		Permissions:   key.EffectivePermissions(),
 		Organizations: convertIDs[string](key.Organizations),
 		Attributes:    key.Attributes,
 	}
@@ -89,8 +89,8 @@ func newKeyCaller(key *directory.Key) api.Caller {
 	case directory.KeyConsoleLink:
 		caller.Actor, caller.Name = key.Actor, "Operator"
 	case directory.KeySetupLink:
-		caller.Guest, caller.ReturnURL = true, key.ReturnURL
-		caller.Rights = append(slices.Clip(key.Rights), "organizations:read")
+		caller.ViaSetupLink, caller.ReturnURL = true, key.ReturnURL
+		caller.Permissions = append(slices.Clip(key.Rights), "organizations:read")
 	}
 	return caller
 }

@@ -9,15 +9,15 @@ import (
 // Authorize implements api.Runner. It checks the permissions of every caller, including API requests, console pages and
 // background jobs. The error is KindForbidden, or KindNotFound if the caller has no access to the organization.
 func (s *Service) Authorize(operation api.Spec, call api.Call) (api.Handler, error) {
-	if err := Allow(call, operation.Permission); err != nil {
+	if err := CheckPermission(call, operation.Permission); err != nil {
 		return api.Handler{}, err
 	}
 	return s.operations[operation.ID], nil
 }
 
-// Allow returns an error if the caller lacks the required authority or permission. Every operation is checked
+// CheckPermission returns an error if the caller lacks the required authority or permission. Every operation is checked
 // automatically, but handlers may call Allow earlier, before they read a large request body.
-func Allow(call api.Call, need api.Permission) error {
+func CheckPermission(call api.Call, need api.Permission) error {
 	region := call.Organization == ""
 	// An API key that is limited to specific organizations may still list organizations. The list contains only those
 	// that the key can access.
@@ -29,10 +29,10 @@ func Allow(call api.Call, need api.Permission) error {
 		return directory.Errorf(directory.KindForbidden, "",
 			"this API key is limited to specific organizations and cannot perform operations on the region")
 	case !region && !call.CanAccess(call.Organization), region && call.Authority != api.Operator:
-		return ledger.OrganizationNotFound(directory.OrganizationID(call.Organization))
+		return ledger.OrganizationNotFoundError(directory.OrganizationID(call.Organization))
 	case call.Can(need):
 		return nil
-	case call.Authority.AtLeast(need.MinAuthority) && call.Guest:
+	case call.Authority.AtLeast(need.MinAuthority) && call.ViaSetupLink:
 		return directory.Errorf(directory.KindForbidden, "",
 			"you cannot do this with a setup link; ask an owner of the organization")
 	case call.Authority.AtLeast(need.MinAuthority):

@@ -27,7 +27,7 @@ func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api
 	if err != nil {
 		return api.Download{}, err
 	}
-	last := time.UnixMicro(int64(view.At())).UTC() // the Unix epoch if the ledger is empty
+	last := time.UnixMicro(int64(view.Timestamp())).UTC() // the Unix epoch if the ledger is empty
 	name := fmt.Sprintf("%s-%d-%s.backup", s.deps.Region.ID, view.Seq(), last.Format("20060102T150405Z"))
 	return api.Download{Name: name, Write: func(ctx context.Context, to io.WriteCloser) error {
 		if !s.backupMu.TryLock() {
@@ -35,7 +35,7 @@ func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api
 		}
 		defer s.backupMu.Unlock()
 		w := countingWriter{to, new(atomic.Uint64)}
-		if err := s.deps.Operator.Backup(&w, view); err != nil {
+		if err := s.deps.Operator.WriteBackup(&w, view); err != nil {
 			return err
 		}
 		if err := w.Close(); err != nil {
@@ -55,8 +55,8 @@ func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api
 	}}, nil
 }
 
-// Backup writes a backup that the region itself initiates, such as a scheduled backup.
-func (s *Service) Backup(ctx context.Context, to io.WriteCloser) error {
+// WriteBackup writes a backup that the region itself initiates, such as a scheduled backup.
+func (s *Service) WriteBackup(ctx context.Context, to io.WriteCloser) error {
 	download, err := s.getBackup(ctx, api.Call{Caller: api.Caller{Actor: "jobs", Authority: api.Operator}}, api.None{})
 	if err != nil {
 		return err
@@ -86,26 +86,26 @@ func (s *Service) getLastBackup(ctx context.Context, _ api.Call, _ api.None) (ap
 	if err != nil {
 		return api.LastBackup{}, err
 	}
-	last := view.Backup()
+	last := view.LatestBackup()
 	return api.LastBackup{
 		At:       last.At.UTCOrNil(),
 		By:       last.Actor,
 		Size:     last.Size,
 		Seq:      last.Seq,
-		Late:     last.IsOverdue(directory.Time(s.deps.Now().UnixMicro())),
-		Warnings: s.backupWarnings(ctx),
+		Overdue:  last.IsOverdue(directory.Time(s.deps.Now().UnixMicro())),
+		Warnings: s.collectBackupWarnings(ctx),
 	}, nil
 }
 
 // warningsTimeout is how long a node has to report its warnings.
 const warningsTimeout = 500 * time.Millisecond
 
-// backupWarnings collects backup warnings from every node that responds.
-func (s *Service) backupWarnings(ctx context.Context) []api.BackupWarning {
+// collectBackupWarnings collects backup warnings from every node that responds.
+func (s *Service) collectBackupWarnings(ctx context.Context) []api.BackupWarning {
 	if s.deps.Backups == nil {
 		return nil
 	}
-	members := s.deps.Operator.Survey(ctx)
+	members := s.deps.Operator.SurveyMembers(ctx)
 	ctx, cancel := context.WithTimeout(ctx, warningsTimeout)
 	defer cancel()
 	reports := make([]api.NodeReport, len(members))

@@ -35,12 +35,12 @@ func (s *Service) createBackup(ctx context.Context, call api.Call, _ api.None) (
 		return api.Download{}, err
 	}
 	return api.Download{Flush: true, Write: func(ctx context.Context, to io.WriteCloser) error {
-		return s.addBackup(ctx, call, json.NewEncoder(to))
+		return s.createBackupWithProgress(ctx, call, json.NewEncoder(to))
 	}}, nil
 }
 
-// addBackup creates a backup and streams its progress and result to the encoder.
-func (s *Service) addBackup(ctx context.Context, call api.Call, out *json.Encoder) error {
+// createBackupWithProgress creates a backup and streams its progress and result to the encoder.
+func (s *Service) createBackupWithProgress(ctx context.Context, call api.Call, out *json.Encoder) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var size atomic.Uint64
@@ -88,5 +88,5 @@ func toAPIBackupError(err error) error {
 	if known, ok := errors.AsType[*directory.Error](err); ok {
 		return known
 	}
-	return recovery.Unavailable(err)
+	return recovery.NewUnavailableError(err)
 }

@@ -64,11 +64,11 @@ func TestBackup(t *testing.T) {
 	}
 
 	diskErr := errors.New("the disk is full")
-	h.Cluster.Fail(diskErr)
+	h.Cluster.SetError(diskErr)
 	if err := h.downloadBackup(t, new(downloadBuffer)); !errors.Is(err, diskErr) {
 		t.Errorf("got error %v, want the disk error", err)
 	}
-	h.Cluster.Fail(nil)
+	h.Cluster.SetError(nil)
 	if err := h.downloadBackup(t, new(downloadBuffer)); err != nil {
 		t.Errorf("after a failed backup: %v", err)
 	}
@@ -83,7 +83,7 @@ func TestBackup_recordsLastCompleteBackup(t *testing.T) {
 		h.reloadFromSnapshot(t)
 		return apitest.Run(t, h, api.Do.GetLastBackup, apitest.AsOperator())
 	}
-	if got := last(); got.At != nil || !got.Late {
+	if got := last(); got.At != nil || !got.Overdue {
 		t.Errorf("before the first backup: %+v", got)
 	}
 	closeErr := errors.New("the reader has gone")
@@ -95,7 +95,7 @@ func TestBackup_recordsLastCompleteBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := last()
-	if got.At == nil || got.By != "operator" || got.Size != uint64(complete.Len()) || got.Seq == 0 || got.Late {
+	if got.At == nil || got.By != "operator" || got.Size != uint64(complete.Len()) || got.Seq == 0 || got.Overdue {
 		t.Errorf("backup recorded as %+v, but it has %d bytes", got, complete.Len())
 	}
 	h.Ledger.MustApply("", &command.NoteBackup{Began: directory.Time(got.At.Add(-time.Hour).UnixMicro()), Size: 1})
@@ -103,7 +103,7 @@ func TestBackup_recordsLastCompleteBackup(t *testing.T) {
 		t.Errorf("an older backup replaced the latest one: %+v", now)
 	}
 	h.Ledger.Advance(25 * time.Hour)
-	if !last().Late {
+	if !last().Overdue {
 		t.Error("the backup is not reported as late after a day")
 	}
 }

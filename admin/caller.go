@@ -14,7 +14,7 @@ import (
 // checks that the email address is still configured, because a session can remain active briefly after its address is
 // removed.
 func (s *Service) CallerBySession(ctx context.Context, user *directory.User, session *directory.Session) (api.Caller, error) {
-	o, err := s.sessionOrganization(ctx, session)
+	o, err := s.findSessionOrganization(ctx, session)
 	if err != nil {
 		return api.Caller{}, err
 	}
@@ -32,11 +32,11 @@ func (s *Service) CallerBySession(ctx context.Context, user *directory.User, ses
 	return caller, nil
 }
 
-// AdministeredTeams returns the teams that a signed-in user administers.
-func (s *Service) AdministeredTeams(
+// ListAdministeredTeams returns the teams that a signed-in user administers.
+func (s *Service) ListAdministeredTeams(
 	ctx context.Context, user *directory.User, session *directory.Session,
 ) ([]directory.TeamAccess, error) {
-	o, err := s.sessionOrganization(ctx, session)
+	o, err := s.findSessionOrganization(ctx, session)
 	if err != nil {
 		return nil, err
 	}
@@ -44,8 +44,8 @@ func (s *Service) AdministeredTeams(
 	return slices.DeleteFunc(teams, func(t directory.TeamAccess) bool { return t.Role != directory.RoleAdministrator }), nil
 }
 
-// sessionOrganization looks up the organization of a session in this node's local view.
-func (s *Service) sessionOrganization(ctx context.Context, session *directory.Session) (*state.Organization, error) {
+// findSessionOrganization looks up the organization of a session in this node's local view.
+func (s *Service) findSessionOrganization(ctx context.Context, session *directory.Session) (*state.Organization, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func (s *Service) sessionOrganization(ctx context.Context, session *directory.Se
 	if o, ok := view.Organization(session.Organization); ok {
 		return o, nil
 	}
-	return nil, ledger.OrganizationNotFound(session.Organization)
+	return nil, ledger.OrganizationNotFoundError(session.Organization)
 }
 
 // userAuthority returns the authority that a user has in the console, or 0 if the user has no access.
@@ -70,9 +70,9 @@ var authorities = map[directory.RoleID]api.Authority{
 	directory.RoleMember: api.Person, directory.RoleAdministrator: api.Administrator, directory.RoleOwner: api.Owner,
 }
 
-// CallerOrganization returns the organization with the given slug, or the caller's own organization if slug is empty.
+// FindCallerOrganization returns the organization with the given slug, or the caller's own organization if slug is empty.
 // The error is KindNotFound if the organization does not exist or the caller has no access to it.
-func (s *Service) CallerOrganization(ctx context.Context, caller api.Caller, slug string) (*directory.Organization, error) {
+func (s *Service) FindCallerOrganization(ctx context.Context, caller api.Caller, slug string) (*directory.Organization, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return nil, err
@@ -82,7 +82,7 @@ func (s *Service) CallerOrganization(ctx context.Context, caller api.Caller, slu
 		o, ok = view.Organization(directory.OrganizationID(caller.Organization))
 	}
 	if !ok || !caller.CanAccess(string(o.Record().ID)) {
-		return nil, ledger.NotFound("organization", slug)
+		return nil, ledger.NotFoundError("organization", slug)
 	}
 	return o.Record(), nil
 }

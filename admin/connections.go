@@ -7,10 +7,10 @@ import (
 	"domicile/internal/api"
 )
 
-// TryConnectionRequest returns the temporary ledger for a test sign-in; see connection.Service.PrepareTestSignIn. The
+// PrepareTestSignIn returns the temporary ledger for a test sign-in; see connection.Service.PrepareTestSignIn. The
 // caller needs permission to edit the request.
-func (s *Service) TryConnectionRequest(ctx context.Context, call api.Call) (*connection.Sandbox, error) {
-	if err := Allow(call, api.Do.EditConnectionRequest.Permission); err != nil {
+func (s *Service) PrepareTestSignIn(ctx context.Context, call api.Call) (*connection.Sandbox, error) {
+	if err := CheckPermission(call, api.Do.EditConnectionRequest.Permission); err != nil {
 		return nil, err
 	}
 	return s.connections.PrepareTestSignIn(ctx, call)

@@ -23,7 +23,7 @@ func (s *Service) listCredentials(ctx context.Context, call api.Call, in api.Pag
 		return api.CredentialsList{}, err
 	}
 	rest := collections.Filter(o.AllCredentials(), func(c *directory.Credentials) bool { return c.Email > after })
-	rows, next := paging.Take(rest, size, func(c *directory.Credentials) string { return c.Email })
+	rows, next := paging.TakePage(rest, size, func(c *directory.Credentials) string { return c.Email })
 	return api.CredentialsList{
 		NextPage: next,
 		Credentials: collections.Map(rows, func(c *directory.Credentials) api.Credentials {
@@ -41,7 +41,7 @@ func toAPICredentials(c *directory.Credentials, kind directory.AccountKind) api.
 		Email:       c.Email,
 		AccountKind: kind.String(),
 		Recovery:    len(c.Recovery),
-		Link:        c.LatestLinkExpiry().UTCOrNil(),
+		LinkExpires: c.LatestLinkExpiry().UTCOrNil(),
 		Created:     c.Created.UTC(),
 		Modified:    c.Modified.UTC(),
 		Passkeys: collections.Map(c.Passkeys, func(p directory.Passkey) api.Passkey {

@@ -33,17 +33,17 @@ var (
 	syncActivate = syncStep{"activated", []directory.ProvisioningState{directory.SCIMApproved}, directory.SCIMActive}
 )
 
-// syncStepMethod returns the API method that performs a step of a directory sync request. The method fails with
+// newSyncStepHandler returns the API method that performs a step of a directory sync request. The method fails with
 // KindForbidden if the plan does not include SCIM. It fails with KindConflict if the step is not allowed in the current
 // state, or if single sign-on is not set up yet.
-func (s *Service) syncStepMethod(step syncStep) api.Method[api.None, api.Organization] {
+func (s *Service) newSyncStepHandler(step syncStep) api.Method[api.None, api.Organization] {
 	return func(ctx context.Context, call api.Call, _ api.None) (api.Organization, error) {
 		return s.applySyncStep(ctx, call, step, "")
 	}
 }
 
-// syncReviewMethod is like syncStepMethod, but for the operator, who can attach a note to the step.
-func (s *Service) syncReviewMethod(step syncStep) api.Method[api.ProvisioningReview, api.Organization] {
+// newSyncReviewHandler is like newSyncStepHandler, but for the operator, who can attach a note to the step.
+func (s *Service) newSyncReviewHandler(step syncStep) api.Method[api.ProvisioningReview, api.Organization] {
 	return func(ctx context.Context, call api.Call, in api.ProvisioningReview) (api.Organization, error) {
 		note := input.NormalizeNote(in.Note)
 		if err := input.ValidateNote(note, step.to == directory.SCIMOff); err != nil {
@@ -54,7 +54,7 @@ func (s *Service) syncReviewMethod(step syncStep) api.Method[api.ProvisioningRev
 }
 
 func (s *Service) applySyncStep(ctx context.Context, call api.Call, step syncStep, note string) (api.Organization, error) {
-	view, o, err := s.Read(ctx, call)
+	view, o, err := s.ReadOrganization(ctx, call)
 	if err != nil {
 		return api.Organization{}, err
 	}
@@ -80,16 +80,16 @@ const (
 	reviewDirectorySync = "directory_sync"
 )
 
-// reviewRequests returns a page of the requests that await the operator's review, sorted by organization. An
+// listPendingReviews returns a page of the requests that await the operator's review, sorted by organization. An
 // organization's standalone directory sync request comes before its connection requests.
-func (s *Service) reviewRequests(ctx context.Context, _ api.Call, in api.Paging) (api.Reviews, error) {
+func (s *Service) listPendingReviews(ctx context.Context, _ api.Call, in api.Paging) (api.Reviews, error) {
 	size, after, err := paging.Parse(in)
 	if err != nil {
 		return api.Reviews{}, err
 	}
 	org, id, ok := strings.Cut(after, "/")
 	if after != "" && !ok {
-		return api.Reviews{}, paging.InvalidToken()
+		return api.Reviews{}, paging.InvalidTokenError()
 	}
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -98,7 +98,7 @@ func (s *Service) reviewRequests(ctx context.Context, _ api.Call, in api.Paging)
 	rest := collections.Filter(pendingReviews(view), func(r *api.Review) bool {
 		return r.Organization.ID > org || r.Organization.ID == org && r.ID > id
 	})
-	page, next := paging.Take(rest, size, func(r *api.Review) string { return r.Organization.ID + "/" + r.ID })
+	page, next := paging.TakePage(rest, size, func(r *api.Review) string { return r.Organization.ID + "/" + r.ID })
 	return api.Reviews{NextPage: next, Reviews: collections.Map(page, func(r *api.Review) api.Review { return *r })}, nil
 }
 

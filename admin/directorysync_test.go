@@ -26,7 +26,7 @@ func TestDirectorySync(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.ActivateDirectorySync, owner, directory.KindConflict, "scim")
 	apitest.WantRejected(t, h, api.Do.ApproveDirectorySync, owner, directory.KindForbidden, "")
 	apitest.WantRejected(t, h, api.Do.UpdateOrganization, owner, directory.KindForbidden, "scim",
-		apitest.OrganizationPatch(`{"scim": "active"}`))
+		apitest.ParseOrganizationPatch(`{"scim": "active"}`))
 
 	apitest.WantRejected(t, h, api.Do.ReturnDirectorySync, apitest.AsOperator(org), directory.KindInvalid, "note",
 		note(" \r\n "))
@@ -50,7 +50,7 @@ func TestDirectorySync(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.WithdrawDirectorySync, owner, directory.KindConflict, "scim")
 
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
-		apitest.OrganizationPatch(`{"scim": "off", "plan": "basic"}`))
+		apitest.ParseOrganizationPatch(`{"scim": "off", "plan": "basic"}`))
 	apitest.WantRejected(t, h, api.Do.RequestDirectorySync, owner, directory.KindForbidden, "scim")
 	in := apitest.NewConnectionRequest(issuer)
 	in.DirectorySync = true
@@ -79,12 +79,12 @@ func TestConnectionRequest_includesDirectorySync(t *testing.T) {
 		last.To != "approved" {
 		t.Fatalf("unexpected changes %+v", r.Changes)
 	}
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"plan": "basic"}`))
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.ParseOrganizationPatch(`{"plan": "basic"}`))
 	apitest.WantRejected(t, h, api.Do.ApproveConnectionRequest, apitest.AsOperator(org, r.ID), directory.KindForbidden,
 		"directory_sync", api.ConnectionRequestApproval{
 			ConnectionRequestStep: api.ConnectionRequestStep{Version: r.Version},
 		})
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"plan": "business"}`))
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.ParseOrganizationPatch(`{"plan": "business"}`))
 	h.RunSteps(t, r, "approve", "activate")
 	if got := apitest.Run(t, h, api.Do.ActivateDirectorySync, apitest.AsOwner(org)); got.SCIM != "active" {
 		t.Fatalf("activated %+v", got)
@@ -92,7 +92,7 @@ func TestConnectionRequest_includesDirectorySync(t *testing.T) {
 }
 
 // All requests that await the operator's review appear in one paginated list.
-func TestReviewRequests(t *testing.T) {
+func TestListPendingReviews(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	both := h.CreateOrganization(t, "both")
 	neither := h.CreateOrganization(t, "neither")
@@ -108,7 +108,7 @@ func TestReviewRequests(t *testing.T) {
 	h.CreateRequest(t, neither, in)
 	for _, size := range []int{1, 2, 100} {
 		found := make(map[string]api.Review)
-		apitest.EachPage(size, func(p api.Paging) api.NextPage {
+		apitest.ForEachPage(size, func(p api.Paging) api.NextPage {
 			page := apitest.Run(t, h, api.Do.ReviewRequests, apitest.AsOperator(), p)
 			for _, r := range page.Reviews {
 				found[r.Organization.Slug+" "+r.Kind+" "+r.ID] = r

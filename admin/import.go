@@ -75,7 +75,7 @@ func (s *Service) importIntoDraft(
 	if err := part.Import(ctx, in, &out); err != nil || in.SCIM == nil {
 		return out, err
 	}
-	endpoint, err := draft.ApplyRow(func(row *api.ImportOutcome) error { return s.importEndpoint(ctx, call, in.SCIM, row) })
+	endpoint, err := draft.ApplyRow(func(row *api.ImportOutcome) error { return s.importSCIMEndpoint(ctx, call, in.SCIM, row) })
 	out.SCIM = &endpoint
 	return out, err
 }
@@ -161,7 +161,7 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 		row.Notes = append(row.Notes, "just_in_time is off because none of the connection's domains were imported")
 	}
 	in.Domains = domains
-	created, err := s.connections.Put(ctx, call, in)
+	created, err := s.connections.PutConnection(ctx, call, in)
 	row.Outcome, row.ID = api.ImportCreated, created.ID
 	row.Notes = append(row.Notes,
 		"the connection has a new redirect URI, which must be registered with the identity provider; see domicile connection get")
@@ -171,10 +171,10 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 // never is a time that the ledger will never reach.
 const never directory.Time = 1 << 62
 
-// importEndpoint imports a SCIM endpoint. The endpoint is already in use, so it is activated even if single sign-on is
+// importSCIMEndpoint imports a SCIM endpoint. The endpoint is already in use, so it is activated even if single sign-on is
 // not set up yet. The token is imported last, because the endpoint accepts requests as soon as it has a token.
-func (s *Service) importEndpoint(ctx context.Context, call api.Call, in *api.ImportSCIM, row *api.ImportOutcome) error {
-	o, err := s.organizationWithSCIM(ctx, call)
+func (s *Service) importSCIMEndpoint(ctx context.Context, call api.Call, in *api.ImportSCIM, row *api.ImportOutcome) error {
+	o, err := s.findOrganizationWithSCIM(ctx, call)
 	if err != nil {
 		return err
 	}

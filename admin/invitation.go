@@ -57,7 +57,7 @@ func (s *Service) sendInvitation(
 	ctx context.Context, call api.Call, in api.InvitationAgain,
 ) (out api.UserWithGroups, err error) {
 	id := directory.ResourceID(call.ID)
-	err = s.Change(ctx, call, func(_ *state.View, o *state.Organization) error {
+	err = s.ReadAndChange(ctx, call, func(_ *state.View, o *state.Organization) error {
 		resend := &command.SendInvitation{ID: id}
 		if in.Expires != nil {
 			resend.Expires = directory.Time(in.Expires.UnixMicro())

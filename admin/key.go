@@ -43,14 +43,14 @@ func (s *Service) createOrganizationKey(ctx context.Context, call api.Call, in a
 func (s *Service) createKey(ctx context.Context, call api.Call, in api.NewRegionKey) (api.CreatedKey, error) {
 	key := &directory.Key{Kind: directory.KeyAPI, KeyFields: directory.KeyFields{
 		Name:          in.Name,
-		Rights:        in.Rights,
+		Rights:        in.Permissions,
 		Organizations: convertIDs[directory.OrganizationID](in.Organizations),
 		Attributes:    in.Attributes,
 	}}
-	if err := disclosure.CheckList(call, in.Attributes, nil); err != nil {
+	if err := disclosure.CheckAttributeList(call, in.Attributes, nil); err != nil {
 		return api.CreatedKey{}, err
 	}
-	for _, permission := range in.Rights {
+	for _, permission := range in.Permissions {
 		if subject, _, _ := strings.Cut(permission, ":"); call.Organization != "" && slices.Contains(regionSubjects, subject) {
 			return api.CreatedKey{}, directory.Errorf(directory.KindInvalid, "rights",
 				"an organization's API key cannot have the %s permission", permission)
@@ -78,7 +78,7 @@ func (s *Service) mintKey(
 	if expires != nil {
 		key.Expires = directory.Time(expires.UnixMicro())
 	}
-	creator, byKey := view.KeyOfActor(directory.OrganizationID(call.Organization), call.Actor)
+	creator, byKey := view.KeyByActor(directory.OrganizationID(call.Organization), call.Actor)
 	if !byKey && strings.HasPrefix(call.Actor, directory.ActorKeyPrefix) {
 		return nil, "", invalidKeyError() // The caller's key was revoked after the request was authenticated.
 	}
@@ -133,7 +133,7 @@ func inheritedCreators(view *state.View, creator *directory.Key) []string {
 	}
 	creators := view.CreatorsOf(creator)
 	for i := 1; i < len(creators) && len(creators) >= maxCreators; i++ {
-		if _, exists := view.KeyOfActor(creator.Organization, creators[i]); !exists {
+		if _, exists := view.KeyByActor(creator.Organization, creators[i]); !exists {
 			return slices.Delete(creators, i, i+1)
 		}
 	}
@@ -143,7 +143,7 @@ func inheritedCreators(view *state.View, creator *directory.Key) []string {
 // createConsoleLink creates a single-use link that opens the console in the operator's browser. The error is
 // KindForbidden if the caller is an API key.
 func (s *Service) createConsoleLink(ctx context.Context, call api.Call, _ api.None) (api.ConsoleLink, error) {
-	if len(call.Rights) > 0 {
+	if len(call.Permissions) > 0 {
 		return api.ConsoleLink{}, directory.Errorf(directory.KindForbidden, "",
 			"an API key cannot create a console link; use the operator token")
 	}
@@ -157,12 +157,12 @@ func (s *Service) createConsoleLink(ctx context.Context, call api.Call, _ api.No
 
 // listKeys returns the keys of an organization or of the region, oldest first.
 func (s *Service) listKeys(ctx context.Context, call api.Call, _ api.None) (api.Keys, error) {
-	view, keys, err := s.activeKeys(ctx, call, func(k *directory.Key) bool { return k.Kind != directory.KeySetupLink })
+	view, keys, err := s.findActiveKeys(ctx, call, func(k *directory.Key) bool { return k.Kind != directory.KeySetupLink })
 	return api.Keys{Keys: collections.Map(keys, func(k *directory.Key) api.Key { return s.toAPIKey(view, k) })}, err
 }
 
-// activeKeys returns the unexpired keys for which match returns true, oldest first.
-func (s *Service) activeKeys(
+// findActiveKeys returns the unexpired keys for which match returns true, oldest first.
+func (s *Service) findActiveKeys(
 	ctx context.Context, call api.Call, match func(*directory.Key) bool,
 ) (*state.View, []*directory.Key, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
@@ -191,11 +191,11 @@ func (s *Service) toAPIKey(view *state.View, k *directory.Key) api.Key {
 		Kind:          "program",
 		Name:          k.Name,
 		Hint:          k.Hint,
-		Rights:        k.EffectivePermissions(),
+		Permissions:   k.EffectivePermissions(),
 		Organizations: convertIDs[string](k.Organizations),
 		Attributes:    k.Attributes,
 		Maker:         k.Actor,
-		MakerLeft:     s.creatorLostAccess(view, k),
+		CreatorLeft:   s.hasCreatorLostAccess(view, k),
 		Created:       k.Created.UTC(),
 		Expires:       k.Expires.UTC(),
 		LastUsed:      k.LastUsed.UTCOrNil(),
@@ -207,12 +207,12 @@ func (s *Service) toAPIKey(view *state.View, k *directory.Key) api.Key {
 	return out
 }
 
-// creatorLostAccess reports whether the owner or API key that created k has since lost the access needed to create such
+// hasCreatorLostAccess reports whether the owner or API key that created k has since lost the access needed to create such
 // a key.
-func (s *Service) creatorLostAccess(view *state.View, k *directory.Key) bool {
+func (s *Service) hasCreatorLostAccess(view *state.View, k *directory.Key) bool {
 	now := directory.Time(s.deps.Now().UnixMicro())
 	if strings.HasPrefix(k.Actor, directory.ActorKeyPrefix) {
-		creator, ok := view.KeyOfActor(k.Organization, k.Actor)
+		creator, ok := view.KeyByActor(k.Organization, k.Actor)
 		return !ok || creator.Expired(now)
 	}
 	id, isUser := strings.CutPrefix(k.Actor, directory.ActorUserPrefix)

@@ -19,7 +19,7 @@ func TestKeys_surviveSnapshot(t *testing.T) {
 	}).ID
 	end := h.Ledger.Now().Add(time.Hour).UTC().Truncate(time.Microsecond)
 	key := apitest.Run(t, h, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{
-		NewKey: api.NewKey{Name: " Payroll ", Rights: []string{"people:read"}, Expires: &end}, Organizations: []string{"acme"},
+		NewKey: api.NewKey{Name: " Payroll ", Permissions: []string{"people:read"}, Expires: &end}, Organizations: []string{"acme"},
 	})
 	link := apitest.Run(t, h, api.Do.CreateSetupLink, apitest.AsOperator(id), api.NewSetupLink{
 		Steps: []string{"sign-in", "domains", "sign-in"}, ReturnURL: "https://product.example/",
@@ -62,10 +62,10 @@ func TestKeys_flaggedWhenCreatorLosesAccess(t *testing.T) {
 	apitest.Run(t, h, api.Do.GiveRole, apitest.AsOperator(id, ann, "owner"), api.RoleGiven{})
 	call := apitest.AsOwner(id)
 	call.Actor = "user:" + ann
-	apitest.Run(t, h, api.Do.CreateOrganizationKey, call, api.NewKey{Name: "x", Rights: []string{"people:read"}})
+	apitest.Run(t, h, api.Do.CreateOrganizationKey, call, api.NewKey{Name: "x", Permissions: []string{"people:read"}})
 	flagged := func() bool {
 		t.Helper()
-		return apitest.Run(t, h, api.Do.ListOrganizationKeys, apitest.AsOperator(id)).Keys[0].MakerLeft
+		return apitest.Run(t, h, api.Do.ListOrganizationKeys, apitest.AsOperator(id)).Keys[0].CreatorLeft
 	}
 	if flagged() {
 		t.Error("the key is flagged although its creator is an owner")
@@ -90,20 +90,20 @@ func TestKeys_cannotOutliveCreator(t *testing.T) {
 		return &at
 	}
 	parent := apitest.Run(t, h, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{
-		NewKey: api.NewKey{Name: "x", Rights: []string{"keys:write"}, Expires: in(time.Hour)},
+		NewKey: api.NewKey{Name: "x", Permissions: []string{"keys:write"}, Expires: in(time.Hour)},
 	})
-	caller, err := h.CallerByKey(t.Context(), string(parent.Secret), "192.0.2.1")
+	caller, err := h.AuthenticateKey(t.Context(), string(parent.Secret), "192.0.2.1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	child := api.NewRegionKey{NewKey: api.NewKey{Name: "y", Rights: []string{"keys:read"}}}
+	child := api.NewRegionKey{NewKey: api.NewKey{Name: "y", Permissions: []string{"keys:read"}}}
 	if got := apitest.Run(t, h, api.Do.CreateKey, api.Call{Caller: caller}, child); !got.Expires.Equal(parent.Expires) {
 		t.Errorf("the key expires at %s, but its creator at %s", got.Expires, parent.Expires)
 	}
 	child.Expires = in(2 * time.Hour)
 	apitest.WantRejected(t, h, api.Do.CreateKey, api.Call{Caller: caller}, directory.KindInvalid, "expires_at", child)
 	h.Ledger.Advance(time.Hour)
-	if _, err := h.CallerByKey(t.Context(), string(parent.Secret), ""); directory.KindOf(err) != directory.KindUnauthenticated {
+	if _, err := h.AuthenticateKey(t.Context(), string(parent.Secret), ""); directory.KindOf(err) != directory.KindUnauthenticated {
 		t.Errorf("after the key expired: %v", err)
 	}
 	if keys := apitest.Run(t, h, api.Do.ListKeys, apitest.AsOperator()).Keys; len(keys) != 0 {

@@ -81,8 +81,8 @@ func (s *Service) listKeyDescendants(ctx context.Context, call api.Call, _ api.N
 	}
 	keys := s.findDescendants(view, call, map[string]bool{directory.ActorKeyPrefix + call.ID: true})
 	if _, exists := view.Key(directory.OrganizationID(call.Organization), directory.KeyID(call.ID)); !exists &&
-		(len(keys) == 0 || existsAnywhere(view, call.ID)) {
-		return api.KeyDescendants{}, ledger.NotFound("key", call.ID)
+		(len(keys) == 0 || keyExistsAnywhere(view, call.ID)) {
+		return api.KeyDescendants{}, ledger.NotFoundError("key", call.ID)
 	}
 	return api.KeyDescendants{Descendants: collections.Map(keys, func(k *directory.Key) api.KeyDescendant {
 		creators := view.CreatorsOf(k)
@@ -99,9 +99,9 @@ func (s *Service) listKeyDescendants(ctx context.Context, call api.Call, _ api.N
 	})}, nil
 }
 
-// existsAnywhere reports whether a key exists in the region or in any organization. Callers use it to tell whether a
+// keyExistsAnywhere reports whether a key exists in the region or in any organization. Callers use it to tell whether a
 // missing key was revoked or was just looked up in the wrong scope.
-func existsAnywhere(view *state.View, id string) bool {
+func keyExistsAnywhere(view *state.View, id string) bool {
 	for key := range view.AllKeys() {
 		if string(key.ID) == id {
 			return true

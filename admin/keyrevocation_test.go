@@ -19,7 +19,7 @@ type keyChain struct {
 	first, child, grandchild api.CreatedKey
 }
 
-var creatorKey = api.NewKey{Name: "Maker", Rights: []string{"keys:write", "domains:write"}}
+var creatorKey = api.NewKey{Name: "Maker", Permissions: []string{"keys:write", "domains:write"}}
 
 func newKeyChain(t *testing.T, level uint64) *keyChain {
 	k := &keyChain{harness: newHarnessAtLevel(t, level)}
@@ -29,7 +29,7 @@ func newKeyChain(t *testing.T, level uint64) *keyChain {
 	k.grandchild = apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, k.callAs(t, k.child), creatorKey)
 	apitest.Run(t, k.harness, api.Do.CreateSetupLink, k.callAs(t, k.grandchild), api.NewSetupLink{Steps: []string{"domains"}})
 	apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(k.org), api.NewKey{
-		Name: "Unrelated", Rights: []string{"people:read"},
+		Name: "Unrelated", Permissions: []string{"people:read"},
 	})
 	return k
 }
@@ -39,8 +39,8 @@ func (k *keyChain) callAs(t *testing.T, key api.CreatedKey) api.Call {
 	return api.Call{Caller: k.authenticateKey(t, key), Organization: k.org}
 }
 
-// wantChainRevoked checks that the whole chain is revoked and only the unrelated key remains.
-func (k *keyChain) wantChainRevoked(t *testing.T) {
+// assertChainRevoked checks that the whole chain is revoked and only the unrelated key remains.
+func (k *keyChain) assertChainRevoked(t *testing.T) {
 	t.Helper()
 	var names []string
 	for key := range k.Ledger.FSM.View().AllKeys() {
@@ -66,7 +66,7 @@ func TestRevokeKey_listsAndRevokesDescendants(t *testing.T) {
 			t.Errorf("level %d: descendants of the grandchild %+v", level, got)
 		}
 		apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), cascade)
-		k.wantChainRevoked(t)
+		k.assertChainRevoked(t)
 		apitest.WantRejected(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), directory.KindNotFound,
 			"", cascade)
 	}
@@ -81,7 +81,7 @@ func TestRevokeKey_cascadeFindsDescendantsOfRevokedKeys(t *testing.T) {
 		k.authenticateKey(t, k.grandchild) // Without cascade, the grandchild keeps working.
 		k.reloadFromSnapshot(t)
 		apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), cascade)
-		k.wantChainRevoked(t)
+		k.assertChainRevoked(t)
 	}
 }
 
@@ -111,7 +111,7 @@ func TestRevokeKey_cascadeFindsConcurrentlyCreatedKeys(t *testing.T) {
 			return nil
 		})
 		apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), cascade)
-		k.wantChainRevoked(t)
+		k.assertChainRevoked(t)
 	}
 }
 
@@ -126,20 +126,20 @@ func TestRevokeKey_interruptedCascadeCanBeRetried(t *testing.T) {
 	apitest.WantRejected(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), directory.KindUnavailable,
 		"", cascade)
 	apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), cascade)
-	k.wantChainRevoked(t)
+	k.assertChainRevoked(t)
 }
 
 func TestCreateKey_failsIfCreatorIsRevokedConcurrently(t *testing.T) {
 	k := newKeyChain(t, command.MaxLevel)
 	child := k.callAs(t, k.child)
-	k.beforeNextCommand(command.KindCreateKey, func() error {
+	k.runBeforeNextCommand(command.KindCreateKey, func() error {
 		k.Ledger.MustApply(directory.OrganizationID(k.org), &command.DeleteKey{ID: directory.KeyID(k.child.ID)})
 		return nil
 	})
 	apitest.WantRejected(t, k.harness, api.Do.CreateOrganizationKey, child, directory.KindUnauthenticated, "", creatorKey)
 }
 
-func TestCreateKey_capsCreatorList(t *testing.T) {
+func TestCreateKey_limitsNumberOfRecordedCreators(t *testing.T) {
 	k := newKeyChain(t, command.MaxLevel)
 	last := k.grandchild
 	for range 3 * directory.MaxKeys {
@@ -152,5 +152,5 @@ func TestCreateKey_capsCreatorList(t *testing.T) {
 		t.Errorf("%d creators, the first is %s", len(stored.Creators), stored.Creators[0])
 	}
 	apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), cascade)
-	k.wantChainRevoked(t)
+	k.assertChainRevoked(t)
 }

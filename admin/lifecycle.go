@@ -44,11 +44,11 @@ const maxRenamesListed = 1000
 // The error is KindConflict if names collide, and KindForbidden if the caller may not rename an affected owner. A dry
 // run writes nothing and lists the collisions instead of failing.
 func (s *Service) renameUsers(ctx context.Context, call api.Call, in api.UserRenaming) (api.UserRenamingResult, error) {
-	view, o, err := s.Read(ctx, call)
+	view, o, err := s.ReadOrganization(ctx, call)
 	if err != nil {
 		return api.UserRenamingResult{}, err
 	}
-	renames, collisions := o.RenamePlan()
+	renames, collisions := o.PlanRenames()
 	plan := api.UserRenamingResult{
 		DryRun: in.DryRun, Count: len(renames), CollisionCount: len(collisions),
 		Renames: collections.Map(renames[:min(len(renames), maxRenamesListed)], func(r directory.Rename) api.Renaming {
@@ -56,7 +56,7 @@ func (s *Service) renameUsers(ctx context.Context, call api.Call, in api.UserRen
 		}),
 		Collisions: collections.Map(collisions[:min(len(collisions), maxRenamesListed)],
 			func(c directory.RenameCollision) api.RenamingCollision {
-				return api.RenamingCollision{ID: string(c.User.ID), Address: c.Address, With: string(c.With.ID)}
+				return api.RenamingCollision{ID: string(c.User.ID), Address: c.Address, OtherID: string(c.With.ID)}
 			}),
 	}
 	if !in.DryRun {
@@ -76,7 +76,7 @@ func (s *Service) listDeletedUsers(ctx context.Context, call api.Call, in api.Pa
 	before := ^uint64(0)
 	if after != "" {
 		if before, err = strconv.ParseUint(after, 10, 64); err != nil {
-			return api.DeletedUsers{}, paging.InvalidToken()
+			return api.DeletedUsers{}, paging.InvalidTokenError()
 		}
 	}
 	o, err := s.Organization(ctx, call)
@@ -84,7 +84,7 @@ func (s *Service) listDeletedUsers(ctx context.Context, call api.Call, in api.Pa
 		return api.DeletedUsers{}, err
 	}
 	rest := collections.Filter(o.DeletedUsers(), func(u *directory.DeletedUser) bool { return u.Seq < before })
-	rows, next := paging.Take(rest, size, func(u *directory.DeletedUser) string { return strconv.FormatUint(u.Seq, 10) })
+	rows, next := paging.TakePage(rest, size, func(u *directory.DeletedUser) string { return strconv.FormatUint(u.Seq, 10) })
 	return api.DeletedUsers{
 		NextPage: next,
 		Users: collections.Map(rows, func(u *directory.DeletedUser) api.UserWithGroups {

@@ -24,16 +24,16 @@ func (s *Service) listLinks(ctx context.Context, call api.Call, in api.Paging) (
 	}
 	last := strings.Split(after, "\x00")
 	if after != "" && len(last) != 3 {
-		return api.Links{}, paging.InvalidToken()
+		return api.Links{}, paging.InvalidTokenError()
 	}
 	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return api.Links{}, err
 	}
 	rest := collections.Filter(o.Links(), func(l *directory.Link) bool {
-		return after == "" || slices.Compare(linkParts(l), last) > 0
+		return after == "" || slices.Compare(linkIDParts(l), last) > 0
 	})
-	links, next := paging.Take(rest, size, func(l *directory.Link) string { return strings.Join(linkParts(l), "\x00") })
+	links, next := paging.TakePage(rest, size, func(l *directory.Link) string { return strings.Join(linkIDParts(l), "\x00") })
 	return api.Links{
 		NextPage: next, Links: collections.Map(links, func(l *directory.Link) api.Link { return toAPILink(o, l) }),
 	}, nil
@@ -70,7 +70,7 @@ func (s *Service) findUserLinks(ctx context.Context, call api.Call) (*state.Orga
 	}
 	user := directory.ResourceID(call.ID)
 	if _, ok := o.User(user); !ok {
-		return nil, nil, userNotFound(user)
+		return nil, nil, userNotFoundError(user)
 	}
 	return o, slices.SortedStableFunc(o.LinksOf(user), func(a, b *directory.Link) int {
 		return cmp.Compare(a.Created, b.Created)
@@ -89,7 +89,7 @@ func (s *Service) deleteLink(ctx context.Context, call api.Call, _ api.None) (ap
 		return api.None{}, directory.Errorf(directory.KindNotFound, "", "linked account %q not found for this user",
 			call.ChildID)
 	}
-	return api.None{}, s.unlink(ctx, call, links[i])
+	return api.None{}, s.unlinkIdentity(ctx, call, links[i])
 }
 
 // deleteLinks is like deleteLink, but unlinks all of a user's identities. Afterward, a new identity with the same name
@@ -100,7 +100,7 @@ func (s *Service) deleteLinks(ctx context.Context, call api.Call, _ api.None) (a
 		return api.None{}, err
 	}
 	for _, link := range links {
-		if err := s.unlink(ctx, call, link); err != nil && directory.KindOf(err) != directory.KindNotFound {
+		if err := s.unlinkIdentity(ctx, call, link); err != nil && directory.KindOf(err) != directory.KindNotFound {
 			// ignore links that were deleted concurrently
 			return api.None{}, err
 		}
@@ -108,17 +108,17 @@ func (s *Service) deleteLinks(ctx context.Context, call api.Call, _ api.None) (a
 	return api.None{}, nil
 }
 
-func (s *Service) unlink(ctx context.Context, call api.Call, link *directory.Link) error {
+func (s *Service) unlinkIdentity(ctx context.Context, call api.Call, link *directory.Link) error {
 	_, err := s.Propose(ctx, call, &command.DeleteLink{Connection: link.Connection, Issuer: link.Issuer, Subject: link.Subject})
 	return err
 }
 
-func linkParts(l *directory.Link) []string {
+func linkIDParts(l *directory.Link) []string {
 	return []string{string(l.Connection), l.Issuer, l.Subject}
 }
 
 // linkID returns the ID of a link for use in URLs. It is a hash, because the subject can be an arbitrary string.
 func linkID(l *directory.Link) string {
-	sum := sha256.Sum256([]byte(strings.Join(linkParts(l), "\x00")))
+	sum := sha256.Sum256([]byte(strings.Join(linkIDParts(l), "\x00")))
 	return hex.EncodeToString(sum[:16])
 }

@@ -85,7 +85,7 @@ func TestLogs_searchByUserDateAndEvent(t *testing.T) {
 
 // The CSV export contains all matching rows. Spreadsheets treat every string in it as plain text, and programs can
 // recover the original string.
-func TestSaveSyncLog_writesSpreadsheetSafeCSV(t *testing.T) {
+func TestDownloadSyncLogCSV_isSafeForSpreadsheets(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	names := []string{"=1+1", "+49", "-x", "@SUM(A1)", "'quoted'", "a \"b\", c", "007", "12E45", "Ann", "＝1"}

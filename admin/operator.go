@@ -21,16 +21,16 @@ type Operator interface {
 	HandOver(ctx context.Context, to string) error
 	// Remove removes the node with the given ID or name from the region, on behalf of the given actor.
 	Remove(ctx context.Context, id, actor string) error
-	// Keep resolves a divergence by keeping the data of the node with the given ID or name. It is needed when no
+	// KeepDataOf resolves a divergence by keeping the data of the node with the given ID or name. It is needed when no
 	// version of the data is held by a majority of the nodes.
-	Keep(ctx context.Context, id, actor string) error
-	// Backup writes an encrypted copy of view to w.
-	Backup(w io.Writer, view *state.View) error
+	KeepDataOf(ctx context.Context, id, actor string) error
+	// WriteBackup writes an encrypted copy of view to w.
+	WriteBackup(w io.Writer, view *state.View) error
 }
 
 // listMembers returns the region's nodes and their state as seen from this node. It works even if there is no leader.
 func (s *Service) listMembers(ctx context.Context, _ api.Call, _ api.None) (api.Members, error) {
-	out := api.Members{Members: collections.Map(s.deps.Operator.Survey(ctx), toAPIMember)}
+	out := api.Members{Members: collections.Map(s.deps.Operator.SurveyMembers(ctx), toAPIMember)}
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return out, nil // do not fail: the operator needs the list of nodes most when the cluster is unhealthy
@@ -55,8 +55,8 @@ func (s *Service) removeMember(ctx context.Context, call api.Call, _ api.None) (
 	return api.None{}, s.deps.Operator.Remove(ctx, call.ID, call.Caller.Actor)
 }
 
-func (s *Service) keepMember(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
-	return api.None{}, s.deps.Operator.Keep(ctx, call.ID, call.Caller.Actor)
+func (s *Service) keepMemberData(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	return api.None{}, s.deps.Operator.KeepDataOf(ctx, call.ID, call.Caller.Actor)
 }
 
 // transferLeader transfers leadership to the node with the given ID or name. If neither is given, it picks any other

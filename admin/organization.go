@@ -26,8 +26,8 @@ const (
 	tokenModeSingle = "single"
 )
 
-// scimBase returns an organization's SCIM base URL, or "" if SCIM is not active.
-func (s *Service) scimBase(org *directory.Organization) string {
+// scimBaseURL returns an organization's SCIM base URL, or "" if SCIM is not active.
+func (s *Service) scimBaseURL(org *directory.Organization) string {
 	if org.SCIM != directory.SCIMActive {
 		return ""
 	}
@@ -40,7 +40,7 @@ func (s *Service) toAPIOrganization(org *directory.Organization) api.Organizatio
 		ID:                 string(org.ID),
 		Slug:               org.Slug,
 		OrganizationFields: toAPIOrganizationFields(org),
-		SCIMBase:           s.scimBase(org),
+		SCIMBase:           s.scimBaseURL(org),
 		SCIMNote:           org.SCIMNote,
 		LoginURL:           s.deps.Region.LoginURL + "/" + org.Slug,
 		Created:            org.Created.UTC(),
@@ -78,7 +78,7 @@ func toAPIOrganizationFields(org *directory.Organization) api.OrganizationFields
 func setOrganizationFields(org *directory.Organization, in *api.OrganizationFields) (err error) {
 	copyMatchingFields(&org.OrganizationFields, in)
 	org.Name, org.Domains = strings.TrimSpace(in.Name), collections.Map(in.Domains, input.FoldDomain)
-	org.Profile = directory.Profile(cmp.Or(in.Profile, string(directory.ProfileInterop)))
+	org.Profile = directory.SCIMProfile(cmp.Or(in.Profile, string(directory.ProfileInterop)))
 	org.Principal = strings.TrimSpace(in.Principal)
 	org.SingleToken = in.TokenMode == tokenModeSingle
 	org.SignIn = directory.SignInPolicy{
@@ -87,9 +87,9 @@ func setOrganizationFields(org *directory.Organization, in *api.OrganizationFiel
 		RequireSSO:      in.SignIn.RequireSSO,
 	}
 	org.BreakGlass, org.Phone, org.RootEmail = collections.Map(in.BreakGlass,
-		input.FoldAddress), input.PhonePolicy(in.Phone), ""
+		input.FoldEmail), input.PhonePolicyFromAPI(in.Phone), ""
 	if in.Root != nil {
-		org.RootEmail = input.FoldAddress(in.Root.Email)
+		org.RootEmail = input.FoldEmail(in.Root.Email)
 	}
 	if in.SCIM != "" {
 		if org.SCIM, err = directory.ParseProvisioningState(in.SCIM); err != nil {
@@ -170,7 +170,7 @@ func (s *Service) listOrganizations(ctx context.Context, call api.Call, in api.O
 		return api.Organizations{}, err
 	}
 	if after != "" && !organizationIDPattern.MatchString(after) {
-		return api.Organizations{}, paging.InvalidToken()
+		return api.Organizations{}, paging.InvalidTokenError()
 	}
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -191,7 +191,7 @@ func (s *Service) listOrganizations(ctx context.Context, call api.Call, in api.O
 		func(o *directory.Organization) bool {
 			return string(o.ID) > after && call.CanAccess(string(o.ID)) && organizationMatches(o, search)
 		})
-	page, next := paging.Take(rest, size, func(o *directory.Organization) string { return string(o.ID) })
+	page, next := paging.TakePage(rest, size, func(o *directory.Organization) string { return string(o.ID) })
 	return api.Organizations{NextPage: next, Organizations: collections.Map(page, s.toAPIOrganization)}, nil
 }
 
@@ -217,7 +217,7 @@ func (s *Service) updateOrganization(
 		return api.Organization{}, err
 	}
 	var org directory.Organization
-	err := s.Change(ctx, call, func(view *state.View, o *state.Organization) error {
+	err := s.ReadAndChange(ctx, call, func(view *state.View, o *state.Organization) error {
 		org = *o.Record()
 		wasRequired := org.SignIn.RequireSSO
 		patched, err := ledger.ApplyPatch(in, api.OrganizationChange{OrganizationFields: toAPIOrganizationFields(&org)})
@@ -233,7 +233,7 @@ func (s *Service) updateOrganization(
 		if err := validateOrganization(&org); err != nil {
 			return err
 		}
-		if err := validateWithheld(o, org.Withheld); err != nil {
+		if err := validateWithheldAttributes(o, org.Withheld); err != nil {
 			return err
 		}
 		if slices.Contains(in.FieldNames(), "break_glass") {
@@ -244,7 +244,7 @@ func (s *Service) updateOrganization(
 			}
 		}
 		if org.SignIn.RequireSSO && !wasRequired && call.Authority != api.Operator && o.HasEnabledConnection() &&
-			connection.LastSignIn(o) == 0 {
+			connection.LastSignInTime(o) == 0 {
 			return directory.Errorf(directory.KindConflict, "sign_in.require_sso",
 				"no user has signed in through the identity provider yet; complete one sign-in first to avoid locking users out")
 		}
@@ -344,9 +344,9 @@ func (s *Service) patchOrganization(ctx context.Context, call api.Call, document
 	return s.updateOrganization(ctx, call, patch)
 }
 
-// patchOrganizationIn is like patchOrganization, but works on another ledger, such as the temporary copy that a preview
+// patchOrganizationInLedger is like patchOrganization, but works on another ledger, such as the temporary copy that a preview
 // uses.
-func (s *Service) patchOrganizationIn(
+func (s *Service) patchOrganizationInLedger(
 	ctx context.Context, l ledger.Ledger, call api.Call, document string,
 ) (api.Organization, error) {
 	deps := s.deps

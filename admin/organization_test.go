@@ -91,7 +91,7 @@ func TestUpdateOrganization_changesOnlyPatchedFields(t *testing.T) {
 		{`{"root": {"email": ""}}`, "Acme 2 [acme.example] {} strict"},
 		{`{"domains": []}`, "Acme 2 [] {} strict"},
 	} {
-		apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org.ID), apitest.OrganizationPatch(step.change))
+		apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org.ID), apitest.ParseOrganizationPatch(step.change))
 		got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org.ID))
 		if got.Root == nil {
 			got.Root = new(api.Root)
@@ -101,18 +101,18 @@ func TestUpdateOrganization_changesOnlyPatchedFields(t *testing.T) {
 		}
 	}
 	apitest.WantRejected(t, h, api.Do.UpdateOrganization, apitest.AsOperator("unknown"), directory.KindNotFound, "",
-		apitest.OrganizationPatch(`{"name": "Acme 2"}`))
+		apitest.ParseOrganizationPatch(`{"name": "Acme 2"}`))
 }
 
 func TestUpdateOrganization_preservesConcurrentChanges(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	h.beforeNextCommand(command.KindUpdateOrganization, func() error {
+	h.runBeforeNextCommand(command.KindUpdateOrganization, func() error {
 		_, err := api.Run(t.Context(), h.Service, api.Do.UpdateOrganization, apitest.AsOperator(org),
-			apitest.OrganizationPatch(`{"scim_profile": "entra"}`))
+			apitest.ParseOrganizationPatch(`{"scim_profile": "entra"}`))
 		return err
 	})
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"name": "Acme 2"}`))
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.ParseOrganizationPatch(`{"name": "Acme 2"}`))
 	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org)); got.Name != "Acme 2" ||
 		got.Profile != "entra" {
 		t.Fatalf("got %+v", got)
@@ -125,7 +125,7 @@ func TestUpdateOrganization_ownerCannotChangeOperatorFields(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	allowed := `{"name": "Acme 2", "sign_in": {"require_sso": true}, "break_glass": [], "phone": {"may_change": true}}`
 	if got := apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOwner(org),
-		apitest.OrganizationPatch(allowed)); got.Name != "Acme 2" || !got.SignIn.RequireSSO || !got.Phone.MayChange {
+		apitest.ParseOrganizationPatch(allowed)); got.Name != "Acme 2" || !got.SignIn.RequireSSO || !got.Phone.MayChange {
 		t.Fatalf("got %+v", got)
 	}
 	for text, field := range map[string]string{
@@ -133,7 +133,7 @@ func TestUpdateOrganization_ownerCannotChangeOperatorFields(t *testing.T) {
 		`{"Domains": ["acme.example"]}`: "Domains", `{"root": null}`: "root",
 	} {
 		apitest.WantRejected(t, h, api.Do.UpdateOrganization, apitest.AsOwner(org), directory.KindForbidden, field,
-			apitest.OrganizationPatch(text))
+			apitest.ParseOrganizationPatch(text))
 	}
 	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOwner(org)); got.Name != "Acme 2" {
 		t.Fatalf("a rejected change modified the organization: %+v", got)
@@ -146,7 +146,7 @@ func TestListOrganizations(t *testing.T) {
 		h.CreateOrganization(t, fmt.Sprintf("org-%d", i))
 	}
 	pages, seen := 0, make(map[string]bool)
-	apitest.EachPage(3, func(p api.Paging) api.NextPage {
+	apitest.ForEachPage(3, func(p api.Paging) api.NextPage {
 		page := apitest.Run(t, h, api.Do.ListOrganizations, apitest.AsOperator(), api.OrganizationQuery{Paging: p})
 		for _, org := range page.Organizations {
 			if seen[org.ID] {

@@ -77,26 +77,26 @@ func (f *ownersFixture) newKeyCaller(rights ...string) api.Caller {
 	f.t.Helper()
 	return f.authenticateKey(f.t,
 		apitest.Run(f.t, f.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(f.org),
-			api.NewKey{Name: "Program", Rights: rights}))
+			api.NewKey{Name: "Program", Permissions: rights}))
 }
 
 func (h *harness) authenticateKey(t *testing.T, key api.CreatedKey) api.Caller {
 	t.Helper()
-	caller, err := h.CallerByKey(t.Context(), string(key.Secret), "")
+	caller, err := h.AuthenticateKey(t.Context(), string(key.Secret), "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	return caller
 }
 
-// fingerprint summarizes the users, their roles and the logs, so that a test can detect changes.
-func (f *ownersFixture) fingerprint() (lines []string) {
+// summarizeState summarizes the users, their roles and the logs, so that a test can detect changes.
+func (f *ownersFixture) summarizeState() (lines []string) {
 	o := f.StoredOrganization(f.org)
 	for user := range o.AllUsers() {
 		lines = append(lines, fmt.Sprint(user.ID, user.Version, o.Access(user, 0).Role))
 	}
 	return append(lines, fmt.Sprint(
-		len(slices.Collect(o.DeletedUsers())), len(slices.Collect(o.Audit())), len(slices.Collect(o.SyncLog())),
+		len(slices.Collect(o.DeletedUsers())), len(slices.Collect(o.AuditRows())), len(slices.Collect(o.SyncLog())),
 		o.Size(), o.GrantCount(), o.Rules().Settings().Version,
 	))
 }
@@ -117,7 +117,7 @@ func newRequest[In, Out any](o api.Operation[In, Out], in In, ids ...string) req
 	}}
 }
 
-func convertRequest(to string, ids ...string) request {
+func newConvertUsersRequest(to string, ids ...string) request {
 	return newRequest(api.Do.ConvertUsers, api.UserConversion{IDs: ids, To: to})
 }
 
@@ -129,10 +129,10 @@ func ownerChangingRequests(t *testing.T) map[string]request {
 		"resend an owner's invitation":   newRequest(do.SendInvitation, api.InvitationAgain{}, "invited-id"),
 		"restore an owner":               newRequest(do.RestoreUser, none, "deleted-id"),
 		"restore an owner by group":      newRequest(do.RestoreUser, none, "deleted-mapped-id"),
-		"convert an owner among others":  convertRequest("invited", "member-id", "owner-id"),
-		"convert an owner by group":      convertRequest("invited", "mapped-id"),
-		"convert a deactivated owner":    convertRequest("invited", "inactive-id"),
-		"convert a member into an owner": convertRequest("scim", "dormant-id"),
+		"convert an owner among others":  newConvertUsersRequest("invited", "member-id", "owner-id"),
+		"convert an owner by group":      newConvertUsersRequest("invited", "mapped-id"),
+		"convert a deactivated owner":    newConvertUsersRequest("invited", "inactive-id"),
+		"convert a member into an owner": newConvertUsersRequest("scim", "dormant-id"),
 		"rename all users":               newRequest(do.RenameUsers, api.UserRenaming{}),
 		"rename all users as a dry run":  newRequest(do.RenameUsers, api.UserRenaming{DryRun: true}),
 		"change an owner's name": newRequest(do.UpdateUser, parseUserPatch(t, `{"display_name":"X"}`),
@@ -162,7 +162,7 @@ var currentMappings = api.AccessFields{
 	Auto:         api.AutoAccess{Roles: []api.GroupRole{{Group: "board", Role: "owner"}, {Group: "founders", Role: "owner"}}},
 }
 
-func TestOwners_changedOnlyByAuthorizedCallers(t *testing.T) {
+func TestOwners_onlyAuthorizedCallersCanChangeOwners(t *testing.T) {
 	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
 		for name, r := range ownerChangingRequests(t) {
 			t.Run(fmt.Sprintf("level %d/%s", level, name), func(t *testing.T) {
@@ -171,13 +171,13 @@ func TestOwners_changedOnlyByAuthorizedCallers(t *testing.T) {
 				if level >= command.TenthLevel {
 					callers = append(callers, f.newKeyCaller("people:write"))
 				}
-				before := f.fingerprint()
+				before := f.summarizeState()
 				for _, caller := range callers {
 					if err := r.run(f, caller); directory.KindOf(err) != directory.KindForbidden {
 						t.Errorf("as %s: %v", caller.Actor, err)
 					}
 				}
-				if after := f.fingerprint(); !slices.Equal(after, before) {
+				if after := f.summarizeState(); !slices.Equal(after, before) {
 					t.Errorf("a rejected request changed the state from\n%v to\n%v", before, after)
 				}
 				if err := r.run(f, apitest.AsOwner(f.org).Caller); err != nil {
@@ -206,7 +206,7 @@ func TestOwners_administratorsCanManageOtherUsers(t *testing.T) {
 			newRequest(api.Do.DeleteGroup, api.None{}, "staff"),
 			newRequest(api.Do.RestoreUser, api.None{}, "gone-id"),
 			// The owner is already an invited user, so only the member changes.
-			convertRequest("invited", "member-id", "invited-id"),
+			newConvertUsersRequest("invited", "member-id", "invited-id"),
 			newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "administrator"),
 			newRequest(api.Do.DeleteUser, api.UserDeletion{}, "member-id"),
 		} {
@@ -221,11 +221,11 @@ func TestOwners_concurrentPromotionIsDetected(t *testing.T) {
 	for kind, r := range map[command.Kind]request{
 		command.KindDeleteUser:   newRequest(api.Do.DeleteUser, api.UserDeletion{}, "member-id"),
 		command.KindMoveUser:     newRequest(api.Do.UpdateUser, parseUserPatch(t, `{"email":"eve@acme.example"}`), "member-id"),
-		command.KindConvertUsers: convertRequest("invited", "member-id"),
+		command.KindConvertUsers: newConvertUsersRequest("invited", "member-id"),
 		command.KindChangeGrants: newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "administrator"),
 	} {
 		f := newOwnersFixture(t, command.MaxLevel)
-		f.beforeNextCommand(kind, func() error {
+		f.runBeforeNextCommand(kind, func() error {
 			f.mustApply(&command.ChangeGrants{Put: []command.Grant{{User: "member-id", Role: directory.RoleOwner}}})
 			return nil
 		})
@@ -254,14 +254,14 @@ func TestOwners_operatorIsExemptFromOwnerProtection(t *testing.T) {
 	apitest.Run(t, f.harness, api.Do.DeleteUser, apitest.AsOperator(f.org, "owner-id"))
 }
 
-func TestOwners_removingSignInMethodsRequiresOwnersWrite(t *testing.T) {
+func TestOwners_removingSignInMethodsRequiresOwnersPermission(t *testing.T) {
 	f := newOwnersFixture(t, command.MaxLevel)
 	var root api.Patch[api.OrganizationChange]
 	if err := root.UnmarshalJSON([]byte(`{"root":{"email":"root@acme.example"}}`)); err != nil {
 		t.Fatal(err)
 	}
 	regionKey := apitest.Run(t, f.harness, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{
-		NewKey: api.NewKey{Name: "x", Rights: []string{"organizations:write"}},
+		NewKey: api.NewKey{Name: "x", Permissions: []string{"organizations:write"}},
 	})
 	if err := newRequest(api.Do.UpdateOrganization, root).run(f, f.authenticateKey(t, regionKey)); err != nil {
 		t.Fatalf("setting the root user's address with a region key: %v", err)
@@ -291,21 +291,21 @@ func TestOwners_removingSignInMethodsRequiresOwnersWrite(t *testing.T) {
 	}
 }
 
-func TestKeys_onlyLegacyKeysCanInviteOwnersWithPeopleWrite(t *testing.T) {
+func TestKeys_legacyKeysCanStillInviteOwners(t *testing.T) {
 	f := newOwnersFixture(t, command.NinthLevel)
 	existing := apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(f.org), api.NewKey{
-		Name: "HR", Rights: []string{"people:write", "keys:write"},
+		Name: "HR", Permissions: []string{"people:write", "keys:write"},
 	})
 	f.Ledger.MustApply("", &command.RaiseLevel{Level: command.TenthLevel})
 	f.Ledger.Advance(time.Second)
 	child := apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, api.Call{
 		Caller: f.authenticateKey(t, existing), Organization: f.org,
 	},
-		api.NewKey{Name: "Child", Rights: []string{"people:write", "keys:write"}})
+		api.NewKey{Name: "Child", Permissions: []string{"people:write", "keys:write"}})
 	f.reloadFromSnapshot(t)
 	keys := apitest.Run(t, f.harness, api.Do.ListOrganizationKeys, apitest.AsOperator(f.org)).Keys
-	if got := fmt.Sprint(keys[0].Rights,
-		keys[1].Rights); got != "[people:write keys:write owners:write] [people:write keys:write]" {
+	if got := fmt.Sprint(keys[0].Permissions,
+		keys[1].Permissions); got != "[people:write keys:write owners:write] [people:write keys:write]" {
 		t.Errorf("the list shows %s", got)
 	}
 	for i, test := range []struct {
@@ -321,13 +321,13 @@ func TestKeys_onlyLegacyKeysCanInviteOwnersWithPeopleWrite(t *testing.T) {
 		err := newRequest(api.Do.InviteUser,
 			api.NewUser{Email: fmt.Sprintf("owner%d@acme.example", i), Role: "owner"}).run(f, test.caller)
 		if test.allowed && err != nil || !test.allowed && directory.KindOf(err) != directory.KindForbidden {
-			t.Errorf("with %v: %v", test.caller.Rights, err)
+			t.Errorf("with %v: %v", test.caller.Permissions, err)
 		}
 	}
 	apitest.WantRejected(t, f.harness, api.Do.CreateOrganizationKey, api.Call{
 		Caller: f.authenticateKey(t, child), Organization: f.org,
 	}, directory.KindForbidden, "",
-		api.NewKey{Name: "Wider", Rights: []string{"people:write", "owners:write"}})
+		api.NewKey{Name: "Wider", Permissions: []string{"people:write", "owners:write"}})
 }
 
 func TestKeys_teamPermissionsAllowAssigningAndPreviewingOwners(t *testing.T) {
@@ -341,7 +341,7 @@ func TestKeys_teamPermissionsAllowAssigningAndPreviewingOwners(t *testing.T) {
 	}
 }
 
-func TestTakeOver_ownerGroupRequiresOwner(t *testing.T) {
+func TestTakeOver_onlyOwnersCanReplaceOwnerGroup(t *testing.T) {
 	f := newOwnersFixture(t, command.MaxLevel)
 	f.mustApply(&command.DeleteGroup{ID: "board"})
 	f.mustApply(&command.CreateGroup{

@@ -35,7 +35,7 @@ func TestPermissions_matchOperations(t *testing.T) {
 			t.Errorf("%s requires the permission %q, which cannot be granted", o.ID, o.Scope)
 		}
 		for _, permission := range grantable {
-			used[permission] = used[permission] || o.Allows(api.Caller{Authority: api.Operator, Rights: []string{permission}})
+			used[permission] = used[permission] || o.Allows(api.Caller{Authority: api.Operator, Permissions: []string{permission}})
 		}
 	}
 	for _, permission := range grantable {
@@ -52,8 +52,8 @@ var guestWriteOperations = []string{
 	"requestDirectorySync", "createScimToken",
 }
 
-func TestPermissions_guestsCanRunOnlySetupOperations(t *testing.T) {
-	guest := api.Caller{Authority: api.Owner, Organization: "mine", Guest: true, Rights: []string{
+func TestPermissions_setupLinksAllowOnlySetupOperations(t *testing.T) {
+	guest := api.Caller{Authority: api.Owner, Organization: "mine", ViaSetupLink: true, Permissions: []string{
 		"sign-in:set-up", "domains:set-up", "directory-sync:set-up", "organizations:read",
 	}}
 	reads := []string{"sign-in:read", "domains:read", "directory-sync:read", "organizations:read"}
@@ -67,10 +67,10 @@ func TestPermissions_guestsCanRunOnlySetupOperations(t *testing.T) {
 }
 
 // The sessions:write permission lets a key sign users out, and nothing else. The people:write permission includes it.
-func TestPermissions_sessionsWriteOnlyEndsSessions(t *testing.T) {
-	narrow := api.Caller{Authority: api.Operator, Rights: []string{"sessions:write"}}
-	wide := api.Caller{Authority: api.Operator, Rights: []string{"people:write"}}
-	reader := api.Caller{Authority: api.Operator, Rights: []string{"people:read"}}
+func TestPermissions_sessionsPermissionAllowsOnlySigningUsersOut(t *testing.T) {
+	narrow := api.Caller{Authority: api.Operator, Permissions: []string{"sessions:write"}}
+	wide := api.Caller{Authority: api.Operator, Permissions: []string{"people:write"}}
+	reader := api.Caller{Authority: api.Operator, Permissions: []string{"people:read"}}
 	for _, o := range protectedOperations() {
 		ends := slices.Contains([]string{"endSession", "endUserSessions", "endAllSessions"}, o.ID)
 		if o.Allows(narrow) != ends || ends && (!o.Allows(wide) || o.Allows(reader)) {
@@ -80,14 +80,14 @@ func TestPermissions_sessionsWriteOnlyEndsSessions(t *testing.T) {
 	}
 }
 
-func TestPermissions_backupsAndNodesAreNarrowerThanRegion(t *testing.T) {
+func TestPermissions_backupAndNodePermissionsHaveLimitedScope(t *testing.T) {
 	const (
 		readsBackups = "getBackup getLastBackup listBackups"
 		writesNodes  = "allowMember keepMember listMembers removeMember transferLeader"
 	)
 	allowedBy := func(permission string) (ids []string) {
 		for _, o := range protectedOperations() {
-			if o.Allows(api.Caller{Authority: api.Operator, Rights: []string{permission}}) {
+			if o.Allows(api.Caller{Authority: api.Operator, Permissions: []string{permission}}) {
 				ids = append(ids, o.ID)
 			}
 		}
@@ -114,13 +114,13 @@ func TestPermissions_backupsAndNodesAreNarrowerThanRegion(t *testing.T) {
 	if reader := allowedBy("region:read"); slices.Contains(reader, "createBackup") || slices.Contains(reader, "removeMember") {
 		t.Errorf("region:read allows %v", reader)
 	}
-	if restorer := (api.Caller{Authority: api.Operator, Rights: []string{"region:write"}}); !restorer.CanChangeOwners() {
+	if restorer := (api.Caller{Authority: api.Operator, Permissions: []string{"region:write"}}); !restorer.CanChangeOwners() {
 		t.Error("region:write cannot restore owners")
 	}
 	h := newHarness(t)
 	for _, permission := range []string{"backups:read", "nodes:write"} {
 		apitest.WantRejected(t, h, api.Do.CreateOrganizationKey,
 			apitest.AsOperator(h.CreateOrganization(t, permission[:5])), directory.KindInvalid, "rights",
-			api.NewKey{Name: "x", Rights: []string{permission}})
+			api.NewKey{Name: "x", Permissions: []string{permission}})
 	}
 }

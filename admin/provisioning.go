@@ -19,7 +19,7 @@ func initProvisioning(settings *directory.Settings, org *directory.Organization,
 	if specified {
 		return checkPlanAllowsSCIM(settings, org)
 	}
-	if settings.Allows(org.Plan).SCIM {
+	if settings.EffectivePlan(org.Plan).SCIM {
 		org.SCIM = settings.NewSCIM
 	}
 	return nil
@@ -46,22 +46,22 @@ func validateProvisioningChange(settings *directory.Settings, o *state.Organizat
 		return err
 	}
 	enabling := next.SCIM == directory.SCIMApproved || next.SCIM == directory.SCIMActive
-	if enabling && !settings.SCIMWithoutSignIn && settings.Allows(next.Plan).SignIn && !o.HasEnabledConnection() {
+	if enabling && !settings.SCIMWithoutSignIn && settings.EffectivePlan(next.Plan).SignIn && !o.HasEnabledConnection() {
 		return directory.Errorf(directory.KindConflict, "scim",
 			"directory sync cannot become %s until single sign-on is set up; enable a connection first, or ask the operator to set scim_without_sign_in", next.SCIM)
 	}
 	return nil
 }
 
-// organizationWithSCIM returns the organization that the call refers to. The error is KindForbidden if the
+// findOrganizationWithSCIM returns the organization that the call refers to. The error is KindForbidden if the
 // organization's plan does not include SCIM.
-func (s *Service) organizationWithSCIM(ctx context.Context, call api.Call) (*state.Organization, error) {
-	view, o, err := s.Read(ctx, call)
+func (s *Service) findOrganizationWithSCIM(ctx context.Context, call api.Call) (*state.Organization, error) {
+	view, o, err := s.ReadOrganization(ctx, call)
 	if err != nil {
 		return nil, err
 	}
-	if allowed := view.Settings().Allows(o.Record().Plan); !allowed.SCIM {
-		return nil, input.NotInPlan("", "SCIM", allowed.Name)
+	if allowed := view.Settings().EffectivePlan(o.Record().Plan); !allowed.SCIM {
+		return nil, input.NotInPlanError("", "SCIM", allowed.Name)
 	}
 	return o, nil
 }
@@ -77,8 +77,8 @@ func checkPlanExists(settings *directory.Settings, plan string) error {
 // checkPlanAllowsSCIM returns an error if the SCIM state is requested, approved or active, but the organization's plan
 // does not include SCIM.
 func checkPlanAllowsSCIM(settings *directory.Settings, org *directory.Organization) error {
-	if allowed := settings.Allows(org.Plan); org.SCIM != directory.SCIMOff && !allowed.SCIM {
-		return input.NotInPlan("scim", "SCIM", allowed.Name)
+	if allowed := settings.EffectivePlan(org.Plan); org.SCIM != directory.SCIMOff && !allowed.SCIM {
+		return input.NotInPlanError("scim", "SCIM", allowed.Name)
 	}
 	return nil
 }

@@ -9,9 +9,9 @@ import (
 	"domicile/internal/api"
 )
 
-// getQuiet returns the region's quiet mode status, including what is waiting to be sent. It reads this node's local
+// getQuietMode returns the region's quiet mode status, including what is waiting to be sent. It reads this node's local
 // view.
-func (s *Service) getQuiet(ctx context.Context, _ api.Call, _ api.None) (api.Quiet, error) {
+func (s *Service) getQuietMode(ctx context.Context, _ api.Call, _ api.None) (api.Quiet, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return api.Quiet{}, err
@@ -21,7 +21,7 @@ func (s *Service) getQuiet(ctx context.Context, _ api.Call, _ api.None) (api.Qui
 		if message.Kind == directory.MessageLogout {
 			out.Logouts++
 		} else {
-			out.Mails++
+			out.Emails++
 		}
 	}
 	for webhook := range view.Webhooks() {
@@ -32,9 +32,9 @@ func (s *Service) getQuiet(ctx context.Context, _ api.Call, _ api.None) (api.Qui
 	return out, nil
 }
 
-// endQuiet ends quiet mode, so that a restored region resumes sending emails and webhooks. If the region is not in
+// endQuietMode ends quiet mode, so that a restored region resumes sending emails and webhooks. If the region is not in
 // quiet mode, the call has no effect and discards nothing.
-func (s *Service) endQuiet(ctx context.Context, call api.Call, in api.EndQuiet) (api.None, error) {
+func (s *Service) endQuietMode(ctx context.Context, call api.Call, in api.EndQuiet) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.EndQuiet{Drop: in.Drop})
 	return api.None{}, err
 }

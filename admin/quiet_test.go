@@ -12,7 +12,7 @@ import (
 
 // A restored region stays in quiet mode until the operator ends that mode. Meanwhile, the region reports what is
 // waiting to be sent.
-func TestQuiet(t *testing.T) {
+func TestQuietMode_lastsUntilOperatorEndsIt(t *testing.T) {
 	h := newHarness(t)
 	h.PutSettings(t, api.Settings{})
 	apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
@@ -21,16 +21,16 @@ func TestQuiet(t *testing.T) {
 			Name: "Acme", Root: &api.Root{Email: "root@acme.example"},
 		},
 	})
-	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.AsOperator()); found.Since != nil || found.Mails != 1 {
+	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.AsOperator()); found.Since != nil || found.Emails != 1 {
 		t.Fatalf("a region that was never restored: %+v", found)
 	}
 	apitest.Run(t, h, api.Do.EndQuiet, apitest.AsOperator(), api.EndQuiet{Drop: true})
-	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.AsOperator()); found.Mails != 1 {
+	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.AsOperator()); found.Emails != 1 {
 		t.Fatalf("EndQuiet dropped an email although the region was not in quiet mode: %+v", found)
 	}
 	view := h.Ledger.FSM.View()
 	var snapshot bytes.Buffer
-	if err := view.WithQuiet(view.At()).Snapshot(&snapshot); err != nil {
+	if err := view.WithQuietSince(view.Timestamp()).Snapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
 	if err := h.Ledger.FSM.Restore(io.NopCloser(&snapshot)); err != nil {
@@ -39,11 +39,11 @@ func TestQuiet(t *testing.T) {
 	if h.Ledger.FSM.View().Digest() != view.Digest() {
 		t.Error("the restored region's digest differs from the original's")
 	}
-	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.AsOperator()); found.Since == nil || found.Mails != 1 {
+	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.AsOperator()); found.Since == nil || found.Emails != 1 {
 		t.Fatalf("the restored region: %+v", found)
 	}
 	apitest.Run(t, h, api.Do.EndQuiet, apitest.AsOperator(), api.EndQuiet{Drop: true})
-	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.AsOperator()); found.Since != nil || found.Mails != 0 {
+	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.AsOperator()); found.Since != nil || found.Emails != 0 {
 		t.Errorf("after ending quiet mode: %+v", found)
 	}
 }

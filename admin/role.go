@@ -49,7 +49,7 @@ func (s *Service) findRole(ctx context.Context, call api.Call) (*directory.Role,
 	}
 	role, ok := view.Role(directory.RoleID(call.ID))
 	if !ok {
-		return nil, ledger.NotFound("role", call.ID)
+		return nil, ledger.NotFoundError("role", call.ID)
 	}
 	return role, nil
 }

@@ -47,7 +47,7 @@ func (s *Service) putSchema(ctx context.Context, call api.Call, in api.Extension
 		return api.PutSchema{}, err
 	}
 	isNew := false
-	err = s.Change(ctx, call, func(_ *state.View, o *state.Organization) error {
+	err = s.ReadAndChange(ctx, call, func(_ *state.View, o *state.Organization) error {
 		old, exists := o.Schema(put.URN)
 		if err := checkSchemaCompatible(o, old, parsed, put.Resource); err != nil {
 			return err

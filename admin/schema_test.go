@@ -101,7 +101,7 @@ func TestPutSchema_preservesConcurrentChanges(t *testing.T) {
 			if exists {
 				apitest.Run(t, h, api.Do.PutSchema, apitest.AsOperator(org, badge), with())
 			}
-			h.beforeNextCommand(command.KindPutSchema, func() error {
+			h.runBeforeNextCommand(command.KindPutSchema, func() error {
 				_, err := api.Run(t.Context(), h.Service, api.Do.PutSchema, apitest.AsOperator(org, badge), with("color"))
 				return err
 			})

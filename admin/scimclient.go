@@ -45,7 +45,7 @@ func (s *Service) createSCIMClient(ctx context.Context, call api.Call, in api.Ne
 	if err := client.Validate(); err != nil {
 		return api.CreatedScimClient{}, err
 	}
-	o, err := s.organizationWithSCIM(ctx, call)
+	o, err := s.findOrganizationWithSCIM(ctx, call)
 	if err != nil {
 		return api.CreatedScimClient{}, err
 	}

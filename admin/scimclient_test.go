@@ -87,22 +87,22 @@ func TestSCIMCredentials_requirePlanWithSCIM(t *testing.T) {
 		api.NewScimClient{Name: "x"})
 }
 
-func TestToken_singleModeRevokesOtherTokens(t *testing.T) {
+func TestToken_singleTokenModeRevokesOtherTokens(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	var old []string
 	for i := range 2 {
 		token := apitest.Run(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), api.NewScimToken{Name: fmt.Sprint(i)})
-		if len(token.Voided) != 0 {
-			t.Fatalf("voided %v", token.Voided)
+		if len(token.Revoked) != 0 {
+			t.Fatalf("voided %v", token.Revoked)
 		}
 		old = append(old, token.ID)
 	}
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
-		apitest.OrganizationPatch(`{"scim_token_mode": "single"}`))
+		apitest.ParseOrganizationPatch(`{"scim_token_mode": "single"}`))
 	token := apitest.Run(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), api.NewScimToken{Name: "new"})
-	if !slices.Equal(token.Voided, old) {
-		t.Fatalf("voided %v, want %v", token.Voided, old)
+	if !slices.Equal(token.Revoked, old) {
+		t.Fatalf("voided %v, want %v", token.Revoked, old)
 	}
 	if left := apitest.Run(t, h, api.Do.ListScimTokens, apitest.AsOperator(org)).Tokens; len(left) != 1 ||
 		left[0].ID != token.ID {

@@ -31,9 +31,9 @@ func newUserMatcher(o *state.Organization, query string) *userMatcher {
 	return &userMatcher{o, query, directory.Fold(query), make(map[directory.ResourceID]bool)}
 }
 
-// findUserOrDeleted returns the user with the given ID, even if the user is deleted but can still be restored. It
+// findUserIncludingDeleted returns the user with the given ID, even if the user is deleted but can still be restored. It
 // returns nil if there is no such user.
-func findUserOrDeleted(o *state.Organization, id directory.ResourceID) *directory.User {
+func findUserIncludingDeleted(o *state.Organization, id directory.ResourceID) *directory.User {
 	if user, ok := o.User(id); ok {
 		return user
 	}
@@ -76,20 +76,20 @@ func (m *userMatcher) matchCached(id directory.ResourceID, matches func(*directo
 	}
 	found, cached := m.cache[id]
 	if !cached {
-		user := findUserOrDeleted(m.o, id)
+		user := findUserIncludingDeleted(m.o, id)
 		found = user != nil && matches(user)
 		m.cache[id] = found
 	}
 	return found
 }
 
-// userRowFilter returns a predicate that matches the rows about one user. If any row matches the query exactly by ID,
+// newUserRowFilter returns a predicate that matches the rows about one user. If any row matches the query exactly by ID,
 // name or email address, only exact matches count. Otherwise, every name that contains the query matches.
-func userRowFilter[T any](
+func newUserRowFilter[T any](
 	o *state.Organization, query string, rows iter.Seq[T], identify func(T) (directory.ResourceID, []string),
 ) func(T) bool {
 	exact, partial := newUserMatcher(o, query), newUserMatcher(o, query)
-	return collections.ExactOrSimilar(rows, func(row T) bool {
+	return collections.ChooseMatcher(rows, func(row T) bool {
 		id, names := identify(row)
 		return exact.matchesExactly(id, names...)
 	},
@@ -99,8 +99,8 @@ func userRowFilter[T any](
 		})
 }
 
-// periodFilter returns a predicate that reports whether a time lies within a period.
-func periodFilter(p api.Period) (func(directory.Time) bool, error) {
+// newPeriodFilter returns a predicate that reports whether a time lies within a period.
+func newPeriodFilter(p api.Period) (func(directory.Time) bool, error) {
 	since, err := parsePeriodTime("since", p.Since, false)
 	if err != nil {
 		return nil, err
@@ -119,9 +119,9 @@ func periodFilter(p api.Period) (func(directory.Time) bool, error) {
 // parsePeriodTime parses a timestamp or a date. A date means the start of that day in UTC, or the end of that day if
 // the end parameter is true.
 func parsePeriodTime(field, value string, end bool) (directory.Time, error) {
-	normalize := text.ParseSince
+	normalize := text.ParsePeriodStart
 	if end {
-		normalize = text.ParseUntil
+		normalize = text.ParsePeriodEnd
 	}
 	value, err := normalize(value)
 	if err != nil {

@@ -43,7 +43,7 @@ type Deps struct {
 	Others    []api.Handler    // operations implemented by other services
 	Backups   *backup.Store    // nil if backups are disabled
 	NewID     func() string    // usually seal.NewID
-	Try       ledger.Try
+	Try       ledger.DryRunFunc
 	Resources importer.Resources // parses imported resources; nil disables imports
 	// RejectsSecrets reports which of a connection's client secrets the identity provider rejects. The first result
 	// refers to the newest secret, and the second to all secrets.
@@ -105,7 +105,7 @@ func New(deps Deps) (*Service, error) {
 			Events:   feed,
 			Keyring:  deps.Keyring,
 			Identity: deps.Identity,
-			HTTP:     cmp.Or(deps.Webhooks, deps.Egress.HTTP()),
+			HTTP:     cmp.Or(deps.Webhooks, deps.Egress.HTTPClient()),
 			Dev:      deps.Dev,
 			NewID:    deps.NewID,
 			Now:      deps.Now,
@@ -114,7 +114,7 @@ func New(deps Deps) (*Service, error) {
 	}
 	s.connections = s.newConnectionService()
 	s.recovery = &recovery.Service{
-		Ledger: client, Backups: deps.Backups, Take: s.Backup, Write: deps.Operator.Backup, Now: deps.Now,
+		Ledger: client, Backups: deps.Backups, Take: s.WriteBackup, Write: deps.Operator.WriteBackup, Now: deps.Now,
 		Logger: cmp.Or(deps.Logger, slog.New(slog.DiscardHandler)),
 	}
 	moves := &move.Service{Ledger: client, Keyring: deps.Keyring, Identity: deps.Identity, Region: deps.Region, Now: deps.Now}
@@ -141,6 +141,6 @@ func (s *Service) newConnectionService() *connection.Service {
 		Now:                s.deps.Now,
 		RejectsSecrets:     s.deps.RejectsSecrets,
 		LocksOut:           s.deps.LocksOut,
-		ChangeOrganization: s.patchOrganizationIn,
+		ChangeOrganization: s.patchOrganizationInLedger,
 	})
 }

@@ -18,9 +18,9 @@ func newHarness(t *testing.T) *harness {
 	return &harness{apitest.New(t)}
 }
 
-// beforeNextCommand simulates a concurrent change. It runs the given function just before the next command of the given
+// runBeforeNextCommand simulates a concurrent change. It runs the given function just before the next command of the given
 // kind is applied.
-func (h *harness) beforeNextCommand(kind command.Kind, do func() error) {
+func (h *harness) runBeforeNextCommand(kind command.Kind, do func() error) {
 	first := true
 	h.Ledger.BeforeApply(func(c command.Command) error {
 		if c.Payload.Kind() != kind || !first {

@@ -29,7 +29,7 @@ func (s *Service) listSessions(ctx context.Context, call api.Call, in api.Sessio
 	if after != "" {
 		var ok bool
 		if last, ok = parseSessionPosition(after); !ok {
-			return api.PersonSessions{}, paging.InvalidToken()
+			return api.PersonSessions{}, paging.InvalidTokenError()
 		}
 	}
 	o, err := s.Organization(ctx, call)
@@ -42,9 +42,9 @@ func (s *Service) listSessions(ctx context.Context, call api.Call, in api.Sessio
 	}
 	now := directory.Time(s.deps.Now().UnixMicro())
 	rest := collections.Filter(rows, func(session *directory.Session) bool {
-		return !session.Expired(now) && (after == "" || last.before(session))
+		return !session.Expired(now) && (after == "" || last.isBefore(session))
 	})
-	sessions, next := paging.Take(rest, size, func(session *directory.Session) string {
+	sessions, next := paging.TakePage(rest, size, func(session *directory.Session) string {
 		return newSessionPosition(session).String()
 	})
 	return api.PersonSessions{NextPage: next, Sessions: collections.Map(sessions, func(s *directory.Session) api.PersonSession {
@@ -63,7 +63,7 @@ func toAPISession(o *state.Organization, s *directory.Session) api.PersonSession
 		Agent:      s.Agent,
 		Address:    s.Address,
 		Created:    s.Created.UTC(),
-		Seen:       s.Seen.UTCOrNil(),
+		LastSeen:   s.Seen.UTCOrNil(),
 		Expires:    s.EndsAt().UTC(),
 	}
 	if user, ok := o.UserByNumber(s.UserNumber); ok {
@@ -79,7 +79,7 @@ func userSessions(o *state.Organization, id directory.ResourceID) (iter.Seq[*dir
 	}
 	user, ok := o.User(id)
 	if !ok {
-		return nil, userNotFound(id)
+		return nil, userNotFoundError(id)
 	}
 	return o.SessionsOf(user.Number), nil
 }
@@ -96,7 +96,7 @@ func newSessionPosition(s *directory.Session) sessionPosition {
 	return sessionPosition{s.UserNumber, s.Created, string(s.ID)}
 }
 
-func (p sessionPosition) before(s *directory.Session) bool {
+func (p sessionPosition) isBefore(s *directory.Session) bool {
 	q := newSessionPosition(s)
 	if p.user != q.user {
 		return p.user < q.user
@@ -136,7 +136,7 @@ func (s *Service) endSession(ctx context.Context, call api.Call, _ api.None) (ap
 func (s *Service) endUserSessions(ctx context.Context, call api.Call, o *state.Organization, _ api.None) (api.None, error) {
 	id := directory.ResourceID(call.ID)
 	if _, ok := o.User(id); !ok {
-		return api.None{}, userNotFound(id)
+		return api.None{}, userNotFoundError(id)
 	}
 	_, err := s.Propose(ctx, call, &command.EndSessions{User: id, Cause: causeRevoked})
 	return api.None{}, err

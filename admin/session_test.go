@@ -14,8 +14,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// signInLocal signs in the given email address without using an identity provider, and returns the session ID.
-func (h *harness) signInLocal(t *testing.T, org, email string) string {
+// signInLocally signs in the given email address without using an identity provider, and returns the session ID.
+func (h *harness) signInLocally(t *testing.T, org, email string) string {
 	t.Helper()
 	id := seal.NewID()
 	_, cookie := seal.MintToken("dom_us_session_")
@@ -43,7 +43,7 @@ func (h *harness) createConnectedOrganization(t *testing.T, slug string) (c *dir
 
 func (h *harness) listAllSessions(t *testing.T, org, user string, size int) (all []api.PersonSession) {
 	t.Helper()
-	apitest.EachPage(size, func(p api.Paging) api.NextPage {
+	apitest.ForEachPage(size, func(p api.Paging) api.NextPage {
 		page := apitest.Run(t, h, api.Do.ListSessions, apitest.AsOperator(org), api.SessionQuery{User: user, Paging: p})
 		all = append(all, page.Sessions...)
 		return page.NextPage
@@ -118,7 +118,7 @@ func TestLinks(t *testing.T) {
 	h.SignIn(t, otherConnection, others[0], "x")
 
 	var all []api.Link
-	apitest.EachPage(2, func(p api.Paging) api.NextPage {
+	apitest.ForEachPage(2, func(p api.Paging) api.NextPage {
 		page := apitest.Run(t, h, api.Do.ListLinks, apitest.AsOperator(org), p)
 		all = append(all, page.Links...)
 		return page.NextPage
@@ -159,7 +159,7 @@ func TestAudit(t *testing.T) {
 	apitest.Run(t, h, api.Do.EndUserSessions, apitest.AsOwner(org, users[0]))
 	h.ClaimDomain(t, org, "acme.example")
 	var rows []api.AuditRow
-	apitest.EachPage(1, func(p api.Paging) api.NextPage {
+	apitest.ForEachPage(1, func(p api.Paging) api.NextPage {
 		page := apitest.Run(t, h, api.Do.ListAudit, apitest.AsOperator(org), api.AuditQuery{Paging: p})
 		rows = append(rows, page.Rows...)
 		return page.NextPage
@@ -168,7 +168,7 @@ func TestAudit(t *testing.T) {
 		rows[0].Subject != "acme.example" {
 		t.Fatalf("rows %+v", rows)
 	}
-	if len(rows) != len(slices.Collect(h.StoredOrganization(org).Audit())) ||
+	if len(rows) != len(slices.Collect(h.StoredOrganization(org).AuditRows())) ||
 		!slices.IsSortedFunc(rows, func(a, b api.AuditRow) int { return b.At.Compare(a.At) }) {
 		t.Fatal("the rows are incomplete or not sorted newest first")
 	}
@@ -196,9 +196,9 @@ func TestUpdateOrganization_endsSessionsForRemovedAddresses(t *testing.T) {
 		t.Fatalf("created %+v", created)
 	}
 	org := created.ID
-	root := h.signInLocal(t, org, "root@acme.example")
-	a := h.signInLocal(t, org, "a@acme.example")
-	b := h.signInLocal(t, org, "b@it.acme.example")
+	root := h.signInLocally(t, org, "root@acme.example")
+	a := h.signInLocally(t, org, "a@acme.example")
+	b := h.signInLocally(t, org, "b@it.acme.example")
 	for _, step := range []struct {
 		change string
 		left   []string
@@ -207,7 +207,7 @@ func TestUpdateOrganization_endsSessionsForRemovedAddresses(t *testing.T) {
 		{`{"break_glass": ["b@it.acme.example"]}`, []string{root, b}},
 		{`{"root": {"email": "new@acme.example"}}`, []string{b}},
 	} {
-		apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(step.change))
+		apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.ParseOrganizationPatch(step.change))
 		var left []string
 		for _, session := range h.listAllSessions(t, org, "", 0) {
 			left = append(left, session.ID)

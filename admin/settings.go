@@ -45,13 +45,13 @@ func (s *Service) putSettings(ctx context.Context, call api.Call, in api.Patch[a
 		return out, err
 	}
 	err = ledger.RetryIfUnversioned(requested.Version, func() (err error) {
-		out, err = s.putSettingsOnce(ctx, call, in, requested.Version)
+		out, err = s.tryPutSettings(ctx, call, in, requested.Version)
 		return err
 	})
 	return out, err
 }
 
-func (s *Service) putSettingsOnce(
+func (s *Service) tryPutSettings(
 	ctx context.Context, call api.Call, in api.Patch[api.Settings], version uint64,
 ) (api.Settings, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())

@@ -82,7 +82,7 @@ func TestSettings_oneConcurrentUpdateWins(t *testing.T) {
 // If two callers concurrently write the settings for the first time, neither change is lost.
 func TestSettings_concurrentFirstWritesAreMerged(t *testing.T) {
 	h := newHarness(t)
-	h.beforeNextCommand(command.KindPutSettings, func() error {
+	h.runBeforeNextCommand(command.KindPutSettings, func() error {
 		_, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, apitest.AsOperator(),
 			parseSettingsPatch(`{"request_rate":7}`))
 		return err
@@ -185,12 +185,12 @@ func TestUpdateOrganization_validatesSCIMTransitions(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	wantAccepted := func(text string) {
 		t.Helper()
-		apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(text))
+		apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.ParseOrganizationPatch(text))
 	}
 	wantRejected := func(kind directory.Kind, field, text string) {
 		t.Helper()
 		apitest.WantRejected(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), kind, field,
-			apitest.OrganizationPatch(text))
+			apitest.ParseOrganizationPatch(text))
 	}
 	wantAccepted(`{"scim": "requested"}`)
 	wantRejected(directory.KindConflict, "scim", `{"scim": "approved"}`) // single sign-on is not set up yet
@@ -216,11 +216,11 @@ func TestUpdateOrganization_validatesSCIMTransitions(t *testing.T) {
 		apitest.NewConnection(issuer))
 }
 
-func TestUpdateOrganization_settingsAllowSCIMWithoutSignIn(t *testing.T) {
+func TestUpdateOrganization_allowsSCIMWithoutSSOIfConfigured(t *testing.T) {
 	h := newHarness(t)
 	h.PutSettings(t, api.Settings{SCIMWithoutSignIn: true})
 	if org := apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(h.CreateOrganization(t, "acme")),
-		apitest.OrganizationPatch(`{"scim": "active"}`)); org.SCIM != "active" {
+		apitest.ParseOrganizationPatch(`{"scim": "active"}`)); org.SCIM != "active" {
 		t.Fatalf("%+v", org)
 	}
 }

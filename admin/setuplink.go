@@ -45,7 +45,7 @@ func (s *Service) createSetupLink(ctx context.Context, call api.Call, in api.New
 
 // listSetupLinks returns an organization's setup links, oldest first.
 func (s *Service) listSetupLinks(ctx context.Context, call api.Call, _ api.None) (api.SetupLinks, error) {
-	view, links, err := s.activeKeys(ctx, call, func(k *directory.Key) bool { return k.Kind == directory.KeySetupLink })
+	view, links, err := s.findActiveKeys(ctx, call, func(k *directory.Key) bool { return k.Kind == directory.KeySetupLink })
 	return api.SetupLinks{
 		Links: collections.Map(links, func(k *directory.Key) api.SetupLink { return s.toAPISetupLink(view, k) }),
 	}, err
@@ -63,12 +63,12 @@ func (s *Service) toAPISetupLink(view *state.View, k *directory.Key) api.SetupLi
 		Steps: collections.Map(k.Rights, func(permission string) string {
 			return strings.TrimSuffix(permission, setupPermissionSuffix)
 		}),
-		ReturnURL: k.ReturnURL,
-		Maker:     k.Actor,
-		MakerLeft: s.creatorLostAccess(view, k),
-		Created:   k.Created.UTC(),
-		Expires:   k.Expires.UTC(),
-		Opened:    k.Opened.UTCOrNil(),
-		LastUsed:  k.LastUsed.UTCOrNil(),
+		ReturnURL:   k.ReturnURL,
+		Maker:       k.Actor,
+		CreatorLeft: s.hasCreatorLostAccess(view, k),
+		Created:     k.Created.UTC(),
+		Expires:     k.Expires.UTC(),
+		Opened:      k.Opened.UTCOrNil(),
+		LastUsed:    k.LastUsed.UTCOrNil(),
 	}
 }

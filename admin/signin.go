@@ -26,12 +26,12 @@ func (s *Service) listSignIns(ctx context.Context, call api.Call, in api.SignInQ
 	if err != nil {
 		return api.SignInLog{}, err
 	}
-	o, all, err := s.signInRows(ctx, call, &in)
+	o, all, err := s.querySignIns(ctx, call, &in)
 	if err != nil {
 		return api.SignInLog{}, err
 	}
 	rest := collections.Filter(all, func(row *directory.SignIn) bool { return older(row.Seq, row.Ordinal) })
-	rows, next := paging.Take(rest, size, func(row *directory.SignIn) string {
+	rows, next := paging.TakePage(rest, size, func(row *directory.SignIn) string {
 		return directory.FormatPair(row.Seq, row.Ordinal)
 	})
 	return api.SignInLog{
@@ -40,19 +40,19 @@ func (s *Service) listSignIns(ctx context.Context, call api.Call, in api.SignInQ
 	}, nil
 }
 
-// saveSignIns returns a CSV file of all sign-ins that match a query.
-func (s *Service) saveSignIns(ctx context.Context, call api.Call, in api.SignInQuery) (api.Download, error) {
-	o, rows, err := s.signInRows(ctx, call, &in)
+// downloadSignInsCSV returns a CSV file of all sign-ins that match a query.
+func (s *Service) downloadSignInsCSV(ctx context.Context, call api.Call, in api.SignInQuery) (api.Download, error) {
+	o, rows, err := s.querySignIns(ctx, call, &in)
 	return newCSVDownload("sign-ins.csv", collections.MapSeq(rows, func(row *directory.SignIn) api.SignInRow {
 		return toAPISignIn(o, row)
 	})), err
 }
 
-// signInRows returns the sign-ins that match a query, newest first.
-func (s *Service) signInRows(
+// querySignIns returns the sign-ins that match a query, newest first.
+func (s *Service) querySignIns(
 	ctx context.Context, call api.Call, q *api.SignInQuery,
 ) (*state.Organization, iter.Seq[*directory.SignIn], error) {
-	inPeriod, err := periodFilter(q.Period)
+	inPeriod, err := newPeriodFilter(q.Period)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -60,7 +60,7 @@ func (s *Service) signInRows(
 	if err != nil {
 		return nil, nil, err
 	}
-	matches := signInFilter(q, o)
+	matches := newSignInFilter(q, o)
 	return o, collections.Filter(signInsByOutcome(o, q.Outcome), func(row *directory.SignIn) bool {
 		return inPeriod(row.At) && matches(row)
 	}), nil
@@ -78,7 +78,7 @@ func toAPISignIn(o *state.Organization, row *directory.SignIn) api.SignInRow {
 	out := api.SignInRow{
 		ID:         directory.FormatPair(row.Seq, row.Ordinal),
 		At:         row.At.UTC(),
-		Way:        row.Method.String(),
+		Method:     row.Method.String(),
 		Outcome:    outcomeSignedIn,
 		Reason:     row.GeneralReason(),
 		Exact:      row.Reason,
@@ -96,7 +96,7 @@ func toAPISignIn(o *state.Organization, row *directory.SignIn) api.SignInRow {
 	if row.IsRefusal() {
 		out.Outcome = outcomeRefused
 	}
-	if user := findUserOrDeleted(o, row.User); user != nil {
+	if user := findUserIncludingDeleted(o, row.User); user != nil {
 		out.UserName = user.UserName
 	}
 	return out
@@ -113,11 +113,11 @@ func signInsByOutcome(o *state.Organization, outcome string) iter.Seq[*directory
 	}
 }
 
-// signInFilter returns a predicate that filters sign-ins by the query's user and reference.
-func signInFilter(q *api.SignInQuery, o *state.Organization) func(*directory.SignIn) bool {
+// newSignInFilter returns a predicate that filters sign-ins by the query's user and reference.
+func newSignInFilter(q *api.SignInQuery, o *state.Organization) func(*directory.SignIn) bool {
 	matchesUser := func(*directory.SignIn) bool { return true }
 	if q.User != "" {
-		matchesUser = userRowFilter(o, q.User, o.SignInsAndRefusals(),
+		matchesUser = newUserRowFilter(o, q.User, o.SignInsAndRefusals(),
 			func(row *directory.SignIn) (directory.ResourceID, []string) {
 				return row.User, []string{row.Email}
 			})

@@ -14,7 +14,7 @@ import (
 // listAllSignIns reads all matching sign-ins in pages of two, and formats each row as a string.
 func (h *harness) listAllSignIns(t *testing.T, org string, q api.SignInQuery) (rows []string) {
 	t.Helper()
-	apitest.EachPage(2, func(p api.Paging) api.NextPage {
+	apitest.ForEachPage(2, func(p api.Paging) api.NextPage {
 		q.Paging = p
 		page := apitest.Run(t, h, api.Do.ListSignIns, apitest.AsOperator(org), q)
 		for _, row := range page.Rows {
@@ -95,8 +95,8 @@ func TestSignIns_findsBreakGlassSignInByEmail(t *testing.T) {
 			BreakGlass: []string{"glass@acme.example"},
 		},
 	}).ID
-	h.signInLocal(t, org, "root@acme.example")
-	h.signInLocal(t, org, "glass@acme.example")
+	h.signInLocally(t, org, "root@acme.example")
+	h.signInLocally(t, org, "glass@acme.example")
 	want := []string{"signed_in root@acme.exampleglass@acme.example "}
 	if got := h.listAllSignIns(t, org, api.SignInQuery{User: "Glass@acme.example"}); !slices.Equal(got, want) {
 		t.Errorf("%q", got)

@@ -38,40 +38,40 @@ func (s *Service) listSyncLog(ctx context.Context, call api.Call, in api.SyncQue
 	if err != nil {
 		return api.SyncLog{}, err
 	}
-	o, all, err := s.syncRows(ctx, call, &in)
+	o, all, err := s.querySyncLog(ctx, call, &in)
 	if err != nil {
 		return api.SyncLog{}, err
 	}
 	rest := collections.Filter(all, func(row *directory.SyncRow) bool { return older(row.Seq, row.Ordinal) })
-	rows, next := paging.Take(rest, size, func(row *directory.SyncRow) string {
+	rows, next := paging.TakePage(rest, size, func(row *directory.SyncRow) string {
 		return directory.FormatPair(row.Seq, row.Ordinal)
 	})
 	counts := o.SyncCounts()
 	return api.SyncLog{
 		NextPage: next, Rows: collections.Map(rows, func(row *directory.SyncRow) api.SyncRow { return toAPISyncRow(row, o) }),
 		Counts: api.SyncCounts{
-			Rows:        counts.Rows,
-			Failures:    counts.Failures,
-			LastFailure: counts.LastFailure.UTCOrNil(),
-			NotifiedAt:  counts.NotifiedAt.UTCOrNil(),
-			Missing:     counts.Dropped.UTCOrNil(),
+			Rows:         counts.Rows,
+			Failures:     counts.Failures,
+			LastFailure:  counts.LastFailure.UTCOrNil(),
+			NotifiedAt:   counts.NotifiedAt.UTCOrNil(),
+			MissingUntil: counts.Dropped.UTCOrNil(),
 		},
 	}, nil
 }
 
-// saveSyncLog returns a CSV file of all sync log rows that match a query.
-func (s *Service) saveSyncLog(ctx context.Context, call api.Call, in api.SyncQuery) (api.Download, error) {
-	o, rows, err := s.syncRows(ctx, call, &in)
+// downloadSyncLogCSV returns a CSV file of all sync log rows that match a query.
+func (s *Service) downloadSyncLogCSV(ctx context.Context, call api.Call, in api.SyncQuery) (api.Download, error) {
+	o, rows, err := s.querySyncLog(ctx, call, &in)
 	return newCSVDownload("sync-log.csv", collections.MapSeq(rows, func(row *directory.SyncRow) api.SyncRow {
 		return toAPISyncRow(row, o)
 	})), err
 }
 
-// syncRows returns the sync log rows that match a query, newest first.
-func (s *Service) syncRows(
+// querySyncLog returns the sync log rows that match a query, newest first.
+func (s *Service) querySyncLog(
 	ctx context.Context, call api.Call, q *api.SyncQuery,
 ) (*state.Organization, iter.Seq[*directory.SyncRow], error) {
-	inPeriod, err := periodFilter(q.Period)
+	inPeriod, err := newPeriodFilter(q.Period)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -79,7 +79,7 @@ func (s *Service) syncRows(
 	if err != nil {
 		return nil, nil, err
 	}
-	matches := syncRowFilter(q, o)
+	matches := newSyncRowFilter(q, o)
 	return o, collections.Filter(o.SyncLog(), func(row *directory.SyncRow) bool {
 		return inPeriod(row.At) && matches(row)
 	}), nil
@@ -107,7 +107,7 @@ func toAPISyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
 		Operations: row.Operations,
 		Changes:    row.Changes,
 		Quirks:     row.Quirks,
-		LeftOut:    row.Ignored,
+		Ignored:    row.Ignored,
 	}
 	if directory.IsProviderActor(row.Actor) {
 		out.Principal = o.Record().PrincipalName()
@@ -120,18 +120,18 @@ func toAPISyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
 	return out
 }
 
-// syncRowFilter returns a predicate that filters sync log rows by the query's outcome, user and group.
-func syncRowFilter(q *api.SyncQuery, o *state.Organization) func(*directory.SyncRow) bool {
+// newSyncRowFilter returns a predicate that filters sync log rows by the query's outcome, user and group.
+func newSyncRowFilter(q *api.SyncQuery, o *state.Organization) func(*directory.SyncRow) bool {
 	var filters []func(*directory.SyncRow) bool
 	if q.User != "" {
 		users := collections.Filter(o.SyncLog(), func(row *directory.SyncRow) bool { return row.Resource == "User" })
-		matchesUser := userRowFilter(o, q.User, users, func(row *directory.SyncRow) (directory.ResourceID, []string) {
+		matchesUser := newUserRowFilter(o, q.User, users, func(row *directory.SyncRow) (directory.ResourceID, []string) {
 			return row.ID, []string{row.Name}
 		})
 		filters = append(filters, func(row *directory.SyncRow) bool { return row.Resource == "User" && matchesUser(row) })
 	}
 	if q.Group != "" {
-		filters = append(filters, groupRowFilter(o, q.Group))
+		filters = append(filters, newGroupRowFilter(o, q.Group))
 	}
 	return func(row *directory.SyncRow) bool {
 		return (q.Outcome == "" || syncOutcome(row) == q.Outcome) &&
@@ -140,11 +140,11 @@ func syncRowFilter(q *api.SyncQuery, o *state.Organization) func(*directory.Sync
 	}
 }
 
-// groupRowFilter returns a predicate that matches the rows about the group with the given ID or name. If no row matches
+// newGroupRowFilter returns a predicate that matches the rows about the group with the given ID or name. If no row matches
 // exactly, partial names match too.
-func groupRowFilter(o *state.Organization, query string) func(*directory.SyncRow) bool {
+func newGroupRowFilter(o *state.Organization, query string) func(*directory.SyncRow) bool {
 	key := directory.Fold(strings.TrimSpace(query))
-	return collections.ExactOrSimilar(o.SyncLog(), func(row *directory.SyncRow) bool {
+	return collections.ChooseMatcher(o.SyncLog(), func(row *directory.SyncRow) bool {
 		return row.Resource == "Group" && (string(row.ID) == query || directory.Fold(row.Name) == key)
 	}, func(row *directory.SyncRow) bool {
 		group, isGroup := o.Group(row.ID)

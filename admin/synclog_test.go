@@ -41,7 +41,7 @@ func TestListSyncLog(t *testing.T) {
 		for _, size := range []int{1, 2, 50} {
 			t.Run(fmt.Sprint(name, " by ", size), func(t *testing.T) {
 				seen := ""
-				apitest.EachPage(size, func(p api.Paging) api.NextPage {
+				apitest.ForEachPage(size, func(p api.Paging) api.NextPage {
 					test.query.Paging = p
 					page := apitest.Run(t, h, api.Do.ListSyncLog, apitest.AsOperator(org), test.query)
 					if page.Counts.Failures != 2 || page.Counts.Rows != 4 {

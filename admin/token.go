@@ -56,7 +56,7 @@ func (s *Service) createToken(ctx context.Context, call api.Call, in api.NewScim
 		}
 		token.Expires = directory.Time(in.Expires.UnixMicro())
 	}
-	o, err := s.organizationWithSCIM(ctx, call)
+	o, err := s.findOrganizationWithSCIM(ctx, call)
 	if err != nil {
 		return api.CreatedScimToken{}, err
 	}
@@ -77,7 +77,7 @@ func (s *Service) createToken(ctx context.Context, call api.Call, in api.NewScim
 	}
 	token.Created = result.Created
 	return api.CreatedScimToken{
-		ScimToken: toAPIToken(token), Token: api.Secret(plaintext), SCIMBase: s.scimBase(o.Record()), Voided: replacedIDs,
+		ScimToken: toAPIToken(token), Token: api.Secret(plaintext), SCIMBase: s.scimBaseURL(o.Record()), Revoked: replacedIDs,
 	}, nil
 }
 

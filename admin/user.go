@@ -41,10 +41,10 @@ func toAPIUser(call api.Call, o *state.Organization, u *directory.User) api.User
 		Created:         u.Created.UTC(),
 		Modified:        u.Modified.UTC(),
 		ReferenceID:     o.ReferenceID(directory.ReferenceUser, string(u.ID)),
-		Attributes:      o.Record().Disclose(u, call.Attributes),
+		Attributes:      o.Record().DisclosedAttributes(u, call.Attributes),
 		EmailUnverified: u.EmailUnverified,
 	}
-	if imported, ok := o.Imported(u.ID); ok {
+	if imported, ok := o.ImportRecord(u.ID); ok {
 		out.SCIMID = imported.SCIMID
 	}
 	if invitation, open := o.Invitation(u.ID); open {
@@ -75,7 +75,7 @@ func (s *Service) listUsers(ctx context.Context, call api.Call, in api.UserQuery
 	if err != nil {
 		return api.Users{}, err
 	}
-	view, o, err := s.Read(ctx, call)
+	view, o, err := s.ReadOrganization(ctx, call)
 	if err != nil {
 		return api.Users{}, err
 	}
@@ -86,12 +86,12 @@ func (s *Service) listUsers(ctx context.Context, call api.Call, in api.UserQuery
 	if in.Order != "" {
 		return s.listUsersByName(call, o, &query, size, after)
 	}
-	rows, position, err := s.usersAfter(o, &query, after)
+	rows, position, err := s.candidateUsersAfter(o, &query, after)
 	if err != nil {
 		return api.Users{}, err
 	}
 	now := directory.Time(s.deps.Now().UnixMicro())
-	users, next := paging.Take(collections.Filter(rows, func(u *directory.User) bool {
+	users, next := paging.TakePage(collections.Filter(rows, func(u *directory.User) bool {
 		return query.matches(o, u, now)
 	}), size, position)
 	return api.Users{NextPage: next, Users: toAPIUsersWithRoles(call, o, users, now)}, nil
@@ -155,10 +155,10 @@ func (q *userQuery) matches(o *state.Organization, u *directory.User, now direct
 		(q.search == "" || u.MatchesSearch(q.search)) && q.Matches(o, u, now)
 }
 
-// usersAfter returns the users that might match a query, starting after the given cursor. The caller must still filter
-// these users. The sort order depends on the query, so usersAfter also returns a function that formats cursors for that
+// candidateUsersAfter returns the users that might match a query, starting after the given cursor. The caller must still filter
+// these users. The sort order depends on the query, so candidateUsersAfter also returns a function that formats cursors for that
 // order.
-func (s *Service) usersAfter(
+func (s *Service) candidateUsersAfter(
 	o *state.Organization, q *userQuery, after string,
 ) (iter.Seq[*directory.User], func(*directory.User) string, error) {
 	if q.prefix != "" || q.exactName != "" {
@@ -174,7 +174,7 @@ func (s *Service) usersAfter(
 		var ok bool
 		source, number, ok = directory.ParsePair(after)
 		if !ok || source > uint64(directory.SourceJIT) || !directory.Source(source).Valid() {
-			return nil, nil, paging.InvalidToken()
+			return nil, nil, paging.InvalidTokenError()
 		}
 	}
 	position := func(u *directory.User) string { return directory.FormatPair(uint64(u.Source), uint32(u.Number)) }
@@ -182,7 +182,7 @@ func (s *Service) usersAfter(
 	case q.reference != nil:
 		return userByReferenceID(o, *q.reference), position, nil
 	case q.Filter != access.Filter{}:
-		return q.Candidates(o, directory.Number(number), directory.Time(s.deps.Now().UnixMicro())), position, nil
+		return q.CandidateUsers(o, directory.Number(number), directory.Time(s.deps.Now().UnixMicro())), position, nil
 	case q.search != "":
 		return o.SearchUsers(q.search, directory.Number(number)), position, nil
 	}
@@ -204,7 +204,7 @@ func usersNamed(o *state.Organization, name, prefix string) iter.Seq[*directory.
 
 func userByReferenceID(o *state.Organization, reference string) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
-		id, _ := o.ByReferenceID(directory.ReferenceUser, reference)
+		id, _ := o.ResolveReferenceID(directory.ReferenceUser, reference)
 		if u, ok := o.User(directory.ResourceID(id)); ok {
 			yield(u)
 		}
@@ -238,7 +238,7 @@ func (s *Service) getUser(ctx context.Context, call api.Call, _ api.None) (api.U
 	if deleted, ok := o.DeletedUser(id); ok {
 		return toAPIDeletedUser(call, o, deleted), nil
 	}
-	return api.UserWithGroups{}, userNotFound(id)
+	return api.UserWithGroups{}, userNotFoundError(id)
 }
 
 // deleteUser deletes a manually managed user. Unless the request also erases the user, the user can be restored for as
@@ -247,17 +247,17 @@ func (s *Service) getUser(ctx context.Context, call api.Call, _ api.None) (api.U
 func (s *Service) deleteUser(ctx context.Context, call api.Call, in api.UserDeletion) (api.None, error) {
 	method := directory.SyncDelete
 	if in.Erase {
-		if err := Allow(call, api.Do.EraseUser.Permission); err != nil {
+		if err := CheckPermission(call, api.Do.EraseUser.Permission); err != nil {
 			return api.None{}, err
 		}
 		method = directory.SyncErase
 	}
 	id := directory.ResourceID(call.ID)
-	return api.None{}, s.Change(ctx, call, func(_ *state.View, o *state.Organization) error {
+	return api.None{}, s.ReadAndChange(ctx, call, func(_ *state.View, o *state.Organization) error {
 		u, ok := o.User(id)
 		switch {
 		case !ok:
-			return userNotFound(id)
+			return userNotFoundError(id)
 		case u.Source == directory.SourceRoot:
 			return directory.Errorf(directory.KindConflict, "", "the root user cannot be deleted")
 		case isManagedByIdP(o, u.Source):
@@ -284,7 +284,7 @@ func (s *Service) deleteGroup(ctx context.Context, call api.Call, o *state.Organ
 	group, ok := o.Group(directory.ResourceID(call.ID))
 	switch {
 	case !ok:
-		return api.None{}, ledger.NotFound("group", call.ID)
+		return api.None{}, ledger.NotFoundError("group", call.ID)
 	case isManagedByIdP(o, group.Source):
 		return api.None{}, directory.Errorf(directory.KindConflict, "",
 			"this group is managed by %s; delete it at the identity provider, or remove it from the group mappings",
@@ -294,6 +294,6 @@ func (s *Service) deleteGroup(ctx context.Context, call api.Call, o *state.Organ
 	return api.None{}, err
 }
 
-func userNotFound(id directory.ResourceID) error {
+func userNotFoundError(id directory.ResourceID) error {
 	return directory.Errorf(directory.KindNotFound, "", "user %q not found", id)
 }

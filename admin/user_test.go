@@ -37,7 +37,7 @@ func TestInviteUser(t *testing.T) {
 	}
 	stored, _ := h.StoredOrganization(org).User(directory.ResourceID(created.ID))
 	person, err := schema.Decode(schema.User(), []byte(stored.Attributes.Text()))
-	if err != nil || schema.String(person, "userName") != "Ann@Acme.example" ||
+	if err != nil || schema.GetString(person, "userName") != "Ann@Acme.example" ||
 		string(schema.Encode(schema.User(), person)) != stored.Attributes.Text() {
 		t.Fatalf("the stored document is not canonical: %s, %v", stored.Attributes.Text(), err)
 	}
@@ -238,7 +238,7 @@ func TestListUsers_filtersByTeamAndRole(t *testing.T) {
 		for _, size := range []int{1, 3, 200} {
 			t.Run(fmt.Sprint(name, " by ", size), func(t *testing.T) {
 				var seen []string
-				apitest.EachPage(size, func(p api.Paging) api.NextPage {
+				apitest.ForEachPage(size, func(p api.Paging) api.NextPage {
 					test.query.Paging = p
 					page := apitest.Run(t, h, api.Do.ListUsers, apitest.AsOperator(org), test.query)
 					for _, u := range page.Users {
@@ -279,7 +279,7 @@ func TestListUsers(t *testing.T) {
 		for _, size := range []int{1, 2, 3, 200} {
 			t.Run(fmt.Sprint(name, " by ", size), func(t *testing.T) {
 				var seen []string
-				apitest.EachPage(size, func(p api.Paging) api.NextPage {
+				apitest.ForEachPage(size, func(p api.Paging) api.NextPage {
 					test.query.Paging = p
 					page := apitest.Run(t, h, api.Do.ListUsers, apitest.AsOperator(org), test.query)
 					for _, u := range page.Users {
@@ -343,7 +343,7 @@ func TestListDeletedUsers(t *testing.T) {
 		want = append(want, id)
 	}
 	slices.Reverse(want)
-	apitest.EachPage(2, func(p api.Paging) api.NextPage {
+	apitest.ForEachPage(2, func(p api.Paging) api.NextPage {
 		page := apitest.Run(t, h, api.Do.ListDeletedUsers, apitest.AsOperator(org), p)
 		for _, u := range page.Users {
 			seen = append(seen, u.ID)

@@ -16,10 +16,10 @@ import (
 // address belongs to another user.
 func (s *Service) updateUser(ctx context.Context, call api.Call, in api.Patch[api.UserChange]) (api.UserWithGroups, error) {
 	id := directory.ResourceID(call.ID)
-	err := s.Change(ctx, call, func(_ *state.View, o *state.Organization) error {
+	err := s.ReadAndChange(ctx, call, func(_ *state.View, o *state.Organization) error {
 		u, ok := o.User(id)
 		if !ok {
-			return userNotFound(id)
+			return userNotFoundError(id)
 		}
 		if isManagedByIdP(o, u.Source) {
 			return directory.Errorf(directory.KindConflict, "",
@@ -64,7 +64,7 @@ func (s *Service) buildUserChange(
 	if err := directory.ValidateText("display_name", name); err != nil {
 		return nil, err
 	}
-	next := command.FieldsOf(u)
+	next := command.UserFieldsOf(u)
 	if name != u.DisplayName {
 		next.DisplayName, next.Attributes = name, directory.WithDisplayName(next.Attributes, name)
 	}

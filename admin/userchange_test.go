@@ -35,7 +35,7 @@ func TestUpdateUser_changesEmail(t *testing.T) {
 	}
 	stored, _ := h.StoredOrganization(org).User(directory.ResourceID(ann.ID))
 	person, err := schema.Decode(schema.User(), []byte(stored.Attributes.Text()))
-	if err != nil || schema.String(person, "userName") != got.UserName ||
+	if err != nil || schema.GetString(person, "userName") != got.UserName ||
 		fmt.Sprint(schema.Emails(person)) != "[Ann.Lee@Acme.example]" {
 		t.Errorf("unexpected SCIM document %s, error %v", stored.Attributes, err)
 	}

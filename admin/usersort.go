@@ -23,11 +23,11 @@ func (s *Service) listUsersByName(
 	name, number, _ := strings.Cut(after, "\x00")
 	_, last, ok := directory.ParsePair(number)
 	if after != "" && !ok {
-		return api.Users{}, paging.InvalidToken()
+		return api.Users{}, paging.InvalidTokenError()
 	}
 	now := directory.Time(s.deps.Now().UnixMicro())
 	matches := func(u *directory.User) bool { return q.matches(o, u, now) }
-	rows := collections.Filter(o.UsersSorted(name, directory.Number(last)), matches)
+	rows := collections.Filter(o.SortedUsersAfter(name, directory.Number(last)), matches)
 	total := -1
 	if all := (userQuery{source: q.source}); *q == all {
 		total = 0
@@ -41,11 +41,11 @@ func (s *Service) listUsersByName(
 	} else if len(matched) <= maxSortedUsers {
 		total = len(matched)
 		rows = collections.Filter(slices.Values(matched), func(u *directory.User) bool {
-			return cmp.Or(strings.Compare(state.SortName(u), name), cmp.Compare(u.Number, directory.Number(last))) > 0
+			return cmp.Or(strings.Compare(state.UserSortKey(u), name), cmp.Compare(u.Number, directory.Number(last))) > 0
 		})
 	}
-	users, next := paging.Take(rows, size, func(u *directory.User) string {
-		return state.SortName(u) + "\x00" + paging.FormatNumber(uint32(u.Number))
+	users, next := paging.TakePage(rows, size, func(u *directory.User) string {
+		return state.UserSortKey(u) + "\x00" + paging.FormatNumber(uint32(u.Number))
 	})
 	found := api.Users{NextPage: next, Users: toAPIUsersWithRoles(call, o, users, now)}
 	if total >= 0 {
@@ -59,14 +59,14 @@ func (s *Service) listUsersByName(
 func (s *Service) collectMatchingUsers(
 	o *state.Organization, q *userQuery, matches func(*directory.User) bool,
 ) ([]*directory.User, error) {
-	rows, _, err := s.usersAfter(o, q, "")
+	rows, _, err := s.candidateUsersAfter(o, q, "")
 	if err != nil {
 		return nil, err
 	}
-	users, _ := paging.Take(collections.Filter(rows, matches), maxSortedUsers+1, func(*directory.User) string { return "" })
+	users, _ := paging.TakePage(collections.Filter(rows, matches), maxSortedUsers+1, func(*directory.User) string { return "" })
 	if len(users) <= maxSortedUsers {
 		slices.SortFunc(users, func(a, b *directory.User) int {
-			return cmp.Or(strings.Compare(state.SortName(a), state.SortName(b)), cmp.Compare(a.Number, b.Number))
+			return cmp.Or(strings.Compare(state.UserSortKey(a), state.UserSortKey(b)), cmp.Compare(a.Number, b.Number))
 		})
 	}
 	return users, nil

@@ -60,8 +60,8 @@ func sanitizeRune(r rune) rune {
 	return r
 }
 
-// Outcome returns the metric label for err, or "ok" if err is nil.
-func Outcome(err error) string {
+// OutcomeLabel returns the metric label for err, or "ok" if err is nil.
+func OutcomeLabel(err error) string {
 	if err == nil {
 		return "ok"
 	}

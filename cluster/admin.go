@@ -36,15 +36,15 @@ func (n *Node) Remove(ctx context.Context, id, actor string) error {
 	return nil
 }
 
-// Backup writes an encrypted copy of view to w. It can be called on any node.
-func (n *Node) Backup(w io.Writer, view *state.View) error {
+// WriteBackup writes an encrypted copy of view to w. It can be called on any node.
+func (n *Node) WriteBackup(w io.Writer, view *state.View) error {
 	// Clone the key ring, because it may be reloaded during the write. The backup's label must name the key that
 	// encrypted the backup.
 	if err := storage.WriteBackup(w, view, n.config.Keyring.Clone(), n.identity); err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
 	if n.divergence.isExcluded() { // The node was excluded while the backup was being written.
-		return unavailableError(nil, "%s", errExcluded)
+		return newUnavailableError(nil, "%s", errExcluded)
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func (n *Node) runOnLeader(
 		}
 		maybeDone = maybeDone || status == statusUnknown
 		if waitErr := leader.waitBeforeRetry(ctx, n.stopped, &backoff); waitErr != nil {
-			return maybeDone, unavailableError(errors.Join(waitErr, err), "timed out waiting for the region's leader")
+			return maybeDone, newUnavailableError(errors.Join(waitErr, err), "timed out waiting for the region's leader")
 		}
 	}
 }

@@ -67,10 +67,10 @@ func (c *skewedCluster) hasWarned(node int) func() bool {
 func (c *skewedCluster) checkServing(t *testing.T, number int) (at directory.Time) {
 	t.Helper()
 	for node := range c.skew {
-		if err := c.Node(node).Ready(); err != nil {
+		if err := c.Node(node).CheckReady(); err != nil {
 			t.Errorf("%s is not ready: %v", c.Name(node), err)
 		}
-		at = propose(t, c.Node(node), clustertest.CreateOrganization(number+node)).Created
+		at = propose(t, c.Node(node), clustertest.CreateOrganizationCommand(number+node)).Created
 	}
 	return at
 }
@@ -80,7 +80,7 @@ func TestAttack60_skewedFollowerReportsSkew(t *testing.T) {
 	for name, skew := range map[string]time.Duration{"behind": -clockSkew, "ahead": clockSkew} {
 		t.Run(name, func(t *testing.T) {
 			c := newSkewedCluster(t, 0)
-			leader := c.Leader()
+			leader := c.WaitForLeader()
 			node, otherFollower := otherNodes(leader)[0], otherNodes(leader)[1]
 			c.skew[node].Store(int64(skew))
 			c.awaitOffset(t, node, -skew)
@@ -103,7 +103,7 @@ func TestAttack60_skewedFollowerReportsSkew(t *testing.T) {
 func TestAttack60_regionSurvivesSkewedLeader(t *testing.T) {
 	t.Run("behind", func(t *testing.T) {
 		c := newSkewedCluster(t, -clockSkew)
-		leader := c.Leader()
+		leader := c.WaitForLeader()
 		for _, node := range otherNodes(leader) {
 			c.skew[node].Store(0)
 		}
@@ -121,7 +121,7 @@ func TestAttack60_regionSurvivesSkewedLeader(t *testing.T) {
 	})
 	t.Run("ahead", func(t *testing.T) {
 		c := newSkewedCluster(t, 0)
-		leader := c.Leader()
+		leader := c.WaitForLeader()
 		c.skew[leader].Store(int64(clockSkew))
 		for _, node := range otherNodes(leader) {
 			c.awaitOffset(t, node, clockSkew)
@@ -138,13 +138,13 @@ func TestAttack60_regionSurvivesSkewedLeader(t *testing.T) {
 // replaceLeader transfers leadership to another node.
 func (c *skewedCluster) replaceLeader(t *testing.T, leader int) {
 	t.Helper()
-	if c.Leader() != leader {
+	if c.WaitForLeader() != leader {
 		t.Fatal("the leader has already changed")
 	}
 	if err := c.Node(leader).TransferLeadership(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	clustertest.Eventually(t, "another node leads", func() bool { return c.Leader() != leader }, nil)
+	clustertest.Eventually(t, "another node leads", func() bool { return c.WaitForLeader() != leader }, nil)
 	c.WaitReady()
 }
 

@@ -52,7 +52,7 @@ func (b *backlog) isSnapshotDue(interval, minCost time.Duration) bool {
 // timedFSM measures how long it takes to apply entries and to write and restore snapshots. It records the times in a
 // backlog.
 type timedFSM struct {
-	restoringFSM
+	countingFSM
 	backlog *backlog
 }
 
@@ -60,13 +60,13 @@ type timedFSM struct {
 func (f timedFSM) ApplyBatch(logs []*raft.Log) []any {
 	start := time.Now()
 	defer func() { f.backlog.applyTime.Add(int64(time.Since(start))) }()
-	return f.restoringFSM.ApplyBatch(logs)
+	return f.countingFSM.ApplyBatch(logs)
 }
 
 // Restore implements raft.FSM.
 func (f timedFSM) Restore(in io.ReadCloser) error {
 	start := time.Now()
-	err := f.restoringFSM.Restore(in)
+	err := f.countingFSM.Restore(in)
 	if err == nil {
 		f.backlog.recordSnapshot(f.backlog.applyTime.Load(), time.Since(start))
 	}
@@ -75,7 +75,7 @@ func (f timedFSM) Restore(in io.ReadCloser) error {
 
 // Snapshot implements raft.FSM.
 func (f timedFSM) Snapshot() (raft.FSMSnapshot, error) {
-	snapshot, err := f.restoringFSM.Snapshot()
+	snapshot, err := f.countingFSM.Snapshot()
 	if err != nil {
 		return nil, err
 	}

@@ -212,7 +212,7 @@ func (b *batcher) deliverResults(ctx context.Context, batch []*proposal, future 
 		b.failBatch(batch, err)
 		return
 	}
-	applied, ok := future.Response().(fsm.Applied)
+	applied, ok := future.Response().(fsm.ApplyResult)
 	if !ok || applied.Err != nil || len(applied.Results) != len(batch) {
 		b.failBatch(batch, errors.Join(errUnknown, applied.Err)) // The state machine has halted, so the node is stopping.
 		return

@@ -27,7 +27,7 @@ func appendMarker(r *raft.Raft, release string) raft.Future {
 	return r.ApplyLog(raft.Log{Extensions: []byte(release)}, 0)
 }
 
-func requestsComparison(log *raft.Log) bool {
+func isComparisonMarker(log *raft.Log) bool {
 	return log.Type == raft.LogCommand && len(log.Data) == 0 && len(log.Extensions) > 0
 }
 
@@ -52,7 +52,7 @@ func (n *Node) verifyChecksum(ctx context.Context, leader agreement.Checkpoint) 
 		ctx, cancel := context.WithTimeout(ctx, n.config.Timing.ReadWait)
 		defer cancel()
 		if err := d.history.Await(ctx, leader.Index); err != nil {
-			return unavailableError(err, "this node is lagging behind the leader; try again")
+			return newUnavailableError(err, "this node is lagging behind the leader; try again")
 		}
 		sum, ok = d.history.At(leader.Index)
 	}
@@ -63,7 +63,7 @@ func (n *Node) verifyChecksum(ctx context.Context, leader agreement.Checkpoint) 
 	}
 	if d.differsFromLeader.Load() {
 		d.requestPoll()
-		return unavailableError(nil, "%s", errDiffers)
+		return newUnavailableError(nil, "%s", errDiffers)
 	}
 	return nil
 }
@@ -80,13 +80,13 @@ func (f recordingFSM) Apply(log *raft.Log) any { return f.ApplyBatch([]*raft.Log
 // ApplyBatch implements raft.BatchingFSM.
 func (f recordingFSM) ApplyBatch(logs []*raft.Log) []any {
 	// A view is published only at the end of a batch, so the batch is split after a marker.
-	if i := slices.IndexFunc(logs, requestsComparison); i >= 0 && i < len(logs)-1 {
+	if i := slices.IndexFunc(logs, isComparisonMarker); i >= 0 && i < len(logs)-1 {
 		return append(f.ApplyBatch(logs[:i+1]), f.ApplyBatch(logs[i+1:])...)
 	}
 	sum := f.View().Checksum()
 	results := f.notifyingFSM.ApplyBatch(logs)
 	for i, log := range logs {
-		if applied, ok := results[i].(fsm.Applied); ok {
+		if applied, ok := results[i].(fsm.ApplyResult); ok {
 			if applied.Err != nil {
 				return results // The node is stopping.
 			}
@@ -94,8 +94,8 @@ func (f recordingFSM) ApplyBatch(logs []*raft.Log) []any {
 		}
 		f.node.divergence.history.Add(agreement.Checkpoint{Index: log.Index, Sum: sum})
 	}
-	if last := logs[len(logs)-1]; requestsComparison(last) {
-		f.node.comparisons.request(last, f.View())
+	if last := logs[len(logs)-1]; isComparisonMarker(last) {
+		f.node.comparisons.schedule(last, f.View())
 	}
 	return results
 }
@@ -115,8 +115,8 @@ func (f recordingFSM) Restore(in io.ReadCloser) error {
 	return nil
 }
 
-// indexedSnapshots makes the index of a snapshot available to FSM.Restore. Raft itself passes only the data.
-type indexedSnapshots struct{ raft.SnapshotStore }
+// indexedSnapshotStore makes the index of a snapshot available to FSM.Restore. Raft itself passes only the data.
+type indexedSnapshotStore struct{ raft.SnapshotStore }
 
 type indexedSnapshot struct {
 	io.ReadCloser
@@ -124,7 +124,7 @@ type indexedSnapshot struct {
 }
 
 // Open implements raft.SnapshotStore.
-func (s indexedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+func (s indexedSnapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	meta, data, err := s.SnapshotStore.Open(id)
 	if err != nil {
 		return nil, nil, err

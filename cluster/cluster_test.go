@@ -34,7 +34,7 @@ func confirmedView(t *testing.T, node *cluster.Node) *state.View {
 // hasOrganization reports whether a confirmed view on node contains the organization with the given number.
 func hasOrganization(t *testing.T, node *cluster.Node, number int) bool {
 	t.Helper()
-	_, ok := confirmedView(t, node).Organization(clustertest.CreateOrganization(number).Organization)
+	_, ok := confirmedView(t, node).Organization(clustertest.CreateOrganizationCommand(number).Organization)
 	return ok
 }
 
@@ -42,24 +42,24 @@ func TestCluster_writeOnAnyNodeIsVisibleOnAllNodes(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	for writer := range 3 {
-		propose(t, c.Node(writer), clustertest.CreateOrganization(writer))
+		propose(t, c.Node(writer), clustertest.CreateOrganizationCommand(writer))
 		for reader := range 3 {
 			if !hasOrganization(t, c.Node(reader), writer) {
 				t.Errorf("node %d does not see what node %d wrote", reader, writer)
 			}
 		}
 	}
-	_, err := c.Node(1).Propose(t.Context(), clustertest.CreateOrganization(0))
+	_, err := c.Node(1).Propose(t.Context(), clustertest.CreateOrganizationCommand(0))
 	if directory.KindOf(err) != directory.KindConflict {
 		t.Errorf("creating an organization with a duplicate name: %v, want a conflict", err)
 	}
-	c.WaitSameDigests()
+	c.WaitForEqualDigests()
 }
 
 func TestCluster_worksWithSingleNode(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()
-	propose(t, c.Node(0), clustertest.CreateOrganization(1))
+	propose(t, c.Node(0), clustertest.CreateOrganizationCommand(1))
 	if !hasOrganization(t, c.Node(0), 1) {
 		t.Error("the only node does not see its own write")
 	}

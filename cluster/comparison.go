@@ -80,9 +80,9 @@ func (c *comparisons) update(change func(*comparison)) {
 	change(&c.latest)
 }
 
-// request schedules a comparison of the view at a marker, replacing any request that is still pending. Only the state
+// schedule schedules a comparison of the view at a marker, replacing any request that is still pending. Only the state
 // machine may call it.
-func (c *comparisons) request(marker *raft.Log, view *state.View) {
+func (c *comparisons) schedule(marker *raft.Log, view *state.View) {
 	if string(marker.Extensions) != c.release || marker.Index <= c.replayed {
 		return
 	}
@@ -100,7 +100,7 @@ func (n *Node) scheduleComparisons(ctx context.Context) {
 			!n.comparisons.status().isDue(time.Now()) {
 			continue
 		}
-		ready := !slices.ContainsFunc(n.participants(ctx), func(m directory.Member) bool {
+		ready := !slices.ContainsFunc(n.listParticipants(ctx), func(m directory.Member) bool {
 			return m.State != directory.MemberUp || m.Version != n.comparisons.release
 		})
 		if ready {
@@ -109,8 +109,8 @@ func (n *Node) scheduleComparisons(ctx context.Context) {
 	}
 }
 
-// participants returns all nodes, with their state and health, except those that are known to be excluded.
-func (n *Node) participants(ctx context.Context) []directory.Member {
+// listParticipants returns all nodes, with their state and health, except those that are known to be excluded.
+func (n *Node) listParticipants(ctx context.Context) []directory.Member {
 	return slices.DeleteFunc(n.surveyHealth(ctx), func(m directory.Member) bool {
 		return m.Divergence == directory.DivergenceExcluded
 	})
@@ -126,7 +126,7 @@ func (n *Node) runComparisons(ctx context.Context) {
 		case <-retry:
 		case request := <-n.comparisons.requests:
 			n.comparisons.update(func(c *comparison) { *c = comparison{started: time.Now(), lastMatch: c.lastMatch} })
-			sum, err := throttledDigest(request.view, n.stopped)
+			sum, err := computeThrottledDigest(request.view, n.stopped)
 			if err != nil {
 				return
 			}
@@ -137,7 +137,7 @@ func (n *Node) runComparisons(ctx context.Context) {
 		n.checkDivergence(ctx, subjectState)
 		retry = time.After(digestInterval)
 		poll := n.pollParticipants(ctx)
-		incomplete := len(poll.Votes) == 0 || len(poll.SilentVoters()) > 0
+		incomplete := len(poll.Votes) == 0 || len(poll.UnresponsiveVoters()) > 0
 		n.comparisons.update(func(c *comparison) { c.incomplete = incomplete })
 		if !incomplete && len(poll.DifferingVoters()) == 0 && n.divergence.state() == directory.DivergenceNone {
 			n.comparisons.update(func(c *comparison) { c.lastMatch = time.Now() })
@@ -149,18 +149,18 @@ func (n *Node) runComparisons(ctx context.Context) {
 
 // pollParticipants requests the digest of every node that is not excluded.
 func (n *Node) pollParticipants(ctx context.Context) agreement.Poll {
-	participants := n.participants(ctx)
+	participants := n.listParticipants(ctx)
 	servers := slices.DeleteFunc(n.members.activeServers(), func(s raft.Server) bool {
 		return !slices.ContainsFunc(participants, func(m directory.Member) bool { return m.ID == string(s.ID) })
 	})
 	return n.pollMembers(ctx, subjectState, n.latestCheckpoint(subjectState), servers, nil)
 }
 
-// throttledDigest hashes a view, pausing regularly so that it does not slow down requests. It fails only if the node
+// computeThrottledDigest hashes a view, pausing regularly so that it does not slow down requests. It fails only if the node
 // stops.
-func throttledDigest(view *state.View, stopped <-chan struct{}) (agreement.Sum, error) {
+func computeThrottledDigest(view *state.View, stopped <-chan struct{}) (agreement.Sum, error) {
 	hash := sha256.New()
-	err := view.WithQuiet(0).Snapshot(stoppableWriter{
+	err := view.WithQuietSince(0).Snapshot(stoppableWriter{
 		&throttledWriter{writer: hash, stopped: stopped, workStart: time.Now()}, stopped,
 	})
 	return agreement.Sum(hash.Sum(nil)), err

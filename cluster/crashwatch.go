@@ -189,7 +189,7 @@ func (w *crashWatch) takeOver(ctx context.Context, lost *leader) {
 		case seen > term:
 			term = seen // Another node has started an election.
 		case poll.ahead == 0, attempt >= takeoverYieldAttempts+poll.rank:
-			w.campaign()
+			w.startElection()
 			term++ // This node's own election increments the term.
 		}
 		if pause.For(ctx, takeoverInterval) != nil {
@@ -198,16 +198,16 @@ func (w *crashWatch) takeOver(ctx context.Context, lost *leader) {
 	}
 }
 
-// campaign starts an election. The node sends itself a TimeoutNow request, as a leader would during a leadership
+// startElection starts an election. The node sends itself a TimeoutNow request, as a leader would during a leadership
 // transfer.
-func (w *crashWatch) campaign() {
+func (w *crashWatch) startElection() {
 	w.metrics.crashTakeovers.Inc()
 	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
 		ProtocolVersion: raft.ProtocolVersionMax,
 		ID:              []byte(w.self.ID),
-		Addr:            []byte(w.self.Server()),
+		Addr:            []byte(w.self.ServerAddress()),
 	}}
-	if err := w.transport.TimeoutNow(w.self.ID, w.self.Server(), request, new(raft.TimeoutNowResponse)); err != nil {
+	if err := w.transport.TimeoutNow(w.self.ID, w.self.ServerAddress(), request, new(raft.TimeoutNowResponse)); err != nil {
 		w.logger.Warn("failed to start an election", "error", err)
 	}
 }
@@ -235,7 +235,7 @@ func (w *crashWatch) pollVoters(ctx context.Context, lost *leader) crashPoll {
 	}
 	others := slices.Delete(voters, own, own+1)
 	var req wire.Writer
-	req.Text(string(lost.address.Server()))
+	req.Text(string(lost.address.ServerAddress()))
 	reports := make(chan voterReport, len(others))
 	for _, voter := range others {
 		go func() { reports <- w.fetchReport(ctx, lost, voter, req.Bytes()) }()

@@ -24,13 +24,13 @@ func (n *Node) Describe(ctx context.Context, member directory.Member, from int) 
 		return nil, err
 	}
 	report := resp.Blob()
-	return report, resp.Done()
+	return report, resp.Finish()
 }
 
-func (s *session) handleDescribe(_ context.Context, r *wire.Reader, w *wire.Writer) error {
+func (s *peerSession) handleDescribe(_ context.Context, r *wire.Reader, w *wire.Writer) error {
 	report, err := s.node.describe(int(min(r.Uint(), 1<<30)))
 	w.Blob(report)
-	return errors.Join(err, r.Done())
+	return errors.Join(err, r.Finish())
 }
 
 func (n *Node) describe(from int) ([]byte, error) {
@@ -45,5 +45,5 @@ func (n *Node) Sign(text []byte) ([]byte, error) {
 	return n.config.Credentials.Sign(text, n.config.Now())
 }
 
-// Resealed reports whether this node's log and snapshots are encrypted only with the active key.
-func (n *Node) Resealed() bool { return n.storage.IsResealed() }
+// IsResealed reports whether this node's log and snapshots are encrypted only with the active key.
+func (n *Node) IsResealed() bool { return n.storage.IsResealed() }

@@ -35,11 +35,11 @@ func newFaultyDiskCluster(t *testing.T) (c *clustertest.Cluster, disk func(node 
 	return c, func(node int) *cluster.FaultyDisk { return disks[c.DataDir(node)] }
 }
 
-// wantExit waits until a node exits with ExitStalled.
-func wantExit(t *testing.T, c *clustertest.Cluster, node int) {
+// awaitStalledExit waits until a node exits with ExitStalled.
+func awaitStalledExit(t *testing.T, c *clustertest.Cluster, node int) {
 	t.Helper()
 	select {
-	case code := <-c.Exits(node):
+	case code := <-c.ExitCodes(node):
 		if code != cluster.ExitStalled {
 			t.Errorf("the node exits with %d, want %d", code, cluster.ExitStalled)
 		}
@@ -52,18 +52,18 @@ func wantExit(t *testing.T, c *clustertest.Cluster, node int) {
 // disconnect the node and exit the process, so that the other nodes can elect a new leader.
 func TestDisk_hungLeaderIsCutOffAndExits(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
-	leader := c.Leader()
+	leader := c.WaitForLeader()
 	others := c.Followers()
 	release := disks(leader).Hang()
 	t.Cleanup(release)
 
 	start := time.Now()
-	_, err := c.Node(others[0]).Propose(t.Context(), clustertest.CreateOrganization(1))
+	_, err := c.Node(others[0]).Propose(t.Context(), clustertest.CreateOrganizationCommand(1))
 	if err != nil {
 		t.Errorf("write while the leader's disk hangs: %v", err)
 	}
 	t.Logf("written %s after the disk began to hang", time.Since(start))
-	wantExit(t, c, leader)
+	awaitStalledExit(t, c, leader)
 	release()
 	c.Kill(leader)
 	c.Start(leader)
@@ -71,7 +71,7 @@ func TestDisk_hungLeaderIsCutOffAndExits(t *testing.T) {
 	if !hasOrganization(t, c.Node(leader), 1) {
 		t.Error("the restarted node does not hold the write")
 	}
-	c.WaitSameDigests()
+	c.WaitForEqualDigests()
 }
 
 // The leader's disk reports a failed write, although the entries were stored. If the node kept running, Raft would
@@ -79,38 +79,38 @@ func TestDisk_hungLeaderIsCutOffAndExits(t *testing.T) {
 // so a node without the latest writes could win.
 func TestDisk_failedSyncLosesNothing(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
-	faulty := c.Leader()
+	faulty := c.WaitForLeader()
 	disks(faulty).FailOnce(syscall.EIO)
 	writing, stop := context.WithCancel(t.Context())
 	defer stop()
 	var writers sync.WaitGroup
 	for i := range 40 {
 		writers.Go(func() {
-			if _, err := c.Node(faulty).Propose(writing, clustertest.CreateOrganization(i)); err == nil &&
+			if _, err := c.Node(faulty).Propose(writing, clustertest.CreateOrganizationCommand(i)); err == nil &&
 				!hasOrganization(t, c.Node((faulty+1)%3), i) {
 				t.Errorf("write %d was acknowledged but is missing", i)
 			}
 		})
 	}
-	wantExit(t, c, faulty)
+	awaitStalledExit(t, c, faulty)
 	stop()
 	writers.Wait()
 	c.Kill(faulty)
 
 	// Isolate the next leader while it has an uncommitted entry. It then misses the write that the other two nodes
 	// acknowledge.
-	behind := c.Leader()
+	behind := c.WaitForLeader()
 	ahead := 3 - faulty - behind
 	c.Kill(ahead)
 	alone, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 	defer cancel()
-	if _, err := c.Node(behind).Propose(alone, clustertest.CreateOrganization(100)); err == nil {
+	if _, err := c.Node(behind).Propose(alone, clustertest.CreateOrganizationCommand(100)); err == nil {
 		t.Error("a leader without a majority acknowledged a write")
 	}
 	c.Kill(behind)
 	c.Start(faulty)
 	c.Start(ahead)
-	propose(t, c.Node(ahead), clustertest.CreateOrganization(101))
+	propose(t, c.Node(ahead), clustertest.CreateOrganizationCommand(101))
 	c.Kill(ahead)
 	c.Kill(faulty)
 	c.Start(faulty)
@@ -122,7 +122,7 @@ func TestDisk_failedSyncLosesNothing(t *testing.T) {
 	}
 	c.Start(ahead)
 	c.WaitReady()
-	c.WaitSameDigests()
+	c.WaitForEqualDigests()
 }
 
 // A follower whose disk fails exits without affecting the other nodes.
@@ -131,13 +131,13 @@ func TestDisk_followerExitsAfterFailedSync(t *testing.T) {
 	faulty := c.Followers()[0]
 	disks(faulty).FailOnce(syscall.EIO)
 	for i := range 10 {
-		propose(t, c.Node(c.Leader()), clustertest.CreateOrganization(i))
+		propose(t, c.Node(c.WaitForLeader()), clustertest.CreateOrganizationCommand(i))
 	}
-	wantExit(t, c, faulty)
+	awaitStalledExit(t, c, faulty)
 	c.Kill(faulty)
 	c.Start(faulty)
 	c.WaitReady()
-	c.WaitSameDigests()
+	c.WaitForEqualDigests()
 }
 
 // A follower's hung disk must not block the other nodes.
@@ -147,10 +147,10 @@ func TestDisk_hungFollowerDoesNotStopWrites(t *testing.T) {
 	release := disks(follower).Hang()
 	defer release()
 	for i := range 10 {
-		propose(t, c.Node(c.Leader()), clustertest.CreateOrganization(i))
+		propose(t, c.Node(c.WaitForLeader()), clustertest.CreateOrganizationCommand(i))
 	}
 	release()
-	c.WaitSameDigests()
+	c.WaitForEqualDigests()
 }
 
 // setFull marks a node's disk as full or not full, and waits until the node has noticed.
@@ -171,8 +171,8 @@ func TestDisk_nodeWithFreeSpaceBecomesLeader(t *testing.T) {
 		for _, node := range []int{(withSpace + 1) % 3, (withSpace + 2) % 3} {
 			setFull(t, c.Node(node), disks(node), true)
 		}
-		propose(t, c.Node(withSpace), clustertest.CreateOrganization(round))
-		if leader := c.Leader(); leader != withSpace {
+		propose(t, c.Node(withSpace), clustertest.CreateOrganizationCommand(round))
+		if leader := c.WaitForLeader(); leader != withSpace {
 			t.Fatalf("round %d: node %d is the leader, but only node %d has free space", round, leader, withSpace)
 		}
 	}
@@ -181,7 +181,7 @@ func TestDisk_nodeWithFreeSpaceBecomesLeader(t *testing.T) {
 // If no node has free space, a stable leader that rejects writes is better than constant leader changes.
 func TestDisk_leaderStaysIfAllDisksAreFull(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
-	leader, followers := c.Leader(), c.Followers()
+	leader, followers := c.WaitForLeader(), c.Followers()
 	for _, node := range append(followers, leader) {
 		setFull(t, c.Node(node), disks(node), true)
 	}
@@ -193,7 +193,7 @@ func TestDisk_leaderStaysIfAllDisksAreFull(t *testing.T) {
 		}
 	}
 	setFull(t, c.Node(followers[1]), disks(followers[1]), false)
-	propose(t, c.Node(leader), clustertest.CreateOrganization(1))
+	propose(t, c.Node(leader), clustertest.CreateOrganizationCommand(1))
 }
 
 // Without a quorum, Propose returns an error in time instead of retrying forever.
@@ -206,7 +206,7 @@ func TestPropose_timesOutWithoutQuorum(t *testing.T) {
 		c.Kill(follower)
 	}
 	start := time.Now()
-	_, err := c.Node(c.Running()[0]).Propose(t.Context(), clustertest.CreateOrganization(1))
+	_, err := c.Node(c.Running()[0]).Propose(t.Context(), clustertest.CreateOrganizationCommand(1))
 	if directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("write without a majority: %v, want unavailable", err)
 	}
@@ -220,15 +220,15 @@ func TestPropose_timesOutWithoutQuorum(t *testing.T) {
 func TestDisk_followersWriteInParallelWithLeader(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	c.WaitIdle()
-	leader := c.Leader()
-	propose(t, c.Node(leader), clustertest.CreateOrganization(1))
+	leader := c.WaitForLeader()
+	propose(t, c.Node(leader), clustertest.CreateOrganizationCommand(1))
 	release := disks(leader).Hang()
 	t.Cleanup(release)
 	before := c.Node(leader).Status()
 
 	done := make(chan error, 1)
 	go func() {
-		_, err := c.Node(leader).Propose(t.Context(), clustertest.CreateOrganization(2))
+		_, err := c.Node(leader).Propose(t.Context(), clustertest.CreateOrganizationCommand(2))
 		done <- err
 	}()
 	clustertest.Eventually(t, "a follower has the entry", func() bool {

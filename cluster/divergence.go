@@ -56,8 +56,8 @@ func (d *divergence) isExcluded() bool { return d.exclusion.Load() != nil }
 
 func (d *divergence) isDisputed() bool { return d.disputedAt.Load() != 0 }
 
-// splitIndex returns the index at which the poll for a subject found no majority.
-func (d *divergence) splitIndex(s subject) *atomic.Uint64 {
+// noMajorityIndex returns the index at which the poll for a subject found no majority.
+func (d *divergence) noMajorityIndex(s pollSubject) *atomic.Uint64 {
 	if s == subjectEntries {
 		return &d.disputedAt
 	}
@@ -116,8 +116,8 @@ func (n *Node) watchChecksums(ctx context.Context) {
 }
 
 // checkDivergence polls the voters about this node's latest checkpoint, and acts on the verdict.
-func (n *Node) checkDivergence(ctx context.Context, s subject) {
-	own, ok := n.pollCheckpoint(s)
+func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
+	own, ok := n.checkpointForPoll(s)
 	if !ok {
 		return
 	}
@@ -135,9 +135,9 @@ func (n *Node) checkDivergence(ctx context.Context, s subject) {
 			fmt.Sprintf("%s agree on a different %s at entry %d", strings.Join(differing, ", "), subjectNames[s], own.Index))
 	case agreement.Split:
 		if s == subjectEntries && !n.divergence.isDisputed() {
-			own.Index = n.findFork(ctx, own.Index, poll.DifferingVoters())
+			own.Index = n.findDivergenceIndex(ctx, own.Index, poll.DifferingVoters())
 		}
-		if n.setSplit(s, own.Index) {
+		if n.setNoMajorityIndex(s, own.Index) {
 			n.logger.Error("nodes hold different data, and no version has a majority; start the voters that are down, or run domicile member keep",
 				"compared", subjectNames[s], "entry", own.Index, "differing", differing, "writes_stopped", s == subjectEntries)
 		}
@@ -145,19 +145,19 @@ func (n *Node) checkDivergence(ctx context.Context, s subject) {
 		if s == subjectEntries {
 			n.divergence.differsFromLeader.Store(false)
 		}
-		if n.setSplit(s, 0) {
+		if n.setNoMajorityIndex(s, 0) {
 			n.logger.Info("a majority of the voters agrees with this node's data again", "compared", subjectNames[s])
 		}
 	case agreement.Inconclusive:
 	}
 }
 
-var subjectNames = map[subject]string{subjectEntries: "running checksum", subjectState: "full state"}
+var subjectNames = map[pollSubject]string{subjectEntries: "running checksum", subjectState: "full state"}
 
-// findFork returns the lowest index at which all of the given voters are known to differ from this node. The caller
+// findDivergenceIndex returns the lowest index at which all of the given voters are known to differ from this node. The caller
 // passes an index at which a difference has already been found. Any node whose log reaches the returned index has one
 // of the conflicting versions.
-func (n *Node) findFork(ctx context.Context, last uint64, differing []string) uint64 {
+func (n *Node) findDivergenceIndex(ctx context.Context, last uint64, differing []string) uint64 {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	rivals := slices.DeleteFunc(n.members.voters(), func(s raft.Server) bool {
@@ -170,17 +170,17 @@ func (n *Node) findFork(ctx context.Context, last uint64, differing []string) ui
 	}))
 }
 
-// pollCheckpoint returns the checkpoint to use in a poll. After a restart, ok is false until the node has reapplied the
+// checkpointForPoll returns the checkpoint to use in a poll. After a restart, ok is false until the node has reapplied the
 // disputed entry. A poll at an earlier entry would be misleading, because the nodes still agree there.
-func (n *Node) pollCheckpoint(s subject) (own agreement.Checkpoint, ok bool) {
+func (n *Node) checkpointForPoll(s pollSubject) (own agreement.Checkpoint, ok bool) {
 	own = n.latestCheckpoint(s)
-	return own, own.Index != 0 && own.Index >= n.divergence.splitIndex(s).Load()
+	return own, own.Index != 0 && own.Index >= n.divergence.noMajorityIndex(s).Load()
 }
 
-// setSplit records that there is no majority at index, or clears the record if index is 0. It reports whether anything
+// setNoMajorityIndex records that there is no majority at index, or clears the record if index is 0. It reports whether anything
 // changed.
-func (n *Node) setSplit(s subject, index uint64) bool {
-	at := n.divergence.splitIndex(s)
+func (n *Node) setNoMajorityIndex(s pollSubject, index uint64) bool {
+	at := n.divergence.noMajorityIndex(s)
 	if before := at.Load(); (before == 0) == (index == 0) || !at.CompareAndSwap(before, index) {
 		return false
 	}

@@ -18,7 +18,7 @@ import (
 //
 // While reads are being served, earlySender also notifies followers of commits immediately; see announce.
 type earlySender struct {
-	send       appendEntries
+	send       appendEntriesFunc
 	onAnnounce func(raft.ServerID, *raft.AppendEntriesRequest, bool) // called with the result of each announcement
 
 	mu        sync.Mutex
@@ -27,10 +27,10 @@ type earlySender struct {
 	lastRead  time.Time                      // guarded by mu
 }
 
-// appendEntries is the signature of Raft's AppendEntries RPC.
-type appendEntries func(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error
+// appendEntriesFunc is the signature of Raft's AppendEntries RPC.
+type appendEntriesFunc func(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error
 
-func newEarlySender(send appendEntries, onAnnounce func(raft.ServerID, *raft.AppendEntriesRequest, bool)) *earlySender {
+func newEarlySender(send appendEntriesFunc, onAnnounce func(raft.ServerID, *raft.AppendEntriesRequest, bool)) *earlySender {
 	return &earlySender{send: send, onAnnounce: onAnnounce, followers: make(map[raft.ServerID]*followerLog)}
 }
 
@@ -134,7 +134,7 @@ func (s *earlySender) recordResponse(id raft.ServerID, to raft.ServerAddress, ar
 		f.next.PrevLogEntry, f.next.PrevLogTerm = index, term
 	}
 	f.next.LeaderCommitIndex = max(f.next.LeaderCommitIndex, args.LeaderCommitIndex)
-	s.announce(id, f)
+	s.sendCommitIndex(id, f)
 }
 
 // recordCommit records that an entry is committed, and announces it to the followers if necessary.
@@ -143,7 +143,7 @@ func (s *earlySender) recordCommit(log *raft.Log) {
 	defer s.mu.Unlock()
 	s.committed.index, s.committed.term = log.Index, log.Term
 	for id, f := range s.followers {
-		s.announce(id, f)
+		s.sendCommitIndex(id, f)
 	}
 }
 
@@ -153,7 +153,7 @@ func (s *earlySender) recordRead() {
 	defer s.mu.Unlock()
 	s.lastRead = time.Now()
 	for id, f := range s.followers {
-		s.announce(id, f)
+		s.sendCommitIndex(id, f)
 	}
 }
 
@@ -161,12 +161,12 @@ func (s *earlySender) recordRead() {
 // create operations about 10% more expensive.
 const announceWindow = 25 * time.Millisecond
 
-// announce sends the commit index to a follower immediately. Raft itself sends the index only on a timer or with the
+// sendCommitIndex sends the commit index to a follower immediately. Raft itself sends the index only on a timer or with the
 // next entries, which the follower must first write to disk. Both delays would slow down reads and revocations.
 //
 // A commit is announced only if it has the same term as the follower's acknowledgment, because a later leader may have
 // replaced the acknowledged entries. The caller must hold mu.
-func (s *earlySender) announce(id raft.ServerID, f *followerLog) {
+func (s *earlySender) sendCommitIndex(id raft.ServerID, f *followerLog) {
 	index := min(s.committed.index, f.next.PrevLogEntry)
 	if s.committed.term != f.next.Term || index <= f.next.LeaderCommitIndex || time.Since(s.lastRead) > announceWindow {
 		return

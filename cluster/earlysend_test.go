@@ -10,9 +10,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// entriesRequest returns a request in term 3 with the entries from prev+1 to last.
-func entriesRequest(prev, last, commit uint64) *raft.AppendEntriesRequest {
-	args := emptyRequest(prev, commit)
+// newEntriesRequest returns a request in term 3 with the entries from prev+1 to last.
+func newEntriesRequest(prev, last, commit uint64) *raft.AppendEntriesRequest {
+	args := newEmptyRequest(prev, commit)
 	for index := prev + 1; index <= last; index++ {
 		args.Entries = append(args.Entries, &raft.Log{Index: index, Term: 3})
 	}
@@ -23,7 +23,7 @@ func TestEarlySender_sendsEntriesAheadOfRaft(t *testing.T) {
 	type sent struct{ prev, last, commit uint64 }
 	early, byRaft := sent{7, 9, 6}, sent{7, 9, 7}
 	ack := func(s *earlySender, args *raft.AppendEntriesRequest) { s.recordResponse("b-1", "b-1@b:1", args, true) }
-	later := emptyRequest(7, 5)
+	later := newEmptyRequest(7, 5)
 	later.Term = 4
 	for name, test := range map[string]struct {
 		before  func(s *earlySender)       // runs before entries 8 and 9 are stored
@@ -31,40 +31,40 @@ func TestEarlySender_sendsEntriesAheadOfRaft(t *testing.T) {
 		want    []sent
 	}{
 		"follower has the preceding entries": {
-			func(s *earlySender) { ack(s, emptyRequest(7, 5)) }, entriesRequest(7, 9, 7), []sent{early},
+			func(s *earlySender) { ack(s, newEmptyRequest(7, 5)) }, newEntriesRequest(7, 9, 7), []sent{early},
 		},
 		"follower was just sent the preceding entries": {
-			func(s *earlySender) { ack(s, entriesRequest(5, 7, 5)) }, entriesRequest(7, 9, 7), []sent{early},
+			func(s *earlySender) { ack(s, newEntriesRequest(5, 7, 5)) }, newEntriesRequest(7, 9, 7), []sent{early},
 		},
 		"an older response arrives late": {func(s *earlySender) {
-			ack(s, entriesRequest(5, 7, 5))
-			ack(s, emptyRequest(5, 5))
-		}, entriesRequest(7, 9, 7), []sent{early}},
+			ack(s, newEntriesRequest(5, 7, 5))
+			ack(s, newEmptyRequest(5, 5))
+		}, newEntriesRequest(7, 9, 7), []sent{early}},
 		"raft sends more": {
-			func(s *earlySender) { ack(s, emptyRequest(7, 5)) }, entriesRequest(7, 10, 7), []sent{early, {7, 10, 7}},
+			func(s *earlySender) { ack(s, newEmptyRequest(7, 5)) }, newEntriesRequest(7, 10, 7), []sent{early, {7, 10, 7}},
 		},
 		"raft starts at an earlier entry": {
-			func(s *earlySender) { ack(s, emptyRequest(7, 5)) }, entriesRequest(6, 8, 7), []sent{early, {6, 8, 7}},
+			func(s *earlySender) { ack(s, newEmptyRequest(7, 5)) }, newEntriesRequest(6, 8, 7), []sent{early, {6, 8, 7}},
 		},
 		"follower lacks an entry": {
-			func(s *earlySender) { ack(s, emptyRequest(6, 5)) }, entriesRequest(7, 9, 7), []sent{byRaft},
+			func(s *earlySender) { ack(s, newEmptyRequest(6, 5)) }, newEntriesRequest(7, 9, 7), []sent{byRaft},
 		},
-		"unknown follower": {func(*earlySender) {}, entriesRequest(7, 9, 7), []sent{byRaft}},
+		"unknown follower": {func(*earlySender) {}, newEntriesRequest(7, 9, 7), []sent{byRaft}},
 		"follower acknowledged only a heartbeat": {
-			func(s *earlySender) { ack(s, &raft.AppendEntriesRequest{Term: 3}) }, entriesRequest(7, 9, 7), []sent{byRaft},
+			func(s *earlySender) { ack(s, &raft.AppendEntriesRequest{Term: 3}) }, newEntriesRequest(7, 9, 7), []sent{byRaft},
 		},
 		"follower rejected a request": {func(s *earlySender) {
-			ack(s, emptyRequest(7, 5))
-			s.recordResponse("b-1", "", emptyRequest(7, 5), false)
-		}, entriesRequest(7, 9, 7), []sent{byRaft}},
+			ack(s, newEmptyRequest(7, 5))
+			s.recordResponse("b-1", "", newEmptyRequest(7, 5), false)
+		}, newEntriesRequest(7, 9, 7), []sent{byRaft}},
 		"a new term started": {func(s *earlySender) {
-			ack(s, emptyRequest(7, 5))
+			ack(s, newEmptyRequest(7, 5))
 			ack(s, later)
-		}, entriesRequest(7, 9, 7), []sent{byRaft}},
+		}, newEntriesRequest(7, 9, 7), []sent{byRaft}},
 		"follower stopped responding": {func(s *earlySender) {
-			ack(s, emptyRequest(7, 5))
+			ack(s, newEmptyRequest(7, 5))
 			s.followers["b-1"].lastAck = time.Now().Add(-time.Second)
-		}, entriesRequest(7, 9, 7), []sent{byRaft}},
+		}, newEntriesRequest(7, 9, 7), []sent{byRaft}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			calls := make(chan sent, 3)
@@ -76,7 +76,7 @@ func TestEarlySender_sendsEntriesAheadOfRaft(t *testing.T) {
 			}, nil)
 			s.recordCommit(&raft.Log{Index: 6, Term: 2})
 			test.before(s)
-			s.sendEarly(entriesRequest(7, 9, 0).Entries)
+			s.sendEarly(newEntriesRequest(7, 9, 0).Entries)
 			var resp raft.AppendEntriesResponse
 			if err := s.sendOrWait("b-1", "b-1@b:1", test.request, &resp); err != nil || !resp.Success {
 				t.Errorf("sendOrWait() = %+v, %v", resp, err)
@@ -99,10 +99,10 @@ func TestEarlySender_reportsFailure(t *testing.T) {
 	s := newEarlySender(func(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error {
 		return errUnreachable
 	}, nil)
-	s.recordResponse("b-1", "b-1@b:1", emptyRequest(7, 5), true)
-	s.sendEarly(entriesRequest(7, 9, 0).Entries)
+	s.recordResponse("b-1", "b-1@b:1", newEmptyRequest(7, 5), true)
+	s.sendEarly(newEntriesRequest(7, 9, 0).Entries)
 	var resp raft.AppendEntriesResponse
-	if err := s.sendOrWait("b-1", "b-1@b:1", entriesRequest(7, 9, 7), &resp); !errors.Is(err, errUnreachable) || resp.Success {
+	if err := s.sendOrWait("b-1", "b-1@b:1", newEntriesRequest(7, 9, 7), &resp); !errors.Is(err, errUnreachable) || resp.Success {
 		t.Errorf("sendOrWait() = %+v, %v", resp, err)
 	}
 }
@@ -115,49 +115,49 @@ func TestEarlySender_announcesCommits(t *testing.T) {
 		want  []uint64 // commit indexes
 	}{
 		"follower has the entry": {func(s *earlySender) {
-			ack(s, entriesRequest(7, 9, 7))
+			ack(s, newEntriesRequest(7, 9, 7))
 			s.recordCommit(ninth)
 		}, []uint64{9}},
 		"follower acknowledges after the commit": {func(s *earlySender) {
 			s.recordCommit(ninth)
-			ack(s, entriesRequest(7, 9, 7))
+			ack(s, newEntriesRequest(7, 9, 7))
 		}, []uint64{9}},
 		"follower has some of the entries": {func(s *earlySender) {
-			ack(s, entriesRequest(7, 8, 7))
+			ack(s, newEntriesRequest(7, 8, 7))
 			s.recordCommit(ninth)
 		}, []uint64{8}},
 		"commit is announced only once": {func(s *earlySender) {
-			ack(s, entriesRequest(7, 9, 7))
+			ack(s, newEntriesRequest(7, 9, 7))
 			s.recordCommit(ninth)
-			ack(s, emptyRequest(9, 7))
+			ack(s, newEmptyRequest(9, 7))
 		}, []uint64{9}},
 		"no recent read": {func(s *earlySender) {
 			time.Sleep(time.Second)
-			ack(s, entriesRequest(7, 9, 7))
+			ack(s, newEntriesRequest(7, 9, 7))
 			s.recordCommit(ninth)
 		}, nil},
 		"read after the commit": {func(s *earlySender) {
 			time.Sleep(time.Second)
-			ack(s, entriesRequest(7, 9, 7))
+			ack(s, newEntriesRequest(7, 9, 7))
 			s.recordCommit(ninth)
 			s.recordRead()
 		}, []uint64{9}},
 		"raft already sent the commit index": {func(s *earlySender) {
-			ack(s, entriesRequest(7, 9, 7))
-			ack(s, emptyRequest(9, 9))
+			ack(s, newEntriesRequest(7, 9, 7))
+			ack(s, newEmptyRequest(9, 9))
 			s.recordCommit(ninth)
 		}, nil},
 		"follower has no new entries": {func(s *earlySender) {
-			ack(s, emptyRequest(7, 7))
+			ack(s, newEmptyRequest(7, 7))
 			s.recordCommit(ninth)
 		}, nil},
 		"another leader's entry": {func(s *earlySender) {
-			ack(s, entriesRequest(7, 9, 7))
+			ack(s, newEntriesRequest(7, 9, 7))
 			s.recordCommit(&raft.Log{Index: 9, Term: 4})
 		}, nil},
 		"follower rejected a later request": {func(s *earlySender) {
-			ack(s, entriesRequest(7, 9, 7))
-			s.recordResponse("b-1", "", emptyRequest(9, 7), false)
+			ack(s, newEntriesRequest(7, 9, 7))
+			s.recordResponse("b-1", "", newEmptyRequest(9, 7), false)
 			s.recordCommit(ninth)
 		}, nil},
 	} {

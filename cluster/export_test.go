@@ -61,7 +61,7 @@ func (d *FaultyDisk) Call(op string, call func() error) error {
 	return fail
 }
 
-func (d *FaultyDisk) space(string) (free, total uint64, err error) {
+func (d *FaultyDisk) diskSpace(string) (free, total uint64, err error) {
 	if d.Full.Load() {
 		return 0, 1 << 40, nil
 	}
@@ -72,7 +72,7 @@ func (d *FaultyDisk) space(string) (free, total uint64, err error) {
 func StartWithDisk(ctx context.Context, config Config, disk *FaultyDisk) (*Node, error) {
 	settings := storage.DefaultSettings()
 	settings.Faults = disk
-	settings.DiskSpace = disk.space
+	settings.DiskSpace = disk.diskSpace
 	settings.SpaceCheckInterval = 20 * time.Millisecond
 	return start(ctx, config, settings)
 }
@@ -85,7 +85,7 @@ func (n *Node) ReadIndexFromEmptyState(ctx context.Context, hasPending func() bo
 		raft:   n.raft, fsm: fsm.New(state.Identity{}, func(error) {}), self: n.self, leadership: n.leadership,
 		hasPending: hasPending, ledgerTime: n.ledgerTime, checkpoint: n.checkpoint, stopped: n.stopped,
 	}
-	_, err := confirmer.localReadIndex(ctx)
+	_, err := confirmer.waitForLocalReadIndex(ctx)
 	return err
 }
 
@@ -128,19 +128,19 @@ func (n *Node) FSM() *fsm.FSM                 { return n.fsm }
 
 func (n *Node) Checkpoint() agreement.Checkpoint { return n.checkpoint() }
 
-// DetectsDivergence reports whether the node has detected any divergence.
-func (n *Node) DetectsDivergence() bool {
+// HasDetectedDivergence reports whether the node has detected any divergence.
+func (n *Node) HasDetectedDivergence() bool {
 	return n.divergence.state() != "" || n.divergence.differsFromLeader.Load()
 }
 
-// Compare starts a comparison of the full state. The node must be the leader.
-func (n *Node) Compare() error { return appendMarker(n.raft, n.comparisons.release).Error() }
+// StartComparison starts a comparison of the full state. The node must be the leader.
+func (n *Node) StartComparison() error { return appendMarker(n.raft, n.comparisons.release).Error() }
 
 // Fence closes the node's connections, as if its process had exited.
 func (n *Node) Fence() { n.link.Fence() }
 
-// Campaign starts an election, as the crash watch does.
-func (n *Node) Campaign() { n.watch.campaign() }
+// StartElection starts an election, as the crash watch does.
+func (n *Node) StartElection() { n.watch.startElection() }
 
 // ReceiveForwarded handles a write from a node that believes this node is the leader.
 func (n *Node) ReceiveForwarded(c command.Command) error {

@@ -51,7 +51,7 @@ func (l *writeLoad) write(ctx context.Context, writer int) {
 			continue
 		}
 		number := int(l.next.Add(1))
-		_, err := node.Propose(ctx, clustertest.CreateOrganization(number))
+		_, err := node.Propose(ctx, clustertest.CreateOrganizationCommand(number))
 		l.mu.Lock()
 		if err != nil {
 			l.failed[number] = err
@@ -84,7 +84,7 @@ func (l *writeLoad) finish(t *testing.T, mayFail bool) {
 			t.Fatalf("node %d: %v", i, err)
 		}
 		for _, number := range l.acked {
-			if _, ok := view.Organization(clustertest.CreateOrganization(number).Organization); !ok {
+			if _, ok := view.Organization(clustertest.CreateOrganizationCommand(number).Organization); !ok {
 				t.Fatalf("node %d lost the acknowledged write %d", i, number)
 			}
 		}
@@ -93,7 +93,7 @@ func (l *writeLoad) finish(t *testing.T, mayFail bool) {
 		}
 	}
 	t.Logf("%d writes acknowledged, %d failed, longest gap %s", len(l.acked), len(l.failed), l.gap)
-	l.cluster.WaitSameDigests()
+	l.cluster.WaitForEqualDigests()
 }
 
 // wait blocks until n more writes have been acknowledged.
@@ -115,7 +115,7 @@ func TestFailover_killingLeaderUnderLoadLosesNoWrite(t *testing.T) {
 	l := startLoad(t, c, 8)
 	l.wait(t, 200)
 	for range 2 {
-		leader := c.Leader()
+		leader := c.WaitForLeader()
 		c.Kill(leader)
 		l.wait(t, 200)
 		c.Start(leader)
@@ -129,11 +129,11 @@ func TestFailover_killingLeaderUnderLoadLosesNoWrite(t *testing.T) {
 func TestFailover_crashWatchIsFasterThanElectionTimeout(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: useLongTimeouts})
 	c.WaitReady()
-	leader := c.Leader()
+	leader := c.WaitForLeader()
 	survivor := c.Followers()[0]
 	start := time.Now()
 	c.Kill(leader)
-	propose(t, c.Node(survivor), clustertest.CreateOrganization(1))
+	propose(t, c.Node(survivor), clustertest.CreateOrganizationCommand(1))
 	took := time.Since(start)
 	t.Logf("first write %s after the kill", took)
 	if took > 1500*time.Millisecond {
@@ -153,7 +153,7 @@ func TestFailover_noWriteFailsDuringGracefulHandover(t *testing.T) {
 	l := startLoad(t, c, 8)
 	for range 3 {
 		l.wait(t, 100)
-		if err := c.Node(c.Leader()).TransferLeadership(t.Context()); err != nil {
+		if err := c.Node(c.WaitForLeader()).TransferLeadership(t.Context()); err != nil {
 			t.Errorf("transfer: %v", err)
 		}
 	}
@@ -169,11 +169,11 @@ func TestFailover_noWriteFailsDuringGracefulHandover(t *testing.T) {
 func TestFailover_survivesRollingRestart(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
-	propose(t, c.Node(0), clustertest.CreateOrganization(1))
+	propose(t, c.Node(0), clustertest.CreateOrganizationCommand(1))
 	for i := range 3 {
 		c.Stop(i)
 		other := c.Running()[0]
-		propose(t, c.Node(other), clustertest.CreateOrganization(10+i))
+		propose(t, c.Node(other), clustertest.CreateOrganizationCommand(10+i))
 		c.Start(i)
 		c.WaitReady()
 	}
@@ -182,19 +182,19 @@ func TestFailover_survivesRollingRestart(t *testing.T) {
 			t.Errorf("node %d lost a write over the restarts", i)
 		}
 	}
-	c.WaitSameDigests()
+	c.WaitForEqualDigests()
 }
 
 func TestFailover_writeWithLostResponseIsAppliedOnce(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
-	leader, follower := c.Leader(), c.Followers()[0]
+	leader, follower := c.WaitForLeader(), c.Followers()[0]
 	before := c.Node(leader).Status().Seq
 
 	c.Network.Block(leader, follower) // The request arrives, but the response does not.
 	done := make(chan error, 1)
 	go func() {
-		_, err := c.Node(follower).Propose(context.Background(), clustertest.CreateOrganization(1))
+		_, err := c.Node(follower).Propose(context.Background(), clustertest.CreateOrganizationCommand(1))
 		done <- err
 	}()
 	clustertest.Eventually(t, "the command is applied", func() bool { return c.Node(leader).Status().Seq > before }, nil)
@@ -207,18 +207,18 @@ func TestFailover_writeWithLostResponseIsAppliedOnce(t *testing.T) {
 		t.Error("the write was not retried, so the test did not drop a response")
 	}
 	c.WaitReady()
-	c.WaitSameDigests()
+	c.WaitForEqualDigests()
 }
 
 func TestFailover_recoversAfterPartition(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
-	old := c.Leader()
+	old := c.WaitForLeader()
 	c.Network.Isolate(old)
 
 	// The majority keeps working.
 	others := []int{(old + 1) % 3, (old + 2) % 3}
-	propose(t, c.Node(others[0]), clustertest.CreateOrganization(1))
+	propose(t, c.Node(others[0]), clustertest.CreateOrganizationCommand(1))
 	if !hasOrganization(t, c.Node(others[1]), 1) {
 		t.Error("the majority does not see its own write")
 	}
@@ -226,7 +226,7 @@ func TestFailover_recoversAfterPartition(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 	defer cancel()
 	if _, err := c.Node(old).Propose(ctx,
-		clustertest.CreateOrganization(2)); directory.KindOf(err) != directory.KindUnavailable {
+		clustertest.CreateOrganizationCommand(2)); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("write on the minority side: %v, want unavailable", err)
 	}
 	if _, err := c.Node(old).View(ctx, state.Confirmed()); directory.KindOf(err) != directory.KindUnavailable {
@@ -238,7 +238,7 @@ func TestFailover_recoversAfterPartition(t *testing.T) {
 	if !hasOrganization(t, c.Node(old), 1) {
 		t.Error("the former leader does not see what was written without it")
 	}
-	c.WaitSameDigests()
+	c.WaitForEqualDigests()
 }
 
 // After all nodes restart, they elect a leader without first waiting for a heartbeat timeout.
@@ -256,5 +256,5 @@ func TestFailover_fullRestartElectsLeaderImmediately(t *testing.T) {
 	for i := range 3 {
 		c.Start(i)
 	}
-	propose(t, c.Node(0), clustertest.CreateOrganization(1))
+	propose(t, c.Node(0), clustertest.CreateOrganizationCommand(1))
 }

@@ -38,7 +38,7 @@ type helloResponse struct {
 // format of early releases, which reject additional fields.
 const wantAddresses = 1
 
-func (s *session) handleHello(_ context.Context, r *wire.Reader, w *wire.Writer) error {
+func (s *peerSession) handleHello(_ context.Context, r *wire.Reader, w *wire.Writer) error {
 	m := s.node.members
 	hello := m.newHelloResponse()
 	if hello.members == 0 {
@@ -47,11 +47,11 @@ func (s *session) handleHello(_ context.Context, r *wire.Reader, w *wire.Writer)
 			return err
 		}
 	}
-	w.Text(string(hello.self.Server()))
+	w.Text(string(hello.self.ServerAddress()))
 	w.Uint(uint64(hello.members))
 	w.Uint(uint64(hello.expect))
 	w.Text(hello.founders)
-	w.Text(string(hello.leader.Server()))
+	w.Text(string(hello.leader.ServerAddress()))
 	if r.Len() > 0 {
 		wire.Texts(wire.ForWriter(w), &hello.addresses)
 	}
@@ -80,7 +80,7 @@ func decodeHelloResponse(r *wire.Reader) (helloResponse, error) {
 	if r.Len() > 0 {
 		wire.Texts(wire.ForReader(r), &hello.addresses)
 	}
-	return hello, r.Done()
+	return hello, r.Finish()
 }
 
 // founders returns the addresses of the nodes that may bootstrap the cluster. The result depends only on the
@@ -177,7 +177,7 @@ func (m *membership) bootstrapOrJoin(ctx context.Context) {
 // tryBootstrapOrJoin contacts the seeds and the known members once, and bootstraps or joins depending on their
 // responses. An existing member also calls it after its address has changed.
 func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
-	responses, objection, callErr := m.helloAll(ctx)
+	responses, objection, callErr := m.broadcastHello(ctx)
 	clusterExists := len(m.servers()) > 0
 	for _, hello := range responses {
 		clusterExists = clusterExists || hello.members > 0
@@ -211,9 +211,9 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 	return m.bootstrap(ctx, responses)
 }
 
-// helloAll sends callHello to all known addresses concurrently, and returns the other nodes' responses, keyed by
+// broadcastHello sends callHello to all known addresses concurrently, and returns the other nodes' responses, keyed by
 // address. If a node's BootstrapCheck failed, its error is returned as the objection.
-func (m *membership) helloAll(ctx context.Context) (responses map[string]helloResponse, objection, callErr error) {
+func (m *membership) broadcastHello(ctx context.Context) (responses map[string]helloResponse, objection, callErr error) {
 	hosts := slices.Clone(m.config.Seeds)
 	for _, server := range m.servers() {
 		if server.ID != m.self.ID {
@@ -230,7 +230,7 @@ func (m *membership) helloAll(ctx context.Context) (responses map[string]helloRe
 	results := make(chan result, len(hosts))
 	for _, host := range hosts {
 		go func() {
-			hello, err := m.hello(ctx, host)
+			hello, err := m.sendHello(ctx, host)
 			results <- result{host, hello, err}
 		}()
 	}
@@ -249,9 +249,9 @@ func (m *membership) helloAll(ctx context.Context) (responses map[string]helloRe
 	return responses, objection, callErr
 }
 
-// hello sends callHello to a host. It records the address of the responding node and the peer addresses in the
+// sendHello sends callHello to a host. It records the address of the responding node and the peer addresses in the
 // response.
-func (m *membership) hello(ctx context.Context, host string) (helloResponse, error) {
+func (m *membership) sendHello(ctx context.Context, host string) (helloResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	var w wire.Writer
@@ -302,7 +302,7 @@ func (m *membership) bootstrap(ctx context.Context, responses map[string]helloRe
 			self = hello.self
 		}
 		configuration.Servers = append(configuration.Servers, raft.Server{
-			Suffrage: raft.Voter, ID: self.ID, Address: self.Server(),
+			Suffrage: raft.Voter, ID: self.ID, Address: self.ServerAddress(),
 		})
 	}
 	for _, hello := range responses {
@@ -323,7 +323,7 @@ func (m *membership) requestJoin(ctx context.Context, leader peer.Address) error
 	ctx, cancel := context.WithTimeout(ctx, configChangeTimeout)
 	defer cancel()
 	var w wire.Writer
-	w.Text(string(m.self.Server()))
+	w.Text(string(m.self.ServerAddress()))
 	body, err := m.callers.Call(ctx, leader, nil, callJoin, w.Bytes())
 	if err == nil {
 		_, err = decodeResponse(body)

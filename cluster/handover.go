@@ -37,7 +37,7 @@ func (n *Node) HandOver(ctx context.Context, to string) error {
 	if _, ok := errors.AsType[*directory.Error](err); err == nil || ok {
 		return err
 	}
-	return unavailableError(err, "failed to transfer leadership")
+	return newUnavailableError(err, "failed to transfer leadership")
 }
 
 // awaitLeader waits until the named node is the leader. The wait can fail if another node wins the election. It can
@@ -53,7 +53,7 @@ func (n *Node) awaitLeader(ctx context.Context, name string) error {
 		select {
 		case <-leader.changed:
 		case <-ctx.Done():
-			return unavailableError(nil, "%s did not become the leader; check the current leader and try again", name)
+			return newUnavailableError(nil, "%s did not become the leader; check the current leader and try again", name)
 		}
 	}
 }
@@ -70,12 +70,12 @@ func (n *Node) TransferLeadership(ctx context.Context) error {
 	return nil
 }
 
-func (s *session) handleHandOver(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
+func (s *peerSession) handleHandOver(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
 	to := ""
 	if r.Len() > 0 { // Early releases do not send a name.
 		to = r.Text()
 	}
-	if err := r.Done(); err != nil {
+	if err := r.Finish(); err != nil {
 		return err
 	}
 	return s.node.members.handOver(ctx, to)
@@ -87,7 +87,7 @@ func (m *membership) handOver(ctx context.Context, to string) error {
 	if m.raft.State() != raft.Leader {
 		return errNotLeader
 	}
-	candidates, err := m.candidates(to)
+	candidates, err := m.successorCandidates(to)
 	if err != nil || len(candidates) == 0 {
 		return err
 	}
@@ -107,8 +107,8 @@ func (m *membership) handOver(ctx context.Context, to string) error {
 	return err
 }
 
-// candidates returns the voters that may take over. It returns none if the requested node is already the leader.
-func (m *membership) candidates(to string) ([]raft.Server, error) {
+// successorCandidates returns the voters that may take over. It returns none if the requested node is already the leader.
+func (m *membership) successorCandidates(to string) ([]raft.Server, error) {
 	if to == "" {
 		others := slices.DeleteFunc(m.voters(), func(s raft.Server) bool { return s.ID == m.self.ID })
 		if len(others) == 0 {
@@ -142,7 +142,7 @@ func (m *membership) chooseSuccessor(ctx context.Context, candidates []raft.Serv
 	}
 	results := make(chan result, len(candidates))
 	for _, candidate := range candidates {
-		go func() { results <- result{candidate, m.leadershipObstacle(ctx, candidate)} }()
+		go func() { results <- result{candidate, m.reasonCannotLead(ctx, candidate)} }()
 	}
 	var reasons []string
 	for range candidates {
@@ -153,7 +153,7 @@ func (m *membership) chooseSuccessor(ctx context.Context, candidates []raft.Serv
 		reasons = append(reasons, peer.NodeName(next.candidate.ID)+" "+next.problem)
 	}
 	slices.Sort(reasons)
-	return raft.Server{}, unavailableError(nil, "cannot transfer leadership: %s", strings.Join(reasons, ", "))
+	return raft.Server{}, newUnavailableError(nil, "cannot transfer leadership: %s", strings.Join(reasons, ", "))
 }
 
 // matchNameOrID returns a predicate that matches a server by its node name or server ID.

@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// emptyRequest returns a request without entries, like those that an idle Raft leader repeats.
-func emptyRequest(entry, commit uint64) *raft.AppendEntriesRequest {
+// newEmptyRequest returns a request without entries, like those that an idle Raft leader repeats.
+func newEmptyRequest(entry, commit uint64) *raft.AppendEntriesRequest {
 	return &raft.AppendEntriesRequest{Term: 3, PrevLogEntry: entry, PrevLogTerm: 3, LeaderCommitIndex: commit}
 }
 
@@ -19,15 +19,15 @@ func TestIdleSuppressor_holdsRepeatedRequests(t *testing.T) {
 	s.stored.Store(7)
 	for name, request := range map[string]*raft.AppendEntriesRequest{
 		"heartbeat": {Term: 3}, "entries": {Term: 3, PrevLogEntry: 7, PrevLogTerm: 3, Entries: []*raft.Log{{Index: 8}}},
-		"first": emptyRequest(7, 6),
+		"first": newEmptyRequest(7, 6),
 	} {
-		if s.hold("b-1", request) {
+		if s.holdIfRedundant("b-1", request) {
 			t.Errorf("%s: got a synthetic response", name)
 		}
 	}
-	s.recordResponse("b-1", emptyRequest(7, 6), true)
+	s.recordResponse("b-1", newEmptyRequest(7, 6), true)
 	start := time.Now()
-	if s.hold("b-1", emptyRequest(7, 6)) || time.Since(start) < maxHold/2 {
+	if s.holdIfRedundant("b-1", newEmptyRequest(7, 6)) || time.Since(start) < maxHold/2 {
 		t.Errorf("a repeated request was not held: hold returned after %s", time.Since(start))
 	}
 	for name, change := range map[string]func(){
@@ -43,24 +43,24 @@ func TestIdleSuppressor_holdsRepeatedRequests(t *testing.T) {
 	} {
 		s.stored.Store(7)
 		s.applied.Store(6)
-		s.recordResponse("b-1", emptyRequest(7, 6), true)
+		s.recordResponse("b-1", newEmptyRequest(7, 6), true)
 		time.AfterFunc(time.Millisecond, change)
-		if !s.hold("b-1", emptyRequest(7, 6)) {
+		if !s.holdIfRedundant("b-1", newEmptyRequest(7, 6)) {
 			t.Errorf("%s: the held request was not released", name)
 		}
 	}
 	// The commit index has already changed. A request that arrives afterwards must not be held.
-	s.recordResponse("b-1", emptyRequest(7, 6), true)
-	if !s.hold("b-1", emptyRequest(7, 6)) {
+	s.recordResponse("b-1", newEmptyRequest(7, 6), true)
+	if !s.holdIfRedundant("b-1", newEmptyRequest(7, 6)) {
 		t.Error("a request was held although the commit index had changed")
 	}
 	// A request does not count as a repeat if the previous request was rejected, went to another follower, or was in
 	// another term.
-	s.recordResponse("b-1", emptyRequest(7, 7), false)
-	s.recordResponse("c-1", emptyRequest(7, 7), true)
-	later := emptyRequest(7, 7)
+	s.recordResponse("b-1", newEmptyRequest(7, 7), false)
+	s.recordResponse("c-1", newEmptyRequest(7, 7), true)
+	later := newEmptyRequest(7, 7)
 	later.Term = 4
-	if s.hold("b-1", emptyRequest(7, 7)) || s.hold("c-1", later) {
+	if s.holdIfRedundant("b-1", newEmptyRequest(7, 7)) || s.holdIfRedundant("c-1", later) {
 		t.Error("got a synthetic response for a request that the follower has not acknowledged")
 	}
 }
@@ -87,7 +87,7 @@ func TestIdleSuppressor_requiresRecentHeartbeat(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newIdleSuppressor(nil)
 			s.stored.Store(7)
-			s.recordResponse("b-1", emptyRequest(7, 6), true)
+			s.recordResponse("b-1", newEmptyRequest(7, 6), true)
 			last := s.acks["b-1"]
 			last.lastAck = last.lastAck.Add(-test.ackAge)
 			s.acks["b-1"] = last
@@ -97,7 +97,7 @@ func TestIdleSuppressor_requiresRecentHeartbeat(t *testing.T) {
 				s.notify()
 			})
 			start := time.Now()
-			if got := s.hold("b-1", emptyRequest(7, 6)); got != test.want || time.Since(start) > maxHold/2 {
+			if got := s.holdIfRedundant("b-1", newEmptyRequest(7, 6)); got != test.want || time.Since(start) > maxHold/2 {
 				t.Errorf("hold() = %v after %s", got, time.Since(start))
 			}
 		})

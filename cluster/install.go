@@ -14,27 +14,27 @@ import (
 // during that time.
 type installCounter struct{ count atomic.Int32 }
 
-// restoringFSM counts the restores in progress.
-type restoringFSM struct {
+// countingFSM counts the restores in progress.
+type countingFSM struct {
 	*fsm.FSM
 	installing *installCounter
 }
 
 // Restore implements raft.FSM.
-func (f restoringFSM) Restore(in io.ReadCloser) error {
+func (f countingFSM) Restore(in io.ReadCloser) error {
 	f.installing.count.Add(1)
 	defer f.installing.count.Add(-1)
 	return f.FSM.Restore(in)
 }
 
-// receivingSnapshots counts the snapshots that are being written, including those that this node takes itself.
-type receivingSnapshots struct {
+// countingSnapshotStore counts the snapshots that are being written, including those that this node takes itself.
+type countingSnapshotStore struct {
 	raft.SnapshotStore
 	installing *installCounter
 }
 
 // Create implements raft.SnapshotStore.
-func (s receivingSnapshots) Create(
+func (s countingSnapshotStore) Create(
 	version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration, configurationIndex uint64,
 	trans raft.Transport,
 ) (raft.SnapshotSink, error) {
@@ -43,28 +43,28 @@ func (s receivingSnapshots) Create(
 		return nil, err
 	}
 	s.installing.count.Add(1)
-	return &receivingSink{SnapshotSink: sink, installing: s.installing}, nil
+	return &countingSink{SnapshotSink: sink, installing: s.installing}, nil
 }
 
-type receivingSink struct {
+type countingSink struct {
 	raft.SnapshotSink
 	installing *installCounter
 	ended      atomic.Bool
 }
 
 // Close implements raft.SnapshotSink.
-func (s *receivingSink) Close() error {
+func (s *countingSink) Close() error {
 	defer s.end()
 	return s.SnapshotSink.Close()
 }
 
 // Cancel implements raft.SnapshotSink.
-func (s *receivingSink) Cancel() error {
+func (s *countingSink) Cancel() error {
 	defer s.end()
 	return s.SnapshotSink.Cancel()
 }
 
-func (s *receivingSink) end() {
+func (s *countingSink) end() {
 	if !s.ended.Swap(true) {
 		s.installing.count.Add(-1)
 	}

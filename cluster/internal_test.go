@@ -50,7 +50,7 @@ func TestBatcher_entriesStayWithinLimits(t *testing.T) {
 	}
 }
 
-func TestBatcher_accumulatesWhileAnEntryIsInFlight(t *testing.T) {
+func TestBatcher_queuesCommandsWhileAnEntryIsInFlight(t *testing.T) {
 	tests := map[string]struct {
 		inFlight      int64
 		waiting, size int // number and total size in bytes of the queued commands
@@ -74,7 +74,7 @@ func TestBatcher_accumulatesWhileAnEntryIsInFlight(t *testing.T) {
 }
 
 // Timestamps keep increasing even if a leader's clock is behind its predecessor's.
-func TestBatcher_timeNeverGoesBack(t *testing.T) {
+func TestBatcher_timestampsAlwaysIncrease(t *testing.T) {
 	clock := time.UnixMicro(1_000)
 	applied := directory.Time(5_000)
 	b := &batcher{now: func() time.Time { return clock }, appliedTime: func() directory.Time { return applied }}
@@ -133,7 +133,7 @@ func TestEncodeFailure_roundTrip(t *testing.T) {
 		{errNotLeader, errNotLeader, directory.KindInternal},
 		{errUnknown, errUnknown, directory.KindInternal},
 		{errBusy, nil, directory.KindUnavailable},
-		{unavailableError(storage.ErrLowSpace, "the leader's disk cannot take writes now"), nil, directory.KindUnavailable},
+		{newUnavailableError(storage.ErrLowSpace, "the leader's disk cannot take writes now"), nil, directory.KindUnavailable},
 		{errors.New("no such thing"), nil, directory.KindInternal},
 	}
 	for _, test := range tests {

@@ -20,13 +20,13 @@ import (
 // majority without that voter.
 const catchUpTimeout = 3 * time.Second
 
-// Keep selects which voter's data to keep when nodes have diverged and no version has a majority. The id argument is a
+// KeepDataOf selects which voter's data to keep when nodes have diverged and no version has a majority. The id argument is a
 // node name or a Member.ID. The selected node becomes the leader and demotes other voters until its version has a
 // majority. The nodes with different data then exclude themselves, and the remaining nodes become voters again.
 //
 // Keep fails with KindNotFound if the node does not exist. It fails with KindConflict if there is no divergence to
 // resolve or the node's data cannot be kept.
-func (n *Node) Keep(ctx context.Context, id, actor string) error {
+func (n *Node) KeepDataOf(ctx context.Context, id, actor string) error {
 	members := n.surveyHealth(ctx)
 	i := slices.IndexFunc(members, func(m directory.Member) bool { return m.ID == id || m.Node == id })
 	if i < 0 {
@@ -34,7 +34,7 @@ func (n *Node) Keep(ctx context.Context, id, actor string) error {
 	}
 	switch member := members[i]; {
 	case n.divergence.isExcluded():
-		return unavailableError(nil, "%s; send the request to another node", errExcluded)
+		return newUnavailableError(nil, "%s; send the request to another node", errExcluded)
 	case member.State != directory.MemberUp:
 		return directory.Errorf(directory.KindConflict, "", "%s is not responding", member.Node)
 	case member.Divergence == directory.DivergenceExcluded:
@@ -57,7 +57,7 @@ func (n *Node) Keep(ctx context.Context, id, actor string) error {
 }
 
 // handleKeep serves callKeep.
-func (s *session) handleKeep(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
+func (s *peerSession) handleKeep(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
 	id, actor := r.Text(), r.Text()
 	if err := r.Err(); err != nil {
 		return err
@@ -77,20 +77,20 @@ func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 	case n.keeping <- struct{}{}: // Concurrent runs would demote voters based on stale polls.
 		defer func() { <-n.keeping }()
 	case <-ctx.Done():
-		return unavailableError(ctx.Err(), "another request to keep this node's data is still running")
+		return newUnavailableError(ctx.Err(), "another request to keep this node's data is still running")
 	}
 	s := subjectState
 	if n.divergence.isDisputed() {
 		s = subjectEntries
 	}
-	if n.divergence.splitIndex(s).Load() == 0 {
+	if n.divergence.noMajorityIndex(s).Load() == 0 {
 		return nil // An earlier request has already resolved the divergence.
 	}
 	// Log the operator's choice first. From now on, a voter may copy the log and end the dispute, even if this request
 	// fails.
 	n.logger.Warn("an operator chose to keep this node's data", "actor", actor)
-	for catchUpDeadline := time.Now().Add(catchUpTimeout); n.divergence.splitIndex(s).Load() != 0; {
-		if err := n.demoteNext(ctx, s, catchUpDeadline); err != nil {
+	for catchUpDeadline := time.Now().Add(catchUpTimeout); n.divergence.noMajorityIndex(s).Load() != 0; {
+		if err := n.runResolutionStep(ctx, s, catchUpDeadline); err != nil {
 			return err
 		}
 	}
@@ -100,17 +100,17 @@ func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 	if s == subjectEntries {
 		return nil
 	}
-	if err := n.dropLog(ctx); err != nil {
+	if err := n.snapshotAndTruncateLog(ctx); err != nil {
 		n.logger.Error("failed to take a snapshot; replacement nodes may diverge from this node", "error", err)
 	}
 	return nil
 }
 
-// dropLog takes a snapshot and deletes the log entries that precede it. New nodes then copy this node's state directly,
+// snapshotAndTruncateLog takes a snapshot and deletes the log entries that precede it. New nodes then copy this node's state directly,
 // because replaying the log might produce a different state.
-func (n *Node) dropLog(ctx context.Context) error {
+func (n *Node) snapshotAndTruncateLog(ctx context.Context) error {
 	// Wait until diverged nodes are excluded. Otherwise the snapshot could overwrite the data that they must preserve.
-	for slices.ContainsFunc(n.participants(ctx), func(m directory.Member) bool {
+	for slices.ContainsFunc(n.listParticipants(ctx), func(m directory.Member) bool {
 		return m.Divergence != directory.DivergenceNone
 	}) {
 		if err := pause.For(ctx, disputeInterval); err != nil {
@@ -135,30 +135,30 @@ func (n *Node) dropLog(ctx context.Context) error {
 	}
 }
 
-// demoteNext performs one step of resolveDivergence. It waits for a node, demotes a voter, or ends the dispute if this
+// runResolutionStep performs one step of resolveDivergence. It waits for a node, demotes a voter, or ends the dispute if this
 // node has a majority.
-func (n *Node) demoteNext(ctx context.Context, s subject, catchUpDeadline time.Time) error {
-	own, ok := n.pollCheckpoint(s)
+func (n *Node) runResolutionStep(ctx context.Context, s pollSubject, catchUpDeadline time.Time) error {
+	own, ok := n.checkpointForPoll(s)
 	if term, _ := n.leadership.establishedTerm(); term == 0 || !ok {
 		return waitForCatchUp(ctx, n.identity.Node)
 	}
 	poll := n.pollMembers(ctx, s, own, n.members.voters(), nil)
 	switch poll.Verdict() {
 	case agreement.Confirmed:
-		n.setSplit(s, 0)
+		n.setNoMajorityIndex(s, 0)
 		return nil
 	case agreement.Outvoted:
 		return directory.Errorf(directory.KindConflict, "",
 			"a majority of the voters now has different data than %s", n.identity.Node)
 	}
-	members := n.participants(ctx)
+	members := n.listParticipants(ctx)
 	if ctx.Err() != nil { // The voters did not respond because the request has ended.
-		return unavailableError(ctx.Err(), "timed out while changing the voters; try again")
+		return newUnavailableError(ctx.Err(), "timed out while changing the voters; try again")
 	}
 	var down []string
 	for _, member := range members {
 		switch {
-		case !slices.Contains(poll.SilentVoters(), member.ID):
+		case !slices.Contains(poll.UnresponsiveVoters(), member.ID):
 		case s == subjectState:
 			// Do not demote this voter. It would be promoted again without a comparison, and could later outvote this
 			// node.
@@ -173,7 +173,7 @@ func (n *Node) demoteNext(ctx context.Context, s subject, catchUpDeadline time.T
 	}
 	demoted := raft.ServerID(poll.NextDemotion(down))
 	if err := await(ctx, n.raft.DemoteVoter(demoted, 0, 0)); err != nil {
-		return unavailableError(err, "%s could not be demoted; try again", peer.NodeName(demoted))
+		return newUnavailableError(err, "%s could not be demoted; try again", peer.NodeName(demoted))
 	}
 	n.logger.Warn("demoted a voter whose data is not confirmed to match this node's", "member", peer.NodeName(demoted))
 	return nil
@@ -182,7 +182,7 @@ func (n *Node) demoteNext(ctx context.Context, s subject, catchUpDeadline time.T
 // waitForCatchUp sleeps briefly to let a node catch up. It returns an error if ctx is done first.
 func waitForCatchUp(ctx context.Context, node string) error {
 	if err := pause.For(ctx, disputeInterval); err != nil {
-		return unavailableError(err, "%s has not caught up yet; try again", node)
+		return newUnavailableError(err, "%s has not caught up yet; try again", node)
 	}
 	return nil
 }

@@ -70,10 +70,10 @@ func (n *Node) awaitLevel(ctx context.Context, level uint64) error {
 	for n.fsm.View().Level() < level {
 		select {
 		case <-ctx.Done():
-			return unavailableError(fmt.Errorf("level %d is not active", level),
+			return newUnavailableError(fmt.Errorf("level %d is not active", level),
 				"this region is being upgraded; try again once every node runs the new release")
 		case <-n.stopped:
-			return unavailableError(errDraining, "this node is shutting down")
+			return newUnavailableError(errDraining, "this node is shutting down")
 		case <-time.After(levelInterval / 4):
 		}
 	}

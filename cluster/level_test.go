@@ -27,14 +27,14 @@ func TestLevel_waitsForEveryMember(t *testing.T) {
 
 	// A later release must not raise the level while a node is down. This binary supports no higher level, so the test
 	// calls SupportedLevel directly.
-	leader, down := c.Leader(), c.Followers()[0]
+	leader, down := c.WaitForLeader(), c.Followers()[0]
 	c.Kill(down)
 	if level, laggard := c.Node(leader).SupportedLevel(t.Context()); level >= command.MaxLevel || laggard != c.Name(down) {
 		t.Errorf("with %s down, SupportedLevel() = %d, %q", c.Name(down), level, laggard)
 	}
 	c.Start(down)
 	clustertest.Eventually(t, "the restarted node supports the level", func() bool {
-		level, _ := c.Node(c.Leader()).SupportedLevel(t.Context())
+		level, _ := c.Node(c.WaitForLeader()).SupportedLevel(t.Context())
 		return level == command.MaxLevel
 	}, nil)
 }

@@ -39,11 +39,11 @@ type membership struct {
 	self         peer.Address
 	link         *peer.Link
 	callers      *peer.Client
-	contacts     *contacts
+	contacts     *contactTracker
 	beginRemoval func(raft.ServerID) (done func())
 	stable       raft.StableStore
 	leadership   *leadership
-	removals     *removals
+	removals     *removalRecords
 	disputedAt   func() uint64 // nonzero during a dispute, when a new voter would tip the vote by copying the leader's data
 	logger       *slog.Logger
 
@@ -72,9 +72,9 @@ func (m *membership) ownEntry() (raft.Server, bool) {
 
 // handleJoin serves callJoin. The caller's region and cluster were already verified in the TLS handshake, and the
 // caller's name was checked against its certificate.
-func (s *session) handleJoin(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
+func (s *peerSession) handleJoin(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
 	joiner := peer.ParseAddress(raft.ServerAddress(r.Text()))
-	if err := r.Done(); err != nil {
+	if err := r.Finish(); err != nil {
 		return err
 	}
 	if joiner.ID != s.peer.From.ID || joiner.Host == "" {
@@ -95,7 +95,7 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 		return errNotLeader
 	}
 	if m.disputedAt() != 0 && !containsServer(m.servers(), joiner.ID) {
-		return unavailableError(nil, "%s", errDisputed)
+		return newUnavailableError(nil, "%s", errDisputed)
 	}
 	ctx, cancel := context.WithTimeout(ctx, configChangeTimeout)
 	defer cancel()
@@ -139,9 +139,9 @@ func (m *membership) awaitCommit(ctx context.Context, term uint64) error {
 
 func (m *membership) addServer(ctx context.Context, suffrage raft.ServerSuffrage, member peer.Address) error {
 	if suffrage == raft.Voter {
-		return await(ctx, m.raft.AddVoter(member.ID, member.Server(), 0, 0))
+		return await(ctx, m.raft.AddVoter(member.ID, member.ServerAddress(), 0, 0))
 	}
-	return await(ctx, m.raft.AddNonvoter(member.ID, member.Server(), 0, 0))
+	return await(ctx, m.raft.AddNonvoter(member.ID, member.ServerAddress(), 0, 0))
 }
 
 func (m *membership) call(ctx context.Context, to peer.Address, kind peer.Kind) (*wire.Reader, error) {
@@ -175,7 +175,7 @@ func (m *membership) reconcileLoop(ctx context.Context) {
 		liveness.logChanges(m)
 		m.recordNewNodes(ctx)
 		if !m.advanceRemoval(ctx) && !m.updateAddress(ctx) {
-			m.promote(ctx)
+			m.promoteNonvoter(ctx)
 		}
 	}
 }
@@ -225,9 +225,9 @@ func (m *membership) updateAddress(ctx context.Context) bool {
 	return false
 }
 
-// promote turns a non-voter into a voter once it has kept up for Timing.Promote. Nodes are not added as voters right
+// promoteNonvoter turns a non-voter into a voter once it has kept up for Timing.Promote. Nodes are not added as voters right
 // away, because Raft counts a new voter immediately, no matter how far behind it is. That would endanger the quorum.
-func (m *membership) promote(ctx context.Context) {
+func (m *membership) promoteNonvoter(ctx context.Context) {
 	if len(m.voters()) >= maxVoters || m.disputedAt() != 0 {
 		return
 	}
@@ -286,7 +286,7 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 	}
 	step := func() error { return m.removeServer(ctx, servers[i]) } // If the ledger does not record removals, this is the only step.
 	if m.removals.isSupported() {
-		if err := m.removals.block(ctx, servers[i].ID, actor); err != nil {
+		if err := m.removals.recordRemoval(ctx, servers[i].ID, actor); err != nil {
 			return err
 		}
 		step = func() error {

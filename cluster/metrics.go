@@ -89,10 +89,10 @@ func (n *Node) gauges() []prometheus.Collector {
 			return boolToFloat(n.leadership.current.Load().isKnown())
 		}),
 		gauge("ready", "1 while the node is ready to receive requests.", func() float64 {
-			return boolToFloat(n.Ready() == nil)
+			return boolToFloat(n.CheckReady() == nil)
 		}),
 		gauge("quiet",
-			"1 while the region is in quiet mode after a restore, and sends no emails or outbound requests. To end quiet mode, run domicile quiet end.", func() float64 { return boolToFloat(n.Quiet()) }),
+			"1 while the region is in quiet mode after a restore, and sends no emails or outbound requests. To end quiet mode, run domicile quiet end.", func() float64 { return boolToFloat(n.IsQuiet()) }),
 		gauge("term", "The node's current Raft term.", func() float64 { return float64(n.raft.CurrentTerm()) }),
 		gauge("commit_index", "Index of the last log entry known to be committed.", func() float64 {
 			return float64(n.raft.CommitIndex())
@@ -107,13 +107,13 @@ func (n *Node) gauges() []prometheus.Collector {
 			return float64(n.fsm.View().OrganizationCount())
 		}),
 		gauge("frozen_organizations", "Number of organizations that reject writes because they are being moved.", func() float64 {
-			return float64(n.fsm.View().FrozenCount())
+			return float64(n.fsm.View().FrozenOrganizationCount())
 		}),
 		gauge("sessions", "Number of sessions in the ledger, including expired sessions that have not been deleted yet.",
 			func() float64 { return float64(n.fsm.View().SessionCount()) }),
 		gauge("last_backup_timestamp_seconds",
 			"Start time of the last completed backup on any node, or 0 if there is none.", func() float64 {
-				return float64(n.fsm.View().Backup().At) / 1e6
+				return float64(n.fsm.View().LatestBackup().At) / 1e6
 			}),
 		gauge("log_bytes", "Size in bytes of the log entries that are not covered by a snapshot.", func() float64 {
 			return float64(n.storage.LogBytes())

@@ -79,7 +79,7 @@ func (m *monitor) pingLoop(ctx context.Context) {
 func (m *monitor) watchDisk(ctx context.Context) {
 	warned := false
 	for pause.For(ctx, monitorInterval/4) == nil {
-		diskErr := m.node.storage.Healthy()
+		diskErr := m.node.storage.CheckHealth()
 		if diskErr == nil || m.node.raft.State() != raft.Leader {
 			warned = false
 			continue
@@ -98,7 +98,7 @@ func (m *monitor) watchDisk(ctx context.Context) {
 // limit.
 func (n *Node) watchTransfers(limit time.Duration) *raftfix.TransferWatch {
 	return &raftfix.TransferWatch{Limit: limit, OnStuck: func(elapsed time.Duration) {
-		n.failStalled("a leadership transfer never completed", "since", elapsed)
+		n.dumpStacksAndExit("a leadership transfer never completed", "since", elapsed)
 	}}
 }
 

@@ -55,7 +55,7 @@ type Node struct {
 	watch      *crashWatch
 	members    *membership
 	monitor    *monitor
-	confirmed  confirmations
+	confirmed  confirmationTracker
 	applied    appliedTracker
 	readiness  readiness
 
@@ -72,7 +72,7 @@ type Node struct {
 	clockWarned atomic.Int64 // when the last clock warning was logged, in Unix nanoseconds
 	draining    atomic.Bool
 	leaving     atomic.Bool
-	signedOff   atomic.Bool // see signOff
+	signedOff   atomic.Bool // see stopServingViews
 
 	stopped  chan struct{}          // closed when the node stops
 	stopRaft func() <-chan struct{} // shuts down Raft; the returned channel is closed once Raft no longer uses the disk
@@ -170,7 +170,7 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	if err != nil {
 		return err
 	}
-	if err := raftfix.UndoTornBootstrap(n.storage.Logs, n.storage.Stable, n.storage.Snapshots); err != nil {
+	if err := raftfix.UndoPartialBootstrap(n.storage.Logs, n.storage.Stable, n.storage.Snapshots); err != nil {
 		return err
 	}
 	joining, err := markJoining(n.storage)
@@ -190,13 +190,13 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 		n.stopAfterExclusion()
 	}
 	n.initComponents(joining)
-	n.run()
+	n.startGoroutines()
 	return nil
 }
 
 // instrumentedFSM returns the state machine, wrapped to measure apply times and count restores.
 func (n *Node) instrumentedFSM() timedFSM {
-	return timedFSM{restoringFSM{FSM: n.fsm, installing: &n.installing}, &n.backlog}
+	return timedFSM{countingFSM{FSM: n.fsm, installing: &n.installing}, &n.backlog}
 }
 
 func (n *Node) startRaft() error {
@@ -206,8 +206,8 @@ func (n *Node) startRaft() error {
 	}
 	guarded := n.transport.GuardConfigurations(n.storage.Logs, func(err error) { n.onDiskFailure(storage.OpStoreLogs, err) })
 	logs := earlySendLog{LogStore: notifyingLog{LogStore: guarded, idle: n.transport.idle}, sender: n.transport.sender}
-	snapshots := receivingSnapshots{SnapshotStore: indexedSnapshots{n.storage.Snapshots}, installing: &n.installing}
-	votes := n.transport.ObserveVotes(raftfix.OrderVotes(n.storage.Stable))
+	snapshots := countingSnapshotStore{SnapshotStore: indexedSnapshotStore{n.storage.Snapshots}, installing: &n.installing}
+	votes := n.transport.ObserveVotes(raftfix.NewOrderedVoteStore(n.storage.Stable))
 	var err error
 	n.raft, err = raft.NewRaft(n.raftConfig(), stateMachine, logs, votes, snapshots, n.transport)
 	if err != nil {
@@ -255,7 +255,7 @@ func (n *Node) initComponents(joining bool) {
 	n.leadership.hasChecksum = n.hasChecksum
 	n.batcher = &batcher{
 		raft: n.raft, identity: n.identity, limits: n.config.Limits, now: n.config.Now,
-		appliedTime:   func() directory.Time { return n.fsm.View().At() },
+		appliedTime:   func() directory.Time { return n.fsm.View().Timestamp() },
 		checkWritable: n.checkWritable,
 		transfers:     n.watchTransfers(maxWriteRejection),
 		logger:        n.logger, metrics: n.metrics,
@@ -296,7 +296,7 @@ func (n *Node) initComponents(joining bool) {
 		stable:        n.storage.Stable,
 		leadership:    n.leadership,
 		logger:        n.logger,
-		removals:      &removals{view: n.fsm.View, propose: n.Propose, logged: make(map[string]directory.Time)},
+		removals:      &removalRecords{view: n.fsm.View, propose: n.Propose, logged: make(map[string]directory.Time)},
 		disputedAt:    n.divergence.disputedAt.Load,
 		caughtUpSince: make(map[raft.ServerID]time.Time),
 		lastAddresses: make(map[raft.ServerID]raft.ServerAddress),
@@ -305,8 +305,8 @@ func (n *Node) initComponents(joining bool) {
 	n.monitor = newMonitor(n)
 }
 
-// run starts the node's goroutines. The close method waits for them.
-func (n *Node) run() {
+// startGoroutines starts the node's goroutines. The close method waits for them.
+func (n *Node) startGoroutines() {
 	ctx, cancel := context.WithCancel(context.Background())
 	n.cancel = cancel
 	n.work.Go(func() { n.leadership.run(ctx, n.notify) })
@@ -369,28 +369,28 @@ func (n *Node) refreshLoop(ctx context.Context) {
 }
 
 func (n *Node) onStall(op string, d time.Duration) {
-	n.failStalled("the disk hangs", "op", op, "running", d)
+	n.dumpStacksAndExit("the disk hangs", "op", op, "running", d)
 }
 
 func (n *Node) onDiskFailure(op string, err error) {
-	n.fail(ExitStalled, "the disk failed a write, and its contents are now unknown", "op", op, "error", err)
+	n.disconnectAndExit(ExitStalled, "the disk failed a write, and its contents are now unknown", "op", op, "error", err)
 }
 
 func (n *Node) onHalt(err error) {
-	n.fail(ExitHalted, "the ledger cannot apply any more entries", "error", err)
+	n.disconnectAndExit(ExitHalted, "the ledger cannot apply any more entries", "error", err)
 }
 
-// failStalled is like fail, but first logs the stacks of all goroutines to show what is blocked.
-func (n *Node) failStalled(reason string, args ...any) {
+// dumpStacksAndExit is like fail, but first logs the stacks of all goroutines to show what is blocked.
+func (n *Node) dumpStacksAndExit(reason string, args ...any) {
 	n.link.Fence()
 	stacks := make([]byte, 256<<10)
 	n.logger.Error("goroutine dump of the stalled node", "stacks", string(stacks[:runtime.Stack(stacks, true)]))
-	n.fail(ExitStalled, reason, args...)
+	n.disconnectAndExit(ExitStalled, reason, args...)
 }
 
-// fail disconnects the node from its peers, so that they can continue on their own, and then exits the process. It may
+// disconnectAndExit disconnects the node from its peers, so that they can continue on their own, and then exits the process. It may
 // be called from any goroutine, including Raft's. It blocks until Config.Exit returns.
-func (n *Node) fail(code int, reason string, args ...any) {
+func (n *Node) disconnectAndExit(code int, reason string, args ...any) {
 	n.link.Fence()
 	n.logger.Error("this node is stopping: "+reason, args...)
 	n.config.Exit(code)

@@ -61,7 +61,7 @@ func (r *logRecorder) configure(_ int, config *cluster.Config) {
 }
 
 func isolateFollower(c *clustertest.Cluster) (leader, hung, other int) {
-	leader = c.Leader()
+	leader = c.WaitForLeader()
 	followers := c.Followers()
 	c.Network.Isolate(followers[0])
 	return leader, followers[0], followers[1]
@@ -71,7 +71,7 @@ func isolateFollower(c *clustertest.Cluster) (leader, hung, other int) {
 func wantNoExit(t *testing.T, c *clustertest.Cluster, node int) {
 	t.Helper()
 	select {
-	case code := <-c.Exits(node):
+	case code := <-c.ExitCodes(node):
 		t.Errorf("node %d exited with status %d", node, code)
 	default:
 	}
@@ -91,7 +91,7 @@ func TestHandOver_skipsHungVoter(t *testing.T) {
 	clustertest.Eventually(t, "the healthy voter is the leader", func() bool {
 		return c.Node(leader).Status().Leader == c.Name(other)
 	}, nil)
-	propose(t, c.Node(leader), clustertest.CreateOrganization(1))
+	propose(t, c.Node(leader), clustertest.CreateOrganizationCommand(1))
 	wantNoExit(t, c, leader)
 }
 
@@ -104,7 +104,7 @@ func TestHandOver_recoversIfSuccessorHangs(t *testing.T) {
 	if err := c.Node(leader).HandOverUnchecked(c.Name(hung)); err == nil {
 		t.Error("a voter that hangs took over")
 	}
-	propose(t, c.Node(leader), clustertest.CreateOrganization(1))
+	propose(t, c.Node(leader), clustertest.CreateOrganizationCommand(1))
 	if took := time.Since(start); took > 4*time.Second {
 		t.Errorf("the next write completed after %s", took)
 	}
@@ -115,7 +115,7 @@ func TestHandOver_recoversIfSuccessorHangs(t *testing.T) {
 func TestHandOver_transfersToNamedNode(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
-	via := c.Leader()
+	via := c.WaitForLeader()
 	for _, to := range []int{(via + 1) % 3, (via + 2) % 3, via, via} {
 		if err := c.Node(via).HandOver(t.Context(), c.Name(to)); err != nil {
 			t.Fatalf("to %s: %v", c.Name(to), err)
@@ -153,7 +153,7 @@ func TestMembership_survivesAddressChanges(t *testing.T) {
 				}
 			}})
 			c.WaitReady()
-			propose(t, c.Node(0), clustertest.CreateOrganization(1))
+			propose(t, c.Node(0), clustertest.CreateOrganizationCommand(1))
 			for _, node := range test.move {
 				c.Stop(node)
 			}
@@ -189,11 +189,11 @@ func TestMembership_joiningNodeIsNotReportedAsRemoved(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{Founders: 1, Configure: lines.configure})
 	c.WaitReady()
 	for i := range 200 {
-		propose(t, c.Node(0), clustertest.CreateOrganization(i))
+		propose(t, c.Node(0), clustertest.CreateOrganizationCommand(i))
 	}
 	for range 3 {
 		joiner := c.Add()
-		for c.Node(joiner).Ready() != nil {
+		for c.Node(joiner).CheckReady() != nil {
 			if status := c.Node(joiner).Status(); status.Removed {
 				t.Fatal("a joining node reports that it was removed")
 			}
@@ -210,11 +210,11 @@ func TestMembership_joiningNodeIsNotReportedAsRemoved(t *testing.T) {
 	if err := c.Node(0).Remove(t.Context(), c.Name(3), "operator"); err != nil {
 		t.Fatal(err)
 	}
-	clustertest.Eventually(t, "the removed node is not ready", func() bool { return c.Node(3).Ready() != nil }, nil)
+	clustertest.Eventually(t, "the removed node is not ready", func() bool { return c.Node(3).CheckReady() != nil }, nil)
 	c.Stop(3)
 	c.Start(3)
 	for until := time.Now().Add(time.Second); time.Now().Before(until); time.Sleep(10 * time.Millisecond) {
-		if members := c.Node(0).Members(); len(members) != 3 || c.Node(3).Ready() == nil {
+		if members := c.Node(0).Members(); len(members) != 3 || c.Node(3).CheckReady() == nil {
 			t.Fatalf("the removed node rejoined: %+v", members)
 		}
 	}
@@ -225,7 +225,7 @@ func TestLiveness_logsEachChangeOnce(t *testing.T) {
 	var lines logRecorder
 	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
 	c.WaitReady()
-	leader, down := c.Leader(), c.Followers()[0]
+	leader, down := c.WaitForLeader(), c.Followers()[0]
 	clustertest.Eventually(t, "the level raise is logged", func() bool {
 		return len(lines.find("raised the region's level", fmt.Sprint("level=", command.MaxLevel))) > 0
 	}, nil)
@@ -268,12 +268,12 @@ func TestFailover_worksWhileDNSIsDown(t *testing.T) {
 		}
 	}})
 	c.WaitReady()
-	leader, survivor := c.Leader(), c.Followers()[0]
-	propose(t, c.Node(survivor), clustertest.CreateOrganization(1))
+	leader, survivor := c.WaitForLeader(), c.Followers()[0]
+	propose(t, c.Node(survivor), clustertest.CreateOrganizationCommand(1))
 	dnsDown.Store(true)
 	c.Kill(leader)
 	start := time.Now()
-	propose(t, c.Node(survivor), clustertest.CreateOrganization(2))
+	propose(t, c.Node(survivor), clustertest.CreateOrganizationCommand(2))
 	if took := time.Since(start); took > 3*time.Second {
 		t.Errorf("the first write completed %s after the leader was killed; a DNS timeout alone takes 5 s", took)
 	}

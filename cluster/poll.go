@@ -14,11 +14,11 @@ import (
 )
 
 // A subject identifies what a poll compares. Its values are part of the wire protocol.
-type subject uint64
+type pollSubject uint64
 
 const (
-	subjectEntries subject = 1 // the running checksum
-	subjectState   subject = 2 // the digest of the full state at a marker
+	subjectEntries pollSubject = 1 // the running checksum
+	subjectState   pollSubject = 2 // the digest of the full state at a marker
 )
 
 const (
@@ -29,7 +29,7 @@ const (
 )
 
 // latestCheckpoint returns this node's latest checkpoint for a subject, or the zero value.
-func (n *Node) latestCheckpoint(s subject) agreement.Checkpoint {
+func (n *Node) latestCheckpoint(s pollSubject) agreement.Checkpoint {
 	if s == subjectEntries {
 		return n.checkpoint()
 	}
@@ -39,7 +39,7 @@ func (n *Node) latestCheckpoint(s subject) agreement.Checkpoint {
 // pollMembers requests each member's checksum at own.Index. It returns when all members have responded or timed out, or
 // as soon as the done function returns true.
 func (n *Node) pollMembers(
-	ctx context.Context, s subject, own agreement.Checkpoint, members []raft.Server, done func(agreement.Poll) bool,
+	ctx context.Context, s pollSubject, own agreement.Checkpoint, members []raft.Server, done func(agreement.Poll) bool,
 ) agreement.Poll {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
@@ -64,7 +64,7 @@ func hasMajority(p agreement.Poll) bool {
 	return verdict == agreement.Confirmed || verdict == agreement.Outvoted
 }
 
-func (n *Node) requestChecksum(ctx context.Context, s subject, own agreement.Checkpoint, member raft.Server) agreement.Vote {
+func (n *Node) requestChecksum(ctx context.Context, s pollSubject, own agreement.Checkpoint, member raft.Server) agreement.Vote {
 	vote := agreement.Vote{Voter: string(member.ID)}
 	if member.ID == n.self.ID {
 		vote.Known, vote.Sum = true, own.Sum
@@ -94,8 +94,8 @@ func checkpointFields(f wire.Fields, c *agreement.Checkpoint) {
 
 // handleChecksum serves callChecksum. The request includes the caller's checksum, so that a leader can detect that it
 // has diverged.
-func (s *session) handleChecksum(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
-	requested := subject(r.Uint())
+func (s *peerSession) handleChecksum(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
+	requested := pollSubject(r.Uint())
 	theirs := wire.Read(r, checkpointFields)
 	if err := r.Err(); err != nil {
 		return err

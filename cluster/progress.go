@@ -26,14 +26,14 @@ type progress struct {
 // handleProgress serves callProgress. It reports this node's log position, supported level and health. If the request
 // contains a seq, the handler waits briefly for that seq to be applied and then reports only the position. Releases
 // before v0.7 respond without waiting.
-func (s *session) handleProgress(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
+func (s *peerSession) handleProgress(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
 	if r.Len() > 0 {
 		ctx, cancel := context.WithTimeout(ctx, appliedWait)
 		defer cancel()
 		_ = s.node.fsm.WaitSeq(ctx, r.Uint())
 		w.Uint(s.node.raft.LastIndex())
 		w.Uint(s.node.fsm.View().Seq())
-		return r.Done()
+		return r.Finish()
 	}
 	health := s.node.health()
 	w.Uint(s.node.raft.LastIndex())
@@ -43,9 +43,9 @@ func (s *session) handleProgress(ctx context.Context, r *wire.Reader, w *wire.Wr
 	w.Uint(uint64(health.Certificate.Unix()))
 	w.Uint(health.DiskFree)
 	w.Uint(health.DiskSize)
-	w.Bool(s.node.storage.Healthy() != nil)
+	w.Bool(s.node.storage.CheckHealth() != nil)
 	w.Bool(health.DiskFull)
-	w.Bool(s.node.Ready() != nil)
+	w.Bool(s.node.CheckReady() != nil)
 	w.Text(string(health.Divergence))
 	return nil
 }
@@ -91,8 +91,8 @@ func (m *membership) isCaughtUp(ctx context.Context, server raft.Server) bool {
 	return problem == ""
 }
 
-// leadershipObstacle returns the reason why a node cannot become the leader now, or "" if it can.
-func (m *membership) leadershipObstacle(ctx context.Context, server raft.Server) string {
+// reasonCannotLead returns the reason why a node cannot become the leader now, or "" if it can.
+func (m *membership) reasonCannotLead(ctx context.Context, server raft.Server) string {
 	p, problem := m.checkProgress(ctx, server)
 	if problem == "" && p.unwritable {
 		return "has a full or stalled disk"

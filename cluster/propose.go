@@ -50,10 +50,10 @@ func (n *Node) Propose(ctx context.Context, c command.Command) (command.Result, 
 		}
 	}
 	if n.divergence.isExcluded() {
-		return command.Result{}, unavailableError(nil, "%s", errExcluded)
+		return command.Result{}, newUnavailableError(nil, "%s", errExcluded)
 	}
 	if !n.proposals.enter() {
-		return command.Result{}, unavailableError(errDraining, "this node is shutting down")
+		return command.Result{}, newUnavailableError(errDraining, "this node is shutting down")
 	}
 	defer n.proposals.leave()
 
@@ -134,17 +134,17 @@ func (n *Node) proposeWithRetry(ctx context.Context, r *request) (command.Result
 					continue
 				}
 			}
-			if permanent := permanentError(err); permanent != nil {
+			if permanent := asPermanentError(err); permanent != nil {
 				return command.Result{}, permanent
 			}
 			r.maybeApplied = r.maybeApplied || statusForError(err) != statusRetry
 			lastErr = err
 		}
 		if n.members.isDetached() {
-			return command.Result{}, unavailableError(lastErr, "%s", errRemoved)
+			return command.Result{}, newUnavailableError(lastErr, "%s", errRemoved)
 		}
 		if err := leader.waitBeforeRetry(ctx, n.stopped, &backoff); err != nil {
-			return command.Result{}, unavailableError(lastErr, "the write timed out; try again")
+			return command.Result{}, newUnavailableError(lastErr, "the write timed out; try again")
 		}
 	}
 }
@@ -160,22 +160,22 @@ func (r *request) isDeadlineRejected(result command.Result) bool {
 func (n *Node) renewDeadline(ctx context.Context, r *request) error {
 	const maxRenewals = 2
 	if r.expirations++; r.maybeApplied || r.expirations > maxRenewals {
-		return unavailableError(nil, "the outcome of the write is unknown because the clocks of the region's nodes differ")
+		return newUnavailableError(nil, "the outcome of the write is unknown because the clocks of the region's nodes differ")
 	}
 	if _, err := n.reads.confirm(ctx); err != nil { // A confirmation updates the clock offset.
-		return unavailableError(err, "the write timed out; try again")
+		return newUnavailableError(err, "the write timed out; try again")
 	}
 	n.encodeRequest(r)
 	return nil
 }
 
-// permanentError returns the error to report if err must not be retried, or nil if a retry may succeed.
-func permanentError(err error) error {
+// asPermanentError returns the error to report if err must not be retried, or nil if a retry may succeed.
+func asPermanentError(err error) error {
 	if dirErr, ok := errors.AsType[*directory.Error](err); ok {
 		return dirErr
 	}
 	if errors.Is(err, errBusy) || errors.Is(err, errLate) {
-		return unavailableError(err, "the region is receiving too many writes; try again later")
+		return newUnavailableError(err, "the region is receiving too many writes; try again later")
 	}
 	return nil
 }
@@ -235,7 +235,7 @@ func (n *Node) forward(ctx context.Context, leader *leader, r *request) (command
 		return command.Result{}, err
 	}
 	result := command.DecodeResult(resp)
-	if err := resp.Done(); err != nil {
+	if err := resp.Finish(); err != nil {
 		return command.Result{}, fmt.Errorf("cannot decode the leader's response: %w", err)
 	}
 	n.applied.forMember(leader.address.ID).advance(result.Seq)
@@ -254,9 +254,9 @@ func (n *Node) enqueue(p *proposal, forwarded bool) error {
 // problem, and a state that lags behind the log.
 func (n *Node) checkWritable() error {
 	if n.divergence.isDisputed() {
-		return unavailableError(nil, "%s", errDisputed)
+		return newUnavailableError(nil, "%s", errDisputed)
 	}
-	if err := n.storage.Healthy(); err != nil {
+	if err := n.storage.CheckHealth(); err != nil {
 		return fmt.Errorf("%w: it is transferring leadership because its disk cannot accept writes: %w", errNotLeader, err)
 	}
 	return checkApplyLag(n.raft.CommitIndex(), n.fsm.Index(), n.leadership.barrierIndex.Load())
@@ -267,7 +267,7 @@ func (n *Node) checkWritable() error {
 // as applied. That index was recorded when this leader was elected.
 func checkApplyLag(commit, applied, barrierIndex uint64) error {
 	if reached := max(applied, barrierIndex); commit > reached+maxLag {
-		return unavailableError(nil, "the leader has a backlog of %d entries to apply; try again later", commit-reached)
+		return newUnavailableError(nil, "the leader has a backlog of %d entries to apply; try again later", commit-reached)
 	}
 	return nil
 }

@@ -24,38 +24,38 @@ import (
 func (n *Node) View(ctx context.Context, f state.Freshness) (*state.View, error) {
 	seq := f.Seq()
 	if n.members.isDetached() {
-		return nil, unavailableError(nil, "%s", errRemoved)
+		return nil, newUnavailableError(nil, "%s", errRemoved)
 	}
 	if n.signedOff.Load() {
-		return nil, unavailableError(nil, "%s", errDraining)
+		return nil, newUnavailableError(nil, "%s", errDraining)
 	}
 	if n.divergence.isExcluded() {
-		return nil, unavailableError(nil, "%s", errExcluded)
+		return nil, newUnavailableError(nil, "%s", errExcluded)
 	}
 	if f.IsConfirmed() {
 		return n.confirmedView(ctx, seq)
 	}
 	if n.divergence.differsFromLeader.Load() {
-		return nil, unavailableError(nil, "%s", errDiffers)
+		return nil, newUnavailableError(nil, "%s", errDiffers)
 	}
 	if seq == 0 {
 		if age := n.reads.age(); age > n.config.Timing.Cutoff {
-			return nil, unavailableError(nil, "this node is cut off from its region")
+			return nil, newUnavailableError(nil, "this node is cut off from its region")
 		}
 		return n.fsm.View(), nil
 	}
-	return n.viewAt(ctx, seq)
+	return n.waitForView(ctx, seq)
 }
 
 func (n *Node) confirmedView(ctx context.Context, seq uint64) (*state.View, error) {
 	round, err := n.reads.confirm(ctx)
 	if err != nil {
-		return nil, unavailableError(err, "this node could not confirm that its data is current; try again")
+		return nil, newUnavailableError(err, "this node could not confirm that its data is current; try again")
 	}
 	if err := n.verifyChecksum(ctx, round.checkpoint); err != nil {
 		return nil, err
 	}
-	view, err := n.viewAt(ctx, max(seq, round.seq))
+	view, err := n.waitForView(ctx, max(seq, round.seq))
 	if err != nil {
 		return nil, err
 	}
@@ -63,15 +63,15 @@ func (n *Node) confirmedView(ctx context.Context, seq uint64) (*state.View, erro
 	return view, nil
 }
 
-// viewAt returns a view once this node has applied the command with the given seq.
-func (n *Node) viewAt(ctx context.Context, seq uint64) (*state.View, error) {
+// waitForView returns a view once this node has applied the command with the given seq.
+func (n *Node) waitForView(ctx context.Context, seq uint64) (*state.View, error) {
 	if view := n.fsm.View(); view.Seq() >= seq {
 		return view, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, n.config.Timing.ReadWait)
 	defer cancel()
 	if err := n.fsm.WaitSeq(ctx, seq); err != nil {
-		return nil, unavailableError(err, "this node is lagging behind the leader; try again")
+		return nil, newUnavailableError(err, "this node is lagging behind the leader; try again")
 	}
 	return n.fsm.View(), nil
 }
@@ -106,13 +106,13 @@ type readConfirmer struct {
 	work    sync.WaitGroup
 
 	mu          sync.Mutex
-	running     bool          // a round is in progress; guarded by mu
-	next        *round        // round for callers that arrive during the current one; guarded by mu
-	confirmedAt time.Duration // start of the last round that the state reflects, as an offset from the started field; guarded by mu
+	running     bool               // a round is in progress; guarded by mu
+	next        *confirmationRound // round for callers that arrive during the current one; guarded by mu
+	confirmedAt time.Duration      // start of the last round that the state reflects, as an offset from the started field; guarded by mu
 }
 
-// round is one confirmation, shared by all callers that requested it before it started.
-type round struct {
+// confirmationRound is one confirmation, shared by all callers that requested it before it started.
+type confirmationRound struct {
 	done      chan struct{}
 	requested time.Time // time of the first request; the round's timeout starts then, so callers need no timer of their own
 	started   time.Time
@@ -122,10 +122,10 @@ type round struct {
 
 // confirm waits for the next round to start and complete, and returns that round. It never uses a round that is already
 // in progress.
-func (r *readConfirmer) confirm(ctx context.Context) (*round, error) {
+func (r *readConfirmer) confirm(ctx context.Context) (*confirmationRound, error) {
 	r.mu.Lock()
 	if r.next == nil {
-		r.next = &round{done: make(chan struct{}), requested: time.Now()}
+		r.next = &confirmationRound{done: make(chan struct{}), requested: time.Now()}
 	} else {
 		r.metrics.readsShared.Inc()
 	}
@@ -180,7 +180,7 @@ func (r *readConfirmer) age() time.Duration {
 }
 
 // markCaughtUp records that the state reflects a completed round.
-func (r *readConfirmer) markCaughtUp(done *round) {
+func (r *readConfirmer) markCaughtUp(done *confirmationRound) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.confirmedAt = max(r.confirmedAt, done.started.Sub(r.started))
@@ -234,7 +234,7 @@ func decodeReadIndex(r *wire.Reader) (readIndex, error) {
 	if r.Len() > 0 {
 		checkpointFields(wire.ForReader(r), &i.checkpoint)
 	}
-	return *i, r.Done()
+	return *i, r.Finish()
 }
 
 // tryLocalReadIndex returns this node's read index without blocking. It succeeds only if this node is an established
@@ -242,7 +242,7 @@ func decodeReadIndex(r *wire.Reader) (readIndex, error) {
 func (r *readConfirmer) tryLocalReadIndex() (readIndex, bool) {
 	r.onRead()
 	term, _ := r.leadership.establishedTerm()
-	if term == 0 || !r.hasAppliedCommitted() {
+	if term == 0 || !r.hasAppliedAllCommits() {
 		return readIndex{}, false
 	}
 	index := readIndex{term: term, seq: r.fsm.View().Seq(), at: r.ledgerTime(), checkpoint: r.checkpoint()}
@@ -254,10 +254,10 @@ func (r *readConfirmer) tryLocalReadIndex() (readIndex, bool) {
 	return index, true
 }
 
-// hasAppliedCommitted reports whether this leader's view contains every committed command. The view can be behind the
+// hasAppliedAllCommits reports whether this leader's view contains every committed command. The view can be behind the
 // commit index and still be complete, because Raft's internal entries never reach the state machine. If no command is
 // pending, only such entries can be missing.
-func (r *readConfirmer) hasAppliedCommitted() bool {
+func (r *readConfirmer) hasAppliedAllCommits() bool {
 	commit := r.raft.CommitIndex()
 	return r.fsm.Index() >= commit || !r.hasPending()
 }
@@ -265,9 +265,9 @@ func (r *readConfirmer) hasAppliedCommitted() bool {
 // applyInterval is the time between checks of whether the leader has applied all committed commands.
 const applyInterval = 200 * time.Microsecond
 
-// localReadIndex is like tryLocalReadIndex, but waits until the read index is available. It returns errNotLeader if
+// waitForLocalReadIndex is like tryLocalReadIndex, but waits until the read index is available. It returns errNotLeader if
 // this node is not the leader or the wait is interrupted.
-func (r *readConfirmer) localReadIndex(ctx context.Context) (readIndex, error) {
+func (r *readConfirmer) waitForLocalReadIndex(ctx context.Context) (readIndex, error) {
 	for {
 		index, ok := r.tryLocalReadIndex()
 		if ok {
@@ -308,7 +308,7 @@ func (r *readConfirmer) confirmOnce(ctx context.Context, from *leader) (readInde
 
 func (r *readConfirmer) fetchReadIndex(ctx context.Context, from *leader) (readIndex, error) {
 	if from.self {
-		return r.localReadIndex(ctx)
+		return r.waitForLocalReadIndex(ctx)
 	}
 	body, err := r.callers.Call(ctx, from.address, from.changed, callIndex)
 	if err != nil {
@@ -380,5 +380,5 @@ func (r *readConfirmer) checkTerm(ctx context.Context, from *leader, to peer.Add
 	if got := resp.Uint(); got != term {
 		return fmt.Errorf("%w: %d, not %d", errNewerTerm, got, term)
 	}
-	return resp.Done()
+	return resp.Finish()
 }

@@ -15,20 +15,20 @@ import (
 	"domicile/fsm/state"
 )
 
-func TestReady_fullNodeStaysReadyIfNoVoterHasSpace(t *testing.T) {
+func TestReady_nodeStaysReadyIfAllDisksAreFull(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	c.WaitIdle()
-	propose(t, c.Node(0), clustertest.CreateOrganization(1))
+	propose(t, c.Node(0), clustertest.CreateOrganizationCommand(1))
 	want := func(node int, want error) {
 		t.Helper()
 		clustertest.Eventually(t, fmt.Sprintf("Ready of node %d is %v", node, want),
-			func() bool { return errors.Is(c.Node(node).Ready(), want) }, func() any { return c.Node(node).Ready() })
+			func() bool { return errors.Is(c.Node(node).CheckReady(), want) }, func() any { return c.Node(node).CheckReady() })
 	}
 	setFull(t, c.Node(0), disks(0), true)
 	setFull(t, c.Node(1), disks(1), true)
 	want(0, storage.ErrLowSpace)
 	want(1, storage.ErrLowSpace)
-	for i, member := range c.Node(2).Survey(t.Context()) {
+	for i, member := range c.Node(2).SurveyMembers(t.Context()) {
 		if member.State == directory.MemberUp && member.DiskFull != (member.Node != c.Name(2)) {
 			t.Errorf("member %d is %+v", i, member)
 		}
@@ -55,7 +55,7 @@ func TestReady_newRegionHasTheHighestLevel(t *testing.T) {
 		clustertest.Eventually(t, "all nodes are ready", func() bool {
 			ready := 0
 			for node := range size {
-				if c.Node(node).Ready() != nil {
+				if c.Node(node).CheckReady() != nil {
 					continue
 				}
 				if level := c.Node(node).Status().Level; level != command.MaxLevel {
@@ -72,8 +72,8 @@ func TestReady_newRegionHasTheHighestLevel(t *testing.T) {
 func TestReady_stoppedNodeDoesNotBlockNewRegion(t *testing.T) {
 	c := newFullDiskCluster(t)
 	clustertest.Eventually(t, "a node waits for the level", func() bool {
-		return strings.Contains(fmt.Sprint(c.Node(0).Ready()), "waiting for the level")
-	}, func() any { return c.Node(0).Ready() })
+		return strings.Contains(fmt.Sprint(c.Node(0).CheckReady()), "waiting for the level")
+	}, func() any { return c.Node(0).CheckReady() })
 	c.Kill(c.Followers()[0])
 	for _, node := range c.Running() {
 		if !c.Node(node).AwaitSupportedLevel(t.Context()) {
@@ -81,7 +81,7 @@ func TestReady_stoppedNodeDoesNotBlockNewRegion(t *testing.T) {
 		}
 	}
 	c.WaitReady()
-	if level := c.Node(c.Leader()).Status().Level; level == command.MaxLevel {
+	if level := c.Node(c.WaitForLeader()).Status().Level; level == command.MaxLevel {
 		t.Errorf("the level rose to %d, so nothing was tested", level)
 	}
 }

@@ -19,8 +19,8 @@ import (
 // for Timing.Leave, because load balancers may still send requests to it. When that time has passed or the node has
 // stopped, the node is removed from the Raft configuration. Its certificate is then no longer accepted.
 
-// removals reads and writes the ledger's records of removed nodes.
-type removals struct {
+// removalRecords reads and writes the ledger's records of removed nodes.
+type removalRecords struct {
 	view    func() *state.View
 	propose func(context.Context, command.Command) (command.Result, error)
 
@@ -29,18 +29,18 @@ type removals struct {
 }
 
 // isSupported reports whether the ledger records removals, which it does starting at level 6.
-func (r *removals) isSupported() bool { return r.view().Level() >= command.SixthLevel }
+func (r *removalRecords) isSupported() bool { return r.view().Level() >= command.SixthLevel }
 
 // removedAt returns when an operator removed the server, or 0 if it was not removed.
-func (r *removals) removedAt(id raft.ServerID) directory.Time {
+func (r *removalRecords) removedAt(id raft.ServerID) directory.Time {
 	if node, known := r.view().KnownNode(peer.NodeName(id)); known {
 		return node.Removed
 	}
 	return 0
 }
 
-// block records in the ledger that the server's node name is removed from the region.
-func (r *removals) block(ctx context.Context, id raft.ServerID, actor string) error {
+// recordRemoval records in the ledger that the server's node name is removed from the region.
+func (r *removalRecords) recordRemoval(ctx context.Context, id raft.ServerID, actor string) error {
 	_, err := r.propose(ctx, command.Command{Actor: actor, Payload: &command.RemoveNode{Name: peer.NodeName(id)}})
 	return err
 }
@@ -63,7 +63,7 @@ func (m *membership) checkNotRemoved(from peer.Address) error {
 		m.logger.Warn("rejected a node that was removed from the region; to let it join again, run domicile member allow "+name,
 			"member", name, "address", from.Host, "removed", at)
 	}
-	return unavailableError(nil, "%s was removed from the region at %s; to let it join again, run domicile member allow %s",
+	return newUnavailableError(nil, "%s was removed from the region at %s; to let it join again, run domicile member allow %s",
 		name, at.Format(time.RFC3339), name)
 }
 

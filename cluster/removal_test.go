@@ -23,7 +23,7 @@ func TestRemove_blocksRejoinUntilAllowed(t *testing.T) {
 	voters := func(want int) func() bool {
 		return func() bool {
 			n := 0
-			for _, member := range c.Node(c.Leader()).Members() {
+			for _, member := range c.Node(c.WaitForLeader()).Members() {
 				if member.Voter {
 					n++
 				}
@@ -50,7 +50,7 @@ func TestRemove_blocksRejoinUntilAllowed(t *testing.T) {
 	checkStaysRemoved := func(how string) {
 		t.Helper()
 		for until := time.Now().Add(time.Second); time.Now().Before(until); time.Sleep(10 * time.Millisecond) {
-			if members := c.Node(c.Leader()).Members(); len(members) != 2 || c.Node(removed).Ready() == nil {
+			if members := c.Node(c.WaitForLeader()).Members(); len(members) != 2 || c.Node(removed).CheckReady() == nil {
 				t.Fatalf("the removed node is back %s: %+v", how, members)
 			}
 		}
@@ -63,7 +63,7 @@ func TestRemove_blocksRejoinUntilAllowed(t *testing.T) {
 	c.Start(removed)
 	checkStaysRemoved("without its data")
 	others := c.Followers()
-	for _, i := range append(others, c.Leader()) { // The removal is stored in the ledger, so it survives restarts.
+	for _, i := range append(others, c.WaitForLeader()) { // The removal is stored in the ledger, so it survives restarts.
 		if i != removed {
 			c.Stop(i)
 			c.Start(i)
@@ -78,7 +78,7 @@ func TestRemove_blocksRejoinUntilAllowed(t *testing.T) {
 		t.Error("the removed node's log does not explain how to rejoin")
 	}
 
-	propose(t, c.Node(c.Leader()), command.Command{Actor: "operator", Payload: &command.AllowNode{Name: c.Name(removed)}})
+	propose(t, c.Node(c.WaitForLeader()), command.Command{Actor: "operator", Payload: &command.AllowNode{Name: c.Name(removed)}})
 	clustertest.Eventually(t, "the allowed node is a voter again", voters(3), nil)
 	c.WaitReady()
 }
@@ -89,9 +89,9 @@ func TestRemove_losesNoRequest(t *testing.T) {
 		t.Run(order, func(t *testing.T) {
 			c := clustertest.New(t, 4, clustertest.Options{})
 			c.WaitIdle()
-			leaving := c.Leader() // the hardest case
+			leaving := c.WaitForLeader() // the hardest case
 			staying := (leaving + 1) % 4
-			load := newShrinkingLoad(t, c)
+			load := newScaleDownLoad(t, c)
 			time.Sleep(300 * time.Millisecond)
 			if order == "remove, then stop" {
 				if err := c.Node(staying).Remove(t.Context(), c.Name(leaving), "operator"); err != nil {
@@ -123,9 +123,9 @@ func TestRemove_losesNoRequest(t *testing.T) {
 func TestRemove_nodeKeepsServingDuringElection(t *testing.T) {
 	c := clustertest.New(t, 5, clustertest.Options{})
 	c.WaitIdle()
-	load := newShrinkingLoad(t, c)
+	load := newScaleDownLoad(t, c)
 	staying := c.Followers()[0]
-	for _, leaving := range []int{c.Followers()[1], c.Leader()} {
+	for _, leaving := range []int{c.Followers()[1], c.WaitForLeader()} {
 		if err := c.Node(staying).Remove(t.Context(), c.Name(leaving), "operator"); err != nil {
 			t.Error(err)
 		}
@@ -136,9 +136,9 @@ func TestRemove_nodeKeepsServingDuringElection(t *testing.T) {
 	}
 }
 
-// shrinkingLoad sends writes, revocations and reads through each node while the region shrinks. The load can be stopped
+// scaleDownLoad sends writes, revocations and reads through each node while the region shrinks. The load can be stopped
 // for each node separately.
-type shrinkingLoad struct {
+type scaleDownLoad struct {
 	stop []context.CancelFunc
 	work []sync.WaitGroup
 
@@ -147,15 +147,15 @@ type shrinkingLoad struct {
 	slowest time.Duration
 }
 
-func newShrinkingLoad(t *testing.T, c *clustertest.Cluster) *shrinkingLoad {
-	l := &shrinkingLoad{stop: make([]context.CancelFunc, 4), work: make([]sync.WaitGroup, 4)}
+func newScaleDownLoad(t *testing.T, c *clustertest.Cluster) *scaleDownLoad {
+	l := &scaleDownLoad{stop: make([]context.CancelFunc, 4), work: make([]sync.WaitGroup, 4)}
 	for i := range 4 {
 		ctx, cancel := context.WithCancel(t.Context())
 		l.stop[i] = cancel
 		node := c.Node(i)
 		l.work[i].Go(func() {
 			for n := i; ctx.Err() == nil; n += 4 {
-				create := clustertest.CreateOrganization(n)
+				create := clustertest.CreateOrganizationCommand(n)
 				l.run(t, c.Name(i), func() error {
 					_, err := node.Propose(t.Context(), create)
 					return err
@@ -180,7 +180,7 @@ func newShrinkingLoad(t *testing.T, c *clustertest.Cluster) *shrinkingLoad {
 	return l
 }
 
-func (l *shrinkingLoad) run(t *testing.T, node string, request func() error) {
+func (l *scaleDownLoad) run(t *testing.T, node string, request func() error) {
 	start := time.Now()
 	err := request()
 	took := time.Since(start)
@@ -193,17 +193,17 @@ func (l *shrinkingLoad) run(t *testing.T, node string, request func() error) {
 	l.slowest = max(l.slowest, took)
 }
 
-func (l *shrinkingLoad) stopNode(node int) {
+func (l *scaleDownLoad) stopNode(node int) {
 	l.stop[node]()
 	l.work[node].Wait()
 }
 
-// useShortLeave shortens Timing.Leave from 30 seconds to 2, which is still enough for a node to learn of its removal.
-func useShortLeave(_ int, config *cluster.Config) { config.Timing.Leave = 2 * time.Second }
+// useShortLeaveTimeout shortens Timing.Leave from 30 seconds to 2, which is still enough for a node to learn of its removal.
+func useShortLeaveTimeout(_ int, config *cluster.Config) { config.Timing.Leave = 2 * time.Second }
 
 // A removed node rejects requests immediately and gives the reason, instead of waiting for a leader.
 func TestRemove_nodeRejectsRequestsImmediately(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{Configure: useShortLeave})
+	c := clustertest.New(t, 3, clustertest.Options{Configure: useShortLeaveTimeout})
 	c.WaitIdle()
 	removed := c.Followers()[0]
 	if err := c.Node(removed).Remove(t.Context(), c.Name(removed), "operator"); err != nil {
@@ -213,7 +213,7 @@ func TestRemove_nodeRejectsRequestsImmediately(t *testing.T) {
 		return c.Node(removed).Status().Leader == ""
 	}, nil)
 	start := time.Now()
-	_, writeErr := c.Node(removed).Propose(t.Context(), clustertest.CreateOrganization(1))
+	_, writeErr := c.Node(removed).Propose(t.Context(), clustertest.CreateOrganizationCommand(1))
 	_, readErr := c.Node(removed).View(t.Context(), state.Confirmed())
 	_, localErr := c.Node(removed).View(t.Context(), state.Local())
 	for _, err := range []error{writeErr, readErr, localErr} {

@@ -83,8 +83,8 @@ type peerError struct {
 func (e peerError) Error() string { return "peer: " + e.text }
 func (e peerError) Unwrap() error { return e.kind }
 
-// unavailableError returns the KindUnavailable error that callers get when the node cannot serve a request in time.
-func unavailableError(cause error, format string, args ...any) *directory.Error {
+// newUnavailableError returns the KindUnavailable error that callers get when the node cannot serve a request in time.
+func newUnavailableError(cause error, format string, args ...any) *directory.Error {
 	return directory.Unavailable(jitteredRetryAfter(), cause, format, args...)
 }
 

@@ -44,7 +44,7 @@ func Restore(ctx context.Context, config Config, backup io.ReadSeeker) (storage.
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
 	identity := config.Credentials.Identity()
-	summary, err := storage.VerifyBackupOf(backup, config.Keyring, identity)
+	summary, err := storage.VerifyBackupForCluster(backup, config.Keyring, identity)
 	if err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
@@ -62,16 +62,16 @@ func Restore(ctx context.Context, config Config, backup io.ReadSeeker) (storage.
 	if err := errors.Join(config.checkNotRemoved(view), ctx.Err()); err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
-	if err := config.writeRestored(config.withQuietMode(view).Snapshot); err != nil {
+	if err := config.writeRestoredDataDir(config.withQuietMode(view).Snapshot); err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
 	return summary, nil
 }
 
 // withQuietMode returns a copy of a restored view with quiet mode enabled. Quiet mode lasts until an operator confirms
-// that this is the real region. See Node.Quiet.
+// that this is the real region. See Node.IsQuiet.
 func (c Config) withQuietMode(view *state.View) *state.View {
-	return view.WithQuiet(directory.Time(c.Now().UnixMicro()))
+	return view.WithQuietSince(directory.Time(c.Now().UnixMicro()))
 }
 
 // checkNotRemoved returns an error if this node was removed from the restored region, because the other nodes would
@@ -130,15 +130,15 @@ func (c Config) checkSeedsHaveNoData(ctx context.Context) error {
 		if seed == c.Advertise {
 			continue
 		}
-		if hello, err := m.hello(ctx, seed); err == nil && hello.members > 0 {
+		if hello, err := m.sendHello(ctx, seed); err == nil && hello.members > 0 {
 			return fmt.Errorf("%s at %s is running and holds data of this region; either let this node join the running node, or stop the running node and empty its data directory", peer.NodeName(hello.self.ID), seed)
 		}
 	}
 	return ctx.Err()
 }
 
-// writeRestored creates the data directory. It calls writeLedger to write the initial snapshot.
-func (c Config) writeRestored(writeLedger func(io.Writer) error) error {
+// writeRestoredDataDir creates the data directory. It calls writeLedger to write the initial snapshot.
+func (c Config) writeRestoredDataDir(writeLedger func(io.Writer) error) error {
 	disk, err := c.openDisk(c.DataDir)
 	if err != nil {
 		return err
@@ -161,7 +161,7 @@ func (c Config) initUnusedDisk(disk *storage.Storage, writeLedger func(io.Writer
 		return storage.NodeFile{}, fmt.Errorf("the data directory %s received data during the restore; stop the node",
 			c.DataDir)
 	}
-	if err := storage.SuspendNodeFile(c.DataDir); err != nil {
+	if err := storage.DisableNodeFile(c.DataDir); err != nil {
 		return storage.NodeFile{}, err
 	}
 	return c.initFromLedger(disk, writeLedger)
@@ -190,7 +190,7 @@ func (c Config) initFromLedger(disk *storage.Storage, writeLedger func(io.Writer
 	identity := c.Credentials.Identity()
 	nodeFile := storage.NewNodeFile(identity)
 	self := peer.Address{ID: peer.NewServerID(identity.Node, nodeFile.Incarnation), Host: c.Advertise}
-	member := raft.Server{Suffrage: raft.Voter, ID: self.ID, Address: self.Server()}
+	member := raft.Server{Suffrage: raft.Voter, ID: self.ID, Address: self.ServerAddress()}
 	index, term, err := disk.NextIndexAndTerm()
 	if err != nil {
 		return nodeFile, err

@@ -24,10 +24,10 @@ func newClusterWithBackup(
 	c = clustertest.New(t, n, options)
 	c.WaitIdle()
 	for i := range 10 {
-		propose(t, c.Node(i%n), clustertest.CreateOrganization(i))
+		propose(t, c.Node(i%n), clustertest.CreateOrganizationCommand(i))
 	}
 	var out bytes.Buffer
-	if err := c.Node(n-1).Backup(&out, confirmedView(t, c.Node(n-1))); err != nil {
+	if err := c.Node(n-1).WriteBackup(&out, confirmedView(t, c.Node(n-1))); err != nil {
 		t.Fatal(err)
 	}
 	_, digest = c.Node(n - 1).Digest()
@@ -73,15 +73,15 @@ func TestRestore_recoversTheRegion(t *testing.T) {
 		}
 		return voters == 3
 	}, func() any { return c.Node(1).Members() })
-	c.WaitSameDigests()
+	c.WaitForEqualDigests()
 	for i := range 3 {
 		if _, got := c.Node(i).Digest(); got != digest {
 			t.Errorf("node %d has digest %s after the restore, want %s", i, got, digest)
 		}
 	}
-	propose(t, c.Node(0), clustertest.CreateOrganization(10))
+	propose(t, c.Node(0), clustertest.CreateOrganizationCommand(10))
 	c.Kill(1) // The other nodes continue without the restored one.
-	propose(t, c.Node(2), clustertest.CreateOrganization(11))
+	propose(t, c.Node(2), clustertest.CreateOrganizationCommand(11))
 	c.Start(1)
 	c.WaitReady()
 	if !hasOrganization(t, c.Node(1), 0) || !hasOrganization(t, c.Node(1), 11) {
@@ -194,7 +194,7 @@ func TestRestore_interruptedDirectoryIsRejected(t *testing.T) {
 func TestRemove_keepsAMajority(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
-	leader := c.Leader()
+	leader := c.WaitForLeader()
 	dead, healthy := (leader+1)%3, (leader+2)%3
 	c.Kill(dead)
 	for _, via := range []int{leader, healthy} {
@@ -220,19 +220,19 @@ func TestRemove_keepsAMajority(t *testing.T) {
 	if err := c.Node(leader).HandOver(t.Context(), ""); directory.KindOf(err) != directory.KindConflict {
 		t.Errorf("transferring leadership without another voter: %v", err)
 	}
-	propose(t, c.Node(leader), clustertest.CreateOrganization(1))
+	propose(t, c.Node(leader), clustertest.CreateOrganizationCommand(1))
 }
 
 func TestHandOver_worksOnAnyNode(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	for i := range 3 {
-		before := c.Leader()
+		before := c.WaitForLeader()
 		if err := c.Node(i).HandOver(t.Context(), ""); err != nil {
 			t.Fatalf("through node %d: %v", i, err)
 		}
-		clustertest.Eventually(t, "another node leads", func() bool { return c.Leader() != before }, nil)
-		propose(t, c.Node(i), clustertest.CreateOrganization(i))
+		clustertest.Eventually(t, "another node leads", func() bool { return c.WaitForLeader() != before }, nil)
+		propose(t, c.Node(i), clustertest.CreateOrganizationCommand(i))
 	}
 }
 

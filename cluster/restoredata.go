@@ -42,7 +42,7 @@ func restoreData(
 	if _, err := storage.ReadNodeFile(dir, config.Credentials.Identity()); err != nil {
 		return summary, err
 	}
-	inPlace := sameFile(dir, config.DataDir)
+	inPlace := isSameFile(dir, config.DataDir)
 	if !inPlace {
 		err = config.checkDataDirEmpty()
 	}
@@ -54,7 +54,7 @@ func restoreData(
 		return summary, withOnlyCopyWarning(dir, err)
 	}
 	defer func() { err = errors.Join(err, disk.Close()) }()
-	view, err := replay(disk, config)
+	view, err := replayLedger(disk, config)
 	if err != nil {
 		return summary, withOnlyCopyWarning(dir, err)
 	}
@@ -71,9 +71,9 @@ func restoreData(
 	}
 	view = config.withQuietMode(view)
 	if !inPlace {
-		return summary, config.writeRestored(view.Snapshot)
+		return summary, config.writeRestoredDataDir(view.Snapshot)
 	}
-	if err := storage.SuspendNodeFile(dir); err != nil {
+	if err := storage.DisableNodeFile(dir); err != nil {
 		return summary, err
 	}
 	nodeFile, err := config.initFromLedger(disk, view.Snapshot)
@@ -89,7 +89,7 @@ func withOnlyCopyWarning(dir string, err error) error {
 	return fmt.Errorf("%s may be the only copy of the region's data; do not empty it: %w", dir, err)
 }
 
-func sameFile(a, b string) bool {
+func isSameFile(a, b string) bool {
 	first, err := os.Stat(a)
 	if err != nil {
 		return false
@@ -98,8 +98,8 @@ func sameFile(a, b string) bool {
 	return err == nil && os.SameFile(first, second)
 }
 
-// replay rebuilds the ledger from the latest snapshot on disk and all log entries after it.
-func replay(disk *storage.Storage, config Config) (*state.View, error) {
+// replayLedger rebuilds the ledger from the latest snapshot on disk and all log entries after it.
+func replayLedger(disk *storage.Storage, config Config) (*state.View, error) {
 	identity := config.Credentials.Identity()
 	var halted error
 	stateMachine := fsm.New(state.Identity{Region: identity.Region, Cluster: identity.Cluster},

@@ -29,7 +29,7 @@ func recoverRegion(t *testing.T, c *clustertest.Cluster, founder int, dir string
 	}
 	c.Start(founder)
 	c.WaitReady()
-	propose(t, c.Node(founder), clustertest.CreateOrganization(1000))
+	propose(t, c.Node(founder), clustertest.CreateOrganizationCommand(1000))
 	for i := range 3 {
 		if i != founder {
 			c.Wipe(i)
@@ -46,7 +46,7 @@ func recoverRegion(t *testing.T, c *clustertest.Cluster, founder int, dir string
 		}
 		return voters == 3
 	}, func() any { return c.Node(founder).Members() })
-	c.WaitSameDigests()
+	c.WaitForEqualDigests()
 }
 
 // Uncommitted entries in the surviving node's log are restored too, because they cannot be distinguished from
@@ -55,15 +55,15 @@ func TestRestoreData_includesUncommittedEntries(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitIdle() // Otherwise one of the leader's own entries may still be in flight and block the write.
 	for i := range 10 {
-		propose(t, c.Node(i%3), clustertest.CreateOrganization(i))
+		propose(t, c.Node(i%3), clustertest.CreateOrganizationCommand(i))
 	}
-	leader := c.Leader()
+	leader := c.WaitForLeader()
 	for _, follower := range c.Followers() {
 		c.Kill(follower)
 	}
 	alone, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
-	if _, err := c.Node(leader).Propose(alone, clustertest.CreateOrganization(10)); err == nil {
+	if _, err := c.Node(leader).Propose(alone, clustertest.CreateOrganizationCommand(10)); err == nil {
 		t.Error("a leader without a majority acknowledged a write")
 	}
 	c.Kill(leader)
@@ -83,7 +83,7 @@ func TestRestoreData_acceptsNonvoterDiskOnAnotherNode(t *testing.T) {
 	c.WaitReady()
 	learner := c.Add()
 	for i := range 10 {
-		propose(t, c.Node(i%3), clustertest.CreateOrganization(i))
+		propose(t, c.Node(i%3), clustertest.CreateOrganizationCommand(i))
 	}
 	c.WaitReady()
 	if !hasOrganization(t, c.Node(learner), 9) {
@@ -117,8 +117,8 @@ func TestRestoreData_acceptsNonvoterDiskOnAnotherNode(t *testing.T) {
 func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
-	propose(t, c.Node(0), clustertest.CreateOrganization(1))
-	c.WaitSameDigests() // Wait until the surviving node has the write.
+	propose(t, c.Node(0), clustertest.CreateOrganizationCommand(1))
+	c.WaitForEqualDigests() // Wait until the surviving node has the write.
 	dir := c.DataDir(0)
 	wantError := func(config cluster.Config, dir, want string) {
 		t.Helper()
@@ -169,9 +169,9 @@ func TestRestoreData_canBeRepeatedAfterInterruption(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	for i := range 5 {
-		propose(t, c.Node(i%3), clustertest.CreateOrganization(i))
+		propose(t, c.Node(i%3), clustertest.CreateOrganizationCommand(i))
 	}
-	c.WaitSameDigests() // Wait until the surviving node has all writes.
+	c.WaitForEqualDigests() // Wait until the surviving node has all writes.
 	killAll(c)
 	dir := c.DataDir(0)
 	suspend := func() {

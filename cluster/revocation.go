@@ -25,7 +25,7 @@ func (n *Node) awaitRevocation(ctx context.Context, seq uint64) {
 	var wg sync.WaitGroup
 	for _, server := range n.members.servers() {
 		if server.ID != n.self.ID && n.applied.forMember(server.ID).seq.Load() < seq {
-			wg.Go(func() { n.awaitMember(ctx, peer.ParseAddress(server.Address), seq) })
+			wg.Go(func() { n.awaitRevocationOnMember(ctx, peer.ParseAddress(server.Address), seq) })
 		}
 	}
 	_ = n.fsm.WaitSeq(ctx, seq) // If this times out, this node is also cut off and rejects local views.
@@ -36,7 +36,7 @@ func (n *Node) awaitRevocation(ctx context.Context, seq uint64) {
 // already lost contact with the leader.
 const appliedWait = 50 * time.Millisecond
 
-func (n *Node) awaitMember(ctx context.Context, member peer.Address, seq uint64) {
+func (n *Node) awaitRevocationOnMember(ctx context.Context, member peer.Address, seq uint64) {
 	start := time.Now()
 	for wait := minRetryDelay / 5; ; wait = min(2*wait, maxRetryDelay) {
 		if n.hasApplied(ctx, member, seq) ||
@@ -132,9 +132,9 @@ func (n *Node) fetchConfirmationAge(ctx context.Context, member raft.ServerID) t
 	return time.Duration(resp.Int())
 }
 
-func (s *session) handleConfirmationAge(_ context.Context, r *wire.Reader, w *wire.Writer) error {
+func (s *peerSession) handleConfirmationAge(_ context.Context, r *wire.Reader, w *wire.Writer) error {
 	member := raft.ServerID(r.Text())
-	if err := r.Done(); err != nil {
+	if err := r.Finish(); err != nil {
 		return err
 	}
 	term, _ := s.node.leadership.establishedTerm()
@@ -142,15 +142,15 @@ func (s *session) handleConfirmationAge(_ context.Context, r *wire.Reader, w *wi
 	return nil
 }
 
-// confirmations records when this node, as the leader, last confirmed each other node's state. The records cover a
+// confirmationTracker records when this node, as the leader, last confirmed each other node's state. The records cover a
 // single term.
-type confirmations struct {
+type confirmationTracker struct {
 	mu   sync.Mutex
 	term uint64
 	last map[raft.ServerID]time.Time
 }
 
-func (c *confirmations) record(term uint64, member raft.ServerID) {
+func (c *confirmationTracker) record(term uint64, member raft.ServerID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.forTerm(term)[member] = time.Now()
@@ -159,7 +159,7 @@ func (c *confirmations) record(term uint64, member raft.ServerID) {
 // age returns the time since a node was last confirmed. A node with no confirmation in this term may have been
 // confirmed by the previous leader just before the term began. The age of such a node is therefore counted from the
 // first call to this method.
-func (c *confirmations) age(term uint64, member raft.ServerID) time.Duration {
+func (c *confirmationTracker) age(term uint64, member raft.ServerID) time.Duration {
 	if term == 0 {
 		return 0 // This node is not the leader.
 	}
@@ -175,16 +175,16 @@ func (c *confirmations) age(term uint64, member raft.ServerID) time.Duration {
 }
 
 // forTerm returns the confirmation times for term, discarding those of any other term. The caller must hold mu.
-func (c *confirmations) forTerm(term uint64) map[raft.ServerID]time.Time {
+func (c *confirmationTracker) forTerm(term uint64) map[raft.ServerID]time.Time {
 	if c.last == nil || c.term != term {
 		c.term, c.last = term, make(map[raft.ServerID]time.Time)
 	}
 	return c.last
 }
 
-// signOff makes this node reject all further requests for views. It also notifies the leader, so that revocations do
+// stopServingViews makes this node reject all further requests for views. It also notifies the leader, so that revocations do
 // not wait for this node. If this node has just stepped down as the leader, it may have to wait for an election first.
-func (n *Node) signOff(ctx context.Context) {
+func (n *Node) stopServingViews(ctx context.Context) {
 	n.signedOff.Store(true)
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -197,8 +197,8 @@ func (n *Node) signOff(ctx context.Context) {
 	_, _ = n.runOnLeader(ctx, local, callSignOff, nil) // On error, revocations wait for Timing.Cutoff instead.
 }
 
-func (s *session) handleSignOff(_ context.Context, r *wire.Reader, _ *wire.Writer) error {
-	if err := r.Done(); err != nil {
+func (s *peerSession) handleSignOff(_ context.Context, r *wire.Reader, _ *wire.Writer) error {
+	if err := r.Finish(); err != nil {
 		return err
 	}
 	term, _ := s.node.leadership.establishedTerm()
@@ -212,14 +212,14 @@ func (s *session) handleSignOff(_ context.Context, r *wire.Reader, _ *wire.Write
 
 // recordConfirmation records that the peer's state was just confirmed with a read index. It does nothing if the peer
 // has signed off.
-func (s *session) recordConfirmation(term uint64) {
+func (s *peerSession) recordConfirmation(term uint64) {
 	if !s.signedOff.Load() {
 		s.node.confirmed.record(term, s.peer.From.ID)
 	}
 }
 
 // invalidate records that a node no longer relies on any earlier confirmation.
-func (c *confirmations) invalidate(term uint64, member raft.ServerID) {
+func (c *confirmationTracker) invalidate(term uint64, member raft.ServerID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.forTerm(term)[member] = time.Time{}

@@ -44,7 +44,7 @@ func acceptsToken(t *testing.T, node *cluster.Node, organization directory.Organ
 func TestPropose_revocationIsEffectiveOnAllNodes(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
-	organization := clustertest.CreateOrganization(0)
+	organization := clustertest.CreateOrganizationCommand(0)
 	propose(t, c.Node(0), organization)
 	for n := range 100 {
 		propose(t, c.Node(n%3), createTokenCommand(organization.Organization, n))
@@ -65,7 +65,7 @@ func TestPropose_revocationWaitsForTheCutoff(t *testing.T) {
 		Configure: func(_ int, config *cluster.Config) { config.Timing.Cutoff = cutoff },
 	})
 	c.WaitReady()
-	organization := clustertest.CreateOrganization(0)
+	organization := clustertest.CreateOrganizationCommand(0)
 	propose(t, c.Node(0), organization)
 	for n := range 2 {
 		propose(t, c.Node(0), createTokenCommand(organization.Organization, n))
@@ -85,7 +85,7 @@ func TestPropose_revocationWaitsForTheCutoff(t *testing.T) {
 		}
 		return time.Since(start)
 	}
-	if d := timePropose(clustertest.CreateOrganization(1)); d > cutoff/2 {
+	if d := timePropose(clustertest.CreateOrganizationCommand(1)); d > cutoff/2 {
 		t.Errorf("a write that revokes nothing waited %s for an unreachable node", d)
 	}
 	first := timePropose(revokeTokenCommand(organization.Organization, 0))

@@ -20,7 +20,7 @@ import (
 
 // A leader may be partitioned without noticing. It must not confirm reads based on old responses from followers that
 // have since moved to a new term.
-func TestRead_staleLeaderConfirmsNothing(t *testing.T) {
+func TestRead_staleLeaderDoesNotConfirmReads(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
 		// Use the longest possible lease, so that the old leader has not stepped down yet when the others elect a new
 		// one.
@@ -29,7 +29,7 @@ func TestRead_staleLeaderConfirmsNothing(t *testing.T) {
 		config.Timing.Lease = 500 * time.Millisecond
 	}})
 	c.WaitReady()
-	old := c.Leader()
+	old := c.WaitForLeader()
 	others := c.Followers()
 	stop := make(chan struct{})
 	stale := make(chan int, 1)
@@ -54,7 +54,7 @@ func TestRead_staleLeaderConfirmsNothing(t *testing.T) {
 	}()
 	c.Network.Isolate(old)
 	for i := range 5 {
-		propose(t, c.Node(others[i%2]), clustertest.CreateOrganization(i))
+		propose(t, c.Node(others[i%2]), clustertest.CreateOrganizationCommand(i))
 	}
 	c.Network.Heal()
 	c.WaitReady()
@@ -70,21 +70,21 @@ func TestRead_seesEarlierWritesDuringLeadershipTransfers(t *testing.T) {
 	c.WaitReady()
 	for round := range 40 {
 		if round%8 == 3 {
-			leader := c.Leader()
+			leader := c.WaitForLeader()
 			go func() { _ = c.Node(leader).TransferLeadership(context.Background()) }()
 		}
-		propose(t, c.Node(round%3), clustertest.CreateOrganization(round))
+		propose(t, c.Node(round%3), clustertest.CreateOrganizationCommand(round))
 		if reader := (round + 1 + round/3%2) % 3; !hasOrganization(t, c.Node(reader), round) {
 			t.Fatalf("node %d does not see write %d of node %d", reader, round, round%3)
 		}
 	}
-	c.WaitSameDigests()
+	c.WaitForEqualDigests()
 }
 
-func TestRead_withMinimumSeqWaitsForLocalApply(t *testing.T) {
+func TestRead_waitsUntilMinimumSeqIsApplied(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
-	result := propose(t, c.Node(0), clustertest.CreateOrganization(1))
+	result := propose(t, c.Node(0), clustertest.CreateOrganizationCommand(1))
 	for i := range 3 {
 		view, err := c.Node(i).View(t.Context(), state.AtLeast(result.Seq))
 		if err != nil || view.Seq() < result.Seq {
@@ -109,8 +109,8 @@ func TestRead_partitionedNodeRejectsLocalViews(t *testing.T) {
 		_, err := c.Node(follower).View(t.Context(), state.Local())
 		return directory.KindOf(err) == directory.KindUnavailable
 	}, nil)
-	if c.Node(follower).Ready() == nil {
-		clustertest.Eventually(t, "the node is not ready", func() bool { return c.Node(follower).Ready() != nil }, nil)
+	if c.Node(follower).CheckReady() == nil {
+		clustertest.Eventually(t, "the node is not ready", func() bool { return c.Node(follower).CheckReady() != nil }, nil)
 	}
 	c.Network.Heal()
 	c.WaitReady()
@@ -130,7 +130,7 @@ func TestPropose_toleratesSkewedClocks(t *testing.T) {
 	done := 0
 	for round := range 6 {
 		for node := range 3 {
-			result, err := c.Node(node).Propose(t.Context(), clustertest.CreateOrganization(3*round+node))
+			result, err := c.Node(node).Propose(t.Context(), clustertest.CreateOrganizationCommand(3*round+node))
 			if directory.KindOf(err) == directory.KindUnavailable {
 				continue // A leader with a different clock took over during the write, so its outcome is unknown.
 			}
@@ -143,7 +143,7 @@ func TestPropose_toleratesSkewedClocks(t *testing.T) {
 			last = result.Created
 			done++
 		}
-		if err := c.Node(c.Leader()).TransferLeadership(t.Context()); err != nil {
+		if err := c.Node(c.WaitForLeader()).TransferLeadership(t.Context()); err != nil {
 			t.Logf("transfer: %v", err)
 		}
 		c.WaitReady()
@@ -156,7 +156,7 @@ func TestPropose_toleratesSkewedClocks(t *testing.T) {
 func TestPropose_rejectsOversizedCommand(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()
-	_, err := c.Node(0).Propose(t.Context(), clustertest.RenameOrganization(1, strings.Repeat("x", 2<<20)))
+	_, err := c.Node(0).Propose(t.Context(), clustertest.RenameOrganizationCommand(1, strings.Repeat("x", 2<<20)))
 	if directory.KindOf(err) != directory.KindTooLarge {
 		t.Errorf("a command of 2 MiB: %v, want too large", err)
 	}
@@ -167,7 +167,7 @@ func TestPropose_cancellationDoesNotStopTheWrite(t *testing.T) {
 	c.WaitReady()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := c.Node(c.Followers()[0]).Propose(ctx, clustertest.CreateOrganization(1)); err != nil {
+	if _, err := c.Node(c.Followers()[0]).Propose(ctx, clustertest.CreateOrganizationCommand(1)); err != nil {
 		t.Errorf("write with a canceled context: %v", err)
 	}
 }
@@ -181,12 +181,12 @@ func TestRestart_recoversFromSnapshotAndCompactedLog(t *testing.T) {
 	c.WaitReady()
 	absent := c.Followers()[0]
 	c.Stop(absent)
-	node := c.Node(c.Leader())
+	node := c.Node(c.WaitForLeader())
 	for i := range 120 {
-		propose(t, node, clustertest.CreateOrganization(i))
+		propose(t, node, clustertest.CreateOrganizationCommand(i))
 	}
 	clustertest.Eventually(t, "a snapshot is taken", func() bool {
-		found, _ := filepath.Glob(filepath.Join(c.DataDir(c.Leader()), "snapshots", "*"))
+		found, _ := filepath.Glob(filepath.Join(c.DataDir(c.WaitForLeader()), "snapshots", "*"))
 		return len(found) > 0
 	}, nil)
 	c.Start(absent) // The node is too far behind to catch up from the log, so it receives a snapshot.
@@ -194,7 +194,7 @@ func TestRestart_recoversFromSnapshotAndCompactedLog(t *testing.T) {
 	if !hasOrganization(t, c.Node(absent), 119) {
 		t.Error("the stopped node did not catch up")
 	}
-	c.WaitSameDigests()
+	c.WaitForEqualDigests()
 	for _, i := range c.Running() { // Restart all nodes at once from their disks.
 		c.Kill(i)
 	}
@@ -207,7 +207,7 @@ func TestRestart_recoversFromSnapshotAndCompactedLog(t *testing.T) {
 			t.Errorf("node %d lost writes over the restart", i)
 		}
 	}
-	c.WaitSameDigests()
+	c.WaitForEqualDigests()
 }
 
 // A snapshot is taken when replaying the log would be slow. The more a snapshot costs, the less often one is taken.
@@ -228,12 +228,12 @@ func TestSnapshot_frequencyDependsOnCost(t *testing.T) {
 		return index
 	}
 	for i := range 200 {
-		propose(t, c.Node(0), clustertest.CreateOrganization(i))
+		propose(t, c.Node(0), clustertest.CreateOrganizationCommand(i))
 	}
 	clustertest.Eventually(t, "a snapshot is taken", func() bool { return newest() > 0 }, nil)
 	taken, last := 0, c.Node(0).Status().Commit // A snapshot that is already in progress contains none of the next five writes.
 	for i := range 5 {
-		propose(t, c.Node(0), clustertest.CreateOrganization(200+i))
+		propose(t, c.Node(0), clustertest.CreateOrganizationCommand(200+i))
 		time.Sleep(100 * time.Millisecond)
 		if index := newest(); index > last {
 			taken, last = taken+1, index
@@ -244,10 +244,10 @@ func TestSnapshot_frequencyDependsOnCost(t *testing.T) {
 	}
 }
 
-func TestMembership_nodeCanJoinBePromotedWipedAndRemoved(t *testing.T) {
+func TestMembership_supportsFullNodeLifecycle(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
-	propose(t, c.Node(0), clustertest.CreateOrganization(1))
+	propose(t, c.Node(0), clustertest.CreateOrganizationCommand(1))
 
 	joined := c.Add()
 	voters := func(want int) {
@@ -288,7 +288,7 @@ func TestMembership_nodeCanJoinBePromotedWipedAndRemoved(t *testing.T) {
 	if err := c.Node(0).Remove(t.Context(), "nobody", "operator"); err == nil {
 		t.Error("removing an unknown node succeeded")
 	}
-	propose(t, c.Node(0), clustertest.CreateOrganization(2))
+	propose(t, c.Node(0), clustertest.CreateOrganizationCommand(2))
 }
 
 // A follower may apply a committed entry and serve it to a reader before the leader applies it. The leader must
@@ -297,7 +297,7 @@ func TestMembership_nodeCanJoinBePromotedWipedAndRemoved(t *testing.T) {
 func TestReadIndex_waitsForLeaderToApplyCommits(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()
-	propose(t, c.Node(0), clustertest.CreateOrganization(1))
+	propose(t, c.Node(0), clustertest.CreateOrganizationCommand(1))
 
 	short, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
@@ -318,10 +318,10 @@ func TestReadIndex_waitsForLeaderToApplyCommits(t *testing.T) {
 func TestSurvey_reportsDownNodes(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
-	leader, down := c.Leader(), c.Followers()[0]
+	leader, down := c.WaitForLeader(), c.Followers()[0]
 	states := func() map[string]string {
 		states := make(map[string]string)
-		for _, member := range c.Node(leader).Survey(t.Context()) {
+		for _, member := range c.Node(leader).SurveyMembers(t.Context()) {
 			states[member.Node] = member.State
 			if member.State == directory.MemberUp && member.Version != release.Version() {
 				t.Errorf("%s runs the release %q", member.Node, member.Version)
@@ -342,22 +342,22 @@ func TestSurvey_reportsDownNodes(t *testing.T) {
 		t.Fatalf("remove: %v", err)
 	}
 	clustertest.Eventually(t, "the removed node is not ready", func() bool {
-		err := c.Node(removed).Ready()
+		err := c.Node(removed).CheckReady()
 		return err != nil &&
 			(strings.Contains(err.Error(), "removed") || strings.Contains(err.Error(), "no confirmation from a leader"))
-	}, func() any { return c.Node(removed).Ready() })
+	}, func() any { return c.Node(removed).CheckReady() })
 }
 
 // The leader transfers leadership before it removes itself.
 func TestMembership_leaderCanBeRemoved(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
-	leader := c.Leader()
+	leader := c.WaitForLeader()
 	if err := c.Node(leader).Remove(t.Context(), c.Name(leader), "operator"); err != nil {
 		t.Fatalf("remove the leader: %v", err)
 	}
 	other := (leader + 1) % 3
-	propose(t, c.Node(other), clustertest.CreateOrganization(1))
+	propose(t, c.Node(other), clustertest.CreateOrganizationCommand(1))
 	if n := len(c.Node(other).Members()); n != 2 {
 		t.Errorf("%d members are left, want 2", n)
 	}
@@ -401,10 +401,10 @@ func TestRegion_rejectsForeignDataDirectory(t *testing.T) {
 func TestBackup_containsNoPlaintext(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()
-	propose(t, c.Node(0), clustertest.CreateOrganization(0))
-	propose(t, c.Node(0), clustertest.RenameOrganization(0, "canary-7f3a"))
+	propose(t, c.Node(0), clustertest.CreateOrganizationCommand(0))
+	propose(t, c.Node(0), clustertest.RenameOrganizationCommand(0, "canary-7f3a"))
 	var backup bytes.Buffer
-	if err := c.Node(0).Backup(&backup, confirmedView(t, c.Node(0))); err != nil {
+	if err := c.Node(0).WriteBackup(&backup, confirmedView(t, c.Node(0))); err != nil {
 		t.Fatalf("backup: %v", err)
 	}
 	c.Stop(0)

@@ -36,8 +36,8 @@ const (
 	callKeep            peer.Kind = 14 // server ID, actor → empty
 )
 
-// session serves one peer's calls.
-type session struct {
+// peerSession serves one peer's calls.
+type peerSession struct {
 	node   *Node
 	peer   peer.Conn
 	outbox *peer.Outbox
@@ -46,20 +46,20 @@ type session struct {
 }
 
 // slowHandlers contains the handlers for calls that may block. Each such call runs in its own goroutine. Non-blocking
-// calls are handled in session.handleFast.
-var slowHandlers = map[peer.Kind]func(*session, context.Context, *wire.Reader, *wire.Writer) error{
-	callHello:           (*session).handleHello,
-	callIndex:           (*session).handleReadIndex,
-	callLost:            (*session).handleLeaderLost,
-	callJoin:            (*session).handleJoin,
-	callRemove:          (*session).handleRemove,
-	callProgress:        (*session).handleProgress,
-	callDescribe:        (*session).handleDescribe,
-	callHandOver:        (*session).handleHandOver,
-	callConfirmationAge: (*session).handleConfirmationAge,
-	callSignOff:         (*session).handleSignOff,
-	callChecksum:        (*session).handleChecksum,
-	callKeep:            (*session).handleKeep,
+// calls are handled in peerSession.handleNonblockingCall.
+var slowHandlers = map[peer.Kind]func(*peerSession, context.Context, *wire.Reader, *wire.Writer) error{
+	callHello:           (*peerSession).handleHello,
+	callIndex:           (*peerSession).handleReadIndex,
+	callLost:            (*peerSession).handleLeaderLost,
+	callJoin:            (*peerSession).handleJoin,
+	callRemove:          (*peerSession).handleRemove,
+	callProgress:        (*peerSession).handleProgress,
+	callDescribe:        (*peerSession).handleDescribe,
+	callHandOver:        (*peerSession).handleHandOver,
+	callConfirmationAge: (*peerSession).handleConfirmationAge,
+	callSignOff:         (*peerSession).handleSignOff,
+	callChecksum:        (*peerSession).handleChecksum,
+	callKeep:            (*peerSession).handleKeep,
 }
 
 // maxSlowCalls limits the number of concurrent slow calls per peer.
@@ -76,7 +76,7 @@ func (n *Node) rejectRemovedPeer(from peer.Address) []byte {
 
 // serveCalls serves a peer's requests until the connection is closed.
 func (n *Node) serveCalls(ctx context.Context, from peer.Conn) {
-	s := &session{node: n, peer: from, outbox: peer.NewOutbox()}
+	s := &peerSession{node: n, peer: from, outbox: peer.NewOutbox()}
 	ctx, cancel := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	work.Go(func() {
@@ -90,12 +90,12 @@ func (n *Node) serveCalls(ctx context.Context, from peer.Conn) {
 		if err != nil {
 			break
 		}
-		if s.handleFast(f) {
+		if s.handleNonblockingCall(f) {
 			continue
 		}
 		slots <- struct{}{}
 		work.Go(func() {
-			s.handleSlow(ctx, f)
+			s.handleBlockingCall(ctx, f)
 			<-slots
 		})
 	}
@@ -104,9 +104,9 @@ func (n *Node) serveCalls(ctx context.Context, from peer.Conn) {
 	work.Wait()
 }
 
-// handleFast handles the calls that never block, which are also the most frequent ones. It reports whether it handled
+// handleNonblockingCall handles the calls that never block, which are also the most frequent ones. It reports whether it handled
 // the frame.
-func (s *session) handleFast(f peer.Frame) bool {
+func (s *peerSession) handleNonblockingCall(f peer.Frame) bool {
 	switch f.Kind {
 	case callPropose:
 		s.handlePropose(f)
@@ -129,7 +129,7 @@ func (s *session) handleFast(f peer.Frame) bool {
 	return true
 }
 
-func (s *session) handleSlow(ctx context.Context, f peer.Frame) {
+func (s *peerSession) handleBlockingCall(ctx context.Context, f peer.Frame) {
 	w := wire.NewWriter([]byte{byte(statusOK)})
 	handler, ok := slowHandlers[f.Kind]
 	err := fmt.Errorf("call %d is not supported by this release", f.Kind)
@@ -145,7 +145,7 @@ func (s *session) handleSlow(ctx context.Context, f peer.Frame) {
 
 // handlePropose queues a forwarded command. A node that is not the leader rejects the command instead of forwarding it
 // again.
-func (s *session) handlePropose(f peer.Frame) {
+func (s *peerSession) handlePropose(f peer.Frame) {
 	r := wire.NewReader(string(f.Body[:min(len(f.Body), maxPreamble)]))
 	remaining := time.Duration(r.Uint()) * time.Millisecond
 	traced := r.Bool()
@@ -192,8 +192,8 @@ func (r *remoteResponder) respond(result command.Result, err error) {
 	_ = r.outbox.Put(peer.KindResponse, r.number, w.Bytes())
 }
 
-func (s *session) handleReadIndex(ctx context.Context, _ *wire.Reader, w *wire.Writer) error {
-	index, err := s.node.reads.localReadIndex(ctx)
+func (s *peerSession) handleReadIndex(ctx context.Context, _ *wire.Reader, w *wire.Writer) error {
+	index, err := s.node.reads.waitForLocalReadIndex(ctx)
 	if err != nil {
 		return err
 	}
@@ -204,9 +204,9 @@ func (s *session) handleReadIndex(ctx context.Context, _ *wire.Reader, w *wire.W
 
 // handleLeaderLost serves callLost. It checks whether the leader's process has exited, and responds with the result and
 // the index of this node's last log entry.
-func (s *session) handleLeaderLost(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
+func (s *peerSession) handleLeaderLost(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
 	server := raft.ServerAddress(r.Text())
-	if err := r.Done(); err != nil {
+	if err := r.Finish(); err != nil {
 		return err
 	}
 	w.Bool(s.node.watch.isProcessDown(ctx, peer.ParseAddress(server)))
@@ -214,12 +214,12 @@ func (s *session) handleLeaderLost(ctx context.Context, r *wire.Reader, w *wire.
 	return nil
 }
 
-func (s *session) handleRemove(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
+func (s *peerSession) handleRemove(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
 	id, actor := r.Text(), ""
 	if r.Len() > 0 { // Releases before v0.6 do not send the actor.
 		actor = r.Text()
 	}
-	if err := r.Done(); err != nil {
+	if err := r.Finish(); err != nil {
 		return err
 	}
 	return s.node.members.remove(ctx, id, actor)

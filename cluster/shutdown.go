@@ -35,7 +35,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 		}
 		n.drainQueue(drain)
 		cancel()
-		n.signOff(ctx)
+		n.stopServingViews(ctx)
 		n.watch.sendGoodbye()
 	}
 	return n.close()

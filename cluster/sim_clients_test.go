@@ -11,8 +11,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// clients records the responses that the region has returned to its callers.
-type clients struct {
+// clientHistory records the responses that the region has returned to its callers.
+type clientHistory struct {
 	requests sync.WaitGroup
 
 	mu           sync.Mutex
@@ -21,21 +21,21 @@ type clients struct {
 	seen         uint64 // the highest seq in any response
 }
 
-func (c *clients) next() int {
+func (c *clientHistory) next() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.created++
 	return c.created
 }
 
-func (c *clients) record(seq uint64, acknowledged ...directory.OrganizationID) {
+func (c *clientHistory) record(seq uint64, acknowledged ...directory.OrganizationID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.seen = max(c.seen, seq)
 	c.acknowledged = append(c.acknowledged, acknowledged...)
 }
 
-func (c *clients) history() (seen uint64, acknowledged []directory.OrganizationID) {
+func (c *clientHistory) history() (seen uint64, acknowledged []directory.OrganizationID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.seen, slices.Clip(c.acknowledged)
@@ -47,7 +47,7 @@ func (w *world) write(m *machine) bool {
 	if n == nil {
 		return false
 	}
-	create := clustertest.CreateOrganization(w.clients.next())
+	create := clustertest.CreateOrganizationCommand(w.clients.next())
 	result, err := n.Propose(context.Background(), create)
 	if err == nil {
 		w.clients.record(result.Seq, create.Organization)
@@ -93,12 +93,12 @@ func (w *world) mustServe(limit time.Duration, machines ...*machine) {
 	})
 }
 
-// mustAgree waits until all nodes have the same state, which must include every acknowledged write.
-func (w *world) mustAgree() {
+// mustConverge waits until all nodes have the same state, which must include every acknowledged write.
+func (w *world) mustConverge() {
 	w.t.Helper()
 	w.await("all nodes have the same state", time.Minute, func() bool {
 		digests := map[string]bool{}
-		for _, m := range w.all() {
+		for _, m := range w.allMachines() {
 			n, p := m.node(), m.process.Load()
 			if n == nil || !w.read(m) {
 				return false
@@ -111,16 +111,16 @@ func (w *world) mustAgree() {
 	})
 }
 
-// mustCompareEqual starts a comparison of the full state, and waits until every node has found that all digests match.
-func (w *world) mustCompareEqual() {
+// mustPassFullComparison starts a comparison of the full state, and waits until every node has found that all digests match.
+func (w *world) mustPassFullComparison() {
 	w.t.Helper()
 	start := time.Now()
 	w.await("a comparison starts", 10*time.Second, func() bool {
 		leader := w.leader()
-		return leader != nil && leader.node().Compare() == nil
+		return leader != nil && leader.node().StartComparison() == nil
 	})
 	w.await("all nodes compare equal", time.Minute, func() bool {
-		return !slices.ContainsFunc(w.all(), func(m *machine) bool {
+		return !slices.ContainsFunc(w.allMachines(), func(m *machine) bool {
 			return m.node() == nil || m.node().Status().Compared.Before(start)
 		})
 	})

@@ -11,9 +11,9 @@ import (
 	"domicile/fsm/directory"
 )
 
-// loseResponses drops a machine's responses to all requests that contain entries. The requests themselves reach the
+// dropResponses drops a machine's responses to all requests that contain entries. The requests themselves reach the
 // machine only while the deliver function returns true.
-func loseResponses(to *machine, deliver func() bool) fault {
+func dropResponses(to *machine, deliver func() bool) fault {
 	return fault{request: func(m message, send func() error) error {
 		if args, ok := m.args.(*raft.AppendEntriesRequest); !ok || m.to != to.name || len(args.Entries) == 0 {
 			return send()
@@ -25,12 +25,12 @@ func loseResponses(to *machine, deliver func() bool) fault {
 	}}
 }
 
-func TestDivergence_voterWhoseResponseWasLostBreaksTheTie(t *testing.T) {
+func TestDivergence_voterBreaksTieDespiteLostResponse(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, diverged, witness := w.startThreeNodes()
 		log := witness.node().Raft()
 		fork := leader.node().Raft().LastIndex() + 1
-		heal := w.faults.add(loseResponses(witness, func() bool { return log.LastIndex() < fork }))
+		heal := w.faults.add(dropResponses(witness, func() bool { return log.LastIndex() < fork }))
 		w.forkLog([]*machine{diverged})
 		w.await("the witness has stored the entry", time.Second, func() bool { return log.LastIndex() >= fork })
 		w.kill(witness)
@@ -43,32 +43,32 @@ func TestDivergence_voterWhoseResponseWasLostBreaksTheTie(t *testing.T) {
 	})
 }
 
-func TestDivergence_operatorKeepsANodeWhoseResponsesWereLost(t *testing.T) {
+func TestDivergence_operatorCanKeepNodeDespiteLostResponses(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, kept, witness := w.startThreeNodes()
 		deliver := w.faults.add(dropEntries(func(m message) bool { return m.to == kept.name }))
 		w.forkLog([]*machine{kept})
 		w.kill(witness)
-		heal := w.faults.add(loseResponses(kept, func() bool { return true }))
+		heal := w.faults.add(dropResponses(kept, func() bool { return true }))
 		deliver()
 		w.awaitDivergence(3*time.Second, directory.DivergenceDisputed, leader, kept)
 		time.Sleep(time.Second)
 		heal()
 		time.Sleep(15 * time.Second)
-		if err := leader.node().Keep(context.Background(), kept.name, "operator"); err != nil {
+		if err := leader.node().KeepDataOf(context.Background(), kept.name, "operator"); err != nil {
 			w.t.Fatal(err)
 		}
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, leader)
 	})
 }
 
-func TestDivergence_keepWorksDespiteAVoterWithAFullDisk(t *testing.T) {
+func TestDivergence_isResolvedDespiteAVoterWithAFullDisk(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, diverged, full := w.startThreeNodes()
 		w.faults.add(fullDisk(full))
 		w.forkLog([]*machine{diverged})
 		w.awaitDivergence(3*time.Second, directory.DivergenceDisputed, leader, diverged)
-		if err := leader.node().Keep(context.Background(), leader.name, "operator"); err != nil {
+		if err := leader.node().KeepDataOf(context.Background(), leader.name, "operator"); err != nil {
 			w.t.Fatal(err)
 		}
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
@@ -76,7 +76,7 @@ func TestDivergence_keepWorksDespiteAVoterWithAFullDisk(t *testing.T) {
 	})
 }
 
-func TestDivergence_keepDoesNotWaitForASlowSnapshot(t *testing.T) {
+func TestDivergence_resolutionDoesNotWaitForASlowSnapshot(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) { c.TrailingLogs = 1 }
 		leader, diverged, behind := w.startThreeNodes()
@@ -96,20 +96,20 @@ func TestDivergence_keepDoesNotWaitForASlowSnapshot(t *testing.T) {
 		}})
 		w.revive(behind)
 		time.Sleep(15 * time.Second)
-		if err := diverged.node().Keep(context.Background(), leader.name, "operator"); err != nil {
+		if err := diverged.node().KeepDataOf(context.Background(), leader.name, "operator"); err != nil {
 			w.t.Fatal(err)
 		}
-		w.mustHaveAuditedKeep(leader, leader)
+		w.mustHaveResolutionAuditEvent(leader, leader)
 		w.mustServe(time.Minute, behind)
 	})
 }
 
 // Three of five voters are running. Demoting the one that still lacks the entry would leave no majority.
-func TestDivergence_keepWaitsForVoterNeededForMajority(t *testing.T) {
+func TestDivergence_resolutionWaitsForVoterNeededForMajority(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.bootstrap(5)
 		leader := w.leader()
-		others := w.without(leader)
+		others := w.machinesExcept(leader)
 		slow, diverged, down := others[0], others[1], others[2:]
 		w.kill(slow)
 		w.mustServe(time.Second, leader)
@@ -121,8 +121,8 @@ func TestDivergence_keepWaitsForVoterNeededForMajority(t *testing.T) {
 		for _, m := range down {
 			w.kill(m)
 		}
-		time.AfterFunc(6*time.Second, w.hold(func(m message) bool { return m.to == slow.name && !m.isHeartbeat() }))
-		if err := leader.node().Keep(context.Background(), leader.name, "operator"); err != nil {
+		time.AfterFunc(6*time.Second, w.holdMessages(func(m message) bool { return m.to == slow.name && !m.isHeartbeat() }))
+		if err := leader.node().KeepDataOf(context.Background(), leader.name, "operator"); err != nil {
 			w.t.Fatal(err)
 		}
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)

@@ -39,7 +39,7 @@ func (w *world) forkLog(groups ...[]*machine) {
 		}
 		return send()
 	}})
-	if _, err := leader.Propose(context.Background(), clustertest.CreateOrganization(-1)); err != nil {
+	if _, err := leader.Propose(context.Background(), clustertest.CreateOrganizationCommand(-1)); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -54,7 +54,7 @@ func (w *world) forkState(m *machine, variant uint64) {
 	must(stateMachine.View().Snapshot(&before))
 	changed, err := state.Restore(&before, stateMachine.View().Identity(), command.MaxLevel)
 	must(err)
-	changed.PutBackup(&directory.Backup{At: 1, Seq: variant})
+	changed.PutLatestBackup(&directory.Backup{At: 1, Seq: variant})
 	must(changed.Publish().Snapshot(&after))
 	must(stateMachine.Restore(io.NopCloser(&after)))
 }
@@ -76,17 +76,17 @@ func (w *world) mustRejectAllRequests(m *machine) {
 			w.t.Errorf("%s returns a view: %v", m.name, err)
 		}
 	}
-	if w.write(m) || n.Backup(io.Discard, n.FSM().View()) == nil || n.Raft().State() != raft.Shutdown {
+	if w.write(m) || n.WriteBackup(io.Discard, n.FSM().View()) == nil || n.Raft().State() != raft.Shutdown {
 		w.t.Errorf("%s still writes, takes backups or runs raft", m.name)
 	}
-	if err := n.Ready(); err == nil || !strings.Contains(err.Error(), "move its data directory aside") || n.Live() != nil {
-		w.t.Errorf("%s: Ready() = %v, Live() = %v", m.name, err, n.Live())
+	if err := n.CheckReady(); err == nil || !strings.Contains(err.Error(), "move its data directory aside") || n.CheckLive() != nil {
+		w.t.Errorf("%s: Ready() = %v, Live() = %v", m.name, err, n.CheckLive())
 	}
 }
 
-func (w *world) mustHaveAuditedKeep(reader, kept *machine) {
+func (w *world) mustHaveResolutionAuditEvent(reader, kept *machine) {
 	w.t.Helper()
-	if !slices.ContainsFunc(slices.Collect(reader.node().FSM().View().RegionAudit()), func(row *directory.AuditRow) bool {
+	if !slices.ContainsFunc(slices.Collect(reader.node().FSM().View().RegionAuditRows()), func(row *directory.AuditRow) bool {
 		return row.Event == "member.kept" && row.Subject == kept.name && row.Actor == "operator"
 	}) {
 		w.t.Error("the audit log does not record which node was kept")
@@ -100,7 +100,7 @@ func (w *world) replace(machines ...*machine) {
 		w.wipe(m)
 		w.revive(m)
 	}
-	w.await("all nodes are voters", 30*time.Second, func() bool { return areAllVoters(w) })
+	w.await("all nodes are voters", 30*time.Second, func() bool { return allNodesAreVoters(w) })
 }
 
 func (w *world) restart(machines ...*machine) {
@@ -119,7 +119,7 @@ func TestDivergence_followerIsExcludedWithinASecond(t *testing.T) {
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
 		w.mustRejectAllRequests(diverged)
 		w.mustServe(time.Second, leader, third)
-		for _, member := range third.node().Survey(context.Background()) {
+		for _, member := range third.node().SurveyMembers(context.Background()) {
 			if excluded := member.Divergence == directory.DivergenceExcluded; excluded != (member.Node == diverged.name) {
 				w.t.Errorf("member %s has the divergence %q", member.Node, member.Divergence)
 			}
@@ -139,7 +139,7 @@ func TestDivergence_followerIsExcludedWithinASecond(t *testing.T) {
 		}
 
 		w.replace(diverged)
-		w.mustAgree()
+		w.mustConverge()
 	})
 }
 
@@ -173,7 +173,7 @@ func TestDivergence_extraCommandIsFoundInAnIdleRegion(t *testing.T) {
 		w.expectDivergence.Store(true)
 		_, successor, odd := w.startThreeNodes()
 		view := odd.node().FSM().View()
-		extra := command.Entry{Region: view.Identity().Region, Cluster: view.Identity().Cluster, At: view.At() + 1}
+		extra := command.Entry{Region: view.Identity().Region, Cluster: view.Identity().Cluster, At: view.Timestamp() + 1}
 		w.faults.add(fault{request: func(m message, send func() error) error {
 			if args, ok := m.args.(*raft.AppendEntriesRequest); ok && m.to == odd.name {
 				args.Entries = slices.Clone(args.Entries)
@@ -229,13 +229,13 @@ func TestDivergence_installedSnapshotHasACheckpoint(t *testing.T) {
 	})
 }
 
-func TestDivergence_withoutAMajorityStopsWritesUntilTheOperatorDecides(t *testing.T) {
+func TestDivergence_tieStopsWritesUntilTheOperatorDecides(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, diverged, absent := w.startThreeNodes()
 		w.kill(absent)
 		w.forkLog([]*machine{diverged})
 		w.awaitDivergence(time.Second, directory.DivergenceDisputed, leader, diverged)
-		_, err := leader.node().Propose(context.Background(), clustertest.CreateOrganization(-9))
+		_, err := leader.node().Propose(context.Background(), clustertest.CreateOrganizationCommand(-9))
 		if directory.KindOf(err) != directory.KindUnavailable || !strings.Contains(err.Error(), "different data") {
 			w.t.Errorf("a write during the dispute: %v", err)
 		}
@@ -263,16 +263,16 @@ func TestDivergence_withoutAMajorityStopsWritesUntilTheOperatorDecides(t *testin
 			w.t.Error("the voter that is behind serves a read")
 		}
 
-		if err := diverged.node().Keep(context.Background(), leader.name, "operator"); err != nil {
+		if err := diverged.node().KeepDataOf(context.Background(), leader.name, "operator"); err != nil {
 			w.t.Fatal(err)
 		}
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
 		w.mustServe(15*time.Second, leader, absent)
-		w.mustHaveAuditedKeep(absent, leader)
+		w.mustHaveResolutionAuditEvent(absent, leader)
 	})
 }
 
-func TestDivergence_returningVoterThatHasTheEntryBreaksTheTie(t *testing.T) {
+func TestDivergence_returningVoterWithTheEntryBreaksTheTie(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, diverged, witness := w.startThreeNodes()
 		heal := w.faults.add(dropEntries(func(m message) bool { return m.to == diverged.name }))
@@ -286,7 +286,7 @@ func TestDivergence_returningVoterThatHasTheEntryBreaksTheTie(t *testing.T) {
 	})
 }
 
-func TestDivergence_slowVoterThatHasTheEntryBreaksTheTie(t *testing.T) {
+func TestDivergence_slowVoterWithTheEntryBreaksTheTie(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, diverged, witness := w.startThreeNodes()
 		heal := w.faults.add(dropEntries(func(m message) bool { return m.to == diverged.name }))
@@ -302,7 +302,7 @@ func TestDivergence_slowVoterThatHasTheEntryBreaksTheTie(t *testing.T) {
 }
 
 // The diverged node is down. The node that the operator chooses forms a majority with a node that never had the entry.
-func TestDivergence_keepNeedsOnlyAMajority(t *testing.T) {
+func TestDivergence_resolutionNeedsOnlyAMajority(t *testing.T) {
 	for _, test := range []struct{ restart, swap bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
 		simulate(t, 1, func(w *world) {
 			leader, diverged, behind := w.startThreeNodes()
@@ -321,7 +321,7 @@ func TestDivergence_keepNeedsOnlyAMajority(t *testing.T) {
 				w.restart(leader)
 			}
 			time.Sleep(2 * time.Second)
-			if err := leader.node().Keep(context.Background(), leader.name, "operator"); err != nil {
+			if err := leader.node().KeepDataOf(context.Background(), leader.name, "operator"); err != nil {
 				w.t.Fatalf("%+v: %v", test, err)
 			}
 			w.mustServe(time.Second, leader, behind)
@@ -336,7 +336,7 @@ func TestDivergence_mismatchIsResolvedDespiteAnExcludedVoter(t *testing.T) {
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
 		w.forkState(kept, 1)
 		w.awaitDivergence(30*time.Second, directory.DivergenceMismatched, leader, kept)
-		if err := leader.node().Keep(context.Background(), kept.name, "operator"); err != nil {
+		if err := leader.node().KeepDataOf(context.Background(), kept.name, "operator"); err != nil {
 			w.t.Fatal(err)
 		}
 		w.awaitDivergence(2*time.Second, directory.DivergenceExcluded, leader)
@@ -348,7 +348,7 @@ func TestDivergence_nonvoterIsNotPromotedDuringDispute(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.bootstrap(2)
 		leader := w.leader()
-		diverged, learner := w.without(leader)[0], w.addMachine()
+		diverged, learner := w.machinesExcept(leader)[0], w.addMachine()
 		w.start(learner)
 		w.mustServe(time.Second, learner)
 		w.forkLog([]*machine{diverged})
@@ -360,33 +360,33 @@ func TestDivergence_nonvoterIsNotPromotedDuringDispute(t *testing.T) {
 func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, kept, third := w.startThreeNodes()
-		if err := leader.node().Keep(context.Background(), kept.name,
+		if err := leader.node().KeepDataOf(context.Background(), kept.name,
 			"operator"); directory.KindOf(err) != directory.KindConflict {
 			w.t.Errorf("Keep in a healthy region: %v", err)
 		}
-		for _, m := range w.all() { // After the restart, the nodes first agree on this older state.
+		for _, m := range w.allMachines() { // After the restart, the nodes first agree on this older state.
 			must(m.node().Raft().Snapshot().Error())
 		}
 		w.forkLog([]*machine{kept}, []*machine{third})
-		w.awaitDivergence(time.Second, directory.DivergenceDisputed, w.all()...)
+		w.awaitDivergence(time.Second, directory.DivergenceDisputed, w.allMachines()...)
 		time.Sleep(100 * time.Millisecond) // Give the nodes time to store the dispute.
 
-		w.restart(w.all()...)
+		w.restart(w.allMachines()...)
 		for range 1000 {
-			w.awaitDivergence(time.Millisecond, directory.DivergenceDisputed, w.all()...)
+			w.awaitDivergence(time.Millisecond, directory.DivergenceDisputed, w.allMachines()...)
 			time.Sleep(time.Millisecond)
 		}
 		if w.write(leader) || w.write(kept) {
 			w.t.Error("a restart ended the dispute")
 		}
-		if err := third.node().Keep(context.Background(), "nobody",
+		if err := third.node().KeepDataOf(context.Background(), "nobody",
 			"operator"); directory.KindOf(err) != directory.KindNotFound {
 			w.t.Errorf("Keep of an unknown node: %v", err)
 		}
 
 		results := make(chan error)
-		for _, via := range w.all() {
-			go func() { results <- via.node().Keep(context.Background(), kept.name, "operator") }()
+		for _, via := range w.allMachines() {
+			go func() { results <- via.node().KeepDataOf(context.Background(), kept.name, "operator") }()
 		}
 		if errs := []error{<-results, <-results, <-results}; !slices.Contains(errs, nil) {
 			w.t.Fatalf("Keep: %v", errs)
@@ -394,8 +394,8 @@ func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, leader, third)
 		w.mustServe(time.Second, kept)
 		w.replace(leader, third)
-		w.mustAgree()
-		if o, _ := leader.node().FSM().View().Organization(clustertest.CreateOrganization(-1).Organization); o.Record().Name != "Organization -2" {
+		w.mustConverge()
+		if o, _ := leader.node().FSM().View().Organization(clustertest.CreateOrganizationCommand(-1).Organization); o.Record().Name != "Organization -2" {
 			w.t.Errorf("the region has %q, which is not the kept version", o.Record().Name)
 		}
 	})
@@ -406,14 +406,14 @@ func TestDivergence_operatorKeepsTheMinorityWhileVotersAreDown(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.bootstrap(5)
 		leader := w.leader()
-		others := w.without(leader)
+		others := w.machinesExcept(leader)
 		kept, ally, down := others[0], others[1], others[2:]
 		for _, m := range down {
 			w.kill(m)
 		}
 		w.forkLog([]*machine{kept})
 		w.awaitDivergence(time.Second, directory.DivergenceDisputed, leader, kept, ally)
-		if err := leader.node().Keep(context.Background(), kept.name, "operator"); err != nil {
+		if err := leader.node().KeepDataOf(context.Background(), kept.name, "operator"); err != nil {
 			w.t.Fatal(err)
 		}
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, leader, ally)
@@ -444,14 +444,14 @@ func TestDivergence_nodesKeepServingIfNoStateHasMajority(t *testing.T) {
 		leader, kept, third := w.startThreeNodes()
 		w.forkState(kept, 1)
 		w.forkState(third, 2)
-		w.awaitDivergence(15*time.Second, directory.DivergenceMismatched, w.all()...)
-		w.mustServe(time.Second, w.all()...)
-		if err := third.node().Ready(); err != nil || !leader.node().Status().Compared.IsZero() {
+		w.awaitDivergence(15*time.Second, directory.DivergenceMismatched, w.allMachines()...)
+		w.mustServe(time.Second, w.allMachines()...)
+		if err := third.node().CheckReady(); err != nil || !leader.node().Status().Compared.IsZero() {
 			w.t.Errorf("Ready() = %v; compared at %s", err, leader.node().Status().Compared)
 		}
 
 		w.kill(third)
-		if err := leader.node().Keep(context.Background(), kept.name,
+		if err := leader.node().KeepDataOf(context.Background(), kept.name,
 			"operator"); directory.KindOf(err) != directory.KindConflict {
 			w.t.Errorf("Keep while a voter cannot be compared: %v", err)
 		}
@@ -460,15 +460,15 @@ func TestDivergence_nodesKeepServingIfNoStateHasMajority(t *testing.T) {
 		w.forkState(third, 2)
 		w.awaitDivergence(30*time.Second, directory.DivergenceMismatched, third)
 
-		if err := leader.node().Keep(context.Background(), kept.name, "operator"); err != nil {
+		if err := leader.node().KeepDataOf(context.Background(), kept.name, "operator"); err != nil {
 			w.t.Fatal(err)
 		}
 		w.awaitDivergence(2*time.Second, directory.DivergenceExcluded, leader, third)
 		w.mustServe(time.Second, kept)
 		// Replaying the log would not reproduce the state that was kept, so the replacement nodes need the snapshot.
 		w.replace(leader, third)
-		w.mustAgree()
-		w.mustCompareEqual()
+		w.mustConverge()
+		w.mustPassFullComparison()
 	})
 }
 
@@ -487,9 +487,9 @@ func TestDivergence_fullComparisonRequiresSameRelease(t *testing.T) {
 		}
 
 		// Simulate a node that was upgraded after the leader had checked the releases.
-		must(leader.node().Compare())
+		must(leader.node().StartComparison())
 		time.Sleep(3 * time.Second)
-		w.awaitDivergence(time.Millisecond, directory.DivergenceNone, w.all()...)
+		w.awaitDivergence(time.Millisecond, directory.DivergenceNone, w.allMachines()...)
 	})
 }
 
@@ -498,10 +498,10 @@ func TestDivergence_restoredRegionRaisesNoAlarm(t *testing.T) {
 		_, diverged, _ := w.startThreeNodes()
 		w.forkLog([]*machine{diverged})
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
-		for _, m := range w.all() {
+		for _, m := range w.allMachines() {
 			w.kill(m)
 		}
-		for _, m := range w.without(diverged) {
+		for _, m := range w.machinesExcept(diverged) {
 			w.wipe(m)
 		}
 		// The operator overrules the majority, and restores from the excluded node's disk.
@@ -512,11 +512,11 @@ func TestDivergence_restoredRegionRaisesNoAlarm(t *testing.T) {
 		}
 		w.resetRegion()
 		w.faults.clear()
-		for _, m := range w.all() {
+		for _, m := range w.allMachines() {
 			w.revive(m)
 		}
-		w.mustServe(10*time.Second, w.all()...)
-		w.mustAgree()
-		w.mustCompareEqual()
+		w.mustServe(10*time.Second, w.allMachines()...)
+		w.mustConverge()
+		w.mustPassFullComparison()
 	})
 }

@@ -68,7 +68,7 @@ func (fs *faults) clear() {
 }
 
 func (w *world) latency(from, to string) time.Duration {
-	latency := w.between(100*time.Microsecond, time.Millisecond)
+	latency := w.durationBetween(100*time.Microsecond, time.Millisecond)
 	for _, f := range w.faults.list() {
 		if f.latency != nil {
 			latency += f.latency(from, to)
@@ -77,8 +77,8 @@ func (w *world) latency(from, to string) time.Duration {
 	return latency
 }
 
-// hold delays matching requests until release is called.
-func (w *world) hold(match func(message) bool) (release func()) {
+// holdMessages delays matching requests until release is called.
+func (w *world) holdMessages(match func(message) bool) (release func()) {
 	released := make(chan struct{})
 	remove := w.faults.add(fault{request: func(m message, send func() error) error {
 		if match(m) {
@@ -177,7 +177,7 @@ func (d simDisk) Call(op string, call func() error) error {
 	if !isWrite {
 		return call()
 	}
-	time.Sleep(d.w.between(500*time.Microsecond, 5*time.Millisecond))
+	time.Sleep(d.w.durationBetween(500*time.Microsecond, 5*time.Millisecond))
 	if d.p.node.Load() == nil { // Faults apply only after the node has started.
 		return call()
 	}

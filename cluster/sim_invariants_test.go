@@ -73,7 +73,7 @@ func (inv *invariants) checkNode(p *process) {
 	}
 	inv.mu.Lock()
 	defer inv.mu.Unlock()
-	if n.DetectsDivergence() {
+	if n.HasDetectedDivergence() {
 		inv.reportViolationLocked("%s believes that its data differs", p.machine.name)
 	}
 	seq := n.FSM().View().Seq()

@@ -50,8 +50,8 @@ func runRandomFaults(w *world, plan *lockedRand) {
 			c.SnapshotInterval = 300 * time.Millisecond
 		}
 	}
-	kinds := slices.DeleteFunc(slices.Clone(faultKinds), func(faultKind) bool { return plan.chance(0.4) })
-	changeMembers := plan.chance(0.4)
+	kinds := slices.DeleteFunc(slices.Clone(faultKinds), func(faultKind) bool { return plan.withProbability(0.4) })
+	changeMembers := plan.withProbability(0.4)
 	w.logger.Info("SIM plan", "nodes", size, "trailing_logs", trailing, "membership_changes", changeMembers)
 	w.bootstrap(size)
 
@@ -63,14 +63,14 @@ func runRandomFaults(w *world, plan *lockedRand) {
 	if changeMembers {
 		actors.Go(func() { settled = runMembershipChanges(ctx, w, size) })
 	}
-	for len(kinds) > 0 && pause.For(ctx, plan.between(100*time.Millisecond, 1500*time.Millisecond)) == nil {
-		victim := pick(plan, w.all())
-		if leader := w.leader(); plan.chance(0.5) && leader != nil {
+	for len(kinds) > 0 && pause.For(ctx, plan.durationBetween(100*time.Millisecond, 1500*time.Millisecond)) == nil {
+		victim := pick(plan, w.allMachines())
+		if leader := w.leader(); plan.withProbability(0.5) && leader != nil {
 			victim = leader
 		}
-		for more := true; more; more = plan.chance(0.5) { // Faults on one node often occur together.
+		for more := true; more; more = plan.withProbability(0.5) { // Faults on one node often occur together.
 			kind := pick(plan, kinds)
-			d := plan.between(20*time.Millisecond, 3*time.Second)
+			d := plan.durationBetween(20*time.Millisecond, 3*time.Second)
 			w.logger.Info("SIM fault", "kind", kind.name, "node", victim.name, "for", d)
 			kind.inject(w, victim, d)
 		}
@@ -83,28 +83,28 @@ func runRandomFaults(w *world, plan *lockedRand) {
 	actors.Wait()
 
 	var down []*machine
-	for settled && len(down) < (len(w.all())-1)/2 && plan.chance(0.5) {
-		down = append(down, pick(plan, w.without(down...)))
+	for settled && len(down) < (len(w.allMachines())-1)/2 && plan.withProbability(0.5) {
+		down = append(down, pick(plan, w.machinesExcept(down...)))
 		w.kill(down[len(down)-1])
 	}
 	w.logger.Info("SIM faults have stopped", "down", len(down))
-	w.mustServe(recoveryLimit-time.Since(stopped), w.without(append(down, leavingMachines(w)...)...)...)
+	w.mustServe(recoveryLimit-time.Since(stopped), w.machinesExcept(append(down, leavingMachines(w)...)...)...)
 	for _, m := range down {
 		w.revive(m)
 	}
 	for _, m := range leavingMachines(w) {
 		w.retire(m)
 	}
-	w.mustAgree()
+	w.mustConverge()
 	if settled {
-		w.mustCompareEqual()
+		w.mustPassFullComparison()
 	}
 }
 
 // stopSnapshots prevents new snapshots, because a snapshot could unblock a stuck follower and hide a bug. A real node
 // may go for hours without taking one.
 func stopSnapshots(w *world) {
-	for _, m := range w.all() {
+	for _, m := range w.allMachines() {
 		if n := m.node(); n != nil {
 			config := n.Raft().ReloadableConfig()
 			config.SnapshotThreshold = 1 << 20
@@ -114,8 +114,8 @@ func stopSnapshots(w *world) {
 }
 
 func runClients(ctx context.Context, w *world) {
-	for pause.For(ctx, w.between(5*time.Millisecond, 400*time.Millisecond)) == nil {
-		m := pick(w.lockedRand, w.all())
+	for pause.For(ctx, w.durationBetween(5*time.Millisecond, 400*time.Millisecond)) == nil {
+		m := pick(w.lockedRand, w.allMachines())
 		request := pick(w.lockedRand, []func(*machine) bool{w.write, w.write, w.read})
 		w.clients.requests.Go(func() { request(m) })
 	}
@@ -129,8 +129,8 @@ type faultKind struct {
 var faultKinds = []faultKind{
 	{"late packets", func(w *world, victim *machine, d time.Duration) {
 		w.faults.addFor(d, fault{latency: func(from, to string) time.Duration {
-			if (from == victim.address || to == victim.address) && w.chance(0.5) {
-				return w.between(20*time.Millisecond, time.Second)
+			if (from == victim.address || to == victim.address) && w.withProbability(0.5) {
+				return w.durationBetween(20*time.Millisecond, time.Second)
 			}
 			return 0
 		}})
@@ -146,17 +146,17 @@ var faultKinds = []faultKind{
 	}},
 	{"lost requests and responses", func(w *world, victim *machine, d time.Duration) {
 		w.faults.addFor(d, fault{request: func(m message, send func() error) error {
-			if m.from != victim.name && m.to != victim.name || w.chance(0.5) {
+			if m.from != victim.name && m.to != victim.name || w.withProbability(0.5) {
 				return send()
 			}
-			if w.chance(0.5) {
+			if w.withProbability(0.5) {
 				_ = send()
 			}
 			return errDropped
 		}})
 	}},
 	{"cut", func(w *world, victim *machine, d time.Duration) {
-		end, other := time.Now().Add(d), pick(w.lockedRand, w.all())
+		end, other := time.Now().Add(d), pick(w.lockedRand, w.allMachines())
 		isCut := pick(w.lockedRand, []func(from, to string) bool{
 			func(from, to string) bool { return from == victim.address || to == victim.address },
 			func(from, _ string) bool { return from == victim.address },
@@ -165,27 +165,27 @@ var faultKinds = []faultKind{
 		})
 		w.faults.addFor(d, fault{latency: func(from, to string) time.Duration {
 			if isCut(from, to) { // Each connection has its own retransmission timer.
-				return time.Until(end) + w.between(time.Millisecond, 200*time.Millisecond)
+				return time.Until(end) + w.durationBetween(time.Millisecond, 200*time.Millisecond)
 			}
 			return 0
 		}})
 	}},
 	{"refused connections", func(w *world, victim *machine, d time.Duration) {
 		share := 2 * w.float()
-		w.network.Refuse(victim.address, d)
-		w.network.Reset(func(_, to string) bool { return to == victim.address && w.chance(share) })
+		w.network.RefuseConnections(victim.address, d)
+		w.network.Reset(func(_, to string) bool { return to == victim.address && w.withProbability(share) })
 	}},
 	{"slow disk", func(w *world, victim *machine, d time.Duration) {
-		w.faults.addFor(d, slowDisk(w.between(10*time.Millisecond, 200*time.Millisecond), victim))
+		w.faults.addFor(d, slowDisk(w.durationBetween(10*time.Millisecond, 200*time.Millisecond), victim))
 	}},
 	{"leadership transfer", func(w *world, victim *machine, _ time.Duration) {
-		if n, to := victim.node(), pick(w.lockedRand, w.all()); n != nil {
+		if n, to := victim.node(), pick(w.lockedRand, w.allMachines()); n != nil {
 			w.clients.requests.Go(func() { _ = n.HandOver(context.Background(), to.name) }) // The transfer is allowed to fail.
 		}
 	}},
 	{"comparison", func(w *world, victim *machine, _ time.Duration) {
 		if n := victim.node(); n != nil {
-			go func() { _ = n.Compare() }() // Compare fails on a follower, and never returns if the node crashes.
+			go func() { _ = n.StartComparison() }() // Compare fails on a follower, and never returns if the node crashes.
 		}
 	}},
 	{"crash", func(w *world, victim *machine, _ time.Duration) {
@@ -195,7 +195,7 @@ var faultKinds = []faultKind{
 	}},
 	{"crash between writes", func(w *world, _ *machine, d time.Duration) {
 		w.faults.addFor(d, fault{write: func(p *process, op string, write func() error) error {
-			if w.chance(0.01) || op == storage.OpSet && w.chance(0.1) {
+			if w.withProbability(0.01) || op == storage.OpSet && w.withProbability(0.1) {
 				w.crash(p)
 			}
 			return write()
@@ -206,18 +206,18 @@ var faultKinds = []faultKind{
 // runMembershipChanges adds, replaces and removes nodes. Like an operator, it waits for each change to finish before it
 // starts the next. It reports whether the last change finished.
 func runMembershipChanges(ctx context.Context, w *world, size int) (settled bool) {
-	for pause.For(ctx, w.between(200*time.Millisecond, 4*time.Second)) == nil {
-		switch m := pick(w.lockedRand, w.all()); {
-		case len(w.all()) > size:
+	for pause.For(ctx, w.durationBetween(200*time.Millisecond, 4*time.Second)) == nil {
+		switch m := pick(w.lockedRand, w.allMachines()); {
+		case len(w.allMachines()) > size:
 			removeNode(ctx, w, m)
-		case w.chance(0.5):
+		case w.withProbability(0.5):
 			w.start(w.addMachine())
 		default:
 			w.kill(m)
 			w.wipe(m)
 			w.revive(m)
 		}
-		for !areAllVoters(w) {
+		for !allNodesAreVoters(w) {
 			if pause.For(ctx, 100*time.Millisecond) != nil {
 				return false
 			}
@@ -230,7 +230,7 @@ func removeNode(ctx context.Context, w *world, m *machine) {
 	w.logger.Info("SIM remove", "node", m.name)
 	m.leaving.Store(true)
 	for pause.For(ctx, 100*time.Millisecond) == nil {
-		if n := pick(w.lockedRand, w.without(m)).node(); n != nil && n.Remove(ctx, m.name, "operator") == nil {
+		if n := pick(w.lockedRand, w.machinesExcept(m)).node(); n != nil && n.Remove(ctx, m.name, "operator") == nil {
 			w.retire(m)
 			return
 		}
@@ -240,11 +240,11 @@ func removeNode(ctx context.Context, w *world, m *machine) {
 // leavingMachines returns the machines that are being removed. A machine is included until its removal is known to be
 // complete.
 func leavingMachines(w *world) []*machine {
-	return slices.DeleteFunc(w.all(), func(m *machine) bool { return !m.leaving.Load() })
+	return slices.DeleteFunc(w.allMachines(), func(m *machine) bool { return !m.leaving.Load() })
 }
 
-// areAllVoters reports whether the region has committed a configuration whose voters are exactly the current nodes.
-func areAllVoters(w *world) bool {
+// allNodesAreVoters reports whether the region has committed a configuration whose voters are exactly the current nodes.
+func allNodesAreVoters(w *world) bool {
 	leader := w.leader()
 	if leader == nil {
 		return false
@@ -260,7 +260,7 @@ func areAllVoters(w *world) bool {
 			return s.Suffrage == raft.Voter && s.ID == peer.ParseAddress(node.RaftTransport().LocalAddr()).ID
 		})
 	}
-	all := w.all()
+	all := w.allMachines()
 	if len(servers) != len(all) || slices.ContainsFunc(all, func(m *machine) bool { return !isVoter(m) }) {
 		return false
 	}

@@ -24,7 +24,7 @@ func (w *world) startThreeNodes() (leader, second, third *machine) {
 	w.t.Helper()
 	w.bootstrap(3)
 	leader = w.leader()
-	followers := w.without(leader)
+	followers := w.machinesExcept(leader)
 	return leader, followers[0], followers[1]
 }
 
@@ -35,7 +35,7 @@ func (w *world) elect(m *machine) {
 		leader := w.leader()
 		return leader != nil && m.node().Raft().LastIndex() == leader.node().Raft().LastIndex()
 	})
-	m.node().Campaign()
+	m.node().StartElection()
 	w.await(m.name+" leads", time.Second, func() bool { return w.leader() == m })
 }
 
@@ -44,8 +44,8 @@ func (w *world) elect(m *machine) {
 func TestSimulation_deposedLeaderDoesNotStoreLateWrite(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		old, successor, _ := w.startThreeNodes()
-		releaseHeartbeats := w.hold(func(m message) bool { return m.to == old.name && m.isHeartbeat() })
-		releaseRest := w.hold(func(m message) bool { return (m.from == old.name || m.to == old.name) && !m.isHeartbeat() })
+		releaseHeartbeats := w.holdMessages(func(m message) bool { return m.to == old.name && m.isHeartbeat() })
+		releaseRest := w.holdMessages(func(m message) bool { return (m.from == old.name || m.to == old.name) && !m.isHeartbeat() })
 		time.Sleep(10 * time.Millisecond)
 		w.elect(successor)
 		if !w.write(successor) {
@@ -61,12 +61,12 @@ func TestSimulation_deposedLeaderDoesNotStoreLateWrite(t *testing.T) {
 		for old.node().Raft().CurrentTerm() < term {
 			time.Sleep(100 * time.Microsecond)
 		}
-		if err := old.node().ReceiveForwarded(clustertest.CreateOrganization(-1)); err != nil {
+		if err := old.node().ReceiveForwarded(clustertest.CreateOrganizationCommand(-1)); err != nil {
 			w.t.Fatal(err)
 		}
 		time.Sleep(50 * time.Millisecond)
 		releaseRest()
-		w.mustAgree()
+		w.mustConverge()
 	})
 }
 
@@ -75,7 +75,7 @@ func TestSimulation_slowDisksCauseNoElection(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, _, _ := w.startThreeNodes()
 		term := leader.node().Raft().CurrentTerm()
-		w.faults.add(slowDisk(300*time.Millisecond, w.all()...))
+		w.faults.add(slowDisk(300*time.Millisecond, w.allMachines()...))
 		for range 5 {
 			if !w.write(leader) {
 				w.t.Fatal("a write failed")
@@ -91,7 +91,7 @@ func TestSimulation_killedLeaderIsReplacedOnSlowDisks(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, second, third := w.startThreeNodes()
 		base := second.node().Raft().ReloadableConfig().ElectionTimeout
-		w.faults.add(slowDisk(100*time.Millisecond, w.all()...))
+		w.faults.add(slowDisk(100*time.Millisecond, w.allMachines()...))
 		w.kill(leader)
 		w.mustServe(10*time.Second, second)
 		for _, m := range []*machine{second, third} {
@@ -109,13 +109,13 @@ func TestSimulation_candidateGrantsNoPreVote(t *testing.T) {
 			c.Timing = cluster.Timing{Heartbeat: 2 * time.Second, Election: 2 * time.Second}
 		}
 		leader, candidate, rival := w.startThreeNodes()
-		w.hold(func(m message) bool {
+		w.holdMessages(func(m message) bool {
 			return m.from == candidate.name && m.to != candidate.name || m.from == leader.name
 		})
 		time.Sleep(10 * time.Millisecond)
 		r := candidate.node().Raft()
 		term := r.CurrentTerm() + 1
-		candidate.node().Campaign()
+		candidate.node().StartElection()
 
 		transport := rival.node().RaftTransport()
 		to := candidate.node().RaftTransport().LocalAddr()
@@ -142,32 +142,32 @@ func newRPCHeader(from raft.ServerAddress) raft.RPCHeader {
 func TestSimulation_interruptedTransferDoesNotStopTheRegion(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		first, lagging, third := w.startThreeNodes()
-		release := w.hold(func(m message) bool { return m.from == first.name && m.to == lagging.name && !m.isHeartbeat() })
+		release := w.holdMessages(func(m message) bool { return m.from == first.name && m.to == lagging.name && !m.isHeartbeat() })
 		w.mustServe(time.Second, first, third)
 		if first.node().HandOver(context.Background(), lagging.name) == nil {
 			w.t.Fatal("a follower that lacks an entry took over")
 		}
 		w.elect(third)
 		release()
-		w.mustAgree()
+		w.mustConverge()
 
 		w.elect(first)
 		w.mustServe(10*time.Second, lagging, third)
 		if first.exits.Load() != 1 {
 			w.t.Error("the transfer was not stuck: either this test needs a different sequence of events, or raft has been fixed")
 		}
-		w.mustAgree()
+		w.mustConverge()
 	})
 }
 
 // checkDisk verifies the stored vote after each write. Storing a vote takes two writes, so this also covers a crash
 // between them (hashicorp/raft issue 746).
-func TestSimulation_voteForAnotherCandidateIsNeverHalfStored(t *testing.T) {
+func TestSimulation_voteIsNeverPartiallyStored(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		_, second, third := w.startThreeNodes()
 		for _, m := range []*machine{second, third} {
 			w.elect(m)
-			w.mustAgree()
+			w.mustConverge()
 		}
 	})
 }
@@ -177,7 +177,7 @@ func TestSimulation_replacedLeaderSendsNothingInItsOldTerm(t *testing.T) {
 		old, successor, third := w.startThreeNodes()
 		term := old.node().Raft().CurrentTerm()
 		w.elect(successor)
-		w.mustAgree()
+		w.mustConverge()
 		w.faults.add(fault{request: func(m message, send func() error) error {
 			if m.from == old.name {
 				w.t.Errorf("the replaced leader sends a %T", m.args)
@@ -230,12 +230,12 @@ func TestSimulation_oldSnapshotIsNotInstalled(t *testing.T) {
 		if restores := follower.node().FSM().RestoreCount(); restores != 0 {
 			w.t.Errorf("the follower installed %d snapshots", restores)
 		}
-		w.mustAgree()
+		w.mustConverge()
 	})
 }
 
-// snapshotAfter writes some entries and compacts the leader's log, so that a node that is down will need the snapshot.
-func (w *world) snapshotAfter(leader *machine, entries int) {
+// writeAndSnapshot writes some entries and compacts the leader's log, so that a node that is down will need the snapshot.
+func (w *world) writeAndSnapshot(leader *machine, entries int) {
 	w.t.Helper()
 	for range entries {
 		w.mustServe(time.Second, leader)
@@ -263,7 +263,7 @@ func TestSimulation_lostResponseAfterASnapshotIsHarmless(t *testing.T) {
 			return err
 		}})
 		w.kill(follower)
-		w.snapshotAfter(leader, 10)
+		w.writeAndSnapshot(leader, 10)
 		w.mustServe(time.Second, leader)
 		w.revive(follower)
 		w.await("a response is lost", 30*time.Second, lost.Load)
@@ -286,7 +286,7 @@ func TestSimulation_deletesLogThatContradictsSnapshot(t *testing.T) {
 		w.kill(old)
 		heal()
 		w.mustServe(5*time.Second, successor)
-		w.snapshotAfter(w.leader(), 10)
+		w.writeAndSnapshot(w.leader(), 10)
 
 		w.configure = nil // With few trailing entries, raft would delete the stale ones itself.
 		w.revive(old)
@@ -294,7 +294,7 @@ func TestSimulation_deletesLogThatContradictsSnapshot(t *testing.T) {
 		if old.exits.Load() != 1 {
 			w.t.Errorf("the node exited %d times, want once", old.exits.Load())
 		}
-		w.mustAgree()
+		w.mustConverge()
 	})
 }
 
@@ -306,11 +306,11 @@ func TestSimulation_nonvoterIsNeverElected(t *testing.T) {
 		w.start(learner)
 		w.mustServe(10*time.Second, learner)
 		time.Sleep(time.Second)
-		learner.node().Campaign()
+		learner.node().StartElection()
 		if eventually(3*time.Second, func() bool { return w.leader() == learner }) {
 			w.t.Error("a non-voter became the leader")
 		}
-		w.mustServe(5*time.Second, w.all()...)
+		w.mustServe(5*time.Second, w.allMachines()...)
 	})
 }
 
@@ -343,7 +343,7 @@ func TestSimulation_leaderThatCannotStoreAConfigurationRestarts(t *testing.T) {
 		w.faults.addFor(10*time.Millisecond, fullDisk(leader))
 		n.Raft().AddNonvoter("stranger.1", "stranger.1@127.0.0.1:1", 0, 0)
 		w.mustServe(10*time.Second, second)
-		w.mustAgree()
+		w.mustConverge()
 		if leader.exits.Load() != 1 {
 			w.t.Errorf("the leader exited %d times, want once", leader.exits.Load())
 		}

@@ -37,7 +37,7 @@ type world struct {
 	network   *clustertest.MemoryNetwork
 	faults    faults
 	configure func(*cluster.Config)
-	clients   clients
+	clients   clientHistory
 	releases  []func() // each function releases the requests that one call to hold has delayed
 
 	ca      []byte
@@ -129,11 +129,11 @@ func (w *world) bootstrap(size int) []*machine {
 	for range size {
 		seeds = append(seeds, w.addMachine().address)
 	}
-	for _, m := range w.all() {
+	for _, m := range w.allMachines() {
 		m.founders = seeds
 		w.start(m)
 	}
-	w.mustServe(10*time.Second, w.all()...)
+	w.mustServe(10*time.Second, w.allMachines()...)
 	time.Sleep(time.Second) // A new leader writes a few entries of its own.
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -149,12 +149,12 @@ func (w *world) addMachine() *machine {
 	number := len(w.machines)
 	m := &machine{name: fmt.Sprint("node-", number), address: fmt.Sprint("127.0.0.1:", 7100+number)}
 	m.dir = filepath.Join(w.dir, m.name)
-	cert, key, err := seal.IssueNode(w.ca, w.caKey, m.name, nil, time.Now(), 90*24*time.Hour)
+	cert, key, err := seal.IssueNodeCertificate(w.ca, w.caKey, m.name, nil, time.Now(), 90*24*time.Hour)
 	must(err)
 	for suffix, content := range map[string][]byte{".crt": cert, ".key": []byte(key.Reveal()), ".ca": w.ca} {
 		must(os.WriteFile(m.dir+suffix, content, 0o600))
 	}
-	m.credentials, err = seal.PeerTLS(m.dir+".crt", m.dir+".key", m.dir+".ca")
+	m.credentials, err = seal.LoadPeerCredentials(m.dir+".crt", m.dir+".key", m.dir+".ca")
 	must(err)
 	w.machines = append(w.machines, m)
 	return m
@@ -167,22 +167,22 @@ func must(err error) {
 	}
 }
 
-// all returns the machines that belong to the region, whether or not they are running.
-func (w *world) all() []*machine {
+// allMachines returns the machines that belong to the region, whether or not they are running.
+func (w *world) allMachines() []*machine {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(w.machines), func(m *machine) bool { return m.retired.Load() })
 }
 
-// without returns all machines except the given ones.
-func (w *world) without(excluded ...*machine) []*machine {
-	return slices.DeleteFunc(w.all(), func(m *machine) bool { return slices.Contains(excluded, m) })
+// machinesExcept returns all machines except the given ones.
+func (w *world) machinesExcept(excluded ...*machine) []*machine {
+	return slices.DeleteFunc(w.allMachines(), func(m *machine) bool { return slices.Contains(excluded, m) })
 }
 
 // leader returns the leader with the highest term, or nil if there is none.
 func (w *world) leader() (leader *machine) {
 	var term uint64
-	for _, m := range w.all() {
+	for _, m := range w.allMachines() {
 		if n := m.node(); n != nil && n.Raft().State() == raft.Leader && n.Raft().CurrentTerm() > term {
 			leader, term = m, n.Raft().CurrentTerm()
 		}
@@ -201,7 +201,7 @@ func (w *world) config(m *machine) cluster.Config {
 	config.Seeds, config.BootstrapExpect = m.founders, len(m.founders)
 	w.mu.Unlock()
 	if config.Seeds == nil {
-		for _, seed := range w.all() {
+		for _, seed := range w.allMachines() {
 			config.Seeds = append(config.Seeds, seed.address)
 		}
 	}
@@ -259,7 +259,7 @@ func (w *world) crash(p *process) {
 			w.reportViolation("%s failed to stop: %v", p.machine.name, err)
 		}
 		p.machine.process.Store(nil)
-		time.Sleep(w.between(10*time.Millisecond, 2*time.Second))
+		time.Sleep(w.durationBetween(10*time.Millisecond, 2*time.Second))
 		w.start(p.machine)
 	})
 }
@@ -296,7 +296,7 @@ func (w *world) stop() {
 	for _, release := range w.releases {
 		release()
 	}
-	for _, m := range w.all() {
+	for _, m := range w.allMachines() {
 		w.kill(m)
 	}
 	w.restarts.Wait()
@@ -322,7 +322,7 @@ func (w *world) await(what string, limit time.Duration, condition func() bool) {
 
 func (w *world) describe() string {
 	var lines []string
-	for _, m := range w.all() {
+	for _, m := range w.allMachines() {
 		if n := m.node(); n == nil {
 			lines = append(lines, m.name+" is down")
 		} else {
@@ -351,10 +351,10 @@ func (r *lockedRand) float() float64 {
 	return r.rng.Float64()
 }
 
-func (r *lockedRand) chance(p float64) bool { return r.float() < p }
+func (r *lockedRand) withProbability(p float64) bool { return r.float() < p }
 
-// between returns a random duration from a log-uniform distribution, so that each order of magnitude is equally likely.
-func (r *lockedRand) between(low, high time.Duration) time.Duration {
+// durationBetween returns a random duration from a log-uniform distribution, so that each order of magnitude is equally likely.
+func (r *lockedRand) durationBetween(low, high time.Duration) time.Duration {
 	return time.Duration(float64(low) * math.Pow(float64(high)/float64(low), r.float()))
 }
 

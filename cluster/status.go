@@ -68,7 +68,7 @@ func (n *Node) Status() Status {
 		Commit:      n.raft.CommitIndex(),
 		Applied:     n.fsm.Index(),
 		Seq:         view.Seq(),
-		At:          time.UnixMicro(int64(view.At())).UTC(),
+		At:          time.UnixMicro(int64(view.Timestamp())).UTC(),
 		Level:       view.Level(),
 		ClockOffset: n.ledgerClockOffset(),
 		LastContact: n.reads.age(),
@@ -81,16 +81,16 @@ func (n *Node) Status() Status {
 	if s.LastContact > neverConfirmed {
 		s.LastContact = -1
 	}
-	if err := n.Ready(); err != nil {
+	if err := n.CheckReady(); err != nil {
 		s.Ready = err.Error()
 	}
-	s.Removed, s.Quiet = n.members.isRemoved(), n.Quiet()
+	s.Removed, s.Quiet = n.members.isRemoved(), n.IsQuiet()
 	return s
 }
 
-// Quiet reports whether the region is in quiet mode, in which it sends nothing to other systems. A region enters this
+// IsQuiet reports whether the region is in quiet mode, in which it sends nothing to other systems. A region enters this
 // mode when it is restored from a backup, and leaves it when an operator confirms that it is the real region.
-func (n *Node) Quiet() bool { return n.fsm.View().QuietSince() != 0 }
+func (n *Node) IsQuiet() bool { return n.fsm.View().QuietSince() != 0 }
 
 // ledgerClockOffset returns how far the ledger's time is ahead of this node's clock, as of the leader's last response.
 func (n *Node) ledgerClockOffset() time.Duration {
@@ -134,21 +134,21 @@ func (n *Node) health() directory.Health {
 	return h
 }
 
-// Survey is like Members, but also fills in State, Health and Issuer. It queries all nodes concurrently, and reports a
+// SurveyMembers is like Members, but also fills in State, Health and Issuer. It queries all nodes concurrently, and reports a
 // node as down if it does not respond within half a second.
-func (n *Node) Survey(ctx context.Context) []directory.Member {
-	return n.survey(ctx, n.fetchHealth, func(ctx context.Context, m *directory.Member) {
-		m.Issuer, _ = n.link.Issuer(ctx, addressOf(m)) // On error, the issuer is left empty.
+func (n *Node) SurveyMembers(ctx context.Context) []directory.Member {
+	return n.queryMembers(ctx, n.fetchHealth, func(ctx context.Context, m *directory.Member) {
+		m.Issuer, _ = n.link.FetchIssuer(ctx, addressOf(m)) // On error, the issuer is left empty.
 	})
 }
 
 // surveyHealth is like Survey, but omits the issuers, because fetching each one requires a new connection.
 func (n *Node) surveyHealth(ctx context.Context) []directory.Member {
-	return n.survey(ctx, n.fetchHealth)
+	return n.queryMembers(ctx, n.fetchHealth)
 }
 
-// survey runs all queries for all members concurrently. Each query must set different fields.
-func (n *Node) survey(ctx context.Context, queries ...func(context.Context, *directory.Member)) []directory.Member {
+// queryMembers runs all queries for all members concurrently. Each query must set different fields.
+func (n *Node) queryMembers(ctx context.Context, queries ...func(context.Context, *directory.Member)) []directory.Member {
 	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
 	members := n.Members()
@@ -187,8 +187,8 @@ func (n *Node) Digest() (seq uint64, digest string) {
 
 var errNotCaughtUp = errors.New("this node has not caught up with the cluster since it started")
 
-// Ready returns nil if this node should receive requests, or an error that explains why it should not. It never blocks.
-func (n *Node) Ready() error {
+// CheckReady returns nil if this node should receive requests, or an error that explains why it should not. It never blocks.
+func (n *Node) CheckReady() error {
 	if n.draining.Load() {
 		return errors.New("draining")
 	}
@@ -200,7 +200,7 @@ func (n *Node) Ready() error {
 	}
 	// If no voter has free space, stay ready. Taking all nodes out of the load balancer would not help writes, and
 	// would stop reads too.
-	if err := n.storage.Healthy(); err != nil &&
+	if err := n.storage.CheckHealth(); err != nil &&
 		(!errors.Is(err, storage.ErrLowSpace) || n.readiness.otherVoterHasSpace.Load()) {
 		return err
 	}
@@ -240,19 +240,19 @@ func (n *Node) checkRecentlyConfirmed() error {
 
 // DiskWarning returns an error while the disk is nearly full, whether or not the node is ready. It never blocks.
 func (n *Node) DiskWarning() error {
-	if err := n.storage.Healthy(); errors.Is(err, storage.ErrLowSpace) {
+	if err := n.storage.CheckHealth(); errors.Is(err, storage.ErrLowSpace) {
 		return err
 	}
 	return nil
 }
 
-// Live returns an error if the node needs a restart, because the disk is hung or Raft's main loop has not responded for
+// CheckLive returns an error if the node needs a restart, because the disk is hung or Raft's main loop has not responded for
 // 30 seconds. A missing leader or a slow snapshot restore is not an error.
-func (n *Node) Live() error {
+func (n *Node) CheckLive() error {
 	if elapsed := n.monitor.sinceLastResponse(); elapsed > maxLoopStall && n.installing.count.Load() == 0 {
 		return fmt.Errorf("raft has not responded for %s", elapsed.Round(time.Second))
 	}
-	if err := n.storage.Healthy(); errors.Is(err, storage.ErrStalled) {
+	if err := n.storage.CheckHealth(); errors.Is(err, storage.ErrStalled) {
 		return err
 	}
 	return nil

@@ -29,8 +29,8 @@ func TestTrace_propagatesToLeader(t *testing.T) {
 		config.Tracer = tracing.Tracer("cluster")
 	}})
 	c.WaitReady()
-	leader, follower := c.Leader(), c.Followers()[0]
-	propose(t, c.Node(follower), clustertest.CreateOrganization(1))
+	leader, follower := c.WaitForLeader(), c.Followers()[0]
+	propose(t, c.Node(follower), clustertest.CreateOrganizationCommand(1))
 	for node, tracing := range tracings {
 		if err := tracing.Shutdown(context.Background()); err != nil {
 			t.Fatalf("flush node %d: %v", node, err)

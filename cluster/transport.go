@@ -19,7 +19,7 @@ type transport struct {
 	*raftfix.Transport
 	idle           *idleSuppressor
 	sender         *earlySender
-	contacts       contacts
+	contacts       contactTracker
 	node           *Node
 	heartbeatDelay time.Duration // minimum time between a follower's last response and the next heartbeat
 }
@@ -36,7 +36,7 @@ func newTransport(n *Node) *transport {
 		network = n.intercept(network)
 	}
 	fixed := raftfix.NewTransport(network, n.storage.Logs, func() {
-		n.fail(ExitStalled, "the log conflicts with the installed snapshot; the next start will repair it")
+		n.disconnectAndExit(ExitStalled, "the log conflicts with the installed snapshot; the next start will repair it")
 	})
 	idle := newIdleSuppressor(n.stopped)
 	return &transport{
@@ -59,7 +59,7 @@ func (t *transport) AppendEntries(
 		return err
 	}
 	raftfix.LimitCommitIndex(args)
-	if t.idle.hold(id, args) {
+	if t.idle.holdIfRedundant(id, args) {
 		*resp = raft.AppendEntriesResponse{
 			RPCHeader: args.RPCHeader, Term: args.Term, LastLog: args.PrevLogEntry, Success: true,
 		}
@@ -78,19 +78,19 @@ func (t *transport) InstallSnapshot(
 	id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse,
 	data io.Reader,
 ) error {
-	if err := t.node.withhold(0); err != nil {
+	if err := t.node.blockWhileWithholding(0); err != nil {
 		return err
 	}
 	return t.Transport.InstallSnapshot(id, to, args, resp, data)
 }
 
-// contacts records when each node last responded to a Raft request from this node.
-type contacts struct {
+// contactTracker records when each node last responded to a Raft request from this node.
+type contactTracker struct {
 	mu sync.Mutex
 	at map[raft.ServerID]time.Time // guarded by mu
 }
 
-func (c *contacts) record(id raft.ServerID) {
+func (c *contactTracker) record(id raft.ServerID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.at == nil {
@@ -100,14 +100,14 @@ func (c *contacts) record(id raft.ServerID) {
 }
 
 // last returns when a node last responded, or the zero time if it never has.
-func (c *contacts) last(id raft.ServerID) time.Time {
+func (c *contactTracker) last(id raft.ServerID) time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.at[id]
 }
 
 // prune deletes the records of all nodes that are not in servers.
-func (c *contacts) prune(servers []raft.Server) {
+func (c *contactTracker) prune(servers []raft.Server) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	maps.DeleteFunc(c.at, func(id raft.ServerID, _ time.Time) bool { return !containsServer(servers, id) })

@@ -14,9 +14,9 @@ func (n *Node) mustWithhold(followerIndex uint64) bool {
 	return followerIndex < n.divergence.disputedAt.Load() && len(n.keeping) == 0
 }
 
-// withhold blocks a request while mustWithhold is true. It does not fail the request, because Raft would then back off,
+// blockWhileWithholding blocks a request while mustWithhold is true. It does not fail the request, because Raft would then back off,
 // which could delay replication for up to ten seconds after the dispute ends.
-func (n *Node) withhold(followerIndex uint64) error {
+func (n *Node) blockWhileWithholding(followerIndex uint64) error {
 	for n.mustWithhold(followerIndex) {
 		if n.raft.State() != raft.Leader {
 			return errDisputed
@@ -43,5 +43,5 @@ func (n *Node) withholdEntries(id raft.ServerID, to raft.ServerAddress, args *ra
 			return err
 		}
 	}
-	return n.withhold(args.PrevLogEntry)
+	return n.blockWhileWithholding(args.PrevLogEntry)
 }

@@ -32,11 +32,11 @@ func changeGrants(tx *txn, o *state.Organization, g *command.ChangeGrants) (comm
 	for _, grant := range drop {
 		changed = tx.removeGrant(o, grant) || changed
 	}
-	tx.endOverrides(o, drop, put) // do this first, so that a new grant cannot reactivate a stale override
+	tx.dropStaleOverrides(o, drop, put) // do this first, so that a new grant cannot reactivate a stale override
 	for _, grant := range put {
 		changed = tx.addGrant(o, grant) || changed
 	}
-	tx.endOverrides(o, drop)
+	tx.dropStaleOverrides(o, drop)
 	if !changed {
 		return command.Result{}, nil
 	}
@@ -120,7 +120,7 @@ func (tx *txn) addGrant(o *state.Organization, grant *directory.Grant) bool {
 	return true
 }
 
-func (tx *txn) endOverrides(o *state.Organization, lists ...[]*directory.Grant) {
+func (tx *txn) dropStaleOverrides(o *state.Organization, lists ...[]*directory.Grant) {
 	for _, grant := range slices.Concat(lists...) {
 		tx.state.DropStaleOverrides(o, grant.User)
 	}
@@ -198,7 +198,7 @@ func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Re
 	if refusal := validateConversion(o, p.Convert, directory.SourceSCIM); refusal != nil {
 		return command.Result{}, refusal
 	}
-	before := accessValues(o)
+	before := accessAuditValues(o)
 	next := p.Settings
 	next.Actor = tx.actor
 	next.Modified = tx.now
@@ -210,7 +210,7 @@ func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Re
 	tx.changeUserSource(o, p.Convert, directory.SourceSCIM)
 	var changes []directory.AuditChange
 	if tx.shouldAuditManual() {
-		changes = diffValues(before, accessValues(o))
+		changes = diffValues(before, accessAuditValues(o))
 	}
 	tx.audit("access.rules_changed", "", next.Mode.String(), changes...)
 	return tx.changedResult(tx.now), nil
@@ -285,7 +285,7 @@ func (tx *txn) grantsFromGroups(o *state.Organization, user *directory.User) (gr
 // converted earlier.
 func (tx *txn) migrateConvertedUsers() {
 	for _, found := range slices.Collect(tx.state.Organizations()) {
-		o, _ := tx.state.Write(found.Record().ID)
+		o, _ := tx.state.WritableOrganization(found.Record().ID)
 		o.UpgradeAccess()
 		for user := range o.AllUsers() {
 			if user.Source != directory.SourceSCIM {

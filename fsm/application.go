@@ -32,7 +32,7 @@ func putApplication(tx *txn, p *command.PutApplication) (command.Result, *direct
 	}
 	next.Created = base.Created
 	state.Applications.Put(tx.state, next)
-	tx.auditManual("application.changed", string(p.ID), p.Name, auditDiff(tx, old, next, applicationValues)...)
+	tx.auditManual("application.changed", string(p.ID), p.Name, auditDiff(tx, old, next, applicationAuditValues)...)
 	return tx.changedResult(next.Created), nil
 }
 
@@ -42,7 +42,7 @@ func deleteApplication(tx *txn, a *command.DeleteApplication) (command.Result, *
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "application %q not found", a.ID)
 	}
 	state.Applications.Delete(tx.state, application)
-	tx.auditManual("application.deleted", string(a.ID), "", auditDiff(tx, application, nil, applicationValues)...)
+	tx.auditManual("application.deleted", string(a.ID), "", auditDiff(tx, application, nil, applicationAuditValues)...)
 	return tx.changedResult(application.Created), nil
 }
 

@@ -38,25 +38,25 @@ func TestPutApplication_validatesAndEnforcesLimit(t *testing.T) {
 	}
 	l.TB = t
 	l.mustReject("", putApplicationCommand("portal", 1), directory.KindNotFound)
-	first := l.do("", putApplicationCommand("portal", 0))
+	first := l.mustApply("", putApplicationCommand("portal", 0))
 	l.mustReject("", putApplicationCommand("portal", 0), directory.KindConflict)
 	l.mustReject("", putApplicationCommand("portal", first.Version+1), directory.KindStale)
 	l.now++
 	second := putApplicationCommand("portal", first.Version)
 	second.SecretHash, second.PreviousHash = testHash(1), testHash(2)
-	l.do("", second)
+	l.mustApply("", second)
 	a, _ := l.fsm.View().Application("portal")
 	if a.Created != testEpoch || a.Modified != testEpoch+1 || a.SecretHash != testHash(1) ||
 		a.PreviousHash != testHash(2) || a.IsPublic() {
 		t.Errorf("application %+v", a)
 	}
 	for i := range directory.MaxApplications - 1 {
-		l.do("", putApplicationCommand(fmt.Sprint(i), 0))
+		l.mustApply("", putApplicationCommand(fmt.Sprint(i), 0))
 	}
 	l.mustReject("", putApplicationCommand("more", 0), directory.KindTooLarge)
-	l.do("", &command.DeleteApplication{ID: "0"})
+	l.mustApply("", &command.DeleteApplication{ID: "0"})
 	l.mustReject("", &command.DeleteApplication{ID: "0"}, directory.KindNotFound)
-	l.do("", putApplicationCommand("more", 0))
+	l.mustApply("", putApplicationCommand("more", 0))
 }
 
 func putSigningKeyCommand(id, expect string) *command.PutSigningKey {
@@ -86,8 +86,8 @@ func TestPutSigningKey_validatesAndOrdersKeys(t *testing.T) {
 	l.TB = t
 	// Two nodes try to create the first key, and only one succeeds. Keys are sorted in creation order rather than by
 	// ID, even if they have the same timestamp.
-	results := l.send(l.command("", putSigningKeyCommand("z", "")), l.command("", putSigningKeyCommand("y", "")),
-		l.command("", putSigningKeyCommand("a", "z")))
+	results := l.send(l.newCommand("", putSigningKeyCommand("z", "")), l.newCommand("", putSigningKeyCommand("y", "")),
+		l.newCommand("", putSigningKeyCommand("a", "z")))
 	if results[0].Error != nil || directory.KindOf(results[1].Err()) != directory.KindStale || results[2].Error != nil {
 		t.Fatalf("results %+v", results)
 	}
@@ -96,18 +96,18 @@ func TestPutSigningKey_validatesAndOrdersKeys(t *testing.T) {
 	other.Use = directory.KeyClientAssertion
 	l.mustReject("", other, directory.KindConflict)
 	other.ID = "other"
-	l.do("", other)
+	l.mustApply("", other)
 	last := "a"
 	for i := range directory.MaxSigningKeys - 1 {
 		l.now += 1000
-		l.do("", putSigningKeyCommand(fmt.Sprint(i), last))
+		l.mustApply("", putSigningKeyCommand(fmt.Sprint(i), last))
 		last = fmt.Sprint(i)
 	}
 	var kids []string
 	for _, key := range l.fsm.View().SigningKeys(directory.KeyIDToken) {
 		kids = append(kids, key.ID)
 	}
-	wantList(t, "keys", kids, "a", "0", "1", "2")
+	assertList(t, "keys", kids, "a", "0", "1", "2")
 	if keys := l.fsm.View().SigningKeys(directory.KeyClientAssertion); len(keys) != 1 || keys[0].ID != "other" {
 		t.Errorf("got %d client assertion keys, want only the key \"other\"", len(keys))
 	}

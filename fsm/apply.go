@@ -39,7 +39,7 @@ type txn struct {
 }
 
 func newTxn(s *state.State, c *command.Command) *txn {
-	tx := &txn{state: s, id: c.RequestID, seq: s.NextSeq(), now: s.At(), organizationID: c.Organization, actor: c.Actor}
+	tx := &txn{state: s, id: c.RequestID, seq: s.NextSeq(), now: s.Timestamp(), organizationID: c.Organization, actor: c.Actor}
 	if c.Note != nil {
 		tx.request = c.Note.Request
 	}
@@ -52,8 +52,8 @@ type applyFunc func(tx *txn, p command.Payload) (command.Result, *directory.Erro
 
 // handlers maps each command kind to its handler.
 var handlers = map[command.Kind]applyFunc{
-	command.KindRaiseLevel:              handler(raiseLevel),
-	command.KindCreateOrganization:      handler(createOrganization),
+	command.KindRaiseLevel:              typedHandler(raiseLevel),
+	command.KindCreateOrganization:      typedHandler(createOrganization),
 	command.KindUpdateOrganization:      orgHandler(updateOrganization),
 	command.KindDeleteOrganization:      orgHandler(deleteOrganization),
 	command.KindFreezeOrganization:      orgHandler(freezeOrganization),
@@ -68,12 +68,12 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindUpdateGroup:             orgHandler(updateGroup),
 	command.KindDeleteGroup:             orgHandler(deleteGroup),
 	command.KindOpenSession:             orgHandler(openSession),
-	command.KindCloseSession:            handler(closeSession),
-	command.KindPutSettings:             handler(putSettings),
-	command.KindNoteBackup:              handler(noteBackup),
+	command.KindCloseSession:            typedHandler(closeSession),
+	command.KindPutSettings:             typedHandler(putSettings),
+	command.KindNoteBackup:              typedHandler(recordBackup),
 	command.KindCreateSCIMClient:        orgHandler(createSCIMClient),
 	command.KindDeleteSCIMClient:        orgHandler(deleteSCIMClient),
-	command.KindTouchTokens:             handler(touchTokens),
+	command.KindTouchTokens:             typedHandler(touchTokens),
 	command.KindPutBrand:                orgHandler(putBrand),
 	command.KindPutSchema:               orgHandler(putSchema),
 	command.KindDeleteSchema:            orgHandler(deleteSchema),
@@ -85,34 +85,34 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindConvertUsers:            orgHandler(convertUsers),
 	command.KindRenameUsers:             orgHandler(renameUsers),
 	command.KindPutConnectionRequest:    orgHandler(putConnectionRequest),
-	command.KindStepConnectionRequest:   orgHandler(stepConnectionRequest),
+	command.KindStepConnectionRequest:   orgHandler(transitionConnectionRequest),
 	command.KindDeleteConnectionRequest: orgHandler(deleteConnectionRequest),
 	command.KindPutDomain:               orgHandler(putDomain),
-	command.KindCheckDomain:             orgHandler(checkDomain),
+	command.KindCheckDomain:             orgHandler(recordDomainCheck),
 	command.KindDeleteDomain:            orgHandler(deleteDomain),
-	command.KindPutProvider:             handler(putProvider),
-	command.KindPutSigningKey:           handler(putSigningKey),
-	command.KindPutApplication:          handler(putApplication),
-	command.KindDeleteApplication:       handler(deleteApplication),
+	command.KindPutProvider:             typedHandler(putProvider),
+	command.KindPutSigningKey:           typedHandler(putSigningKey),
+	command.KindPutApplication:          typedHandler(putApplication),
+	command.KindDeleteApplication:       typedHandler(deleteApplication),
 	command.KindEndSessions:             orgHandler(endSessions),
-	command.KindTouchSessions:           handler(touchSessions),
-	command.KindCountAttempt:            handler(countAttempt),
+	command.KindTouchSessions:           typedHandler(touchSessions),
+	command.KindCountAttempt:            typedHandler(countAttempt),
 	command.KindPutPasskey:              orgHandler(putPasskey),
 	command.KindDeleteCredentials:       orgHandler(deleteCredentials),
 	command.KindPutSetupLink:            orgHandler(putSetupLink),
 	command.KindDeletePasskey:           orgHandler(deletePasskey),
-	command.KindPutRecovery:             orgHandler(putRecovery),
+	command.KindPutRecovery:             orgHandler(putRecoveryCodes),
 	command.KindOpenLocalSession:        orgHandler(openLocalSession),
 	command.KindDeleteLink:              orgHandler(deleteLink),
-	command.KindJoinSession:             orgHandler(joinSession),
-	command.KindRotateRefresh:           orgHandler(rotateRefresh),
-	command.KindAckMessages:             handler(ackMessages),
-	command.KindRemindSecret:            orgHandler(remindSecret),
+	command.KindJoinSession:             orgHandler(addApplicationToSession),
+	command.KindRotateRefresh:           orgHandler(rotateRefreshToken),
+	command.KindAckMessages:             typedHandler(ackMessages),
+	command.KindRemindSecret:            orgHandler(queueSecretExpiryReminder),
 	command.KindRecordRefusals:          orgHandler(recordRefusals),
-	command.KindOfferAlgorithm:          orgHandler(offerAlgorithm),
+	command.KindOfferAlgorithm:          orgHandler(recordOfferedAlgorithm),
 	command.KindPinAlgorithm:            orgHandler(pinAlgorithm),
-	command.KindPutRole:                 handler(putRole),
-	command.KindDeleteRole:              handler(deleteRole),
+	command.KindPutRole:                 typedHandler(putRole),
+	command.KindDeleteRole:              typedHandler(deleteRole),
 	command.KindPutTeam:                 orgHandler(putTeam),
 	command.KindDeleteTeam:              orgHandler(deleteTeam),
 	command.KindChangeGrants:            orgHandler(changeGrants),
@@ -120,38 +120,38 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindSendInvitation:          orgHandler(sendInvitation),
 	command.KindPutPhone:                orgHandler(putPhone),
 	command.KindConfirmPhone:            orgHandler(confirmPhone),
-	command.KindMoveRoot:                orgHandler(moveRoot),
-	command.KindStepProvisioning:        orgHandler(stepProvisioning),
+	command.KindMoveRoot:                orgHandler(changeRootAddress),
+	command.KindStepProvisioning:        orgHandler(transitionProvisioning),
 	command.KindRestoreLoss:             orgHandler(restoreLoss),
-	command.KindEndRestored:             orgHandler(endRestored),
-	command.KindCreateKey:               handler(createKey),
-	command.KindOpenKey:                 handler(openKey),
-	command.KindDeleteKey:               handler(deleteKey),
+	command.KindEndRestored:             orgHandler(revokeRestoredAccess),
+	command.KindCreateKey:               typedHandler(createKey),
+	command.KindOpenKey:                 typedHandler(recordLinkOpened),
+	command.KindDeleteKey:               typedHandler(deleteKey),
 	command.KindMoveUser:                orgHandler(moveUser),
-	command.KindPutWebhook:              handler(putWebhook),
-	command.KindDeleteWebhook:           handler(deleteWebhook),
-	command.KindAckWebhook:              handler(ackWebhook),
-	command.KindNoteNodes:               handler(noteNodes),
-	command.KindRemoveNode:              handler(removeNode),
-	command.KindKeepNode:                handler(keepNode),
-	command.KindAllowNode:               handler(allowNode),
-	command.KindEndQuiet:                handler(endQuiet),
-	command.KindStepMove:                orgHandler(stepMove),
-	command.KindNoteArchive:             orgHandler(noteArchive),
-	command.KindStagePart:               handler(stagePart),
-	command.KindDropParts:               handler(dropParts),
-	command.KindArrive:                  handler(arrive),
-	command.KindReseal:                  handler(reseal),
+	command.KindPutWebhook:              typedHandler(putWebhook),
+	command.KindDeleteWebhook:           typedHandler(deleteWebhook),
+	command.KindAckWebhook:              typedHandler(ackWebhook),
+	command.KindNoteNodes:               typedHandler(recordNodes),
+	command.KindRemoveNode:              typedHandler(removeNode),
+	command.KindKeepNode:                typedHandler(recordKeptNode),
+	command.KindAllowNode:               typedHandler(allowNodeToRejoin),
+	command.KindEndQuiet:                typedHandler(endQuietMode),
+	command.KindStepMove:                orgHandler(transitionMove),
+	command.KindNoteArchive:             orgHandler(recordArchiveTransfer),
+	command.KindStagePart:               typedHandler(stagePart),
+	command.KindDropParts:               typedHandler(dropParts),
+	command.KindArrive:                  typedHandler(importArchive),
+	command.KindReseal:                  typedHandler(resealSecrets),
 	command.KindPutReferences:           orgHandler(putReferences),
 
-	command.KindImport:      handler(runImport),
+	command.KindImport:      typedHandler(runImport),
 	command.KindPutSCIMID:   orgHandler(putSCIMID),
 	command.KindPutSCIMPath: orgHandler(putSCIMPath),
 	command.KindPutLink:     orgHandler(putLink),
 }
 
-// handler adapts a function that takes a concrete payload type to an applyFunc.
-func handler[P command.Payload](apply func(*txn, P) (command.Result, *directory.Error)) applyFunc {
+// typedHandler adapts a function that takes a concrete payload type to an applyFunc.
+func typedHandler[P command.Payload](apply func(*txn, P) (command.Result, *directory.Error)) applyFunc {
 	return func(tx *txn, p command.Payload) (command.Result, *directory.Error) { return apply(tx, p.(P)) }
 }
 
@@ -173,7 +173,7 @@ func (f *FSM) applyCommand(c *command.Command) (command.Result, error) {
 	if row, ok := f.state.RememberedResult(c.RequestID); ok {
 		r := wire.NewReader(row.Result)
 		result := command.DecodeResult(r)
-		return result, r.Done()
+		return result, r.Finish()
 	}
 	tx := newTxn(f.state, c)
 	refusal := tx.checkDeadline(c.Deadline)
@@ -183,7 +183,7 @@ func (f *FSM) applyCommand(c *command.Command) (command.Result, error) {
 	}
 	result.Seq, result.Error = tx.seq, refusal
 	if refusal == nil || refusal.Kind != directory.KindExpired {
-		f.state.Remember(dedup.Result{ID: c.RequestID, Deadline: c.Deadline, Result: tx.encodeForRetry(result)})
+		f.state.RememberResult(dedup.Result{ID: c.RequestID, Deadline: c.Deadline, Result: tx.encodeForRetry(result)})
 	}
 	return result, nil
 }
@@ -229,7 +229,7 @@ func (tx *txn) apply(c *command.Command) (command.Result, *directory.Error) {
 
 // organization returns a writable reference to the command's organization.
 func (tx *txn) organization() (*state.Organization, *directory.Error) {
-	o, ok := tx.state.Write(tx.organizationID)
+	o, ok := tx.state.WritableOrganization(tx.organizationID)
 	if !ok {
 		return nil, directory.Errorf(directory.KindNotFound, "", "organization %q not found", tx.organizationID)
 	}

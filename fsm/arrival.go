@@ -15,7 +15,7 @@ func stagePart(tx *txn, p *command.StagePart) (command.Result, *directory.Error)
 	if tx.checkOrganizationAbsent() != nil { // the import is being repeated; its outcome is reported when the archive's index is sent
 		return command.Result{}, nil
 	}
-	_, exists := tx.state.Part(tx.organizationID, p.ID)
+	_, exists := tx.state.ArchivePart(tx.organizationID, p.ID)
 	if !exists &&
 		(state.ArchiveParts.Count(tx.state) >= directory.MaxPendingArchiveParts ||
 			tx.state.PendingArchiveBytes()+len(p.Content) > directory.MaxPendingArchiveBytes) {
@@ -30,7 +30,7 @@ func stagePart(tx *txn, p *command.StagePart) (command.Result, *directory.Error)
 }
 
 func dropParts(tx *txn, _ *command.DropParts) (command.Result, *directory.Error) {
-	tx.state.DropParts(tx.organizationID)
+	tx.state.DropArchiveParts(tx.organizationID)
 	tx.state.RecordDiscard(tx.organizationID)
 	return tx.changedResult(tx.now), nil
 }
@@ -41,7 +41,7 @@ var arrivalEvents = map[directory.ArrivalKind]string{
 	directory.ArrivalRestored: "organization.restored",
 }
 
-func arrive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Error) {
+func importArchive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Error) {
 	a, refusal := tx.readStagedArchive(cmd.Parts)
 	if refusal != nil {
 		return command.Result{}, refusal
@@ -54,7 +54,7 @@ func arrive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Error) {
 	if cmd.Reason != directory.ArrivalRestored {
 		tx.state.DropErasures(tx.organizationID)
 	}
-	tx.seq = tx.state.Adopt(a)
+	tx.seq = tx.state.AddArrival(a)
 	if cmd.Reason != directory.ArrivalRestored && tx.state.Level() >= command.TenthLevel {
 		tx.state.DropErasuresOfExistingUsers(a.Organization)
 	}
@@ -63,7 +63,7 @@ func arrive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Error) {
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {
 		if webhook.Cursor == (directory.EventPosition{}) {
 			// A zero cursor means that no events were missed. With any other cursor, the receiver needs a new snapshot.
-			webhook.Cursor = o.EventsBefore(0)
+			webhook.Cursor = o.PositionBeforeLastEvents(0)
 		}
 	}
 	for _, address := range append([]string{o.Record().RootEmail}, o.Record().BreakGlass...) {
@@ -105,7 +105,7 @@ func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.Arrival, *direc
 	var parts []io.Reader
 	size := 0
 	for _, id := range ids {
-		if part, ok := tx.state.Part(tx.organizationID, id); ok {
+		if part, ok := tx.state.ArchivePart(tx.organizationID, id); ok {
 			parts, size = append(parts, strings.NewReader(part.Content)), size+len(part.Content)
 		}
 	}

@@ -23,16 +23,16 @@ func newRandomRegion(t testing.TB, seed uint64, entries int) (*FSM, *generator) 
 	gen.favorConnections = seed%2 == 1
 	gen.without = map[command.Kind]bool{command.KindDeleteOrganization: true}
 	for i := range entries {
-		data, _ := gen.entry(f.View())
+		data, _ := gen.nextEntry(f.View())
 		apply(t, f, uint64(i+1), data)
 	}
 	return f, gen
 }
 
-func archiveOf(t testing.TB, view *state.View, o *state.Organization) []byte {
+func encodeArchive(t testing.TB, view *state.View, o *state.Organization) []byte {
 	t.Helper()
 	var archive bytes.Buffer
-	if err := view.Archive(&archive, o, state.FullScope); err != nil {
+	if err := view.WriteArchive(&archive, o, state.FullScope); err != nil {
 		t.Fatal(err)
 	}
 	return archive.Bytes()
@@ -70,7 +70,7 @@ func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 		}
 		do := func(id directory.OrganizationID, payloads ...command.Payload) {
 			for _, p := range payloads {
-				c := command.Command{RequestID: seal.NewRequestID(), Deadline: f.View().At(), Organization: id, Payload: p}
+				c := command.Command{RequestID: seal.NewRequestID(), Deadline: f.View().Timestamp(), Organization: id, Payload: p}
 				entry := command.Entry{
 					Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: c.Deadline, Commands: [][]byte{c.Encode()},
 				}
@@ -86,12 +86,12 @@ func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 				Plans: []directory.Plan{{Name: plan}}, DefaultPlan: plan,
 			}})
 			before, _ := f.View().Organization(id)
-			archive := archiveOf(t, f.View(), before)
+			archive := encodeArchive(t, f.View(), before)
 			do(id, &command.DeleteOrganization{})
 			do(id, arrivalCommands(archive)...)
 			after, _ := f.View().Organization(id)
 			wantFrames := archiveFrames(archive)
-			gotFrames := archiveFrames(archiveOf(t, f.View(), after))
+			gotFrames := archiveFrames(encodeArchive(t, f.View(), after))
 			gotFrames = slices.DeleteFunc(gotFrames, func(frame string) bool {
 				return strings.Contains(frame, "organization.arrived")
 			})
@@ -108,14 +108,14 @@ func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 			}
 		}
 		for range 40 {
-			data, _ := gen.entry(f.View())
+			data, _ := gen.nextEntry(f.View())
 			step(data)
 		}
 	}
 }
 
-// tryArrival imports an archive into an empty region as a dry run.
-func tryArrival(t testing.TB, id directory.OrganizationID, archive []byte) (result command.Result, view *state.View) {
+// dryRunArrival imports an archive into an empty region as a dry run.
+func dryRunArrival(t testing.TB, id directory.OrganizationID, archive []byte) (result command.Result, view *state.View) {
 	_, view = DryRun(newFSM(t).View(), command.Command{Payload: &command.RaiseLevel{Level: command.MaxLevel}})
 	for _, p := range arrivalCommands(archive) {
 		result, view = DryRun(view, command.Command{Organization: id, Payload: p})
@@ -137,11 +137,11 @@ func TestArrive_ignoresRegionRecords(t *testing.T) {
 	if err := s.Publish().Snapshot(&whole); err != nil {
 		t.Fatal(err)
 	}
-	result, view := tryArrival(t, "acme", whole.Bytes())
+	result, view := dryRunArrival(t, "acme", whole.Bytes())
 	if _, own := view.Key("acme", ""); result.Error != nil || !own || state.Keys.Count(view) != 1 || view.HasRole("billing") {
 		t.Errorf("%v; %d keys and %d roles arrived", result.Error, state.Keys.Count(view), state.Roles.Count(view))
 	}
-	if result, _ := tryArrival(t, "other", whole.Bytes()); directory.KindOf(result.Err()) != directory.KindInvalid {
+	if result, _ := dryRunArrival(t, "other", whole.Bytes()); directory.KindOf(result.Err()) != directory.KindInvalid {
 		t.Errorf("import under another ID: got %v, want KindInvalid", result.Error)
 	}
 }
@@ -150,11 +150,11 @@ func FuzzArrive(f *testing.F) {
 	for seed := range uint64(4) {
 		region, _ := newRandomRegion(f, seed, 40)
 		for o := range region.View().Organizations() {
-			f.Add(string(o.Record().ID), archiveOf(f, region.View(), o))
+			f.Add(string(o.Record().ID), encodeArchive(f, region.View(), o))
 		}
 	}
 	f.Fuzz(func(t *testing.T, id string, archive []byte) {
-		_, view := tryArrival(t, directory.OrganizationID(id), archive)
+		_, view := dryRunArrival(t, directory.OrganizationID(id), archive)
 		if o, arrived := view.Organization(directory.OrganizationID(id)); arrived && view.CheckOrganization(o) == nil {
 			var snapshot bytes.Buffer
 			if err := view.Snapshot(&snapshot); err != nil {

@@ -23,13 +23,13 @@ func countAttempt(tx *txn, cmd *command.CountAttempt) (command.Result, *director
 			next = *current
 		}
 		if next.Tries >= count.Limit {
-			return command.Result{}, tooManyAttempts()
+			return command.Result{}, tooManyAttemptsError()
 		}
 		next.Tries++
 		counted[i] = next
 	}
 	if newKeys > 0 && state.Attempts.Count(tx.state)+newKeys > directory.MaxAttempts {
-		return command.Result{}, tooManyAttempts()
+		return command.Result{}, tooManyAttemptsError()
 	}
 	for i := range counted {
 		state.Attempts.Put(tx.state, &counted[i])
@@ -37,7 +37,7 @@ func countAttempt(tx *txn, cmd *command.CountAttempt) (command.Result, *director
 	return tx.changedResult(tx.now), nil
 }
 
-func tooManyAttempts() *directory.Error {
+func tooManyAttemptsError() *directory.Error {
 	return directory.Errorf(directory.KindTooLarge, "attempts", "too many attempts")
 }
 

@@ -45,13 +45,13 @@ func (tx *txn) writeAuditRow() {
 	row.Actor = tx.actor
 	o, refusal := tx.organization()
 	if refusal == nil {
-		o.AppendAudit(tx.chainAuditRow(row.Truncate(), o.LastAudit))
+		o.AppendAudit(tx.chainAuditRow(row.Truncate(), o.LastAuditRow))
 	}
 	if tx.state.Level() >= command.SixthLevel && (refusal != nil || row.Event == eventCreated || tx.auditInRegion) {
 		if row.Organization = tx.organizationID; row.Organization != "" && !tx.auditInRegion {
 			row.Detail, row.Changes = "", nil
 		}
-		tx.state.AppendRegionAudit(tx.chainAuditRow(row.Truncate(), tx.state.LastRegionAudit))
+		tx.state.AppendRegionAudit(tx.chainAuditRow(row.Truncate(), tx.state.LastRegionAuditRow))
 	}
 }
 

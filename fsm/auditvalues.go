@@ -137,15 +137,15 @@ func originValue(field, address string) auditValue {
 	return stringValue(field, scheme+"://"+host)
 }
 
-// organizationValues returns the audit values of an organization. It covers every field, so organizationChanges also
+// organizationAuditValues returns the audit values of an organization. It covers every field, so changedOrganizationFields also
 // uses it to detect changes.
-func organizationValues(o *directory.Organization) []auditValue {
-	return structValues("", reflect.ValueOf(o.OrganizationFields))
+func organizationAuditValues(o *directory.Organization) []auditValue {
+	return structAuditValues("", reflect.ValueOf(o.OrganizationFields))
 }
 
-// structValues returns the fields of a struct in declaration order, each named by its "audit" tag. Fields of type
+// structAuditValues returns the fields of a struct in declaration order, each named by its "audit" tag. Fields of type
 // directory.Time are treated as durations.
-func structValues(prefix string, fields reflect.Value) (all []auditValue) {
+func structAuditValues(prefix string, fields reflect.Value) (all []auditValue) {
 	for field, v := range fields.Fields() {
 		name := prefix + field.Tag.Get("audit")
 		switch typed := v.Interface().(type) {
@@ -155,7 +155,7 @@ func structValues(prefix string, fields reflect.Value) (all []auditValue) {
 			all = append(all, durationValue(name, typed))
 		default:
 			if v.Kind() == reflect.Struct {
-				all = append(all, structValues(name+".", v)...)
+				all = append(all, structAuditValues(name+".", v)...)
 			} else {
 				all = append(all, stringValue(name, fmt.Sprint(typed)))
 			}
@@ -164,7 +164,7 @@ func structValues(prefix string, fields reflect.Value) (all []auditValue) {
 	return all
 }
 
-func userValues(u *directory.User) []auditValue {
+func userAuditValues(u *directory.User) []auditValue {
 	return []auditValue{
 		stringValue("user_name", u.UserName),
 		stringValue("display_name", u.DisplayName),
@@ -173,7 +173,7 @@ func userValues(u *directory.User) []auditValue {
 	}
 }
 
-func registrationValues(c *directory.Connection) []auditValue {
+func registrationAuditValues(c *directory.Connection) []auditValue {
 	return []auditValue{
 		stringValue("issuer", c.Issuer),
 		stringValue("client_id", c.ClientID),
@@ -193,13 +193,13 @@ func registrationValues(c *directory.Connection) []auditValue {
 	}
 }
 
-func requestValues(r *directory.ConnectionRequest) []auditValue {
-	return append(registrationValues(r.ToConnection()), listValue("break_glass", r.BreakGlass),
+func requestAuditValues(r *directory.ConnectionRequest) []auditValue {
+	return append(registrationAuditValues(r.ToConnection()), listValue("break_glass", r.BreakGlass),
 		boolValue("phone.may_change", r.Phone.MayChange),
 		boolValue("phone.must_confirm", r.Phone.MustConfirm), boolValue("directory_sync", r.DirectorySync))
 }
 
-func accessValues(o *state.Organization) []auditValue {
+func accessAuditValues(o *state.Organization) []auditValue {
 	s := o.Rules().Settings()
 	rules := s.ActiveRules()
 	groupName := func(id directory.ResourceID) string {
@@ -231,7 +231,7 @@ func accessValues(o *state.Organization) []auditValue {
 	}
 }
 
-func keyValues(k *directory.Key) []auditValue {
+func apiKeyAuditValues(k *directory.Key) []auditValue {
 	orgIDs := make([]string, len(k.Organizations))
 	for i, o := range k.Organizations {
 		orgIDs[i] = string(o)
@@ -243,7 +243,7 @@ func keyValues(k *directory.Key) []auditValue {
 	}
 }
 
-func webhookValues(w *directory.Webhook) []auditValue {
+func webhookAuditValues(w *directory.Webhook) []auditValue {
 	return []auditValue{
 		stringValue("name", w.Name), originValue("url", w.URL), listValue("types", w.Types),
 		boolValue("paused", w.Paused), secretValue("secret", string(w.Secret)),
@@ -251,7 +251,7 @@ func webhookValues(w *directory.Webhook) []auditValue {
 	}
 }
 
-func settingsValues(s *directory.Settings) []auditValue {
+func settingsAuditValues(s *directory.Settings) []auditValue {
 	plans := make([]string, len(s.Plans))
 	ports := make([]string, len(s.ProviderPorts))
 	for i, plan := range s.Plans {
@@ -280,7 +280,7 @@ func settingsValues(s *directory.Settings) []auditValue {
 	}
 }
 
-func applicationValues(a *directory.Application) []auditValue {
+func applicationAuditValues(a *directory.Application) []auditValue {
 	return []auditValue{
 		stringValue("name", a.Name),
 		listValue("redirect_uris", a.RedirectURIs),
@@ -296,6 +296,6 @@ func applicationValues(a *directory.Application) []auditValue {
 	}
 }
 
-func roleValues(r *directory.Role) []auditValue {
+func roleAuditValues(r *directory.Role) []auditValue {
 	return []auditValue{stringValue("name", r.Name), stringValue("description", r.Description)}
 }

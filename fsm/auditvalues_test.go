@@ -13,7 +13,7 @@ import (
 // changeAs applies a command as the given actor, and fails the test unless the command changes something.
 func (l *ledger) changeAs(actor string, organization directory.OrganizationID, p command.Payload) {
 	l.Helper()
-	c := l.command(organization, p)
+	c := l.newCommand(organization, p)
 	c.Actor = actor
 	if r := l.send(c)[0]; r.Error != nil || !r.Changed {
 		l.Fatalf("%s: %+v", p.Kind(), r)
@@ -33,7 +33,7 @@ func formatAuditRow(row *directory.AuditRow) string {
 // audited.
 func TestAudit_recordsValuesOfManualChanges(t *testing.T) {
 	l := newLedger(t)
-	l.do("", &command.RaiseLevel{Level: command.MaxLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 	l.withAcme(1)
 	person := func(name string) command.UserFields {
 		f := testUserFields(7, true)
@@ -51,7 +51,7 @@ func TestAudit_recordsValuesOfManualChanges(t *testing.T) {
 		WebhookFields: directory.WebhookFields{Name: "Chat", URL: "https://chat.example/hidden/path"},
 	})
 	l.changeAs("user:1", "acme", &command.DeleteUser{ID: "eve"})
-	rows := slices.Collect(l.organization("acme").Audit())
+	rows := slices.Collect(l.organization("acme").AuditRows())
 	for i, want := range []string{
 		"user:1 user.deleted eve user_name[eve@acme.example>] display_name[Eve Adams>] emails[eve@acme.example>] active[true>]",
 		"operator webhook.changed hook name[>Chat] url[>https://chat.example/…] secret[>]",
@@ -63,7 +63,7 @@ func TestAudit_recordsValuesOfManualChanges(t *testing.T) {
 		}
 	}
 	l.changeAs("user:1", "acme", &command.EraseUser{ID: "eve"})
-	for row := range l.organization("acme").Audit() {
+	for row := range l.organization("acme").AuditRows() {
 		if text := fmt.Sprint(*row); strings.Contains(text, "eve@") || strings.Contains(text, "Adams") ||
 			strings.Contains(text, "sealed") {
 			t.Errorf("a row still has personal or secret data after the erasure: %s", text)
@@ -76,14 +76,14 @@ func TestAudit_recordsValuesOfManualChanges(t *testing.T) {
 
 func TestAudit_recordsValuesOfOrganizationSettings(t *testing.T) {
 	l := newLedger(t)
-	l.do("", &command.RaiseLevel{Level: command.MaxLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 	l.withAcme(0)
 	l.changeAs("user:1", "acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme Corporation", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
 		Plan:   "gold",
 		SignIn: directory.SignInPolicy{SessionIdle: 3600_000_000},
 	}})
-	for row := range l.organization("acme").Audit() {
+	for row := range l.organization("acme").AuditRows() {
 		const want = "user:1 organization.changed acme name[Acme>Acme Corporation] plan[>gold] sign_in.session_idle[0>3600]"
 		if got := formatAuditRow(row); got != want || row.Detail != "name, plan, sign_in" {
 			t.Errorf("%s (%s), want %s", got, row.Detail, want)
@@ -94,26 +94,26 @@ func TestAudit_recordsValuesOfOrganizationSettings(t *testing.T) {
 
 // The region has its own audit log. When an organization is deleted, that log records who deleted it and when, and
 // keeps the row for a year.
-func TestRegionAudit_keepsDeletedOrganizationsForAYear(t *testing.T) {
+func TestRegionAudit_keepsDeletionRecordsForAYear(t *testing.T) {
 	l := newLedger(t)
-	l.do("", &command.RaiseLevel{Level: command.MaxLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 	l.withAcme(1)
 	l.changeAs("operator", "", &command.PutSettings{SettingsFields: command.SettingsFields{RequestRate: 50}})
 	l.changeAs("key:1", "", &command.PutRole{ID: "auditor", RoleFields: directory.RoleFields{Name: "Auditor"}})
 	l.changeAs("key:1", "", &command.NoteBackup{Began: l.now, Seq: 7, Size: 8})
 	l.changeAs("operator", "acme", &command.DeleteOrganization{})
 	regionRows := func() (all []string) {
-		for row := range l.fsm.View().RegionAudit() {
+		for row := range l.fsm.View().RegionAuditRows() {
 			all = append(all, formatAuditRow(row)+" "+string(row.Organization))
 		}
 		return all
 	}
-	wantList(t, "the region's log", regionRows(),
+	assertList(t, "the region's log", regionRows(),
 		"operator organization.deleted acme acme", "key:1 backup.taken 7 ", "key:1 role.changed auditor name[>Auditor] ",
 		"operator settings.changed  request_rate[0>50] ", "operator organization.created acme acme")
 	for range directory.MaxRegionAudit + 5 {
 		l.now++
-		l.do("", &command.NoteBackup{Began: l.now, Seq: 7, Size: 8})
+		l.mustApply("", &command.NoteBackup{Began: l.now, Seq: 7, Size: 8})
 	}
 	const organizations = 2
 	if all := regionRows(); len(all) != directory.MaxRegionAudit+organizations ||

@@ -28,7 +28,7 @@ func benchUserDocument(name, external string) string {
 		`"employeeNumber":"701984","costCenter":"4130","organization":"Universal","division":"Theme Park","department":"Tour Operations"}}`, name, external)
 }
 
-func benchUser(i int) *command.CreateUser {
+func benchUserCommand(i int) *command.CreateUser {
 	id := fmt.Sprintf("2819c223-7f76-453a-919d-%012d", i)
 	name := fmt.Sprintf("firstname.lastname.%d@customer.example", i)
 	return &command.CreateUser{ID: directory.ResourceID(id), Source: directory.SourceSCIM, UserFields: command.UserFields{
@@ -37,14 +37,14 @@ func benchUser(i int) *command.CreateUser {
 	}}
 }
 
-// benchEntries encodes n commands into entries of the given size. The entries are 100 µs apart.
-func (l *ledger) benchEntries(n, size int, payload func(i int) command.Payload) [][]byte {
+// encodeBenchEntries encodes n commands into entries of the given size. The entries are 100 µs apart.
+func (l *ledger) encodeBenchEntries(n, size int, payload func(i int) command.Payload) [][]byte {
 	var entries [][]byte
 	for i := 0; i < n; i += size {
 		var commands []command.Command
 		l.now += 100
 		for j := i; j < min(n, i+size); j++ {
-			c := l.command("organization-00000000-0000-0000-0000", payload(j))
+			c := l.newCommand("organization-00000000-0000-0000-0000", payload(j))
 			c.Actor = "token:2819c223-7f76-453a-919d-413861904646"
 			commands = append(commands, c)
 		}
@@ -56,9 +56,9 @@ func (l *ledger) benchEntries(n, size int, payload func(i int) command.Payload) 
 func newBenchLedger(b *testing.B, users int) *ledger {
 	l := newLedger(b)
 	l.now = testEpoch
-	l.do("", &command.RaiseLevel{Level: command.MaxLevel})
-	l.do("organization-00000000-0000-0000-0000", &command.CreateOrganization{})
-	l.applyEntries(l.benchEntries(users, 64, func(i int) command.Payload { return benchUser(i) }))
+	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	l.mustApply("organization-00000000-0000-0000-0000", &command.CreateOrganization{})
+	l.applyEntries(l.encodeBenchEntries(users, 64, func(i int) command.Payload { return benchUserCommand(i) }))
 	return l
 }
 
@@ -70,7 +70,7 @@ func (l *ledger) applyEntries(entries [][]byte) {
 
 func BenchmarkApplyBatch(b *testing.B) {
 	replace := func(i int) command.Payload {
-		u := benchUser(i % 10_000)
+		u := benchUserCommand(i % 10_000)
 		u.Active = i/10_000%2 == 1
 		return &command.ReplaceUser{ID: u.ID, UserFields: u.UserFields}
 	}
@@ -78,14 +78,14 @@ func BenchmarkApplyBatch(b *testing.B) {
 		users, size int
 		payload     func(i int) command.Payload
 	}{
-		"create/1":   {0, 1, func(i int) command.Payload { return benchUser(i) }},
-		"create/64":  {0, 64, func(i int) command.Payload { return benchUser(i) }},
+		"create/1":   {0, 1, func(i int) command.Payload { return benchUserCommand(i) }},
+		"create/64":  {0, 64, func(i int) command.Payload { return benchUserCommand(i) }},
 		"replace/1":  {10_000, 1, replace},
 		"replace/64": {10_000, 64, replace},
 	} {
 		b.Run(name, func(b *testing.B) {
 			l := newBenchLedger(b, c.users)
-			entries := l.benchEntries(b.N, c.size, c.payload)
+			entries := l.encodeBenchEntries(b.N, c.size, c.payload)
 			b.ReportAllocs()
 			b.ResetTimer()
 			l.applyEntries(entries)
@@ -100,15 +100,15 @@ func BenchmarkAddMember(b *testing.B) {
 			l := newBenchLedger(b, size+1)
 			members := make([]directory.ResourceID, size)
 			for i := range members {
-				members[i] = benchUser(i).ID
+				members[i] = benchUserCommand(i).ID
 			}
 			group := &command.CreateGroup{
 				ID: "group", Source: directory.SourceSCIM,
 				GroupFields: command.GroupFields{Attributes: benchGroupDocument}, Members: members,
 			}
-			l.applyEntries(l.benchEntries(1, 1, func(int) command.Payload { return group }))
-			last := []directory.ResourceID{benchUser(size).ID}
-			entries := l.benchEntries(b.N, 1, func(i int) command.Payload {
+			l.applyEntries(l.encodeBenchEntries(1, 1, func(int) command.Payload { return group }))
+			last := []directory.ResourceID{benchUserCommand(size).ID}
+			entries := l.encodeBenchEntries(b.N, 1, func(i int) command.Payload {
 				update := &command.UpdateGroup{ID: "group", Mode: command.MembersDelta, Add: last}
 				if i%2 == 1 {
 					update.Add, update.Remove = nil, last
@@ -128,9 +128,11 @@ func BenchmarkCreateGroup(b *testing.B) {
 	l := newBenchLedger(b, people)
 	members := make([]directory.ResourceID, people)
 	for i := range members {
-		members[i] = benchUser(i).ID
+		members[i] = benchUserCommand(i).ID
 	}
-	one := func(p command.Payload) [][]byte { return l.benchEntries(1, 1, func(int) command.Payload { return p }) }
+	one := func(p command.Payload) [][]byte {
+		return l.encodeBenchEntries(1, 1, func(int) command.Payload { return p })
+	}
 	change := directory.ChangeID{1}
 	create := &command.CreateGroup{
 		ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{Attributes: benchGroupDocument},
@@ -162,7 +164,7 @@ func BenchmarkDigest(b *testing.B) {
 // BenchmarkRestore measures restoring a snapshot of 100,000 users, which is most of a node's startup time.
 func BenchmarkRestore(b *testing.B) {
 	l := newBenchLedger(b, 0)
-	l.applyPerUser(func(i int) command.Payload { return benchUser(i) })
+	l.applyPerUser(func(i int) command.Payload { return benchUserCommand(i) })
 	var snapshot bytes.Buffer
 	if err := l.fsm.View().Snapshot(&snapshot); err != nil {
 		b.Fatal(err)
@@ -182,7 +184,7 @@ func BenchmarkHeap(b *testing.B) {
 		"created": func(l *ledger) *FSM { return l.fsm },
 		"replaced": func(l *ledger) *FSM {
 			l.applyPerUser(func(i int) command.Payload {
-				u := benchUser(i)
+				u := benchUserCommand(i)
 				u.Active = false
 				return &command.ReplaceUser{ID: u.ID, UserFields: u.UserFields}
 			})
@@ -194,7 +196,7 @@ func BenchmarkHeap(b *testing.B) {
 			for b.Loop() {
 				before := liveHeapBytes()
 				l := newBenchLedger(b, 0)
-				l.applyPerUser(func(i int) command.Payload { return benchUser(i) })
+				l.applyPerUser(func(i int) command.Payload { return benchUserCommand(i) })
 				f := prepare(l)
 				l.fsm = nil
 				b.ReportMetric(float64(liveHeapBytes()-before)/heapUsers, "B/user")
@@ -210,7 +212,7 @@ const heapUsers = 100_000
 // results expire.
 func (l *ledger) applyPerUser(payload func(i int) command.Payload) {
 	for i := 0; i < heapUsers; i += 1000 {
-		l.applyEntries(l.benchEntries(1000, 64, func(j int) command.Payload { return payload(i + j) }))
+		l.applyEntries(l.encodeBenchEntries(1000, 64, func(j int) command.Payload { return payload(i + j) }))
 		l.now += 2 * maxDeadline
 	}
 }
@@ -223,19 +225,19 @@ func liveHeapBytes() uint64 {
 	return stats.HeapAlloc
 }
 
-// benchSessions returns a ledger at level 2 with one organization, in which n users have signed in through a single
+// newBenchSessionLedger returns a ledger at level 2 with one organization, in which n users have signed in through a single
 // connection.
-func benchSessions(b *testing.B, n int) *ledger {
+func newBenchSessionLedger(b *testing.B, n int) *ledger {
 	const org = "organization-00000000-0000-0000-0000"
 	l := newLedger(b)
-	l.do("", &command.RaiseLevel{Level: 2})
-	l.do(org, &command.CreateOrganization{})
-	connection := l.do(org, &command.PutConnection{
+	l.mustApply("", &command.RaiseLevel{Level: 2})
+	l.mustApply(org, &command.CreateOrganization{})
+	connection := l.mustApply(org, &command.PutConnection{
 		ID: "connection", Issuer: "https://idp.example", ClientID: "client", Enabled: true,
 	})
-	l.applyEntries(l.benchEntries(n, 64, func(i int) command.Payload { return benchUser(i) }))
-	l.applyEntries(l.benchEntries(n, 64, func(i int) command.Payload {
-		u := benchUser(i)
+	l.applyEntries(l.encodeBenchEntries(n, 64, func(i int) command.Payload { return benchUserCommand(i) }))
+	l.applyEntries(l.encodeBenchEntries(n, 64, func(i int) command.Payload {
+		u := benchUserCommand(i)
 		return &command.OpenSession{
 			ID: directory.SessionID(fmt.Sprintf("61bbc4c8-7f76-453a-919d-%012d", i)), Hash: benchHash(i), User: u.ID,
 			Connection:        "connection",
@@ -264,8 +266,8 @@ func benchHash(i int) (hash directory.Hash) {
 // a copy of the ledger.
 func BenchmarkEndSessions(b *testing.B) {
 	const size = 100_000
-	l := benchSessions(b, size)
-	subject := benchUser(size / 2).ExternalID
+	l := newBenchSessionLedger(b, size)
+	subject := benchUserCommand(size / 2).ExternalID
 	for name, end := range map[string]*command.EndSessions{
 		"all":        {All: true},
 		"connection": {Connection: "connection"},
@@ -274,7 +276,7 @@ func BenchmarkEndSessions(b *testing.B) {
 	} {
 		b.Run(name, func(b *testing.B) {
 			view := l.fsm.View()
-			c := l.command("organization-00000000-0000-0000-0000", end)
+			c := l.newCommand("organization-00000000-0000-0000-0000", end)
 			b.ReportAllocs()
 			for b.Loop() {
 				if r, _ := DryRun(view, c); !r.Changed {
@@ -289,7 +291,7 @@ func BenchmarkEndSessions(b *testing.B) {
 func BenchmarkSession(b *testing.B) {
 	for _, size := range []int{1000, 100_000} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {
-			l := benchSessions(b, size)
+			l := newBenchSessionLedger(b, size)
 			view, now := l.fsm.View(), l.now
 			hashes := make([]directory.Hash, size)
 			for i := range hashes {
@@ -313,14 +315,14 @@ func BenchmarkFeedHeap(b *testing.B) {
 	for b.Loop() {
 		l := newBenchLedger(b, 500)
 		heapWithLimit := func(megabytes int) uint64 {
-			l.applyEntries(l.benchEntries(1, 1, func(int) command.Payload {
+			l.applyEntries(l.encodeBenchEntries(1, 1, func(int) command.Payload {
 				return &command.PutSettings{
 					ExpectVersion:  l.fsm.View().Settings().Version,
 					SettingsFields: command.SettingsFields{EventMegabytes: megabytes},
 				}
 			}))
 			l.applyPerUser(func(i int) command.Payload {
-				u := benchUser(i % 500)
+				u := benchUserCommand(i % 500)
 				u.Attributes = fmt.Sprint(l.now, i) + benchGroupDocument
 				return &command.ReplaceUser{ID: u.ID, UserFields: u.UserFields}
 			})
@@ -340,9 +342,9 @@ func BenchmarkPutAccess(b *testing.B) {
 	for g := range groups {
 		var members []directory.ResourceID
 		for i := g; i < people; i += groups / 2 {
-			members = append(members, benchUser(i).ID)
+			members = append(members, benchUserCommand(i).ID)
 		}
-		l.applyEntries(l.benchEntries(1, 1, func(int) command.Payload {
+		l.applyEntries(l.encodeBenchEntries(1, 1, func(int) command.Payload {
 			name := fmt.Sprint("group-", g)
 			return &command.CreateGroup{
 				ID: directory.ResourceID(name), Source: directory.SourceSCIM, Members: members,
@@ -360,7 +362,7 @@ func BenchmarkPutAccess(b *testing.B) {
 			settings.Mode = directory.AccessManual
 		}
 		before := l.fsm.View().Seq()
-		l.applyEntries(l.benchEntries(1, 1, func(int) command.Payload {
+		l.applyEntries(l.encodeBenchEntries(1, 1, func(int) command.Payload {
 			return &command.PutAccess{ExpectVersion: o.Rules().Settings().Version, Settings: settings}
 		}))
 		events, size := 0, 0

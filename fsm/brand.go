@@ -27,13 +27,13 @@ func putBrand(tx *txn, o *state.Organization, p *command.PutBrand) (command.Resu
 	default:
 		state.Brands.Put(o, &directory.Brand{BrandFields: p.BrandFields, Modified: tx.now, Version: tx.seq})
 	}
-	tx.audit(event, o.Record().Slug, "", auditDiff(tx, &old.BrandFields, &p.BrandFields, brandValues)...)
+	tx.audit(event, o.Record().Slug, "", auditDiff(tx, &old.BrandFields, &p.BrandFields, brandAuditValues)...)
 	return tx.changedResult(tx.now), nil
 }
 
-// brandValues returns the audit values of a brand. The logo is represented by a prefix of its hash, which is enough to
+// brandAuditValues returns the audit values of a brand. The logo is represented by a prefix of its hash, which is enough to
 // identify the file.
-func brandValues(b *directory.BrandFields) []auditValue {
+func brandAuditValues(b *directory.BrandFields) []auditValue {
 	logo := ""
 	if b.Logo != "" {
 		logo = fmt.Sprintf("sha256:%.6x", sha256.Sum256([]byte(b.Logo)))

@@ -13,7 +13,7 @@ import (
 
 // A brand is written only if the expected version matches and the limits are met. It is included in archives, but not
 // in test copies.
-func TestPutBrand_validatesAndIsArchived(t *testing.T) {
+func TestBrand_isValidatedAndArchived(t *testing.T) {
 	ledger := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.MaxLevel)
 	ledger.MustApply("acme", &command.CreateOrganization{
 		OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"},
@@ -37,9 +37,9 @@ func TestPutBrand_validatesAndIsArchived(t *testing.T) {
 	}
 	view := ledger.FSM.View()
 	o, _ := view.Organization("acme")
-	for scope, want := range map[state.Scope]directory.BrandFields{state.WithRecords: brand, 0: {}} {
+	for scope, want := range map[state.ArchiveScope]directory.BrandFields{state.WithRecords: brand, 0: {}} {
 		var archive bytes.Buffer
-		if err := view.Archive(&archive, o, scope); err != nil {
+		if err := view.WriteArchive(&archive, o, scope); err != nil {
 			t.Fatal(err)
 		}
 		if arrived, err := state.ReadArchive(&archive, "acme", command.MaxLevel); err != nil ||

@@ -39,10 +39,10 @@ func putConnection(tx *txn, o *state.Organization, p *command.PutConnection) (co
 	if refusal := checkConnectionUnique(tx, o, next); refusal != nil {
 		return command.Result{}, refusal
 	}
-	changed := connectionChanges(old, next)
+	changed := changedConnectionFields(old, next)
 	tx.notifyConnectionChange(p.ID, changed...)
 	writeConnection(tx, o, old, next)
-	tx.audit("connection.changed", string(p.ID), strings.Join(changed, ", "), auditDiff(tx, old, next, registrationValues)...)
+	tx.audit("connection.changed", string(p.ID), strings.Join(changed, ", "), auditDiff(tx, old, next, registrationAuditValues)...)
 	return tx.changedResult(next.Created), nil
 }
 
@@ -89,7 +89,7 @@ func checkConnectionDomains(tx *txn, o *state.Organization, next *directory.Conn
 		return refusal
 	}
 	for _, domain := range next.Domains {
-		other, taken := o.ConnectionListingDomain(domain)
+		other, taken := o.ConnectionByListedDomain(domain)
 		switch {
 		case !taken || other.ID == next.ID:
 		case tx.state.Level() >= command.SixthLevel:
@@ -116,7 +116,7 @@ func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connec
 			next.Reminded = old.Reminded
 		}
 		next.Algorithm, next.AlgorithmOffered = "", ""
-		if old.SameClient(next) {
+		if old.HasSameClient(next) {
 			next.Algorithm = old.Algorithm
 			next.AlgorithmOffered = old.AlgorithmOffered
 		}
@@ -129,7 +129,7 @@ func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connec
 // changes. A change of issuer or client ID also deletes the connection's links, because their subjects are valid only
 // for the old client.
 func invalidateSessionsAndLinks(tx *txn, o *state.Organization, old, next *directory.Connection) {
-	clientChanged := !old.SameClient(next)
+	clientChanged := !old.HasSameClient(next)
 	if clientChanged {
 		o.DeleteConnectionLinks(old.ID)
 	}
@@ -138,11 +138,11 @@ func invalidateSessionsAndLinks(tx *txn, o *state.Organization, old, next *direc
 	}
 }
 
-// connectionChanges returns the names of the changed fields, for the audit log.
-func connectionChanges(old, next *directory.Connection) []string {
+// changedConnectionFields returns the names of the changed fields, for the audit log.
+func changedConnectionFields(old, next *directory.Connection) []string {
 	if old == nil {
 		return append([]string{"created"}, fieldChanges{
-			{"shared_callback_trusted", next.SharesRedirectWithoutIssuer()},
+			{"shared_callback_trusted", next.UsesSharedRedirectWithoutIssuer()},
 		}.names()...)
 	}
 	return fieldChanges{
@@ -160,7 +160,7 @@ func connectionChanges(old, next *directory.Connection) []string {
 		{"shared_redirect", old.SharedRedirect != next.SharedRedirect},
 		{
 			"shared_callback_trusted",
-			next.SharesRedirectWithoutIssuer() && !(old.SharesRedirectWithoutIssuer() && old.Issuer == next.Issuer),
+			next.UsesSharedRedirectWithoutIssuer() && !(old.UsesSharedRedirectWithoutIssuer() && old.Issuer == next.Issuer),
 		},
 		{"just_in_time", old.JustInTime != next.JustInTime},
 		{"vouches_for_domains", old.Authoritative != next.Authoritative},
@@ -197,9 +197,9 @@ func writeAlgorithm(tx *txn, o *state.Organization, connection *directory.Connec
 	tx.state.PutConnection(o, &next)
 }
 
-// offerAlgorithm records that the identity provider used an algorithm other than the pinned one. The connection keeps
+// recordOfferedAlgorithm records that the identity provider used an algorithm other than the pinned one. The connection keeps
 // its version, because sign-ins are not affected.
-func offerAlgorithm(tx *txn, o *state.Organization, a *command.OfferAlgorithm) (command.Result, *directory.Error) {
+func recordOfferedAlgorithm(tx *txn, o *state.Organization, a *command.OfferAlgorithm) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(a.Connection)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", a.Connection)
@@ -249,6 +249,6 @@ func deleteConnection(tx *txn, o *state.Organization, c *command.DeleteConnectio
 	disableActiveRequest(tx, o, c.ID)
 	tx.notifyConnectionChange(c.ID, "deleted")
 	tx.state.DeleteConnection(o, connection)
-	tx.audit("connection.deleted", string(c.ID), "", auditDiff(tx, connection, nil, registrationValues)...)
+	tx.audit("connection.deleted", string(c.ID), "", auditDiff(tx, connection, nil, registrationAuditValues)...)
 	return tx.changedResult(connection.Created), nil
 }

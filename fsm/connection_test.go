@@ -28,34 +28,34 @@ func TestConnection_domainsAreExclusive(t *testing.T) {
 	l.mustReject("acme", put(false, "acme.example", "acme.example"), directory.KindInvalid)
 	l.mustReject("acme", put(false, "Acme.example"), directory.KindInvalid)
 	l.mustReject("acme", put(false, make([]string, directory.MaxDomains+1)...), directory.KindTooLarge)
-	l.do("acme", put(true, "other.example"))
-	l.do("acme", put(false, "more.example")) // allowed while the connection is disabled
+	l.mustApply("acme", put(true, "other.example"))
+	l.mustApply("acme", put(false, "more.example")) // allowed while the connection is disabled
 
-	l.do("acme", putConnectionRequestCommand("another", "third", func(p *command.PutConnectionRequest) {
+	l.mustApply("acme", putConnectionRequestCommand("another", "third", func(p *command.PutConnectionRequest) {
 		p.Domains, p.BreakGlass = []string{"acme.example"}, nil
 	}))
-	l.stepRequest("another", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
+	l.advanceConnectionRequest("another", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
 	activate := &command.StepConnectionRequest{ID: "another", To: directory.ConnectionRequestActive}
 	l.mustReject("acme", activate, directory.KindConflict)
-	l.stepRequest("request", directory.ConnectionRequestDisabled)
-	l.do("acme", activate)
+	l.advanceConnectionRequest("request", directory.ConnectionRequestDisabled)
+	l.mustApply("acme", activate)
 	// re-enabling the connection also causes a conflict
 	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestActive},
 		directory.KindConflict)
-	l.stepRequest("another", directory.ConnectionRequestDisabled)
-	l.stepRequest("request", directory.ConnectionRequestActive)
+	l.advanceConnectionRequest("another", directory.ConnectionRequestDisabled)
+	l.advanceConnectionRequest("request", directory.ConnectionRequestActive)
 	l.mustReject("acme", put(true, "more.example"), directory.KindConflict)
 
-	l.do("acme", put(false))
+	l.mustApply("acme", put(false))
 	if row := l.auditLines()[0]; row != "connection.changed second domains" {
 		t.Errorf("audit %q", row)
 	}
 	l.checkAndRestore()
 }
 
-// algorithmState returns a string with the connection's pinned algorithm, its offered algorithm, and whether its
+// describeAlgorithmState returns a string with the connection's pinned algorithm, its offered algorithm, and whether its
 // version differs from *seen. It then stores the current version in *seen.
-func (l *ledger) algorithmState(seen *uint64) string {
+func (l *ledger) describeAlgorithmState(seen *uint64) string {
 	l.Helper()
 	c, _ := l.organization("acme").Connection("connection")
 	moved := "same"
@@ -70,7 +70,7 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 	l := newSessionLedger(t, 2)
 	ackAllMessages(l)
 	var version uint64
-	l.algorithmState(&version)
+	l.describeAlgorithmState(&version)
 	n := 0
 	signIn := func(algorithm string) *command.OpenSession {
 		n++
@@ -119,16 +119,16 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 		{&otherClient, `"" "" moved`, true, "connection.changed connection client_id", "client_id"},
 	} {
 		ackAllMessages(l)
-		rows := len(slices.Collect(l.organization("acme").Audit()))
+		rows := len(slices.Collect(l.organization("acme").AuditRows()))
 		if cmd, ok := step.payload.(*command.OpenSession); ok {
 			cmd.ConnectionVersion = version
 		}
-		r := l.do("acme", step.payload)
-		if got := l.algorithmState(&version); got != step.want || r.Changed != step.changed {
+		r := l.mustApply("acme", step.payload)
+		if got := l.describeAlgorithmState(&version); got != step.want || r.Changed != step.changed {
 			t.Fatalf("step %d: %s, changed %v, want %s", i, got, r.Changed, step.want)
 		}
 		audit := ""
-		if len(slices.Collect(l.organization("acme").Audit())) > rows {
+		if len(slices.Collect(l.organization("acme").AuditRows())) > rows {
 			audit = l.auditLines()[0]
 		}
 		if audit != step.audit {
@@ -138,12 +138,12 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 		if step.email != "" {
 			wantEmail = "acme  connection " + step.email
 		}
-		if got := l.messages(directory.MessageConnection); got != wantEmail {
+		if got := l.formatMessages(directory.MessageConnection); got != wantEmail {
 			t.Errorf("step %d: messages %q, want %q", i, got, wantEmail)
 		}
 		l.checkAndRestore()
 	}
-	l.do("acme", signIn("RS256"))
+	l.mustApply("acme", signIn("RS256"))
 	l.mustReject("acme", pin("ES256"), directory.KindConflict)
 	l.mustReject("acme", offer(""), directory.KindInvalid)
 	l.mustReject("acme", offer(strings.Repeat("x", directory.MaxAlgorithm+1)), directory.KindInvalid)
@@ -161,11 +161,11 @@ func TestConnection_firstSignInPinsAlgorithm(t *testing.T) {
 	l := newSessionLedger(t, 2)
 	one, two := l.signInCommand(0, 0), l.signInCommand(1, 1)
 	one.Algorithm, two.Algorithm = "RS256", "ES256"
-	l.do("acme", one)
+	l.mustApply("acme", one)
 	l.mustReject("acme", two, directory.KindForbidden)
 	two = l.signInCommand(1, 1)
 	two.Algorithm = "RS256"
-	l.do("acme", two)
+	l.mustApply("acme", two)
 	l.checkAndRestore()
 }
 
@@ -173,7 +173,7 @@ func TestConnection_pinsNoAlgorithmAtLevelOne(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	cmd := l.signInCommand(0, 0)
 	cmd.Algorithm = "RS256"
-	l.do("acme", cmd)
+	l.mustApply("acme", cmd)
 	if c, _ := l.organization("acme").Connection("connection"); c.Algorithm != "" {
 		t.Errorf("connection %+v", c)
 	}

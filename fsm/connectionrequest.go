@@ -42,7 +42,7 @@ func putConnectionRequest(tx *txn, o *state.Organization, p *command.PutConnecti
 		})
 	}
 	state.ConnectionRequests.Put(o, next)
-	tx.audit("request.changed", string(p.ID), "", auditDiff(tx, old, next, requestValues)...)
+	tx.audit("request.changed", string(p.ID), "", auditDiff(tx, old, next, requestAuditValues)...)
 	return tx.changedResult(next.Created), nil
 }
 
@@ -94,7 +94,7 @@ func prepareConnectionRequest(
 	return nil
 }
 
-func stepConnectionRequest(
+func transitionConnectionRequest(
 	tx *txn, o *state.Organization, r *command.StepConnectionRequest,
 ) (command.Result, *directory.Error) {
 	old, ok := o.ConnectionRequest(r.ID)
@@ -160,7 +160,7 @@ func activateRequest(tx *txn, o *state.Organization, request *directory.Connecti
 	if refusal := checkConnectionUnique(tx, o, next); refusal != nil {
 		return refusal
 	}
-	if old != nil && old.SameCredentialType(next) {
+	if old != nil && old.HasSameCredentialType(next) {
 		carryOverSecret(old, next)
 	}
 	if next.AuthMethod.NeedsSecret() && len(next.ClientSecret) == 0 {
@@ -171,7 +171,7 @@ func activateRequest(tx *txn, o *state.Organization, request *directory.Connecti
 	disableActiveRequest(tx, o, request.Connection)
 	org := *o.Record()
 	org.BreakGlass, org.Phone = choices.BreakGlass, choices.Phone
-	if old := o.Record(); !sameOrganization(old, &org) {
+	if old := o.Record(); !equalOrganizations(old, &org) {
 		org.Modified, org.Version = tx.now, tx.seq
 		writeOrganization(tx, old, &org)
 	}
@@ -258,7 +258,7 @@ func deleteConnectionRequest(
 			"cannot delete an active connection request; disable it first")
 	}
 	state.ConnectionRequests.Delete(o, request)
-	tx.audit("request.deleted", string(r.ID), "", auditDiff(tx, request, nil, requestValues)...)
+	tx.audit("request.deleted", string(r.ID), "", auditDiff(tx, request, nil, requestAuditValues)...)
 	return tx.changedResult(request.Created), nil
 }
 

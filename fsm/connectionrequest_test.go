@@ -12,7 +12,7 @@ import (
 
 // raiseToLevel2 raises the ledger to level 2 and returns it.
 func (l *ledger) raiseToLevel2() *ledger {
-	l.do("", &command.RaiseLevel{Level: 2})
+	l.mustApply("", &command.RaiseLevel{Level: 2})
 	return l
 }
 
@@ -28,13 +28,13 @@ func (l *ledger) outboxLines() (list []string) {
 
 // auditLines returns the rows of the audit log, newest first. Each row is formatted as "event subject detail".
 func (l *ledger) auditLines() (list []string) {
-	for row := range l.organization("acme").Audit() {
+	for row := range l.organization("acme").AuditRows() {
 		list = append(list, strings.TrimSpace(row.Event+" "+row.Subject+" "+row.Detail))
 	}
 	return list
 }
 
-func wantList(t *testing.T, label string, got []string, want ...string) {
+func assertList(t *testing.T, label string, got []string, want ...string) {
 	t.Helper()
 	if fmt.Sprintf("%q", got) != fmt.Sprintf("%q", want) {
 		t.Errorf("%s: %q, want %q", label, got, want)
@@ -62,25 +62,25 @@ func putConnectionRequestCommand(
 	return p
 }
 
-// stepRequest moves a connection request through the given states.
-func (l *ledger) stepRequest(id string, states ...directory.ConnectionRequestState) {
+// advanceConnectionRequest moves a connection request through the given states.
+func (l *ledger) advanceConnectionRequest(id string, states ...directory.ConnectionRequestState) {
 	l.Helper()
 	for _, state := range states {
-		l.do("acme", &command.StepConnectionRequest{ID: directory.ConnectionRequestID(id), To: state, Note: "note"})
+		l.mustApply("acme", &command.StepConnectionRequest{ID: directory.ConnectionRequestID(id), To: state, Note: "note"})
 	}
 }
 
 // putActiveRequest creates a connection request, and submits, approves and activates it.
 func (l *ledger) putActiveRequest(p *command.PutConnectionRequest) {
 	l.Helper()
-	l.do("acme", p)
-	l.stepRequest(string(p.ID), directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved,
+	l.mustApply("acme", p)
+	l.advanceConnectionRequest(string(p.ID), directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved,
 		directory.ConnectionRequestActive)
 }
 
 func TestPutConnectionRequest_validatesAndEnforcesLimit(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
-	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
+	l.mustApply("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	for name, c := range map[string]struct {
 		change func(*command.PutConnectionRequest)
 		want   directory.Kind
@@ -104,8 +104,8 @@ func TestPutConnectionRequest_validatesAndEnforcesLimit(t *testing.T) {
 	l.TB = t
 	l.mustReject("other", putConnectionRequestCommand("request", "connection"), directory.KindConflict)
 	// Another organization can use the same request ID, and the same ID for a connection that does not exist yet.
-	l.do("other", putConnectionRequestCommand("request", "new"))
-	first := l.do("acme", putConnectionRequestCommand("request", "new"))
+	l.mustApply("other", putConnectionRequestCommand("request", "new"))
+	first := l.mustApply("acme", putConnectionRequestCommand("request", "new"))
 	l.mustReject("acme", putConnectionRequestCommand("request", "new"), directory.KindConflict)
 	l.mustReject("acme", putConnectionRequestCommand("another", "new"), directory.KindConflict)
 	expecting := func(version uint64) *command.PutConnectionRequest {
@@ -114,25 +114,25 @@ func TestPutConnectionRequest_validatesAndEnforcesLimit(t *testing.T) {
 		})
 	}
 	l.mustReject("acme", expecting(first.Version+1), directory.KindStale)
-	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestReturned)
+	l.advanceConnectionRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestReturned)
 	cr, _ := l.organization("acme").ConnectionRequest("request")
 	if cr.Note != "note" || cr.Reviewer != "operator" || cr.Author != "operator" {
 		t.Errorf("a returned request: %+v", cr)
 	}
-	l.do("acme", expecting(cr.Version))
+	l.mustApply("acme", expecting(cr.Version))
 	if cr, _ = l.organization("acme").ConnectionRequest("request"); cr.State != directory.ConnectionRequestDraft ||
 		cr.Note != "note" || cr.ClientID != "changed" || cr.Created != l.now {
 		t.Errorf("a changed request: %+v", cr)
 	}
 	for i := range directory.MaxConnectionRequests - 1 {
-		l.do("acme", putConnectionRequestCommand(fmt.Sprint(i), fmt.Sprint("connection", i)))
+		l.mustApply("acme", putConnectionRequestCommand(fmt.Sprint(i), fmt.Sprint("connection", i)))
 	}
 	l.mustReject("acme", putConnectionRequestCommand("last", "last"), directory.KindTooLarge)
-	l.do("acme", &command.DeleteConnectionRequest{ID: "0"})
+	l.mustApply("acme", &command.DeleteConnectionRequest{ID: "0"})
 	l.mustReject("acme", &command.DeleteConnectionRequest{ID: "0"}, directory.KindNotFound)
 }
 
-func TestStepConnectionRequest_activates(t *testing.T) {
+func TestStepConnectionRequest_activatesConnection(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	l.putActiveRequest(putConnectionRequestCommand("request", "new"))
 	o := l.organization("acme")
@@ -150,20 +150,20 @@ func TestStepConnectionRequest_activates(t *testing.T) {
 		!org.Phone.MayChange || org.Version != cr.Version {
 		t.Errorf("organization %+v", org)
 	}
-	wantList(t, "messages", l.outboxLines(), "1 request submitted", "1 request approved", "8 glass@mail.more.example ",
+	assertList(t, "messages", l.outboxLines(), "1 request submitted", "1 request approved", "8 glass@mail.more.example ",
 		"4  ", "1 request active")
-	wantList(t, "audit", l.auditLines(), "request.active request note", "request.approved request note",
+	assertList(t, "audit", l.auditLines(), "request.active request note", "request.approved request note",
 		"request.submitted request note", "request.changed request")
 
 	l.mustReject("acme", &command.DeleteConnectionRequest{ID: "request"}, directory.KindConflict)
 	l.mustReject("acme", putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) {
 		p.ExpectVersion = cr.Version
 	}), directory.KindConflict)
-	l.stepRequest("request", directory.ConnectionRequestDisabled)
+	l.advanceConnectionRequest("request", directory.ConnectionRequestDisabled)
 	if c, _ := l.organization("acme").Connection("new"); c.Enabled {
 		t.Error("a disabled request's connection is enabled")
 	}
-	l.stepRequest("request", directory.ConnectionRequestActive) // uses the secret that the connection already has
+	l.advanceConnectionRequest("request", directory.ConnectionRequestActive) // uses the secret that the connection already has
 	if c, _ := l.organization("acme").Connection("new"); !c.Enabled || string(c.ClientSecret) != "secret of request" ||
 		c.SecretExpires != testEpoch+1000 {
 		t.Errorf("connection %+v", c)
@@ -174,7 +174,7 @@ func TestStepConnectionRequest_rejectsInvalidSteps(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestSubmitted},
 		directory.KindNotFound)
-	first := l.do("acme",
+	first := l.mustApply("acme",
 		putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) { p.ClientSecret = nil }))
 	step := func(version uint64, to directory.ConnectionRequestState, note string) *command.StepConnectionRequest {
 		return &command.StepConnectionRequest{ID: "request", ExpectVersion: version, To: to, Note: note}
@@ -184,29 +184,29 @@ func TestStepConnectionRequest_rejectsInvalidSteps(t *testing.T) {
 	l.mustReject("acme", step(0, 77, ""), directory.KindConflict)
 	l.mustReject("acme", step(0, directory.ConnectionRequestSubmitted, strings.Repeat("n", directory.MaxNote+1)),
 		directory.KindTooLarge)
-	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
+	l.advanceConnectionRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
 	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindInvalid) // no secret
-	l.do("acme", &command.PutConnection{ID: "rival", Issuer: "https://new.example", ClientID: "new"})
+	l.mustApply("acme", &command.PutConnection{ID: "rival", Issuer: "https://new.example", ClientID: "new"})
 	// another connection already uses the same issuer and client ID
 	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict)
-	l.do("acme", &command.DeleteConnection{ID: "rival"})
-	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
-	l.do("other", &command.PutConnection{ID: "new", Issuer: "https://other.example", ClientID: "new"})
+	l.mustApply("acme", &command.DeleteConnection{ID: "rival"})
+	l.mustApply("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
+	l.mustApply("other", &command.PutConnection{ID: "new", Issuer: "https://other.example", ClientID: "new"})
 	// the connection ID now belongs to another organization
 	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict)
-	l.do("other", &command.DeleteOrganization{})
+	l.mustApply("other", &command.DeleteOrganization{})
 	if cr, _ := l.organization("acme").ConnectionRequest("request"); cr.State != directory.ConnectionRequestApproved ||
 		l.acmeRecord().Phone.MayChange {
 		t.Error("a rejected command changed the state")
 	}
 	// With private_key_jwt, the request needs no secret.
-	version := l.do("acme", step(0, directory.ConnectionRequestDraft, "")).Version
-	l.do("acme", putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) {
+	version := l.mustApply("acme", step(0, directory.ConnectionRequestDraft, "")).Version
+	l.mustApply("acme", putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) {
 		p.ExpectVersion = version
 		p.ClientSecret = nil
 		p.AuthMethod = directory.AuthPrivateKey
 	}))
-	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved,
+	l.advanceConnectionRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved,
 		directory.ConnectionRequestActive)
 }
 
@@ -216,7 +216,7 @@ func TestStepConnectionRequest_newerRequestReplacesActiveOne(t *testing.T) {
 	l := newLedger(t).withAcme(1).raiseToLevel2()
 	same := func(p *command.PutConnectionRequest) { p.Issuer, p.ClientID = "https://idp.example", "client" }
 	l.putActiveRequest(putConnectionRequestCommand("first", "connection", same))
-	l.do("acme", l.signInCommand(0, 0))
+	l.mustApply("acme", l.signInCommand(0, 0))
 	l.putActiveRequest(putConnectionRequestCommand("second", "connection", same))
 	o := l.organization("acme")
 	c, _ := o.Connection("connection")
@@ -245,13 +245,13 @@ func TestStepConnectionRequest_newerRequestReplacesActiveOne(t *testing.T) {
 		t.Error("a subject of the previous identity provider is still linked")
 	}
 	off, _ := l.organization("acme").Connection("connection")
-	l.do("acme", &command.PutConnection{ID: off.ID, Issuer: off.Issuer, ClientID: off.ClientID, ClientSecret: off.ClientSecret})
+	l.mustApply("acme", &command.PutConnection{ID: off.ID, Issuer: off.Issuer, ClientID: off.ClientID, ClientSecret: off.ClientSecret})
 	// the request enables a connection that was disabled manually
-	l.stepRequest("fourth", directory.ConnectionRequestDisabled, directory.ConnectionRequestActive)
+	l.advanceConnectionRequest("fourth", directory.ConnectionRequestDisabled, directory.ConnectionRequestActive)
 	if c, _ := l.organization("acme").Connection("connection"); !c.Enabled {
 		t.Error("reactivating the request did not enable its connection")
 	}
-	l.do("acme", &command.DeleteConnection{ID: "connection"})
+	l.mustApply("acme", &command.DeleteConnection{ID: "connection"})
 	if cr, _ := l.organization("acme").ConnectionRequest("fourth"); cr.State != directory.ConnectionRequestDisabled {
 		t.Errorf("the request of a deleted connection is %s", cr.State)
 	}
@@ -283,7 +283,7 @@ func TestStepConnectionRequest_keepsSecretOnlyForSameCredentialKind(t *testing.T
 			if c.from.NeedsSecret() {
 				put.ClientSecret, put.PreviousSecret = seal.Sealed("old"), seal.Sealed("older")
 			}
-			l.do("acme", put)
+			l.mustApply("acme", put)
 			l.putActiveRequest(putConnectionRequestCommand("request", "connection", func(p *command.PutConnectionRequest) {
 				p.Issuer, p.ClientID, p.ClientSecret, p.SecretExpires = put.Issuer, put.ClientID, seal.Sealed(c.secret), 0
 				p.AuthMethod = c.to
@@ -296,16 +296,16 @@ func TestStepConnectionRequest_keepsSecretOnlyForSameCredentialKind(t *testing.T
 		})
 	}
 	l := newLedger(t).withAcme(0).raiseToLevel2()
-	l.do("acme", &command.PutConnection{
+	l.mustApply("acme", &command.PutConnection{
 		ID: "connection", Issuer: "https://idp.example", ClientID: "client",
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPrivateKey},
 	})
-	l.do("acme", putConnectionRequestCommand("request", "connection", func(p *command.PutConnectionRequest) {
+	l.mustApply("acme", putConnectionRequestCommand("request", "connection", func(p *command.PutConnectionRequest) {
 		p.Issuer = "https://idp.example"
 		p.ClientID = "client"
 		p.ClientSecret = nil
 	}))
-	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
+	l.advanceConnectionRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
 	// rejected, because the request has no secret
 	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestActive},
 		directory.KindInvalid)
@@ -314,7 +314,7 @@ func TestStepConnectionRequest_keepsSecretOnlyForSameCredentialKind(t *testing.T
 func TestPutConnection_resetsRemindersForNewExpiry(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	put := func(expires directory.Time, scopes ...string) *directory.Connection {
-		l.do("acme", &command.PutConnection{
+		l.mustApply("acme", &command.PutConnection{
 			ID: "connection", Issuer: "https://idp.example", ClientID: "client", Enabled: true, SecretExpires: expires,
 			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Scopes: scopes},
 		})
@@ -322,29 +322,29 @@ func TestPutConnection_resetsRemindersForNewExpiry(t *testing.T) {
 		return c
 	}
 	put(testEpoch + 1)
-	l.do("acme", &command.RemindSecret{Connection: "connection", Stage: 3})
+	l.mustApply("acme", &command.RemindSecret{Connection: "connection", Stage: 3})
 	if c := put(testEpoch+1, "groups"); c.Reminded != 3 {
 		t.Errorf("Reminded = %d after an unrelated change, want 3", c.Reminded)
 	}
 	if c := put(testEpoch + 2); c.Reminded != 0 {
 		t.Errorf("Reminded = %d after the expiry time changed, want 0", c.Reminded)
 	}
-	wantList(t, "audit", l.auditLines(),
+	assertList(t, "audit", l.auditLines(),
 		"connection.changed connection secret_expires, scopes", "connection.changed connection scopes",
 		"connection.changed connection secret_expires")
 }
 
 // When a break-glass address or the root address is removed, its sessions end immediately.
-func TestUpdateOrganization_signsOutRemovedAddresses(t *testing.T) {
+func TestUpdateOrganization_endsSessionsOfRemovedEmails(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	fields := command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
 		RootEmail:  "root@acme.example",
 		BreakGlass: []string{"a@acme.example", "b@sub.acme.example"},
 	}
-	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
+	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: fields})
 	for i, address := range []string{"root@acme.example", "a@acme.example", "b@sub.acme.example"} {
-		l.do("acme", &command.OpenLocalSession{
+		l.mustApply("acme", &command.OpenLocalSession{
 			ID: directory.SessionID(fmt.Sprint(i)), Hash: testHash(i), Email: address, User: "root", Challenge: testHash(i),
 			ChallengeExpiry: l.now, Lifetime: 3600_000_000,
 		})
@@ -356,17 +356,17 @@ func TestUpdateOrganization_signsOutRemovedAddresses(t *testing.T) {
 		return text
 	}
 	fields.BreakGlass = fields.BreakGlass[1:]
-	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
+	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: fields})
 	if got := sessionIDs(); got != "02" {
 		t.Errorf("sessions after removing a break-glass address: %q", got)
 	}
 	fields.RootEmail = ""
-	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
+	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: fields})
 	if got := sessionIDs(); got != "2" {
 		t.Errorf("sessions after removing the root address: %q", got)
 	}
 	fields.Domains = nil // existing addresses are kept even though their domain is removed
-	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
+	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: fields})
 	bad := fields
 	bad.BreakGlass = []string{"c@acme.example"}
 	l.mustReject("acme", &command.UpdateOrganization{OrganizationFields: bad}, directory.KindInvalid)
@@ -375,6 +375,6 @@ func TestUpdateOrganization_signsOutRemovedAddresses(t *testing.T) {
 	l.mustReject("acme", &command.UpdateOrganization{OrganizationFields: bad}, directory.KindInvalid)
 	bad.Slug = "new"
 	l.mustReject("new", &command.CreateOrganization{OrganizationFields: bad}, directory.KindInvalid)
-	wantList(t, "messages", l.outboxLines(), "8 root@acme.example ", "8 a@acme.example ", "8 b@sub.acme.example ",
+	assertList(t, "messages", l.outboxLines(), "8 root@acme.example ", "8 a@acme.example ", "8 b@sub.acme.example ",
 		"4  ", "3 a@acme.example ", "3 b@sub.acme.example ", "4  a@acme.example, b@sub.acme.example")
 }

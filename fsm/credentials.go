@@ -118,7 +118,7 @@ func passkeyIndex(c *directory.Credentials, id string) int {
 	return slices.IndexFunc(c.Passkeys, func(p directory.Passkey) bool { return p.ID == id })
 }
 
-func putRecovery(tx *txn, o *state.Organization, p *command.PutRecovery) (command.Result, *directory.Error) {
+func putRecoveryCodes(tx *txn, o *state.Organization, p *command.PutRecovery) (command.Result, *directory.Error) {
 	if refusal := validateRecoveryCodes(tx, p); refusal != nil {
 		return command.Result{}, refusal
 	}
@@ -147,7 +147,7 @@ func validateRecoveryCodes(tx *txn, p *command.PutRecovery) *directory.Error {
 		}
 	}
 	for _, hash := range p.Hashes {
-		holder, taken := tx.state.CredentialsByRecovery(hash)
+		holder, taken := tx.state.CredentialsByRecoveryCode(hash)
 		if taken && (holder.Organization != tx.organizationID || holder.Email != p.Email) {
 			return directory.Errorf(directory.KindConflict, "recovery",
 				"these recovery codes cannot be used; generate new ones")
@@ -211,7 +211,7 @@ func loadOrInitCredentials(tx *txn, o *state.Organization, email, handle string)
 		return directory.Credentials{}, directory.Errorf(directory.KindInvalid, "email", "the email address is not valid")
 	}
 	kind, user := o.AccountKind(email)
-	if kind == directory.AccountNone || kind == directory.AccountInvited && o.InvitationExpired(user, tx.now) {
+	if kind == directory.AccountNone || kind == directory.AccountInvited && o.IsInvitationExpired(user, tx.now) {
 		return directory.Credentials{}, directory.Errorf(directory.KindForbidden, "email",
 			"this email address has no account in the organization")
 	}

@@ -21,10 +21,10 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	l.invite("a", "a@acme.example")
 	l.invite("b", "b@acme.example")
-	l.do("other", &command.CreateOrganization{
+	l.mustApply("other", &command.CreateOrganization{
 		OrganizationFields: command.OrganizationFields{Slug: "other", RootEmail: "a@acme.example"},
 	})
-	r := l.do("acme", l.putPasskeyCommand("a@acme.example", 0))
+	r := l.mustApply("acme", l.putPasskeyCommand("a@acme.example", 0))
 	c, _ := l.organization("acme").Credentials("a@acme.example")
 	if c.Handle != "handle-a@acme.example" || c.Version != r.Seq || c.Created != l.now ||
 		c.Passkeys[0].Created != l.now || c.Organization != "acme" {
@@ -95,14 +95,14 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 	inOtherOrg.Handle, inOtherOrg.ID = "handle-other", "key-0"
 	l.mustReject("other", inOtherOrg, directory.KindConflict) // the passkey ID is in use
 	for n := 1; n < directory.MaxPasskeys; n++ {
-		l.do("acme", l.putPasskeyCommand("a@acme.example", n))
+		l.mustApply("acme", l.putPasskeyCommand("a@acme.example", n))
 	}
 	l.mustReject("acme", l.putPasskeyCommand("a@acme.example", 99), directory.KindTooLarge)
 	if found, ok := l.fsm.View().CredentialsByPasskey("key-9"); !ok || found.Email != "a@acme.example" ||
 		found.Created != c.Created {
 		t.Errorf("by passkey: %+v", found)
 	}
-	if got := strings.Count(l.messages(directory.MessageCredentials),
+	if got := strings.Count(l.formatMessages(directory.MessageCredentials),
 		"acme  a@acme.example passkey added"); got != directory.MaxPasskeys {
 		t.Errorf("%d messages", got)
 	}
@@ -113,25 +113,25 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 func TestCredentials_areDeletedWhenEmpty(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	l.invite("a", "a@acme.example")
-	l.do("acme", l.putPasskeyCommand("a@acme.example", 0))
-	l.do("acme", l.putPasskeyCommand("a@acme.example", 1))
+	l.mustApply("acme", l.putPasskeyCommand("a@acme.example", 0))
+	l.mustApply("acme", l.putPasskeyCommand("a@acme.example", 1))
 	missing := &command.DeletePasskey{Email: "a@acme.example", ID: "key-2"}
 	l.mustReject("acme", missing, directory.KindNotFound)
 	l.mustReject("acme", &command.DeletePasskey{Email: "b@acme.example", ID: "key-0"}, directory.KindNotFound)
 	l.mustReject("nowhere", missing, directory.KindNotFound)
-	l.do("acme", &command.DeletePasskey{Email: "a@acme.example", ID: "key-0"})
+	l.mustApply("acme", &command.DeletePasskey{Email: "a@acme.example", ID: "key-0"})
 	if c, ok := l.organization("acme").Credentials("a@acme.example"); !ok || len(c.Passkeys) != 1 ||
 		c.Passkeys[0].ID != "key-1" {
 		t.Errorf("credentials %+v", c)
 	}
-	l.do("acme", &command.DeletePasskey{Email: "a@acme.example", ID: "key-1"})
+	l.mustApply("acme", &command.DeletePasskey{Email: "a@acme.example", ID: "key-1"})
 	if _, ok := l.organization("acme").Credentials("a@acme.example"); ok {
 		t.Error("empty credentials were not deleted")
 	}
 	if _, ok := l.fsm.View().CredentialsByHandle("handle-a@acme.example"); ok {
 		t.Error("the handle is still in the index")
 	}
-	l.do("acme", l.putPasskeyCommand("a@acme.example", 0))
+	l.mustApply("acme", l.putPasskeyCommand("a@acme.example", 0))
 	l.checkAndRestore()
 }
 
@@ -149,28 +149,28 @@ func TestPutRecovery_validatesAndReplacesCodes(t *testing.T) {
 		return &command.PutRecovery{Email: address, Handle: "handle-" + address, Hashes: hashes}
 	}
 	l.mustReject("nowhere", put("a@acme.example", nil), directory.KindNotFound)
-	l.do("acme", put("a@acme.example", codes(1, 2)))
+	l.mustApply("acme", put("a@acme.example", codes(1, 2)))
 	l.mustReject("acme", put("b@acme.example", codes(3, 2)), directory.KindConflict)
 	l.mustReject("acme", put("b@acme.example", codes(3, 3)), directory.KindInvalid)
 	l.mustReject("acme", put("b@acme.example", make([]directory.Hash, 1)), directory.KindInvalid)
 	l.mustReject("acme", put("b@acme.example", make([]directory.Hash, directory.MaxRecoveryCodes+1)), directory.KindTooLarge)
-	l.do("acme", put("a@acme.example", codes(2, 4)))
+	l.mustApply("acme", put("a@acme.example", codes(2, 4)))
 	for n, want := range map[int]bool{1: false, 2: true, 4: true} {
-		if _, ok := l.fsm.View().CredentialsByRecovery(testHash(n)); ok != want {
+		if _, ok := l.fsm.View().CredentialsByRecoveryCode(testHash(n)); ok != want {
 			t.Errorf("code %d: found = %v", n, ok)
 		}
 	}
 	l.checkAndRestore()
-	l.do("acme", put("a@acme.example", nil))
+	l.mustApply("acme", put("a@acme.example", nil))
 	if _, ok := l.organization("acme").Credentials("a@acme.example"); ok {
 		t.Error("credentials without recovery codes or passkeys were not deleted")
 	}
-	l.do("acme", put("a@acme.example", codes(5)))
-	l.do("acme", &command.DeleteOrganization{})
-	if _, ok := l.fsm.View().CredentialsByRecovery(testHash(5)); ok {
+	l.mustApply("acme", put("a@acme.example", codes(5)))
+	l.mustApply("acme", &command.DeleteOrganization{})
+	if _, ok := l.fsm.View().CredentialsByRecoveryCode(testHash(5)); ok {
 		t.Error("a recovery code still exists after its organization was deleted")
 	}
-	if got := l.messages(directory.MessageCredentials); got != "" {
+	if got := l.formatMessages(directory.MessageCredentials); got != "" {
 		t.Errorf("messages of a deleted organization: %q", got)
 	}
 	l.checkAndRestore()
@@ -261,19 +261,19 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 			l := newSessionLedger(t, 0)
 			l.invite("a", address)
 			for _, p := range c.before {
-				l.do("acme", p)
+				l.mustApply("acme", p)
 			}
-			l.do("acme", l.putPasskeyCommand(address, 0))
-			l.do("acme", &command.PutRecovery{
+			l.mustApply("acme", l.putPasskeyCommand(address, 0))
+			l.mustApply("acme", &command.PutRecovery{
 				Email: address, Hashes: []directory.Hash{testHash(500)},
 			})
 			for _, p := range slices.Concat(c.remove, c.undo) {
-				l.do("acme", p)
+				l.mustApply("acme", p)
 				l.checkAndRestore()
 			}
 			_, found := l.organization("acme").Credentials(address)
 			_, key := l.fsm.View().CredentialsByPasskey("key-0")
-			_, code := l.fsm.View().CredentialsByRecovery(testHash(500))
+			_, code := l.fsm.View().CredentialsByRecoveryCode(testHash(500))
 			_, handle := l.fsm.View().CredentialsByHandle("handle-" + address)
 			if found != c.wantKept || key != c.wantKept || code != c.wantKept || handle != c.wantKept {
 				t.Errorf("credentials found by address: %v, by passkey: %v, by code: %v, by handle: %v; want %v", found,
@@ -286,7 +286,7 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 // Deleting the credentials of an address ends its sessions, but not those of other addresses.
 func TestDeleteCredentials_endsSessions(t *testing.T) {
 	l := newSessionLedger(t, 0)
-	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
+	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
 		RootEmail:  "root@acme.example",
 		BreakGlass: []string{"one@acme.example", "two@acme.example"},
@@ -294,15 +294,15 @@ func TestDeleteCredentials_endsSessions(t *testing.T) {
 	l.invite("a", "a@acme.example")
 	addresses := []string{"root@acme.example", "one@acme.example", "two@acme.example", "a@acme.example"}
 	for n, address := range addresses {
-		l.do("acme", l.putPasskeyCommand(address, n))
-		cmd := l.localSignIn(n, address)
+		l.mustApply("acme", l.putPasskeyCommand(address, n))
+		cmd := l.localSignInCommand(n, address)
 		if address == "a@acme.example" {
 			cmd.User = "a"
 		}
-		l.do("acme", cmd)
+		l.mustApply("acme", cmd)
 	}
 	for n, address := range addresses {
-		l.do("acme", &command.DeleteCredentials{Email: address})
+		l.mustApply("acme", &command.DeleteCredentials{Email: address})
 		for m := range addresses {
 			if _, ok := l.fsm.View().Session(testHash(m)); ok != (m > n) {
 				t.Errorf("after deleting the credentials of %s: session of %s exists = %v", address, addresses[m], ok)
@@ -331,7 +331,7 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 		t.Run(name, func(t *testing.T) { l.mustReject("", cmd, directory.KindInvalid) })
 	}
 	for range 3 {
-		l.do("nowhere", count(0, 3, end))
+		l.mustApply("nowhere", count(0, 3, end))
 	}
 	l.mustReject("", count(0, 3, end+1), directory.KindTooLarge)
 	if a, _ := l.fsm.View().Attempt(testHash(0)); a.Tries != 3 || a.Expires != end {
@@ -343,11 +343,11 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 	if _, ok := l.fsm.View().Attempt(testHash(1)); ok {
 		t.Error("a rejected attempt was counted for one of its keys")
 	}
-	l.do("", count(0, 4, end)) // another service may use a higher limit
-	l.do("", count(1, 3, end))
+	l.mustApply("", count(0, 4, end)) // another service may use a higher limit
+	l.mustApply("", count(1, 3, end))
 	l.checkAndRestore()
 	l.now = end
-	l.do("", count(0, 3, end+1000))
+	l.mustApply("", count(0, 3, end+1000))
 	if a, ok := l.fsm.View().Attempt(testHash(0)); !ok || a.Tries != 1 || a.Expires != end+1000 {
 		t.Errorf("the counter did not restart after it expired: %+v", a)
 	}
@@ -364,7 +364,7 @@ func TestCountAttempt_doesNotStoreAttemptsForUnknownAddress(t *testing.T) {
 		Counts: []command.AttemptCount{{Key: testHash(0), Limit: 1}}, Expires: l.now + 60_000_000, Void: true,
 	}
 	for range 3 {
-		if r := l.do("", cmd); r.Changed {
+		if r := l.mustApply("", cmd); r.Changed {
 			t.Errorf("result %+v", r)
 		}
 	}
@@ -386,7 +386,7 @@ func TestCountAttempt_limitsNumberOfCounters(t *testing.T) {
 				counts = append(counts, command.AttemptCount{Key: testHash(next), Limit: 5})
 				next++
 			}
-			commands = append(commands, l.command("", &command.CountAttempt{Counts: counts, Expires: end}))
+			commands = append(commands, l.newCommand("", &command.CountAttempt{Counts: counts, Expires: end}))
 		}
 		for _, r := range l.send(commands...) {
 			if r.Error != nil {
@@ -398,7 +398,7 @@ func TestCountAttempt_limitsNumberOfCounters(t *testing.T) {
 		return &command.CountAttempt{Counts: []command.AttemptCount{{Key: testHash(key), Limit: 5}}, Expires: end}
 	}
 	l.mustReject("", one(next), directory.KindTooLarge)
-	l.do("", one(0))
+	l.mustApply("", one(0))
 	l.checkAndRestore()
 }
 
@@ -441,26 +441,26 @@ func TestPutSetupLink_linksAreSingleUseAndExpire(t *testing.T) {
 		return p
 	}
 	for n := range directory.MaxEnrollmentLinks + 1 {
-		l.do("acme", link(600+n))
+		l.mustApply("acme", link(600+n))
 	}
 	l.mustReject("acme", passkeyViaLink(0, 600, 3), directory.KindStale) // newer links have evicted the oldest
-	l.do("acme", passkeyViaLink(0, 601, 3))
+	l.mustApply("acme", passkeyViaLink(0, 601, 3))
 	l.mustReject("acme", passkeyViaLink(1, 601, 4), directory.KindStale) // a link works only once
 	l.mustReject("acme", passkeyViaLink(1, 602, 4), directory.KindStale) // using one link invalidates the others
-	l.do("acme", &command.PutRecovery{
+	l.mustApply("acme", &command.PutRecovery{
 		Setup: command.Setup{Link: testHash(3), Next: testHash(4)}, Email: address, Hashes: []directory.Hash{testHash(500)},
 	})
 	l.now += 60_000_000
 	l.mustReject("acme", passkeyViaLink(1, 4, 5), directory.KindStale) // follow-up links expire with the original link
-	l.do("acme", link(6))
-	l.do("acme", passkeyViaLink(1, 0, 7)) // a signed-in user needs no link
+	l.mustApply("acme", link(6))
+	l.mustApply("acme", passkeyViaLink(1, 0, 7)) // a signed-in user needs no link
 	l.mustReject("acme", passkeyViaLink(2, 6, 0), directory.KindStale)
 	l.mustReject("acme", passkeyViaLink(2, 7, 0), directory.KindStale)
-	l.do("acme", link(8))
-	l.do("acme", &command.DeletePasskey{Email: address, ID: "key-0"})
+	l.mustApply("acme", link(8))
+	l.mustApply("acme", &command.DeletePasskey{Email: address, ID: "key-0"})
 	l.mustReject("acme", passkeyViaLink(2, 8, 0), directory.KindStale)
-	l.do("acme", link(9))
-	l.do("acme", &command.DeleteCredentials{Email: address})
+	l.mustApply("acme", link(9))
+	l.mustApply("acme", &command.DeleteCredentials{Email: address})
 	if _, ok := l.organization("acme").Credentials(address); ok {
 		t.Error("the credentials were not deleted")
 	}

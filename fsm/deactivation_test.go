@@ -11,7 +11,7 @@ import (
 // the failure.
 func TestErasure_keepsAnotherUsersFailedDeactivation(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
-	l.do("acme", &command.CreateUser{
+	l.mustApply("acme", &command.CreateUser{
 		ID: "manager", Source: directory.SourceSCIM, UserFields: personFields("marker@acme.example", "", "Marker"),
 	})
 	failure := directory.SyncRow{
@@ -20,13 +20,13 @@ func TestErasure_keepsAnotherUsersFailedDeactivation(t *testing.T) {
 		Document: `{"active":false,"manager":"manager"}`,
 	}
 	l.logFailures(failure)
-	l.do("acme", &command.DeleteUser{ID: "manager"})
-	l.do("acme", &command.EraseUser{ID: "manager"})
+	l.mustApply("acme", &command.DeleteUser{ID: "manager"})
+	l.mustApply("acme", &command.EraseUser{ID: "manager"})
 	l.logFailures(failure) // This row reaches the ledger after the erasure.
 
 	marked := 0
 	for row := range l.organization("acme").SyncLog() {
-		if row.ID == userID(0) && row.FailedDeactivation() {
+		if row.ID == userID(0) && row.IsFailedDeactivation() {
 			marked++
 		}
 	}

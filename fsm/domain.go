@@ -38,7 +38,7 @@ func putDomain(tx *txn, o *state.Organization, p *command.PutDomain) (command.Re
 	return tx.changedResult(next.Created), nil
 }
 
-func checkDomain(tx *txn, o *state.Organization, d *command.CheckDomain) (command.Result, *directory.Error) {
+func recordDomainCheck(tx *txn, o *state.Organization, d *command.CheckDomain) (command.Result, *directory.Error) {
 	old, ok := o.Domain(d.Name)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "",
@@ -47,7 +47,7 @@ func checkDomain(tx *txn, o *state.Organization, d *command.CheckDomain) (comman
 	if old.Challenge != d.Challenge {
 		return command.Result{Version: old.Version, Created: old.Created}, nil
 	}
-	next := old.AfterCheck(d.Found, tx.now)
+	next := old.WithCheckResult(d.Found, tx.now)
 	next.Version = tx.seq
 	if next.State == directory.DomainVerified {
 		if refusal := checkCanAddDomain(tx, o.Record(), d.Name); refusal != nil {

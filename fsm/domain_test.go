@@ -13,21 +13,21 @@ const oneDay = directory.Time(24 * 3600 * 1_000_000)
 
 func (l *ledger) reportDNSCheck(found bool) command.Result {
 	l.Helper()
-	return l.do("acme", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: found})
+	return l.mustApply("acme", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: found})
 }
 
-func TestDomains_areVerifiedLostAndClaimedAgain(t *testing.T) {
+func TestDomains_canBeVerifiedLostAndReclaimed(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
-	l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "challenge"})
+	l.mustApply("acme", &command.PutDomain{Name: "new.example", Challenge: "challenge"})
 	claim := func() *directory.Domain {
 		domain, _ := l.organization("acme").Domain("new.example")
 		return domain
 	}
-	if r := l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "challenge"}); r.Changed ||
+	if r := l.mustApply("acme", &command.PutDomain{Name: "new.example", Challenge: "challenge"}); r.Changed ||
 		r.Version != claim().Version {
 		t.Errorf("repeating the claim: %+v", r)
 	}
-	if r := l.do("acme", &command.CheckDomain{Name: "new.example", Challenge: "old", Found: true}); r.Changed ||
+	if r := l.mustApply("acme", &command.CheckDomain{Name: "new.example", Challenge: "old", Found: true}); r.Changed ||
 		claim().State != directory.DomainPending {
 		t.Errorf("a check for another challenge: %+v", r)
 	}
@@ -41,14 +41,14 @@ func TestDomains_areVerifiedLostAndClaimedAgain(t *testing.T) {
 		fmt.Sprint(org.Domains) != "[acme.example new.example]" {
 		t.Errorf("organization %+v", org)
 	}
-	if r := l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "fresh"}); r.Changed ||
+	if r := l.mustApply("acme", &command.PutDomain{Name: "new.example", Challenge: "fresh"}); r.Changed ||
 		claim().Challenge != "challenge" {
 		t.Errorf("the claim of a verified domain: %+v", r)
 	}
 	for range 3 {
 		l.reportDNSCheck(false)
 		if claim().Misses == 1 {
-			wantList(t, "messages", l.outboxLines(), "5 new.example verified", "5 new.example missed")
+			assertList(t, "messages", l.outboxLines(), "5 new.example verified", "5 new.example missed")
 		}
 		l.now += 3 * oneDay
 	}
@@ -62,10 +62,10 @@ func TestDomains_areVerifiedLostAndClaimedAgain(t *testing.T) {
 	if _, ok := l.fsm.View().OrganizationByDomain("new.example"); ok {
 		t.Error("a lost domain still resolves to the organization")
 	}
-	wantList(t, "messages", l.outboxLines(), "5 new.example lost") // the earlier messages have expired
-	wantList(t, "audit", l.auditLines(), "domain.lost new.example", "domain.missed new.example",
+	assertList(t, "messages", l.outboxLines(), "5 new.example lost") // the earlier messages have expired
+	assertList(t, "audit", l.auditLines(), "domain.lost new.example", "domain.missed new.example",
 		"domain.verified new.example", "domain.claimed new.example")
-	l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "again"})
+	l.mustApply("acme", &command.PutDomain{Name: "new.example", Challenge: "again"})
 	if claim().State != directory.DomainPending || claim().Created != testEpoch {
 		t.Errorf("a lost domain that is claimed again: %+v", claim())
 	}
@@ -73,7 +73,7 @@ func TestDomains_areVerifiedLostAndClaimedAgain(t *testing.T) {
 
 func TestDomains_belongToOneOrganization(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
-	l.do("other", &command.CreateOrganization{
+	l.mustApply("other", &command.CreateOrganization{
 		OrganizationFields: command.OrganizationFields{Slug: "other", Domains: []string{"other.example"}},
 	})
 	for name, c := range map[string]struct {
@@ -103,36 +103,36 @@ func TestDomains_belongToOneOrganization(t *testing.T) {
 
 	// Two organizations claim the same domain. The first to verify it gets it.
 	put := &command.PutDomain{Name: "new.example", Challenge: "challenge"}
-	l.do("acme", put)
-	l.do("other", put)
-	l.do("other", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true})
+	l.mustApply("acme", put)
+	l.mustApply("other", put)
+	l.mustApply("other", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true})
 	l.mustReject("acme", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true}, directory.KindConflict)
 	l.reportDNSCheck(false) // the other organization's claim is still checked
-	l.do("other", &command.DeleteDomain{Name: "new.example"})
+	l.mustApply("other", &command.DeleteDomain{Name: "new.example"})
 	l.reportDNSCheck(true)
 	if holder, _ := l.fsm.View().OrganizationByDomain("new.example"); holder.Record().ID != "acme" {
 		t.Errorf("the domain belongs to %s, want acme", holder.Record().ID)
 	}
 
 	// When an operator's update removes the domain, its claim is deleted too.
-	l.do("acme", &command.UpdateOrganization{
+	l.mustApply("acme", &command.UpdateOrganization{
 		OrganizationFields: command.OrganizationFields{Slug: "acme", Domains: []string{"acme.example"}},
 	})
 	if _, ok := l.organization("acme").Domain("new.example"); ok {
 		t.Error("the claim was not deleted")
 	}
 	// A domain assigned by the operator does not depend on a claim, so it remains after the claim is deleted.
-	l.do("acme", &command.PutDomain{Name: "acme.example", Challenge: "challenge"})
-	l.do("acme", &command.DeleteDomain{Name: "acme.example"})
+	l.mustApply("acme", &command.PutDomain{Name: "acme.example", Challenge: "challenge"})
+	l.mustApply("acme", &command.DeleteDomain{Name: "acme.example"})
 	if got := fmt.Sprint(l.acmeRecord().Domains); got != "[acme.example]" {
 		t.Errorf("domains %s", got)
 	}
 	for i := range directory.MaxDomains {
-		l.do("acme", &command.PutDomain{Name: fmt.Sprintf("d%d.example", i), Challenge: "challenge"})
+		l.mustApply("acme", &command.PutDomain{Name: fmt.Sprintf("d%d.example", i), Challenge: "challenge"})
 	}
 	l.mustReject("acme", put, directory.KindTooLarge)
 	for i := range directory.MaxDomains - 1 {
-		l.do("acme", &command.CheckDomain{Name: fmt.Sprintf("d%d.example", i), Challenge: "challenge", Found: true})
+		l.mustApply("acme", &command.CheckDomain{Name: fmt.Sprintf("d%d.example", i), Challenge: "challenge", Found: true})
 	}
 	l.mustReject("acme", &command.CheckDomain{Name: "d99.example", Challenge: "challenge", Found: true}, directory.KindTooLarge)
 	if err := l.fsm.View().Check(); err != nil {

@@ -11,8 +11,8 @@ import (
 // A dry run returns the same result and view as the real command, and changes nothing.
 func TestDryRun_matchesRealCommand(t *testing.T) {
 	l := newLedger(t).withAcme(3)
-	l.do("acme", l.signInCommand(0, 0))
-	l.do("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(0, 2)})
+	l.mustApply("acme", l.signInCommand(0, 0))
+	l.mustApply("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(0, 2)})
 	for _, p := range []command.Payload{
 		createUserCommand(5), createUserCommand(0), &command.DeleteUser{ID: userID(0)}, &command.DeleteOrganization{},
 		&command.CreateGroup{ID: "group", Source: directory.SourceSCIM, Staged: testChangeID(1)},
@@ -22,7 +22,7 @@ func TestDryRun_matchesRealCommand(t *testing.T) {
 		t.Run(p.Kind().String(), func(t *testing.T) {
 			l := &ledger{TB: t, fsm: cloneViaSnapshot(t, l.fsm), now: l.now, index: l.index}
 			before, digest := l.fsm.View(), l.fsm.View().Digest()
-			c := l.command("acme", p)
+			c := l.newCommand("acme", p)
 			c.Note = &directory.SyncNote{Method: directory.SyncPost}
 			preview, after := DryRun(before, c)
 			if second, _ := DryRun(before, c); !sameResults([]command.Result{second}, []command.Result{preview}) {
@@ -38,12 +38,12 @@ func TestDryRun_matchesRealCommand(t *testing.T) {
 			if !sameResults(applied, []command.Result{preview}) {
 				t.Errorf("dry run: %+v, real command: %+v", preview, applied[0])
 			}
-			fork, _ := DryRun(l.fsm.View(), l.command("", &command.RaiseLevel{}))
+			fork, _ := DryRun(l.fsm.View(), l.newCommand("", &command.RaiseLevel{}))
 			if fork.Seq != applied[0].Seq+1 {
 				t.Errorf("seq %d follows %d", fork.Seq, applied[0].Seq)
 			}
 			if _, fromReal := DryRun(l.fsm.View(),
-				l.command("", &command.RaiseLevel{})); after.OrganizationCount() != fromReal.OrganizationCount() ||
+				l.newCommand("", &command.RaiseLevel{})); after.OrganizationCount() != fromReal.OrganizationCount() ||
 				after.SessionCount() != fromReal.SessionCount() {
 				t.Error("the view of the dry run differs from the real one")
 			}
@@ -55,7 +55,7 @@ func TestDryRun_matchesRealCommand(t *testing.T) {
 func TestDryRun_isSafeForConcurrentUse(t *testing.T) {
 	f, gen := newFSM(t), newGenerator(11)
 	for i := range 100 {
-		data, _ := gen.entry(f.View())
+		data, _ := gen.nextEntry(f.View())
 		apply(t, f, uint64(i+1), data)
 	}
 	view, digest := f.View(), f.View().Digest()
@@ -65,7 +65,7 @@ func TestDryRun_isSafeForConcurrentUse(t *testing.T) {
 			gen := newGenerator(seed)
 			gen.view = view
 			for range 200 {
-				if _, after := DryRun(view, gen.command()); after.Check() != nil {
+				if _, after := DryRun(view, gen.nextCommand()); after.Check() != nil {
 					t.Errorf("after a dry run: %v", after.Check())
 				}
 			}
@@ -80,7 +80,7 @@ func TestDryRun_isSafeForConcurrentUse(t *testing.T) {
 		}
 	})
 	for i := range 200 {
-		data, _ := gen.entry(f.View())
+		data, _ := gen.nextEntry(f.View())
 		apply(t, f, uint64(101+i), data)
 	}
 	wg.Wait()

@@ -20,7 +20,7 @@ var marker = regexp.MustCompile(`(?i)[ -~]{0,30}(marker[ -~]{0,30}|\+4930999)`)
 
 func newLedgerAt(t *testing.T, level uint64) *ledger {
 	l := newLedger(t)
-	l.do("", &command.RaiseLevel{Level: level})
+	l.mustApply("", &command.RaiseLevel{Level: level})
 	return l.withAcme(2)
 }
 
@@ -48,12 +48,12 @@ func (l *ledger) logFailures(rows ...directory.SyncRow) {
 	for i := range rows {
 		rows[i].Status = 400
 	}
-	l.do("acme", &command.AppendSyncLog{Rows: rows})
+	l.mustApply("acme", &command.AppendSyncLog{Rows: rows})
 }
 
 func (l *ledger) logRefusal(address string, at directory.Time) {
 	l.Helper()
-	l.do("acme", &command.RecordRefusals{
+	l.mustApply("acme", &command.RecordRefusals{
 		Rows: []directory.SignIn{{At: at, Method: directory.SignInProvider, Reason: "unknown", Email: address}},
 	})
 }
@@ -71,16 +71,16 @@ func (l *ledger) findMarkers() []string {
 	return marker.FindAllString(snapshot.String(), -1)
 }
 
-// spreadPersonalData creates the user ann and writes her personal data to every part of the ledger that can hold it.
-func (l *ledger) spreadPersonalData() {
-	l.do("acme", &command.CreateUser{
+// seedPersonalData creates the user ann and writes her personal data to every part of the ledger that can hold it.
+func (l *ledger) seedPersonalData() {
+	l.mustApply("acme", &command.CreateUser{
 		ID: "ann", Source: directory.SourceInvited, UserFields: personFields("marker1@acme.example", "", "Marker One"),
 	})
-	l.do("acme", &command.PutRecovery{Email: "marker1@acme.example", Handle: "handle", Hashes: []directory.Hash{{1}}})
-	l.do("acme", &command.PutPhone{User: "ann", Number: "+4930999000"})
-	l.do("acme", &command.MoveUser{ID: "ann", UserFields: personFields("marker2@acme.example", "", "Marker Two")})
-	l.do("acme", &command.ConvertUsers{IDs: []directory.ResourceID{"ann"}, To: directory.SourceSCIM})
-	l.do("acme", &command.PutSCIMID{ID: "ann", SCIMID: "marker-scim"})
+	l.mustApply("acme", &command.PutRecovery{Email: "marker1@acme.example", Handle: "handle", Hashes: []directory.Hash{{1}}})
+	l.mustApply("acme", &command.PutPhone{User: "ann", Number: "+4930999000"})
+	l.mustApply("acme", &command.MoveUser{ID: "ann", UserFields: personFields("marker2@acme.example", "", "Marker Two")})
+	l.mustApply("acme", &command.ConvertUsers{IDs: []directory.ResourceID{"ann"}, To: directory.SourceSCIM})
+	l.mustApply("acme", &command.PutSCIMID{ID: "ann", SCIMID: "marker-scim"})
 	third := personFields("Marker3@acme.example", "marker-id-3", "Marker Three")
 	third.Emails = append(third.Emails, "marker3b@acme.example")
 	l.applyAsSCIMRequest(&command.ReplaceUser{ID: "ann", UserFields: third},
@@ -94,7 +94,7 @@ func (l *ledger) spreadPersonalData() {
 	l.applyAsSCIMRequest(&command.ReplaceUser{ID: "ann", UserFields: last}, "")
 	signIn := l.signInCommand(0, 1)
 	signIn.User, signIn.Subject = "ann", "marker-subject"
-	l.do("acme", signIn)
+	l.mustApply("acme", signIn)
 	l.logRefusal("marker3b@acme.example", l.now)
 	l.logFailures(
 		directory.SyncRow{Resource: "User", ID: "ann", Detail: `"marker" is not a boolean`, Document: `{"active":"marker"}`},
@@ -128,15 +128,15 @@ func TestErasure_leavesNoPersonalData(t *testing.T) {
 		"after 30 days": func(l *ledger) {
 			l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann"}, "")
 			l.now += directory.DeletedRetention
-			l.do("", &command.AckMessages{})
+			l.mustApply("", &command.AckMessages{})
 		},
 		"beyond the limit of deleted users": func(l *ledger) {
 			l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann"}, "")
 			for from := 2; from < directory.MaxDeletedUsers+2; from += 100 {
 				var batch []command.Command
 				for i := from; i < from+100; i++ {
-					batch = append(batch, l.command("acme", createUserCommand(i)),
-						l.command("acme", &command.DeleteUser{ID: userID(i)}))
+					batch = append(batch, l.newCommand("acme", createUserCommand(i)),
+						l.newCommand("acme", &command.DeleteUser{ID: userID(i)}))
 				}
 				for i := range batch {
 					batch[i].Actor = "token:1" // Not audited, so that ann's audit rows are not evicted.
@@ -156,8 +156,8 @@ func TestErasure_leavesNoPersonalData(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := newLedgerAt(t, command.TenthLevel)
 			// This erasure builds the sync log index, which the next erasure must update.
-			l.do("acme", &command.DeleteUser{ID: userID(1), Erase: true})
-			l.spreadPersonalData()
+			l.mustApply("acme", &command.DeleteUser{ID: userID(1), Erase: true})
+			l.seedPersonalData()
 			hashes := l.auditHashes()
 			erase(l)
 			if found := l.findMarkers(); len(found) > 0 {
@@ -190,7 +190,7 @@ func (l *ledger) restart(snapshot *bytes.Buffer) {
 }
 
 func (l *ledger) auditHashes() (hashes []directory.Hash) {
-	for row := range l.organization("acme").AuditFrom(0) {
+	for row := range l.organization("acme").AuditRowsFrom(0) {
 		hashes = append(hashes, row.Hash())
 	}
 	return hashes
@@ -198,7 +198,7 @@ func (l *ledger) auditHashes() (hashes []directory.Hash) {
 
 func TestErasure_coversRowsThatArriveLate(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
-	l.spreadPersonalData()
+	l.seedPersonalData()
 	before := l.now
 	l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
 	l.now += 1_000_000
@@ -231,9 +231,9 @@ func TestErasure_keepsDataOfNewUserWithSameAddress(t *testing.T) {
 			ID: "zed", Source: directory.SourceInvited, UserFields: personFields(address, "", "Zed"),
 			Invitation: command.Invitation{Confirmed: true},
 		}, "")
-		l.do("acme", &command.ReplaceUser{ID: "zed", UserFields: personFields(address, "", "Zed Two")})
+		l.mustApply("acme", &command.ReplaceUser{ID: "zed", UserFields: personFields(address, "", "Zed Two")})
 		if deleted {
-			l.do("acme", &command.DeleteUser{ID: "zed"})
+			l.mustApply("acme", &command.DeleteUser{ID: "zed"})
 		} else {
 			l.logRefusal(address, l.now)
 			l.logFailures(directory.SyncRow{Resource: "User", Name: address, Document: `{"title":"Zed's"}`})
@@ -246,7 +246,7 @@ func TestErasure_keepsDataOfNewUserWithSameAddress(t *testing.T) {
 					all = append(all, row)
 				}
 			}
-			for row := range o.Audit() {
+			for row := range o.AuditRows() {
 				if row.Subject == "zed" {
 					all = append(all, row)
 				}
@@ -297,7 +297,7 @@ func TestErasure_keepsFailureReasonsOfOtherUsers(t *testing.T) {
 	} {
 		for _, late := range []bool{false, true} {
 			l := newLedgerAt(t, command.TenthLevel)
-			l.spreadPersonalData()
+			l.seedPersonalData()
 			c.row.At, c.row.Request = l.now, "wanted"
 			if !late {
 				l.logFailures(c.row)
@@ -331,7 +331,7 @@ func TestErasure_keepsRowsOfUsersWithTheSameName(t *testing.T) {
 		Resource: "User", Name: "third@acme.example", Detail: reason, Document: `{"displayName":"` + name + `"}`,
 	})
 	second := l.syncLog()[1]
-	l.do("acme", &command.DeleteUser{ID: "first", Erase: true})
+	l.mustApply("acme", &command.DeleteUser{ID: "first", Erase: true})
 	rows := l.syncLog()
 	if third := rows[0]; third.Name != "third@acme.example" || third.Detail != reason {
 		t.Errorf("the failed request for a user with the same name is now %+v", third)
@@ -345,11 +345,11 @@ func TestErasure_keepsRowsOfUsersWithTheSameName(t *testing.T) {
 // and dry runs and rolled-back commands build an index on a copy of the log.
 func TestErasure_doesNotDependOnSyncLogIndex(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
-	l.do("acme", &command.DeleteUser{ID: userID(1), Erase: true})
-	l.spreadPersonalData()
-	l.do("acme", &command.ConvertUsers{IDs: []directory.ResourceID{"ann"}, To: directory.SourceInvited})
-	l.do("acme", &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}})
-	erase := l.command("acme", &command.DeleteUser{ID: "ann", Erase: true})
+	l.mustApply("acme", &command.DeleteUser{ID: userID(1), Erase: true})
+	l.seedPersonalData()
+	l.mustApply("acme", &command.ConvertUsers{IDs: []directory.ResourceID{"ann"}, To: directory.SourceInvited})
+	l.mustApply("acme", &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}})
+	erase := l.newCommand("acme", &command.DeleteUser{ID: "ann", Erase: true})
 	view, traces := l.fsm.View(), l.syncLog()
 	if result, _ := DryRun(view, erase); result.Error != nil {
 		t.Fatal(result.Error)
@@ -379,7 +379,7 @@ func TestErasure_doesNotDependOnSyncLogIndex(t *testing.T) {
 func TestErasure_coversExpiredInvitations(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
 	invite := func(id directory.ResourceID, address string) {
-		l.do("acme", &command.CreateUser{
+		l.mustApply("acme", &command.CreateUser{
 			ID: id, Source: directory.SourceInvited, UserFields: personFields(address, "", address),
 			Invitation: command.Invitation{Expires: l.now + oneDay},
 		})
@@ -391,7 +391,7 @@ func TestErasure_coversExpiredInvitations(t *testing.T) {
 		ID: "bob", Source: directory.SourceSCIM, UserFields: personFields("bob@acme.example", "", "Bob"),
 	}, "")
 	l.now += oneDay
-	l.do("", &command.AckMessages{})
+	l.mustApply("", &command.AckMessages{})
 	if found := l.findMarkers(); len(found) > 0 {
 		t.Errorf("the snapshot has %q", found)
 	}
@@ -403,17 +403,17 @@ func TestErasure_coversExpiredInvitations(t *testing.T) {
 	}
 }
 
-func TestErasure_findsAddressesFromBeforeTheUpgrade(t *testing.T) {
+func TestErasure_findsEmailsStoredBeforeUpgrade(t *testing.T) {
 	l := newLedgerAt(t, command.NinthLevel)
-	l.do("acme", &command.CreateUser{
+	l.mustApply("acme", &command.CreateUser{
 		ID: "ann", Source: directory.SourceInvited, UserFields: personFields("marker1@acme.example", "", "Marker"),
 	})
-	l.do("acme", &command.PutRecovery{Email: "marker1@acme.example", Handle: "handle", Hashes: []directory.Hash{{1}}})
+	l.mustApply("acme", &command.PutRecovery{Email: "marker1@acme.example", Handle: "handle", Hashes: []directory.Hash{{1}}})
 	for _, address := range []string{"Marker2@acme.example", "marker3@acme.example"} {
 		l.applyAsSCIMRequest(&command.ReplaceUser{ID: "ann", UserFields: personFields(address, "", "Marker")}, "")
 		l.logRefusal(directory.Fold(address), l.now)
 	}
-	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})
 	l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
 	if found := l.findMarkers(); len(found) > 0 {
 		t.Errorf("the snapshot has %q", found)
@@ -428,7 +428,7 @@ func TestErasure_isNotReappliedByTheUpgrade(t *testing.T) {
 	}, "")
 	l.applyWithNote(&command.DeleteUser{ID: "ann", Erase: true}, directory.SyncNote{Method: directory.SyncErase})
 	before := slices.Collect(l.organization("acme").SyncLog())
-	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})
 	if after := slices.Collect(l.organization("acme").SyncLog()); len(l.findMarkers()) == 0 ||
 		!reflect.DeepEqual(before, after) {
 		t.Error("the upgrade has changed the sync log")
@@ -439,20 +439,20 @@ func TestErasure_isNotReappliedByTheUpgrade(t *testing.T) {
 }
 
 // Before level 10, erasing a person in a test copy also marked their ID as erased in the original organization.
-func TestErasure_ofPersonInOldTestCopyDoesNotAffectOriginal(t *testing.T) {
+func TestErasure_inOldTestCopyLeavesOriginalIntact(t *testing.T) {
 	for _, level := range []uint64{command.NinthLevel, command.TenthLevel} {
 		l := newLedgerAt(t, command.NinthLevel)
 		var archive bytes.Buffer
-		if err := l.fsm.View().Archive(&archive, l.organization("acme"), state.FullScope); err != nil {
+		if err := l.fsm.View().WriteArchive(&archive, l.organization("acme"), state.FullScope); err != nil {
 			t.Fatal(err)
 		}
-		l.do("acme", &command.DeleteUser{ID: userID(0), Erase: true})
-		l.do("acme", &command.DeleteOrganization{})
-		l.do("", &command.RaiseLevel{Level: level})
+		l.mustApply("acme", &command.DeleteUser{ID: userID(0), Erase: true})
+		l.mustApply("acme", &command.DeleteOrganization{})
+		l.mustApply("", &command.RaiseLevel{Level: level})
 		part := directory.PartIDOf(archive.Bytes())
-		l.do("acme", &command.StagePart{ID: part, Content: archive.String()})
-		l.do("acme", &command.Arrive{Reason: directory.ArrivalMoved, Parts: []directory.PartID{part}})
-		l.do("", &command.RaiseLevel{Level: command.TenthLevel})
+		l.mustApply("acme", &command.StagePart{ID: part, Content: archive.String()})
+		l.mustApply("acme", &command.Arrive{Reason: directory.ArrivalMoved, Parts: []directory.PartID{part}})
+		l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})
 		if l.fsm.View().IsErased("acme", userID(0)) {
 			t.Errorf("arrived at level %d: the real person counts as erased", level)
 		}
@@ -484,11 +484,11 @@ func TestFormerNames_areLimited(t *testing.T) {
 	for i := range directory.MaxFormerNames + 2 {
 		next := testUserFields(0, true)
 		next.Emails = []string{fmt.Sprintf("former-%d@acme.example", i)}
-		c := l.command("acme", &command.ReplaceUser{ID: userID(0), UserFields: next})
+		c := l.newCommand("acme", &command.ReplaceUser{ID: userID(0), UserFields: next})
 		c.Actor = "token:1"
 		l.send(c)
 	}
-	l.do("acme", &command.DeleteUser{ID: userID(0), Erase: true})
+	l.mustApply("acme", &command.DeleteUser{ID: userID(0), Erase: true})
 	if view := l.fsm.View(); view.IsErasedIdentity("acme", "", "", "former-0@acme.example") ||
 		!view.IsErasedIdentity("acme", "", "", "former-1@acme.example") {
 		t.Error("want the oldest name to be dropped and the next one to be kept")
@@ -497,7 +497,7 @@ func TestFormerNames_areLimited(t *testing.T) {
 
 func TestRetry_omitsValuesFromRememberedError(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
-	c := l.command("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: testUserFields(0, true)})
+	c := l.newCommand("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: testUserFields(0, true)})
 	first, retry := l.send(c)[0], l.send(c)[0]
 	if first.Error.Detail != `userName "user.0@acme.example" is taken by user user-0` ||
 		retry.Error.Detail != `userName "…" is taken by user user-0` ||

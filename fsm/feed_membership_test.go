@@ -40,7 +40,7 @@ func TestFeed_reportsEffectsOfJoiningAGroup(t *testing.T) {
 			Settings: directory.AccessSettings{Mode: directory.AccessAuto, Auto: directory.AccessRules{Filter: names}},
 		}
 	}
-	team := directory.AutomaticTeam("acme", "staff")
+	team := directory.AutomaticTeamID("acme", "staff")
 	for name, c := range map[string]struct {
 		before steps
 		update *command.UpdateGroup
@@ -76,14 +76,14 @@ func TestFeed_reportsEffectsOfJoiningAGroup(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedger(t)
-			l.do("", &command.RaiseLevel{Level: command.MaxLevel})
+			l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 			l.withAcme(4)
-			l.doAsProvider(createStaffGroup("staff", 2))
+			l.applyAsProvider(createStaffGroupCommand("staff", 2))
 			for _, p := range c.before {
-				l.do("acme", p)
+				l.mustApply("acme", p)
 			}
 			newest := directory.EventPosition{Seq: l.fsm.View().Seq(), Ordinal: 1 << 31}
-			l.doAsProvider(c.update)
+			l.applyAsProvider(c.update)
 			if got := l.eventsAfter(newest); !slices.Equal(got, c.want) {
 				t.Errorf("got events\n%q, want\n%q", got, c.want)
 			}

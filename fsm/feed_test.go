@@ -134,12 +134,12 @@ func mirrorFromView(v *state.View) *mirror {
 				m.members[organization+string(group.ID)+" "+string(id)] = ""
 			}
 		}
-		for group := range o.EffectiveGroupsFromName("") { // includes deleted groups that have restored members
-			if team, ok := o.Rules().TeamOf(group); ok {
+		for group := range o.EffectiveGroupsStartingAt("") { // includes deleted groups that have restored members
+			if team, ok := o.Rules().AutoTeamOf(group); ok {
 				m.teams[organization+string(team)] = group.DisplayName + o.ReferenceID(directory.ReferenceTeam, string(team))
 			}
 		}
-		for team := range o.StoredTeamsFromName("") {
+		for team := range o.StoredTeamsStartingAt("") {
 			if _, fromGroup := m.teams[organization+string(team.ID)]; !fromGroup {
 				m.teams[organization+string(team.ID)] = team.Name + o.ReferenceID(directory.ReferenceTeam, string(team.ID))
 			}
@@ -187,7 +187,7 @@ func TestFeed_reproducesState(t *testing.T) {
 			m := newMirror()
 			gen.level = []uint64{command.FifthLevel, command.MaxLevel}[seed%2]
 			for i := range 400 {
-				data, commands := gen.entry(f.View())
+				data, commands := gen.nextEntry(f.View())
 				apply(t, f, uint64(i+1), data)
 				if f.View().Level() < command.FifthLevel {
 					continue
@@ -218,15 +218,15 @@ func TestFeed_reproducesState(t *testing.T) {
 
 func TestFeed_reportsTeamOfDeletedGroupWhenMappingsChange(t *testing.T) {
 	l := newLedger(t)
-	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})
 	l.withAcme(2)
-	l.doAsProvider(createStaffGroup("staff", 2))
-	l.doAsProvider(&command.DeleteGroup{ID: "staff"})
+	l.applyAsProvider(createStaffGroupCommand("staff", 2))
+	l.applyAsProvider(&command.DeleteGroup{ID: "staff"})
 	loss, _ := newestLoss(l.organization("acme"))
-	l.do("acme", &command.RestoreLoss{Loss: loss.Seq, Users: []directory.ResourceID{userID(0)}})
+	l.mustApply("acme", &command.RestoreLoss{Loss: loss.Seq, Users: []directory.ResourceID{userID(0)}})
 	m := newMirror()
 	for _, mode := range []directory.AccessMode{directory.AccessManual, directory.AccessAuto} {
-		l.do("acme", &command.PutAccess{
+		l.mustApply("acme", &command.PutAccess{
 			ExpectVersion: l.organization("acme").Rules().Settings().Version, Settings: directory.AccessSettings{Mode: mode},
 		})
 		m.catchUp(t, l.fsm.View())
@@ -243,10 +243,10 @@ func TestFeed_reportsTeamOfDeletedGroupWhenMappingsChange(t *testing.T) {
 //   - erased users
 func TestFeed_reproducesStateInRareCases(t *testing.T) {
 	l := newLedger(t)
-	l.do("", &command.RaiseLevel{Level: command.FifthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.FifthLevel})
 	m := newMirror()
 	l.withAcme(3)
-	l.doAsProvider(createStaffGroup("staff", 3))
+	l.applyAsProvider(createStaffGroupCommand("staff", 3))
 	l.removeFromStaff(1)
 	loss, _ := newestLoss(l.organization("acme"))
 	lost := loss.Seq
@@ -255,19 +255,19 @@ func TestFeed_reproducesStateInRareCases(t *testing.T) {
 	for _, p := range []command.Payload{
 		&command.RestoreLoss{Loss: lost, Users: people},
 		&command.DeleteGroup{ID: "staff"}, &command.EndRestored{Loss: lost, Users: people},
-		&command.RestoreLoss{Loss: lost, Users: people}, createStaffGroup("staff-2", 1),
+		&command.RestoreLoss{Loss: lost, Users: people}, createStaffGroupCommand("staff-2", 1),
 		&command.EndRestored{Loss: lost, Users: people},
 		&command.PutPhone{User: userID(0), Number: ownPhone}, &command.PutPhone{User: userID(0)},
 		&command.DeleteUser{ID: userID(2)}, &command.EraseUser{ID: userID(2)},
 	} {
-		l.doAsProvider(p)
+		l.applyAsProvider(p)
 		m.catchUp(t, l.fsm.View())
 		if diff := m.diff(mirrorFromView(l.fsm.View())); diff != "" {
 			t.Errorf("after %s: %s", p.Kind(), diff)
 		}
 	}
 	before := m.at
-	l.do("acme", &command.PutPhone{User: userID(0), Number: ownPhone})
+	l.mustApply("acme", &command.PutPhone{User: userID(0), Number: ownPhone})
 	m.catchUp(t, l.fsm.View())
 	if l.setPhonePolicy(directory.PhonePolicy{}); !before.Before(m.at) {
 		t.Error("setting a phone number produced no event")
@@ -294,7 +294,7 @@ func TestFeed_snapshotIsSameAfterRestart(t *testing.T) {
 	f, _ := newRandomRegion(t, 0, 100)
 	for restarted := range cloneViaSnapshot(t, f).View().Organizations() {
 		o, _ := f.View().Organization(restarted.Record().ID)
-		if got, want := feed.Snapshot(restarted, 0), feed.Snapshot(o, 0); len(got) != len(want) || len(got) == 0 {
+		if got, want := feed.SnapshotEvents(restarted, 0), feed.SnapshotEvents(o, 0); len(got) != len(want) || len(got) == 0 {
 			t.Errorf("%d rows after a restart, %d before", len(got), len(want))
 		}
 	}

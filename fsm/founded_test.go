@@ -10,14 +10,14 @@ import (
 
 func TestBootstrapTime_isSetOnlyForNewLedgers(t *testing.T) {
 	l := newLedger(t)
-	l.do("", &command.RaiseLevel{Level: command.NinthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.NinthLevel})
 	founded := l.fsm.View().BootstrappedAt()
 	if founded != l.now {
 		t.Errorf("a new ledger was founded at %d, want %d", founded, l.now)
 	}
 
 	l.now += 1_000_000
-	l.do("", &command.RaiseLevel{Level: command.MaxLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 	var snapshot bytes.Buffer
 	if err := l.fsm.View().Snapshot(&snapshot); err != nil {
 		t.Fatal(err)
@@ -32,8 +32,8 @@ func TestBootstrapTime_isSetOnlyForNewLedgers(t *testing.T) {
 
 	for level := uint64(command.SecondLevel); level < command.NinthLevel; level++ {
 		upgraded := newLedger(t)
-		upgraded.do("", &command.RaiseLevel{Level: level})
-		upgraded.do("", &command.RaiseLevel{Level: command.NinthLevel})
+		upgraded.mustApply("", &command.RaiseLevel{Level: level})
+		upgraded.mustApply("", &command.RaiseLevel{Level: command.NinthLevel})
 		if got := upgraded.fsm.View().BootstrappedAt(); got != 0 {
 			t.Errorf("a ledger that was upgraded from level %d was founded at %d, want 0", level, got)
 		}

@@ -84,9 +84,9 @@ func (f *FSM) publish(index uint64) {
 	f.mu.Unlock()
 }
 
-// Applied is what ApplyBatch returns for one entry. It holds either one result per command, in order, or the error that
+// ApplyResult is what ApplyBatch returns for one entry. It holds either one result per command, in order, or the error that
 // halted the node.
-type Applied struct {
+type ApplyResult struct {
 	Results  []command.Result
 	Checksum state.Checksum // running checksum after the entry
 	Err      error
@@ -101,7 +101,7 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 	responses := make([]any, len(logs))
 	for i, log := range logs {
 		if f.halted != nil {
-			responses[i] = Applied{Err: f.halted}
+			responses[i] = ApplyResult{Err: f.halted}
 			continue
 		}
 		if log.Type != raft.LogCommand {
@@ -112,7 +112,7 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 			f.halted = fmt.Errorf("apply entry %d: %w", log.Index, err)
 			f.halt(f.halted)
 		}
-		responses[i] = Applied{Results: results, Checksum: f.state.Checksum(), Err: f.halted}
+		responses[i] = ApplyResult{Results: results, Checksum: f.state.Checksum(), Err: f.halted}
 	}
 	// After a halt the node is shutting down, so the entries applied earlier in the batch are not published.
 	if len(logs) > 0 && f.halted == nil {

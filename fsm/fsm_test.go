@@ -32,8 +32,8 @@ func TestHandlers_coverEveryKind(t *testing.T) {
 // was restored after the first request.
 func TestRetry_returnsFirstResult(t *testing.T) {
 	l := newLedger(t).withAcme(1)
-	first := l.command("acme", createUserCommand(1))
-	rejected := l.command("acme", createUserCommand(0))
+	first := l.newCommand("acme", createUserCommand(1))
+	rejected := l.newCommand("acme", createUserCommand(0))
 	want := l.send(first, rejected)
 	seq := l.fsm.View().Seq()
 	check := func(when string) {
@@ -64,17 +64,17 @@ func TestRetry_returnsFirstResult(t *testing.T) {
 // A command appears twice in one entry if the leader batches a retry together with the first attempt.
 func TestRetry_duplicateInSameEntryIsAppliedOnce(t *testing.T) {
 	l := newLedger(t).withAcme(0)
-	c := l.command("acme", createUserCommand(0))
+	c := l.newCommand("acme", createUserCommand(0))
 	results := l.send(c, c)
 	if results[0].Error != nil || !sameResults(results[:1], results[1:]) {
 		t.Errorf("results %+v", results)
 	}
 }
 
-func TestDeadline_isRejectedIfPastOrTooFarAhead(t *testing.T) {
+func TestDeadline_isRejectedIfExpiredOrTooDistant(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	for name, deadline := range map[string]directory.Time{"past": l.now - 1, "too far": l.now + maxDeadline + 1} {
-		c := l.command("acme", createUserCommand(0))
+		c := l.newCommand("acme", createUserCommand(0))
 		c.Deadline = deadline
 		r := l.send(c)[0]
 		if r.Error == nil || r.Error.Kind != directory.KindExpired {
@@ -97,22 +97,22 @@ func TestDeadline_isRejectedIfPastOrTooFarAhead(t *testing.T) {
 func TestTimestamp_isMonotonic(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.now -= 5_000_000
-	r := l.do("acme", createUserCommand(0))
-	if r.Created != testEpoch || l.fsm.View().At() != testEpoch {
-		t.Errorf("Created = %d and the view's time is %d, want %d", r.Created, l.fsm.View().At(), testEpoch)
+	r := l.mustApply("acme", createUserCommand(0))
+	if r.Created != testEpoch || l.fsm.View().Timestamp() != testEpoch {
+		t.Errorf("Created = %d and the view's time is %d, want %d", r.Created, l.fsm.View().Timestamp(), testEpoch)
 	}
 }
 
 func TestApplyBatch_haltsOnInvalidEntry(t *testing.T) {
 	l := newLedger(t).withAcme(0)
-	good := l.command("acme", createUserCommand(0))
+	good := l.newCommand("acme", createUserCommand(0))
 	foreign := func(region, cluster string) []byte {
 		e := command.Entry{Region: region, Cluster: cluster, At: l.now, Commands: [][]byte{good.Encode()}}
 		return e.Encode()
 	}
 	unknown := good.Encode()
 	unknown[0] = 127
-	level := l.command("", &command.RaiseLevel{Level: command.MaxLevel + 1})
+	level := l.newCommand("", &command.RaiseLevel{Level: command.MaxLevel + 1})
 	entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: l.now, Commands: [][]byte{unknown}}
 	for name, c := range map[string]struct {
 		data []byte
@@ -137,11 +137,11 @@ func assertHalts(t *testing.T, f *FSM, good, bad []byte, want string) {
 	before := f.View()
 	digest := before.Digest()
 	responses := f.ApplyBatch(toRaftLogs(7, good, bad, good))
-	if applied := responses[0].(Applied); applied.Err != nil {
+	if applied := responses[0].(ApplyResult); applied.Err != nil {
 		t.Errorf("the entry before the bad one failed: %v", applied.Err)
 	}
 	for i, response := range append(responses[1:], f.Apply(toRaftLogs(10, good)[0])) {
-		if err := response.(Applied).Err; err == nil || !strings.Contains(err.Error(), want) ||
+		if err := response.(ApplyResult).Err; err == nil || !strings.Contains(err.Error(), want) ||
 			!strings.Contains(err.Error(), "entry 8") {
 			t.Errorf("entry %d: got error %v, want %q", i+1, err, want)
 		}
@@ -189,11 +189,11 @@ func TestApply_neverPartlyAppliesDamagedEntries(t *testing.T) {
 
 func TestApplyBatch_skipsNonCommandEntries(t *testing.T) {
 	l := newLedger(t).withAcme(0)
-	c := l.command("acme", createUserCommand(0))
+	c := l.newCommand("acme", createUserCommand(0))
 	list := toRaftLogs(20, l.encode(c), nil)
 	list[1].Type = raft.LogConfiguration
 	responses := l.fsm.ApplyBatch(list)
-	if len(responses) != 2 || responses[0].(Applied).Err != nil || responses[1] != nil {
+	if len(responses) != 2 || responses[0].(ApplyResult).Err != nil || responses[1] != nil {
 		t.Errorf("responses %+v", responses)
 	}
 	if l.fsm.Index() != 21 {
@@ -206,10 +206,10 @@ func TestApplyBatch_skipsNonCommandEntries(t *testing.T) {
 
 func TestRestore_rejectsForeignOrTruncatedSnapshot(t *testing.T) {
 	l := newLedger(t).withAcme(3)
-	data := snapshotOf(t, l.fsm)
+	data := takeSnapshot(t, l.fsm)
 	otherRegion := New(state.Identity{Region: "us", Cluster: testIdentity.Cluster}, func(error) {})
 	err := otherRegion.Restore(io.NopCloser(bytes.NewReader(data)))
-	if _, ok := errors.AsType[state.ErrForeign](err); !ok {
+	if _, ok := errors.AsType[state.ForeignSnapshotError](err); !ok {
 		t.Errorf("a snapshot of another region: %v", err)
 	}
 	f := newFSM(t)

@@ -13,7 +13,7 @@ func createGroup(tx *txn, o *state.Organization, g *command.CreateGroup) (comman
 	if !g.Source.Valid() || g.Source == directory.SourceJIT {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "invalid source %d", g.Source)
 	}
-	if o.IDInUse(g.ID) {
+	if o.IsIDInUse(g.ID) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", g.ID)
 	}
 	if _, replaced := o.GroupByOrigin(g.ID); replaced {
@@ -28,7 +28,7 @@ func createGroup(tx *txn, o *state.Organization, g *command.CreateGroup) (comman
 	}
 	group := newGroupRecord(tx, g.ID, &g.GroupFields)
 	group.Source, group.Number, group.Created = g.Source, o.NextNumber(), tx.now
-	tx.succeedFormerGroup(o, group)
+	tx.inheritFromDeletedGroup(o, group)
 	o.PutGroup(nil, group)
 	tx.syncTeamName(o, group)
 	for _, member := range change.add {
@@ -74,7 +74,7 @@ func updateGroup(tx *txn, o *state.Organization, g *command.UpdateGroup) (comman
 	if g.Fields == nil {
 		tx.subject = tx.subject.withoutDocument()
 	}
-	if !changed && sameGroup(old, &next) {
+	if !changed && equalGroups(old, &next) {
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
 	}
 	next.Modified, next.Version = tx.now, tx.seq
@@ -144,7 +144,7 @@ func deleteGroup(tx *txn, o *state.Organization, d *command.DeleteGroup) (comman
 	touchGroupsOf(tx, o, group.Number)
 	if current, ok := o.Group(d.ID); ok {
 		tx.syncTeamName(o, current)
-		o.ReleaseTeam(current.Team)
+		o.DeleteTeamIfUnused(current.Team)
 		members := slices.Collect(o.MembersOf(current.Number))
 		o.DeleteGroup(current)
 		tx.recordFormerGroup(o, current, members)
@@ -155,9 +155,9 @@ func deleteGroup(tx *txn, o *state.Organization, d *command.DeleteGroup) (comman
 	return tx.changedResult(group.Created), nil
 }
 
-// succeedFormerGroup makes the given group the successor of a deleted group with the same external ID. This preserves
+// inheritFromDeletedGroup makes the given group the successor of a deleted group with the same external ID. This preserves
 // the group mappings when the identity provider deletes a group and creates it again.
-func (tx *txn) succeedFormerGroup(o *state.Organization, group *directory.Group) {
+func (tx *txn) inheritFromDeletedGroup(o *state.Organization, group *directory.Group) {
 	if group.Source != directory.SourceSCIM || group.ExternalID == "" {
 		return
 	}
@@ -218,11 +218,11 @@ type memberChange struct {
 func resolveMemberChange(
 	o *state.Organization, add, remove []directory.ResourceID, staged directory.ChangeID,
 ) (memberChange, *directory.Error) {
-	numbers, refusal := memberNumbers(o, add)
+	numbers, refusal := resolveMemberNumbers(o, add)
 	if refusal != nil {
 		return memberChange{}, refusal
 	}
-	change := memberChange{add: numbers, remove: knownNumbers(o, remove)}
+	change := memberChange{add: numbers, remove: lookupExistingNumbers(o, remove)}
 	if staged == (directory.ChangeID{}) {
 		return change, nil
 	}
@@ -240,16 +240,16 @@ func resolveMemberChange(
 	return change, nil
 }
 
-// knownNumbers maps resource IDs to their internal numbers, skipping IDs that do not exist.
-func knownNumbers(o *state.Organization, ids []directory.ResourceID) []directory.Number {
-	numbers, _ := o.Numbers(ids)
+// lookupExistingNumbers maps resource IDs to their internal numbers, skipping IDs that do not exist.
+func lookupExistingNumbers(o *state.Organization, ids []directory.ResourceID) []directory.Number {
+	numbers, _ := o.ResolveNumbers(ids)
 	return numbers
 }
 
-// memberNumbers maps resource IDs to their internal numbers, sorted and without duplicates. If an ID is unknown, the
+// resolveMemberNumbers maps resource IDs to their internal numbers, sorted and without duplicates. If an ID is unknown, the
 // returned error names it.
-func memberNumbers(o *state.Organization, ids []directory.ResourceID) ([]directory.Number, *directory.Error) {
-	numbers, unknown := o.Numbers(ids)
+func resolveMemberNumbers(o *state.Organization, ids []directory.ResourceID) ([]directory.Number, *directory.Error) {
+	numbers, unknown := o.ResolveNumbers(ids)
 	if len(unknown) > 0 {
 		return nil, directory.Errorf(directory.KindInvalid, "members",
 			"user or group %q not found in this organization", unknown[0])
@@ -282,7 +282,7 @@ func newGroupRecord(tx *txn, id directory.ResourceID, f *command.GroupFields) *d
 	}
 }
 
-func sameGroup(a, b *directory.Group) bool {
+func equalGroups(a, b *directory.Group) bool {
 	return a.DisplayName == b.DisplayName && a.DisplayNameKey == b.DisplayNameKey && a.ExternalID == b.ExternalID &&
 		a.Attributes == b.Attributes
 }

@@ -10,7 +10,7 @@ import (
 
 // From level 3 on, groups may share a name if their externalId values differ. Below level 3, a duplicate name is
 // rejected, because a node that runs an older release would apply the same entry differently.
-func TestGroups_shareNameIfExternalIDsDiffer(t *testing.T) {
+func TestGroups_mayShareNameIfExternalIDsDiffer(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	salesFields := func(externalID string) command.GroupFields {
 		return command.GroupFields{DisplayName: "Sales", DisplayNameKey: "sales", ExternalID: externalID, Attributes: "{}"}
@@ -22,16 +22,16 @@ func TestGroups_shareNameIfExternalIDsDiffer(t *testing.T) {
 		fields := salesFields(externalID)
 		return &command.UpdateGroup{ID: id, Fields: &fields}
 	}
-	l.do("acme", create("a", "1"))
-	l.do("", &command.RaiseLevel{Level: command.SecondLevel})
+	l.mustApply("acme", create("a", "1"))
+	l.mustApply("", &command.RaiseLevel{Level: command.SecondLevel})
 	l.mustReject("acme", create("b", "2"), directory.KindConflict)
-	l.do("", &command.RaiseLevel{Level: command.ThirdLevel})
-	l.do("acme", create("b", "2"))
+	l.mustApply("", &command.RaiseLevel{Level: command.ThirdLevel})
+	l.mustApply("acme", create("b", "2"))
 	l.mustReject("acme", create("c", "2"), directory.KindConflict)
 	l.mustReject("acme", create("c", ""), directory.KindConflict)
 	l.mustReject("acme", rename("b", "1"), directory.KindConflict)
 	l.mustReject("acme", rename("a", ""), directory.KindConflict)
-	l.do("acme", rename("b", "3"))
+	l.mustApply("acme", rename("b", "3"))
 
 	ids := func() (ids []directory.ResourceID) {
 		for g := range l.organization("acme").GroupsByName("sales") {
@@ -42,8 +42,8 @@ func TestGroups_shareNameIfExternalIDsDiffer(t *testing.T) {
 	if got := ids(); !slices.Equal(got, []directory.ResourceID{"a", "b"}) {
 		t.Errorf("groups with that name: %q", got)
 	}
-	l.do("acme", &command.DeleteGroup{ID: "a"})
-	l.do("acme", rename("b", ""))
+	l.mustApply("acme", &command.DeleteGroup{ID: "a"})
+	l.mustApply("acme", rename("b", ""))
 	if got := ids(); !slices.Equal(got, []directory.ResourceID{"b"}) {
 		t.Errorf("after a deletion: %q", got)
 	}

@@ -29,15 +29,15 @@ func (l *ledger) sortedTeamNames(id directory.ResourceID) []string {
 func TestRaiseLevel_keepsTeamsOfConvertedUsersAtLevelFour(t *testing.T) {
 	l := newLedger(t).withAcme(3)
 	for _, name := range []string{"design", "sales"} {
-		l.do("acme", &command.CreateGroup{
+		l.mustApply("acme", &command.CreateGroup{
 			ID: directory.ResourceID(name), Source: directory.SourceSCIM, Members: userIDs(0, 3),
 			GroupFields: command.GroupFields{DisplayName: name, DisplayNameKey: name},
 		})
 	}
-	l.do("acme", &command.ConvertUsers{IDs: userIDs(1, 3), To: directory.SourceInvited})
-	l.do("acme", &command.DeleteUser{ID: userID(2)})
-	l.do("", &command.RaiseLevel{Level: command.FourthLevel})
-	l.do("acme", &command.RestoreUser{ID: userID(2)})
+	l.mustApply("acme", &command.ConvertUsers{IDs: userIDs(1, 3), To: directory.SourceInvited})
+	l.mustApply("acme", &command.DeleteUser{ID: userID(2)})
+	l.mustApply("", &command.RaiseLevel{Level: command.FourthLevel})
+	l.mustApply("acme", &command.RestoreUser{ID: userID(2)})
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 	for i := range 3 {
 		if teams := l.sortedTeamNames(userID(i)); !slices.Equal(teams, []string{"design", "sales"}) {

@@ -11,7 +11,7 @@ import (
 
 // importSteps holds the handlers for the command kinds that an import may contain.
 var importSteps = map[command.Kind]applyFunc{
-	command.KindCreateOrganization: handler(createOrganization),
+	command.KindCreateOrganization: typedHandler(createOrganization),
 	command.KindUpdateOrganization: orgHandler(updateOrganization),
 	command.KindPutConnection:      orgHandler(putConnection),
 	command.KindCreateToken:        orgHandler(createToken),
@@ -64,7 +64,7 @@ func (tx *txn) applyImportStep(step command.Payload) (command.Result, *directory
 //   - The identity provider creates a user who matches an unclaimed imported user. After this rejection, the service
 //     lets the identity provider take over the imported user.
 func (tx *txn) checkImportConflicts(o *state.Organization, c *command.CreateUser) *directory.Error {
-	if tx.importing && tx.state.ImportedAnywhere(c.ID) {
+	if tx.importing && tx.state.IsImportedAnywhere(c.ID) {
 		return directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", c.ID)
 	}
 	if c.Source != directory.SourceSCIM {
@@ -79,7 +79,7 @@ func (tx *txn) checkImportConflicts(o *state.Organization, c *command.CreateUser
 
 // recordImportedUser records that a new user was created by an import.
 func (tx *txn) recordImportedUser(o *state.Organization, user *directory.User) {
-	imported := &directory.Imported{
+	imported := &directory.ImportRecord{
 		Organization:       tx.organizationID,
 		ID:                 directory.ResourceID(strings.Clone(string(user.ID))),
 		AwaitsProvisioning: user.Source != directory.SourceSCIM,
@@ -90,10 +90,10 @@ func (tx *txn) recordImportedUser(o *state.Organization, user *directory.User) {
 	state.Imports.Put(o, imported)
 }
 
-// stopAwaitingProvider is called when an imported user is converted to manual management. It prevents the identity
+// preventProviderTakeover is called when an imported user is converted to manual management. It prevents the identity
 // provider from claiming that user later.
-func stopAwaitingProvider(o *state.Organization, id directory.ResourceID) {
-	if imported, ok := o.Imported(id); ok && imported.AwaitsProvisioning {
+func preventProviderTakeover(o *state.Organization, id directory.ResourceID) {
+	if imported, ok := o.ImportRecord(id); ok && imported.AwaitsProvisioning {
 		next := *imported
 		next.AwaitsProvisioning = false
 		state.Imports.Put(o, &next)
@@ -108,14 +108,14 @@ func putSCIMID(tx *txn, o *state.Organization, p *command.PutSCIMID) (command.Re
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user or group %q not found", p.ID)
 	}
 	_, isGroup := o.Group(p.ID)
-	if holder, taken := o.BySCIMID(isGroup, p.SCIMID); taken && holder != p.ID ||
-		o.IDInUse(directory.ResourceID(p.SCIMID)) && p.SCIMID != string(p.ID) {
+	if holder, taken := o.ResolveSCIMID(isGroup, p.SCIMID); taken && holder != p.ID ||
+		o.IsIDInUse(directory.ResourceID(p.SCIMID)) && p.SCIMID != string(p.ID) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "scim_id", "SCIM ID %q is already in use", p.SCIMID)
 	}
-	if _, importedHere := o.Imported(p.ID); !importedHere && tx.state.ImportedAnywhere(p.ID) {
+	if _, importedHere := o.ImportRecord(p.ID); !importedHere && tx.state.IsImportedAnywhere(p.ID) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", p.ID)
 	}
-	state.Imports.Put(o, &directory.Imported{Organization: tx.organizationID, ID: p.ID, Group: isGroup, SCIMID: p.SCIMID})
+	state.Imports.Put(o, &directory.ImportRecord{Organization: tx.organizationID, ID: p.ID, Group: isGroup, SCIMID: p.SCIMID})
 	return tx.changedResult(tx.now), nil
 }
 

@@ -13,10 +13,10 @@ func createInvitedUserCommand(i int) *command.CreateUser {
 
 func TestImport(t *testing.T) {
 	l := newLedger(t)
-	l.do("", &command.RaiseLevel{Level: command.EighthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.EighthLevel})
 	l.withAcme(1)
 	messages := l.fsm.View().MessageCount()
-	result := l.do("acme", &command.Import{Steps: []command.Payload{
+	result := l.mustApply("acme", &command.Import{Steps: []command.Payload{
 		&command.PutTeam{ID: "team", TeamFields: directory.TeamFields{Name: "Team"}, NameKey: "team"},
 		createInvitedUserCommand(1),
 		&command.ChangeGrants{Put: []command.Grant{{User: userID(1), Team: "team", Role: directory.RoleMember}}},
@@ -50,14 +50,14 @@ func TestImport(t *testing.T) {
 	l.mustReject("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		UserName: "other", UserNameKey: "other", Emails: testUserFields(1, true).Emails, Attributes: "{}",
 	}}, directory.KindConflict)
-	l.do("beta", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "beta", Name: "Beta"}})
+	l.mustApply("beta", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "beta", Name: "Beta"}})
 	l.mustReject("beta", &command.Import{Steps: []command.Payload{createInvitedUserCommand(1)}}, directory.KindConflict)
 
-	l.do("acme", &command.DeleteUser{ID: userID(2), Erase: true})
-	l.do("acme", &command.DeleteGroup{ID: "group"})
-	l.do("acme", &command.PutSCIMID{ID: userID(3), SCIMID: "1"})
-	l.do("acme", &command.DeleteOrganization{})
-	l.do("beta", &command.Import{Steps: []command.Payload{createInvitedUserCommand(1)}})
+	l.mustApply("acme", &command.DeleteUser{ID: userID(2), Erase: true})
+	l.mustApply("acme", &command.DeleteGroup{ID: "group"})
+	l.mustApply("acme", &command.PutSCIMID{ID: userID(3), SCIMID: "1"})
+	l.mustApply("acme", &command.DeleteOrganization{})
+	l.mustApply("beta", &command.Import{Steps: []command.Payload{createInvitedUserCommand(1)}})
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)
 	}

@@ -23,7 +23,7 @@ func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) (
 	case directory.SourceInvited:
 		holder, replaces := o.UserByName(c.UserNameKey)
 		replaces = replaces && holder.Source == directory.SourceSCIM && !holder.Active
-		if action := tx.recentDeprovisioning(o, c.UserNameKey); !c.Confirmed && (replaces || action != "") {
+		if action := tx.findRecentDeprovisioning(o, c.UserNameKey); !c.Confirmed && (replaces || action != "") {
 			return nil, directory.Errorf(directory.KindConflict, "confirm",
 				"the identity provider recently %s this user; only an owner can invite them again, and the owner must confirm the invitation", cmp.Or(action, "deactivated"))
 		}
@@ -45,9 +45,9 @@ func findInvitedUsers(o *state.Organization, name string, addresses []string) []
 	return slices.Collect(o.InvitedUsers(slices.Compact(names)...))
 }
 
-// recentDeprovisioning returns "deactivated" or "deleted" if the identity provider recently deactivated or deleted a
+// findRecentDeprovisioning returns "deactivated" or "deleted" if the identity provider recently deactivated or deleted a
 // user with the given email address. Otherwise it returns "".
-func (tx *txn) recentDeprovisioning(o *state.Organization, address string) string {
+func (tx *txn) findRecentDeprovisioning(o *state.Organization, address string) string {
 	since := tx.now - directory.ReinviteConfirmationPeriod
 	for user := range o.UsersByEmail(address) {
 		if user.Source == directory.SourceSCIM && !user.Active && user.Modified > since {
@@ -89,7 +89,7 @@ func (tx *txn) supersedeUser(o *state.Organization, old, next *directory.User) {
 			tx.state.PutGrant(o, &moved)
 		}
 	}
-	tx.state.RemoveInvited(o, old, next)
+	tx.state.RemoveInvitedUser(o, old, next)
 }
 
 // cancelInvitations removes the pending invitations of a user whom the identity provider deactivated or deleted.
@@ -98,7 +98,7 @@ func (tx *txn) cancelInvitations(o *state.Organization, deprovisioned *directory
 		return
 	}
 	for _, user := range findInvitedUsers(o, deprovisioned.UserNameKey, deprovisioned.Emails) {
-		tx.state.RemoveInvited(o, user, nil)
+		tx.state.RemoveInvitedUser(o, user, nil)
 	}
 }
 
@@ -116,8 +116,8 @@ func (tx *txn) createInvitation(o *state.Organization, user *directory.User, exp
 	})
 }
 
-// invitationGrants validates an invitation and returns the team memberships and roles that it grants.
-func (tx *txn) invitationGrants(o *state.Organization, p *command.Invitation) ([]*directory.Grant, *directory.Error) {
+// resolveInvitationGrants validates an invitation and returns the team memberships and roles that it grants.
+func (tx *txn) resolveInvitationGrants(o *state.Organization, p *command.Invitation) ([]*directory.Grant, *directory.Error) {
 	switch {
 	case p.Expires != 0 && p.Expires <= tx.now:
 		return nil, pastExpiryError()

@@ -15,15 +15,15 @@ const minute = directory.Time(60_000_000)
 // newInvitationLedger returns a ledger at level 4. Its organization has two teams and the domain acme.example.
 func newInvitationLedger(t *testing.T) *ledger {
 	l := newLedger(t).withAcme(0)
-	l.do("", &command.RaiseLevel{Level: command.FourthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.FourthLevel})
 	for _, team := range []directory.TeamID{"payments", "support"} {
-		l.do("acme", &command.PutTeam{ID: team, TeamFields: directory.TeamFields{Name: string(team)}, NameKey: string(team)})
+		l.mustApply("acme", &command.PutTeam{ID: team, TeamFields: directory.TeamFields{Name: string(team)}, NameKey: string(team)})
 	}
 	return l
 }
 
-// createUserWithEmail returns a command that creates a user whose user name is the email address.
-func createUserWithEmail(id directory.ResourceID, source directory.Source, address string, more ...string) *command.CreateUser {
+// createUserWithEmailCommand returns a command that creates a user whose user name is the email address.
+func createUserWithEmailCommand(id directory.ResourceID, source directory.Source, address string, more ...string) *command.CreateUser {
 	return &command.CreateUser{ID: id, Source: source, UserFields: command.UserFields{
 		Active: true, UserName: address, UserNameKey: address, DisplayName: string(id),
 		Emails: append([]string{address}, more...), Attributes: "{}",
@@ -32,7 +32,7 @@ func createUserWithEmail(id directory.ResourceID, source directory.Source, addre
 
 // invitationCommand returns a command that invites a user to the team payments. The invitation expires in an hour.
 func (l *ledger) invitationCommand(id directory.ResourceID, address string, grants ...command.Grant) *command.CreateUser {
-	c := createUserWithEmail(id, directory.SourceInvited, address)
+	c := createUserWithEmailCommand(id, directory.SourceInvited, address)
 	c.Expires, c.Grants = l.now+60*minute, append(grants, command.Grant{Team: "payments", Role: directory.RoleAdministrator})
 	return c
 }
@@ -53,7 +53,7 @@ func (l *ledger) describeAccess(id directory.ResourceID) []string {
 	return roles
 }
 
-func (l *ledger) wantAccess(id directory.ResourceID, want ...string) {
+func (l *ledger) assertAccess(id directory.ResourceID, want ...string) {
 	l.Helper()
 	if got := l.describeAccess(id); !slices.Equal(got, want) {
 		l.Errorf("%s has %q, want %q", id, got, want)
@@ -63,7 +63,7 @@ func (l *ledger) wantAccess(id directory.ResourceID, want ...string) {
 	}
 }
 
-func (l *ledger) hasOpenInvitation(id directory.ResourceID) bool {
+func (l *ledger) hasPendingInvitation(id directory.ResourceID) bool {
 	_, open := l.organization("acme").Invitation(id)
 	return open
 }
@@ -74,50 +74,50 @@ func TestInvitations_expiryRemovesOnlyUsersWhoDidNotAccept(t *testing.T) {
 		"signed in": func(l *ledger) {
 			session := l.signInCommand(0, 0)
 			session.User = "ada"
-			l.do("acme", session)
+			l.mustApply("acme", session)
 		},
 		"set up": func(l *ledger) {
-			l.do("acme", &command.PutPasskey{
+			l.mustApply("acme", &command.PutPasskey{
 				Email: "ada@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"},
 			})
 		},
 		"handed over": func(l *ledger) {
-			l.do("acme", &command.ConvertUsers{IDs: []directory.ResourceID{"ada"}, To: directory.SourceSCIM})
+			l.mustApply("acme", &command.ConvertUsers{IDs: []directory.ResourceID{"ada"}, To: directory.SourceSCIM})
 		},
 	}
 	for name, acceptInvitation := range accept {
 		t.Run(name, func(t *testing.T) {
 			l := newInvitationLedger(t)
-			l.do("acme", l.invitationCommand("ada", "ada@acme.example"))
-			l.do("acme", l.invitationCommand("bob", "bob@acme.example"))
-			l.wantAccess("ada", "member", "payments administrator")
+			l.mustApply("acme", l.invitationCommand("ada", "ada@acme.example"))
+			l.mustApply("acme", l.invitationCommand("bob", "bob@acme.example"))
+			l.assertAccess("ada", "member", "payments administrator")
 			acceptInvitation(l)
-			if l.hasOpenInvitation("ada") || !l.hasOpenInvitation("bob") {
+			if l.hasPendingInvitation("ada") || !l.hasPendingInvitation("bob") {
 				t.Fatal("want the accepted invitation closed and the other one still open")
 			}
 			l.now += 60*minute - 1
-			l.do("acme", &command.CloseSession{})
-			l.wantAccess("bob", "member", "payments administrator")
+			l.mustApply("acme", &command.CloseSession{})
+			l.assertAccess("bob", "member", "payments administrator")
 			l.now++
-			l.do("acme", &command.CloseSession{})
-			l.wantAccess("ada", "member", "payments administrator")
-			l.wantAccess("bob")
+			l.mustApply("acme", &command.CloseSession{})
+			l.assertAccess("ada", "member", "payments administrator")
+			l.assertAccess("bob")
 			if o := l.organization("acme"); o.GrantCount() != 1 || state.DeletedUsers.Count(o) != 0 {
 				t.Errorf("%d grants and %d deleted users are left", o.GrantCount(), state.DeletedUsers.Count(o))
 			}
-			l.do("acme", l.invitationCommand("bob", "bob@acme.example"))
+			l.mustApply("acme", l.invitationCommand("bob", "bob@acme.example"))
 		})
 	}
 }
 
 // Each log entry removes only a limited number of expired invitations. An expired invitation must be unusable even
 // before it is removed.
-func TestInvitations_expireBeforeTheyAreSwept(t *testing.T) {
+func TestInvitations_areUnusableAsSoonAsTheyExpire(t *testing.T) {
 	l := newInvitationLedger(t)
 	for i := range 300 {
-		c := createUserWithEmail(userID(i), directory.SourceInvited, fmt.Sprintf("user.%d@acme.example", i))
+		c := createUserWithEmailCommand(userID(i), directory.SourceInvited, fmt.Sprintf("user.%d@acme.example", i))
 		c.Expires = l.now + minute
-		l.do("acme", c)
+		l.mustApply("acme", c)
 	}
 	l.now += minute
 	late := directory.ResourceID("")
@@ -127,7 +127,7 @@ func TestInvitations_expireBeforeTheyAreSwept(t *testing.T) {
 		late = max(late, user.ID)
 	}
 	session.User, passkey.Email = late, fmt.Sprintf("user.%s@acme.example", late[len("user-"):])
-	results := l.send(l.command("acme", session), l.command("acme", passkey))
+	results := l.send(l.newCommand("acme", session), l.newCommand("acme", passkey))
 	if _, ok := l.organization("acme").User(late); !ok {
 		t.Fatal("the entry swept all invitations, so the test proves nothing")
 	}
@@ -142,23 +142,23 @@ func TestInvitations_expireBeforeTheyAreSwept(t *testing.T) {
 // be restored.
 func TestInvitations_surviveDeleteAndRestore(t *testing.T) {
 	l := newInvitationLedger(t)
-	l.do("acme", l.invitationCommand("ada", "ada@acme.example"))
-	l.do("acme", &command.DeleteUser{ID: "ada"})
-	l.do("acme", &command.RestoreUser{ID: "ada"})
-	if l.wantAccess("ada", "member", "payments administrator"); !l.hasOpenInvitation("ada") {
+	l.mustApply("acme", l.invitationCommand("ada", "ada@acme.example"))
+	l.mustApply("acme", &command.DeleteUser{ID: "ada"})
+	l.mustApply("acme", &command.RestoreUser{ID: "ada"})
+	if l.assertAccess("ada", "member", "payments administrator"); !l.hasPendingInvitation("ada") {
 		t.Error("the invitation is lost")
 	}
-	l.do("acme", &command.DeleteUser{ID: "ada"})
+	l.mustApply("acme", &command.DeleteUser{ID: "ada"})
 	l.now += 60 * minute
 	l.mustReject("acme", &command.RestoreUser{ID: "ada"}, directory.KindNotFound)
-	l.wantAccess("ada")
-	l.do("acme", l.invitationCommand("ada", "ada@acme.example"))
-	l.do("acme", &command.DeleteUser{ID: "ada", Erase: true})
-	if l.wantAccess("ada"); l.hasOpenInvitation("ada") {
+	l.assertAccess("ada")
+	l.mustApply("acme", l.invitationCommand("ada", "ada@acme.example"))
+	l.mustApply("acme", &command.DeleteUser{ID: "ada", Erase: true})
+	if l.assertAccess("ada"); l.hasPendingInvitation("ada") {
 		t.Error("the invitation of an erased person is open")
 	}
-	l.do("acme", l.invitationCommand("ada", "ada@acme.example"))
-	l.do("acme", &command.DeleteOrganization{})
+	l.mustApply("acme", l.invitationCommand("ada", "ada@acme.example"))
+	l.mustApply("acme", &command.DeleteOrganization{})
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)
 	}
@@ -198,8 +198,8 @@ func TestInvitations_rejectInvalidCommands(t *testing.T) {
 
 func TestSendInvitation(t *testing.T) {
 	l := newInvitationLedger(t)
-	l.do("acme", l.invitationCommand("ada", "ada@acme.example"))
-	l.do("acme", l.invitationCommand("bob", "bob@acme.example"))
+	l.mustApply("acme", l.invitationCommand("ada", "ada@acme.example"))
+	l.mustApply("acme", l.invitationCommand("bob", "bob@acme.example"))
 	countEmails := func() (n int) {
 		for message := range l.fsm.View().Messages() {
 			if message.Kind == directory.MessageSetup && message.Subject == "ada@acme.example" {
@@ -211,7 +211,7 @@ func TestSendInvitation(t *testing.T) {
 	sent := l.now
 	l.now += minute
 	resend := &command.SendInvitation{ID: "ada", ExpectSent: sent, Expires: l.now + 120*minute}
-	l.do("acme", resend)
+	l.mustApply("acme", resend)
 	l.mustReject("acme", resend, directory.KindStale)
 	if countEmails() != 2 {
 		t.Errorf("got %d emails, want the original and one resend", countEmails())
@@ -219,10 +219,10 @@ func TestSendInvitation(t *testing.T) {
 	l.mustReject("acme", &command.SendInvitation{ID: "ada", Expires: l.now}, directory.KindInvalid)
 	l.mustReject("acme", &command.SendInvitation{ID: "nobody"}, directory.KindNotFound)
 	l.now += 60 * minute
-	l.do("acme", &command.SendInvitation{ID: "ada"})
-	l.wantAccess("ada", "member", "payments administrator")
-	l.wantAccess("bob")
-	l.do("acme", &command.PutPasskey{
+	l.mustApply("acme", &command.SendInvitation{ID: "ada"})
+	l.assertAccess("ada", "member", "payments administrator")
+	l.assertAccess("bob")
+	l.mustApply("acme", &command.PutPasskey{
 		Email: "ada@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"},
 	})
 	l.mustReject("acme", &command.SendInvitation{ID: "ada"}, directory.KindConflict)
@@ -238,56 +238,56 @@ func TestInvitations_areReplacedByProvisionedUser(t *testing.T) {
 		want        []string
 	}{
 		"by name": {
-			createUserWithEmail("", 0, "ada@acme.example"),
-			createUserWithEmail("new", directory.SourceSCIM, "ada@acme.example"),
+			createUserWithEmailCommand("", 0, "ada@acme.example"),
+			createUserWithEmailCommand("new", directory.SourceSCIM, "ada@acme.example"),
 			[]string{"owner", "payments administrator"},
 		},
 		"by address": {
-			createUserWithEmail("", 0, "ada@acme.example"),
-			createUserWithEmail("new", directory.SourceSCIM, "ada", "ada@acme.example"),
+			createUserWithEmailCommand("", 0, "ada@acme.example"),
+			createUserWithEmailCommand("new", directory.SourceSCIM, "ada", "ada@acme.example"),
 			[]string{"owner", "payments administrator"},
 		},
 		"a guest": {
-			createUserWithEmail("", 0, "ada@else.example"),
-			createUserWithEmail("new", directory.SourceSCIM, "ada", "ada@else.example"),
+			createUserWithEmailCommand("", 0, "ada@else.example"),
+			createUserWithEmailCommand("new", directory.SourceSCIM, "ada", "ada@else.example"),
 			[]string{"member", "payments administrator"},
 		},
 		"another": {
-			createUserWithEmail("", 0, "ada@acme.example"),
-			createUserWithEmail("new", directory.SourceSCIM, "adam", "adam@acme.example"),
+			createUserWithEmailCommand("", 0, "ada@acme.example"),
+			createUserWithEmailCommand("new", directory.SourceSCIM, "adam", "adam@acme.example"),
 			[]string{"member"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newInvitationLedger(t)
-			l.do("acme", l.invitationCommand("ada", test.invited.UserName, owner))
-			l.do("acme", test.provisioned)
-			l.wantAccess("new", test.want...)
+			l.mustApply("acme", l.invitationCommand("ada", test.invited.UserName, owner))
+			l.mustApply("acme", test.provisioned)
+			l.assertAccess("new", test.want...)
 			if _, exists := l.organization("acme").User("ada"); exists != (name == "another") {
 				t.Errorf("invited user exists = %t", exists)
 			}
 			l.now += 60 * minute
-			l.do("acme", &command.CloseSession{})
-			l.wantAccess("new", test.want...)
+			l.mustApply("acme", &command.CloseSession{})
+			l.assertAccess("new", test.want...)
 		})
 	}
 }
 
-func TestInvitations_areReplacedOnlyWhileOpen(t *testing.T) {
+func TestInvitations_areReplacedOnlyWhilePending(t *testing.T) {
 	l := newInvitationLedger(t)
-	l.do("acme", l.invitationCommand("ada", "ada@acme.example"))
+	l.mustApply("acme", l.invitationCommand("ada", "ada@acme.example"))
 	second := l.invitationCommand("ada-2", "lovelace@acme.example", command.Grant{Team: "support", Role: directory.RoleMember})
 	second.Grants[1].Role = directory.RoleMember
-	l.do("acme", second)
-	l.do("acme", l.invitationCommand("bob", "bob@acme.example"))
-	l.do("acme", &command.PutPasskey{
+	l.mustApply("acme", second)
+	l.mustApply("acme", l.invitationCommand("bob", "bob@acme.example"))
+	l.mustApply("acme", &command.PutPasskey{
 		Email: "bob@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"},
 	})
-	l.mustReject("acme", createUserWithEmail("new-bob", directory.SourceSCIM, "bob@acme.example"), directory.KindConflict)
+	l.mustReject("acme", createUserWithEmailCommand("new-bob", directory.SourceSCIM, "bob@acme.example"), directory.KindConflict)
 	// Both invitations belong to the same person, so the higher role wins.
-	l.do("acme", createUserWithEmail("new", directory.SourceSCIM, "ada@acme.example", "lovelace@acme.example"))
-	l.wantAccess("new", "member", "payments administrator", "support member")
-	l.mustReject("acme", createUserWithEmail("newer", directory.SourceSCIM, "ada@acme.example"), directory.KindConflict)
+	l.mustApply("acme", createUserWithEmailCommand("new", directory.SourceSCIM, "ada@acme.example", "lovelace@acme.example"))
+	l.assertAccess("new", "member", "payments administrator", "support member")
+	l.mustReject("acme", createUserWithEmailCommand("newer", directory.SourceSCIM, "ada@acme.example"), directory.KindConflict)
 	if count := l.organization("acme").UserCount(directory.SourceInvited); count != 1 {
 		t.Errorf("%d invited users are left, want only bob", count)
 	}
@@ -301,39 +301,39 @@ func TestInvitations_needConfirmationAfterDeprovisioning(t *testing.T) {
 		forgottenAfter directory.Time // time after which no confirmation is needed; if 0, the test confirms instead of waiting
 	}{
 		"deactivated": {func(l *ledger) {
-			inactive := createUserWithEmail("", 0, "ada@acme.example", "lovelace@acme.example").UserFields
+			inactive := createUserWithEmailCommand("", 0, "ada@acme.example", "lovelace@acme.example").UserFields
 			inactive.Active = false
-			l.do("acme", &command.ReplaceUser{ID: "ada", UserFields: inactive})
+			l.mustApply("acme", &command.ReplaceUser{ID: "ada", UserFields: inactive})
 		}, 0},
-		"deleted": {func(l *ledger) { l.do("acme", &command.DeleteUser{ID: "ada"}) }, directory.ReinviteConfirmationPeriod},
+		"deleted": {func(l *ledger) { l.mustApply("acme", &command.DeleteUser{ID: "ada"}) }, directory.ReinviteConfirmationPeriod},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newInvitationLedger(t)
-			l.do("acme", createUserWithEmail("ada", directory.SourceSCIM, "ada@acme.example", "lovelace@acme.example"))
-			l.do("acme", &command.ChangeGrants{
+			l.mustApply("acme", createUserWithEmailCommand("ada", directory.SourceSCIM, "ada@acme.example", "lovelace@acme.example"))
+			l.mustApply("acme", &command.ChangeGrants{
 				Put: []command.Grant{{User: "ada", Team: "support", Role: directory.RoleMember}},
 			})
-			l.do("acme", l.invitationCommand("other", "lovelace@acme.example"))
+			l.mustApply("acme", l.invitationCommand("other", "lovelace@acme.example"))
 			// the user still exists
 			l.mustReject("acme", l.invitationCommand("again", "ada@acme.example"), directory.KindConflict)
 			test.deprovision(l)
-			l.wantAccess("other")
+			l.assertAccess("other")
 			reinvite := l.invitationCommand("again", "ada@acme.example")
 			l.mustReject("acme", reinvite, directory.KindConflict)
 			l.mustReject("acme", l.invitationCommand("other", "lovelace@acme.example"), directory.KindConflict)
 			if test.forgottenAfter != 0 {
 				l.now += test.forgottenAfter
-				l.do("acme", l.invitationCommand("again", "ada@acme.example"))
+				l.mustApply("acme", l.invitationCommand("again", "ada@acme.example"))
 				return
 			}
 			reinvite.Confirmed = true
-			l.do("acme", reinvite)
-			l.wantAccess("again", "member", "payments administrator")
+			l.mustApply("acme", reinvite)
+			l.assertAccess("again", "member", "payments administrator")
 			if _, ok := l.organization("acme").DeletedUser("ada"); !ok {
 				t.Error("the previous user cannot be restored")
 			}
-			l.do("acme", createUserWithEmail("back", directory.SourceSCIM, "ada@acme.example"))
-			l.wantAccess("back", "member", "payments administrator")
+			l.mustApply("acme", createUserWithEmailCommand("back", directory.SourceSCIM, "ada@acme.example"))
+			l.assertAccess("back", "member", "payments administrator")
 		})
 	}
 }
@@ -342,11 +342,11 @@ func TestInvitations_needConfirmationAfterDeprovisioning(t *testing.T) {
 // and their names stay in use.
 func TestInvitations_doNotExistBelowLevel4(t *testing.T) {
 	l := newLedger(t).withAcme(0)
-	l.do("acme", createUserWithEmail("ada", directory.SourceInvited, "ada@acme.example"))
-	l.mustReject("acme", createUserWithEmail("new", directory.SourceSCIM, "ada@acme.example"), directory.KindConflict)
-	if l.hasOpenInvitation("ada") {
+	l.mustApply("acme", createUserWithEmailCommand("ada", directory.SourceInvited, "ada@acme.example"))
+	l.mustReject("acme", createUserWithEmailCommand("new", directory.SourceSCIM, "ada@acme.example"), directory.KindConflict)
+	if l.hasPendingInvitation("ada") {
 		t.Error("an invitation exists below level 4")
 	}
-	l.do("", &command.RaiseLevel{Level: command.FourthLevel})
-	l.mustReject("acme", createUserWithEmail("new", directory.SourceSCIM, "ada@acme.example"), directory.KindConflict)
+	l.mustApply("", &command.RaiseLevel{Level: command.FourthLevel})
+	l.mustReject("acme", createUserWithEmailCommand("new", directory.SourceSCIM, "ada@acme.example"), directory.KindConflict)
 }

@@ -28,7 +28,7 @@ func createKey(tx *txn, k *command.CreateKey) (command.Result, *directory.Error)
 	// If an API key is revoked while one of its requests is in flight, that request must not be able to create another
 	// key.
 	if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) && tx.state.Level() >= command.TenthLevel {
-		if _, exists := tx.state.KeyOfActor(key.Organization, tx.actor); !exists {
+		if _, exists := tx.state.KeyByActor(key.Organization, tx.actor); !exists {
 			return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "",
 				"the API key used for this request has been revoked")
 		}
@@ -55,11 +55,11 @@ func createKey(tx *txn, k *command.CreateKey) (command.Result, *directory.Error)
 		state.Keys.Delete(tx.state, other)
 	}
 	state.Keys.Put(tx.state, key)
-	tx.audit("key.created", string(k.ID), key.Name, auditDiff(tx, nil, key, keyValues)...)
+	tx.audit("key.created", string(k.ID), key.Name, auditDiff(tx, nil, key, apiKeyAuditValues)...)
 	return tx.changedResult(tx.now), nil
 }
 
-func openKey(tx *txn, k *command.OpenKey) (command.Result, *directory.Error) {
+func recordLinkOpened(tx *txn, k *command.OpenKey) (command.Result, *directory.Error) {
 	key, ok := tx.state.Key(tx.organizationID, k.ID)
 	switch {
 	case !ok || key.Expired(tx.now) || key.Kind == directory.KeyAPI:
@@ -86,7 +86,7 @@ func deleteKey(tx *txn, k *command.DeleteKey) (command.Result, *directory.Error)
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "key %q not found", k.ID)
 	}
 	state.Keys.Delete(tx.state, key)
-	tx.audit("key.deleted", string(k.ID), key.Name, auditDiff(tx, key, nil, keyValues)...)
+	tx.audit("key.deleted", string(k.ID), key.Name, auditDiff(tx, key, nil, apiKeyAuditValues)...)
 	return tx.changedResult(key.Created), nil
 }
 
@@ -115,7 +115,7 @@ func (tx *txn) recordKeyCreators() {
 
 // auditKeyCreator adds an API key's original creator to the audit row, if the command was sent with an API key.
 func (tx *txn) auditKeyCreator() {
-	if key, ok := tx.state.KeyOfActor(tx.organizationID, tx.actor); ok && tx.state.Level() >= command.TenthLevel {
+	if key, ok := tx.state.KeyByActor(tx.organizationID, tx.actor); ok && tx.state.Level() >= command.TenthLevel {
 		tx.auditRow.Changes = append(tx.auditRow.Changes, directory.AuditChange{
 			Field: "key_created_by", New: tx.state.CreatorsOf(key)[0],
 		})

@@ -20,8 +20,8 @@ type ledger struct {
 
 func newLedger(t testing.TB) *ledger { return &ledger{TB: t, fsm: newFSM(t), now: testEpoch} }
 
-// command wraps p in a command with a new request ID and a deadline ten seconds from now.
-func (l *ledger) command(org directory.OrganizationID, p command.Payload) command.Command {
+// newCommand wraps p in a command with a new request ID and a deadline ten seconds from now.
+func (l *ledger) newCommand(org directory.OrganizationID, p command.Payload) command.Command {
 	l.index++
 	c := command.Command{Deadline: l.now + 10_000_000, Organization: org, Actor: "operator", Payload: p}
 	binary.BigEndian.PutUint64(c.RequestID[:], l.index)
@@ -42,10 +42,10 @@ func (l *ledger) encode(commands ...command.Command) []byte {
 	return entry.Encode()
 }
 
-// do applies a command that must succeed.
-func (l *ledger) do(org directory.OrganizationID, p command.Payload) command.Result {
+// mustApply applies a command that must succeed.
+func (l *ledger) mustApply(org directory.OrganizationID, p command.Payload) command.Result {
 	l.Helper()
-	r := l.send(l.command(org, p))[0]
+	r := l.send(l.newCommand(org, p))[0]
 	if r.Error != nil {
 		l.Fatalf("%s: %v", p.Kind(), r.Error)
 	}
@@ -56,7 +56,7 @@ func (l *ledger) do(org directory.OrganizationID, p command.Payload) command.Res
 func (l *ledger) mustReject(org directory.OrganizationID, p command.Payload, kind directory.Kind) {
 	l.Helper()
 	before := l.fsm.View()
-	r := l.send(l.command(org, p))[0]
+	r := l.send(l.newCommand(org, p))[0]
 	if r.Error == nil || r.Error.Kind != kind {
 		l.Errorf("%s: result %+v, want %s", p.Kind(), r, kind)
 	}
@@ -79,15 +79,15 @@ func (l *ledger) organization(org directory.OrganizationID) *state.Organization 
 
 // withAcme creates the organization acme with a connection and n active users (user-0, user-1, …), and returns l.
 func (l *ledger) withAcme(n int) *ledger {
-	l.do("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
+	l.mustApply("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
 	}})
-	l.do("acme", &command.PutConnection{
+	l.mustApply("acme", &command.PutConnection{
 		ID: "connection", Issuer: "https://idp.example", ClientID: "client", Enabled: true,
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
 	for i := range n {
-		l.do("acme", createUserCommand(i))
+		l.mustApply("acme", createUserCommand(i))
 	}
 	return l
 }

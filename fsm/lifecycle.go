@@ -20,7 +20,7 @@ func retainDeletedUser(tx *txn, o *state.Organization, user *directory.User, gro
 	if o.Record().DeletePolicy == directory.PolicyDeactivate {
 		deleted.Expires = 0
 	}
-	tx.state.PutDeleted(o, deleted)
+	tx.state.PutDeletedUser(o, deleted)
 }
 
 func restoreUser(tx *txn, o *state.Organization, u *command.RestoreUser) (command.Result, *directory.Error) {
@@ -47,7 +47,7 @@ func restoreUser(tx *txn, o *state.Organization, u *command.RestoreUser) (comman
 	}
 	tx.state.DropStaleOverrides(o, user.Number)
 	tx.subject = userSubject(&user, user.Attributes.Text())
-	tx.audit("user.restored", string(u.ID), "", auditDiff(tx, nil, &user, userValues)...)
+	tx.audit("user.restored", string(u.ID), "", auditDiff(tx, nil, &user, userAuditValues)...)
 	return tx.changedResult(user.Created), nil
 }
 
@@ -56,7 +56,7 @@ func eraseUser(tx *txn, o *state.Organization, u *command.EraseUser) (command.Re
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "deleted user %q not found", u.ID)
 	}
-	tx.state.EraseDeleted(o, deleted)
+	tx.state.EraseDeletedUser(o, deleted)
 	tx.subject = userSubject(deleted.User, "")
 	tx.audit("user.erased", string(u.ID), "")
 	return tx.changedResult(deleted.User.Created), nil
@@ -117,7 +117,7 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 		next.Version = tx.seq
 		if tx.state.Level() >= command.FourthLevel && user.Source == directory.SourceSCIM {
 			tx.convertGroupAccess(o, user)
-			o.RemoveRestoredFromLoss(0, user.Number) // restored memberships were converted to grants too
+			o.RemoveMembershipsRestoredFrom(0, user.Number) // restored memberships were converted to grants too
 		}
 		if to == directory.SourceSCIM {
 			tx.dropUnverifiedLinks(o, user)
@@ -128,7 +128,7 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 			tx.dropConvertedGrants(o, &next)
 		}
 		tx.state.DropInvitation(o, user.ID)
-		stopAwaitingProvider(o, user.ID)
+		preventProviderTakeover(o, user.ID)
 		tx.releaseFormerNames(o, user)
 		touchGroupsOf(tx, o, user.Number) // SCIM lists only provisioned members, so the groups change too
 		converted++
@@ -137,7 +137,7 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 }
 
 func renameUsers(tx *txn, o *state.Organization, _ *command.RenameUsers) (command.Result, *directory.Error) {
-	renames, collisions := o.RenamePlan()
+	renames, collisions := o.PlanRenames()
 	if len(collisions) > 0 {
 		return command.Result{}, renameCollisionError(collisions)
 	}

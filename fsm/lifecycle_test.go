@@ -18,12 +18,12 @@ func TestRestoreUser(t *testing.T) {
 			GroupFields: command.GroupFields{DisplayName: string(id), DisplayNameKey: string(id)},
 		}
 	}
-	l.do("acme", group("stays"))
-	l.do("acme", group("goes"))
-	l.do("acme", l.signInCommand(0, 0))
+	l.mustApply("acme", group("stays"))
+	l.mustApply("acme", group("goes"))
+	l.mustApply("acme", l.signInCommand(0, 0))
 	before, _ := l.organization("acme").User(userID(0))
 	l.now++
-	deleted := l.do("acme", &command.DeleteUser{ID: userID(0)})
+	deleted := l.mustApply("acme", &command.DeleteUser{ID: userID(0)})
 	record, ok := l.organization("acme").DeletedUser(userID(0))
 	if !ok || record.Deleted != l.now || record.Expires != l.now+directory.DeletedRetention ||
 		record.Seq != deleted.Seq || record.Actor != "operator" {
@@ -32,20 +32,20 @@ func TestRestoreUser(t *testing.T) {
 	if _, found := l.organization("acme").UserByName(before.UserNameKey); found || l.fsm.View().SessionCount() != 0 {
 		t.Error("the deleted user can still be found, or is signed in")
 	}
-	l.do("acme", &command.DeleteGroup{ID: "goes"})
+	l.mustApply("acme", &command.DeleteGroup{ID: "goes"})
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 
 	taken := createUserCommand(0)
 	l.mustReject("acme", taken, directory.KindConflict) // the ID stays taken
 	taken.ID = "other"
-	l.do("acme", taken)
+	l.mustApply("acme", taken)
 	l.mustReject("acme", &command.RestoreUser{ID: userID(0)}, directory.KindConflict) // another user has taken the name
-	l.do("acme", &command.DeleteUser{ID: "other", Erase: true})
+	l.mustApply("acme", &command.DeleteUser{ID: "other", Erase: true})
 	if _, ok := l.organization("acme").DeletedUser("other"); ok {
 		t.Error("an erased user was kept")
 	}
 	l.now++
-	restored := l.do("acme", &command.RestoreUser{ID: userID(0)})
+	restored := l.mustApply("acme", &command.RestoreUser{ID: userID(0)})
 	after, ok := l.organization("acme").User(userID(0))
 	if !ok {
 		t.Fatal("the user was not restored")
@@ -60,33 +60,33 @@ func TestRestoreUser(t *testing.T) {
 		t.Errorf("the group is at version %d, want %d", g.Version, restored.Seq)
 	}
 	l.mustReject("acme", &command.RestoreUser{ID: userID(0)}, directory.KindNotFound)
-	l.do("acme", l.signInCommand(0, 1)) // the deletion unlinked the identity, so this sign-in links it again
+	l.mustApply("acme", l.signInCommand(0, 1)) // the deletion unlinked the identity, so this sign-in links it again
 }
 
 func TestEraseUser(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	l.mustReject("acme", &command.EraseUser{ID: userID(0)}, directory.KindNotFound)
-	l.do("acme", &command.DeleteUser{ID: userID(0)})
-	l.do("acme", &command.EraseUser{ID: userID(0)})
+	l.mustApply("acme", &command.DeleteUser{ID: userID(0)})
+	l.mustApply("acme", &command.EraseUser{ID: userID(0)})
 	l.mustReject("acme", &command.RestoreUser{ID: userID(0)}, directory.KindNotFound)
-	l.do("acme", createUserCommand(0))
+	l.mustApply("acme", createUserCommand(0))
 }
 
 // Deleted users are removed after the retention period, unless the organization's policy is to keep them.
 func TestDeletedUsers_expire(t *testing.T) {
 	for policy, want := range map[directory.DeletePolicy]int{directory.PolicyDelete: 0, directory.PolicyDeactivate: 1} {
 		l := newLedger(t).withAcme(1)
-		l.do("acme", &command.UpdateOrganization{
+		l.mustApply("acme", &command.UpdateOrganization{
 			OrganizationFields: command.OrganizationFields{Slug: "acme", DeletePolicy: policy},
 		})
-		l.do("acme", &command.DeleteUser{ID: userID(0)})
+		l.mustApply("acme", &command.DeleteUser{ID: userID(0)})
 		l.now += directory.DeletedRetention - 1
-		l.do("acme", &command.CloseSession{})
+		l.mustApply("acme", &command.CloseSession{})
 		if got := state.DeletedUsers.Count(l.organization("acme")); got != 1 {
 			t.Errorf("policy %s: %d deleted users before expiry, want 1", policy, got)
 		}
 		l.now++
-		l.do("acme", &command.CloseSession{})
+		l.mustApply("acme", &command.CloseSession{})
 		if got := state.DeletedUsers.Count(l.organization("acme")); got != want {
 			t.Errorf("policy %s: %d deleted users after expiry, want %d", policy, got, want)
 		}
@@ -95,8 +95,8 @@ func TestDeletedUsers_expire(t *testing.T) {
 
 func TestConvertUsers_enforcesConversionRules(t *testing.T) {
 	l := newLedger(t).withAcme(1)
-	l.do("acme", &command.CreateUser{ID: "invited", Source: directory.SourceInvited, UserFields: testUserFields(8, true)})
-	l.do("acme", &command.CreateUser{ID: "root", Source: directory.SourceRoot, UserFields: testUserFields(9, true)})
+	l.mustApply("acme", &command.CreateUser{ID: "invited", Source: directory.SourceInvited, UserFields: testUserFields(8, true)})
+	l.mustApply("acme", &command.CreateUser{ID: "root", Source: directory.SourceRoot, UserFields: testUserFields(9, true)})
 	to := func(source directory.Source, ids ...directory.ResourceID) *command.ConvertUsers {
 		return &command.ConvertUsers{IDs: ids, To: source}
 	}
@@ -111,24 +111,24 @@ func TestConvertUsers_enforcesConversionRules(t *testing.T) {
 		t.Errorf("%d invited users after the rejected commands, want 1", n)
 	}
 	scim, _ := l.organization("acme").User(userID(0))
-	result := l.do("acme", to(directory.SourceSCIM, "invited", userID(0), "invited"))
+	result := l.mustApply("acme", to(directory.SourceSCIM, "invited", userID(0), "invited"))
 	o := l.organization("acme")
 	converted, _ := o.User("invited")
 	untouched, _ := o.User(userID(0))
 	if converted.Source != directory.SourceSCIM || converted.Version != result.Seq || untouched.Version != scim.Version {
 		t.Errorf("users are %+v and %+v", converted, untouched)
 	}
-	if r := l.do("acme", to(directory.SourceSCIM, "invited")); r.Changed {
+	if r := l.mustApply("acme", to(directory.SourceSCIM, "invited")); r.Changed {
 		t.Error("converting an already converted user reported a change")
 	}
-	l.do("acme", to(directory.SourceInvited, "invited"))
+	l.mustApply("acme", to(directory.SourceInvited, "invited"))
 	if err := l.fsm.View().Check(); err != nil || o.UserCount(directory.SourceSCIM) != 2 {
 		t.Errorf("%d SCIM users (%v)", o.UserCount(directory.SourceSCIM), err)
 	}
 }
 
-// createNamedUser returns a command that creates a user whose SCIM document contains the user name.
-func createNamedUser(id directory.ResourceID, name string, emails ...string) *command.CreateUser {
+// createNamedUserCommand returns a command that creates a user whose SCIM document contains the user name.
+func createNamedUserCommand(id directory.ResourceID, name string, emails ...string) *command.CreateUser {
 	return &command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: name, UserNameKey: strings.ToLower(name), ExternalID: "ext", DisplayName: "Name",
 		Emails:     emails,
@@ -138,13 +138,13 @@ func createNamedUser(id directory.ResourceID, name string, emails ...string) *co
 
 func TestRenameUsers(t *testing.T) {
 	l := newLedger(t).withAcme(0)
-	l.do("acme", createNamedUser("a", "Bob@acme.example", "ann@acme.example", "shared@acme.example"))
-	l.do("acme", createNamedUser("b", "Ann@acme.example", "bob@acme.example", "shared@acme.example"))
-	unchanged := l.do("acme", createNamedUser("c", "cleo@acme.example", "cleo@acme.example"))
-	l.do("acme", l.command("acme", &command.CreateGroup{
+	l.mustApply("acme", createNamedUserCommand("a", "Bob@acme.example", "ann@acme.example", "shared@acme.example"))
+	l.mustApply("acme", createNamedUserCommand("b", "Ann@acme.example", "bob@acme.example", "shared@acme.example"))
+	unchanged := l.mustApply("acme", createNamedUserCommand("c", "cleo@acme.example", "cleo@acme.example"))
+	l.mustApply("acme", l.newCommand("acme", &command.CreateGroup{
 		ID: "group", Source: directory.SourceSCIM, Members: []directory.ResourceID{"a", "b", "c"},
 	}).Payload)
-	result := l.do("acme", &command.RenameUsers{})
+	result := l.mustApply("acme", &command.RenameUsers{})
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 	o := l.organization("acme")
 	for id, want := range map[directory.ResourceID]string{
@@ -161,7 +161,7 @@ func TestRenameUsers(t *testing.T) {
 		}
 	}
 	l.assertMembers("group", "a", "b", "c")
-	if r := l.do("acme", &command.RenameUsers{}); r.Changed {
+	if r := l.mustApply("acme", &command.RenameUsers{}); r.Changed {
 		t.Error("renaming again changed something")
 	}
 	l.mustReject("nowhere", &command.RenameUsers{}, directory.KindNotFound)
@@ -169,11 +169,11 @@ func TestRenameUsers(t *testing.T) {
 
 func TestRenameUsers_rejectsNameCollisions(t *testing.T) {
 	l := newLedger(t).withAcme(0)
-	l.do("acme", createNamedUser("keeper", "keeper@acme.example"))
+	l.mustApply("acme", createNamedUserCommand("keeper", "keeper@acme.example"))
 	for i := range 7 {
-		l.do("acme", createNamedUser(userID(i), fmt.Sprint("name-", i), "keeper@acme.example"))
+		l.mustApply("acme", createNamedUserCommand(userID(i), fmt.Sprint("name-", i), "keeper@acme.example"))
 	}
-	r := l.send(l.command("acme", &command.RenameUsers{}))[0]
+	r := l.send(l.newCommand("acme", &command.RenameUsers{}))[0]
 	if r.Error == nil || r.Error.Kind != directory.KindConflict || strings.Count(r.Error.Detail, "keeper@") != 5 ||
 		!strings.Contains(r.Error.Detail, "7 user names conflict") || !strings.Contains(r.Error.Detail, "and 2 more") {
 		t.Errorf("result %+v", r)
@@ -195,14 +195,14 @@ func BenchmarkRenameUsers(b *testing.B) {
 		strings.Repeat("x", 800) + `"}`
 	for n := 0; b.Loop(); n++ {
 		b.StopTimer()
-		l.applyEntries(l.benchEntries(size, 64, func(i int) command.Payload {
-			u := benchUser(i)
+		l.applyEntries(l.encodeBenchEntries(size, 64, func(i int) command.Payload {
+			u := benchUserCommand(i)
 			u.Emails = []string{fmt.Sprintf("renamed-%d-%d@customer.example", n, i)}
 			u.Attributes = document
 			return &command.ReplaceUser{ID: u.ID, UserFields: u.UserFields}
 		}))
 		b.StartTimer()
-		l.applyEntries(l.benchEntries(1, 1, func(int) command.Payload { return &command.RenameUsers{} }))
+		l.applyEntries(l.encodeBenchEntries(1, 1, func(int) command.Payload { return &command.RenameUsers{} }))
 	}
 	b.StopTimer()
 	o, _ := l.fsm.View().Organization("organization-00000000-0000-0000-0000")

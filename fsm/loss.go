@@ -58,7 +58,7 @@ func (tx *txn) isFromProvider() bool {
 func (tx *txn) appendToLoss(o *state.Organization, step directory.LossStep, target directory.Number, users []*directory.User) {
 	o.SweepLosses(len(users)+64, tx.now) // keep the work proportional to the size of the command
 	loss := directory.Loss{Seq: tx.seq, Begun: tx.now, Actor: tx.actor}
-	if open, ok := o.OpenLoss(tx.now, tx.actor); ok {
+	if open, ok := o.OngoingLoss(tx.now, tx.actor); ok {
 		loss = *open
 	}
 	loss.Last = tx.now

@@ -8,10 +8,10 @@ import (
 	"domicile/fsm/state"
 )
 
-// doAsProvider applies a command on behalf of the organization's identity provider.
-func (l *ledger) doAsProvider(p command.Payload) {
+// applyAsProvider applies a command on behalf of the organization's identity provider.
+func (l *ledger) applyAsProvider(p command.Payload) {
 	l.Helper()
-	c := l.command("acme", p)
+	c := l.newCommand("acme", p)
 	c.Actor = "token:okta"
 	if r := l.send(c)[0]; r.Error != nil {
 		l.Fatalf("%s: %v", p.Kind(), r.Error)
@@ -21,9 +21,9 @@ func (l *ledger) doAsProvider(p command.Payload) {
 // newLossLedger returns a ledger at level 4 in which acme has n users, all in the group "staff".
 func newLossLedger(t *testing.T, n int) *ledger {
 	l := newLedger(t)
-	l.do("", &command.RaiseLevel{Level: command.FourthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.FourthLevel})
 	l.withAcme(n)
-	l.doAsProvider(createStaffGroup("staff", n))
+	l.applyAsProvider(createStaffGroupCommand("staff", n))
 	return l
 }
 
@@ -34,7 +34,7 @@ func newestLoss(o *state.Organization) (*directory.Loss, bool) {
 	return nil, false
 }
 
-func createStaffGroup(id directory.ResourceID, n int) *command.CreateGroup {
+func createStaffGroupCommand(id directory.ResourceID, n int) *command.CreateGroup {
 	group := &command.CreateGroup{ID: id, Source: directory.SourceSCIM, GroupFields: command.GroupFields{
 		DisplayName: "Staff", DisplayNameKey: "staff", ExternalID: "x", Attributes: "{}",
 	}}
@@ -46,7 +46,7 @@ func createStaffGroup(id directory.ResourceID, n int) *command.CreateGroup {
 
 func (l *ledger) removeFromStaff(i int) {
 	l.Helper()
-	l.doAsProvider(&command.UpdateGroup{ID: "staff", Mode: command.MembersDelta, Remove: []directory.ResourceID{userID(i)}})
+	l.applyAsProvider(&command.UpdateGroup{ID: "staff", Mode: command.MembersDelta, Remove: []directory.ResourceID{userID(i)}})
 }
 
 func (l *ledger) lossEmailCount() (n int) {
@@ -58,8 +58,8 @@ func (l *ledger) lossEmailCount() (n int) {
 	return n
 }
 
-// teamCount restores the FSM from a snapshot and then returns the number of teams that user i is in.
-func (l *ledger) teamCount(i int) int {
+// countTeamsAfterRestore restores the FSM from a snapshot and then returns the number of teams that user i is in.
+func (l *ledger) countTeamsAfterRestore(i int) int {
 	l.Helper()
 	before := l.fsm.View().Digest()
 	l.fsm = cloneViaSnapshot(l, l.fsm)
@@ -96,7 +96,7 @@ func TestMassLossAlert_isSentOncePerLoss(t *testing.T) {
 		t.Error("got an email for removals that were spread over time")
 	}
 	l = newLossLedger(t, 50)
-	l.do("acme", &command.DeleteGroup{ID: "staff"}) // by the operator, not the identity provider
+	l.mustApply("acme", &command.DeleteGroup{ID: "staff"}) // by the operator, not the identity provider
 	if _, lost := newestLoss(l.organization("acme")); lost || l.lossEmailCount() != 0 {
 		t.Error("a manual deletion was recorded as a loss")
 	}
@@ -106,32 +106,32 @@ func TestMassLossAlert_isSentOncePerLoss(t *testing.T) {
 // adds the user again, even if the group was deleted.
 func TestRestoreLoss(t *testing.T) {
 	l := newLossLedger(t, 3)
-	l.doAsProvider(&command.DeleteGroup{ID: "staff"})
-	l.doAsProvider(&command.ReplaceUser{ID: userID(2), UserFields: testUserFields(2, false)})
+	l.applyAsProvider(&command.DeleteGroup{ID: "staff"})
+	l.applyAsProvider(&command.ReplaceUser{ID: userID(2), UserFields: testUserFields(2, false)})
 	loss, _ := newestLoss(l.organization("acme"))
-	if loss.People != 3 || loss.Memberships != 3 || l.teamCount(0) != 0 {
+	if loss.People != 3 || loss.Memberships != 3 || l.countTeamsAfterRestore(0) != 0 {
 		t.Fatalf("unexpected loss %+v", loss)
 	}
 	restore := &command.RestoreLoss{Loss: loss.Seq, Users: []directory.ResourceID{userID(0), userID(1), userID(2)}}
-	l.do("acme", restore)
-	if repeated := l.do("acme", restore); repeated.Changed {
+	l.mustApply("acme", restore)
+	if repeated := l.mustApply("acme", restore); repeated.Changed {
 		t.Error("the second restore reported a change")
 	}
-	if user, _ := l.organization("acme").User(userID(2)); user.Active || l.organization("acme").RestoredCount() != 2 {
+	if user, _ := l.organization("acme").User(userID(2)); user.Active || l.organization("acme").RestoredMembershipCount() != 2 {
 		t.Error("access was restored for a deactivated user")
 	}
-	if l.teamCount(0) != 1 || l.teamCount(1) != 1 {
+	if l.countTeamsAfterRestore(0) != 1 || l.countTeamsAfterRestore(1) != 1 {
 		t.Error("the restored memberships have no effect")
 	}
-	group := createStaffGroup("staff-2", 1) // contains only the first user
-	l.doAsProvider(group)
+	group := createStaffGroupCommand("staff-2", 1) // contains only the first user
+	l.applyAsProvider(group)
 	o := l.organization("acme")
 	found, _ := o.Group("staff-2")
-	if o.CountMembersUpTo(found.Number, 9) != 1 || o.RestoredCount() != 1 || l.teamCount(0) != 1 || l.teamCount(1) != 1 {
+	if o.CountMembersUpTo(found.Number, 9) != 1 || o.RestoredMembershipCount() != 1 || l.countTeamsAfterRestore(0) != 1 || l.countTeamsAfterRestore(1) != 1 {
 		t.Error("provisioned and restored memberships are mixed up")
 	}
-	l.do("acme", &command.EndRestored{Loss: loss.Seq, Users: restore.Users})
-	if l.teamCount(0) != 1 || l.teamCount(1) != 0 {
+	l.mustApply("acme", &command.EndRestored{Loss: loss.Seq, Users: restore.Users})
+	if l.countTeamsAfterRestore(0) != 1 || l.countTeamsAfterRestore(1) != 0 {
 		t.Error("EndRestored removed a provisioned membership or kept a restored one")
 	}
 	l.mustReject("acme", &command.RestoreLoss{Loss: 1}, directory.KindNotFound)

@@ -24,9 +24,9 @@ func restoreLoss(tx *txn, o *state.Organization, r *command.RestoreLoss) (comman
 	if loss.Expired(tx.now) {
 		return command.Result{}, lossNotFoundError(r.Loss)
 	}
-	memberships, grants := findRestorable(o, loss, r)
+	memberships, grants := findRestorableAccess(o, loss, r)
 	switch {
-	case o.RestoredCount()+len(memberships) > directory.MaxRestored:
+	case o.RestoredMembershipCount()+len(memberships) > directory.MaxRestored:
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
 			"an organization can have at most %d restored memberships", directory.MaxRestored)
 	case len(grants) > 0 && o.GrantCount()+len(grants) > directory.MaxGrants:
@@ -35,7 +35,7 @@ func restoreLoss(tx *txn, o *state.Organization, r *command.RestoreLoss) (comman
 	}
 	changed := false
 	for _, membership := range memberships {
-		if _, ok := o.RestoreTarget(membership); !ok && tx.state.Level() >= command.SixthLevel {
+		if _, ok := o.TargetGroupForRestore(membership); !ok && tx.state.Level() >= command.SixthLevel {
 			continue // already restored by this loop, possibly through an equivalent group
 		}
 		changed = true
@@ -53,8 +53,8 @@ func restoreLoss(tx *txn, o *state.Organization, r *command.RestoreLoss) (comman
 	return tx.changedResult(loss.Begun), nil
 }
 
-// findRestorable returns what a command would restore: group memberships, and the teams and roles to restore as grants.
-func findRestorable(
+// findRestorableAccess returns what a command would restore: group memberships, and the teams and roles to restore as grants.
+func findRestorableAccess(
 	o *state.Organization, loss *directory.Loss, r *command.RestoreLoss,
 ) (memberships, grants []directory.LossFact) {
 	for _, id := range r.Users {
@@ -69,7 +69,7 @@ func findRestorable(
 			}
 			if fact.Group == directory.LostAccess {
 				grants = append(grants, fact)
-			} else if group, ok := o.RestoreTarget(fact); ok && o.Rules().GroupsApplyTo(user) {
+			} else if group, ok := o.TargetGroupForRestore(fact); ok && o.Rules().GroupsApplyTo(user) {
 				memberships = append(memberships, directory.LossFact{User: fact.User, Group: group})
 			}
 		}
@@ -110,7 +110,7 @@ func (tx *txn) restoreAsGrant(o *state.Organization, loss *directory.Loss, fact 
 	return true
 }
 
-func endRestored(tx *txn, o *state.Organization, r *command.EndRestored) (command.Result, *directory.Error) {
+func revokeRestoredAccess(tx *txn, o *state.Organization, r *command.EndRestored) (command.Result, *directory.Error) {
 	loss, refusal := findLoss(o, r.Loss, r.Users)
 	if refusal != nil {
 		return command.Result{}, refusal
@@ -125,7 +125,7 @@ func endRestored(tx *txn, o *state.Organization, r *command.EndRestored) (comman
 			}
 			number = deleted.User.Number
 		}
-		changed = o.RemoveRestoredFromLoss(loss.Seq, number) || changed
+		changed = o.RemoveMembershipsRestoredFrom(loss.Seq, number) || changed
 		changed = tx.state.DropRestoredGrants(o, loss.Seq, number, func(*directory.Grant) bool { return true }) || changed
 		tx.state.DropStaleOverrides(o, number)
 	}

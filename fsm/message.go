@@ -32,15 +32,15 @@ func ackMessages(tx *txn, m *command.AckMessages) (command.Result, *directory.Er
 	return command.Result{Changed: changed}, nil
 }
 
-// remindSecret queues a reminder that a connection's client secret is about to expire. The connection's version does
+// queueSecretExpiryReminder queues a reminder that a connection's client secret is about to expire. The connection's version does
 // not change, because sign-ins in progress depend on that version.
-func remindSecret(tx *txn, o *state.Organization, s *command.RemindSecret) (command.Result, *directory.Error) {
+func queueSecretExpiryReminder(tx *txn, o *state.Organization, s *command.RemindSecret) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(s.Connection)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", s.Connection)
 	}
 	result := command.Result{Version: connection.Version, Created: connection.Created, Modified: connection.Modified}
-	if s.Stage <= connection.Reminded || s.Stage > connection.RemindersDue(tx.now) {
+	if s.Stage <= connection.Reminded || s.Stage > connection.DueReminderCount(tx.now) {
 		// The reminder was already sent, or was meant for the previous secret.
 		return result, nil
 	}

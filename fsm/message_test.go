@@ -12,13 +12,13 @@ func TestRemindSecret(t *testing.T) {
 	const day = directory.Time(86_400_000_000)
 	l := newSessionLedger(t, 0)
 	put := func(expires directory.Time) {
-		l.do("acme", &command.PutConnection{
+		l.mustApply("acme", &command.PutConnection{
 			ID: "connection", Issuer: "https://idp.example", ClientID: "client", Enabled: true, SecretExpires: expires,
 			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 		})
 	}
 	remind := func(stage uint8) bool {
-		return l.do("acme", &command.RemindSecret{Connection: "connection", Stage: stage}).Changed
+		return l.mustApply("acme", &command.RemindSecret{Connection: "connection", Stage: stage}).Changed
 	}
 	l.mustReject("nowhere", &command.RemindSecret{Connection: "connection", Stage: 1}, directory.KindNotFound)
 	l.mustReject("acme", &command.RemindSecret{Connection: "other", Stage: 1}, directory.KindNotFound)
@@ -35,7 +35,7 @@ func TestRemindSecret(t *testing.T) {
 	if after.Reminded != 2 || after.Version != before.Version || after.Modified != before.Modified {
 		t.Errorf("connection %+v", after)
 	}
-	if got := l.messages(directory.MessageSecret); got != "acme  connection 2023-11-28T22:13:20Z" {
+	if got := l.formatMessages(directory.MessageSecret); got != "acme  connection 2023-11-28T22:13:20Z" {
 		t.Errorf("messages %q", got)
 	}
 	put(l.now + 300*day)
@@ -51,23 +51,23 @@ func ackAllMessages(l *ledger) {
 	for message := range l.fsm.View().Messages() {
 		ids = append(ids, directory.MessageID{Seq: message.Seq, Ordinal: message.Ordinal})
 	}
-	l.do("", &command.AckMessages{IDs: ids})
+	l.mustApply("", &command.AckMessages{IDs: ids})
 }
 
 func TestAckMessages(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	ackAllMessages(l)
 	for n := range 3 {
-		l.do("acme", l.putPasskeyCommand("root@acme.example", n))
+		l.mustApply("acme", l.putPasskeyCommand("root@acme.example", n))
 	}
 	waiting := slices.Collect(l.fsm.View().Messages())
 	id := func(n int) directory.MessageID {
 		return directory.MessageID{Seq: waiting[n].Seq, Ordinal: waiting[n].Ordinal}
 	}
-	if r := l.do("", &command.AckMessages{IDs: []directory.MessageID{{Seq: 1}, id(1)}}); !r.Changed {
+	if r := l.mustApply("", &command.AckMessages{IDs: []directory.MessageID{{Seq: 1}, id(1)}}); !r.Changed {
 		t.Errorf("result %+v", r)
 	}
-	if r := l.do("", &command.AckMessages{IDs: []directory.MessageID{id(1)}}); r.Changed {
+	if r := l.mustApply("", &command.AckMessages{IDs: []directory.MessageID{id(1)}}); r.Changed {
 		t.Errorf("acknowledged again: %+v", r)
 	}
 	left := slices.Collect(l.fsm.View().Messages())
@@ -77,7 +77,7 @@ func TestAckMessages(t *testing.T) {
 	l.mustReject("", &command.AckMessages{IDs: make([]directory.MessageID, command.MaxMessageIDs+1)}, directory.KindTooLarge)
 	l.checkAndRestore()
 	l.now = waiting[0].At + directory.MessageTTL
-	l.do("", &command.AckMessages{})
+	l.mustApply("", &command.AckMessages{})
 	if n := l.fsm.View().MessageCount(); n != 0 {
 		t.Errorf("%d messages remain after expiry", n)
 	}
@@ -89,13 +89,13 @@ func TestMessages_haveUniquePositions(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	ackAllMessages(l)
 	for n := range 3 {
-		l.do("acme", l.detailedSignIn(0, n))
-		l.do("acme", l.joinSessionCommand(n, "notified", n))
+		l.mustApply("acme", l.signInCommandWithDetails(0, n))
+		l.mustApply("acme", l.joinSessionCommand(n, "notified", n))
 	}
-	ended := l.do("acme", &command.EndSessions{ID: "session-0"})
+	ended := l.mustApply("acme", &command.EndSessions{ID: "session-0"})
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 	l.now += 600_000_000
-	l.do("acme", &command.CloseSession{})
+	l.mustApply("acme", &command.CloseSession{})
 	var ids []directory.MessageID
 	for message := range l.fsm.View().Messages() {
 		ids = append(ids, directory.MessageID{Seq: message.Seq, Ordinal: message.Ordinal})

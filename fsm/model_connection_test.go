@@ -31,7 +31,7 @@ func (m *model) writeOrganization(id directory.OrganizationID, o *modelOrg, next
 		m.queueMessage(directory.Message{Kind: directory.MessageBreakGlassList, Organization: id})
 	}
 	m.expectWelcomeEmails(id, old, next)
-	root, _ := o.root()
+	root, _ := o.oldestRootUser()
 	m.endSessions(func(s directory.Session) bool {
 		switch s.Kind {
 		case directory.SessionBreakGlass:
@@ -66,7 +66,7 @@ func modelBreakGlassValid(list, domains []string) bool {
 	return true
 }
 
-func (m *model) checkConnectionOwner(o *modelOrg, connection directory.ConnectionID) {
+func (m *model) checkConnectionOwnership(o *modelOrg, connection directory.ConnectionID) {
 	for _, other := range m.orgs {
 		_, theirs := other.connections[connection]
 		rejectIf(theirs && other != o, directory.KindConflict)

@@ -11,28 +11,28 @@ import (
 	"domicile/fsm/state"
 )
 
-// modelLifecycle models an organization's staged changes, sync log and deleted users.
-type modelLifecycle struct {
+// lifecycleModel models an organization's staged changes, sync log and deleted users.
+type lifecycleModel struct {
 	staged  map[directory.ChangeID]directory.StagedChange // all parts are merged into one
-	deleted map[directory.ResourceID]modelDeleted
+	deleted map[directory.ResourceID]modelDeletedUser
 	sync    []directory.SyncRow // oldest first
 	counts  directory.SyncCounts
 }
 
-type modelDeleted struct {
+type modelDeletedUser struct {
 	directory.DeletedUser
 	user directory.User
 }
 
-func newModelLifecycle() modelLifecycle {
-	return modelLifecycle{
-		staged: make(map[directory.ChangeID]directory.StagedChange), deleted: make(map[directory.ResourceID]modelDeleted),
+func newLifecycleModel() lifecycleModel {
+	return lifecycleModel{
+		staged: make(map[directory.ChangeID]directory.StagedChange), deleted: make(map[directory.ResourceID]modelDeletedUser),
 	}
 }
 
-func (l *modelLifecycle) sweep(now directory.Time) {
+func (l *lifecycleModel) sweep(now directory.Time) {
 	maps.DeleteFunc(l.staged, func(_ directory.ChangeID, c directory.StagedChange) bool { return c.Expires <= now })
-	maps.DeleteFunc(l.deleted, func(_ directory.ResourceID, d modelDeleted) bool { return d.Expires != 0 && d.Expires <= now })
+	maps.DeleteFunc(l.deleted, func(_ directory.ResourceID, d modelDeletedUser) bool { return d.Expires != 0 && d.Expires <= now })
 }
 
 // applyAndLog applies a command and writes its note to the sync log.
@@ -126,7 +126,7 @@ func (m *model) appendSyncRows(o *modelOrg, actor string, rows []directory.SyncR
 func (m *model) applyLifecycle(o *modelOrg, payload command.Payload) command.Result {
 	switch p := payload.(type) {
 	case *command.StageMembers:
-		return m.stage(o, p)
+		return m.stageMembers(o, p)
 	case *command.AppendSyncLog:
 		if len(p.Rows) == 0 {
 			return command.Result{}
@@ -140,19 +140,19 @@ func (m *model) applyLifecycle(o *modelOrg, payload command.Payload) command.Res
 		o.counts.Notified, o.counts.NotifiedAt = p.Failures, m.at
 		return m.changedResult(m.at)
 	case *command.RestoreUser:
-		return m.restore(o, p.ID)
+		return m.restoreUser(o, p.ID)
 	case *command.EraseUser:
 		deleted, ok := o.deleted[p.ID]
 		rejectIf(!ok, directory.KindNotFound)
 		delete(o.deleted, p.ID)
 		return m.changedResult(deleted.user.Created)
 	case *command.ConvertUsers:
-		return m.convert(o, p)
+		return m.convertUsers(o, p)
 	}
-	return m.rename(o)
+	return m.renameUsers(o)
 }
 
-func (m *model) stage(o *modelOrg, s *command.StageMembers) command.Result {
+func (m *model) stageMembers(o *modelOrg, s *command.StageMembers) command.Result {
 	rejectIf(s.Change == directory.ChangeID{}, directory.KindInvalid)
 	change := o.staged[s.Change]
 	part := directory.StagedPart{}
@@ -160,12 +160,12 @@ func (m *model) stage(o *modelOrg, s *command.StageMembers) command.Result {
 		part = change.Parts[0]
 	}
 	for _, id := range s.Add {
-		rejectIf(!o.has(id), directory.KindInvalid)
-		part.Add = append(part.Add, o.number(id))
+		rejectIf(!o.hasUserOrGroup(id), directory.KindInvalid)
+		part.Add = append(part.Add, o.numberForID(id))
 	}
 	for _, id := range s.Remove {
-		if o.has(id) {
-			part.Remove = append(part.Remove, o.number(id))
+		if o.hasUserOrGroup(id) {
+			part.Remove = append(part.Remove, o.numberForID(id))
 		}
 	}
 	change.Parts = []directory.StagedPart{part}
@@ -174,7 +174,7 @@ func (m *model) stage(o *modelOrg, s *command.StageMembers) command.Result {
 	return m.changedResult(m.at)
 }
 
-func (o *modelOrg) number(id directory.ResourceID) directory.Number {
+func (o *modelOrg) numberForID(id directory.ResourceID) directory.Number {
 	if u, ok := o.users[id]; ok {
 		return u.Number
 	}
@@ -188,10 +188,10 @@ func (o *modelOrg) stagedIDs(change directory.ChangeID) (add, remove []directory
 	}
 	staged, ok := o.staged[change]
 	rejectIf(!ok, directory.KindStale)
-	return o.ids(staged.Parts[0].Add), o.ids(staged.Parts[0].Remove)
+	return o.idsForNumbers(staged.Parts[0].Add), o.idsForNumbers(staged.Parts[0].Remove)
 }
 
-func (o *modelOrg) ids(numbers []directory.Number) (ids []directory.ResourceID) {
+func (o *modelOrg) idsForNumbers(numbers []directory.Number) (ids []directory.ResourceID) {
 	for id, u := range o.users {
 		if slices.Contains(numbers, u.Number) {
 			ids = append(ids, id)
@@ -207,12 +207,12 @@ func (o *modelOrg) ids(numbers []directory.Number) (ids []directory.ResourceID) 
 
 func (o *modelOrg) isIDTaken(id directory.ResourceID) bool {
 	_, deleted := o.deleted[id]
-	return deleted || o.has(id)
+	return deleted || o.hasUserOrGroup(id)
 }
 
 // retainDeleted records a user who is about to be deleted, so that the user can be restored.
 func (m *model) retainDeleted(o *modelOrg, u directory.User) {
-	deleted := modelDeleted{user: u}
+	deleted := modelDeletedUser{user: u}
 	deleted.Organization = o.record.ID
 	deleted.Seq = m.seq
 	deleted.Deleted = m.at
@@ -228,7 +228,7 @@ func (m *model) retainDeleted(o *modelOrg, u directory.User) {
 	o.deleted[u.ID] = deleted
 }
 
-func (m *model) restore(o *modelOrg, id directory.ResourceID) command.Result {
+func (m *model) restoreUser(o *modelOrg, id directory.ResourceID) command.Result {
 	deleted, ok := o.deleted[id]
 	rejectIf(!ok, directory.KindNotFound)
 	u := deleted.user
@@ -238,7 +238,7 @@ func (m *model) restore(o *modelOrg, id directory.ResourceID) command.Result {
 	delete(o.deleted, id)
 	u.Modified, u.Version = m.at, m.seq
 	o.users[id] = u
-	for _, group := range o.ids(deleted.Groups) {
+	for _, group := range o.idsForNumbers(deleted.Groups) {
 		g := o.groups[group]
 		g.Modified, g.Version = m.at, m.seq
 		o.groups[group] = g
@@ -247,7 +247,7 @@ func (m *model) restore(o *modelOrg, id directory.ResourceID) command.Result {
 	return m.changedResult(u.Created)
 }
 
-func (m *model) convert(o *modelOrg, c *command.ConvertUsers) command.Result {
+func (m *model) convertUsers(o *modelOrg, c *command.ConvertUsers) command.Result {
 	rejectIf(c.To != directory.SourceSCIM && c.To != directory.SourceInvited, directory.KindInvalid)
 	for _, id := range c.IDs {
 		u, ok := o.users[id]
@@ -280,7 +280,7 @@ func (m *model) touchGroupsOf(o *modelOrg, member directory.ResourceID) {
 	}
 }
 
-func (m *model) rename(o *modelOrg) command.Result {
+func (m *model) renameUsers(o *modelOrg) command.Result {
 	next, names := maps.Clone(o.users), make(map[string]int)
 	for id, u := range next {
 		if u.Source != directory.SourceRoot && len(u.Emails) > 0 && u.Emails[0] != u.UserNameKey {
@@ -314,9 +314,9 @@ func (o *modelOrg) compareLifecycle(d *state.Organization) error {
 	if numbers != 0 {
 		return fmt.Errorf("%d staged numbers too many", numbers)
 	}
-	deleted := make(map[directory.ResourceID]modelDeleted)
+	deleted := make(map[directory.ResourceID]modelDeletedUser)
 	for found := range d.DeletedUsers() {
-		got := modelDeleted{DeletedUser: *found, user: *found.User}
+		got := modelDeletedUser{DeletedUser: *found, user: *found.User}
 		got.User = nil
 		deleted[found.User.ID] = got
 	}

@@ -13,14 +13,14 @@ import (
 	"domicile/fsm/state"
 )
 
-// modelSigning models the region's outbox messages and applications.
-type modelSigning struct {
+// regionModel models the region's outbox messages and applications.
+type regionModel struct {
 	messages     []directory.Message // unordered within a seq; see compareMessages
 	applications map[directory.ApplicationID]directory.Application
 }
 
-func newModelSigning() modelSigning {
-	return modelSigning{applications: make(map[directory.ApplicationID]directory.Application)}
+func newRegionModel() regionModel {
+	return regionModel{applications: make(map[directory.ApplicationID]directory.Application)}
 }
 
 // isExpired reports whether a session has exceeded its lifetime or its idle timeout.
@@ -123,7 +123,7 @@ func (m *model) applySessionCommand(id directory.OrganizationID, o *modelOrg, pa
 	case *command.PutSetupLink, *command.PutPasskey, *command.DeletePasskey, *command.PutRecovery, *command.DeleteCredentials:
 		return m.applyCredentialsCommand(id, o, payload)
 	case *command.OpenLocalSession:
-		return m.openLocal(id, o, p)
+		return m.openLocalSession(id, o, p)
 	}
 	d := payload.(*command.DeleteLink)
 	identity := modelIdentity{d.Connection, d.Issuer, d.Subject}
@@ -281,7 +281,7 @@ func (o *modelOrg) lookupAddress(email string) (invited directory.ResourceID, kn
 // user. It also drops the sign-ins of unknown users.
 func (m *model) dropOrphanedRecords() {
 	for _, o := range m.orgs {
-		o.dropUnknownSignIns()
+		o.dropSignInsOfUnknownUsers()
 		maps.DeleteFunc(o.credentials, func(email string, c directory.Credentials) bool {
 			invited, known := o.lookupAddress(email)
 			return !known || invited != "" && invited != c.User
@@ -291,7 +291,7 @@ func (m *model) dropOrphanedRecords() {
 
 // endLocalSessions ends the local and break-glass sessions for the email address of the given credentials.
 func (m *model) endLocalSessions(id directory.OrganizationID, o *modelOrg, c directory.Credentials) {
-	root, _ := o.root()
+	root, _ := o.oldestRootUser()
 	invited, _ := o.lookupAddress(c.Email)
 	m.endSessions(func(s directory.Session) bool {
 		switch {
@@ -325,7 +325,7 @@ func sortedHashes(hashes []directory.Hash) []directory.Hash {
 	})
 }
 
-func (m *model) openLocal(id directory.OrganizationID, o *modelOrg, cmd *command.OpenLocalSession) command.Result {
+func (m *model) openLocalSession(id directory.OrganizationID, o *modelOrg, cmd *command.OpenLocalSession) command.Result {
 	m.checkSingleUse(cmd.Challenge, cmd.ChallengeExpiry)
 	_, taken := m.sessions[cmd.Hash]
 	rejectIf(taken, directory.KindConflict)
@@ -345,7 +345,7 @@ func (m *model) openLocal(id directory.OrganizationID, o *modelOrg, cmd *command
 	key := modelPasskeyIndex(c, cmd.Passkey)
 	rejectIf(cmd.Recovery != directory.Hash{} && code < 0 || cmd.Passkey != "" && key < 0, directory.KindForbidden)
 	if root || glass {
-		owner, exists := o.root()
+		owner, exists := o.oldestRootUser()
 		rejectIf(exists && !owner.Active, directory.KindForbidden)
 		rejectIf(!exists && o.isIDTaken(cmd.User), directory.KindConflict)
 		user = m.ensureRootUser(o, owner, cmd.User)
@@ -390,8 +390,8 @@ func (m *model) setSessionDetails(s *directory.Session, d command.SessionDetails
 	s.Seq = m.seq
 }
 
-// root returns the oldest root user.
-func (o *modelOrg) root() (root directory.User, ok bool) {
+// oldestRootUser returns the oldest root user.
+func (o *modelOrg) oldestRootUser() (root directory.User, ok bool) {
 	for _, u := range o.users {
 		if u.Source == directory.SourceRoot && (!ok || u.Number < root.Number) {
 			root, ok = u, true
@@ -409,7 +409,7 @@ func (m *model) ensureRootUser(o *modelOrg, root directory.User, id directory.Re
 		root = directory.User{
 			ID: id, Number: o.next, Source: directory.SourceRoot, Active: true, UserNameKey: "\x00root",
 			DisplayName: "Root user",
-			Attributes:  directory.Pack("{}"), Created: m.at,
+			Attributes:  directory.PackDocument("{}"), Created: m.at,
 		}
 		o.next++
 	}
@@ -424,7 +424,7 @@ func (m *model) ensureRootUser(o *modelOrg, root directory.User, id directory.Re
 	return root
 }
 
-func (m *model) compareSigning(v *state.View) error {
+func (m *model) compareRegionState(v *state.View) error {
 	applications := make(map[directory.ApplicationID]directory.Application)
 	for application := range v.Applications() {
 		applications[application.ID] = *application

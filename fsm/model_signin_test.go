@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// modelSignIns models an organization's sign-in log, including refusals, oldest first.
-type modelSignIns struct{ signIns []directory.SignIn }
+// signInLogModel models an organization's sign-in log, including refusals, oldest first.
+type signInLogModel struct{ signIns []directory.SignIn }
 
 func (m *model) recordSignIn(o *modelOrg, s directory.Session, email string, linked bool) {
 	if m.level < 2 {
@@ -58,8 +58,8 @@ func (o *modelOrg) isUnknownUser(id directory.ResourceID) bool {
 	return !exists && !deleted
 }
 
-// dropUnknownSignIns deletes the sign-in log rows of users who no longer exist and cannot be restored.
-func (o *modelOrg) dropUnknownSignIns() {
+// dropSignInsOfUnknownUsers deletes the sign-in log rows of users who no longer exist and cannot be restored.
+func (o *modelOrg) dropSignInsOfUnknownUsers() {
 	o.signIns = slices.DeleteFunc(o.signIns, func(row directory.SignIn) bool {
 		return row.User != "" && o.isUnknownUser(row.User)
 	})
@@ -96,16 +96,16 @@ func (gen *generator) recordRefusals(org directory.OrganizationID) *command.Reco
 	for range gen.IntN(4) {
 		row := directory.SignIn{
 			At: gen.now + directory.Time(gen.IntN(4_000_000)) - 3_000_000, Method: directory.SignInMethod(1 + gen.IntN(3)),
-			Reason:    gen.name("reason", 3),
-			Reference: gen.name("REF", 9), More: gen.IntN(3),
-			Connection: directory.ConnectionID(gen.name(string(org)+"-connection", 2)),
-			Agent:      "Firefox", Address: gen.name("192.0.2.", 9),
+			Reason:    gen.randomName("reason", 3),
+			Reference: gen.randomName("REF", 9), More: gen.IntN(3),
+			Connection: directory.ConnectionID(gen.randomName(string(org)+"-connection", 2)),
+			Agent:      "Firefox", Address: gen.randomName("192.0.2.", 9),
 		}
 		switch gen.IntN(12) {
 		case 0, 1, 2, 3:
-			row.User = gen.resource()
+			row.User = gen.randomResourceID()
 		case 4, 5, 6:
-			row.Email = gen.address(org)
+			row.Email = gen.randomEmail(org)
 		case 7:
 			row.At = gen.now - 2*24*3600*1_000_000
 		case 8:

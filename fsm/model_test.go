@@ -24,7 +24,7 @@ type model struct {
 	order        []command.RequestID // results expire in the order in which they were applied
 	level        uint64
 	pinned       bool // whether the last sign-in changed the connection's pinned algorithm
-	modelSigning
+	regionModel
 }
 
 type modelOrg struct {
@@ -37,8 +37,8 @@ type modelOrg struct {
 	links       map[modelIdentity]directory.ResourceID
 	linkedAt    map[modelIdentity]directory.Time
 	credentials map[string]directory.Credentials
-	modelLifecycle
-	modelSignIns
+	lifecycleModel
+	signInLogModel
 }
 
 type modelResult struct {
@@ -71,7 +71,7 @@ func newModel() *model {
 	return &model{
 		orgs: make(map[directory.OrganizationID]*modelOrg), sessions: make(map[directory.Hash]directory.Session),
 		transactions: make(map[directory.Hash]directory.Time), results: make(map[command.RequestID]modelResult),
-		level: 1, modelSigning: newModelSigning(),
+		level: 1, regionModel: newRegionModel(),
 	}
 }
 
@@ -82,10 +82,10 @@ func TestModel(t *testing.T) {
 		m := newModel()
 		gen.without = notModeled
 		for i := range 300 {
-			data, commands := gen.entry(f.View())
+			data, commands := gen.nextEntry(f.View())
 			results := apply(t, f, uint64(i+1), data)
 			entry, _ := command.DecodeEntry(data)
-			m.begin(entry.At)
+			m.beginEntry(entry.At)
 			for j, c := range commands {
 				if got, want := comparableResult(results[j]), comparableResult(m.apply(c)); got != want {
 					t.Fatalf("seed %d entry %d %s: result %+v, the model has %+v\n%+v", seed, i, c.Payload.Kind(), got,
@@ -108,13 +108,13 @@ func comparableResult(r command.Result) command.Result {
 	return r
 }
 
-func (m *model) begin(at directory.Time) {
+func (m *model) beginEntry(at directory.Time) {
 	m.at = max(m.at, at)
 	maps.DeleteFunc(m.transactions, func(_ directory.Hash, end directory.Time) bool { return end < m.at })
 	m.endSessions(m.isExpired)
 	for _, o := range m.orgs {
 		o.sweep(m.at)
-		o.dropUnknownSignIns()
+		o.dropSignInsOfUnknownUsers()
 	}
 	for len(m.order) > 0 && m.results[m.order[0]].deadline < m.at {
 		delete(m.results, m.order[0])
@@ -239,7 +239,7 @@ func (m *model) putOrganization(id directory.OrganizationID, f *command.Organiza
 			connections: make(map[directory.ConnectionID]directory.Connection),
 			links:       make(map[modelIdentity]directory.ResourceID),
 			linkedAt:    make(map[modelIdentity]directory.Time), credentials: make(map[string]directory.Credentials),
-			modelLifecycle: newModelLifecycle(),
+			lifecycleModel: newLifecycleModel(),
 		}
 		m.orgs[id] = o
 		o.record.Created = m.at
@@ -267,7 +267,7 @@ func (m *model) applyConnectionCommand(id directory.OrganizationID, o *modelOrg,
 	}
 	p := payload.(*command.PutConnection)
 	old, existed := o.connections[p.ID]
-	m.checkConnectionOwner(o, p.ID)
+	m.checkConnectionOwnership(o, p.ID)
 	rejectIf(p.ExpectVersion != 0 && !existed, directory.KindNotFound)
 	rejectIf(p.ExpectVersion != 0 && p.ExpectVersion != old.Version, directory.KindStale)
 	next := directory.Connection{
@@ -315,7 +315,7 @@ func (m *model) applyUserCommand(id directory.OrganizationID, o *modelOrg, paylo
 	return m.changedResult(u.Created)
 }
 
-func (o *modelOrg) has(id directory.ResourceID) bool {
+func (o *modelOrg) hasUserOrGroup(id directory.ResourceID) bool {
 	_, user := o.users[id]
 	_, group := o.groups[id]
 	return user || group
@@ -330,7 +330,7 @@ func (m *model) putUser(id directory.OrganizationID, o *modelOrg, old directory.
 	next.UserName = f.UserName
 	next.UserNameKey = f.UserNameKey
 	next.ExternalID = f.ExternalID
-	next.DisplayName, next.Emails, next.Attributes = f.DisplayName, f.Emails, directory.Pack(f.Attributes)
+	next.DisplayName, next.Emails, next.Attributes = f.DisplayName, f.Emails, directory.PackDocument(f.Attributes)
 	if old.Version != 0 && reflect.DeepEqual(next, old) {
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}
 	}
@@ -363,13 +363,13 @@ func (m *model) applyGroupCommand(o *modelOrg, payload command.Payload) command.
 		rejectIf(o.isIDTaken(p.ID), directory.KindConflict)
 		m.checkGroupNameUnused(o, p.ID, &p.GroupFields)
 		for _, member := range p.Members {
-			rejectIf(!o.has(member), directory.KindInvalid)
+			rejectIf(!o.hasUserOrGroup(member), directory.KindInvalid)
 		}
 		staged, _ := o.stagedIDs(p.Staged)
 		g := directory.Group{
 			ID: p.ID, Number: o.next, Source: p.Source, DisplayName: p.DisplayName, DisplayNameKey: p.DisplayNameKey,
 			ExternalID: p.ExternalID, Attributes: p.Attributes, Created: m.at, Modified: m.at, Version: m.seq,
-			Team: directory.AutomaticTeam(o.record.ID, p.ID),
+			Team: directory.AutomaticTeamID(o.record.ID, p.ID),
 		}
 		o.next++
 		o.groups[p.ID] = g
@@ -413,7 +413,7 @@ func (m *model) updateGroup(o *modelOrg, g *command.UpdateGroup) command.Result 
 		next.Attributes = g.Fields.Attributes
 	}
 	for _, id := range g.Add {
-		rejectIf(!o.has(id), directory.KindInvalid)
+		rejectIf(!o.hasUserOrGroup(id), directory.KindInvalid)
 	}
 	add, remove := o.stagedIDs(g.Staged)
 	add, remove = append(add, g.Add...), append(remove, g.Remove...)
@@ -490,9 +490,9 @@ func (m *model) compare(v *state.View) error {
 	if err := v.Check(); err != nil {
 		return err
 	}
-	if v.Seq() != m.seq || v.At() != m.at || v.OrganizationCount() != len(m.orgs) || v.SessionCount() != len(m.sessions) {
+	if v.Seq() != m.seq || v.Timestamp() != m.at || v.OrganizationCount() != len(m.orgs) || v.SessionCount() != len(m.sessions) {
 		return fmt.Errorf("seq %d at %d with %d organizations and %d sessions; the model has %d, %d, %d and %d",
-			v.Seq(), v.At(), v.OrganizationCount(), v.SessionCount(), m.seq, m.at, len(m.orgs), len(m.sessions))
+			v.Seq(), v.Timestamp(), v.OrganizationCount(), v.SessionCount(), m.seq, m.at, len(m.orgs), len(m.sessions))
 	}
 	for hash, want := range m.sessions {
 		if got, ok := v.Session(hash); !ok || !reflect.DeepEqual(*got, want) {
@@ -501,11 +501,11 @@ func (m *model) compare(v *state.View) error {
 	}
 	for i := range 250 {
 		hash := directory.Hash{0: byte(i), 31: 1}
-		if _, used := m.transactions[hash]; used != v.TransactionUsed(hash) {
+		if _, used := m.transactions[hash]; used != v.IsTransactionUsed(hash) {
 			return fmt.Errorf("transaction %d used: %v in the model", i, used)
 		}
 	}
-	if err := m.compareSigning(v); err != nil {
+	if err := m.compareRegionState(v); err != nil {
 		return err
 	}
 	for id, o := range m.orgs {

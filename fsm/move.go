@@ -38,7 +38,7 @@ func (tx *txn) checkNotMoving(kind command.Kind) *directory.Error {
 	return nil
 }
 
-func stepMove(tx *txn, o *state.Organization, m *command.StepMove) (command.Result, *directory.Error) {
+func transitionMove(tx *txn, o *state.Organization, m *command.StepMove) (command.Result, *directory.Error) {
 	old := tx.state.Move(tx.organizationID)
 	if refusal := checkVersion(m.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
@@ -76,7 +76,7 @@ func stepMove(tx *txn, o *state.Organization, m *command.StepMove) (command.Resu
 	return tx.changedResult(tx.now), nil
 }
 
-func noteArchive(tx *txn, o *state.Organization, a *command.NoteArchive) (command.Result, *directory.Error) {
+func recordArchiveTransfer(tx *txn, o *state.Organization, a *command.NoteArchive) (command.Result, *directory.Error) {
 	event := "archive.copied"
 	if !a.Copy {
 		event = "archive.taken"

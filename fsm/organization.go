@@ -22,7 +22,7 @@ func createOrganization(tx *txn, o *command.CreateOrganization) (command.Result,
 	}
 	org := newOrganizationRecord(tx, &o.OrganizationFields, tx.now)
 	writeOrganization(tx, new(directory.Organization), org)
-	tx.audit(eventCreated, o.Slug, o.Name, auditDiff(tx, nil, org, organizationValues)...)
+	tx.audit(eventCreated, o.Slug, o.Name, auditDiff(tx, nil, org, organizationAuditValues)...)
 	return tx.changedResult(tx.now), nil
 }
 
@@ -53,7 +53,7 @@ func updateOrganization(tx *txn, o *state.Organization, u *command.UpdateOrganiz
 		// If the operator changes the root address, its history is dropped, so that the change cannot be reverted.
 		next.RootMoves = old.RootMoves
 	}
-	changed := organizationChanges(old, next)
+	changed := changedOrganizationFields(old, next)
 	if len(changed) == 0 {
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
 	}
@@ -69,7 +69,7 @@ func updateOrganization(tx *txn, o *state.Organization, u *command.UpdateOrganiz
 		event = "organization.resumed"
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSuspended, Detail: directory.DetailResumed})
 	}
-	tx.audit(event, u.Slug, strings.Join(changed, ", "), auditDiff(tx, old, next, organizationValues)...)
+	tx.audit(event, u.Slug, strings.Join(changed, ", "), auditDiff(tx, old, next, organizationAuditValues)...)
 	return tx.changedResult(old.Created), nil
 }
 
@@ -123,7 +123,7 @@ func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
 	affectsRecipient := !slices.Equal(old.Withheld, next.Withheld) &&
 		slices.ContainsFunc(tx.state.Recipients(next.ID), func(r state.Recipient) bool {
 			return r.FollowsFeed && slices.ContainsFunc(slices.Concat(old.Withheld, next.Withheld), func(name string) bool {
-				return directory.ListsAttribute(old.Withheld, name) != directory.ListsAttribute(next.Withheld, name) &&
+				return directory.ContainsAttribute(old.Withheld, name) != directory.ContainsAttribute(next.Withheld, name) &&
 					directory.AttributesOverlap(r.Attributes, name)
 			})
 		})
@@ -134,7 +134,7 @@ func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
 		!affectsRecipient && !withheldChanged && slices.Equal(old.Domains, next.Domains) {
 		return
 	}
-	o, _ := tx.state.Write(next.ID)
+	o, _ := tx.state.WritableOrganization(next.ID)
 	for user := range o.AllUsers() {
 		if affectsRecipient || old.IsEmailVerified(user) != next.IsEmailVerified(user) ||
 			withheldChanged && isDisclosedDifferently(user, old, next) {
@@ -147,7 +147,7 @@ func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
 // withheld.
 func isDisclosedDifferently(user *directory.User, old, next *directory.Organization) bool {
 	for name := range user.AllAttributes() {
-		if directory.ListsAttribute(old.Withheld, name) != directory.ListsAttribute(next.Withheld, name) {
+		if directory.ContainsAttribute(old.Withheld, name) != directory.ContainsAttribute(next.Withheld, name) {
 			return true
 		}
 	}
@@ -223,13 +223,15 @@ func newOrganizationRecord(tx *txn, f *command.OrganizationFields, created direc
 	}
 }
 
-func sameOrganization(a, b *directory.Organization) bool { return len(organizationChanges(a, b)) == 0 }
+func equalOrganizations(a, b *directory.Organization) bool {
+	return len(changedOrganizationFields(a, b)) == 0
+}
 
-// organizationChanges returns the names of the changed fields, for use in an audit row. A nested field is reported
+// changedOrganizationFields returns the names of the changed fields, for use in an audit row. A nested field is reported
 // under the name of its parent object.
-func organizationChanges(a, b *directory.Organization) (names []string) {
-	before := organizationValues(a)
-	for i, v := range organizationValues(b) {
+func changedOrganizationFields(a, b *directory.Organization) (names []string) {
+	before := organizationAuditValues(a)
+	for i, v := range organizationAuditValues(b) {
 		if !slices.Equal(before[i].items, v.items) {
 			object, _, _ := strings.Cut(v.field, ".")
 			names = append(names, cmp.Or(legacyAuditNames[v.field], object))
@@ -238,6 +240,6 @@ func organizationChanges(a, b *directory.Organization) (names []string) {
 	return slices.Compact(names)
 }
 
-// legacyAuditNames holds the exceptions to the naming rule of organizationChanges. Earlier releases wrote these names
+// legacyAuditNames holds the exceptions to the naming rule of changedOrganizationFields. Earlier releases wrote these names
 // to audit rows, so they cannot change.
 var legacyAuditNames = map[string]string{"root.email": "root.email", "scim_principal": "principal"}

@@ -31,19 +31,19 @@ func TestOrganizationChanges_coversEveryField(t *testing.T) {
 			default:
 				v.SetString("x")
 			}
-			if changed := organizationChanges(&before, org); len(changed) != 1 || field.Tag.Get("audit") == "" {
+			if changed := changedOrganizationFields(&before, org); len(changed) != 1 || field.Tag.Get("audit") == "" {
 				t.Errorf("changing %s is reported as %q; the field needs a name in its audit tag", field.Name, changed)
 			}
 		}
 	}
 	change(reflect.ValueOf(&org.OrganizationFields).Elem())
-	names := organizationChanges(new(directory.Organization), org)
+	names := changedOrganizationFields(new(directory.Organization), org)
 	const released = "slug name domains root.email scim_profile scim scim_paused principal delete_policy single_token plan suspended sign_in break_glass phone"
 	if got := strings.Join(names, " "); !strings.HasPrefix(got, released) {
 		t.Errorf("changed fields are %s, want the released prefix %s", got, released)
 	}
 	var values []string
-	for _, v := range organizationValues(org) {
+	for _, v := range organizationAuditValues(org) {
 		values = append(values, v.field+"="+strings.Join(v.items, ","))
 	}
 	const releasedValues = "slug=x name=x domains= root.email=x scim_profile=x scim=requested scim_paused=true scim_principal=x " +

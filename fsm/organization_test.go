@@ -11,9 +11,9 @@ import (
 // the organization restores access. Both changes appear in the audit log.
 func TestUpdateOrganization_suspensionEndsSessions(t *testing.T) {
 	l := newSessionLedger(t, 2)
-	l.do("", &command.RaiseLevel{Level: command.FifthLevel})
-	l.do("acme", &command.ChangeGrants{Put: []command.Grant{{User: userID(1), Role: directory.RoleOwner}}})
-	l.do("acme", &command.CreateUser{ID: "guest", Source: directory.SourceInvited, UserFields: command.UserFields{
+	l.mustApply("", &command.RaiseLevel{Level: command.FifthLevel})
+	l.mustApply("acme", &command.ChangeGrants{Put: []command.Grant{{User: userID(1), Role: directory.RoleOwner}}})
+	l.mustApply("acme", &command.CreateUser{ID: "guest", Source: directory.SourceInvited, UserFields: command.UserFields{
 		Active: true, UserName: "guest@elsewhere.example", UserNameKey: "guest@elsewhere.example",
 		Emails: []string{"guest@elsewhere.example"}, Attributes: "{}",
 	}})
@@ -23,29 +23,29 @@ func TestUpdateOrganization_suspensionEndsSessions(t *testing.T) {
 			ChallengeExpiry: l.now + 600_000_000, Lifetime: 3600_000_000,
 		}
 	}
-	l.do("acme", l.signInCommand(0, 0))
-	l.do("acme", l.signInCommand(1, 1))
-	l.do("acme", &command.JoinSession{
+	l.mustApply("acme", l.signInCommand(0, 0))
+	l.mustApply("acme", l.signInCommand(1, 1))
+	l.mustApply("acme", &command.JoinSession{
 		Session: testHash(0), Application: "notified", Code: testHash(100), CodeExpiry: l.now + 60_000_000,
 	})
 	fields := command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
 		RootEmail: "root@acme.example", Suspended: true,
 	}
-	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
-	if sessions, logouts := l.sessions(), l.messages(directory.MessageLogout); sessions != "" ||
+	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: fields})
+	if sessions, logouts := l.formatSessions(), l.formatMessages(directory.MessageLogout); sessions != "" ||
 		logouts != "acme notified user-0 session-0" {
 		t.Errorf("remaining sessions: %q; logouts sent to applications: %q", sessions, logouts)
 	}
 	l.checkAndRestore()
 	l.mustReject("acme", l.signInCommand(0, 2), directory.KindForbidden)
 	l.mustReject("acme", local(3, "guest@elsewhere.example", "guest"), directory.KindForbidden)
-	l.do("acme", l.signInCommand(1, 4))
-	l.do("acme", local(5, "root@acme.example", "root"))
+	l.mustApply("acme", l.signInCommand(1, 4))
+	l.mustApply("acme", local(5, "root@acme.example", "root"))
 	fields.Suspended = false
-	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
-	l.do("acme", l.signInCommand(0, 2))
-	l.do("acme", local(3, "guest@elsewhere.example", "guest"))
+	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: fields})
+	l.mustApply("acme", l.signInCommand(0, 2))
+	l.mustApply("acme", local(3, "guest@elsewhere.example", "guest"))
 	l.checkAndRestore()
 	for _, want := range []string{"organization.resumed acme suspended", "organization.suspended acme suspended"} {
 		found := 0

@@ -41,13 +41,13 @@ func withOwnerProtection(apply applyFunc) applyFunc {
 // checkOwnersUnchanged returns a refusal if the command changed an owner, or the settings that determine who is an
 // owner.
 func (tx *txn) checkOwnersUnchanged(before, after *state.Organization) *directory.Error {
-	if !sameOwnerRules(before.Rules().Settings(), after.Rules().Settings()) || ownerGroupDeleted(before, after) {
+	if !haveSameOwnerMappings(before.Rules().Settings(), after.Rules().Settings()) || wasOwnerGroupDeleted(before, after) {
 		return directory.Errorf(directory.KindForbidden, "",
 			"only an owner can change the default role or the groups that grant the owner role")
 	}
 	if user := tx.signInUser; user != nil &&
 		(user.Source == directory.SourceRoot || before.OwnerStatus(user.ID, tx.now).Owner) {
-		return ownerRefusal(user.ID)
+		return ownerProtectedError(user.ID)
 	}
 	// If the list of deleted users is full, deleting a user evicts the oldest entry. Allow that even if the evicted
 	// user was an owner. The caller did not choose that user, and rejecting the eviction would block all deletions.
@@ -61,13 +61,13 @@ func (tx *txn) checkOwnersUnchanged(before, after *state.Organization) *director
 		case was.Owner != is.Owner && is.User != nil:
 			return directory.Errorf(directory.KindForbidden, "role", "only an owner can grant or revoke the owner role")
 		case was != is || !slices.Equal(manualRoles(before, was.User), manualRoles(after, is.User)):
-			return ownerRefusal(id)
+			return ownerProtectedError(id)
 		}
 	}
 	return nil
 }
 
-func ownerRefusal(id directory.ResourceID) *directory.Error {
+func ownerProtectedError(id directory.ResourceID) *directory.Error {
 	return directory.Errorf(directory.KindForbidden, "", "user %s is an owner; only an owner can perform this action", id)
 }
 
@@ -104,9 +104,9 @@ func manualRoles(o *state.Organization, user *directory.User) []*directory.Grant
 	return slices.DeleteFunc(slices.Collect(o.GrantsOf(user.Number)), func(g *directory.Grant) bool { return g.Team != "" })
 }
 
-// ownerGroupDeleted reports whether a group that grants the owner role was deleted. Empty groups count too, because
+// wasOwnerGroupDeleted reports whether a group that grants the owner role was deleted. Empty groups count too, because
 // deleted users rejoin their groups when they are restored.
-func ownerGroupDeleted(before, after *state.Organization) bool {
+func wasOwnerGroupDeleted(before, after *state.Organization) bool {
 	if after.Changes() == nil {
 		return false
 	}
@@ -119,16 +119,16 @@ func ownerGroupDeleted(before, after *state.Organization) bool {
 	return false
 }
 
-// sameOwnerRules reports whether two access settings have the same default role and map the same groups to the owner
+// haveSameOwnerMappings reports whether two access settings have the same default role and map the same groups to the owner
 // role. It compares the automatic mappings, the manual mappings, and the mappings currently in effect.
-func sameOwnerRules(a, b *directory.AccessSettings) bool {
+func haveSameOwnerMappings(a, b *directory.AccessSettings) bool {
 	same := func(a, b *directory.AccessRules) bool {
 		return cmp.Or(a.DefaultRole, directory.RoleMember) == cmp.Or(b.DefaultRole, directory.RoleMember) &&
 			slices.Equal(ownerGroups(a), ownerGroups(b))
 	}
 	return a == b ||
 		a.OwnerByGroup == b.OwnerByGroup && same(&a.Auto, &b.Auto) && same(&a.Manual, &b.Manual) &&
-			same(effectiveRules(a), effectiveRules(b))
+			same(effectiveMappings(a), effectiveMappings(b))
 }
 
 func ownerGroups(rules *directory.AccessRules) (groups []directory.ResourceID) {
@@ -140,9 +140,9 @@ func ownerGroups(rules *directory.AccessRules) (groups []directory.ResourceID) {
 	return groups
 }
 
-// effectiveRules returns the group mappings that currently apply. Until groups are activated, only the default role
+// effectiveMappings returns the group mappings that currently apply. Until groups are activated, only the default role
 // applies.
-func effectiveRules(s *directory.AccessSettings) *directory.AccessRules {
+func effectiveMappings(s *directory.AccessSettings) *directory.AccessRules {
 	if s.Waiting {
 		return &directory.AccessRules{DefaultRole: s.ActiveRules().DefaultRole}
 	}

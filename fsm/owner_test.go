@@ -33,7 +33,7 @@ func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
 		}
 		entry.Commands = append(entry.Commands, entry.Commands[2]) // A retry still returns the original result.
 		f := newFSM(t)
-		for i, result := range f.Apply(&raft.Log{Index: 1, Type: raft.LogCommand, Data: entry.Encode()}).(Applied).Results {
+		for i, result := range f.Apply(&raft.Log{Index: 1, Type: raft.LogCommand, Data: entry.Encode()}).(ApplyResult).Results {
 			if (result.Error != nil) != (i == 4) {
 				t.Errorf("command %d: %v", i, result.Err())
 			}
@@ -45,7 +45,7 @@ func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
 	}
 	describe := func(f *FSM) (facts [5]int) {
 		o, _ := f.View().Organization("acme")
-		for range o.Audit() {
+		for range o.AuditRows() {
 			facts[0]++
 		}
 		facts[1], facts[2], facts[3] = o.UserCount(directory.SourceInvited), o.GrantCount(), int(f.View().Seq())
@@ -69,7 +69,7 @@ func TestRollBack_leavesNoTrace(t *testing.T) {
 		gen := newGenerator(seed)
 		gen.level = command.MaxLevel
 		for i := range 300 {
-			data, commands := gen.entry(plain.View())
+			data, commands := gen.nextEntry(plain.View())
 			for _, c := range commands {
 				checkpoint := disturbed.state.Publish()
 				handlers[c.Payload.Kind()](newTxn(disturbed.state, &c), c.Payload)
@@ -87,28 +87,28 @@ func TestRollBack_leavesNoTrace(t *testing.T) {
 	}
 }
 
-func TestProtectOwners_deletedOwnerDoesNotBlockDeletionsAtTheLimit(t *testing.T) {
+func TestProtectOwners_allowsDeletionAtDeletedUserLimit(t *testing.T) {
 	l := newLedger(t)
-	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})
 	l.withAcme(2)
 	for i := range 2 {
-		l.do("acme", &command.ChangeGrants{Put: []command.Grant{{User: userID(i), Role: directory.RoleOwner}}})
-		l.do("acme", &command.DeleteUser{ID: userID(i)})
+		l.mustApply("acme", &command.ChangeGrants{Put: []command.Grant{{User: userID(i), Role: directory.RoleOwner}}})
+		l.mustApply("acme", &command.DeleteUser{ID: userID(i)})
 	}
 	var batch []command.Command
 	for i := 2; i < directory.MaxDeletedUsers; i++ {
-		batch = append(batch, l.command("acme", createUserCommand(i)), l.command("acme", &command.DeleteUser{ID: userID(i)}))
+		batch = append(batch, l.newCommand("acme", createUserCommand(i)), l.newCommand("acme", &command.DeleteUser{ID: userID(i)}))
 		if len(batch) == 200 || i == directory.MaxDeletedUsers-1 {
 			l.send(batch...)
 			batch = nil
 		}
 	}
 	protected := func(p command.Payload) error {
-		c := l.command("acme", p)
+		c := l.newCommand("acme", p)
 		c.ProtectOwners = true
 		return l.send(c)[0].Err()
 	}
-	l.do("acme", createUserCommand(directory.MaxDeletedUsers))
+	l.mustApply("acme", createUserCommand(directory.MaxDeletedUsers))
 	if err := protected(&command.DeleteUser{ID: userID(directory.MaxDeletedUsers)}); err != nil {
 		t.Errorf("deleting a member: %v", err)
 	}
@@ -145,7 +145,7 @@ func TestSameOwnerRules(t *testing.T) {
 	} {
 		next := current
 		test.change(&next)
-		if got := sameOwnerRules(&current, &next); got != test.same {
+		if got := haveSameOwnerMappings(&current, &next); got != test.same {
 			t.Errorf("%s: same is %t", name, got)
 		}
 	}

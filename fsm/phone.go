@@ -40,7 +40,7 @@ func confirmPhone(tx *txn, o *state.Organization, p *command.ConfirmPhone) (comm
 	if refusal := tx.checkSingleUse(p.Challenge, p.ChallengeExpiry, "code"); refusal != nil {
 		return command.Result{}, refusal
 	}
-	tx.state.UseTransaction(p.Challenge, p.ChallengeExpiry)
+	tx.state.MarkTransactionUsed(p.Challenge, p.ChallengeExpiry)
 	o.PutPhone(o.Phone(user.Number).WithConfirmed(strings.Clone(p.Number)))
 	return tx.changedResult(tx.now), nil
 }
@@ -52,7 +52,7 @@ func validatePhoneCommand(o *state.Organization, id directory.ResourceID, number
 	if !ok {
 		return nil, directory.Errorf(directory.KindNotFound, "", "user %q not found", id)
 	}
-	if number != "" && !directory.IsPhone(number) {
+	if number != "" && !directory.IsValidPhoneNumber(number) {
 		return nil, directory.Errorf(directory.KindInvalid, "number", "the phone number must be in E.164 format")
 	}
 	return user, nil

@@ -21,7 +21,7 @@ func (l *ledger) phone(i int) directory.PhoneNumber {
 // setPhonePolicy sets the organization's phone policy, which applies to provisioned users.
 func (l *ledger) setPhonePolicy(policy directory.PhonePolicy) {
 	l.Helper()
-	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
+	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, Phone: policy,
 	}})
 }
@@ -34,25 +34,25 @@ func TestPutPhone_enforcesCurrentPolicy(t *testing.T) {
 	set, unset := &command.PutPhone{User: userID(0), Number: ownPhone}, &command.PutPhone{User: userID(0)}
 	l.mustReject("acme", set, directory.KindForbidden)
 	l.setPhonePolicy(directory.PhonePolicy{MayChange: true})
-	if r := l.do("acme", set); !r.Changed || l.phone(0).Number != ownPhone {
+	if r := l.mustApply("acme", set); !r.Changed || l.phone(0).Number != ownPhone {
 		t.Errorf("%+v, %+v", r, l.phone(0))
 	}
-	if r := l.do("acme", set); r.Changed {
+	if r := l.mustApply("acme", set); r.Changed {
 		t.Error("setting the same number again reported a change")
 	}
 	l.setPhonePolicy(directory.PhonePolicy{})
 	if l.phone(0).Number != "" {
 		t.Error("the user's own number still applies although the policy no longer allows it")
 	}
-	if r := l.do("acme", unset); !r.Changed || l.phone(0).Own != "" {
+	if r := l.mustApply("acme", unset); !r.Changed || l.phone(0).Own != "" {
 		t.Error("the user's own number was not removed")
 	}
-	l.do("acme", &command.ConvertUsers{IDs: []directory.ResourceID{userID(0)}, To: directory.SourceInvited})
-	l.do("acme", set)
+	l.mustApply("acme", &command.ConvertUsers{IDs: []directory.ResourceID{userID(0)}, To: directory.SourceInvited})
+	l.mustApply("acme", set)
 	for name, p := range map[string]*command.PutPhone{
 		"as it was typed": {User: userID(0), Number: "+1 555 0101"}, "no country code": {User: userID(0), Number: "5550101"},
 	} {
-		if r := l.send(l.command("acme", p))[0]; r.Error == nil || r.Error.Kind != directory.KindInvalid {
+		if r := l.send(l.newCommand("acme", p))[0]; r.Error == nil || r.Error.Kind != directory.KindInvalid {
 			t.Errorf("%s: %+v", name, r)
 		}
 	}
@@ -68,7 +68,7 @@ func TestConfirmPhone_challengeIsSingleUse(t *testing.T) {
 	}
 	l.mustReject("acme", confirm(0, "", 1, l.now+1), directory.KindInvalid)
 	l.mustReject("acme", confirm(0, ownPhone, 1, l.now-1), directory.KindUnauthenticated)
-	l.do("acme", confirm(0, ownPhone, 1, l.now+1))
+	l.mustApply("acme", confirm(0, ownPhone, 1, l.now+1))
 	l.mustReject("acme", confirm(0, ownPhone, 1, l.now+1), directory.KindReplayed)
 	l.mustReject("acme", confirm(1, ownPhone, 1, l.now+1), directory.KindReplayed)
 	if confirmed := l.organization("acme").Phone(1).Confirmed; !slices.Equal(confirmed, []string{ownPhone}) {
@@ -81,24 +81,24 @@ func TestPhone_isRestoredAndErasedWithUser(t *testing.T) {
 	l := newLedger(t).withAcme(2)
 	l.setPhonePolicy(directory.PhonePolicy{MayChange: true})
 	for i := range 2 {
-		l.do("acme", &command.PutPhone{User: userID(i), Number: ownPhone})
+		l.mustApply("acme", &command.PutPhone{User: userID(i), Number: ownPhone})
 	}
 	number := func(i int) directory.Number {
 		user, _ := l.organization("acme").User(userID(i))
 		return user.Number
 	}
 	first, second := number(0), number(1)
-	l.do("acme", &command.DeleteUser{ID: userID(0)})
+	l.mustApply("acme", &command.DeleteUser{ID: userID(0)})
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)
 	}
-	l.do("acme", &command.RestoreUser{ID: userID(0)})
+	l.mustApply("acme", &command.RestoreUser{ID: userID(0)})
 	if l.phone(0).Number != ownPhone {
 		t.Error("the restored user has a different phone number")
 	}
-	l.do("acme", &command.DeleteUser{ID: userID(0)})
-	l.do("acme", &command.EraseUser{ID: userID(0)})
-	l.do("acme", &command.DeleteUser{ID: userID(1), Erase: true})
+	l.mustApply("acme", &command.DeleteUser{ID: userID(0)})
+	l.mustApply("acme", &command.EraseUser{ID: userID(0)})
+	l.mustApply("acme", &command.DeleteUser{ID: userID(1), Erase: true})
 	o := l.organization("acme")
 	if o.Phone(first).Own != "" || o.Phone(second).Own != "" {
 		t.Error("the phone number of an erased user is still stored")

@@ -86,10 +86,10 @@ func makeRoomForProvider(tx *txn, exists bool) *directory.Error {
 
 // appendProviderMoves appends endpoint changes to a list, and keeps only the most recent directory.MaxProviderMoves
 // entries. It clones the strings of the new entries.
-func appendProviderMoves(moves, more []directory.ProviderMove, at directory.Time) []directory.ProviderMove {
-	all := append([]directory.ProviderMove{}, moves...)
+func appendProviderMoves(moves, more []directory.EndpointMove, at directory.Time) []directory.EndpointMove {
+	all := append([]directory.EndpointMove{}, moves...)
 	for _, m := range more {
-		all = append(all, directory.ProviderMove{
+		all = append(all, directory.EndpointMove{
 			Endpoint: strings.Clone(m.Endpoint), From: strings.Clone(m.From), To: strings.Clone(m.To), At: at,
 		})
 	}

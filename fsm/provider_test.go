@@ -48,7 +48,7 @@ func TestPutProvider(t *testing.T) {
 		{"from the future", metadata, "m2", testEpoch + anHour, "m2 0 k2 1"},
 	} {
 		before := l.fsm.View().Seq()
-		r := l.do("", l.putProviderCommand(c.document, c.text, c.at))
+		r := l.mustApply("", l.putProviderCommand(c.document, c.text, c.at))
 		if got := l.storedDocuments(); got != c.want {
 			t.Errorf("%s: stored %q, want %q", c.name, got, c.want)
 		}
@@ -58,17 +58,17 @@ func TestPutProvider(t *testing.T) {
 		l.checkAndRestore()
 	}
 	l.now += 10 * aMinute
-	l.do("", l.putProviderCommand(keys, "", l.now-aMinute))
-	l.do("", l.putProviderCommand(metadata, "", l.now))
+	l.mustApply("", l.putProviderCommand(keys, "", l.now-aMinute))
+	l.mustApply("", l.putProviderCommand(metadata, "", l.now))
 	if got := l.storedDocuments(); got != "m2 10 k2 1" {
 		t.Errorf("after ten minutes, stored %q", got)
 	}
 	l.now += anHour
 	short := l.putProviderCommand(metadata, "", l.now)
 	short.TTL = 4 * aMinute
-	l.do("", short)
+	l.mustApply("", short)
 	l.now += 2 * aMinute
-	l.do("", l.putProviderCommand(metadata, "", l.now))
+	l.mustApply("", l.putProviderCommand(metadata, "", l.now))
 	if p, _ := l.fsm.View().Provider(anIssuer); l.storedDocuments() != "m2 0 k2 63" || p.Metadata.TTL != 0 {
 		t.Errorf("a short-lived document was not refreshed on every fetch: %q, %+v", l.storedDocuments(), p.Metadata)
 	}
@@ -90,7 +90,7 @@ func (l *ledger) storedDocuments() (text string) {
 
 func TestPutProvider_rejectsInvalidCommands(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
-	l.do("", l.putProviderCommand(directory.ProviderKeys, "k", testEpoch-1))
+	l.mustApply("", l.putProviderCommand(directory.ProviderKeys, "k", testEpoch-1))
 	for name, c := range map[string]struct {
 		change func(*command.PutProvider)
 		want   directory.Kind
@@ -107,10 +107,10 @@ func TestPutProvider_rejectsInvalidCommands(t *testing.T) {
 		"lifetime too long": {func(p *command.PutProvider) { p.TTL = directory.MaxProviderTTL + 1 }, directory.KindInvalid},
 		"negative lifetime": {func(p *command.PutProvider) { p.TTL = -1 }, directory.KindInvalid},
 		"many moves": {
-			func(p *command.PutProvider) { p.Moves = make([]directory.ProviderMove, 11) }, directory.KindTooLarge,
+			func(p *command.PutProvider) { p.Moves = make([]directory.EndpointMove, 11) }, directory.KindTooLarge,
 		},
 		"empty move": {
-			func(p *command.PutProvider) { p.Moves = make([]directory.ProviderMove, 1) }, directory.KindTooLarge,
+			func(p *command.PutProvider) { p.Moves = make([]directory.EndpointMove, 1) }, directory.KindTooLarge,
 		},
 		"no expected hash":    {func(p *command.PutProvider) { p.Seen = directory.Hash{} }, directory.KindStale},
 		"wrong expected hash": {func(p *command.PutProvider) { p.Seen[0]++ }, directory.KindStale},
@@ -136,28 +136,28 @@ func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 	put := func(text, from, to string) *command.PutProvider {
 		l.now += aMinute
 		p := l.putProviderCommand(directory.ProviderMetadata, text, l.now)
-		p.Moves = []directory.ProviderMove{{Endpoint: "jwks_uri", From: from, To: to, At: 7}}
+		p.Moves = []directory.EndpointMove{{Endpoint: "jwks_uri", From: from, To: to, At: 7}}
 		return p
 	}
-	l.do("", l.putProviderCommand(directory.ProviderMetadata, "0", l.now))
+	l.mustApply("", l.putProviderCommand(directory.ProviderMetadata, "0", l.now))
 	first, late := put("1", "a", "b"), put("1", "a", "b")
-	l.do("", first)
+	l.mustApply("", first)
 	l.mustReject("", late, directory.KindStale)
 	late.Seen = (&directory.ProviderCopy{Text: "1"}).Hash()
-	l.do("", late) // simulates a retry by a service (a real retry would omit the endpoint change)
+	l.mustApply("", late) // simulates a retry by a service (a real retry would omit the endpoint change)
 	p, _ := l.fsm.View().Provider(anIssuer)
-	want := []directory.ProviderMove{{Endpoint: "jwks_uri", From: "a", To: "b", At: l.now - aMinute}}
+	want := []directory.EndpointMove{{Endpoint: "jwks_uri", From: "a", To: "b", At: l.now - aMinute}}
 	if !reflect.DeepEqual(p.Moves, want) {
 		t.Errorf("moves %+v", p.Moves)
 	}
 	for i := range 12 {
-		l.do("", put(fmt.Sprint("text", i), fmt.Sprint(i), fmt.Sprint(i+1)))
+		l.mustApply("", put(fmt.Sprint("text", i), fmt.Sprint(i), fmt.Sprint(i+1)))
 	}
 	p, _ = l.fsm.View().Provider(anIssuer)
 	if len(p.Moves) != directory.MaxProviderMoves || p.Moves[0].From != "2" || p.Moves[9].To != "12" || p.Moves[9].At != l.now {
 		t.Errorf("moves %+v", p.Moves)
 	}
-	l.do("", l.putProviderCommand(directory.ProviderKeys, "k", l.now))
+	l.mustApply("", l.putProviderCommand(directory.ProviderKeys, "k", l.now))
 	if after, _ := l.fsm.View().Provider(anIssuer); !reflect.DeepEqual(after.Moves, p.Moves) {
 		t.Errorf("storing keys changed the moves: %+v", after.Moves)
 	}
@@ -171,19 +171,19 @@ func TestPutProvider_evictsUnusedIssuersAtLimit(t *testing.T) {
 	put := func(issuer string) *command.PutProvider {
 		return &command.PutProvider{Issuer: issuer, Document: directory.ProviderKeys, Text: "k", Fetched: testEpoch}
 	}
-	l.do("", put(anIssuer))
+	l.mustApply("", put(anIssuer))
 	for i := range directory.MaxProviders - 1 {
-		l.do("", put(fmt.Sprint("https://", i)))
+		l.mustApply("", put(fmt.Sprint("https://", i)))
 	}
-	l.do("", put("https://last"))
+	l.mustApply("", put("https://last"))
 	if n := state.Providers.Count(l.fsm.View()); n != 2 {
 		t.Errorf("%d providers are stored, want the connection's and the last one", n)
 	}
 	for i := range directory.MaxProviders - 1 {
 		issuer := fmt.Sprint("https://", i)
-		l.do("acme", &command.PutConnection{ID: directory.ConnectionID(issuer), Issuer: issuer, ClientID: "client"})
-		l.do("", put(issuer))
+		l.mustApply("acme", &command.PutConnection{ID: directory.ConnectionID(issuer), Issuer: issuer, ClientID: "client"})
+		l.mustApply("", put(issuer))
 	}
 	l.mustReject("", put("https://more"), directory.KindTooLarge)
-	l.do("", l.putProviderCommand(directory.ProviderMetadata, "m", testEpoch))
+	l.mustApply("", l.putProviderCommand(directory.ProviderMetadata, "m", testEpoch))
 }

@@ -10,7 +10,7 @@ import (
 
 // raiseToFourthLevel raises the ledger to level 4 and returns l.
 func (l *ledger) raiseToFourthLevel() *ledger {
-	l.do("", &command.RaiseLevel{Level: command.FourthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.FourthLevel})
 	return l
 }
 
@@ -20,7 +20,7 @@ func TestStepProvisioning(t *testing.T) {
 		return &command.StepProvisioning{From: from, To: to, Note: note}
 	}
 	l.mustReject("acme", step(directory.SCIMRequested, directory.SCIMApproved, ""), directory.KindConflict)
-	l.do("acme", step(directory.SCIMOff, directory.SCIMRequested, ""))
+	l.mustApply("acme", step(directory.SCIMOff, directory.SCIMRequested, ""))
 	// already requested
 	l.mustReject("acme", step(directory.SCIMOff, directory.SCIMRequested, ""), directory.KindConflict)
 	// not reviewed yet
@@ -29,22 +29,22 @@ func TestStepProvisioning(t *testing.T) {
 	l.mustReject("acme", step(directory.SCIMRequested, directory.SCIMRequested, ""), directory.KindConflict)
 	// note too long
 	l.mustReject("acme", step(directory.SCIMRequested, directory.SCIMOff, strings.Repeat("x", 2001)), directory.KindTooLarge)
-	l.do("acme", step(directory.SCIMRequested, directory.SCIMOff, "first the contract"))
+	l.mustApply("acme", step(directory.SCIMRequested, directory.SCIMOff, "first the contract"))
 	if org := l.acmeRecord(); org.SCIM != directory.SCIMOff || org.SCIMNote != "first the contract" || org.SCIMSince != l.now {
 		t.Errorf("returned: %+v", org)
 	}
-	l.do("acme", step(directory.SCIMOff, directory.SCIMRequested, ""))
-	l.do("acme", step(directory.SCIMRequested, directory.SCIMOff, "")) // withdrawn by an owner
-	l.do("acme", step(directory.SCIMOff, directory.SCIMRequested, ""))
+	l.mustApply("acme", step(directory.SCIMOff, directory.SCIMRequested, ""))
+	l.mustApply("acme", step(directory.SCIMRequested, directory.SCIMOff, "")) // withdrawn by an owner
+	l.mustApply("acme", step(directory.SCIMOff, directory.SCIMRequested, ""))
 	// operators can also set the state directly
 	l.updateAcme(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMApproved })
-	l.do("acme", step(directory.SCIMApproved, directory.SCIMActive, ""))
+	l.mustApply("acme", step(directory.SCIMApproved, directory.SCIMActive, ""))
 	l.updateAcme(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMActive })
 	if org := l.acmeRecord(); org.SCIM != directory.SCIMActive || org.SCIMSince != l.now || org.SCIMNote != "" {
 		t.Errorf("active: %+v", org)
 	}
-	messages := strings.Split(l.messages(directory.MessageDirectorySync), "; ")
-	wantList(t, "messages", messages, "acme   requested", "acme   returned", "acme   requested", "acme   requested",
+	messages := strings.Split(l.formatMessages(directory.MessageDirectorySync), "; ")
+	assertList(t, "messages", messages, "acme   requested", "acme   returned", "acme   requested", "acme   requested",
 		"acme   approved", "acme   active")
 	l.checkAndRestore()
 }
@@ -52,7 +52,7 @@ func TestStepProvisioning(t *testing.T) {
 // A connection request can include directory sync. Only the first activation of the request approves directory sync.
 func TestStepConnectionRequest_firstActivationApprovesSync(t *testing.T) {
 	l := newLedger(t).raiseToFourthLevel().withAcme(0)
-	l.do("acme", &command.PutConnectionRequest{
+	l.mustApply("acme", &command.PutConnectionRequest{
 		ID: "r", Connection: "new",
 		ConnectionRequestChoices: directory.ConnectionRequestChoices{
 			Issuer: "https://new.example", ClientID: "c",
@@ -62,7 +62,7 @@ func TestStepConnectionRequest_firstActivationApprovesSync(t *testing.T) {
 	})
 	step := func(to directory.ConnectionRequestState, want directory.ProvisioningState) {
 		t.Helper()
-		l.do("acme", &command.StepConnectionRequest{ID: "r", To: to})
+		l.mustApply("acme", &command.StepConnectionRequest{ID: "r", To: to})
 		if got := l.acmeRecord().SCIM; got != want {
 			t.Errorf("the request is %s, and SCIM %s, want %s", to, got, want)
 		}
@@ -73,7 +73,7 @@ func TestStepConnectionRequest_firstActivationApprovesSync(t *testing.T) {
 	l.updateAcme(func(*command.OrganizationFields) {}) // turns SCIM off again
 	step(directory.ConnectionRequestDisabled, directory.SCIMOff)
 	step(directory.ConnectionRequestActive, directory.SCIMOff)
-	if messages := l.messages(directory.MessageDirectorySync); messages != "acme   approved" {
+	if messages := l.formatMessages(directory.MessageDirectorySync); messages != "acme   approved" {
 		t.Errorf("messages %q", messages)
 	}
 	l.checkAndRestore()

@@ -11,37 +11,37 @@ import (
 func (gen *generator) accessCommand(org directory.OrganizationID) command.Payload {
 	switch n := gen.IntN(40); {
 	case n < 4:
-		p := &command.PutRole{ID: gen.role(), RoleFields: directory.RoleFields{Name: gen.name("Role ", 3)}}
+		p := &command.PutRole{ID: gen.randomRoleID(), RoleFields: directory.RoleFields{Name: gen.randomName("Role ", 3)}}
 		if role, ok := gen.view.Role(p.ID); ok {
 			p.ExpectVersion = gen.expectedVersion(role.Version)
 		}
 		return p
 	case n < 5:
-		return &command.DeleteRole{ID: gen.role()}
+		return &command.DeleteRole{ID: gen.randomRoleID()}
 	case n < 11:
 		return gen.putTeam(org)
 	case n < 13:
-		return &command.DeleteTeam{ID: gen.team(org)}
+		return &command.DeleteTeam{ID: gen.randomTeamID(org)}
 	case n < 18:
-		return gen.invite(org)
+		return gen.invitationCommand(org)
 	case n < 32:
 		g := new(command.ChangeGrants)
 		for range max(0, gen.IntN(4)-1) {
-			g.Drop = append(g.Drop, gen.grant(org))
+			g.Drop = append(g.Drop, gen.randomGrant(org))
 		}
 		for range 1 + gen.IntN(2) {
-			g.Put = append(g.Put, gen.grant(org))
+			g.Put = append(g.Put, gen.randomGrant(org))
 		}
 		return g
 	case n < 37:
 		return gen.putAccess(org)
 	default:
-		return gen.restoreLoss(org)
+		return gen.restoreLossCommand(org)
 	}
 }
 
-// restoreLoss returns a command that either restores some recently lost access or revokes access that was restored.
-func (gen *generator) restoreLoss(org directory.OrganizationID) command.Payload {
+// restoreLossCommand returns a command that either restores some recently lost access or revokes access that was restored.
+func (gen *generator) restoreLossCommand(org directory.OrganizationID) command.Payload {
 	r := new(command.RestoreLoss)
 	o, ok := gen.view.Organization(org)
 	if !ok {
@@ -71,8 +71,8 @@ func (gen *generator) restoreLoss(org directory.OrganizationID) command.Payload 
 	return r
 }
 
-// invite returns a command that creates or resends an invitation, which may expire before it is accepted.
-func (gen *generator) invite(org directory.OrganizationID) command.Payload {
+// invitationCommand returns a command that creates or resends an invitation, which may expire before it is accepted.
+func (gen *generator) invitationCommand(org directory.OrganizationID) command.Payload {
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(3) == 0 {
 		for user := range o.Users(directory.SourceInvited, 0) {
 			if _, open := o.Invitation(user.ID); open {
@@ -80,9 +80,9 @@ func (gen *generator) invite(org directory.OrganizationID) command.Payload {
 			}
 		}
 	}
-	c := &command.CreateUser{ID: gen.resource(), Source: directory.SourceInvited, UserFields: gen.userFields()}
+	c := &command.CreateUser{ID: gen.randomResourceID(), Source: directory.SourceInvited, UserFields: gen.userFields()}
 	c.Confirmed = gen.IntN(2) == 0
-	if grant := gen.grant(org); gen.IntN(2) == 0 {
+	if grant := gen.randomGrant(org); gen.IntN(2) == 0 {
 		grant.Override = false
 		c.Grants = append(c.Grants, grant)
 	}
@@ -92,23 +92,23 @@ func (gen *generator) invite(org directory.OrganizationID) command.Payload {
 	return c
 }
 
-// role returns the ID of a custom role, or sometimes the built-in administrator role.
-func (gen *generator) role() directory.RoleID {
+// randomRoleID returns the ID of a custom role, or sometimes the built-in administrator role.
+func (gen *generator) randomRoleID() directory.RoleID {
 	if gen.IntN(4) == 0 {
 		return directory.RoleAdministrator
 	}
-	return directory.RoleID(gen.name("role", 3))
+	return directory.RoleID(gen.randomName("role", 3))
 }
 
-// team usually returns the ID of a stored team or an automatic team. Sometimes it returns an unknown ID.
-func (gen *generator) team(org directory.OrganizationID) directory.TeamID {
-	ids := []directory.TeamID{directory.TeamID(gen.name("team", 4))}
+// randomTeamID usually returns the ID of a stored team or an automatic team. Sometimes it returns an unknown ID.
+func (gen *generator) randomTeamID(org directory.OrganizationID) directory.TeamID {
+	ids := []directory.TeamID{directory.TeamID(gen.randomName("team", 4))}
 	if o, ok := gen.view.Organization(org); ok {
-		for team := range o.StoredTeamsFromName("") {
+		for team := range o.StoredTeamsStartingAt("") {
 			ids = append(ids, team.ID)
 		}
 		for group := range o.AllGroups() {
-			ids = append(ids, directory.AutomaticTeam(org, group.Origin()))
+			ids = append(ids, directory.AutomaticTeamID(org, group.Origin()))
 		}
 	}
 	return ids[gen.IntN(len(ids))]
@@ -116,10 +116,10 @@ func (gen *generator) team(org directory.OrganizationID) directory.TeamID {
 
 func (gen *generator) putTeam(org directory.OrganizationID) *command.PutTeam {
 	p := &command.PutTeam{
-		ID: directory.TeamID(gen.name("team", 4)), TeamFields: directory.TeamFields{Name: gen.name("Group", 8)},
+		ID: directory.TeamID(gen.randomName("team", 4)), TeamFields: directory.TeamFields{Name: gen.randomName("Group", 8)},
 	}
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(2) == 0 {
-		p.ID = gen.team(org)
+		p.ID = gen.randomTeamID(org)
 		if team, ok := o.StoredTeam(p.ID); ok {
 			p.ExpectVersion = gen.expectedVersion(team.Version)
 		}
@@ -128,9 +128,9 @@ func (gen *generator) putTeam(org directory.OrganizationID) *command.PutTeam {
 	return p
 }
 
-// grant returns a grant that is usually valid. It favors a few users, so that their grants get replaced and overridden.
-func (gen *generator) grant(org directory.OrganizationID) command.Grant {
-	g := command.Grant{User: gen.resource(), Role: gen.role()}
+// randomGrant returns a grant that is usually valid. It favors a few users, so that their grants get replaced and overridden.
+func (gen *generator) randomGrant(org directory.OrganizationID) command.Grant {
+	g := command.Grant{User: gen.randomResourceID(), Role: gen.randomRoleID()}
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(20) > 0 {
 		for user := range o.AllUsers() {
 			if g.User = user.ID; gen.IntN(4) == 0 {
@@ -139,7 +139,7 @@ func (gen *generator) grant(org directory.OrganizationID) command.Grant {
 		}
 	}
 	if gen.IntN(4) > 0 {
-		g.Team, g.Role, g.Override = gen.team(org), directory.RoleMember, gen.IntN(2) == 0
+		g.Team, g.Role, g.Override = gen.randomTeamID(org), directory.RoleMember, gen.IntN(2) == 0
 		if gen.IntN(2) == 0 {
 			g.Role = directory.RoleAdministrator
 		}
@@ -172,13 +172,13 @@ func (gen *generator) putAccess(org directory.OrganizationID) *command.PutAccess
 	}
 	if len(groups) > 0 {
 		origin := groups[gen.IntN(len(groups))].Origin()
-		s.Auto.Roles = append(slices.Clip(s.Auto.Roles), directory.GroupRole{Group: origin, Role: gen.role()})
+		s.Auto.Roles = append(slices.Clip(s.Auto.Roles), directory.GroupRole{Group: origin, Role: gen.randomRoleID()})
 		s.Manual.Teams = append(slices.Clip(s.Manual.Teams), directory.GroupTeam{
-			Group: origin, Team: gen.team(org), Role: directory.RoleMember,
+			Group: origin, Team: gen.randomTeamID(org), Role: directory.RoleMember,
 		})
 	}
 	if gen.IntN(10) == 0 {
-		p.Convert = gen.resources(org)
+		p.Convert = gen.randomResourceIDs(org)
 	}
 	return p
 }

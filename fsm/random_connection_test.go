@@ -15,17 +15,17 @@ func (gen *generator) connectionCommand(org directory.OrganizationID) command.Pa
 	case n < 19:
 		return gen.stepConnectionRequest(org)
 	case n < 20:
-		return &command.DeleteConnectionRequest{ID: gen.request()}
+		return &command.DeleteConnectionRequest{ID: gen.randomConnectionRequestID()}
 	case n < 24:
-		return &command.PutDomain{Name: gen.domain(), Challenge: gen.name("challenge", 3)}
+		return &command.PutDomain{Name: gen.randomDomain(), Challenge: gen.randomName("challenge", 3)}
 	case n < 31:
 		return gen.checkDomain(org)
 	case n < 32:
-		return &command.DeleteDomain{Name: gen.domain()}
+		return &command.DeleteDomain{Name: gen.randomDomain()}
 	case n < 35:
 		return gen.putApplication()
 	case n < 36:
-		return &command.DeleteApplication{ID: gen.application()}
+		return &command.DeleteApplication{ID: gen.randomApplicationID()}
 	case n < 38:
 		return gen.putSigningKey()
 	default:
@@ -37,7 +37,7 @@ func (gen *generator) connectionCommand(org directory.OrganizationID) command.Pa
 // copy.
 func (gen *generator) putProvider() *command.PutProvider {
 	p := &command.PutProvider{
-		Issuer: gen.name("https://idp", 3), Document: directory.ProviderDocument(1 + gen.IntN(2)),
+		Issuer: gen.randomName("https://idp", 3), Document: directory.ProviderDocument(1 + gen.IntN(2)),
 		Fetched: gen.now + 60_000_000 - directory.Time(gen.IntN(60))*120_000_000,
 		TTL:     directory.Time(gen.IntN(3)) * 300_000_000,
 	}
@@ -45,11 +45,11 @@ func (gen *generator) putProvider() *command.PutProvider {
 		p.Seen = stored.CachedCopy(p.Document).Hash()
 	}
 	if gen.IntN(2) == 0 {
-		p.Text = gen.name("document", 3)
+		p.Text = gen.randomName("document", 3)
 	}
 	if gen.IntN(2) == 0 {
-		p.Moves = append(p.Moves, directory.ProviderMove{
-			Endpoint: "jwks_uri", From: gen.name("host", 3), To: gen.name("host", 3),
+		p.Moves = append(p.Moves, directory.EndpointMove{
+			Endpoint: "jwks_uri", From: gen.randomName("host", 3), To: gen.randomName("host", 3),
 		})
 	}
 	return p
@@ -57,34 +57,34 @@ func (gen *generator) putProvider() *command.PutProvider {
 
 // algorithmCommand returns a command that offers or pins a signing algorithm.
 func (gen *generator) algorithmCommand(org directory.OrganizationID) command.Payload {
-	connection := directory.ConnectionID(gen.name(string(org)+"-connection", 2))
+	connection := directory.ConnectionID(gen.randomName(string(org)+"-connection", 2))
 	if gen.IntN(2) == 0 {
-		return &command.OfferAlgorithm{Connection: connection, Algorithm: gen.algorithm()}
+		return &command.OfferAlgorithm{Connection: connection, Algorithm: gen.randomAlgorithm()}
 	}
-	return &command.PinAlgorithm{Connection: connection, Algorithm: gen.algorithm()}
+	return &command.PinAlgorithm{Connection: connection, Algorithm: gen.randomAlgorithm()}
 }
 
-// algorithm returns a token signing algorithm, or occasionally an empty string.
-func (gen *generator) algorithm() string {
+// randomAlgorithm returns a token signing algorithm, or occasionally an empty string.
+func (gen *generator) randomAlgorithm() string {
 	if gen.IntN(6) == 0 {
 		return ""
 	}
-	return gen.name("ES", 3)
+	return gen.randomName("ES", 3)
 }
 
-func (gen *generator) request() directory.ConnectionRequestID {
-	return directory.ConnectionRequestID(gen.name("request", 4))
+func (gen *generator) randomConnectionRequestID() directory.ConnectionRequestID {
+	return directory.ConnectionRequestID(gen.randomName("request", 4))
 }
 
-func (gen *generator) domain() string {
+func (gen *generator) randomDomain() string {
 	if gen.IntN(20) == 0 {
 		return "Not a domain"
 	}
-	return gen.name("d", 4) + ".example"
+	return gen.randomName("d", 4) + ".example"
 }
 
-// domains returns zero or more domains. In rare cases, the list includes an invalid or duplicate domain.
-func (gen *generator) domains() (list []string) {
+// randomDomains returns zero or more domains. In rare cases, the list includes an invalid or duplicate domain.
+func (gen *generator) randomDomains() (list []string) {
 	if gen.IntN(3) == 0 {
 		return nil
 	}
@@ -94,20 +94,20 @@ func (gen *generator) domains() (list []string) {
 		}
 	}
 	if gen.IntN(30) == 0 {
-		list = append(list, gen.domain())
+		list = append(list, gen.randomDomain())
 	}
 	return list
 }
 
-// breakGlass returns a few addresses in the given domains, and sometimes an invalid address.
-func (gen *generator) breakGlass(domains ...string) (list []string) {
+// randomBreakGlassAddresses returns a few addresses in the given domains, and sometimes an invalid address.
+func (gen *generator) randomBreakGlassAddresses(domains ...string) (list []string) {
 	for range max(0, gen.IntN(4)-1) {
 		if len(domains) > 0 {
-			list = append(list, gen.name("glass", 3)+"@"+domains[gen.IntN(len(domains))])
+			list = append(list, gen.randomName("glass", 3)+"@"+domains[gen.IntN(len(domains))])
 		}
 	}
 	if gen.IntN(15) == 0 {
-		list = append(list, gen.name("glass", 2))
+		list = append(list, gen.randomName("glass", 2))
 	}
 	return list
 }
@@ -124,26 +124,26 @@ func (gen *generator) connectionSettings() directory.ConnectionSettings {
 	return s
 }
 
-func (gen *generator) secret() seal.Sealed {
+func (gen *generator) randomSecret() seal.Sealed {
 	if gen.IntN(3) == 0 {
 		return nil
 	}
-	return seal.Sealed(gen.name("sealed", 9))
+	return seal.Sealed(gen.randomName("sealed", 9))
 }
 
-// secretExpires returns one of only three times, so that updates often leave the expiry unchanged.
-func (gen *generator) secretExpires() directory.Time {
+// randomSecretExpiry returns one of only three times, so that updates often leave the expiry unchanged.
+func (gen *generator) randomSecretExpiry() directory.Time {
 	return testEpoch * directory.Time(gen.IntN(3)) / 2
 }
 
 func (gen *generator) putConnectionRequest(org directory.OrganizationID) *command.PutConnectionRequest {
 	p := &command.PutConnectionRequest{
-		ID: gen.request(), Connection: directory.ConnectionID(gen.name(string(org)+"-connection", 3)),
+		ID: gen.randomConnectionRequestID(), Connection: directory.ConnectionID(gen.randomName(string(org)+"-connection", 3)),
 	}
-	p.Issuer, p.ClientID, p.ClientSecret = gen.name("https://idp", 2), gen.name("client", 9), gen.secret()
-	p.SecretExpires, p.ConnectionSettings = gen.secretExpires(), gen.connectionSettings()
-	p.Domains = gen.domains()
-	p.BreakGlass, p.Phone.MayChange = gen.breakGlass(p.Domains...), gen.IntN(2) == 0
+	p.Issuer, p.ClientID, p.ClientSecret = gen.randomName("https://idp", 2), gen.randomName("client", 9), gen.randomSecret()
+	p.SecretExpires, p.ConnectionSettings = gen.randomSecretExpiry(), gen.connectionSettings()
+	p.Domains = gen.randomDomains()
+	p.BreakGlass, p.Phone.MayChange = gen.randomBreakGlassAddresses(p.Domains...), gen.IntN(2) == 0
 	if o, ok := gen.view.Organization(org); ok {
 		if old, ok := o.ConnectionRequest(p.ID); ok && gen.IntN(10) > 0 {
 			p.ExpectVersion, p.Connection = old.Version, old.Connection
@@ -166,7 +166,7 @@ func (gen *generator) putConnectionRequest(org directory.OrganizationID) *comman
 // stepConnectionRequest returns a command whose state transition is usually valid.
 func (gen *generator) stepConnectionRequest(org directory.OrganizationID) *command.StepConnectionRequest {
 	r := &command.StepConnectionRequest{
-		ID: gen.request(), To: directory.ConnectionRequestState(gen.IntN(7)), Note: gen.name("note ", 3),
+		ID: gen.randomConnectionRequestID(), To: directory.ConnectionRequestState(gen.IntN(7)), Note: gen.randomName("note ", 3),
 	}
 	o, ok := gen.view.Organization(org)
 	if !ok {
@@ -192,7 +192,7 @@ func (gen *generator) stepConnectionRequest(org directory.OrganizationID) *comma
 // checkDomain returns a CheckDomain command. The command usually refers to an existing domain claim and has the correct
 // challenge.
 func (gen *generator) checkDomain(org directory.OrganizationID) *command.CheckDomain {
-	d := &command.CheckDomain{Name: gen.domain(), Challenge: "challenge0", Found: gen.IntN(3) > 0}
+	d := &command.CheckDomain{Name: gen.randomDomain(), Challenge: "challenge0", Found: gen.IntN(3) > 0}
 	if o, ok := gen.view.Organization(org); ok {
 		for domain := range o.Domains() {
 			if gen.IntN(2) == 0 {
@@ -205,7 +205,7 @@ func (gen *generator) checkDomain(org directory.OrganizationID) *command.CheckDo
 
 func (gen *generator) putSigningKey() *command.PutSigningKey {
 	p := &command.PutSigningKey{
-		ID: gen.name("key", 9), Use: directory.KeyIDToken, Private: seal.Sealed("private"), Public: gen.name("public", 9),
+		ID: gen.randomName("key", 9), Use: directory.KeyIDToken, Private: seal.Sealed("private"), Public: gen.randomName("public", 9),
 	}
 	if gen.IntN(3) == 0 {
 		p.Use = directory.KeyUses()[gen.IntN(len(directory.KeyUses()))]

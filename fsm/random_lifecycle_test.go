@@ -8,10 +8,10 @@ import (
 // lifecycleCommand returns a random command that stages a change, writes to the sync log, or manages users (restore,
 // erase, convert or rename).
 func (gen *generator) lifecycleCommand(org directory.OrganizationID) command.Payload {
-	user, _ := gen.preferExisting(org, gen.resource(), gen.group())
+	user, _ := gen.preferExisting(org, gen.randomResourceID(), gen.randomGroupID())
 	switch n := gen.IntN(20); {
 	case n < 5:
-		return &command.StageMembers{Change: gen.changeID(), Add: gen.resources(org), Remove: gen.resources(org)}
+		return &command.StageMembers{Change: gen.changeID(), Add: gen.randomResourceIDs(org), Remove: gen.randomResourceIDs(org)}
 	case n < 8:
 		return &command.AppendSyncLog{Rows: gen.syncRows()}
 	case n < 10:
@@ -21,7 +21,7 @@ func (gen *generator) lifecycleCommand(org directory.OrganizationID) command.Pay
 	case n < 16:
 		return &command.EraseUser{ID: gen.deletedUserID(org)}
 	case n < 19:
-		return &command.ConvertUsers{IDs: append(gen.resources(org), user), To: directory.Source(1 + gen.IntN(20)/9)}
+		return &command.ConvertUsers{IDs: append(gen.randomResourceIDs(org), user), To: directory.Source(1 + gen.IntN(20)/9)}
 	default:
 		return &command.RenameUsers{}
 	}
@@ -44,7 +44,7 @@ func (gen *generator) stagedChangeID(org directory.OrganizationID) directory.Cha
 
 // deletedUserID returns the ID of a deleted user, or a random ID if the organization has none.
 func (gen *generator) deletedUserID(org directory.OrganizationID) directory.ResourceID {
-	id := gen.resource()
+	id := gen.randomResourceID()
 	if o, ok := gen.view.Organization(org); ok {
 		for found := range o.DeletedUsers() {
 			id = found.User.ID
@@ -56,15 +56,15 @@ func (gen *generator) deletedUserID(org directory.OrganizationID) directory.Reso
 	return id
 }
 
-func (gen *generator) note() *directory.SyncNote {
+func (gen *generator) randomSyncNote() *directory.SyncNote {
 	if gen.IntN(3) > 0 {
 		return nil
 	}
 	note := &directory.SyncNote{
-		Method: directory.SyncMethod(gen.IntN(10)), Request: gen.name("request", 99), Client: gen.name("idp/", 3),
+		Method: directory.SyncMethod(gen.IntN(10)), Request: gen.randomName("request", 99), Client: gen.randomName("idp/", 3),
 	}
 	if gen.IntN(2) == 0 {
-		note.Operations = gen.name("add members ", 9)
+		note.Operations = gen.randomName("add members ", 9)
 		note.Changes = []string{"members"}
 		note.Quirks = []string{"path", "value"}
 	}
@@ -75,14 +75,14 @@ func (gen *generator) syncRows() []directory.SyncRow {
 	var rows []directory.SyncRow
 	for range gen.IntN(4) {
 		row := directory.SyncRow{
-			At: gen.now - directory.Time(gen.IntN(5_000_000)), Resource: "User", ID: gen.resource(), Name: gen.name("User", 9),
-			Status: 200 + 100*gen.IntN(4), Detail: gen.name("detail ", 9), ScimType: "invalidValue",
-			Document: gen.name(`{"n":`, 9) + "}",
+			At: gen.now - directory.Time(gen.IntN(5_000_000)), Resource: "User", ID: gen.randomResourceID(), Name: gen.randomName("User", 9),
+			Status: 200 + 100*gen.IntN(4), Detail: gen.randomName("detail ", 9), ScimType: "invalidValue",
+			Document: gen.randomName(`{"n":`, 9) + "}",
 		}
 		if gen.IntN(4) == 0 {
-			row.At, row.Actor = row.At+20_000_000, gen.name("token:", 4)
+			row.At, row.Actor = row.At+20_000_000, gen.randomName("token:", 4)
 		}
-		if note := gen.note(); note != nil {
+		if note := gen.randomSyncNote(); note != nil {
 			row.SyncNote = *note
 		}
 		rows = append(rows, row)

@@ -7,21 +7,21 @@ import (
 
 // provisioningCommand returns a random command for settings, OAuth clients, tokens or schemas.
 func (gen *generator) provisioningCommand(org directory.OrganizationID) command.Payload {
-	urn := gen.urn()
+	urn := gen.randomURN()
 	switch n := gen.IntN(20); {
 	case n < 2:
 		return gen.putSettings()
 	case n < 5:
 		return &command.CreateSCIMClient{
-			ID: gen.scimClient(org), Name: gen.name("Client ", 3), SecretHash: gen.hash(9),
+			ID: gen.randomSCIMClientID(org), Name: gen.randomName("Client ", 3), SecretHash: gen.randomHash(9),
 			RedirectURIs: []string{"https://idp0/callback"},
 		}
 	case n < 6:
-		return &command.DeleteSCIMClient{ID: gen.scimClient(org)}
+		return &command.DeleteSCIMClient{ID: gen.randomSCIMClientID(org)}
 	case n < 12:
 		return gen.createToken(org)
 	case n < 13:
-		return &command.RevokeToken{ID: gen.token()}
+		return &command.RevokeToken{ID: gen.randomTokenID()}
 	case n < 15:
 		return gen.touchTokens()
 	case n < 18:
@@ -31,32 +31,34 @@ func (gen *generator) provisioningCommand(org directory.OrganizationID) command.
 	}
 }
 
-func (gen *generator) token() directory.TokenID { return directory.TokenID(gen.name("token", 8)) }
+func (gen *generator) randomTokenID() directory.TokenID {
+	return directory.TokenID(gen.randomName("token", 8))
+}
 
-// scimClient returns the ID of one of the organization's SCIM clients. Sometimes it returns another organization's
+// randomSCIMClientID returns the ID of one of the organization's SCIM clients. Sometimes it returns another organization's
 // client instead.
-func (gen *generator) scimClient(org directory.OrganizationID) directory.SCIMClientID {
+func (gen *generator) randomSCIMClientID(org directory.OrganizationID) directory.SCIMClientID {
 	if gen.IntN(8) == 0 {
 		return "org0-client0"
 	}
-	return directory.SCIMClientID(gen.name(string(org)+"-client", 2))
+	return directory.SCIMClientID(gen.randomName(string(org)+"-client", 2))
 }
 
-// urn returns one of a few URNs, two of which differ only in case.
-func (gen *generator) urn() string {
+// randomURN returns one of a few URNs, two of which differ only in case.
+func (gen *generator) randomURN() string {
 	if gen.IntN(8) == 0 {
 		return "URN:xx:s0"
 	}
-	return gen.name("urn:xx:s", 3)
+	return gen.randomName("urn:xx:s", 3)
 }
 
 func (gen *generator) putSettings() *command.PutSettings {
 	p := &command.PutSettings{ExpectVersion: gen.expectedVersion(gen.view.Settings().Version)}
 	for range gen.IntN(3) {
-		p.Plans = append(p.Plans, directory.Plan{Name: gen.name("plan", 2), SCIM: gen.IntN(2) == 0})
+		p.Plans = append(p.Plans, directory.Plan{Name: gen.randomName("plan", 2), SCIM: gen.IntN(2) == 0})
 	}
 	if gen.IntN(2) == 0 {
-		p.DefaultPlan = gen.name("plan", 2)
+		p.DefaultPlan = gen.randomName("plan", 2)
 	}
 	p.NewSCIM = directory.ProvisioningState(gen.IntN(9) / 2)
 	p.RequestRate = gen.IntN(3) - 1
@@ -67,13 +69,13 @@ func (gen *generator) putSettings() *command.PutSettings {
 // with a refresh token.
 func (gen *generator) createToken(org directory.OrganizationID) *command.CreateToken {
 	cmd := new(command.CreateToken)
-	client := gen.scimClient(org)
+	client := gen.randomSCIMClientID(org)
 	for _, kind := range [][]directory.TokenKind{
 		{directory.TokenBearer}, {directory.TokenBearer}, {directory.TokenAccess},
 		{directory.TokenAccess, directory.TokenRefresh},
 		{directory.TokenAccess, directory.TokenRefresh}, {directory.TokenRefresh, directory.TokenAccess}, {3}, nil,
 	}[gen.IntN(8)] {
-		token := command.NewToken{ID: gen.token(), Hash: gen.hash(16), Name: "t", Kind: kind, Client: client}
+		token := command.NewToken{ID: gen.randomTokenID(), Hash: gen.randomHash(16), Name: "t", Kind: kind, Client: client}
 		if kind == directory.TokenBearer && gen.IntN(9) > 0 {
 			token.Client = ""
 		}
@@ -83,7 +85,7 @@ func (gen *generator) createToken(org directory.OrganizationID) *command.CreateT
 		cmd.Tokens = append(cmd.Tokens, token)
 	}
 	if gen.IntN(3) == 0 {
-		cmd.Consume = gen.hash(250)
+		cmd.Consume = gen.randomHash(250)
 		cmd.ConsumeExpiry = gen.now + directory.Time(gen.IntN(20_000_000)) - 1_000_000
 	}
 	return cmd
@@ -93,15 +95,15 @@ func (gen *generator) touchTokens() *command.TouchTokens {
 	cmd := new(command.TouchTokens)
 	for range gen.IntN(4) {
 		cmd.Uses = append(cmd.Uses, command.TokenUse{
-			Organization: directory.OrganizationID(gen.name("org", 4)), ID: gen.token(),
-			At: gen.now + directory.Time(gen.IntN(2_000_000)) - 1_000_000, IP: gen.name("192.0.2.", 3),
+			Organization: directory.OrganizationID(gen.randomName("org", 4)), ID: gen.randomTokenID(),
+			At: gen.now + directory.Time(gen.IntN(2_000_000)) - 1_000_000, IP: gen.randomName("192.0.2.", 3),
 		})
 	}
 	return cmd
 }
 
 func (gen *generator) putSchema(org directory.OrganizationID, urn string) *command.PutSchema {
-	p := &command.PutSchema{URN: urn, Resource: "User", Document: gen.name(`{"n":`, 2) + "}"}
+	p := &command.PutSchema{URN: urn, Resource: "User", Document: gen.randomName(`{"n":`, 2) + "}"}
 	if o, ok := gen.view.Organization(org); ok {
 		if schema, ok := o.Schema(urn); ok {
 			p.ExpectVersion = gen.expectedVersion(schema.Version)
@@ -124,7 +126,7 @@ func (gen *generator) putSchema(org directory.OrganizationID, urn string) *comma
 // empty.
 func (gen *generator) extensionAttributes() string {
 	if gen.IntN(4) == 0 {
-		return gen.name(`,"urn:xx:s`, 3) + `":{"a":1}`
+		return gen.randomName(`,"urn:xx:s`, 3) + `":{"a":1}`
 	}
 	return ""
 }

@@ -8,10 +8,10 @@ import (
 func (gen *generator) putReferences(org directory.OrganizationID) command.Payload {
 	p := &command.PutReferences{OnlyFirst: gen.IntN(5) == 0}
 	for range 1 + gen.IntN(2) {
-		user, _ := gen.preferExisting(org, gen.resource(), gen.group())
-		r := directory.Reference{Kind: directory.ReferenceUser, ID: string(user), Value: gen.name("row", 6)}
+		user, _ := gen.preferExisting(org, gen.randomResourceID(), gen.randomGroupID())
+		r := directory.Reference{Kind: directory.ReferenceUser, ID: string(user), Value: gen.randomName("row", 6)}
 		if gen.IntN(3) == 0 {
-			r.Kind, r.ID = directory.ReferenceTeam, string(gen.team(org))
+			r.Kind, r.ID = directory.ReferenceTeam, string(gen.randomTeamID(org))
 		}
 		if gen.IntN(8) == 0 {
 			r.Value = ""

@@ -9,7 +9,7 @@ import (
 
 // sessionCommand returns a random command for sessions, local sign-in, attempt counters or outbox messages.
 func (gen *generator) sessionCommand(org directory.OrganizationID) command.Payload {
-	user, _ := gen.preferExisting(org, gen.resource(), gen.group())
+	user, _ := gen.preferExisting(org, gen.randomResourceID(), gen.randomGroupID())
 	switch n := gen.IntN(44); {
 	case n < 5:
 		return gen.endSessions(org, user)
@@ -17,31 +17,31 @@ func (gen *generator) sessionCommand(org directory.OrganizationID) command.Paylo
 		return gen.touchSessions(org)
 	case n < 14:
 		return &command.JoinSession{
-			Session: gen.anySession(org), Application: gen.application(), Code: gen.hash(250),
+			Session: gen.randomSessionHash(org), Application: gen.randomApplicationID(), Code: gen.randomHash(250),
 			CodeExpiry: gen.now + directory.Time(gen.IntN(20_000_000)) - 1_000_000,
 		}
 	case n < 16:
 		return gen.countAttempt()
 	case n < 20:
-		p := &command.PutPasskey{Email: gen.address(org), Handle: gen.name("handle", 12), Passkey: directory.Passkey{
-			ID: gen.name("key", 20), PublicKey: gen.name("public", 9), SignCount: uint32(gen.IntN(9)), Name: "key",
+		p := &command.PutPasskey{Email: gen.randomEmail(org), Handle: gen.randomName("handle", 12), Passkey: directory.Passkey{
+			ID: gen.randomName("key", 20), PublicKey: gen.randomName("public", 9), SignCount: uint32(gen.IntN(9)), Name: "key",
 		}}
-		p.Setup = gen.setup(org, p.Email)
+		p.Setup = gen.randomSetup(org, p.Email)
 		return p
 	case n < 21:
 		return &command.PutSetupLink{
-			Email: gen.address(org), Handle: gen.name("handle", 12), Hash: gen.hash(60),
+			Email: gen.randomEmail(org), Handle: gen.randomName("handle", 12), Hash: gen.randomHash(60),
 			Expires: gen.now + directory.Time(gen.IntN(60_000_000)) - 1_000_000,
 		}
 	case n < 22:
 		return gen.deletePasskey(org)
 	case n < 23 && gen.IntN(4) == 0:
-		return &command.DeleteCredentials{Email: gen.address(org)}
+		return &command.DeleteCredentials{Email: gen.randomEmail(org)}
 	case n < 25:
-		p := &command.PutRecovery{Email: gen.address(org), Handle: gen.name("handle", 12)}
-		p.Setup = gen.setup(org, p.Email)
+		p := &command.PutRecovery{Email: gen.randomEmail(org), Handle: gen.randomName("handle", 12)}
+		p.Setup = gen.randomSetup(org, p.Email)
 		for range gen.IntN(4) {
-			p.Hashes = append(p.Hashes, gen.hash(40))
+			p.Hashes = append(p.Hashes, gen.randomHash(40))
 		}
 		return p
 	case n < 34:
@@ -52,12 +52,12 @@ func (gen *generator) sessionCommand(org directory.OrganizationID) command.Paylo
 		return gen.algorithmCommand(org)
 	case n < 37:
 		return &command.RemindSecret{
-			Connection: directory.ConnectionID(gen.name(string(org)+"-connection", 2)), Stage: uint8(gen.IntN(5)),
+			Connection: directory.ConnectionID(gen.randomName(string(org)+"-connection", 2)), Stage: uint8(gen.IntN(5)),
 		}
 	case n < 38:
 		return gen.putApplication()
 	case n < 39 && gen.IntN(3) == 0:
-		return &command.DeleteApplication{ID: gen.application()}
+		return &command.DeleteApplication{ID: gen.randomApplicationID()}
 	case n < 40:
 		return gen.ackMessages()
 	default:
@@ -65,15 +65,15 @@ func (gen *generator) sessionCommand(org directory.OrganizationID) command.Paylo
 	}
 }
 
-func (gen *generator) application() directory.ApplicationID {
-	return directory.ApplicationID(gen.name("application", 3))
+func (gen *generator) randomApplicationID() directory.ApplicationID {
+	return directory.ApplicationID(gen.randomName("application", 3))
 }
 
 func (gen *generator) putApplication() *command.PutApplication {
 	p := &command.PutApplication{
-		ID: gen.application(),
+		ID: gen.randomApplicationID(),
 		ApplicationFields: directory.ApplicationFields{
-			Name: gen.name("App ", 3), RedirectURIs: []string{"https://app.example/callback"},
+			Name: gen.randomName("App ", 3), RedirectURIs: []string{"https://app.example/callback"},
 		},
 	}
 	if gen.IntN(3) > 0 {
@@ -85,9 +85,9 @@ func (gen *generator) putApplication() *command.PutApplication {
 	return p
 }
 
-// anySession returns a session hash. The session usually belongs to the organization. Sometimes it belongs to another
+// randomSessionHash returns a session hash. The session usually belongs to the organization. Sometimes it belongs to another
 // organization or does not exist.
-func (gen *generator) anySession(org directory.OrganizationID) directory.Hash {
+func (gen *generator) randomSessionHash(org directory.OrganizationID) directory.Hash {
 	for o := range gen.view.Organizations() {
 		for s := range o.Sessions() {
 			if o.Record().ID == org && gen.IntN(2) == 0 || gen.IntN(9) == 0 {
@@ -95,11 +95,11 @@ func (gen *generator) anySession(org directory.OrganizationID) directory.Hash {
 			}
 		}
 	}
-	return gen.hash(120)
+	return gen.randomHash(120)
 }
 
-// address usually returns an email address that exists in the organization. Sometimes it returns an arbitrary address.
-func (gen *generator) address(org directory.OrganizationID) string {
+// randomEmail usually returns an email address that exists in the organization. Sometimes it returns an arbitrary address.
+func (gen *generator) randomEmail(org directory.OrganizationID) string {
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(4) > 0 {
 		known := slices.Clone(o.Record().BreakGlass)
 		for credentials := range o.AllCredentials() {
@@ -112,22 +112,22 @@ func (gen *generator) address(org directory.OrganizationID) string {
 			return known[gen.IntN(len(known))]
 		}
 	}
-	return gen.name("mail", 6) + "@d0.example"
+	return gen.randomName("mail", 6) + "@d0.example"
 }
 
-// setup returns a command.Setup that usually refers to an enrollment link for the given address. Sometimes the link is
+// randomSetup returns a command.Setup that usually refers to an enrollment link for the given address. Sometimes the link is
 // unknown or missing.
-func (gen *generator) setup(org directory.OrganizationID, email string) (by command.Setup) {
+func (gen *generator) randomSetup(org directory.OrganizationID, email string) (by command.Setup) {
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(3) > 0 {
 		if credentials, ok := o.Credentials(email); ok && len(credentials.Links) > 0 {
 			by.Link = credentials.Links[gen.IntN(len(credentials.Links))].Hash
 		}
 	}
 	if gen.IntN(9) == 0 {
-		by.Link = gen.hash(60)
+		by.Link = gen.randomHash(60)
 	}
 	if gen.IntN(2) == 0 {
-		by.Next = gen.hash(60)
+		by.Next = gen.randomHash(60)
 	}
 	return by
 }
@@ -135,14 +135,14 @@ func (gen *generator) setup(org directory.OrganizationID, email string) (by comm
 func (gen *generator) countAttempt() *command.CountAttempt {
 	cmd := &command.CountAttempt{Expires: gen.now + directory.Time(gen.IntN(60_000_000)) - 1_000_000, Void: gen.IntN(2) == 0}
 	for range gen.IntN(3) {
-		cmd.Counts = append(cmd.Counts, command.AttemptCount{Key: gen.hash(6), Limit: gen.IntN(6)})
+		cmd.Counts = append(cmd.Counts, command.AttemptCount{Key: gen.randomHash(6), Limit: gen.IntN(6)})
 	}
 	return cmd
 }
 
 func (gen *generator) endSessions(org directory.OrganizationID, user directory.ResourceID) *command.EndSessions {
 	e := &command.EndSessions{Cause: "test"}
-	session, ok := gen.view.Session(gen.anySession(org))
+	session, ok := gen.view.Session(gen.randomSessionHash(org))
 	if !ok {
 		session = &directory.Session{ID: "session1", User: user, Subject: "subject"}
 	}
@@ -163,7 +163,7 @@ func (gen *generator) endSessions(org directory.OrganizationID, user directory.R
 		}
 	}
 	if gen.IntN(3) == 0 {
-		e.Once, e.OnceExpiry = gen.hash(250), gen.now+directory.Time(gen.IntN(20_000_000))-1_000_000
+		e.Once, e.OnceExpiry = gen.randomHash(250), gen.now+directory.Time(gen.IntN(20_000_000))-1_000_000
 	}
 	return e
 }
@@ -172,7 +172,7 @@ func (gen *generator) touchSessions(org directory.OrganizationID) *command.Touch
 	s := new(command.TouchSessions)
 	for range gen.IntN(4) {
 		s.Uses = append(s.Uses, command.SessionUse{
-			Hash: gen.anySession(org), At: gen.now + directory.Time(gen.IntN(4_000_000)) - 3_000_000,
+			Hash: gen.randomSessionHash(org), At: gen.now + directory.Time(gen.IntN(4_000_000)) - 3_000_000,
 		})
 	}
 	return s
@@ -181,7 +181,7 @@ func (gen *generator) touchSessions(org directory.OrganizationID) *command.Touch
 // sessionDetails returns random details for a new session.
 func (gen *generator) sessionDetails() command.SessionDetails {
 	details := command.SessionDetails{
-		Methods: []string{"pwd", gen.name("amr", 3)}, Agent: "Firefox", Address: gen.name("192.0.2.", 9),
+		Methods: []string{"pwd", gen.randomName("amr", 3)}, Agent: "Firefox", Address: gen.randomName("192.0.2.", 9),
 	}
 	if gen.IntN(2) == 0 {
 		details.Idle = directory.Time(gen.IntN(20_000_000))
@@ -191,8 +191,8 @@ func (gen *generator) sessionDetails() command.SessionDetails {
 
 func (gen *generator) openLocalSession(org directory.OrganizationID) *command.OpenLocalSession {
 	cmd := &command.OpenLocalSession{
-		ID: gen.sessionID(), Hash: gen.hash(120), Email: gen.address(org), User: gen.resource(),
-		Challenge: gen.hash(250), ChallengeExpiry: gen.now + directory.Time(gen.IntN(20_000_000)) - 1_000_000,
+		ID: gen.sessionID(), Hash: gen.randomHash(120), Email: gen.randomEmail(org), User: gen.randomResourceID(),
+		Challenge: gen.randomHash(250), ChallengeExpiry: gen.now + directory.Time(gen.IntN(20_000_000)) - 1_000_000,
 		Lifetime: int64(gen.IntN(60_000_000)), SessionDetails: gen.sessionDetails(),
 	}
 	o, ok := gen.view.Organization(org)
@@ -202,7 +202,7 @@ func (gen *generator) openLocalSession(org directory.OrganizationID) *command.Op
 	credentials, ok := o.Credentials(cmd.Email)
 	switch n := gen.IntN(8); {
 	case n == 0:
-		cmd.Recovery = gen.hash(40)
+		cmd.Recovery = gen.randomHash(40)
 	case n == 1:
 		cmd.Passkey = "key0"
 	case n == 2 && ok && len(credentials.Recovery) > 0:
@@ -218,7 +218,7 @@ func (gen *generator) openLocalSession(org directory.OrganizationID) *command.Op
 }
 
 func (gen *generator) deletePasskey(org directory.OrganizationID) *command.DeletePasskey {
-	p := &command.DeletePasskey{Email: gen.address(org), ID: gen.name("key", 20)}
+	p := &command.DeletePasskey{Email: gen.randomEmail(org), ID: gen.randomName("key", 20)}
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(4) > 0 {
 		if credentials, ok := o.Credentials(p.Email); ok && len(credentials.Passkeys) > 0 {
 			p.ID = credentials.Passkeys[gen.IntN(len(credentials.Passkeys))].ID
@@ -228,7 +228,7 @@ func (gen *generator) deletePasskey(org directory.OrganizationID) *command.Delet
 }
 
 func (gen *generator) deleteLink(org directory.OrganizationID, user directory.ResourceID) *command.DeleteLink {
-	d := &command.DeleteLink{Connection: "org0-connection0", Issuer: "https://idp0", Subject: gen.subject(user)}
+	d := &command.DeleteLink{Connection: "org0-connection0", Issuer: "https://idp0", Subject: gen.randomSubject(user)}
 	if o, ok := gen.view.Organization(org); ok {
 		for link := range o.LinksOf(user) {
 			d.Connection = link.Connection

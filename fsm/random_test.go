@@ -39,8 +39,8 @@ func newGenerator(seed uint64) *generator {
 	return &generator{Rand: rand.New(rand.NewPCG(seed, 1)), now: testEpoch}
 }
 
-// entry returns an encoded log entry with one to eight commands, along with the commands themselves.
-func (gen *generator) entry(view *state.View) ([]byte, []command.Command) {
+// nextEntry returns an encoded log entry with one to eight commands, along with the commands themselves.
+func (gen *generator) nextEntry(view *state.View) ([]byte, []command.Command) {
 	gen.view = view
 	gen.now += directory.Time(gen.IntN(4_000_000))
 	entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: gen.now}
@@ -49,20 +49,20 @@ func (gen *generator) entry(view *state.View) ([]byte, []command.Command) {
 	}
 	commands := make([]command.Command, 1+gen.IntN(8))
 	for i := range commands {
-		commands[i] = gen.command()
+		commands[i] = gen.nextCommand()
 		entry.Commands = append(entry.Commands, commands[i].Encode())
 	}
 	return entry.Encode(), commands
 }
 
-func (gen *generator) command() command.Command {
+func (gen *generator) nextCommand() command.Command {
 	if len(gen.past) > 0 && gen.IntN(12) == 0 {
 		return gen.past[max(0, len(gen.past)-1-gen.IntN(40))]
 	}
 	c := command.Command{
 		Deadline:     gen.now + directory.Time(gen.IntN(30_000_000)),
-		Organization: directory.OrganizationID(gen.name("org", 3)),
-		Actor:        gen.name("token:", 4),
+		Organization: directory.OrganizationID(gen.randomName("org", 3)),
+		Actor:        gen.randomName("token:", 4),
 	}
 	for i := range c.RequestID {
 		c.RequestID[i] = byte(gen.Uint32())
@@ -73,56 +73,58 @@ func (gen *generator) command() command.Command {
 	case 1:
 		c.Deadline = gen.now + 100_000_000
 	}
-	for c.Payload = gen.payload(c.Organization); gen.without[c.Payload.Kind()]; {
-		c.Payload = gen.payload(c.Organization)
+	for c.Payload = gen.randomPayload(c.Organization); gen.without[c.Payload.Kind()]; {
+		c.Payload = gen.randomPayload(c.Organization)
 	}
-	c.Note = gen.note()
+	c.Note = gen.randomSyncNote()
 	gen.past = append(gen.past, c)
 	return c
 }
 
-func (gen *generator) name(prefix string, n int) string {
+func (gen *generator) randomName(prefix string, n int) string {
 	return fmt.Sprintf("%s%d", prefix, gen.IntN(n))
 }
-func (gen *generator) hash(n int) directory.Hash { return directory.Hash{0: byte(gen.IntN(n)), 31: 1} }
+func (gen *generator) randomHash(n int) directory.Hash {
+	return directory.Hash{0: byte(gen.IntN(n)), 31: 1}
+}
 
-// subject returns an identity provider subject for the user. Each user has two possible subjects. Sometimes another
+// randomSubject returns an identity provider subject for the user. Each user has two possible subjects. Sometimes another
 // user's subject is returned instead.
-func (gen *generator) subject(user directory.ResourceID) string {
+func (gen *generator) randomSubject(user directory.ResourceID) string {
 	if gen.IntN(10) == 0 {
-		user = gen.resource()
+		user = gen.randomResourceID()
 	}
-	return gen.name(string(user)+"-subject", 2)
+	return gen.randomName(string(user)+"-subject", 2)
 }
 
-// resource usually returns a user ID, and sometimes a group ID.
-func (gen *generator) resource() directory.ResourceID {
+// randomResourceID usually returns a user ID, and sometimes a group ID.
+func (gen *generator) randomResourceID() directory.ResourceID {
 	if gen.IntN(6) == 0 {
-		return gen.group()
+		return gen.randomGroupID()
 	}
-	return directory.ResourceID(gen.name("user", 12))
+	return directory.ResourceID(gen.randomName("user", 12))
 }
 
-// group usually returns a group ID, and sometimes a user ID.
-func (gen *generator) group() directory.ResourceID {
+// randomGroupID usually returns a group ID, and sometimes a user ID.
+func (gen *generator) randomGroupID() directory.ResourceID {
 	if gen.IntN(20) == 0 {
-		return directory.ResourceID(gen.name("user", 12))
+		return directory.ResourceID(gen.randomName("user", 12))
 	}
-	return directory.ResourceID(gen.name("group", 6))
+	return directory.ResourceID(gen.randomName("group", 6))
 }
 
-// resources returns a few IDs. Most of them belong to existing users and groups.
-func (gen *generator) resources(org directory.OrganizationID) []directory.ResourceID {
+// randomResourceIDs returns a few IDs. Most of them belong to existing users and groups.
+func (gen *generator) randomResourceIDs(org directory.OrganizationID) []directory.ResourceID {
 	o, ok := gen.view.Organization(org)
 	allowUnknown := !ok || gen.IntN(4) == 0
 	var ids []directory.ResourceID
 	for range gen.IntN(4) {
-		id := gen.resource()
+		id := gen.randomResourceID()
 		for range 9 {
-			if allowUnknown || o.IDInUse(id) {
+			if allowUnknown || o.IsIDInUse(id) {
 				break
 			}
-			id = gen.resource()
+			id = gen.randomResourceID()
 		}
 		ids = append(ids, id)
 	}
@@ -142,9 +144,9 @@ func (gen *generator) expectedVersion(current uint64) uint64 {
 	}
 }
 
-// versions returns the current versions of a user, a group, a connection and the organization. The version is 0 if the
+// currentVersions returns the current versions of a user, a group, a connection and the organization. The version is 0 if the
 // record does not exist.
-func (gen *generator) versions(
+func (gen *generator) currentVersions(
 	org directory.OrganizationID, id directory.ResourceID, connection directory.ConnectionID,
 ) (u, g, c, o uint64) {
 	d, ok := gen.view.Organization(org)
@@ -182,8 +184,8 @@ func (gen *generator) preferExisting(
 	return user, group
 }
 
-// session returns the hash of one of the user's sessions, or a random hash if the user has none.
-func (gen *generator) session(org directory.OrganizationID, user directory.ResourceID) directory.Hash {
+// randomUserSessionHash returns the hash of one of the user's sessions, or a random hash if the user has none.
+func (gen *generator) randomUserSessionHash(org directory.OrganizationID, user directory.ResourceID) directory.Hash {
 	if o, ok := gen.view.Organization(org); ok {
 		if u, ok := o.User(user); ok {
 			for s := range o.SessionsOf(u.Number) {
@@ -191,7 +193,7 @@ func (gen *generator) session(org directory.OrganizationID, user directory.Resou
 			}
 		}
 	}
-	return gen.hash(60)
+	return gen.randomHash(60)
 }
 
 // sessionID returns a new session ID. As in production, IDs are never reused.
@@ -199,7 +201,7 @@ func (gen *generator) sessionID() directory.SessionID {
 	return directory.SessionID(fmt.Sprint("session", len(gen.past)))
 }
 
-func (gen *generator) payload(org directory.OrganizationID) command.Payload {
+func (gen *generator) randomPayload(org directory.OrganizationID) command.Payload {
 	if _, ok := gen.view.Organization(org); !ok && gen.IntN(2) == 0 {
 		return &command.CreateOrganization{OrganizationFields: gen.organizationFields()}
 	}
@@ -212,7 +214,7 @@ func (gen *generator) payload(org directory.OrganizationID) command.Payload {
 	if gen.view.Level() >= command.FourthLevel && gen.IntN(4) == 0 {
 		return gen.accessCommand(org)
 	}
-	connection := directory.ConnectionID(gen.name(string(org)+"-connection", 2))
+	connection := directory.ConnectionID(gen.randomName(string(org)+"-connection", 2))
 	if gen.IntN(12) == 0 {
 		connection = "org0-connection0"
 	}
@@ -231,9 +233,9 @@ func (gen *generator) payload(org directory.OrganizationID) command.Payload {
 	if gen.IntN(5) == 0 {
 		return gen.connectionCommand(org)
 	}
-	user, group := gen.preferExisting(org, gen.resource(), gen.group())
-	_, groupVersion, _, _ := gen.versions(org, group, connection)
-	userVersion, _, connectionVersion, orgVersion := gen.versions(org, user, connection)
+	user, group := gen.preferExisting(org, gen.randomResourceID(), gen.randomGroupID())
+	_, groupVersion, _, _ := gen.currentVersions(org, group, connection)
+	userVersion, _, connectionVersion, orgVersion := gen.currentVersions(org, user, connection)
 	switch n := gen.IntN(100); {
 	case n < 1:
 		return &command.RaiseLevel{Level: uint64(gen.IntN(3))}
@@ -248,14 +250,14 @@ func (gen *generator) payload(org directory.OrganizationID) command.Payload {
 	case n < 12:
 		return gen.createToken(org)
 	case n < 15:
-		return &command.RevokeToken{ID: gen.token()}
+		return &command.RevokeToken{ID: gen.randomTokenID()}
 	case n < 19:
 		return gen.putConnection(org, connection, gen.expectedVersion(connectionVersion))
 	case n < 20:
 		return &command.DeleteConnection{ID: connection}
 	case n < 36:
 		return &command.CreateUser{
-			ID: gen.resource(), Source: directory.Source(1 + gen.IntN(26)/8), UserFields: gen.userFields(),
+			ID: gen.randomResourceID(), Source: directory.Source(1 + gen.IntN(26)/8), UserFields: gen.userFields(),
 		}
 	case n < 47:
 		return &command.ReplaceUser{ID: user, ExpectVersion: gen.expectedVersion(userVersion), UserFields: gen.userFields()}
@@ -263,7 +265,7 @@ func (gen *generator) payload(org directory.OrganizationID) command.Payload {
 		return &command.DeleteUser{ID: user, ExpectVersion: gen.expectedVersion(userVersion), Erase: gen.IntN(2) == 0}
 	case n < 58:
 		return &command.CreateGroup{
-			ID: gen.group(), Source: directory.SourceSCIM, GroupFields: gen.groupFields(), Members: gen.resources(org),
+			ID: gen.randomGroupID(), Source: directory.SourceSCIM, GroupFields: gen.groupFields(), Members: gen.randomResourceIDs(org),
 			Staged: gen.stagedChangeID(org),
 		}
 	case n < 73:
@@ -272,15 +274,15 @@ func (gen *generator) payload(org directory.OrganizationID) command.Payload {
 		return &command.DeleteGroup{ID: group, ExpectVersion: gen.expectedVersion(groupVersion)}
 	case n < 95:
 		return &command.OpenSession{
-			ID: gen.sessionID(), Hash: gen.hash(120), User: user, Connection: connection,
-			ConnectionVersion: connectionVersion, Transaction: gen.hash(250), Lifetime: int64(gen.IntN(60_000_000)),
+			ID: gen.sessionID(), Hash: gen.randomHash(120), User: user, Connection: connection,
+			ConnectionVersion: connectionVersion, Transaction: gen.randomHash(250), Lifetime: int64(gen.IntN(60_000_000)),
 			TransactionExpiry: gen.now + directory.Time(gen.IntN(20_000_000)) - 1_000_000,
-			Issuer:            "https://idp0", Subject: gen.subject(user), SessionDetails: gen.sessionDetails(),
-			ProviderSID: gen.name("sid", 9),
-			Algorithm:   gen.algorithm(),
+			Issuer:            "https://idp0", Subject: gen.randomSubject(user), SessionDetails: gen.sessionDetails(),
+			ProviderSID: gen.randomName("sid", 9),
+			Algorithm:   gen.randomAlgorithm(),
 		}
 	default:
-		return &command.CloseSession{Hash: gen.session(org, user)}
+		return &command.CloseSession{Hash: gen.randomUserSessionHash(org, user)}
 	}
 }
 
@@ -290,10 +292,10 @@ func (gen *generator) putConnection(
 	org directory.OrganizationID, id directory.ConnectionID, expect uint64,
 ) *command.PutConnection {
 	p := &command.PutConnection{
-		ID: id, ExpectVersion: expect, Issuer: gen.name("https://idp", 2), ClientID: gen.name("client", 4),
-		ClientSecret: seal.Sealed(gen.name("sealed", 9)), ConnectionSettings: gen.connectionSettings(),
+		ID: id, ExpectVersion: expect, Issuer: gen.randomName("https://idp", 2), ClientID: gen.randomName("client", 4),
+		ClientSecret: seal.Sealed(gen.randomName("sealed", 9)), ConnectionSettings: gen.connectionSettings(),
 		Enabled:       gen.IntN(5) > 0,
-		SecretExpires: gen.secretExpires(), PreviousSecret: gen.secret(), Domains: gen.domains(),
+		SecretExpires: gen.randomSecretExpiry(), PreviousSecret: gen.randomSecret(), Domains: gen.randomDomains(),
 	}
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(3) > 0 {
 		if stored, ok := o.Connection(id); ok {
@@ -306,7 +308,7 @@ func (gen *generator) putConnection(
 func (gen *generator) updateGroup(org directory.OrganizationID, id directory.ResourceID, version uint64) *command.UpdateGroup {
 	update := &command.UpdateGroup{
 		ID: id, ExpectVersion: gen.expectedVersion(version), Mode: command.MembersMode(gen.IntN(3)),
-		Add: gen.resources(org), Remove: gen.resources(org), Staged: gen.stagedChangeID(org),
+		Add: gen.randomResourceIDs(org), Remove: gen.randomResourceIDs(org), Staged: gen.stagedChangeID(org),
 	}
 	if gen.IntN(40) == 0 {
 		update.Mode = 3
@@ -319,14 +321,14 @@ func (gen *generator) updateGroup(org directory.OrganizationID, id directory.Res
 }
 
 func (gen *generator) organizationFields() command.OrganizationFields {
-	f := command.OrganizationFields{Slug: gen.name("slug", 4), Name: gen.name("Name ", 2), Profile: directory.ProfileStrict}
+	f := command.OrganizationFields{Slug: gen.randomName("slug", 4), Name: gen.randomName("Name ", 2), Profile: directory.ProfileStrict}
 	f.SCIM, f.DeletePolicy = directory.ProvisioningState(gen.IntN(25)/6), directory.DeletePolicy(gen.IntN(20)/9)
-	f.SCIMPaused, f.SingleToken, f.Plan, f.Principal = gen.IntN(5) == 0, gen.IntN(4) == 0, gen.name("plan",
-		3), gen.name("idp", 2)
+	f.SCIMPaused, f.SingleToken, f.Plan, f.Principal = gen.IntN(5) == 0, gen.IntN(4) == 0, gen.randomName("plan",
+		3), gen.randomName("idp", 2)
 	if gen.IntN(4) > 0 {
-		f.RootEmail = gen.name("mail", 3) + "@d0.example"
+		f.RootEmail = gen.randomName("mail", 3) + "@d0.example"
 	}
-	f.BreakGlass = gen.breakGlass("d0.example", "d1.example", "d2.example")
+	f.BreakGlass = gen.randomBreakGlassAddresses("d0.example", "d1.example", "d2.example")
 	f.Phone.MayChange, f.SignIn.RequireSSO = gen.IntN(2) == 0, gen.IntN(4) == 0
 	f.SignIn.SessionIdle = directory.Time(gen.IntN(5)) * 60_000_000
 	for i := range 3 {
@@ -335,37 +337,37 @@ func (gen *generator) organizationFields() command.OrganizationFields {
 		}
 	}
 	if gen.view.Level() >= command.EighthLevel && gen.IntN(2) == 0 {
-		f.ReferenceID = gen.name("customer", 4)
+		f.ReferenceID = gen.randomName("customer", 4)
 	}
 	return f
 }
 
 func (gen *generator) userFields() command.UserFields {
-	name := gen.name("User", 14)
+	name := gen.randomName("User", 14)
 	if gen.IntN(4) == 0 {
-		name = gen.name("mail", 6) + "@d0.example" // users who sign in locally have names of this form
+		name = gen.randomName("mail", 6) + "@d0.example" // users who sign in locally have names of this form
 	}
 	f := command.UserFields{
-		Active: gen.IntN(4) > 0, UserName: name, UserNameKey: directory.Fold(name), DisplayName: gen.name("Display ", 2),
-		Attributes: gen.name(`{"n":`, 3) + gen.extensionAttributes() + "}",
+		Active: gen.IntN(4) > 0, UserName: name, UserNameKey: directory.Fold(name), DisplayName: gen.randomName("Display ", 2),
+		Attributes: gen.randomName(`{"n":`, 3) + gen.extensionAttributes() + "}",
 	}
 	if gen.IntN(2) == 0 {
-		f.ExternalID = gen.name("ext", 5)
+		f.ExternalID = gen.randomName("ext", 5)
 	}
 	for range gen.IntN(3) {
-		f.Emails = append(f.Emails, gen.name("mail", 6)+"@d0.example")
+		f.Emails = append(f.Emails, gen.randomName("mail", 6)+"@d0.example")
 	}
 	return f
 }
 
 func (gen *generator) groupFields() command.GroupFields {
-	name := gen.name("Group", 8)
+	name := gen.randomName("Group", 8)
 	f := command.GroupFields{
 		DisplayName: name, DisplayNameKey: directory.Fold(name),
-		Attributes: gen.name(`{"n":`, 2) + gen.extensionAttributes() + "}",
+		Attributes: gen.randomName(`{"n":`, 2) + gen.extensionAttributes() + "}",
 	}
 	if gen.IntN(2) == 0 {
-		f.ExternalID = gen.name("ext", 3)
+		f.ExternalID = gen.randomName("ext", 3)
 	}
 	return f
 }
@@ -382,7 +384,7 @@ func toRaftLogs(first uint64, entries ...[]byte) []*raft.Log {
 // apply applies one entry and returns its results.
 func apply(t testing.TB, f *FSM, index uint64, data []byte) []command.Result {
 	t.Helper()
-	applied := f.Apply(toRaftLogs(index, data)[0]).(Applied)
+	applied := f.Apply(toRaftLogs(index, data)[0]).(ApplyResult)
 	if applied.Err != nil {
 		t.Fatalf("entry %d: %v", index, applied.Err)
 	}

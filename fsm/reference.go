@@ -66,7 +66,7 @@ func validateReferences(o *state.Organization, p *command.PutReferences) *direct
 		seen[id], seen[value] = true, true
 	}
 	for _, r := range p.References {
-		if holder, ok := o.ByReferenceID(r.Kind, r.Value); ok && o.HasUserOrTeam(r.Kind, holder) &&
+		if holder, ok := o.ResolveReferenceID(r.Kind, r.Value); ok && o.HasUserOrTeam(r.Kind, holder) &&
 			!seen[directory.Reference{Kind: r.Kind, ID: holder}] {
 			return directory.Errorf(directory.KindConflict, "reference_id", "%s %s already has the reference ID %q",
 				r.Kind, holder, r.Value)

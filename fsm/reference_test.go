@@ -10,9 +10,9 @@ import (
 	"domicile/fsm/directory"
 )
 
-// assignReferences returns a command that assigns the reference IDs to users 0, 1, and so on. The value "-" skips a
+// assignReferencesCommand returns a command that assigns the reference IDs to users 0, 1, and so on. The value "-" skips a
 // user.
-func assignReferences(values ...string) *command.PutReferences {
+func assignReferencesCommand(values ...string) *command.PutReferences {
 	p := new(command.PutReferences)
 	for i, value := range values {
 		if value != "-" {
@@ -26,17 +26,17 @@ func assignReferences(values ...string) *command.PutReferences {
 
 func newReferenceLedger(t *testing.T) *ledger {
 	l := newLedger(t)
-	l.do("", &command.RaiseLevel{Level: command.EighthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.EighthLevel})
 	l.withAcme(3)
-	l.do("acme", assignReferences("a", "b"))
+	l.mustApply("acme", assignReferencesCommand("a", "b"))
 	return l
 }
 
-// userEvents applies a command and returns the resulting user events, including their reference IDs.
-func (l *ledger) userEvents(p command.Payload) (events []string) {
+// collectUserEvents applies a command and returns the resulting user events, including their reference IDs.
+func (l *ledger) collectUserEvents(p command.Payload) (events []string) {
 	l.now++
-	before := l.fsm.View().EventsBefore(0)
-	l.do("acme", p)
+	before := l.fsm.View().PositionBeforeLastEvents(0)
+	l.mustApply("acme", p)
 	for row := range l.fsm.View().Events(before) {
 		if strings.HasPrefix(row.Kind.String(), "user.") {
 			events = append(events, fmt.Sprint(row.Kind, " ", row.ID, " ", row.Reference))
@@ -47,17 +47,17 @@ func (l *ledger) userEvents(p command.Payload) (events []string) {
 
 func TestPutReferences_rejectsInvalidCommands(t *testing.T) {
 	l := newReferenceLedger(t)
-	twice := assignReferences("x")
-	first := assignReferences("x")
+	twice := assignReferencesCommand("x")
+	first := assignReferencesCommand("x")
 	many := new(command.PutReferences)
-	twice.References = append(twice.References, assignReferences("y").References...)
+	twice.References = append(twice.References, assignReferencesCommand("y").References...)
 	first.OnlyFirst = true
 	many.References = make([]directory.Reference, directory.MaxReferencesBatch+1)
 	for p, kind := range map[*command.PutReferences]directory.Kind{
-		assignReferences("x", "-", "b"): directory.KindConflict, first: directory.KindConflict,
-		assignReferences("x", "x"): directory.KindInvalid, twice: directory.KindInvalid,
-		assignReferences("x", "a b"): directory.KindInvalid, assignReferences(strings.Repeat("x", 129)): directory.KindInvalid,
-		assignReferences("x", "-", "-", "d"): directory.KindNotFound, many: directory.KindTooLarge,
+		assignReferencesCommand("x", "-", "b"): directory.KindConflict, first: directory.KindConflict,
+		assignReferencesCommand("x", "x"): directory.KindInvalid, twice: directory.KindInvalid,
+		assignReferencesCommand("x", "a b"): directory.KindInvalid, assignReferencesCommand(strings.Repeat("x", 129)): directory.KindInvalid,
+		assignReferencesCommand("x", "-", "-", "d"): directory.KindNotFound, many: directory.KindTooLarge,
 	} {
 		l.mustReject("acme", p, kind)
 	}
@@ -75,19 +75,19 @@ func TestPutReferences_eventsOmitReassignedIDs(t *testing.T) {
 		payload command.Payload
 		want    []string
 	}{
-		{assignReferences("a", "b"), nil},
-		{assignReferences("b", "a"), []string{"user.updated user-0 b", "user.updated user-1 a"}},
+		{assignReferencesCommand("a", "b"), nil},
+		{assignReferencesCommand("b", "a"), []string{"user.updated user-0 b", "user.updated user-1 a"}},
 		{&command.DeleteUser{ID: "user-0"}, []string{"user.deleted user-0 b"}},
 		{&command.RestoreUser{ID: "user-0"}, []string{"user.restored user-0 b"}},
 		{&command.DeleteUser{ID: "user-0"}, []string{"user.deleted user-0 b"}},
-		{assignReferences("-", "-", "b"), []string{"user.updated user-2 b"}},
+		{assignReferencesCommand("-", "-", "b"), []string{"user.updated user-2 b"}},
 		{&command.EraseUser{ID: "user-0"}, []string{"user.erased user-0 "}},
 		{&command.DeleteUser{ID: "user-1", Erase: true}, []string{"user.deleted user-1 a", "user.erased user-1 a"}},
 		{invited, []string{"user.created user-3 "}},
-		{assignReferences("-", "-", "-", "a"), []string{"user.updated user-3 a"}},
+		{assignReferencesCommand("-", "-", "-", "a"), []string{"user.updated user-3 a"}},
 		{provisioned, []string{"user.created successor a", "user.deleted user-3 ", "user.erased user-3 "}},
 	} {
-		if got := l.userEvents(step.payload); !slices.Equal(got, step.want) {
+		if got := l.collectUserEvents(step.payload); !slices.Equal(got, step.want) {
 			t.Errorf("%s %+v: %q, want %q", step.payload.Kind(), step.payload, got, step.want)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-func noteNodes(tx *txn, n *command.NoteNodes) (command.Result, *directory.Error) {
+func recordNodes(tx *txn, n *command.NoteNodes) (command.Result, *directory.Error) {
 	if len(n.Names) > command.MaxNodes {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "names",
 			"at most %d nodes can be recorded at once", command.MaxNodes)
@@ -43,9 +43,9 @@ func removeNode(tx *txn, n *command.RemoveNode) (command.Result, *directory.Erro
 	return tx.changedResult(next.Joined), nil
 }
 
-// allowNode lets a removed node rejoin. It deletes the node's record, so that the node is treated as new when it
+// allowNodeToRejoin lets a removed node rejoin. It deletes the node's record, so that the node is treated as new when it
 // returns.
-func allowNode(tx *txn, n *command.AllowNode) (command.Result, *directory.Error) {
+func allowNodeToRejoin(tx *txn, n *command.AllowNode) (command.Result, *directory.Error) {
 	if !tx.state.IsNodeRemoved(n.Name) {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "",
 			"node %q is not in the list of removed nodes", n.Name)
@@ -55,18 +55,18 @@ func allowNode(tx *txn, n *command.AllowNode) (command.Result, *directory.Error)
 	return tx.changedResult(0), nil
 }
 
-func keepNode(tx *txn, n *command.KeepNode) (command.Result, *directory.Error) {
+func recordKeptNode(tx *txn, n *command.KeepNode) (command.Result, *directory.Error) {
 	tx.auditManual("member.kept", n.Name, "")
 	return tx.changedResult(0), nil
 }
 
 func isValidNodeName(name string) bool { return name != "" && len(name) <= directory.MaxNodeName }
 
-func endQuiet(tx *txn, q *command.EndQuiet) (command.Result, *directory.Error) {
+func endQuietMode(tx *txn, q *command.EndQuiet) (command.Result, *directory.Error) {
 	if tx.state.QuietSince() == 0 {
 		return command.Result{}, nil
 	}
-	tx.state.EndQuiet()
+	tx.state.EndQuietMode()
 	if q.Drop {
 		tx.state.DropMessages()
 	}
@@ -74,17 +74,17 @@ func endQuiet(tx *txn, q *command.EndQuiet) (command.Result, *directory.Error) {
 	return tx.changedResult(0), nil
 }
 
-func noteBackup(tx *txn, n *command.NoteBackup) (command.Result, *directory.Error) {
+func recordBackup(tx *txn, n *command.NoteBackup) (command.Result, *directory.Error) {
 	at := min(n.Began, tx.now) // the node's clock may be ahead of the ledger's
-	if at <= tx.state.Backup().At {
+	if at <= tx.state.LatestBackup().At {
 		return command.Result{}, nil
 	}
-	tx.state.PutBackup(&directory.Backup{At: at, Actor: strings.Clone(tx.actor), Seq: n.Seq, Size: n.Size})
+	tx.state.PutLatestBackup(&directory.Backup{At: at, Actor: strings.Clone(tx.actor), Seq: n.Seq, Size: n.Size})
 	tx.auditManual("backup.taken", fmt.Sprint(n.Seq), "")
 	return tx.changedResult(0), nil
 }
 
-func reseal(tx *txn, r *command.Reseal) (command.Result, *directory.Error) {
+func resealSecrets(tx *txn, r *command.Reseal) (command.Result, *directory.Error) {
 	tx.state.Reseal(tx.organizationID, r.Secrets)
 	tx.audit("secrets.resealed", "", "")
 	return tx.changedResult(0), nil

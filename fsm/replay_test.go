@@ -215,7 +215,7 @@ func (r replay) write(t *testing.T) {
 		fmt.Fprintf(&log, "%x\n", data)
 		fmt.Fprintf(&digests, "%x\n", f.View().Digest())
 	}
-	for i, data := range r.commands(t) {
+	for i, data := range r.encodeCommands(t) {
 		entry := command.Entry{
 			Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: testEpoch + directory.Time(i),
 			Commands: [][]byte{data},
@@ -224,7 +224,7 @@ func (r replay) write(t *testing.T) {
 	}
 	gen.now += 1_000_000
 	for range 60 {
-		data, _ := gen.entry(f.View())
+		data, _ := gen.nextEntry(f.View())
 		add(data)
 	}
 	for path, text := range map[string]string{r.logPath(): log.String(), r.digestsPath(): digests.String()} {
@@ -234,8 +234,8 @@ func (r replay) write(t *testing.T) {
 	}
 }
 
-// commands returns the encoded commands of the scenario.
-func (r replay) commands(t *testing.T) [][]byte {
+// encodeCommands returns the encoded commands of the scenario.
+func (r replay) encodeCommands(t *testing.T) [][]byte {
 	t.Helper()
 	var commands [][]byte
 	for _, name := range r.scenario {
@@ -253,7 +253,7 @@ func (r replay) commands(t *testing.T) [][]byte {
 func TestReplay_scenariosAreAccepted(t *testing.T) {
 	for _, r := range replays {
 		f := newFSM(t)
-		for i, data := range r.commands(t) {
+		for i, data := range r.encodeCommands(t) {
 			entry := command.Entry{
 				Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: testEpoch, Commands: [][]byte{data},
 			}

@@ -27,7 +27,7 @@ func putRole(tx *txn, p *command.PutRole) (command.Result, *directory.Error) {
 	}
 	next.Created = base.Created
 	state.Roles.Put(tx.state, next)
-	tx.auditManual("role.changed", string(p.ID), p.Name, auditDiff(tx, old, next, roleValues)...)
+	tx.auditManual("role.changed", string(p.ID), p.Name, auditDiff(tx, old, next, roleAuditValues)...)
 	return tx.changedResult(next.Created), nil
 }
 
@@ -43,7 +43,7 @@ func deleteRole(tx *txn, r *command.DeleteRole) (command.Result, *directory.Erro
 		}
 	}
 	state.Roles.Delete(tx.state, role)
-	tx.auditManual("role.deleted", string(r.ID), "", auditDiff(tx, role, nil, roleValues)...)
+	tx.auditManual("role.deleted", string(r.ID), "", auditDiff(tx, role, nil, roleAuditValues)...)
 	return tx.changedResult(role.Created), nil
 }
 

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/state"
 )
 
-func moveRoot(tx *txn, o *state.Organization, r *command.MoveRoot) (command.Result, *directory.Error) {
+func changeRootAddress(tx *txn, o *state.Organization, r *command.MoveRoot) (command.Result, *directory.Error) {
 	if r.RevertSeq != 0 {
 		return revertRootAddress(tx, o, r.RevertSeq)
 	}
@@ -28,14 +28,14 @@ func moveRoot(tx *txn, o *state.Organization, r *command.MoveRoot) (command.Resu
 	case !ok || len(creds.Passkeys)+len(creds.Recovery) == 0: // the root user would be locked out
 		return command.Result{}, directory.Errorf(directory.KindConflict, "credentials",
 			"the root user has no passkeys or recovery codes")
-	case !o.IsAvailableForRoot(r.To), tx.state.Level() >= command.TenthLevel && o.AddressInUse(r.To):
+	case !o.IsAvailableForRoot(r.To), tx.state.Level() >= command.TenthLevel && o.IsEmailInUse(r.To):
 		return command.Result{}, directory.Errorf(directory.KindConflict, "email",
 			"this email address is already in use in the organization")
 	case len(moves) >= directory.MaxRootEmailChanges:
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "email",
 			"the email address has already been changed %d times in the past week; try again later", len(moves))
 	}
-	tx.state.UseTransaction(r.Challenge, r.ChallengeExpiry)
+	tx.state.MarkTransactionUsed(r.Challenge, r.ChallengeExpiry)
 	nextCreds := *creds
 	nextCreds.Email = r.To
 	nextCreds.Links = nil

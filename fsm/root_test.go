@@ -17,10 +17,10 @@ const (
 // newRootUserLedger returns a ledger in which the root user is signed in with a passkey and has a recovery code.
 func newRootUserLedger(t *testing.T) *ledger {
 	l := newSessionLedger(t, 0)
-	l.do("", &command.RaiseLevel{Level: command.FourthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.FourthLevel})
 	l.setRootEmail(founder)
-	l.do("acme", l.putPasskeyCommand(founder, 0))
-	l.do("acme", &command.PutRecovery{Email: founder, Handle: "handle-" + founder, Hashes: []directory.Hash{testHash(50)}})
+	l.mustApply("acme", l.putPasskeyCommand(founder, 0))
+	l.mustApply("acme", &command.PutRecovery{Email: founder, Handle: "handle-" + founder, Hashes: []directory.Hash{testHash(50)}})
 	l.signInRoot(founder, 1)
 	return l
 }
@@ -29,7 +29,7 @@ func newRootUserLedger(t *testing.T) *ledger {
 func (l *ledger) setRootEmail(address string) {
 	l.Helper()
 	org := l.organization("acme").Record()
-	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
+	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: org.Slug, Name: org.Name, Domains: org.Domains, Profile: org.Profile, RootEmail: address,
 		BreakGlass: org.BreakGlass,
 	}})
@@ -37,7 +37,7 @@ func (l *ledger) setRootEmail(address string) {
 
 func (l *ledger) signInRoot(address string, n int) {
 	l.Helper()
-	l.do("acme", &command.OpenLocalSession{
+	l.mustApply("acme", &command.OpenLocalSession{
 		ID: directory.SessionID(fmt.Sprint("root-session-", n)), Hash: testHash(100 + n), Email: address, User: "root",
 		Challenge: testHash(200 + n), ChallengeExpiry: l.now + 600_000_000, Passkey: "key-0", Lifetime: 3600_000_000,
 	})
@@ -51,7 +51,7 @@ func (l *ledger) moveRootCommand(from, to string, n int) *command.MoveRoot {
 // signed out. The identity provider can then provision a regular user with the founder's personal address.
 func TestMoveRoot(t *testing.T) {
 	l := newRootUserLedger(t)
-	l.do("acme", l.moveRootCommand(founder, shared, 1))
+	l.mustApply("acme", l.moveRootCommand(founder, shared, 1))
 	o := l.organization("acme")
 	credentials, ok := o.Credentials(shared)
 	if !ok || len(credentials.Passkeys) != 1 || len(credentials.Recovery) != 1 || credentials.Handle != "handle-"+founder {
@@ -66,14 +66,14 @@ func TestMoveRoot(t *testing.T) {
 	if n := l.fsm.View().SessionCount(); n != 0 {
 		t.Errorf("%d sessions are open", n)
 	}
-	if messages := l.messages(directory.MessageRootEmailChanged); !strings.Contains(messages, founder+" "+shared) {
+	if messages := l.formatMessages(directory.MessageRootEmailChanged); !strings.Contains(messages, founder+" "+shared) {
 		t.Errorf("messages %q", messages)
 	}
-	if messages := l.messages(directory.MessageSetup); strings.Contains(messages, shared) {
+	if messages := l.formatMessages(directory.MessageSetup); strings.Contains(messages, shared) {
 		t.Errorf("the new address was sent an enrollment link: %q", messages)
 	}
 	l.signInRoot(shared, 2)
-	l.do("acme", &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
+	l.mustApply("acme", &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: founder, UserNameKey: founder, Emails: []string{founder}, Attributes: "{}",
 	}})
 	// moving back would lock out the user who now has the address
@@ -85,7 +85,7 @@ func TestMoveRoot_rejectsInvalidMoves(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.invite("guest", "guest@contractor.org")
 	org := l.organization("acme").Record()
-	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
+	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: org.Slug, Name: org.Name, Domains: org.Domains, Profile: org.Profile, RootEmail: founder,
 		BreakGlass: []string{"spare@acme.example"},
 	}})
@@ -107,9 +107,9 @@ func TestMoveRoot_rejectsInvalidMoves(t *testing.T) {
 	late := l.moveRootCommand(founder, shared, 1)
 	late.ChallengeExpiry = l.now - 1
 	l.mustReject("acme", late, directory.KindUnauthenticated)
-	l.do("acme", l.moveRootCommand(founder, shared, 1))
+	l.mustApply("acme", l.moveRootCommand(founder, shared, 1))
 	l.mustReject("acme", l.moveRootCommand(shared, "next@acme.example", 1), directory.KindReplayed)
-	l.do("acme", &command.DeleteCredentials{Email: shared})
+	l.mustApply("acme", &command.DeleteCredentials{Email: shared})
 	// without credentials, the root user could not sign in
 	l.mustReject("acme", l.moveRootCommand(shared, "next@acme.example", 2), directory.KindConflict)
 	l.checkAndRestore()
@@ -119,19 +119,19 @@ func TestMoveRoot_rejectsInvalidMoves(t *testing.T) {
 // loses all credentials and sessions, regardless of any changes made in the meantime.
 func TestMoveRoot_revertLocksOutNewAddress(t *testing.T) {
 	l := newRootUserLedger(t)
-	first := l.do("acme", l.moveRootCommand(founder, "eve@evil.example", 1)).Seq
-	l.do("acme", l.putPasskeyCommand("eve@evil.example", 7))
-	second := l.do("acme", l.moveRootCommand("eve@evil.example", "eve@other.example", 2)).Seq
+	first := l.mustApply("acme", l.moveRootCommand(founder, "eve@evil.example", 1)).Seq
+	l.mustApply("acme", l.putPasskeyCommand("eve@evil.example", 7))
+	second := l.mustApply("acme", l.moveRootCommand("eve@evil.example", "eve@other.example", 2)).Seq
 	l.signInRoot("eve@other.example", 3)
 
 	l.mustReject("acme", &command.MoveRoot{RevertSeq: 1}, directory.KindStale)
-	l.do("acme", &command.MoveRoot{RevertSeq: first})
+	l.mustApply("acme", &command.MoveRoot{RevertSeq: first})
 	o := l.organization("acme")
 	if o.Record().RootEmail != founder || o.CredentialsCount() != 0 || l.fsm.View().SessionCount() != 0 {
 		t.Errorf("the root user is %s, with %d credentials and %d sessions", o.Record().RootEmail, o.CredentialsCount(),
 			l.fsm.View().SessionCount())
 	}
-	if messages := l.messages(directory.MessageRootEmailReverted); !strings.Contains(messages, founder+" eve@other.example") {
+	if messages := l.formatMessages(directory.MessageRootEmailReverted); !strings.Contains(messages, founder+" eve@other.example") {
 		t.Errorf("messages %q", messages)
 	}
 	l.mustReject("acme", &command.MoveRoot{RevertSeq: first}, directory.KindStale)  // already reverted
@@ -140,12 +140,12 @@ func TestMoveRoot_revertLocksOutNewAddress(t *testing.T) {
 }
 
 // Reverting also signs out an attacker who changed the address and then changed it back.
-func TestMoveRoot_revertToCurrentAddressEndsSessions(t *testing.T) {
+func TestMoveRoot_revertEndsSessionsEvenIfEmailIsUnchanged(t *testing.T) {
 	l := newRootUserLedger(t)
-	first := l.do("acme", l.moveRootCommand(founder, "eve@evil.example", 1)).Seq
-	l.do("acme", l.moveRootCommand("eve@evil.example", founder, 2))
+	first := l.mustApply("acme", l.moveRootCommand(founder, "eve@evil.example", 1)).Seq
+	l.mustApply("acme", l.moveRootCommand("eve@evil.example", founder, 2))
 	l.signInRoot(founder, 3)
-	l.do("acme", &command.MoveRoot{RevertSeq: first})
+	l.mustApply("acme", &command.MoveRoot{RevertSeq: first})
 	if o := l.organization("acme"); o.Record().RootEmail != founder || o.CredentialsCount() != 0 ||
 		l.fsm.View().SessionCount() != 0 {
 		t.Errorf("%d credentials and %d sessions are left", o.CredentialsCount(), l.fsm.View().SessionCount())
@@ -155,13 +155,13 @@ func TestMoveRoot_revertToCurrentAddressEndsSessions(t *testing.T) {
 
 func TestMoveRoot_revertExpires(t *testing.T) {
 	l := newRootUserLedger(t)
-	first := l.do("acme", l.moveRootCommand(founder, shared, 1)).Seq
-	second := l.do("acme", l.moveRootCommand(shared, "b@acme.example", 2)).Seq
-	l.do("acme", l.moveRootCommand("b@acme.example", "c@acme.example", 3))
+	first := l.mustApply("acme", l.moveRootCommand(founder, shared, 1)).Seq
+	second := l.mustApply("acme", l.moveRootCommand(shared, "b@acme.example", 2)).Seq
+	l.mustApply("acme", l.moveRootCommand("b@acme.example", "c@acme.example", 3))
 	l.mustReject("acme", l.moveRootCommand("c@acme.example", "d@acme.example", 4), directory.KindTooLarge)
 	l.now += directory.RootEmailRevertPeriod
 	l.mustReject("acme", &command.MoveRoot{RevertSeq: first}, directory.KindStale)
-	next := l.do("acme", l.moveRootCommand("c@acme.example", "d@acme.example", 5)).Seq
+	next := l.mustApply("acme", l.moveRootCommand("c@acme.example", "d@acme.example", 5)).Seq
 	l.mustReject("acme", &command.MoveRoot{RevertSeq: second}, directory.KindStale)
 	if moves := l.organization("acme").Record().RootMoves; len(moves) != 1 {
 		t.Errorf("moves %+v", moves)

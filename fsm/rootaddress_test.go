@@ -19,11 +19,11 @@ func (l *ledger) replaceUserCommand(id directory.ResourceID, f command.UserField
 
 func TestRootAddress_cannotBeAssignedToUsers(t *testing.T) {
 	l := newRootUserLedger(t)
-	l.do("", &command.RaiseLevel{Level: command.NinthLevel})
-	l.do("acme", &command.CreateUser{ID: "former", Source: directory.SourceSCIM, UserFields: fieldsWithEmails(founder)})
-	l.do("acme", &command.DeleteUser{ID: "former"})
-	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
-	l.do("acme", &command.CreateUser{
+	l.mustApply("", &command.RaiseLevel{Level: command.NinthLevel})
+	l.mustApply("acme", &command.CreateUser{ID: "former", Source: directory.SourceSCIM, UserFields: fieldsWithEmails(founder)})
+	l.mustApply("acme", &command.DeleteUser{ID: "former"})
+	l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.mustApply("acme", &command.CreateUser{
 		ID: "bo", Source: directory.SourceSCIM, UserFields: fieldsWithEmails("bo", "bo@acme.example", founder),
 	})
 
@@ -41,26 +41,26 @@ func TestRootAddress_cannotBeAssignedToUsers(t *testing.T) {
 	l.mustReject("acme", &command.RestoreUser{ID: "former"}, directory.KindConflict)
 	l.mustReject("acme", l.moveRootCommand(founder, "bo@acme.example", 1), directory.KindConflict)
 
-	l.do("acme", l.moveRootCommand(founder, shared, 2))
-	l.do("acme", &command.RestoreUser{ID: "former"})
+	l.mustApply("acme", l.moveRootCommand(founder, shared, 2))
+	l.mustApply("acme", &command.RestoreUser{ID: "former"})
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)
 	}
 }
 
 // The operator can make an existing user's address the root address, for example when the root user's mailbox is lost.
-func TestRootAddress_userWhoAlreadyHasItCanBeUpdated(t *testing.T) {
+func TestRootAddress_doesNotBlockUpdatesToExistingUser(t *testing.T) {
 	l := newRootUserLedger(t)
-	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})
 	f := fieldsWithEmails("bo", "bo@acme.example")
-	l.do("acme", &command.CreateUser{ID: "bo", Source: directory.SourceSCIM, UserFields: f})
+	l.mustApply("acme", &command.CreateUser{ID: "bo", Source: directory.SourceSCIM, UserFields: f})
 	l.setRootEmail("bo@acme.example")
 	for _, active := range []bool{false, true} {
 		f.Active, f.DisplayName = active, "Bo"
-		l.do("acme", l.replaceUserCommand("bo", f))
+		l.mustApply("acme", l.replaceUserCommand("bo", f))
 		if user, _ := l.organization("acme").User("bo"); user.Active != active {
 			t.Errorf("active is %v, want %v", user.Active, active)
 		}
 	}
-	l.do("acme", &command.DeleteUser{ID: "bo"})
+	l.mustApply("acme", &command.DeleteUser{ID: "bo"})
 }

@@ -18,8 +18,8 @@ func TestSessions_endWhenAccessIsRevoked(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedger(t).withAcme(1)
-			open := l.command("acme", l.signInCommand(0, 0))
-			closing := l.command("acme", end)
+			open := l.newCommand("acme", l.signInCommand(0, 0))
+			closing := l.newCommand("acme", end)
 			if results := l.send(open, closing); results[0].Error != nil || results[1].Error != nil {
 				t.Fatalf("results %+v", results)
 			}
@@ -35,25 +35,25 @@ func TestSessions_endWhenAccessIsRevoked(t *testing.T) {
 
 func TestSessions_unrelatedSessionsRemain(t *testing.T) {
 	l := newLedger(t).withAcme(2)
-	l.do("acme", l.signInCommand(0, 0))
-	l.do("acme", l.signInCommand(1, 1))
-	l.do("acme", &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)})
+	l.mustApply("acme", l.signInCommand(0, 0))
+	l.mustApply("acme", l.signInCommand(1, 1))
+	l.mustApply("acme", &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)})
 	if _, ok := l.fsm.View().Session(testHash(1)); !ok {
 		t.Error("deactivating one user ended another's session")
 	}
 	l.mustReject("acme", l.signInCommand(0, 2), directory.KindForbidden)
-	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
-	if r := l.do("other", &command.CloseSession{Hash: testHash(1)}); r.Changed {
+	l.mustApply("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
+	if r := l.mustApply("other", &command.CloseSession{Hash: testHash(1)}); r.Changed {
 		t.Error("one organization closed another's session")
 	}
 }
 
 func TestSessions_oldestAreEvictedAtLimit(t *testing.T) {
 	l := newLedger(t).withAcme(2)
-	l.do("acme", l.signInCommand(1, 1000))
+	l.mustApply("acme", l.signInCommand(1, 1000))
 	for n := range directory.MaxSessionsPerUser + 3 {
 		l.now++
-		l.do("acme", l.signInCommand(0, n))
+		l.mustApply("acme", l.signInCommand(0, n))
 	}
 	view := l.fsm.View()
 	if got := view.SessionCount(); got != directory.MaxSessionsPerUser+1 {
@@ -70,18 +70,18 @@ func TestSessions_oldestAreEvictedAtLimit(t *testing.T) {
 func TestSessions_expiredSessionsAreSwept(t *testing.T) {
 	l := newLedger(t).withAcme(10)
 	for n := range 400 {
-		l.do("acme", l.signInCommand(n%10, n))
+		l.mustApply("acme", l.signInCommand(n%10, n))
 	}
 	l.now += 3600_000_000
-	l.do("acme", &command.CloseSession{})
+	l.mustApply("acme", &command.CloseSession{})
 	if got := l.fsm.View().SessionCount(); got != 400-256 {
 		t.Errorf("%d sessions after one entry, want %d", got, 400-256)
 	}
-	l.do("acme", &command.CloseSession{})
+	l.mustApply("acme", &command.CloseSession{})
 	if got := l.fsm.View().SessionCount(); got != 0 {
 		t.Errorf("%d sessions after two entries", got)
 	}
-	if l.fsm.View().TransactionUsed(testHash(0)) {
+	if l.fsm.View().IsTransactionUsed(testHash(0)) {
 		t.Error("an expired transaction is still stored")
 	}
 	if err := l.fsm.View().Check(); err != nil {
@@ -91,8 +91,8 @@ func TestSessions_expiredSessionsAreSwept(t *testing.T) {
 
 func TestOpenSession_rejectsInvalidSignIns(t *testing.T) {
 	l := newLedger(t).withAcme(2)
-	l.do("acme", &command.CreateUser{ID: "root", Source: directory.SourceRoot, UserFields: testUserFields(9, true)})
-	l.do("acme", l.signInCommand(0, 0))
+	l.mustApply("acme", &command.CreateUser{ID: "root", Source: directory.SourceRoot, UserFields: testUserFields(9, true)})
+	l.mustApply("acme", l.signInCommand(0, 0))
 	for name, c := range map[string]struct {
 		change func(*command.OpenSession)
 		want   directory.Kind
@@ -114,7 +114,7 @@ func TestOpenSession_rejectsInvalidSignIns(t *testing.T) {
 			l.mustReject("acme", cmd, c.want)
 		})
 	}
-	l.do("acme", l.signInCommand(1, 1))
+	l.mustApply("acme", l.signInCommand(1, 1))
 }
 
 // A refused sign-in does not consume its transaction, so the user can try again.
@@ -123,7 +123,7 @@ func TestOpenSession_refusalConsumesNothing(t *testing.T) {
 	cmd := l.signInCommand(0, 0)
 	cmd.User = "nobody"
 	l.mustReject("acme", cmd, directory.KindForbidden)
-	l.do("acme", l.signInCommand(0, 0))
+	l.mustApply("acme", l.signInCommand(0, 0))
 	cmd = l.signInCommand(0, 1)
 	cmd.Transaction = testHash(0)
 	l.mustReject("acme", cmd, directory.KindReplayed)
@@ -131,20 +131,20 @@ func TestOpenSession_refusalConsumesNothing(t *testing.T) {
 
 func TestPutConnection_enforcesConstraints(t *testing.T) {
 	l := newLedger(t).withAcme(0)
-	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
+	l.mustApply("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	first := command.PutConnection{ID: "new", Issuer: "https://a.example", ClientID: "client", Enabled: true}
 	expecting := first
 	expecting.ExpectVersion = 1
 	l.mustReject("acme", &expecting, directory.KindNotFound)
-	version := l.do("acme", &first).Version
+	version := l.mustApply("acme", &first).Version
 	l.mustReject("other", &first, directory.KindConflict)
 	expecting.ExpectVersion = version + 1
 	l.mustReject("acme", &expecting, directory.KindStale)
 	second := command.PutConnection{ID: "second", Issuer: "https://a.example", ClientID: "client"}
 	l.mustReject("other", &second, directory.KindConflict)
 	expecting.ExpectVersion, expecting.ClientID = version, "renamed"
-	l.do("acme", &expecting)
-	l.do("other", &second)
+	l.mustApply("acme", &expecting)
+	l.mustApply("other", &second)
 	if holder, _ := l.fsm.View().ConnectionByClient("https://a.example", "client"); holder.ID != "second" {
 		t.Errorf("the freed client ID belongs to %s", holder.ID)
 	}
@@ -152,13 +152,13 @@ func TestPutConnection_enforcesConstraints(t *testing.T) {
 
 func TestUserCommands_enforceConstraints(t *testing.T) {
 	l := newLedger(t).withAcme(2)
-	l.do("acme", &command.CreateGroup{
+	l.mustApply("acme", &command.CreateGroup{
 		ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayNameKey: "group"},
 	})
 	o := l.organization("acme")
 	user, _ := o.User(userID(0))
 
-	same := l.do("acme", &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, true)})
+	same := l.mustApply("acme", &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, true)})
 	if same.Changed || same.Version != user.Version || same.Modified != user.Modified || same.Seq == user.Version {
 		t.Errorf("a no-op replace returned %+v for version %d", same, user.Version)
 	}
@@ -179,12 +179,12 @@ func TestUserCommands_enforceConstraints(t *testing.T) {
 
 	twice := testUserFields(0, true)
 	twice.Emails = []string{"shared@acme.example", "shared@acme.example"}
-	l.do("acme", &command.ReplaceUser{ID: userID(0), UserFields: twice})
+	l.mustApply("acme", &command.ReplaceUser{ID: userID(0), UserFields: twice})
 	twice.Emails = twice.Emails[:1]
-	l.do("acme", &command.ReplaceUser{ID: userID(0), UserFields: twice})
+	l.mustApply("acme", &command.ReplaceUser{ID: userID(0), UserFields: twice})
 	other := testUserFields(1, true)
 	other.Emails = append(other.Emails, "shared@acme.example")
-	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: other})
+	l.mustApply("acme", &command.ReplaceUser{ID: userID(1), UserFields: other})
 	var found []directory.ResourceID
 	for u := range l.organization("acme").UsersByEmail("shared@acme.example") {
 		found = append(found, u.ID)
@@ -205,8 +205,8 @@ func TestGroupCommands_enforceConstraints(t *testing.T) {
 	l.mustReject("acme", group("a", "nobody"), directory.KindInvalid)
 	l.mustReject("acme", group("a", "a"), directory.KindInvalid)
 	l.mustReject("acme", group(userID(0)), directory.KindConflict)
-	inner := l.do("acme", group("inner", userID(0), userID(1), userID(0)))
-	outer := l.do("acme", group("outer", "inner", userID(2)))
+	inner := l.mustApply("acme", group("inner", userID(0), userID(1), userID(0)))
+	outer := l.mustApply("acme", group("outer", "inner", userID(2)))
 
 	delta := func(add, remove []directory.ResourceID) *command.UpdateGroup {
 		return &command.UpdateGroup{ID: "inner", Mode: command.MembersDelta, Add: add, Remove: remove}
@@ -221,7 +221,7 @@ func TestGroupCommands_enforceConstraints(t *testing.T) {
 		"same fields":       {ID: "inner", Fields: &command.GroupFields{DisplayName: "inner", DisplayNameKey: "inner"}},
 		"kept members":      {ID: "inner", Mode: command.MembersKeep, Remove: ids(userID(0))},
 	} {
-		if r := l.do("acme", g); r.Changed || r.Version != inner.Version {
+		if r := l.mustApply("acme", g); r.Changed || r.Version != inner.Version {
 			t.Errorf("%s: %+v, want a no-op at version %d", name, r, inner.Version)
 		}
 	}
@@ -231,9 +231,9 @@ func TestGroupCommands_enforceConstraints(t *testing.T) {
 	l.mustReject("acme", &command.UpdateGroup{ID: "inner", ExpectVersion: 1}, directory.KindStale)
 	l.mustReject("acme", &command.UpdateGroup{ID: "inner", Fields: &command.GroupFields{DisplayNameKey: "outer"}},
 		directory.KindConflict)
-	l.do("acme", delta(ids("outer"), nil)) // cycles between groups are allowed
+	l.mustApply("acme", delta(ids("outer"), nil)) // cycles between groups are allowed
 
-	deleted := l.do("acme", &command.DeleteGroup{ID: "inner"})
+	deleted := l.mustApply("acme", &command.DeleteGroup{ID: "inner"})
 	o := l.organization("acme")
 	after, _ := o.Group("outer")
 	if after.Version != deleted.Seq || after.Version == outer.Version || after.DisplayName != "outer" {
@@ -242,7 +242,7 @@ func TestGroupCommands_enforceConstraints(t *testing.T) {
 	if o.CountMembersUpTo(after.Number, 10) != 1 || o.CountMembersUpTo(after.Number, 0) != 0 {
 		t.Errorf("outer has %d members, want 1", o.CountMembersUpTo(after.Number, 10))
 	}
-	userDeleted := l.do("acme", &command.DeleteUser{ID: userID(2)})
+	userDeleted := l.mustApply("acme", &command.DeleteUser{ID: userID(2)})
 	if after, _ := l.organization("acme").Group("outer"); after.Version != userDeleted.Seq {
 		t.Errorf("the group that lost a user is at version %d, want %d", after.Version, userDeleted.Seq)
 	}
@@ -262,11 +262,11 @@ func TestOrganizationCommands_enforceConstraints(t *testing.T) {
 	l.mustReject("new", &command.UpdateOrganization{OrganizationFields: fields("new")}, directory.KindNotFound)
 	l.mustReject("acme", &command.UpdateOrganization{ExpectVersion: 99, OrganizationFields: fields("acme")},
 		directory.KindStale)
-	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields("renamed", "renamed.example")})
-	if r := l.do("acme", &command.UpdateOrganization{OrganizationFields: fields("renamed", "renamed.example")}); r.Changed {
+	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: fields("renamed", "renamed.example")})
+	if r := l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: fields("renamed", "renamed.example")}); r.Changed {
 		t.Error("a no-op update reported a change")
 	}
-	l.do("new", &command.CreateOrganization{OrganizationFields: fields("acme", "acme.example")})
+	l.mustApply("new", &command.CreateOrganization{OrganizationFields: fields("acme", "acme.example")})
 	view := l.fsm.View()
 	if o, ok := view.OrganizationBySlug("renamed"); !ok || o.Record().ID != "acme" || o.UserCount(directory.SourceSCIM) != 1 {
 		t.Error("the renamed organization lost its ID or its users")
@@ -274,8 +274,8 @@ func TestOrganizationCommands_enforceConstraints(t *testing.T) {
 	if o, ok := view.OrganizationByDomain("acme.example"); !ok || o.Record().ID != "new" {
 		t.Error("the freed domain does not resolve to its new organization")
 	}
-	l.do("acme", bearerTokenCommand("token", 1))
-	l.do("acme", &command.DeleteOrganization{})
+	l.mustApply("acme", bearerTokenCommand("token", 1))
+	l.mustApply("acme", &command.DeleteOrganization{})
 	if _, ok := l.fsm.View().TokenByHash(testHash(1)); ok {
 		t.Error("a token survived its organization")
 	}

@@ -11,7 +11,7 @@ import (
 
 const employee = "urn:acme:scim:Employee"
 
-func putEmployeeSchema(document string) *command.PutSchema {
+func putEmployeeSchemaCommand(document string) *command.PutSchema {
 	return &command.PutSchema{URN: employee, Resource: "User", Document: document}
 }
 
@@ -20,10 +20,10 @@ func TestSchemaCommands_enforceConstraints(t *testing.T) {
 	if v := l.organization("acme").SchemasVersion(); v != 0 {
 		t.Errorf("a new organization has schemas version %d", v)
 	}
-	expecting := putEmployeeSchema("{}")
+	expecting := putEmployeeSchemaCommand("{}")
 	expecting.ExpectVersion = 3
 	l.mustReject("acme", expecting, directory.KindNotFound)
-	first := l.do("acme", putEmployeeSchema("{}"))
+	first := l.mustApply("acme", putEmployeeSchemaCommand("{}"))
 	l.mustReject("acme", expecting, directory.KindStale)
 	for name, c := range map[string]struct {
 		p    command.PutSchema
@@ -49,11 +49,11 @@ func TestSchemaCommands_enforceConstraints(t *testing.T) {
 		})
 	}
 	l.TB = t
-	if r := l.do("acme", putEmployeeSchema("{}")); r.Changed || r.Version != first.Version {
+	if r := l.mustApply("acme", putEmployeeSchemaCommand("{}")); r.Changed || r.Version != first.Version {
 		t.Errorf("storing the same document again: %+v", r)
 	}
 	l.now++
-	second := l.do("acme", putEmployeeSchema(`{"a":1}`))
+	second := l.mustApply("acme", putEmployeeSchemaCommand(`{"a":1}`))
 	o := l.organization("acme")
 	schema, _ := o.Schema(employee)
 	if schema.Version != second.Seq || schema.Created != first.Created || schema.Modified != l.now ||
@@ -61,10 +61,10 @@ func TestSchemaCommands_enforceConstraints(t *testing.T) {
 		t.Errorf("schema %+v, schemas version %d", schema, o.SchemasVersion())
 	}
 	for n := range directory.MaxSchemas - 1 {
-		l.do("acme", &command.PutSchema{URN: fmt.Sprint("urn:acme:s", n), Resource: "Group"})
+		l.mustApply("acme", &command.PutSchema{URN: fmt.Sprint("urn:acme:s", n), Resource: "Group"})
 	}
 	l.mustReject("acme", &command.PutSchema{URN: "urn:acme:more", Resource: "Group"}, directory.KindTooLarge)
-	deleted := l.do("acme", &command.DeleteSchema{URN: employee})
+	deleted := l.mustApply("acme", &command.DeleteSchema{URN: employee})
 	if o = l.organization("acme"); o.SchemasVersion() != deleted.Seq || o.SchemaCount() != directory.MaxSchemas-1 {
 		t.Errorf("%d schemas at version %d", o.SchemaCount(), o.SchemasVersion())
 	}
@@ -79,27 +79,27 @@ func TestSchemaCommands_enforceConstraints(t *testing.T) {
 // count as a use. Neither does a URN in a resource of a different type.
 func TestDeleteSchema_rejectsSchemaInUse(t *testing.T) {
 	l := newLedger(t).withAcme(2)
-	l.do("acme", putEmployeeSchema("{}"))
-	l.do("acme", &command.PutSchema{URN: "urn:acme:scim:Team", Resource: "Group"})
+	l.mustApply("acme", putEmployeeSchemaCommand("{}"))
+	l.mustApply("acme", &command.PutSchema{URN: "urn:acme:scim:Team", Resource: "Group"})
 	values := testUserFields(0, true)
 	values.Attributes = `{"userName":"a","` + employee + `":{"badge":7}}`
-	l.do("acme", &command.ReplaceUser{ID: userID(0), UserFields: values})
+	l.mustApply("acme", &command.ReplaceUser{ID: userID(0), UserFields: values})
 	quoted := testUserFields(1, true)
 	quoted.Attributes = `{"userName":"b","title":"\"` + employee + `\":{"}`
-	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: quoted})
+	l.mustApply("acme", &command.ReplaceUser{ID: userID(1), UserFields: quoted})
 	group := command.GroupFields{
 		DisplayNameKey: "g", Attributes: `{"displayName":"g","urn:acme:scim:Team":{"a":1},"` + employee + `":{}}`,
 	}
-	l.do("acme", &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: group})
+	l.mustApply("acme", &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: group})
 
 	l.mustReject("acme", &command.DeleteSchema{URN: employee}, directory.KindConflict)
 	l.mustReject("acme", &command.DeleteSchema{URN: "urn:acme:scim:Team"}, directory.KindConflict)
 	values.Attributes = "{}"
-	l.do("acme", &command.ReplaceUser{ID: userID(0), UserFields: values})
-	l.do("acme", &command.DeleteSchema{URN: employee})
-	l.do("acme", &command.DeleteGroup{ID: "group"})
-	l.do("acme", &command.DeleteSchema{URN: "urn:acme:scim:Team"})
-	l.check()
+	l.mustApply("acme", &command.ReplaceUser{ID: userID(0), UserFields: values})
+	l.mustApply("acme", &command.DeleteSchema{URN: employee})
+	l.mustApply("acme", &command.DeleteGroup{ID: "group"})
+	l.mustApply("acme", &command.DeleteSchema{URN: "urn:acme:scim:Team"})
+	l.assertConsistent()
 }
 
 func TestPutSchema_rejectsRemovingOrRetypingAttributes(t *testing.T) {
@@ -125,10 +125,10 @@ func TestPutSchema_rejectsRemovingOrRetypingAttributes(t *testing.T) {
 	} {
 		for _, level := range []uint64{command.NinthLevel, command.TenthLevel} {
 			l := newLedger(t).withAcme(0)
-			l.do("", &command.RaiseLevel{Level: level})
-			next := putEmployeeSchema(c.next)
-			next.ExpectVersion = l.do("acme", putEmployeeSchema(document(badge, desk))).Version
-			err := l.send(l.command("acme", next))[0].Error
+			l.mustApply("", &command.RaiseLevel{Level: level})
+			next := putEmployeeSchemaCommand(c.next)
+			next.ExpectVersion = l.mustApply("acme", putEmployeeSchemaCommand(document(badge, desk))).Version
+			err := l.send(l.newCommand("acme", next))[0].Error
 			if want := c.grows || level < command.TenthLevel; (err == nil) != want {
 				t.Errorf("%s at level %d: %v", name, level, err)
 			}

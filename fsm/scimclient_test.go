@@ -10,7 +10,7 @@ import (
 
 func TestSCIMClientCommands_enforceConstraints(t *testing.T) {
 	l := newSCIMClientLedger(t)
-	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
+	l.mustApply("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	for name, c := range map[string]struct {
 		org  directory.OrganizationID
 		p    command.Payload
@@ -36,24 +36,24 @@ func TestSCIMClientCommands_enforceConstraints(t *testing.T) {
 		client.Version == 0 {
 		t.Errorf("client %+v", client)
 	}
-	l.do("acme", &command.CreateSCIMClient{ID: "stays"})
+	l.mustApply("acme", &command.CreateSCIMClient{ID: "stays"})
 	for n := range directory.MaxSCIMClients - 2 {
-		l.do("acme", &command.CreateSCIMClient{ID: directory.SCIMClientID(fmt.Sprint("client-", n))})
+		l.mustApply("acme", &command.CreateSCIMClient{ID: directory.SCIMClientID(fmt.Sprint("client-", n))})
 	}
 	l.mustReject("acme", &command.CreateSCIMClient{ID: "one-more"}, directory.KindTooLarge)
-	l.check()
+	l.assertConsistent()
 }
 
 func TestDeleteSCIMClient_revokesItsTokens(t *testing.T) {
 	l := newSCIMClientLedger(t)
-	l.do("acme", &command.CreateSCIMClient{ID: "stays"})
-	l.do("acme", tokenPairCommand(1))
-	l.do("acme", tokenPairCommand(2))
-	l.do("acme", bearerTokenCommand("bearer", 100))
+	l.mustApply("acme", &command.CreateSCIMClient{ID: "stays"})
+	l.mustApply("acme", tokenPairCommand(1))
+	l.mustApply("acme", tokenPairCommand(2))
+	l.mustApply("acme", bearerTokenCommand("bearer", 100))
 	others := tokenPairCommand(3)
 	others.Tokens[0].Client, others.Tokens[1].Client = "stays", "stays"
-	l.do("acme", others)
-	l.do("acme", &command.DeleteSCIMClient{ID: "client"})
+	l.mustApply("acme", others)
+	l.mustApply("acme", &command.DeleteSCIMClient{ID: "client"})
 	l.mustReject("acme", tokenPairCommand(4), directory.KindNotFound)
 	left := 0
 	for range l.organization("acme").Tokens() {
@@ -65,9 +65,9 @@ func TestDeleteSCIMClient_revokesItsTokens(t *testing.T) {
 	if _, ok := l.fsm.View().SCIMClient("client"); ok {
 		t.Error("the client still exists")
 	}
-	l.do("acme", &command.DeleteOrganization{})
+	l.mustApply("acme", &command.DeleteOrganization{})
 	if _, ok := l.fsm.View().SCIMClient("stays"); ok {
 		t.Error("a client survived its organization")
 	}
-	l.check()
+	l.assertConsistent()
 }

@@ -14,16 +14,16 @@ func TestSearchUsers_matchesFullScan(t *testing.T) {
 	rename := func(i int, display string, emails ...string) {
 		p := testUserFields(i, true)
 		p.DisplayName, p.Emails = display, emails
-		l.do("acme", &command.ReplaceUser{ID: userID(i), UserFields: p})
+		l.mustApply("acme", &command.ReplaceUser{ID: userID(i), UserFields: p})
 	}
 	rename(3, "Ada LOVELACE", "ada@acme.example")
 	rename(15, "Jörg Straße\nZwei", "second@acme.example", "third@acme.example")
 	rename(16, "")
 	rename(17, "Ada Lovelace")
 	rename(17, "Grace Hopper")
-	l.do("acme", &command.DeleteUser{ID: userID(4)})
-	l.do("acme", &command.DeleteUser{ID: userID(5)})
-	l.do("acme", &command.RestoreUser{ID: userID(5)})
+	l.mustApply("acme", &command.DeleteUser{ID: userID(4)})
+	l.mustApply("acme", &command.DeleteUser{ID: userID(5)})
+	l.mustApply("acme", &command.RestoreUser{ID: userID(5)})
 	if err := l.fsm.View().Check(); err != nil {
 		t.Fatal(err)
 	}

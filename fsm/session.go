@@ -21,7 +21,7 @@ func openSession(tx *txn, o *state.Organization, cmd *command.OpenSession) (comm
 			"the connection changed during the sign-in")
 	}
 	user, ok := o.User(cmd.User)
-	if !ok || !user.Active || user.Source == directory.SourceRoot || o.InvitationExpired(user, tx.now) {
+	if !ok || !user.Active || user.Source == directory.SourceRoot || o.IsInvitationExpired(user, tx.now) {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "user", "the user is not allowed to sign in")
 	}
 	if o.IsLockedOut(user, tx.now) {
@@ -33,7 +33,7 @@ func openSession(tx *txn, o *state.Organization, cmd *command.OpenSession) (comm
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	tx.state.UseTransaction(cmd.Transaction, cmd.TransactionExpiry)
+	tx.state.MarkTransactionUsed(cmd.Transaction, cmd.TransactionExpiry)
 	pinSignInAlgorithm(tx, o, connection, cmd.Algorithm)
 	session := directory.Session{
 		ID: cmd.ID, Hash: cmd.Hash, Connection: cmd.Connection, Expires: tx.now + directory.Time(cmd.Lifetime),
@@ -58,7 +58,7 @@ func suspendedError() *directory.Error {
 // checkSingleUse rejects a single-use value that has already been used or has expired. The noun argument describes the
 // value in the error message.
 func (tx *txn) checkSingleUse(hash directory.Hash, expires directory.Time, noun string) *directory.Error {
-	if tx.state.TransactionUsed(hash) {
+	if tx.state.IsTransactionUsed(hash) {
 		return directory.Errorf(directory.KindReplayed, "", "this %s has already been used", noun)
 	}
 	if expires < tx.now {
@@ -140,7 +140,7 @@ func endSessions(tx *txn, o *state.Organization, e *command.EndSessions) (comman
 		return command.Result{}, refusal
 	}
 	if once {
-		tx.state.UseTransaction(e.Once, e.OnceExpiry)
+		tx.state.MarkTransactionUsed(e.Once, e.OnceExpiry)
 	}
 	ended := deleteSelectedSessions(tx, o, e)
 	if !once && ended == 0 {
@@ -240,7 +240,7 @@ func touchSession(tx *txn, use *command.SessionUse) bool {
 	if !ok || at <= max(session.Seen, session.Created) || session.Expired(at) {
 		return false
 	}
-	o, ok := tx.state.Write(session.Organization)
+	o, ok := tx.state.WritableOrganization(session.Organization)
 	if !ok {
 		return false
 	}
@@ -250,7 +250,7 @@ func touchSession(tx *txn, use *command.SessionUse) bool {
 	return true
 }
 
-func joinSession(tx *txn, o *state.Organization, j *command.JoinSession) (command.Result, *directory.Error) {
+func addApplicationToSession(tx *txn, o *state.Organization, j *command.JoinSession) (command.Result, *directory.Error) {
 	if refusal := tx.checkSingleUse(j.Code, j.CodeExpiry, "authorization code"); refusal != nil {
 		return command.Result{}, refusal
 	}
@@ -262,7 +262,7 @@ func joinSession(tx *txn, o *state.Organization, j *command.JoinSession) (comman
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "application %q not found", j.Application)
 	}
-	tx.state.UseTransaction(j.Code, j.CodeExpiry)
+	tx.state.MarkTransactionUsed(j.Code, j.CodeExpiry)
 	if !slices.Contains(session.Applications, j.Application) {
 		next := *session
 		next.Applications = append(slices.Clone(session.Applications), application.ID)
@@ -278,7 +278,7 @@ func joinSession(tx *txn, o *state.Organization, j *command.JoinSession) (comman
 	return tx.changedResult(session.Created), nil
 }
 
-func rotateRefresh(tx *txn, o *state.Organization, r *command.RotateRefresh) (command.Result, *directory.Error) {
+func rotateRefreshToken(tx *txn, o *state.Organization, r *command.RotateRefresh) (command.Result, *directory.Error) {
 	session, ok := tx.state.Session(r.Session)
 	if !ok || session.Organization != tx.organizationID || session.Expired(tx.now) {
 		return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "session", "the session has ended")

@@ -37,7 +37,7 @@ func openLocalSession(tx *txn, o *state.Organization, cmd *command.OpenLocalSess
 	if used != nil {
 		tx.state.PutCredentials(o, used)
 	}
-	tx.state.UseTransaction(cmd.Challenge, cmd.ChallengeExpiry)
+	tx.state.MarkTransactionUsed(cmd.Challenge, cmd.ChallengeExpiry)
 	session := directory.Session{
 		ID: cmd.ID, Hash: cmd.Hash, Kind: directory.SessionLocal, Expires: tx.now + directory.Time(cmd.Lifetime),
 	}
@@ -74,7 +74,7 @@ func authorizeLocalSignIn(
 	if kind == directory.AccountRoot || kind == directory.AccountBreakGlass {
 		return kind, nil
 	}
-	if kind == directory.AccountNone || user.ID != cmd.User || !user.Active || o.InvitationExpired(user, tx.now) {
+	if kind == directory.AccountNone || user.ID != cmd.User || !user.Active || o.IsInvitationExpired(user, tx.now) {
 		return 0, directory.Errorf(directory.KindForbidden, "email", "this email address is not allowed to sign in here")
 	}
 	if o.RequiresSSO(cmd.Email) {
@@ -127,7 +127,7 @@ func ensureRootUser(tx *txn, o *state.Organization, id directory.ResourceID) (*d
 		return nil, directory.Errorf(directory.KindForbidden, "user", "the root user is not active")
 	case exists && old.Email() == address:
 		return old, nil
-	case !exists && (id == "" || o.IDInUse(id)):
+	case !exists && (id == "" || o.IsIDInUse(id)):
 		return nil, directory.Errorf(directory.KindConflict, "user", "ID %q is already in use", id)
 	}
 	next := directory.User{
@@ -135,7 +135,7 @@ func ensureRootUser(tx *txn, o *state.Organization, id directory.ResourceID) (*d
 		Source:      directory.SourceRoot,
 		Active:      true,
 		DisplayName: "Root user",
-		Attributes:  directory.Pack("{}"),
+		Attributes:  directory.PackDocument("{}"),
 		Created:     tx.now,
 	}
 	if exists {

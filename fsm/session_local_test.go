@@ -8,9 +8,9 @@ import (
 	"domicile/fsm/directory"
 )
 
-// localSignIn returns a command that opens a local session for the given email address. The session and the challenge
+// localSignInCommand returns a command that opens a local session for the given email address. The session and the challenge
 // are derived from n.
-func (l *ledger) localSignIn(n int, address string) *command.OpenLocalSession {
+func (l *ledger) localSignInCommand(n int, address string) *command.OpenLocalSession {
 	return &command.OpenLocalSession{
 		ID: directory.SessionID(fmt.Sprint("session-", n)), Hash: testHash(n), Email: address, User: "root-1",
 		Challenge:       testHash(20_000 + n),
@@ -21,7 +21,7 @@ func (l *ledger) localSignIn(n int, address string) *command.OpenLocalSession {
 
 // invite creates an invited user, with the given email address as the user name.
 func (l *ledger) invite(id directory.ResourceID, address string) {
-	l.do("acme", &command.CreateUser{ID: id, Source: directory.SourceInvited, UserFields: command.UserFields{
+	l.mustApply("acme", &command.CreateUser{ID: id, Source: directory.SourceInvited, UserFields: command.UserFields{
 		Active: true, UserName: address, UserNameKey: address, Emails: []string{address}, Attributes: "{}",
 	}})
 }
@@ -33,7 +33,7 @@ func (l *ledger) updateAcme(change func(*command.OrganizationFields)) {
 		RootEmail: "root@acme.example",
 	}
 	change(&fields)
-	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
+	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: fields})
 }
 
 func TestOpenLocalSession_signsInRootUser(t *testing.T) {
@@ -41,18 +41,18 @@ func TestOpenLocalSession_signsInRootUser(t *testing.T) {
 	if _, ok := l.organization("acme").RootUser(); ok {
 		t.Fatal("a root user exists before the first sign-in")
 	}
-	taken := l.localSignIn(0, "root@acme.example")
+	taken := l.localSignInCommand(0, "root@acme.example")
 	taken.User = userID(0)
 	l.mustReject("acme", taken, directory.KindConflict)
-	l.do("acme", l.localSignIn(0, "root@acme.example"))
+	l.mustApply("acme", l.localSignInCommand(0, "root@acme.example"))
 	root, _ := l.organization("acme").RootUser()
 	if root.ID != "root-1" || root.UserName != "root@acme.example" || root.UserNameKey != rootKey || !root.Active ||
 		root.DisplayName != "Root user" {
 		t.Errorf("the root user is %+v", root)
 	}
-	second := l.localSignIn(1, "root@acme.example")
+	second := l.localSignInCommand(1, "root@acme.example")
 	second.User = "root-2"
-	l.do("acme", second)
+	l.mustApply("acme", second)
 	if current, _ := l.organization("acme").RootUser(); current.ID != root.ID ||
 		l.organization("acme").UserCount(directory.SourceRoot) != 1 {
 		t.Error("a second root user was created")
@@ -63,8 +63,8 @@ func TestOpenLocalSession_signsInRootUser(t *testing.T) {
 		t.Errorf("session %+v", session)
 	}
 	l.updateAcme(func(f *command.OrganizationFields) { f.RootEmail = "boss@acme.example" })
-	l.mustReject("acme", l.localSignIn(2, "root@acme.example"), directory.KindForbidden)
-	l.do("acme", l.localSignIn(2, "boss@acme.example"))
+	l.mustReject("acme", l.localSignInCommand(2, "root@acme.example"), directory.KindForbidden)
+	l.mustApply("acme", l.localSignInCommand(2, "boss@acme.example"))
 	if moved, _ := l.organization("acme").RootUser(); moved.Email() != "boss@acme.example" || moved.ID != root.ID ||
 		moved.Version == root.Version {
 		t.Errorf("the root user is %+v", moved)
@@ -77,8 +77,8 @@ func TestOpenLocalSession_succeedsIfRootKeyIsTaken(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	squatter := testUserFields(0, true)
 	squatter.UserName, squatter.UserNameKey = rootKey, rootKey
-	l.do("acme", &command.CreateUser{ID: "squatter", Source: directory.SourceSCIM, UserFields: squatter})
-	l.do("acme", l.localSignIn(0, "root@acme.example"))
+	l.mustApply("acme", &command.CreateUser{ID: "squatter", Source: directory.SourceSCIM, UserFields: squatter})
+	l.mustApply("acme", l.localSignInCommand(0, "root@acme.example"))
 	if root, ok := l.organization("acme").RootUser(); !ok || root.UserNameKey == rootKey {
 		t.Errorf("the root user is %+v", root)
 	}
@@ -88,26 +88,26 @@ func TestOpenLocalSession_succeedsIfRootKeyIsTaken(t *testing.T) {
 // Unlike other users, the root user cannot be deleted, converted or renamed.
 func TestRootUser_cannotBeDeletedConvertedOrRenamed(t *testing.T) {
 	l := newSessionLedger(t, 1)
-	l.do("acme", l.localSignIn(0, "root@acme.example"))
+	l.mustApply("acme", l.localSignInCommand(0, "root@acme.example"))
 	root, _ := l.organization("acme").RootUser()
 	l.mustReject("acme", &command.DeleteUser{ID: root.ID}, directory.KindForbidden)
 	l.mustReject("acme", &command.ConvertUsers{IDs: []directory.ResourceID{root.ID}, To: directory.SourceSCIM},
 		directory.KindInvalid)
-	l.do("acme", &command.RenameUsers{})
+	l.mustApply("acme", &command.RenameUsers{})
 	if after, _ := l.organization("acme").RootUser(); after != root {
 		t.Errorf("the root user is %+v", after)
 	}
 	deactivated := command.UserFields{UserName: "root", UserNameKey: rootKey, Attributes: "{}"}
-	l.do("acme", &command.ReplaceUser{ID: root.ID, UserFields: deactivated})
-	l.mustReject("acme", l.localSignIn(1, "root@acme.example"), directory.KindForbidden)
+	l.mustApply("acme", &command.ReplaceUser{ID: root.ID, UserFields: deactivated})
+	l.mustReject("acme", l.localSignInCommand(1, "root@acme.example"), directory.KindForbidden)
 	l.checkAndRestore()
 }
 
 func TestOpenLocalSession_rejectsInvalidSignIns(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	l.invite("ann", "ann@acme.example")
-	l.do("acme", l.localSignIn(0, "root@acme.example"))
-	l.do("acme", &command.PutRecovery{Email: "ann@acme.example", Handle: "h", Hashes: []directory.Hash{testHash(500)}})
+	l.mustApply("acme", l.localSignInCommand(0, "root@acme.example"))
+	l.mustApply("acme", &command.PutRecovery{Email: "ann@acme.example", Handle: "h", Hashes: []directory.Hash{testHash(500)}})
 	for name, c := range map[string]struct {
 		change func(*command.OpenLocalSession)
 		want   directory.Kind
@@ -136,13 +136,13 @@ func TestOpenLocalSession_rejectsInvalidSignIns(t *testing.T) {
 		"unknown passkey": {func(cmd *command.OpenLocalSession) { cmd.Passkey = "key" }, directory.KindForbidden},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cmd := l.localSignIn(1, "root@acme.example")
+			cmd := l.localSignInCommand(1, "root@acme.example")
 			c.change(cmd)
 			l.mustReject("acme", cmd, c.want)
 		})
 	}
-	l.mustReject("nowhere", l.localSignIn(1, "root@acme.example"), directory.KindNotFound)
-	l.do("acme", l.localSignIn(1, "root@acme.example")) // the refused sign-ins did not consume the challenge
+	l.mustReject("nowhere", l.localSignInCommand(1, "root@acme.example"), directory.KindNotFound)
+	l.mustApply("acme", l.localSignInCommand(1, "root@acme.example")) // the refused sign-ins did not consume the challenge
 }
 
 func TestOpenLocalSession_signsInInvitedUser(t *testing.T) {
@@ -150,30 +150,30 @@ func TestOpenLocalSession_signsInInvitedUser(t *testing.T) {
 	l.invite("ann", "ann@acme.example")
 	l.invite("bob", "bob@elsewhere.example")
 	signInAs := func(n int, id directory.ResourceID, address string) *command.OpenLocalSession {
-		cmd := l.localSignIn(n, address)
+		cmd := l.localSignInCommand(n, address)
 		cmd.User = id
 		return cmd
 	}
-	l.do("acme", signInAs(0, "ann", "ann@acme.example"))
+	l.mustApply("acme", signInAs(0, "ann", "ann@acme.example"))
 	if s, _ := l.fsm.View().Session(testHash(0)); s.User != "ann" || s.Kind != directory.SessionLocal {
 		t.Errorf("session %+v", s)
 	}
 	l.updateAcme(func(f *command.OrganizationFields) { f.SignIn.RequireSSO = true })
 	l.mustReject("acme", signInAs(1, "ann", "ann@acme.example"), directory.KindForbidden)
-	l.do("acme", signInAs(2, "bob", "bob@elsewhere.example"))
-	l.do("acme", l.localSignIn(3, "root@acme.example"))
-	l.do("acme", &command.PutConnection{
+	l.mustApply("acme", signInAs(2, "bob", "bob@elsewhere.example"))
+	l.mustApply("acme", l.localSignInCommand(3, "root@acme.example"))
+	l.mustApply("acme", &command.PutConnection{
 		ID: "connection", Issuer: "https://idp.example", ClientID: "client",
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
-	l.do("acme", signInAs(4, "ann", "ann@acme.example")) // SSO is not required while no connection is enabled
+	l.mustApply("acme", signInAs(4, "ann", "ann@acme.example")) // SSO is not required while no connection is enabled
 	l.checkAndRestore()
 }
 
 func TestOpenLocalSession_signsInBreakGlassAccount(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	l.updateAcme(func(f *command.OrganizationFields) { f.RootEmail, f.BreakGlass = "", []string{"glass@acme.example"} })
-	l.do("acme", l.localSignIn(0, "glass@acme.example"))
+	l.mustApply("acme", l.localSignInCommand(0, "glass@acme.example"))
 	root, _ := l.organization("acme").RootUser()
 	session, _ := l.fsm.View().Session(testHash(0))
 	if root.UserName != "root" || len(root.Emails) != 0 {
@@ -183,12 +183,12 @@ func TestOpenLocalSession_signsInBreakGlassAccount(t *testing.T) {
 		session.Idle != 0 || session.Expires != l.now+directory.BreakGlassLifetime {
 		t.Errorf("session %+v", session)
 	}
-	if got := l.messages(directory.MessageBreakGlass); got != "acme  glass@acme.example " {
+	if got := l.formatMessages(directory.MessageBreakGlass); got != "acme  glass@acme.example " {
 		t.Errorf("messages %q", got)
 	}
-	short := l.localSignIn(1, "glass@acme.example")
+	short := l.localSignInCommand(1, "glass@acme.example")
 	short.Lifetime = 60_000_000
-	l.do("acme", short)
+	l.mustApply("acme", short)
 	if s, _ := l.fsm.View().Session(testHash(1)); s.Expires != l.now+60_000_000 {
 		t.Error("a shorter lifetime was extended")
 	}
@@ -198,21 +198,21 @@ func TestOpenLocalSession_signsInBreakGlassAccount(t *testing.T) {
 func TestOpenLocalSession_recordsUseOfCredentials(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	codes := []directory.Hash{testHash(500), testHash(501)}
-	l.do("acme", &command.PutRecovery{Email: "root@acme.example", Handle: "h", Hashes: codes})
-	l.do("acme", &command.PutPasskey{
+	l.mustApply("acme", &command.PutRecovery{Email: "root@acme.example", Handle: "h", Hashes: codes})
+	l.mustApply("acme", &command.PutPasskey{
 		Email: "root@acme.example", Handle: "other", Passkey: directory.Passkey{ID: "key", PublicKey: "cose", SignCount: 3},
 	})
-	cmd := l.localSignIn(0, "root@acme.example")
+	cmd := l.localSignInCommand(0, "root@acme.example")
 	cmd.Recovery = testHash(500)
-	l.do("acme", cmd)
-	next := l.localSignIn(1, "root@acme.example")
+	l.mustApply("acme", cmd)
+	next := l.localSignInCommand(1, "root@acme.example")
 	next.Recovery = testHash(500)
 	l.mustReject("acme", next, directory.KindForbidden)
 	next.Recovery = directory.Hash{}
 	next.Passkey = "key"
 	next.SignCount = 9
 	l.now++
-	l.do("acme", next)
+	l.mustApply("acme", next)
 	c, _ := l.organization("acme").Credentials("root@acme.example")
 	if len(c.Recovery) != 1 || c.Recovery[0] != testHash(501) || c.Handle != "h" {
 		t.Errorf("credentials %+v", c)
@@ -220,7 +220,7 @@ func TestOpenLocalSession_recordsUseOfCredentials(t *testing.T) {
 	if key := c.Passkeys[0]; key.SignCount != 9 || key.LastUsed != l.now || key.Created == l.now || key.PublicKey != "cose" {
 		t.Errorf("passkey %+v", key)
 	}
-	if _, ok := l.fsm.View().CredentialsByRecovery(testHash(500)); ok {
+	if _, ok := l.fsm.View().CredentialsByRecoveryCode(testHash(500)); ok {
 		t.Error("the used recovery code is still indexed")
 	}
 	l.checkAndRestore()

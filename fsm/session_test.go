@@ -14,19 +14,19 @@ import (
 // the first application has a back-channel logout URI.
 func newSessionLedger(t testing.TB, users int) *ledger {
 	l := newLedger(t)
-	l.do("", &command.RaiseLevel{Level: 2})
+	l.mustApply("", &command.RaiseLevel{Level: 2})
 	l.withAcme(users)
-	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
+	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
 		RootEmail: "root@acme.example",
 	}})
 	redirects := []string{"https://app.example/callback"}
-	l.do("", &command.PutApplication{
+	l.mustApply("", &command.PutApplication{
 		ID: "notified", ApplicationFields: directory.ApplicationFields{
 			Name: "Told", RedirectURIs: redirects, BackChannelURI: "https://app.example/logout",
 		},
 	})
-	l.do("", &command.PutApplication{
+	l.mustApply("", &command.PutApplication{
 		ID: "quiet", ApplicationFields: directory.ApplicationFields{Name: "Quiet", RedirectURIs: redirects},
 	})
 	return l
@@ -38,8 +38,8 @@ func (l *ledger) joinSessionCommand(session int, application directory.Applicati
 	}
 }
 
-// messages formats the pending outbox messages of the given kind.
-func (l *ledger) messages(kind directory.MessageKind) string {
+// formatMessages formats the pending outbox messages of the given kind.
+func (l *ledger) formatMessages(kind directory.MessageKind) string {
 	var list []string
 	for message := range l.fsm.View().Messages() {
 		if message.Kind == kind {
@@ -50,7 +50,7 @@ func (l *ledger) messages(kind directory.MessageKind) string {
 	return strings.Join(list, "; ")
 }
 
-func (l *ledger) sessions() string {
+func (l *ledger) formatSessions() string {
 	var list []string
 	for o := range l.fsm.View().Organizations() {
 		for session := range o.Sessions() {
@@ -69,8 +69,8 @@ func (l *ledger) checkAndRestore() {
 	l.fsm = cloneViaSnapshot(l, l.fsm)
 }
 
-// detailedSignIn is like signInCommand, but also sets the identity provider's session ID and other optional details.
-func (l *ledger) detailedSignIn(i, n int) *command.OpenSession {
+// signInCommandWithDetails is like signInCommand, but also sets the identity provider's session ID and other optional details.
+func (l *ledger) signInCommandWithDetails(i, n int) *command.OpenSession {
 	cmd := l.signInCommand(i, n)
 	cmd.ProviderSID = fmt.Sprint("sid-", n)
 	cmd.Context = "urn:mfa"
@@ -83,10 +83,10 @@ func (l *ledger) detailedSignIn(i, n int) *command.OpenSession {
 
 func TestOpenSession_storesSessionDetails(t *testing.T) {
 	l := newSessionLedger(t, 1)
-	cmd := l.detailedSignIn(0, 0)
+	cmd := l.signInCommandWithDetails(0, 0)
 	cmd.Methods = append(cmd.Methods, make([]string, 20)...)
 	cmd.Agent, cmd.Address = strings.Repeat("x", 300), strings.Repeat("é", 200)
-	r := l.do("acme", cmd)
+	r := l.mustApply("acme", cmd)
 	l.checkAndRestore()
 	got, _ := l.fsm.View().Session(testHash(0))
 	if got.Seq != r.Seq || got.Subject != string(userID(0)) || got.ProviderSID != "sid-0" || got.Context != "urn:mfa" ||
@@ -108,8 +108,8 @@ func TestOpenSession_storesSessionDetails(t *testing.T) {
 // At level 1, a sign-in stores exactly what the first release stored, even if the command has more details.
 func TestOpenSession_ignoresDetailsAtLevelOne(t *testing.T) {
 	plain, detailed := newLedger(t).withAcme(1), newLedger(t).withAcme(1)
-	plain.do("acme", plain.signInCommand(0, 0))
-	detailed.do("acme", detailed.detailedSignIn(0, 0))
+	plain.mustApply("acme", plain.signInCommand(0, 0))
+	detailed.mustApply("acme", detailed.signInCommandWithDetails(0, 0))
 	if plain.fsm.View().Digest() != detailed.fsm.View().Digest() {
 		t.Error("session details changed the digest at level 1")
 	}
@@ -153,13 +153,13 @@ func TestEndSessions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newSessionLedger(t, 2)
-			l.do("acme", l.detailedSignIn(0, 0))
+			l.mustApply("acme", l.signInCommandWithDetails(0, 0))
 			l.now++
-			l.do("acme", l.detailedSignIn(0, 1))
-			l.do("acme", l.detailedSignIn(1, 2))
-			l.do("acme", l.localSignIn(3, "root@acme.example"))
-			r := l.do("acme", &c.end)
-			if got := l.sessions(); got != c.left {
+			l.mustApply("acme", l.signInCommandWithDetails(0, 1))
+			l.mustApply("acme", l.signInCommandWithDetails(1, 2))
+			l.mustApply("acme", l.localSignInCommand(3, "root@acme.example"))
+			r := l.mustApply("acme", &c.end)
+			if got := l.formatSessions(); got != c.left {
 				t.Errorf("remaining sessions are %q, want %q", got, c.left)
 			}
 			if r.Changed != (strings.Count(c.left, " ") < 3) {
@@ -172,8 +172,8 @@ func TestEndSessions(t *testing.T) {
 
 func TestEndSessions_enforcesConstraints(t *testing.T) {
 	l := newSessionLedger(t, 1)
-	l.do("acme", l.detailedSignIn(0, 0))
-	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
+	l.mustApply("acme", l.signInCommandWithDetails(0, 0))
+	l.mustApply("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	l.mustReject("nowhere", &command.EndSessions{All: true}, directory.KindNotFound)
 	for name, e := range map[string]command.EndSessions{
 		"no selector":                {Cause: "owner"},
@@ -184,15 +184,15 @@ func TestEndSessions_enforcesConstraints(t *testing.T) {
 		t.Run(name, func(t *testing.T) { l.mustReject("acme", &e, directory.KindInvalid) })
 	}
 	for _, e := range []command.EndSessions{{All: true}, {ID: "session-0"}, {Connection: "connection"}} {
-		if r := l.do("other", &e); r.Changed {
+		if r := l.mustApply("other", &e); r.Changed {
 			t.Errorf("another organization ended a session with %+v", e)
 		}
 	}
 	once := command.EndSessions{Connection: "connection", ProviderSID: "sid-0", Once: testHash(77), OnceExpiry: l.now - 1}
 	l.mustReject("acme", &once, directory.KindUnauthenticated)
 	once.OnceExpiry = l.now + 120_000_000
-	if r := l.do("acme", &once); !r.Changed || l.sessions() != "" {
-		t.Errorf("result %+v, remaining sessions %q", r, l.sessions())
+	if r := l.mustApply("acme", &once); !r.Changed || l.formatSessions() != "" {
+		t.Errorf("result %+v, remaining sessions %q", r, l.formatSessions())
 	}
 	l.mustReject("acme", &once, directory.KindReplayed)
 	once.ProviderSID = ""
@@ -201,17 +201,17 @@ func TestEndSessions_enforcesConstraints(t *testing.T) {
 	once.Once = testHash(78)
 	once.Connection = "connection"
 	once.Subject = "nobody"
-	if r := l.do("acme", &once); !r.Changed {
+	if r := l.mustApply("acme", &once); !r.Changed {
 		t.Error("a logout token must be consumed even if it ends no session")
 	}
 }
 
 func TestTouchSessions(t *testing.T) {
 	l := newSessionLedger(t, 1)
-	l.do("acme", l.detailedSignIn(0, 0))
+	l.mustApply("acme", l.signInCommandWithDetails(0, 0))
 	opened := l.now
 	touch := func(n int, at directory.Time) bool {
-		return l.do("", &command.TouchSessions{Uses: []command.SessionUse{{Hash: testHash(n), At: at}}}).Changed
+		return l.mustApply("", &command.TouchSessions{Uses: []command.SessionUse{{Hash: testHash(n), At: at}}}).Changed
 	}
 	l.now += 500_000_000
 	for name, c := range map[string]bool{
@@ -229,15 +229,15 @@ func TestTouchSessions(t *testing.T) {
 	}
 	l.checkAndRestore()
 	l.now += 599_999_999
-	l.do("", &command.TouchSessions{})
-	if l.sessions() == "" {
+	l.mustApply("", &command.TouchSessions{})
+	if l.formatSessions() == "" {
 		t.Fatal("the session ended before its idle timeout")
 	}
-	late := l.command("", &command.TouchSessions{Uses: []command.SessionUse{{Hash: testHash(0), At: l.now}}})
+	late := l.newCommand("", &command.TouchSessions{Uses: []command.SessionUse{{Hash: testHash(0), At: l.now}}})
 	l.send(late)
 	l.now += 600_000_000
-	l.do("", &command.TouchSessions{})
-	if l.sessions() != "" {
+	l.mustApply("", &command.TouchSessions{})
+	if l.formatSessions() != "" {
 		t.Error("an idle session still exists")
 	}
 	l.mustReject("", &command.TouchSessions{Uses: make([]command.SessionUse, command.MaxSessionUses+1)}, directory.KindTooLarge)
@@ -249,7 +249,7 @@ func TestTouchSessions(t *testing.T) {
 func TestTouchSessions_extendsOnlyIfUsedBeforeIdleTimeout(t *testing.T) {
 	for at, want := range map[directory.Time]bool{599_999_999: true, 600_000_000: false} {
 		l := newSessionLedger(t, 1)
-		l.do("acme", l.detailedSignIn(0, 0))
+		l.mustApply("acme", l.signInCommandWithDetails(0, 0))
 		opened := l.now
 		session, _ := l.fsm.View().Session(testHash(0))
 		l.now += 700_000_000
@@ -264,8 +264,8 @@ func TestTouchSessions_extendsOnlyIfUsedBeforeIdleTimeout(t *testing.T) {
 
 func TestJoinSession(t *testing.T) {
 	l := newSessionLedger(t, 1)
-	l.do("acme", l.detailedSignIn(0, 0))
-	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
+	l.mustApply("acme", l.signInCommandWithDetails(0, 0))
+	l.mustApply("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	l.mustReject("nowhere", l.joinSessionCommand(0, "notified", 0), directory.KindNotFound)
 	l.mustReject("other", l.joinSessionCommand(0, "notified", 0), directory.KindUnauthenticated)
 	l.mustReject("acme", l.joinSessionCommand(1, "notified", 0), directory.KindUnauthenticated)
@@ -273,22 +273,22 @@ func TestJoinSession(t *testing.T) {
 	late := l.joinSessionCommand(0, "notified", 0)
 	late.CodeExpiry = l.now - 1
 	l.mustReject("acme", late, directory.KindUnauthenticated)
-	l.do("acme", l.joinSessionCommand(0, "notified", 0))
+	l.mustApply("acme", l.joinSessionCommand(0, "notified", 0))
 	l.mustReject("acme", l.joinSessionCommand(0, "quiet", 0), directory.KindReplayed)
-	l.do("acme", l.joinSessionCommand(0, "notified", 1))
-	l.do("acme", l.joinSessionCommand(0, "quiet", 2))
+	l.mustApply("acme", l.joinSessionCommand(0, "notified", 1))
+	l.mustApply("acme", l.joinSessionCommand(0, "quiet", 2))
 	session, _ := l.fsm.View().Session(testHash(0))
 	if want := []directory.ApplicationID{"notified", "quiet"}; !slices.Equal(session.Applications, want) {
 		t.Errorf("applications %v, want %v", session.Applications, want)
 	}
 	for i := range directory.MaxSessionApplications {
 		id := directory.ApplicationID(fmt.Sprint("app-", i))
-		l.do("", &command.PutApplication{
+		l.mustApply("", &command.PutApplication{
 			ID: id, ApplicationFields: directory.ApplicationFields{
 				Name: "x", RedirectURIs: []string{"https://app.example/callback"},
 			},
 		})
-		l.do("acme", l.joinSessionCommand(0, id, 10+i))
+		l.mustApply("acme", l.joinSessionCommand(0, id, 10+i))
 	}
 	session, _ = l.fsm.View().Session(testHash(0))
 	if n := len(session.Applications); n != directory.MaxSessionApplications || slices.Contains(session.Applications, "quiet") {
@@ -314,15 +314,15 @@ func TestSessions_applicationsAreNotifiedWhenSessionEnds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newSessionLedger(t, 1)
-			l.do("acme", l.detailedSignIn(0, 0))
-			l.do("acme", l.joinSessionCommand(0, "notified", 0))
-			l.do("acme", l.joinSessionCommand(0, "quiet", 1))
+			l.mustApply("acme", l.signInCommandWithDetails(0, 0))
+			l.mustApply("acme", l.joinSessionCommand(0, "notified", 0))
+			l.mustApply("acme", l.joinSessionCommand(0, "quiet", 1))
 			if end == nil {
 				l.now += 600_000_000
 				end = &command.CloseSession{}
 			}
-			l.do("acme", end)
-			if got, want := l.messages(directory.MessageLogout), "acme notified user-0 session-0"; got != want ||
+			l.mustApply("acme", end)
+			if got, want := l.formatMessages(directory.MessageLogout), "acme notified user-0 session-0"; got != want ||
 				l.fsm.View().SessionCount() != 0 {
 				t.Errorf("messages %q, want %q; %d sessions", got, want, l.fsm.View().SessionCount())
 			}
@@ -333,19 +333,19 @@ func TestSessions_applicationsAreNotifiedWhenSessionEnds(t *testing.T) {
 
 func TestDeleteLink(t *testing.T) {
 	l := newSessionLedger(t, 2)
-	l.do("acme", l.detailedSignIn(0, 0))
-	l.do("acme", l.detailedSignIn(1, 1))
+	l.mustApply("acme", l.signInCommandWithDetails(0, 0))
+	l.mustApply("acme", l.signInCommandWithDetails(1, 1))
 	d := command.DeleteLink{Connection: "connection", Issuer: "https://idp.example", Subject: "nobody"}
 	l.mustReject("nowhere", &d, directory.KindNotFound)
 	l.mustReject("acme", &d, directory.KindNotFound)
 	d.Subject = string(userID(0))
-	l.do("acme", &d)
+	l.mustApply("acme", &d)
 	l.mustReject("acme", &d, directory.KindNotFound)
-	if got := l.sessions(); got != "session-1" {
+	if got := l.formatSessions(); got != "session-1" {
 		t.Errorf("remaining sessions are %q", got)
 	}
-	relink := l.detailedSignIn(0, 2)
+	relink := l.signInCommandWithDetails(0, 2)
 	relink.Subject = "another name"
-	l.do("acme", relink) // the user may be linked again
+	l.mustApply("acme", relink) // the user may be linked again
 	l.checkAndRestore()
 }

@@ -16,11 +16,11 @@ func putSettings(tx *txn, p *command.PutSettings) (command.Result, *directory.Er
 		return command.Result{}, refusal
 	}
 	next := &directory.Settings{SettingsFields: directory.SettingsFields(p.SettingsFields), Modified: tx.now, Version: tx.seq}
-	if sameSettings(old, next) {
+	if equalSettings(old, next) {
 		return command.Result{Version: old.Version, Modified: old.Modified}, nil
 	}
 	tx.state.PutSettings(next)
-	tx.auditManual("settings.changed", "", "", auditDiff(tx, old, next, settingsValues)...)
+	tx.auditManual("settings.changed", "", "", auditDiff(tx, old, next, settingsAuditValues)...)
 	return tx.changedResult(0), nil
 }
 
@@ -46,7 +46,7 @@ func validateSettingsFields(f *command.SettingsFields) *directory.Error {
 	return nil
 }
 
-func sameSettings(a, b *directory.Settings) bool {
+func equalSettings(a, b *directory.Settings) bool {
 	return slices.Equal(a.Plans, b.Plans) && a.DefaultPlan == b.DefaultPlan && a.NewSCIM == b.NewSCIM &&
 		a.SCIMWithoutSignIn == b.SCIMWithoutSignIn && a.RequestRate == b.RequestRate &&
 		slices.Equal(a.ProviderPorts, b.ProviderPorts) && a.EventDays == b.EventDays && a.EventMegabytes == b.EventMegabytes

@@ -9,24 +9,24 @@ import (
 
 func TestPutSettings(t *testing.T) {
 	l := newLedger(t)
-	if s := l.fsm.View().Settings(); s == nil || s.Version != 0 || s.Rate() != directory.DefaultRequestRate {
+	if s := l.fsm.View().Settings(); s == nil || s.Version != 0 || s.SCIMRateLimit() != directory.DefaultRequestRate {
 		t.Fatalf("settings of a new ledger: %+v", s)
 	}
 	fields := command.SettingsFields{
 		Plans: []directory.Plan{{Name: "basic", SignIn: true}}, DefaultPlan: "basic", NewSCIM: directory.SCIMActive,
 		RequestRate: 7,
 	}
-	if r := l.do("", &command.PutSettings{}); r.Changed || r.Version != 0 {
+	if r := l.mustApply("", &command.PutSettings{}); r.Changed || r.Version != 0 {
 		t.Errorf("storing unchanged settings: %+v", r)
 	}
 	l.mustReject("", &command.PutSettings{ExpectVersion: 1, SettingsFields: fields}, directory.KindStale)
-	first := l.do("", &command.PutSettings{SettingsFields: fields})
+	first := l.mustApply("", &command.PutSettings{SettingsFields: fields})
 	before := l.fsm.View()
-	if s := before.Settings(); s.Version != first.Seq || s.Modified != l.now || s.Rate() != 7 || !s.Allows("").SignIn ||
-		s.Allows("").SCIM {
+	if s := before.Settings(); s.Version != first.Seq || s.Modified != l.now || s.SCIMRateLimit() != 7 || !s.EffectivePlan("").SignIn ||
+		s.EffectivePlan("").SCIM {
 		t.Errorf("settings %+v", s)
 	}
-	if r := l.do("", &command.PutSettings{ExpectVersion: first.Version, SettingsFields: fields}); r.Changed ||
+	if r := l.mustApply("", &command.PutSettings{ExpectVersion: first.Version, SettingsFields: fields}); r.Changed ||
 		r.Version != first.Version {
 		t.Errorf("storing the same settings again: %+v", r)
 	}
@@ -48,9 +48,9 @@ func TestPutSettings(t *testing.T) {
 		})
 	}
 	l.TB = t
-	l.do("", &command.PutSettings{ExpectVersion: first.Version})
-	if s := l.fsm.View().Settings(); len(s.Plans) != 0 || s.Rate() != directory.DefaultRequestRate ||
-		before.Settings().Rate() != 7 {
+	l.mustApply("", &command.PutSettings{ExpectVersion: first.Version})
+	if s := l.fsm.View().Settings(); len(s.Plans) != 0 || s.SCIMRateLimit() != directory.DefaultRequestRate ||
+		before.Settings().SCIMRateLimit() != 7 {
 		t.Errorf("settings %+v, in the earlier view %+v", s, before.Settings())
 	}
 	l.fsm = cloneViaSnapshot(t, l.fsm)
@@ -61,17 +61,17 @@ func TestPutSettings(t *testing.T) {
 
 // If two callers create the same record without an expected version, the second write is rejected. That caller must
 // read the record and try again. Below level 3, both writes succeed.
-func TestPut_secondBlindWriteIsRejected(t *testing.T) {
+func TestPut_rejectsSecondWriteWithoutVersion(t *testing.T) {
 	for level, later := range map[uint64]directory.Kind{command.SecondLevel: 0, command.ThirdLevel: directory.KindStale} {
 		l := newLedger(t).withAcme(0)
-		l.do("", &command.RaiseLevel{Level: level})
+		l.mustApply("", &command.RaiseLevel{Level: level})
 		for organization, pair := range map[directory.OrganizationID][2]command.Payload{
 			"":     {&command.PutSettings{SettingsFields: command.SettingsFields{RequestRate: 7}}, &command.PutSettings{}},
-			"acme": {putEmployeeSchema("{}"), putEmployeeSchema(`{"a":1}`)},
+			"acme": {putEmployeeSchemaCommand("{}"), putEmployeeSchemaCommand(`{"a":1}`)},
 		} {
-			l.do(organization, pair[0])
+			l.mustApply(organization, pair[0])
 			if later == 0 {
-				l.do(organization, pair[1])
+				l.mustApply(organization, pair[1])
 			} else {
 				l.mustReject(organization, pair[1], later)
 			}
@@ -85,13 +85,13 @@ func TestOrganizations_enforceOrderOfProvisioningSteps(t *testing.T) {
 	put := func(state directory.ProvisioningState) *command.UpdateOrganization {
 		return &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", SCIM: state}}
 	}
-	l.do("acme", put(directory.SCIMRequested))
-	l.do("acme", put(directory.SCIMApproved))
+	l.mustApply("acme", put(directory.SCIMRequested))
+	l.mustApply("acme", put(directory.SCIMApproved))
 	l.mustReject("acme", put(directory.SCIMRequested), directory.KindConflict)
-	l.do("acme", put(directory.SCIMActive))
+	l.mustApply("acme", put(directory.SCIMActive))
 	l.mustReject("acme", put(directory.SCIMApproved), directory.KindConflict)
 	l.mustReject("acme", put(9), directory.KindInvalid)
-	if r := l.do("acme", put(directory.SCIMActive)); r.Changed {
+	if r := l.mustApply("acme", put(directory.SCIMActive)); r.Changed {
 		t.Error("setting the same state reported a change")
 	}
 	full := command.OrganizationFields{
@@ -105,10 +105,10 @@ func TestOrganizations_enforceOrderOfProvisioningSteps(t *testing.T) {
 		"single token":  func(f *command.OrganizationFields) { f.SingleToken = false },
 		"plan":          func(f *command.OrganizationFields) { f.Plan = "" },
 	} {
-		l.do("acme", &command.UpdateOrganization{OrganizationFields: full})
+		l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: full})
 		next := full
 		change(&next)
-		if r := l.do("acme", &command.UpdateOrganization{OrganizationFields: next}); !r.Changed {
+		if r := l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: next}); !r.Changed {
 			t.Errorf("%s: no change", name)
 		}
 	}
@@ -117,5 +117,5 @@ func TestOrganizations_enforceOrderOfProvisioningSteps(t *testing.T) {
 	l.mustReject("acme", &command.UpdateOrganization{OrganizationFields: bad}, directory.KindInvalid)
 	bad.Slug = "new"
 	l.mustReject("new", &command.CreateOrganization{OrganizationFields: bad}, directory.KindInvalid)
-	l.do("acme", put(directory.SCIMOff))
+	l.mustApply("acme", put(directory.SCIMOff))
 }

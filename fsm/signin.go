@@ -43,7 +43,7 @@ func recordRefusals(tx *txn, o *state.Organization, r *command.RecordRefusals) (
 		if row.User != "" && !isExistingOrRestorable(o, row.User) {
 			continue // the user has since been erased, so drop the row
 		}
-		if row.User == "" && tx.state.NameErasedSince(o, row.Email, row.At) {
+		if row.User == "" && tx.state.IsNameErasedSince(o, row.Email, row.At) {
 			continue
 		}
 		if tx.state.Level() < command.SixthLevel && o.Record().AccountKind(row.Email) == directory.AccountNone {

@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// signIns returns the sign-in log, newest first, with the relevant fields of each row formatted as a string.
-func (l *ledger) signIns() (rows []string) {
+// signInLogLines returns the sign-in log, newest first, with the relevant fields of each row formatted as a string.
+func (l *ledger) signInLogLines() (rows []string) {
 	for row := range l.organization("acme").SignInsAndRefusals() {
 		text := fmt.Sprint(row.Method, " ", row.User, " ", row.Reason, row.Session)
 		for _, more := range []string{row.Email, row.Reference, row.Agent, row.Address} {
@@ -31,25 +31,25 @@ func (l *ledger) signIns() (rows []string) {
 // identity was linked to the user.
 func TestSignIns_recordOneRowPerSession(t *testing.T) {
 	l := newSessionLedger(t, 1)
-	l.do("acme", l.detailedSignIn(0, 0))
+	l.mustApply("acme", l.signInCommandWithDetails(0, 0))
 	l.now++
-	l.do("acme", l.detailedSignIn(0, 1))
+	l.mustApply("acme", l.signInCommandWithDetails(0, 1))
 	l.mustReject("acme", l.signInCommand(0, 1), directory.KindReplayed)
 	l.updateAcme(func(f *command.OrganizationFields) { f.BreakGlass = []string{"glass@acme.example"} })
-	l.do("acme", &command.ConvertUsers{IDs: []directory.ResourceID{userID(0)}, To: directory.SourceInvited})
-	invited := l.localSignIn(2, "user.0@acme.example")
+	l.mustApply("acme", &command.ConvertUsers{IDs: []directory.ResourceID{userID(0)}, To: directory.SourceInvited})
+	invited := l.localSignInCommand(2, "user.0@acme.example")
 	invited.User = userID(0)
 	for _, cmd := range []*command.OpenLocalSession{
-		invited, l.localSignIn(3, "root@acme.example"), l.localSignIn(4, "glass@acme.example"),
+		invited, l.localSignInCommand(3, "root@acme.example"), l.localSignInCommand(4, "glass@acme.example"),
 	} {
-		l.do("acme", cmd)
+		l.mustApply("acme", cmd)
 	}
 	want := []string{
 		"break_glass root-1 session-4 glass@acme.example Safari", "local root-1 session-3 root@acme.example Safari",
 		"local user-0 session-2 Safari", "provider user-0 session-1 Firefox 192.0.2.7",
 		"provider user-0 session-0 Firefox 192.0.2.7 linked",
 	}
-	if got := l.signIns(); !slices.Equal(got, want) {
+	if got := l.signInLogLines(); !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	for row := range l.organization("acme").SignIns() {
@@ -63,8 +63,8 @@ func TestSignIns_recordOneRowPerSession(t *testing.T) {
 // The ledger stores the refusals that services report. It overwrites any fields that only the ledger may set.
 func TestRecordRefusals(t *testing.T) {
 	l := newSessionLedger(t, 3)
-	l.do("acme", &command.DeleteUser{ID: userID(1)})
-	l.do("acme", &command.DeleteUser{ID: userID(2), Erase: true})
+	l.mustApply("acme", &command.DeleteUser{ID: userID(1)})
+	l.mustApply("acme", &command.DeleteUser{ID: userID(2), Erase: true})
 	long := strings.Repeat("x", 1000)
 	rows := []directory.SignIn{
 		{
@@ -81,7 +81,7 @@ func TestRecordRefusals(t *testing.T) {
 		{Method: directory.SignInBreakGlass, Reason: "code_wrong", Email: "somebody@acme.example"},
 		{Method: directory.SignInProvider, Reason: long, Reference: long, Agent: long, Address: long},
 	}
-	r := l.do("acme", &command.RecordRefusals{Rows: rows})
+	r := l.mustApply("acme", &command.RecordRefusals{Rows: rows})
 	got := slices.Collect(l.organization("acme").Refusals())
 	slices.Reverse(got)
 	if len(got) != 6 || !r.Changed {
@@ -102,7 +102,7 @@ func TestRecordRefusals(t *testing.T) {
 	if cut := got[5]; len(cut.Reason) > 255 || len(cut.Reference) > 255 || len(cut.Agent) > 255 || len(cut.Address) > 255 {
 		t.Errorf("long fields were not truncated: %+v", cut)
 	}
-	if l.do("acme", &command.RecordRefusals{}).Changed || l.do("acme", &command.RecordRefusals{Rows: rows[3:4]}).Changed {
+	if l.mustApply("acme", &command.RecordRefusals{}).Changed || l.mustApply("acme", &command.RecordRefusals{Rows: rows[3:4]}).Changed {
 		t.Error("a command that wrote no rows reported a change")
 	}
 	l.mustReject("acme", &command.RecordRefusals{Rows: []directory.SignIn{{Method: directory.SignInProvider}}},
@@ -122,31 +122,31 @@ func TestRecordRefusals(t *testing.T) {
 // log for as long as the user can be restored.
 func TestSignIns_areRemovedOnErasure(t *testing.T) {
 	for name, erase := range map[string]func(l *ledger){
-		"at once": func(l *ledger) { l.do("acme", &command.DeleteUser{ID: userID(0), Erase: true}) },
-		"later":   func(l *ledger) { l.do("acme", &command.EraseUser{ID: userID(0)}) },
+		"at once": func(l *ledger) { l.mustApply("acme", &command.DeleteUser{ID: userID(0), Erase: true}) },
+		"later":   func(l *ledger) { l.mustApply("acme", &command.EraseUser{ID: userID(0)}) },
 		"by expiry": func(l *ledger) {
 			l.now += directory.DeletedRetention
-			l.do("acme", createUserCommand(9))
+			l.mustApply("acme", createUserCommand(9))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newSessionLedger(t, 2)
 			for i := range 2 {
-				l.do("acme", l.signInCommand(i, i))
-				l.do("acme", &command.RecordRefusals{
+				l.mustApply("acme", l.signInCommand(i, i))
+				l.mustApply("acme", &command.RecordRefusals{
 					Rows: []directory.SignIn{
 						{At: l.now, Method: directory.SignInProvider, Reason: "inactive", User: userID(i)},
 					},
 				})
 			}
 			if name != "at once" {
-				l.do("acme", &command.DeleteUser{ID: userID(0)})
-				if got := len(l.signIns()); got != 4 {
+				l.mustApply("acme", &command.DeleteUser{ID: userID(0)})
+				if got := len(l.signInLogLines()); got != 4 {
 					t.Errorf("%d rows while the user may be restored", got)
 				}
 			}
 			erase(l)
-			if got, want := l.signIns(), []string{
+			if got, want := l.signInLogLines(), []string{
 				"provider user-1 inactive", "provider user-1 session-1 linked",
 			}; !slices.Equal(got, want) {
 				t.Errorf("%q, want %q", got, want)
@@ -159,8 +159,8 @@ func TestSignIns_areRemovedOnErasure(t *testing.T) {
 // There is no sign-in log at level 1.
 func TestSignIns_areNotLoggedAtLevelOne(t *testing.T) {
 	l := newLedger(t).withAcme(1)
-	l.do("acme", l.signInCommand(0, 0))
-	if got := l.signIns(); len(got) > 0 {
+	l.mustApply("acme", l.signInCommand(0, 0))
+	if got := l.signInLogLines(); len(got) > 0 {
 		t.Errorf("%q in a ledger of level 1", got)
 	}
 }
@@ -168,7 +168,7 @@ func TestSignIns_areNotLoggedAtLevelOne(t *testing.T) {
 // A user who is created at sign-in appears in the audit log. A user who is provisioned through SCIM does not.
 func TestAudit_recordsUsersCreatedAtSignIn(t *testing.T) {
 	l := newLedger(t).raiseToLevel2().withAcme(1)
-	l.do("acme", &command.CreateUser{ID: "new", Source: directory.SourceJIT, UserFields: testUserFields(5, true)})
+	l.mustApply("acme", &command.CreateUser{ID: "new", Source: directory.SourceJIT, UserFields: testUserFields(5, true)})
 	if got, want := l.auditLines()[0], "user.created new at the first sign-in"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}

@@ -12,11 +12,11 @@ func stageMembers(tx *txn, o *state.Organization, s *command.StageMembers) (comm
 	if s.Change == (directory.ChangeID{}) {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "change", "a staged change ID is required")
 	}
-	add, refusal := memberNumbers(o, s.Add)
+	add, refusal := resolveMemberNumbers(o, s.Add)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	part := directory.StagedPart{Add: add, Remove: knownNumbers(o, s.Remove)}
+	part := directory.StagedPart{Add: add, Remove: lookupExistingNumbers(o, s.Remove)}
 	next := &directory.StagedChange{ID: s.Change, Organization: tx.organizationID, Expires: tx.now + directory.StagedTTL}
 	changes, numbers := o.StagedCounts()
 	if old, ok := o.StagedChange(s.Change); ok {

@@ -18,8 +18,8 @@ func userIDs(from, to int) (ids []directory.ResourceID) {
 	return ids
 }
 
-// members returns the IDs of a group's members, in order of creation.
-func (l *ledger) members(id directory.ResourceID) (ids []directory.ResourceID) {
+// groupMemberIDs returns the IDs of a group's members, in order of creation.
+func (l *ledger) groupMemberIDs(id directory.ResourceID) (ids []directory.ResourceID) {
 	l.Helper()
 	o := l.organization("acme")
 	group, ok := o.Group(id)
@@ -39,7 +39,7 @@ func (l *ledger) members(id directory.ResourceID) (ids []directory.ResourceID) {
 
 func (l *ledger) assertMembers(id directory.ResourceID, want ...directory.ResourceID) {
 	l.Helper()
-	if got := l.members(id); !slices.Equal(got, want) {
+	if got := l.groupMemberIDs(id); !slices.Equal(got, want) {
 		l.Errorf("the members of %s are %v, want %v", id, got, want)
 	}
 	if err := l.fsm.View().Check(); err != nil {
@@ -49,13 +49,13 @@ func (l *ledger) assertMembers(id directory.ResourceID, want ...directory.Resour
 
 func TestStagedChange_createsGroup(t *testing.T) {
 	l := newLedger(t).withAcme(6)
-	l.do("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(2, 4)})
-	l.do("acme", &command.StageMembers{
+	l.mustApply("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(2, 4)})
+	l.mustApply("acme", &command.StageMembers{
 		Change: testChangeID(1), Add: append(userIDs(4, 6), userIDs(2, 3)...), Remove: userIDs(0, 1),
 	})
-	l.do("acme", &command.DeleteUser{ID: userID(3)}) // deleted after staging, so not added
+	l.mustApply("acme", &command.DeleteUser{ID: userID(3)}) // deleted after staging, so not added
 	l.fsm = cloneViaSnapshot(t, l.fsm)
-	l.do("acme", &command.CreateGroup{
+	l.mustApply("acme", &command.CreateGroup{
 		ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayNameKey: "group"},
 		Members: append(userIDs(0, 1), userID(4)), Staged: testChangeID(1),
 	})
@@ -74,16 +74,16 @@ func TestStagedChange_updatesGroup(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedger(t).withAcme(6)
-			created := l.do("acme", &command.CreateGroup{
+			created := l.mustApply("acme", &command.CreateGroup{
 				ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayNameKey: "group"},
 				Members: userIDs(0, 3),
 			})
-			l.do("acme", &command.StageMembers{
+			l.mustApply("acme", &command.StageMembers{
 				Change: testChangeID(1), Add: userIDs(3, 5), Remove: append(userIDs(0, 1), userIDs(3, 4)...),
 			})
 			l.mustReject("acme", &command.UpdateGroup{ID: "group", ExpectVersion: 1, Staged: testChangeID(1)},
 				directory.KindStale)
-			result := l.do("acme", &command.UpdateGroup{
+			result := l.mustApply("acme", &command.UpdateGroup{
 				ID: "group", Mode: c.mode, Add: userIDs(5, 6), Remove: userIDs(2, 3), Staged: testChangeID(1),
 			})
 			if want := c.mode != command.MembersKeep; result.Changed != want || (result.Version == created.Version) == want {
@@ -99,28 +99,28 @@ func TestStagedChange_updatesGroup(t *testing.T) {
 
 func TestStageMembers_enforcesConstraints(t *testing.T) {
 	l := newLedger(t).withAcme(2)
-	l.do("acme", &command.CreateGroup{
+	l.mustApply("acme", &command.CreateGroup{
 		ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayNameKey: "group"},
 	})
-	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
+	l.mustApply("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	l.mustReject("nowhere", &command.StageMembers{Change: testChangeID(1)}, directory.KindNotFound)
 	l.mustReject("acme", &command.StageMembers{Add: userIDs(0, 1)}, directory.KindInvalid)
 	l.mustReject("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(1, 3)}, directory.KindInvalid)
-	l.do("acme", &command.StageMembers{Change: testChangeID(1), Remove: userIDs(1, 3)})
+	l.mustApply("acme", &command.StageMembers{Change: testChangeID(1), Remove: userIDs(1, 3)})
 	l.mustReject("other", &command.CreateGroup{ID: "theirs", Source: directory.SourceSCIM, Staged: testChangeID(1)},
 		directory.KindStale)
-	l.do("acme", &command.StageMembers{Change: testChangeID(2), Add: []directory.ResourceID{"group"}})
+	l.mustApply("acme", &command.StageMembers{Change: testChangeID(2), Add: []directory.ResourceID{"group"}})
 	l.mustReject("acme", &command.UpdateGroup{ID: "group", Mode: command.MembersDelta, Staged: testChangeID(2)},
 		directory.KindInvalid)
 	if changes, numbers := l.organization("acme").StagedCounts(); changes != 2 || numbers != 2 {
 		t.Errorf("%d changes with %d numbers, want 2 and 2", changes, numbers)
 	}
 	for n := byte(3); n <= directory.MaxStagedChanges; n++ {
-		l.do("acme", &command.StageMembers{Change: testChangeID(n)})
+		l.mustApply("acme", &command.StageMembers{Change: testChangeID(n)})
 	}
 	l.mustReject("acme", &command.StageMembers{Change: testChangeID(99)}, directory.KindTooLarge)
-	l.do("acme", &command.StageMembers{Change: testChangeID(3), Add: userIDs(0, 1)})
-	l.do("acme", &command.DeleteOrganization{})
+	l.mustApply("acme", &command.StageMembers{Change: testChangeID(3), Add: userIDs(0, 1)})
+	l.mustApply("acme", &command.DeleteOrganization{})
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)
 	}
@@ -129,7 +129,7 @@ func TestStageMembers_enforcesConstraints(t *testing.T) {
 func TestStageMembers_limitsParts(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	for range directory.MaxStagedParts {
-		l.do("acme", &command.StageMembers{Change: testChangeID(1)})
+		l.mustApply("acme", &command.StageMembers{Change: testChangeID(1)})
 	}
 	l.mustReject("acme", &command.StageMembers{Change: testChangeID(1)}, directory.KindTooLarge)
 }
@@ -137,11 +137,11 @@ func TestStageMembers_limitsParts(t *testing.T) {
 // A staged change expires if no part is added to it for a fixed period.
 func TestStagedChange_expires(t *testing.T) {
 	l := newLedger(t).withAcme(1)
-	l.do("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(0, 1)})
+	l.mustApply("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(0, 1)})
 	l.now += directory.StagedTTL - 1
-	l.do("acme", &command.StageMembers{Change: testChangeID(1)})
+	l.mustApply("acme", &command.StageMembers{Change: testChangeID(1)})
 	l.now += directory.StagedTTL - 1
-	l.do("acme", &command.StageMembers{Change: testChangeID(2)})
+	l.mustApply("acme", &command.StageMembers{Change: testChangeID(2)})
 	if changes, _ := l.organization("acme").StagedCounts(); changes != 2 {
 		t.Errorf("%d changes, want 2", changes)
 	}
@@ -159,22 +159,22 @@ func TestStageMembers_limitsMembers(t *testing.T) {
 	for i := 0; i < part; i += 250 {
 		var commands []command.Command
 		for j := range 250 {
-			commands = append(commands, l.command("acme", createUserCommand(i+j)))
+			commands = append(commands, l.newCommand("acme", createUserCommand(i+j)))
 		}
 		l.send(commands...)
 	}
 	all := userIDs(0, part)
 	for i := range directory.MaxStagedNumbers / part {
-		l.do("acme", &command.StageMembers{Change: testChangeID(byte(i%3) + 1), Add: all})
+		l.mustApply("acme", &command.StageMembers{Change: testChangeID(byte(i%3) + 1), Add: all})
 	}
 	l.mustReject("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(0, 1)}, directory.KindTooLarge)
 	l.mustReject("acme", &command.StageMembers{Change: testChangeID(4), Remove: userIDs(0, 1)}, directory.KindTooLarge)
-	l.do("acme", &command.StageMembers{Change: testChangeID(1)})
-	l.do("acme", &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, Staged: testChangeID(1)})
-	if got := len(l.members("group")); got != part {
+	l.mustApply("acme", &command.StageMembers{Change: testChangeID(1)})
+	l.mustApply("acme", &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, Staged: testChangeID(1)})
+	if got := len(l.groupMemberIDs("group")); got != part {
 		t.Errorf("%d members, want %d", got, part)
 	}
-	l.do("acme", &command.StageMembers{Change: testChangeID(4), Add: userIDs(0, 1)})
+	l.mustApply("acme", &command.StageMembers{Change: testChangeID(4), Add: userIDs(0, 1)})
 }
 
 // BenchmarkStagedGroup stages 100,000 members in parts and then creates their group with one command.
@@ -183,7 +183,7 @@ func BenchmarkStagedGroup(b *testing.B) {
 	l := newBenchLedger(b, size)
 	ids := make([]directory.ResourceID, size)
 	for i := range ids {
-		ids[i] = benchUser(i).ID
+		ids[i] = benchUserCommand(i).ID
 	}
 	for n := 0; b.Loop(); n++ {
 		var commands []command.Payload
@@ -196,6 +196,6 @@ func BenchmarkStagedGroup(b *testing.B) {
 				ID: directory.ResourceID(name), Source: directory.SourceSCIM,
 				GroupFields: command.GroupFields{DisplayNameKey: name}, Staged: testChangeID(1),
 			})
-		l.applyEntries(l.benchEntries(len(commands), 1, func(i int) command.Payload { return commands[i] }))
+		l.applyEntries(l.encodeBenchEntries(len(commands), 1, func(i int) command.Payload { return commands[i] }))
 	}
 }

@@ -122,7 +122,7 @@ func TestStoredFormats_roundTrip(t *testing.T) {
 	}
 }
 
-func TestStoredFormats_withoutValues(t *testing.T) {
+func TestStoredFormats_canOmitValues(t *testing.T) {
 	const stored = `slug "…" is taken`
 	if got := directory.StoredError(directory.KindConflict, "slug",
 		`slug "acme" is taken`).WithoutValues().StoredDetail(); got != stored {

@@ -54,8 +54,8 @@ func (tx *txn) appendSyncRow(row directory.SyncRow) {
 		row.At = tx.now
 	}
 	tx.syncRowCount++
-	tx.state.RedactErased(o, &row)
-	o.AppendSync(&row, tx.now, tx.state.Level())
+	tx.state.RedactErasedUsers(o, &row)
+	o.AppendSyncRow(&row, tx.now, tx.state.Level())
 }
 
 func appendSyncLog(tx *txn, _ *state.Organization, a *command.AppendSyncLog) (command.Result, *directory.Error) {
@@ -84,6 +84,6 @@ func markNotified(tx *txn, o *state.Organization, n *command.MarkNotified) (comm
 	if n.Failures <= counts.Notified {
 		return command.Result{}, nil
 	}
-	o.SetNotified(n.Failures, tx.now)
+	o.RecordSyncNotification(n.Failures, tx.now)
 	return tx.changedResult(tx.now), nil
 }

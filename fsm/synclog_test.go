@@ -12,7 +12,7 @@ import (
 
 // applyWithNote applies a command that carries a sync log note.
 func (l *ledger) applyWithNote(p command.Payload, note directory.SyncNote) command.Result {
-	c := l.command("acme", p)
+	c := l.newCommand("acme", p)
 	c.Actor, c.Note = "token:1", &note
 	return l.send(c)[0]
 }
@@ -21,12 +21,12 @@ func (l *ledger) syncLog() []*directory.SyncRow {
 	return slices.Collect(l.organization("acme").SyncLog())
 }
 
-func TestNote_writesSyncLogRow(t *testing.T) {
+func TestSyncNote_writesSyncLogRow(t *testing.T) {
 	l := newLedger(t).withAcme(2)
-	l.do("acme", &command.CreateUser{ID: "deleted", Source: directory.SourceSCIM, UserFields: testUserFields(7, true)})
-	l.do("acme", &command.DeleteUser{ID: "deleted"})
-	l.do("acme", &command.CreateUser{ID: "erased", Source: directory.SourceSCIM, UserFields: testUserFields(8, true)})
-	l.do("acme", &command.DeleteUser{ID: "erased"})
+	l.mustApply("acme", &command.CreateUser{ID: "deleted", Source: directory.SourceSCIM, UserFields: testUserFields(7, true)})
+	l.mustApply("acme", &command.DeleteUser{ID: "deleted"})
+	l.mustApply("acme", &command.CreateUser{ID: "erased", Source: directory.SourceSCIM, UserFields: testUserFields(8, true)})
+	l.mustApply("acme", &command.DeleteUser{ID: "erased"})
 	group := command.GroupFields{DisplayName: "Group", DisplayNameKey: "group", Attributes: `{"displayName":"Group"}`}
 	note := directory.SyncNote{
 		Method: directory.SyncPatch, Request: "request", Client: "Okta", Operations: "replace active",
@@ -92,10 +92,10 @@ func TestAppendSyncLog_enforcesConstraints(t *testing.T) {
 	l.mustReject("nowhere", &command.AppendSyncLog{}, directory.KindNotFound)
 	l.mustReject("acme", &command.AppendSyncLog{Rows: make([]directory.SyncRow, directory.MaxSyncBatch+1)},
 		directory.KindTooLarge)
-	if r := l.do("acme", &command.AppendSyncLog{}); r.Changed {
+	if r := l.mustApply("acme", &command.AppendSyncLog{}); r.Changed {
 		t.Error("appending no rows reported a change")
 	}
-	seq := l.do("acme", &command.AppendSyncLog{Rows: []directory.SyncRow{
+	seq := l.mustApply("acme", &command.AppendSyncLog{Rows: []directory.SyncRow{
 		{At: l.now - 5, Status: 409, Actor: "token:2", Document: strings.Repeat("x", directory.MaxSyncDocument+1)},
 		{At: l.now + 5, Status: 200, Seq: 99, Ordinal: 99, Detail: strings.Repeat("x", 600)},
 		{Status: 500, Document: `{"a":1}`},
@@ -126,13 +126,13 @@ func TestAppendSyncLog_enforcesConstraints(t *testing.T) {
 
 func TestMarkNotified_enforcesConstraints(t *testing.T) {
 	l := newLedger(t).withAcme(0)
-	l.do("acme", &command.AppendSyncLog{Rows: []directory.SyncRow{{Status: 400}, {Status: 404}}})
+	l.mustApply("acme", &command.AppendSyncLog{Rows: []directory.SyncRow{{Status: 400}, {Status: 404}}})
 	l.mustReject("nowhere", &command.MarkNotified{}, directory.KindNotFound)
 	l.mustReject("acme", &command.MarkNotified{Failures: 3}, directory.KindInvalid)
 	l.now++
-	l.do("acme", &command.MarkNotified{Failures: 2})
+	l.mustApply("acme", &command.MarkNotified{Failures: 2})
 	l.now++
-	if r := l.do("acme", &command.MarkNotified{Failures: 1}); r.Changed {
+	if r := l.mustApply("acme", &command.MarkNotified{Failures: 1}); r.Changed {
 		t.Error("an older notification reported a change")
 	}
 	if got := l.organization("acme").SyncCounts(); got.Notified != 2 || got.NotifiedAt != l.now-1 {
@@ -141,23 +141,23 @@ func TestMarkNotified_enforcesConstraints(t *testing.T) {
 }
 
 // A retry does not write a second row, and a rejected command writes no row.
-func TestNote_isWrittenOnce(t *testing.T) {
+func TestSyncNote_isWrittenOnce(t *testing.T) {
 	l := newLedger(t).withAcme(1)
-	c := l.command("acme", createUserCommand(1))
+	c := l.newCommand("acme", createUserCommand(1))
 	c.Note = &directory.SyncNote{Method: directory.SyncPost}
 	l.send(c, c)
 	l.send(c)
-	rejected := l.command("acme", createUserCommand(1))
+	rejected := l.newCommand("acme", createUserCommand(1))
 	rejected.Note = c.Note
-	late := l.command("acme", createUserCommand(2))
+	late := l.newCommand("acme", createUserCommand(2))
 	late.Note, late.Deadline = c.Note, l.now-1
-	unknownOrg := l.command("nowhere", createUserCommand(2))
+	unknownOrg := l.newCommand("nowhere", createUserCommand(2))
 	unknownOrg.Note = c.Note
 	l.send(rejected, late, unknownOrg)
 	if rows := l.syncLog(); len(rows) != 1 {
 		t.Errorf("%d rows, want 1", len(rows))
 	}
-	last := l.command("acme", &command.DeleteOrganization{})
+	last := l.newCommand("acme", &command.DeleteOrganization{})
 	last.Note = c.Note
 	if r := l.send(last)[0]; r.Error != nil {
 		t.Errorf("deleting the organization with a note: %v", r.Error)

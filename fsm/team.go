@@ -53,7 +53,7 @@ func checkTeamNameAvailable(o *state.Organization, team *directory.Team) *direct
 		}
 	}
 	for group := range o.GroupsByName(team.NameKey) {
-		if id, ok := o.Rules().TeamOf(group); ok && id != team.ID {
+		if id, ok := o.Rules().AutoTeamOf(group); ok && id != team.ID {
 			return directory.Errorf(directory.KindConflict, "name", "a team created from a group is already named %q",
 				team.Name)
 		}
@@ -81,7 +81,7 @@ func deleteTeam(tx *txn, o *state.Organization, d *command.DeleteTeam) (command.
 
 // teamSourceGroup returns the group that a team is currently derived from, if any.
 func teamSourceGroup(o *state.Organization, id directory.TeamID) (*directory.Group, bool) {
-	group, ok := o.GroupOfTeam(id)
+	group, ok := o.GroupByAutoTeamID(id)
 	if !ok {
 		return nil, false
 	}

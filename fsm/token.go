@@ -25,7 +25,7 @@ func createToken(tx *txn, o *state.Organization, cmd *command.CreateToken) (comm
 		return command.Result{}, refusal
 	}
 	if cmd.Consume != (directory.Hash{}) {
-		tx.state.UseTransaction(cmd.Consume, cmd.ConsumeExpiry)
+		tx.state.MarkTransactionUsed(cmd.Consume, cmd.ConsumeExpiry)
 	}
 	for i := range cmd.Tokens {
 		addToken(tx, o, &cmd.Tokens[i])
@@ -85,7 +85,7 @@ func checkAuthorizationUnused(tx *txn, cmd *command.CreateToken) *directory.Erro
 	switch {
 	case cmd.Consume == directory.Hash{}:
 		return nil
-	case tx.state.TransactionUsed(cmd.Consume):
+	case tx.state.IsTransactionUsed(cmd.Consume):
 		return directory.Errorf(directory.KindReplayed, "", "the authorization has already been used")
 	case cmd.ConsumeExpiry < tx.now:
 		return directory.Errorf(directory.KindUnauthenticated, "", "the authorization has expired; start again")
@@ -149,7 +149,7 @@ func touchToken(tx *txn, use *command.TokenUse) bool {
 	if !ok || at <= token.LastUsed {
 		return false
 	}
-	if o, ok = tx.state.Write(use.Organization); !ok {
+	if o, ok = tx.state.WritableOrganization(use.Organization); !ok {
 		return false
 	}
 	next := *token

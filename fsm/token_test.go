@@ -25,19 +25,19 @@ func tokenPairCommand(n int) *command.CreateToken {
 // newSCIMClientLedger returns a ledger in which acme has an OAuth client.
 func newSCIMClientLedger(t *testing.T) *ledger {
 	l := newLedger(t).withAcme(0)
-	l.do("acme", &command.CreateSCIMClient{ID: "client", Name: "Okta", SecretHash: testHash(9)})
+	l.mustApply("acme", &command.CreateSCIMClient{ID: "client", Name: "Okta", SecretHash: testHash(9)})
 	return l
 }
 
-func (l *ledger) tokens(kind directory.TokenKind, client directory.SCIMClientID) (ids []directory.TokenID) {
+func (l *ledger) tokenIDs(kind directory.TokenKind, client directory.SCIMClientID) (ids []directory.TokenID) {
 	for token := range l.organization("acme").TokensOf(kind, client) {
 		ids = append(ids, token.ID)
 	}
 	return ids
 }
 
-// check fails the test if the ledger's state is inconsistent.
-func (l *ledger) check() {
+// assertConsistent fails the test if the ledger's state is inconsistent.
+func (l *ledger) assertConsistent() {
 	l.Helper()
 	if err := l.fsm.View().Check(); err != nil {
 		l.Error(err)
@@ -46,14 +46,14 @@ func (l *ledger) check() {
 
 func TestTokens(t *testing.T) {
 	l := newLedger(t).withAcme(0)
-	l.do("acme", bearerTokenCommand("a", 1))
+	l.mustApply("acme", bearerTokenCommand("a", 1))
 	l.mustReject("acme", bearerTokenCommand("b", 1), directory.KindConflict)
 	l.mustReject("acme", bearerTokenCommand("a", 2), directory.KindConflict)
 	l.mustReject("nowhere", bearerTokenCommand("b", 2), directory.KindNotFound)
 	if _, ok := l.fsm.View().TokenByHash(testHash(1)); !ok {
 		t.Fatal("the token was not stored")
 	}
-	l.do("acme", &command.RevokeToken{ID: "a"})
+	l.mustApply("acme", &command.RevokeToken{ID: "a"})
 	if _, ok := l.fsm.View().TokenByHash(testHash(1)); ok {
 		t.Error("the revoked token still exists")
 	}
@@ -98,11 +98,11 @@ func TestCreateToken_rejectsInvalidCombinations(t *testing.T) {
 			cmd := tokenPairCommand(1)
 			c.change(cmd)
 			l.mustReject("acme", cmd, c.want)
-			if len(l.tokens(directory.TokenAccess, "client")) != 0 {
+			if len(l.tokenIDs(directory.TokenAccess, "client")) != 0 {
 				t.Error("a rejected command created a token")
 			}
-			l.do("acme", tokenPairCommand(1))
-			l.check()
+			l.mustApply("acme", tokenPairCommand(1))
+			l.assertConsistent()
 		})
 	}
 }
@@ -111,7 +111,7 @@ func TestCreateToken_rejectsInvalidCombinations(t *testing.T) {
 // consume the code.
 func TestCreateToken_consumesCodeOnce(t *testing.T) {
 	l := newSCIMClientLedger(t)
-	l.do("acme", createUserCommand(0))
+	l.mustApply("acme", createUserCommand(0))
 	code := func(n int, transaction directory.Hash) *command.CreateToken {
 		cmd := tokenPairCommand(n)
 		cmd.Consume, cmd.ConsumeExpiry = transaction, l.now+1000
@@ -123,29 +123,29 @@ func TestCreateToken_consumesCodeOnce(t *testing.T) {
 	late := code(1, testHash(1))
 	late.ConsumeExpiry = l.now - 1
 	l.mustReject("acme", late, directory.KindUnauthenticated)
-	l.do("acme", code(1, testHash(1)))
+	l.mustApply("acme", code(1, testHash(1)))
 	l.mustReject("acme", code(2, testHash(1)), directory.KindReplayed)
 	replayedSignIn := l.signInCommand(0, 1) // its sign-in transaction has the same hash as the code
 	l.mustReject("acme", replayedSignIn, directory.KindReplayed)
-	l.do("acme", l.signInCommand(0, 2))
+	l.mustApply("acme", l.signInCommand(0, 2))
 	l.mustReject("acme", code(2, testHash(2)), directory.KindReplayed)
-	l.do("acme", code(2, directory.Hash{}))
-	l.do("acme", code(3, directory.Hash{}))
-	l.check()
+	l.mustApply("acme", code(2, directory.Hash{}))
+	l.mustApply("acme", code(3, directory.Hash{}))
+	l.assertConsistent()
 }
 
 func TestCreateToken_enforcesLimits(t *testing.T) {
 	l := newSCIMClientLedger(t)
 	for n := range directory.MaxTokens {
-		l.do("acme", bearerTokenCommand(directory.TokenID(fmt.Sprint("bearer-", n)), 1000+n))
+		l.mustApply("acme", bearerTokenCommand(directory.TokenID(fmt.Sprint("bearer-", n)), 1000+n))
 	}
 	l.mustReject("acme", bearerTokenCommand("one-more", 5000), directory.KindTooLarge)
 	for n := range directory.MaxSCIMClientTokens + 2 {
 		l.now++
-		l.do("acme", tokenPairCommand(n))
+		l.mustApply("acme", tokenPairCommand(n))
 	}
 	for _, kind := range []directory.TokenKind{directory.TokenAccess, directory.TokenRefresh} {
-		stored := l.tokens(kind, "client")
+		stored := l.tokenIDs(kind, "client")
 		if len(stored) != directory.MaxSCIMClientTokens {
 			t.Errorf("%d tokens of kind %d", len(stored), kind)
 		}
@@ -156,7 +156,7 @@ func TestCreateToken_enforcesLimits(t *testing.T) {
 	if _, ok := l.organization("acme").Token("refresh-2"); !ok {
 		t.Error("the oldest refresh token within the limit was evicted")
 	}
-	l.check()
+	l.assertConsistent()
 }
 
 // With SingleToken set, each new bearer token replaces all earlier ones, even if the organization is at its token
@@ -164,37 +164,37 @@ func TestCreateToken_enforcesLimits(t *testing.T) {
 func TestCreateToken_singleTokenReplacesOthers(t *testing.T) {
 	l := newSCIMClientLedger(t)
 	for n := range directory.MaxTokens {
-		l.do("acme", bearerTokenCommand(directory.TokenID(fmt.Sprint("bearer-", n)), 1000+n))
+		l.mustApply("acme", bearerTokenCommand(directory.TokenID(fmt.Sprint("bearer-", n)), 1000+n))
 	}
-	l.do("acme", tokenPairCommand(1))
-	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", SingleToken: true}})
-	if n := len(l.tokens(directory.TokenBearer, "")); n != directory.MaxTokens {
+	l.mustApply("acme", tokenPairCommand(1))
+	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", SingleToken: true}})
+	if n := len(l.tokenIDs(directory.TokenBearer, "")); n != directory.MaxTokens {
 		t.Errorf("%d tokens before the first rotation", n)
 	}
 	for n := range 2 {
 		id := directory.TokenID(fmt.Sprint("rotated-", n))
-		l.do("acme", bearerTokenCommand(id, 5000+n))
-		if stored := l.tokens(directory.TokenBearer, ""); len(stored) != 1 || stored[0] != id {
+		l.mustApply("acme", bearerTokenCommand(id, 5000+n))
+		if stored := l.tokenIDs(directory.TokenBearer, ""); len(stored) != 1 || stored[0] != id {
 			t.Errorf("after rotation %d: %v", n, stored)
 		}
 	}
-	if len(l.tokens(directory.TokenAccess, "client")) != 1 || len(l.tokens(directory.TokenRefresh, "client")) != 1 {
+	if len(l.tokenIDs(directory.TokenAccess, "client")) != 1 || len(l.tokenIDs(directory.TokenRefresh, "client")) != 1 {
 		t.Error("a rotation revoked a client's tokens")
 	}
-	l.check()
+	l.assertConsistent()
 }
 
 // Later log entries remove expired tokens from all indexes. Each entry removes only a limited number of tokens.
 func TestTokens_expiredTokensAreSwept(t *testing.T) {
 	l := newLedger(t).withAcme(0)
-	l.do("acme", bearerTokenCommand("forever", 9000))
+	l.mustApply("acme", bearerTokenCommand("forever", 9000))
 	for o := range 4 {
 		org := directory.OrganizationID(fmt.Sprint("org-", o))
-		l.do(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(org)}})
+		l.mustApply(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(org)}})
 		for n := range 80 {
 			cmd := bearerTokenCommand(directory.TokenID(fmt.Sprint("t", n)), 100*o+n)
 			cmd.Tokens[0].Expires = l.now + 5_000_000
-			l.do(org, cmd)
+			l.mustApply(org, cmd)
 		}
 	}
 	left := func() (byHash, byID int) {
@@ -217,11 +217,11 @@ func TestTokens_expiredTokensAreSwept(t *testing.T) {
 		want  int
 	}{{4_999_999, 320}, {1, 320 - 256}, {0, 0}} {
 		l.now += c.after
-		l.do("acme", &command.CloseSession{})
+		l.mustApply("acme", &command.CloseSession{})
 		if byHash, byID := left(); byHash != c.want || byID != c.want {
 			t.Errorf("%d tokens by hash and %d by ID, want %d", byHash, byID, c.want)
 		}
-		l.check()
+		l.assertConsistent()
 	}
 	if _, ok := l.fsm.View().TokenByHash(testHash(9000)); !ok {
 		t.Error("a token without an expiry was removed")
@@ -230,14 +230,14 @@ func TestTokens_expiredTokensAreSwept(t *testing.T) {
 
 func TestTouchTokens(t *testing.T) {
 	l := newLedger(t).withAcme(0)
-	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
+	l.mustApply("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	expiring := bearerTokenCommand("a", 1)
 	expiring.Tokens[0].Expires = l.now + 9_000_000
-	l.do("acme", expiring)
-	l.do("other", bearerTokenCommand("a", 2))
+	l.mustApply("acme", expiring)
+	l.mustApply("other", bearerTokenCommand("a", 2))
 	touch := func(uses ...command.TokenUse) command.Result {
 		t.Helper()
-		return l.do("", &command.TouchTokens{Uses: uses})
+		return l.mustApply("", &command.TouchTokens{Uses: uses})
 	}
 	want := func(org directory.OrganizationID, at directory.Time, ip string) {
 		t.Helper()
@@ -247,7 +247,7 @@ func TestTouchTokens(t *testing.T) {
 		if token.LastUsed != at || token.LastIP != ip || byHash != token {
 			t.Errorf("token of %s was used at %d from %q, want %d from %q", org, token.LastUsed, token.LastIP, at, ip)
 		}
-		l.check()
+		l.assertConsistent()
 	}
 	first := touch(
 		command.TokenUse{Organization: "acme", ID: "a", At: l.now - 5, IP: "192.0.2.1"},
@@ -274,7 +274,7 @@ func TestTouchTokens(t *testing.T) {
 	if _, ok := l.fsm.View().TokenByHash(testHash(1)); ok {
 		t.Error("a touched token outlived its expiry")
 	}
-	l.check()
+	l.assertConsistent()
 }
 
 // The largest possible command must fit in one entry. That command has the maximum number of TokenUse records, each of
@@ -288,7 +288,7 @@ func TestTouchTokens_largestCommandFitsInEntry(t *testing.T) {
 	for range command.MaxTokenUses {
 		cmd.Uses = append(cmd.Uses, use)
 	}
-	c := newLedger(t).command("", cmd)
+	c := newLedger(t).newCommand("", cmd)
 	if n := len(c.Encode()); n > command.MaxEntryBytes {
 		t.Errorf("%d bytes", n)
 	}
@@ -297,11 +297,11 @@ func TestTouchTokens_largestCommandFitsInEntry(t *testing.T) {
 // A published view does not change when tokens are later used or revoked.
 func TestTokens_publishedViewIsImmutable(t *testing.T) {
 	l := newSCIMClientLedger(t)
-	l.do("acme", tokenPairCommand(1))
+	l.mustApply("acme", tokenPairCommand(1))
 	view := l.fsm.View()
 	digest := view.Digest()
-	l.do("", &command.TouchTokens{Uses: []command.TokenUse{{Organization: "acme", ID: "access-1", At: l.now, IP: "::1"}}})
-	l.do("acme", &command.DeleteSCIMClient{ID: "client"})
+	l.mustApply("", &command.TouchTokens{Uses: []command.TokenUse{{Organization: "acme", ID: "access-1", At: l.now, IP: "::1"}}})
+	l.mustApply("acme", &command.DeleteSCIMClient{ID: "client"})
 	if view.Digest() != digest || view.Check() != nil {
 		t.Error("a published view changed")
 	}

@@ -27,7 +27,7 @@ func recordHistory(t *testing.T, seed uint64, length int) history {
 		if seed >= 8 && i == length/5 { // raise the level midway, so that existing data is migrated
 			gen.level = []uint64{command.FourthLevel, command.FifthLevel, command.MaxLevel}[seed%3]
 		}
-		data, _ := gen.entry(f.View())
+		data, _ := gen.nextEntry(f.View())
 		h.entries = append(h.entries, data)
 		h.results = append(h.results, apply(t, f, uint64(i+1), data))
 		h.digests = append(h.digests, f.View().Digest())
@@ -60,7 +60,7 @@ func (h history) replay(t *testing.T, batch, restores int, seed uint64) {
 	for done := 0; done < len(h.entries); {
 		n := min(1+r.IntN(batch), len(h.entries)-done)
 		for i, response := range f.ApplyBatch(toRaftLogs(uint64(done+1), h.entries[done:done+n]...)) {
-			applied := response.(Applied)
+			applied := response.(ApplyResult)
 			if applied.Err != nil || !sameResults(applied.Results, h.results[done+i]) {
 				t.Fatalf("entry %d: results %+v %v, want %+v", done+i, applied.Results, applied.Err, h.results[done+i])
 			}
@@ -84,7 +84,7 @@ func sameResults(a, b []command.Result) bool { return reflect.DeepEqual(a, b) }
 func cloneViaSnapshot(t testing.TB, f *FSM) *FSM {
 	t.Helper()
 	next := newFSM(t)
-	if err := next.Restore(io.NopCloser(bytes.NewReader(snapshotOf(t, f)))); err != nil {
+	if err := next.Restore(io.NopCloser(bytes.NewReader(takeSnapshot(t, f)))); err != nil {
 		t.Fatal(err)
 	}
 	if err := next.View().Check(); err != nil {
@@ -109,7 +109,7 @@ func (s *memorySink) Cancel() error {
 	return nil
 }
 
-func snapshotOf(t testing.TB, f *FSM) []byte {
+func takeSnapshot(t testing.TB, f *FSM) []byte {
 	t.Helper()
 	snapshot, err := f.Snapshot()
 	if err != nil {

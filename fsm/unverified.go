@@ -14,13 +14,13 @@ func isEmailUnverified(o *state.Organization, old *directory.User, address strin
 	if address == old.Email() {
 		return old.EmailUnverified
 	}
-	imported, ok := o.Imported(old.ID)
+	imported, ok := o.ImportRecord(old.ID)
 	return ok && address != "" && imported.UnverifiedEmail == address
 }
 
 // clearUnverifiedEmail removes the unverified email address from a user's import record.
 func clearUnverifiedEmail(o *state.Organization, id directory.ResourceID) {
-	if imported, ok := o.Imported(id); ok && imported.UnverifiedEmail != "" {
+	if imported, ok := o.ImportRecord(id); ok && imported.UnverifiedEmail != "" {
 		next := *imported
 		next.UnverifiedEmail = ""
 		state.Imports.Put(o, &next)

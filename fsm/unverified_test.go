@@ -10,24 +10,24 @@ import (
 	"domicile/fsm/wire"
 )
 
-// newUnverifiedLedger returns a ledger with an imported user (user 1) who has an unverified address and two identity
+// newUnverifiedEmailLedger returns a ledger with an imported user (user 1) who has an unverified address and two identity
 // links. Only one link is marked as unverified, and the user has signed in through that link.
-func newUnverifiedLedger(t *testing.T) *ledger {
+func newUnverifiedEmailLedger(t *testing.T) *ledger {
 	l := newLedger(t)
-	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})
 	l.withAcme(0)
-	l.do("acme", &command.PutConnection{
+	l.mustApply("acme", &command.PutConnection{
 		ID: "other", Issuer: "https://other.example", ClientID: "client",
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
 	user := createInvitedUserCommand(1)
 	user.EmailUnverified = true
-	l.do("acme", &command.Import{Steps: []command.Payload{
+	l.mustApply("acme", &command.Import{Steps: []command.Payload{
 		user,
 		&command.PutLink{Connection: "connection", Subject: string(userID(1)), User: userID(1), Unverified: true},
 		&command.PutLink{Connection: "other", Subject: "own", User: userID(1)},
 	}})
-	l.do("acme", l.signInCommand(1, 1))
+	l.mustApply("acme", l.signInCommand(1, 1))
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 	return l
 }
@@ -51,7 +51,7 @@ func (l *ledger) assertUnverified(unverified bool, links ...directory.Connection
 	}
 }
 
-func TestUnverified_takeoverDropsOnlyUnverifiedLinks(t *testing.T) {
+func TestUnverifiedEmail_takeoverDropsOnlyUnverifiedLinks(t *testing.T) {
 	for name, takeover := range map[string]func(*ledger) command.Payload{
 		"SCIM": func(*ledger) command.Payload {
 			return &command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, true), Adopt: true}
@@ -60,44 +60,44 @@ func TestUnverified_takeoverDropsOnlyUnverifiedLinks(t *testing.T) {
 			return &command.ConvertUsers{IDs: []directory.ResourceID{userID(1)}, To: directory.SourceSCIM}
 		},
 		"a code by email": func(l *ledger) command.Payload {
-			signIn := l.localSignIn(2, testUserFields(1, true).UserName)
+			signIn := l.localSignInCommand(2, testUserFields(1, true).UserName)
 			signIn.User = userID(1)
 			return signIn
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newUnverifiedLedger(t)
+			l := newUnverifiedEmailLedger(t)
 			l.assertUnverified(true, "connection", "other")
-			l.do("acme", takeover(l))
+			l.mustApply("acme", takeover(l))
 			l.assertUnverified(false, "other")
 		})
 	}
 }
 
-func TestUnverified_flagFollowsTheAddress(t *testing.T) {
-	l := newUnverifiedLedger(t)
+func TestUnverifiedEmail_flagAppliesOnlyToThatAddress(t *testing.T) {
+	l := newUnverifiedEmailLedger(t)
 	renamed := testUserFields(1, true)
 	renamed.DisplayName = "Another name"
-	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: renamed})
+	l.mustApply("acme", &command.ReplaceUser{ID: userID(1), UserFields: renamed})
 	l.assertUnverified(true, "connection", "other")
-	l.do("acme", &command.MoveUser{ID: userID(1), UserFields: testUserFields(2, true)})
+	l.mustApply("acme", &command.MoveUser{ID: userID(1), UserFields: testUserFields(2, true)})
 	l.assertUnverified(false, "connection", "other")
-	l.do("acme", &command.MoveUser{ID: userID(1), UserFields: testUserFields(1, true)})
+	l.mustApply("acme", &command.MoveUser{ID: userID(1), UserFields: testUserFields(1, true)})
 	l.assertUnverified(true, "connection", "other")
-	l.do("acme", &command.DeleteUser{ID: userID(1)})
+	l.mustApply("acme", &command.DeleteUser{ID: userID(1)})
 	l.fsm = cloneViaSnapshot(t, l.fsm)
-	l.do("acme", &command.RestoreUser{ID: userID(1)})
+	l.mustApply("acme", &command.RestoreUser{ID: userID(1)})
 	l.assertUnverified(true)
 }
 
-func TestUnverified_linksRemainAfterVerification(t *testing.T) {
-	l := newUnverifiedLedger(t)
-	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, true), VerifyEmail: true})
-	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, true), Adopt: true})
+func TestUnverifiedEmail_linksRemainAfterVerification(t *testing.T) {
+	l := newUnverifiedEmailLedger(t)
+	l.mustApply("acme", &command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, true), VerifyEmail: true})
+	l.mustApply("acme", &command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, true), Adopt: true})
 	l.assertUnverified(false, "connection", "other")
 }
 
-func TestUnverified_eventRowPreservesFlag(t *testing.T) {
+func TestUnverifiedEmail_eventRowPreservesFlag(t *testing.T) {
 	for _, unverified := range []bool{false, true} {
 		var w wire.Writer
 		format.EventRow(wire.ForWriter(&w), &directory.EventRow{

@@ -13,7 +13,7 @@ func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.
 	if !c.Source.Valid() || c.Source == directory.SourceJIT && tx.state.Level() < command.SecondLevel {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "invalid source %d", c.Source)
 	}
-	if o.IDInUse(c.ID) {
+	if o.IsIDInUse(c.ID) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", c.ID)
 	}
 	if refusal := tx.checkImportConflicts(o, c); refusal != nil {
@@ -28,7 +28,7 @@ func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.
 			return command.Result{}, refusal
 		}
 	}
-	grants, refusal := tx.invitationGrants(o, &c.Invitation)
+	grants, refusal := tx.resolveInvitationGrants(o, &c.Invitation)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
@@ -78,7 +78,7 @@ func (tx *txn) auditUserCreated(user *directory.User, replaced []*directory.User
 	default:
 		return
 	}
-	tx.audit(event, string(user.ID), detail, auditDiff(tx, nil, user, userValues)...)
+	tx.audit(event, string(user.ID), detail, auditDiff(tx, nil, user, userAuditValues)...)
 }
 
 func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (command.Result, *directory.Error) {
@@ -124,7 +124,7 @@ func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (comman
 		tx.cancelInvitations(o, old)
 		tx.recordProviderLoss(o, directory.LossStep{Cause: directory.LossDeactivated}, directory.LostActiveStatus, old)
 	}
-	tx.auditManual("user.changed", string(u.ID), "", auditDiff(tx, old, next, userValues)...)
+	tx.auditManual("user.changed", string(u.ID), "", auditDiff(tx, old, next, userAuditValues)...)
 	return tx.changedResult(old.Created), nil
 }
 
@@ -162,7 +162,7 @@ func moveUser(tx *txn, o *state.Organization, u *command.MoveUser) (command.Resu
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: next.UserNameKey})
 	}
 	tx.subject = userSubject(next, u.Attributes)
-	tx.audit("user.moved", string(u.ID), "", auditDiff(tx, old, next, userValues)...)
+	tx.audit("user.moved", string(u.ID), "", auditDiff(tx, old, next, userAuditValues)...)
 	return tx.changedResult(old.Created), nil
 }
 
@@ -186,7 +186,7 @@ func (tx *txn) validateEmailChange(o *state.Organization, user *directory.User, 
 	if taken {
 		return directory.Errorf(directory.KindConflict, "email", "this email address is already in use in the organization")
 	}
-	if action := tx.recentDeprovisioning(o, address); action != "" {
+	if action := tx.findRecentDeprovisioning(o, address); action != "" {
 		return directory.Errorf(directory.KindConflict, "email",
 			"the identity provider recently %s a user with this email address; invite them instead", action)
 	}
@@ -213,7 +213,7 @@ func deleteUser(tx *txn, o *state.Organization, d *command.DeleteUser) (command.
 	if d.Erase {
 		tx.auditManual("user.erased", string(d.ID), "")
 	} else {
-		tx.auditManual("user.deleted", string(d.ID), "", auditDiff(tx, user, nil, userValues)...)
+		tx.auditManual("user.deleted", string(d.ID), "", auditDiff(tx, user, nil, userAuditValues)...)
 	}
 	return tx.changedResult(user.Created), nil
 }

@@ -10,39 +10,39 @@ import (
 
 // moveUserCommand returns a command that changes a user's email address.
 func moveUserCommand(id directory.ResourceID, address string) *command.MoveUser {
-	return &command.MoveUser{ID: id, UserFields: createUserWithEmail(id, 0, address).UserFields}
+	return &command.MoveUser{ID: id, UserFields: createUserWithEmailCommand(id, 0, address).UserFields}
 }
 
 // newMoveUserLedger is like newInvitationLedger, but raises the ledger to level 5 and invites the user ada.
 func newMoveUserLedger(t *testing.T) *ledger {
 	l := newInvitationLedger(t)
-	l.do("", &command.RaiseLevel{Level: command.FifthLevel})
-	l.do("acme", l.invitationCommand("ada", "ada@acme.example"))
+	l.mustApply("", &command.RaiseLevel{Level: command.FifthLevel})
+	l.mustApply("acme", l.invitationCommand("ada", "ada@acme.example"))
 	return l
 }
 
 // A pending invitation and its grants move to the new address. Afterward, only enrollment links for the new address are
 // valid.
-func TestMoveUser_movesOpenInvitation(t *testing.T) {
+func TestMoveUser_movesPendingInvitation(t *testing.T) {
 	l := newMoveUserLedger(t)
 	link := func(address string, n int) *command.PutSetupLink {
 		return &command.PutSetupLink{Email: address, Handle: "handle-" + address, Hash: testHash(n), Expires: l.now + 60*minute}
 	}
-	l.do("acme", link("ada@acme.example", 1))
-	l.do("acme", moveUserCommand("ada", "ada@else.example"))
+	l.mustApply("acme", link("ada@acme.example", 1))
+	l.mustApply("acme", moveUserCommand("ada", "ada@else.example"))
 	if _, ok := l.organization("acme").Credentials("ada@acme.example"); ok {
 		t.Error("the link for the old address still works")
 	}
 	l.mustReject("acme", link("ada@acme.example", 2), directory.KindForbidden)
-	l.do("acme", link("ada@else.example", 3))
-	l.wantAccess("ada", "member", "payments administrator")
-	if !l.hasOpenInvitation("ada") {
+	l.mustApply("acme", link("ada@else.example", 3))
+	l.assertAccess("ada", "member", "payments administrator")
+	if !l.hasPendingInvitation("ada") {
 		t.Error("the invitation is no longer open")
 	}
-	if messages := l.messages(directory.MessageSetup); !strings.Contains(messages, "ada@else.example") {
+	if messages := l.formatMessages(directory.MessageSetup); !strings.Contains(messages, "ada@else.example") {
 		t.Errorf("no link was sent to the new address: %q", messages)
 	}
-	if messages := l.messages(directory.MessageUserEmailChanged); messages != "" {
+	if messages := l.formatMessages(directory.MessageUserEmailChanged); messages != "" {
 		t.Errorf("a user who never signed in was notified: %q", messages)
 	}
 }
@@ -50,39 +50,39 @@ func TestMoveUser_movesOpenInvitation(t *testing.T) {
 // The old address can no longer be used to access the account. Existing sessions and passkeys are revoked.
 func TestMoveUser_revokesAccessOfOldAddress(t *testing.T) {
 	l := newMoveUserLedger(t)
-	l.do("acme", &command.PutPasskey{
+	l.mustApply("acme", &command.PutPasskey{
 		Email: "ada@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"},
 	})
 	session := l.signInCommand(0, 0)
 	session.User = "ada"
-	l.do("acme", session)
-	l.do("acme", moveUserCommand("ada", "lee@acme.example"))
+	l.mustApply("acme", session)
+	l.mustApply("acme", moveUserCommand("ada", "lee@acme.example"))
 	o := l.organization("acme")
 	if _, ok := o.Credentials("ada@acme.example"); ok || l.fsm.View().SessionCount() != 0 {
 		t.Errorf("old address has credentials = %t; %d sessions", ok, l.fsm.View().SessionCount())
 	}
-	if messages := l.messages(directory.MessageUserEmailChanged); !strings.Contains(messages, "ada@acme.example") {
+	if messages := l.formatMessages(directory.MessageUserEmailChanged); !strings.Contains(messages, "ada@acme.example") {
 		t.Errorf("the old address was not notified: %q", messages)
 	}
-	l.do("acme", createUserWithEmail("next", directory.SourceInvited, "ada@acme.example"))
+	l.mustApply("acme", createUserWithEmailCommand("next", directory.SourceInvited, "ada@acme.example"))
 	if kind, user := l.organization("acme").AccountKind("ada@acme.example"); kind != directory.AccountInvited ||
 		user.ID != "next" {
 		t.Errorf("the old address has account kind %s", kind)
 	}
-	l.wantAccess("next", "member")
-	l.wantAccess("ada", "member", "payments administrator")
+	l.assertAccess("next", "member")
+	l.assertAccess("ada", "member", "payments administrator")
 }
 
 func TestMoveUser_rejectsInvalidMoves(t *testing.T) {
 	l := newMoveUserLedger(t)
 	l.setRootEmail("root@acme.example")
-	l.do("acme", createUserWithEmail("bob", directory.SourceSCIM, "bob", "bob@acme.example"))
-	l.do("acme", createUserWithEmail("gone", directory.SourceSCIM, "gone@acme.example"))
-	l.do("acme", &command.DeleteUser{ID: "gone"})
-	l.do("acme", createUserWithEmail("root", directory.SourceRoot, "root"))
-	idle := createUserWithEmail("idle", directory.SourceInvited, "idle@acme.example")
+	l.mustApply("acme", createUserWithEmailCommand("bob", directory.SourceSCIM, "bob", "bob@acme.example"))
+	l.mustApply("acme", createUserWithEmailCommand("gone", directory.SourceSCIM, "gone@acme.example"))
+	l.mustApply("acme", &command.DeleteUser{ID: "gone"})
+	l.mustApply("acme", createUserWithEmailCommand("root", directory.SourceRoot, "root"))
+	idle := createUserWithEmailCommand("idle", directory.SourceInvited, "idle@acme.example")
 	idle.Active = false
-	l.do("acme", idle)
+	l.mustApply("acme", idle)
 	stale := moveUserCommand("ada", "lee@acme.example")
 	stale.ExpectVersion = 1
 	two := moveUserCommand("ada", "lee@acme.example")
@@ -106,6 +106,6 @@ func TestMoveUser_rejectsInvalidMoves(t *testing.T) {
 			l.mustReject("acme", test.change, test.kind)
 		})
 	}
-	l.wantAccess("ada", "member", "payments administrator")
-	l.do("acme", moveUserCommand("ada", "lee@acme.example"))
+	l.assertAccess("ada", "member", "payments administrator")
+	l.mustApply("acme", moveUserCommand("ada", "lee@acme.example"))
 }

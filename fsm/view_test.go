@@ -30,7 +30,7 @@ func TestView_isImmutable(t *testing.T) {
 	f, gen := newFSM(t), newGenerator(7)
 	var sampled []published
 	for i := range 400 {
-		data, _ := gen.entry(f.View())
+		data, _ := gen.nextEntry(f.View())
 		apply(t, f, uint64(i+1), data)
 		m := published{f.View(), f.View().Digest()}
 		views <- m
@@ -74,14 +74,14 @@ func walkView(v *state.View) int {
 // A snapshot contains the state at the time of the Snapshot call, even if Raft persists it later.
 func TestSnapshot_excludesLaterWrites(t *testing.T) {
 	l := newLedger(t).withAcme(5)
-	want := snapshotOf(t, l.fsm)
+	want := takeSnapshot(t, l.fsm)
 	snapshot, err := l.fsm.Snapshot()
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range 50 {
-		l.do("acme", createUserCommand(100+i))
-		l.do("acme", l.signInCommand(0, i))
+		l.mustApply("acme", createUserCommand(100+i))
+		l.mustApply("acme", l.signInCommand(0, i))
 	}
 	var s memorySink
 	if err := snapshot.Persist(&s); err != nil {

@@ -16,7 +16,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	if refusal := asRefusal(next.Validate()); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if next.Organization == "" && next.WantsLogs() && tx.state.Level() < command.SeventhLevel {
+	if next.Organization == "" && next.SubscribesToLogs() && tx.state.Level() < command.SeventhLevel {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "types",
 			"only webhooks that belong to an organization can receive that organization's logs")
 	}
@@ -46,15 +46,15 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
 			"the limit of %d has been reached; delete one first", directory.MaxWebhooks)
 	case ok:
-		next.Cursor = o.EventsBefore(0)
+		next.Cursor = o.PositionBeforeLastEvents(0)
 	default:
-		next.Cursor = tx.state.EventsBefore(0)
+		next.Cursor = tx.state.PositionBeforeLastEvents(0)
 	}
 	if p.SetCursor {
 		next.WebhookProgress = next.WithAttempts(p.From, 0, nil)
 	}
 	state.Webhooks.Put(tx.state, next)
-	tx.audit("webhook.changed", string(p.ID), next.Name, auditDiff(tx, old, next, webhookValues)...)
+	tx.audit("webhook.changed", string(p.ID), next.Name, auditDiff(tx, old, next, webhookAuditValues)...)
 	return tx.changedResult(next.Created), nil
 }
 
@@ -64,7 +64,7 @@ func deleteWebhook(tx *txn, w *command.DeleteWebhook) (command.Result, *director
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "webhook %q not found", w.ID)
 	}
 	state.Webhooks.Delete(tx.state, webhook)
-	tx.audit("webhook.deleted", string(w.ID), webhook.Name, auditDiff(tx, webhook, nil, webhookValues)...)
+	tx.audit("webhook.deleted", string(w.ID), webhook.Name, auditDiff(tx, webhook, nil, webhookAuditValues)...)
 	return tx.changedResult(webhook.Created), nil
 }
 
@@ -75,7 +75,7 @@ func ackWebhook(tx *txn, w *command.AckWebhook) (command.Result, *directory.Erro
 	if !ok || old.Cursor != w.Before {
 		return command.Result{}, nil
 	}
-	if move := tx.state.Move(tx.organizationID); move.State == directory.MoveLeft && w.Cursor == move.Event().EventPosition {
+	if move := tx.state.Move(tx.organizationID); move.State == directory.MoveLeft && w.Cursor == move.FinalEvent().EventPosition {
 		state.Webhooks.Delete(tx.state, old) // the webhook was kept only to deliver this event
 		return tx.changedResult(old.Created), nil
 	}

@@ -44,25 +44,25 @@ func (srv *server) getAccount(c *gin.Context) error {
 // renderAccount renders the user's account page. codeSent indicates that a confirmation code was just sent to the
 // user's phone.
 func (srv *server) renderAccount(c *gin.Context, principal oidc.Principal, status int, notice string, codeSent bool) error {
-	sessions, err := srv.SignIn.Sessions(c.Request.Context(), principal)
+	sessions, err := srv.SignIn.ListSessions(c.Request.Context(), principal)
 	if err != nil {
 		return err
 	}
 	page := ui.Account{
-		Frame:  srv.frame("Your account"),
-		Keys:   srv.Local != nil && principal.Kind == directory.SessionLocal,
-		Notice: notice,
-		Sent:   codeSent,
+		Frame:                srv.frame("Your account"),
+		CanManageCredentials: srv.Local != nil && principal.Kind == directory.SessionLocal,
+		Notice:               notice,
+		CodeSent:             codeSent,
 	}
 	page.Self = pathAccount
 	for _, s := range slices.Backward(sessions) {
 		page.Sessions = append(page.Sessions, ui.Session{
-			ID:      string(s.ID),
-			Browser: s.Agent,
-			Address: s.Address,
-			Created: s.Created.UTC(),
-			Seen:    s.Seen.UTCOrNil(),
-			Current: s.ID == principal.Session.ID,
+			ID:       string(s.ID),
+			Browser:  s.Agent,
+			Address:  s.Address,
+			Created:  s.Created.UTC(),
+			LastSeen: s.Seen.UTCOrNil(),
+			Current:  s.ID == principal.Session.ID,
 		})
 	}
 	if srv.Phone != nil {
@@ -74,7 +74,7 @@ func (srv *server) renderAccount(c *gin.Context, principal oidc.Principal, statu
 		if err != nil {
 			return err
 		}
-		page.Phone = &ui.Phone{Number: number.Number, Confirmed: number.Confirmed, Own: number.Own, MayChange: number.MayChange}
+		page.Phone = &ui.Phone{Number: number.Number, Confirmed: number.Confirmed, EnteredNumber: number.EnteredNumber, MayChange: number.MayChange}
 	}
 	return srv.render(c, status, page)
 }
@@ -96,7 +96,7 @@ func (srv *server) postAccount(c *gin.Context) error {
 	switch {
 	case ok && slices.Contains(correctableKinds, dirErr.Kind):
 		return srv.renderAccount(c, principal, toHTTPError(err).status,
-			ui.ToSentence(srv.language(c).Translate(dirErr.Message())), formValue("do") == "confirm")
+			ui.ToSentence(srv.preferredLanguage(c).Translate(dirErr.Message())), formValue("do") == "confirm")
 	case err != nil:
 		return err
 	case formValue("do") == "code":

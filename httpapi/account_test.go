@@ -28,7 +28,7 @@ func TestBreakGlass_showsWhoSignedIn(t *testing.T) {
 		}
 	}
 	checkIdentity("help@acme.example", "help@acme.example")
-	f.create("/users", `{"email":"help@acme.example","display_name":"Helen Help"}`)
+	f.createResource("/users", `{"email":"help@acme.example","display_name":"Helen Help"}`)
 	checkIdentity("Helen Help", "help@acme.example")
 }
 
@@ -57,7 +57,7 @@ func TestBreakGlass_canReplaceClientSecret(t *testing.T) {
 // Users can end their sessions and change their phone number on the account page.
 func TestAccount_managesSessionsAndPhoneNumber(t *testing.T) {
 	env := newPhoneEnv(t, directory.PhonePolicy{MayChange: true})
-	b, otherBrowser := env.testEnv.browser(), env.testEnv.browser()
+	b, otherBrowser := env.testEnv.newBrowser(), env.testEnv.newBrowser()
 	env.testEnv.signIn(otherBrowser, appUserEmail)
 	env.testEnv.signIn(b, appUserEmail)
 	accountURL := env.testEnv.server.URL + "/account"

@@ -33,10 +33,10 @@ func TestPutAccess_rejectsOutdatedPreview(t *testing.T) {
 	put := adminRequest{method: "PUT", path: path + "/access", body: `{"mode":"manual","preview":"` + digest + `"}`}
 	current := env.wantProblem(put, http.StatusConflict, "preview")["access_preview"].(map[string]any)
 	want := []map[string]any{
-		{"id": string(directory.AutomaticTeam(acme, "Design")), "name": "Design", "change": "gone", "gain": 0, "lose": 1},
-		{"id": string(directory.AutomaticTeam(acme, "Sales")), "name": "Sales", "change": "gone", "gain": 0, "lose": 1},
+		{"id": string(directory.AutomaticTeamID(acme, "Design")), "name": "Design", "change": "gone", "gain": 0, "lose": 1},
+		{"id": string(directory.AutomaticTeamID(acme, "Sales")), "name": "Sales", "change": "gone", "gain": 0, "lose": 1},
 	}
-	if !sameJSON(current["teams"], want) || current["lose"] != 1.0 || len(current["changes"].([]any)) != 1 {
+	if !equalJSON(current["teams"], want) || current["lose"] != 1.0 || len(current["changes"].([]any)) != 1 {
 		t.Errorf("current preview = %v", current)
 	}
 	put.body = `{"mode":"manual","preview":"` + current["preview"].(string) + `"}`

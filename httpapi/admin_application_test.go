@@ -64,7 +64,7 @@ func TestApplications_canBeCreatedUpdatedAndDeleted(t *testing.T) {
 }
 
 // A secret is rotated in two steps. A public application has no secret to rotate.
-func TestApplications_rotatesSecretInTwoSteps(t *testing.T) {
+func TestApplications_rotateSecretInTwoSteps(t *testing.T) {
 	env := newAdminEnv(t)
 	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: newApplication})
 	path := applicationsPath + "/" + created["id"].(string)
@@ -94,7 +94,7 @@ func TestApplications_rotatesSecretInTwoSteps(t *testing.T) {
 }
 
 // Invalid input is rejected with an error that names the field. Requests without a valid token are rejected with 401.
-func TestApplications_rejectsInvalidRequests(t *testing.T) {
+func TestApplications_rejectInvalidRequests(t *testing.T) {
 	env := newAdminEnv(t)
 	with := func(field string) string { return strings.Replace(newApplication, "{", "{"+field+",", 1) }
 	uris := func(uri string) string { return `{"name":"B","redirect_uris":["` + uri + `"]}` }

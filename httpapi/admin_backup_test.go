@@ -91,19 +91,19 @@ func TestCreateBackup_reportsErrors(t *testing.T) {
 			t.Errorf("%s: status %d, want %d: %s", name, got.status, test.want, got.body)
 		}
 	}
-	env.cluster.Fail(errors.New("injected fault"))
+	env.cluster.SetError(errors.New("injected fault"))
 	if problem := env.wantProblem(createBackupRequest, http.StatusServiceUnavailable,
 		""); !strings.Contains(problem["detail"].(string), "injected fault") {
 		t.Errorf("a failed backup: %v", problem)
 	}
-	env.cluster.Fail(nil)
+	env.cluster.SetError(nil)
 
 	view, err := env.ledger.View(t.Context(), state.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
 	var snapshot bytes.Buffer
-	if err := errors.Join(view.WithQuiet(1).Snapshot(&snapshot), env.ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
+	if err := errors.Join(view.WithQuietSince(1).Snapshot(&snapshot), env.ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
 		t.Fatal(err)
 	}
 	if problem := env.wantProblem(createBackupRequest, http.StatusConflict,

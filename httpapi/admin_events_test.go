@@ -141,7 +141,7 @@ func TestEvents_rejectsInvalidRequests(t *testing.T) {
 }
 
 // A snapshot consists of events that recreate the current state, and ends with a cursor into the feed.
-func TestEvents_snapshotContinuesIntoFeed(t *testing.T) {
+func TestEvents_snapshotEndsWithFeedCursor(t *testing.T) {
 	env, path, organization := newEventsFixture(t)
 	env.ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
 	got := env.do(adminRequest{method: "GET", path: path + "/events/snapshot"})

@@ -123,8 +123,8 @@ func (env *adminEnv) createOrganization(slug string) string {
 
 const organizationsPath = "/api/v1/organizations"
 
-// sameJSON reports whether a and b have the same JSON encoding.
-func sameJSON(a, b any) bool {
+// equalJSON reports whether a and b have the same JSON encoding.
+func equalJSON(a, b any) bool {
 	x, errX := json.Marshal(a)
 	y, errY := json.Marshal(b)
 	return errX == nil && errY == nil && bytes.Equal(x, y)

@@ -15,8 +15,8 @@ func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
 	env := newAdminEnv(t)
 	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/applications",
 		body: `{"name":"Shop","redirect_uris":["http://127.0.0.1/cb ","\"https://Shop.example/cb\""],"post_logout_redirect_uris":["\u201chttps://shop.example/\u201d"]}`})
-	if !sameJSON(created["redirect_uris"], []string{"http://127.0.0.1/cb", "https://Shop.example/cb"}) ||
-		!sameJSON(created["post_logout_redirect_uris"], []string{"https://shop.example/"}) {
+	if !equalJSON(created["redirect_uris"], []string{"http://127.0.0.1/cb", "https://Shop.example/cb"}) ||
+		!equalJSON(created["post_logout_redirect_uris"], []string{"https://shop.example/"}) {
 		t.Errorf("created application = %v", created)
 	}
 	for uri, reason := range map[string]string{
@@ -35,7 +35,7 @@ func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
 		body: `{"steps":["Sign_In, domains"],"return_url":"'https://app.example/settings' "}`,
 	}
 	if created := env.mustDo(http.StatusCreated, link); created["return_url"] != "https://app.example/settings" ||
-		!sameJSON(created["steps"], []string{"domains", "sign-in"}) {
+		!equalJSON(created["steps"], []string{"domains", "sign-in"}) {
 		t.Errorf("the link is %v", created)
 	}
 }

@@ -18,14 +18,14 @@ func newProvisionedOrg(t *testing.T, userCount int) *provisionedOrg {
 	t.Helper()
 	p := &provisionedOrg{scimOrg: newSCIMOrg(t)}
 	for i := range userCount {
-		user := p.mustSCIM(http.StatusCreated, "POST", "/Users",
+		user := p.mustSendSCIM(http.StatusCreated, "POST", "/Users",
 			fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"p%d@acme.example","active":true}`, i))
 		p.users = append(p.users, user["id"].(string))
 	}
 	return p
 }
 
-func (p *provisionedOrg) mustSCIM(status int, method, path, body string) map[string]any {
+func (p *provisionedOrg) mustSendSCIM(status int, method, path, body string) map[string]any {
 	p.t.Helper()
 	return p.mustDo(status, adminRequest{
 		method: method, path: p.base + path, body: body, token: p.token, contentType: "application/scim+json",
@@ -43,7 +43,7 @@ func groupDocument(name string, userIDs []string) string {
 
 func (p *provisionedOrg) createGroup(name string, userIDs []string) string {
 	p.t.Helper()
-	return p.mustSCIM(http.StatusCreated, "POST", "/Groups", groupDocument(name, userIDs))["id"].(string)
+	return p.mustSendSCIM(http.StatusCreated, "POST", "/Groups", groupDocument(name, userIDs))["id"].(string)
 }
 
 // applyMappings previews the group mappings and then applies them.
@@ -80,14 +80,14 @@ func (p *provisionedOrg) latestLoss() (path string, byUser map[string][]map[stri
 }
 
 // If a renamed group no longer matches the filter, a loss is recorded.
-func TestLosses_recordsLossWhenRenamedGroupNoLongerMatches(t *testing.T) {
+func TestLosses_areRecordedWhenRenamedGroupFailsFilter(t *testing.T) {
 	p := newProvisionedOrg(t, 20)
 	group := p.createGroup("site-a", p.users)
 	p.applyMappings(`{"auto":{"filter":["site-*"]}}`)
 	if teams := p.userAccess(0)["teams"].([]any); len(teams) != 1 || len(p.listLosses()) != 0 {
 		t.Fatalf("teams %v, losses %v", teams, p.listLosses())
 	}
-	p.mustSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Standort A", p.users))
+	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Standort A", p.users))
 	const why = "the group site-a was renamed to Standort A, which the filter site-* excludes"
 	loss := p.listLosses()[0].(map[string]any)
 	if loss["people"] != 20.0 || loss["much"] != true || loss["why"] != why {
@@ -123,14 +123,14 @@ func TestLosses_recordsLossWhenRenamedGroupNoLongerMatches(t *testing.T) {
 	if loss := p.listLosses()[0].(map[string]any); loss["restored"] != 0.0 {
 		t.Errorf("%v restored memberships remain in addition to those from the group", loss["restored"])
 	}
-	p.mustSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Standort A", nil))
+	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Standort A", nil))
 	if teams := p.userAccess(3)["teams"].([]any); len(teams) != 0 {
 		t.Errorf("teams after emptying the group: %v", teams)
 	}
 }
 
 // Changing the filter or removing a mapping is recorded as a loss, and attributed to the caller who made the change.
-func TestLosses_recordsChangedMappings(t *testing.T) {
+func TestLosses_areRecordedWhenMappingsChange(t *testing.T) {
 	p := newProvisionedOrg(t, 3)
 	p.createGroup("site-a", p.users[:2])
 	p.createGroup("IT", p.users[2:])
@@ -164,7 +164,7 @@ func TestMappings_switchToRecreatedGroup(t *testing.T) {
 	p := newProvisionedOrg(t, 2)
 	old := p.createGroup("IT", p.users)
 	p.applyMappings(`{"auto":{"roles":[{"group":"IT","role":"administrator"}]}}`)
-	p.mustSCIM(http.StatusNoContent, "DELETE", "/Groups/"+old, "")
+	p.mustSendSCIM(http.StatusNoContent, "DELETE", "/Groups/"+old, "")
 	getMapping := func() map[string]any {
 		t.Helper()
 		return p.mustDo(http.StatusOK,
@@ -193,12 +193,12 @@ func TestMappings_switchToRecreatedGroup(t *testing.T) {
 
 // One user is deliberately removed from a group. Later, 13 more are removed by accident. A restore with a start time
 // brings back only those 13.
-func TestLosses_restoresOnlySinceGivenTime(t *testing.T) {
+func TestRestoreLoss_skipsChangesBeforeStartTime(t *testing.T) {
 	p := newProvisionedOrg(t, 14)
 	group := p.createGroup("Staff", p.users)
-	p.mustSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Staff", p.users[1:]))
+	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Staff", p.users[1:]))
 	time.Sleep(2 * time.Millisecond)
-	p.mustSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Staff", nil))
+	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Staff", nil))
 	path, byUser := p.latestLoss()
 	first, later := byUser[p.users[0]][0], byUser[p.users[1]][0]
 	if first["at"] == later["at"] || first["request_id"] == later["request_id"] ||
@@ -223,8 +223,8 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	p := newProvisionedOrg(t, 4)
 	staff := p.createGroup("Staff", p.users)
 	site := p.createGroup("Site", p.users)
-	p.mustSCIM(http.StatusOK, "PUT", "/Groups/"+staff, groupDocument("Staff", p.users[1:]))
-	p.mustSCIM(http.StatusNoContent, "DELETE", "/Groups/"+site, "")
+	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+staff, groupDocument("Staff", p.users[1:]))
+	p.mustSendSCIM(http.StatusNoContent, "DELETE", "/Groups/"+site, "")
 	path, _ := p.latestLoss()
 	page, cookie := "/console/acme/restore"+path[strings.LastIndex(path, "/"):], p.signInAsOperator()
 	got := p.do(adminRequest{method: "GET", path: page, linkCookie: cookie}).body
@@ -262,7 +262,7 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	}
 
 	p.applyMappings(`{"auto":{"roles":[{"group":"Staff","role":"administrator"}]}}`)
-	p.mustSCIM(http.StatusNoContent, "DELETE", "/Groups/"+staff, "")
+	p.mustSendSCIM(http.StatusNoContent, "DELETE", "/Groups/"+staff, "")
 	p.createGroup("Staff", p.users)
 	if got := p.do(adminRequest{
 		method: "GET", path: "/console/acme/rules", linkCookie: cookie,

@@ -7,11 +7,11 @@ import (
 
 // When the identity provider removes access, the change is listed as a loss. The access can be restored, and the
 // restored access can be removed again later. SCIM keeps returning the data that the identity provider sent.
-func TestLosses_canBeRestoredAndRestoreCanBeUndone(t *testing.T) {
+func TestRestoreLoss_restoresAccessAndCanBeUndone(t *testing.T) {
 	p := newProvisionedOrg(t, 0)
 	env := p.adminEnv
 	path := p.path
-	scim := p.mustSCIM
+	scim := p.mustSendSCIM
 	user := scim(http.StatusCreated, "POST", "/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"ada","active":true}`)["id"].(string)
 	group := scim(http.StatusCreated, "POST", "/Groups",

@@ -11,7 +11,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestMembers_listsNodesTransfersLeadershipAndRemovesNode(t *testing.T) {
+func TestNodes_canBeListedMadeLeaderAndRemoved(t *testing.T) {
 	env := newAdminEnv(t)
 	list := func() map[string]bool { // maps each node name to whether it is the leader
 		isLeader := make(map[string]bool)
@@ -42,11 +42,11 @@ func TestMembers_listsNodesTransfersLeadershipAndRemovesNode(t *testing.T) {
 		t.Errorf("unexpected error: %v", problem)
 	}
 	env.wantProblem(adminRequest{method: "POST", path: "/api/v1/leader/transfer"}, http.StatusConflict, "")
-	env.cluster.Fail(directory.Unavailable(0, nil, "the region has no leader"))
+	env.cluster.SetError(directory.Unavailable(0, nil, "the region has no leader"))
 	env.wantProblem(adminRequest{method: "POST", path: "/api/v1/leader/transfer"}, http.StatusServiceUnavailable, "")
 }
 
-func TestMembers_requireOperatorToken(t *testing.T) {
+func TestNodeEndpoints_requireOperatorToken(t *testing.T) {
 	env := newAdminEnv(t)
 	for _, a := range []adminRequest{
 		{method: "GET", path: "/api/v1/members"},
@@ -59,7 +59,7 @@ func TestMembers_requireOperatorToken(t *testing.T) {
 			env.wantProblem(a, http.StatusUnauthorized, "")
 		}
 	}
-	if len(env.cluster.Survey(t.Context())) != 3 {
+	if len(env.cluster.SurveyMembers(t.Context())) != 3 {
 		t.Error("an unauthenticated caller removed a node")
 	}
 }
@@ -83,7 +83,7 @@ func TestBackup_downloadsAsAttachment(t *testing.T) {
 // If a backup fails partway, the connection is aborted so that the download does not look complete.
 func TestBackup_abortsConnectionOnFailure(t *testing.T) {
 	env := newAdminEnv(t)
-	env.cluster.Fail(errors.New("the ledger hangs"))
+	env.cluster.SetError(errors.New("the ledger hangs"))
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, env.server.URL+"/api/v1/backup", nil)
 	if err != nil {
 		t.Fatal(err)

@@ -35,7 +35,7 @@ func (f *orgFixture) offerAlgorithm(algorithm string) {
 	f.propose(&command.OfferAlgorithm{Connection: directory.ConnectionID(f.params["connection"]), Algorithm: algorithm})
 }
 
-func TestConnections_pinsSigningAlgorithm(t *testing.T) {
+func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 	env := newAdminEnv(t)
 	f, other := env.newOrgFixture("acme"), env.newOrgFixture("other")
 	path := f.path + "/connections/" + f.params["connection"]
@@ -104,7 +104,7 @@ func TestConnections_pinsSigningAlgorithm(t *testing.T) {
 	}
 }
 
-func TestProviders_listsStoredMetadata(t *testing.T) {
+func TestListProviders_returnsStoredMetadata(t *testing.T) {
 	env := newAdminEnv(t)
 	list := func(query string) []any {
 		t.Helper()
@@ -116,7 +116,7 @@ func TestProviders_listsStoredMetadata(t *testing.T) {
 	f := env.newOrgFixture("acme")
 	connection, _ := f.view().Connection(directory.ConnectionID(f.params["connection"]))
 	fetched := directory.Time(time.Now().Add(-time.Hour).UnixMicro())
-	putMetadata := func(issuer, text string, moves ...directory.ProviderMove) {
+	putMetadata := func(issuer, text string, moves ...directory.EndpointMove) {
 		t.Helper()
 		put := &command.PutProvider{
 			Issuer: issuer, Document: directory.ProviderMetadata, Text: text, Fetched: fetched, Moves: moves,
@@ -128,10 +128,10 @@ func TestProviders_listsStoredMetadata(t *testing.T) {
 		fetched++
 	}
 	putMetadata(connection.Issuer, "{}")
-	putMetadata(connection.Issuer, `{"canary":1}`, directory.ProviderMove{
+	putMetadata(connection.Issuer, `{"canary":1}`, directory.EndpointMove{
 		Endpoint: "jwks_uri", From: "one.example", To: "two.example",
 	})
-	putMetadata(connection.Issuer, "{ }", directory.ProviderMove{Endpoint: "token_endpoint", From: "one.example"})
+	putMetadata(connection.Issuer, "{ }", directory.EndpointMove{Endpoint: "token_endpoint", From: "one.example"})
 	putMetadata("https://a.example", "{}")
 	putMetadata("https://b.example/?x=1&y=é", "{}")
 
@@ -144,8 +144,8 @@ func TestProviders_listsStoredMetadata(t *testing.T) {
 		return time.UnixMicro(int64(fetched - back)).UTC().Format(time.RFC3339Nano)
 	}
 	if got["connection_count"] != 1.0 || got["keys_fetched_at"] != nil || got["fetched_at"] == nil ||
-		!sameJSON(got["connections"], []map[string]any{{"organization": f.id, "id": connection.ID, "enabled": true}}) ||
-		!sameJSON(got["moves"], []map[string]any{
+		!equalJSON(got["connections"], []map[string]any{{"organization": f.id, "id": connection.ID, "enabled": true}}) ||
+		!equalJSON(got["moves"], []map[string]any{
 			{"endpoint": "token_endpoint", "from": "one.example", "to": "", "at": stamp(3)},
 			{"endpoint": "jwks_uri", "from": "one.example", "to": "two.example", "at": stamp(4)},
 		}) || strings.Contains(fmt.Sprint(got), "canary") {

@@ -16,7 +16,7 @@ const settingsPath = "/api/v1/settings"
 func TestSettings_canBeReadAndUpdated(t *testing.T) {
 	env := newAdminEnv(t)
 	first := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath})
-	if !sameJSON(first, map[string]any{
+	if !equalJSON(first, map[string]any{
 		"plans": []any{}, "default_plan": "", "new_scim": "off", "scim_without_sign_in": false, "request_rate": 0, "version": 0,
 		"provider_ports": []any{}, "event_days": 0, "event_megabytes": 0,
 	}) {
@@ -25,14 +25,14 @@ func TestSettings_canBeReadAndUpdated(t *testing.T) {
 	body := `{"plans":[{"name":"basic","sign_in":true,"scim":false},{"name":"business","sign_in":true,"scim":true}],` +
 		`"default_plan":"basic","new_scim":"requested","scim_without_sign_in":true,"request_rate":-1,"version":0}`
 	put := env.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: body})
-	if got := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath}); !sameJSON(got, put) ||
+	if got := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath}); !equalJSON(got, put) ||
 		put["version"] == 0.0 || put["request_rate"] != -1.0 {
 		t.Fatalf("put %v, got %v", put, got)
 	}
 	// Saving the settings unchanged has no effect, and does not increment the version.
 	if again := env.mustDo(http.StatusOK, adminRequest{
 		method: "PUT", path: settingsPath, body: env.do(adminRequest{method: "GET", path: settingsPath}).body,
-	}); !sameJSON(again, put) {
+	}); !equalJSON(again, put) {
 		t.Fatalf("settings after writing them back = %v", again)
 	}
 	for body, field := range map[string]string{
@@ -77,8 +77,8 @@ func TestSettings_putKeepsOmittedFields(t *testing.T) {
 			want[field] = value
 			got := env.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: body})
 			want["version"] = got["version"]
-			if !sameJSON(got, want) ||
-				!sameJSON(env.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath}), want) {
+			if !equalJSON(got, want) ||
+				!equalJSON(env.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath}), want) {
 				t.Errorf("PUT %s returned %v", body, got)
 			}
 			settings["version"] = 0.0
@@ -87,7 +87,7 @@ func TestSettings_putKeepsOmittedFields(t *testing.T) {
 			})
 		}
 	}
-	if same := env.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: `{}`}); !sameJSON(same,
+	if same := env.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: `{}`}); !equalJSON(same,
 		settings) {
 		t.Errorf("an empty PUT returned %v", same)
 	}
@@ -102,7 +102,7 @@ func mustMarshalJSON(t *testing.T, v any) string {
 	return string(text)
 }
 
-func TestOrganizations_configuresProvisioning(t *testing.T) {
+func TestOrganizations_provisioningCanBeConfigured(t *testing.T) {
 	env := newAdminEnv(t)
 	created := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: organizationsPath,
@@ -142,13 +142,13 @@ func TestOrganizations_configuresProvisioning(t *testing.T) {
 	env.wantProblem(adminRequest{method: "POST", path: path + "/scim-tokens", body: `{"name":"x"}`}, http.StatusForbidden, "")
 }
 
-func TestTokens_singleModeRevokesPreviousToken(t *testing.T) {
+func TestSingleTokenMode_revokesPreviousToken(t *testing.T) {
 	env := newAdminEnv(t)
 	path := env.createOrganization("acme")
 	first := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/scim-tokens", body: `{"name":"a"}`})
 	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"scim_token_mode":"single"}`})
 	second := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/scim-tokens", body: `{"name":"b"}`})
-	if !sameJSON(second["voided"], []any{first["id"]}) || second["kind"] != "bearer" || second["last_used_at"] != nil {
+	if !equalJSON(second["voided"], []any{first["id"]}) || second["kind"] != "bearer" || second["last_used_at"] != nil {
 		t.Fatalf("created %v after %v", second, first["id"])
 	}
 	old := adminRequest{
@@ -160,7 +160,7 @@ func TestTokens_singleModeRevokesPreviousToken(t *testing.T) {
 	}
 }
 
-func TestTokens_singleModeKeepsOneTokenAfterConcurrentCreates(t *testing.T) {
+func TestSingleTokenMode_keepsOneTokenAfterConcurrentRequests(t *testing.T) {
 	env := newAdminEnv(t)
 	path := env.createOrganization("acme")
 	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"scim_token_mode":"single"}`})
@@ -290,8 +290,8 @@ func (s *scimOrg) sendSCIM(method, path, body string) reply {
 	})
 }
 
-// provision creates a user through SCIM and returns the user's ID.
-func (s *scimOrg) provision(name string) string {
+// provisionUser creates a user through SCIM and returns the user's ID.
+func (s *scimOrg) provisionUser(name string) string {
 	s.t.Helper()
 	created := s.sendSCIM("POST", "/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+`","emails":[{"value":"`+name+
@@ -305,7 +305,7 @@ func (s *scimOrg) provision(name string) string {
 
 func TestUsers_canBeInvitedConvertedAndRestored(t *testing.T) {
 	s := newSCIMOrg(t)
-	idp := s.provision("idp@acme.example")
+	idp := s.provisionUser("idp@acme.example")
 	ann := s.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: s.path + "/users", body: `{"email":"ann@acme.example","display_name":"Ann"}`,
 	})
@@ -405,7 +405,7 @@ func TestUsers_renameReportsCollisions(t *testing.T) {
 
 func TestSyncLog_recordsAndReplaysRequests(t *testing.T) {
 	s := newSCIMOrg(t)
-	id := s.provision("ann@acme.example")
+	id := s.provisionUser("ann@acme.example")
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","path":"displayName","value":"Ann"}]}`
 	for range 2 { // the second request is a no-op
 		if got := s.sendSCIM("PATCH", "/Users/"+id, patch); got.status != http.StatusOK {
@@ -444,7 +444,7 @@ func TestSyncLog_recordsAndReplaysRequests(t *testing.T) {
 
 func TestDryRun_reportsEffectsWithoutApplyingThem(t *testing.T) {
 	s := newSCIMOrg(t)
-	id := s.provision("ann@acme.example")
+	id := s.provisionUser("ann@acme.example")
 	dryRunPath := s.path + "/scim/dry-run"
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"Replace","path":"active","value":"False"}]}`
 	result := s.mustDo(http.StatusOK, adminRequest{

@@ -81,7 +81,7 @@ func TestConnectionRequests_progressFromDraftToActive(t *testing.T) {
 	if discovery["token_endpoint"] != issuer.URL+"/token" || len(discovery["warnings"].([]any)) != 4 {
 		t.Fatalf("discovered %v", discovery)
 	}
-	if domains := created["domains"]; !sameJSON(domains, []map[string]any{
+	if domains := created["domains"]; !equalJSON(domains, []map[string]any{
 		{"name": "corp.example", "state": "pending", "belongs": false},
 	}) {
 		t.Fatalf("domains %v", domains)
@@ -129,11 +129,11 @@ func TestConnectionRequests_progressFromDraftToActive(t *testing.T) {
 	}))
 	if conn["enabled"] != true || conn["rotating"] != false ||
 		conn["client_secret_expires_at"] != "2099-01-31T12:00:00Z" || conn["just_in_time"] != true ||
-		!sameJSON(conn["domains"], []string{"corp.example"}) {
+		!equalJSON(conn["domains"], []string{"corp.example"}) {
 		t.Fatalf("connection %v", conn)
 	}
 	org := env.mustDo(http.StatusOK, withSession(f.owner, adminRequest{method: "GET", path: f.path}))
-	if !sameJSON(org["break_glass"], []string{"it@corp.example"}) || !sameJSON(org["domains"], []string{"acme.example"}) {
+	if !equalJSON(org["break_glass"], []string{"it@corp.example"}) || !equalJSON(org["domains"], []string{"acme.example"}) {
 		t.Fatalf("the organization is %v", org)
 	}
 	for _, text := range []string{
@@ -195,7 +195,7 @@ func TestConnectionRequests_rejectsUnsafeIssuers(t *testing.T) {
 	f := env.newOrgFixture("acme")
 	internalIssuer := admintest.NewIssuer(t)
 	redirectingIssuer := admintest.NewIssuer(t)
-	redirectingIssuer.Redirect(internalIssuer.URL + "/.well-known/openid-configuration")
+	redirectingIssuer.RedirectAllRequests(internalIssuer.URL + "/.well-known/openid-configuration")
 	for _, authority := range []string{
 		"http://169.254.169.254/latest", "http://10.0.0.1", "http://[64:ff9b::a9fe:a9fe]", "http://0.0.0.0",
 		"file:///etc/passwd",
@@ -218,7 +218,7 @@ func TestConnectionRequests_rejectsUnsafeIssuers(t *testing.T) {
 	}
 }
 
-func TestDomains(t *testing.T) {
+func TestDomains_canBeClaimedAndVerified(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	created := env.mustDo(http.StatusCreated, adminRequest{
@@ -236,7 +236,7 @@ func TestDomains(t *testing.T) {
 		})
 	}
 	env.dns.SetTXT(record["name"].(string), "something <else>")
-	if got := verify(); !sameJSON(got["look"], map[string]any{
+	if got := verify(); !equalJSON(got["look"], map[string]any{
 		"outcome": "missing", "resolvers": []any{map[string]any{"records": []string{"something <else>"}}},
 	}) || got["checked_at"] == nil {
 		t.Fatalf("verified %v", got)
@@ -250,7 +250,7 @@ func TestDomains(t *testing.T) {
 	for _, domain := range list {
 		states[domain.(map[string]any)["name"].(string)] = domain.(map[string]any)["state"]
 	}
-	if !sameJSON(states, map[string]any{
+	if !equalJSON(states, map[string]any{
 		"acme.example": "accepted", "claimed.acme.example": "pending", "corp.example": "verified",
 	}) {
 		t.Fatalf("listed %v", states)
@@ -321,7 +321,7 @@ func TestAdmin_managesSessionsAndLinks(t *testing.T) {
 	}
 	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: f.path + "/sessions/" + f.params["session"]})
 	env.wantProblem(adminRequest{method: "DELETE", path: f.path + "/sessions/" + f.params["session"]}, http.StatusNotFound, "")
-	rootSession, _ := f.signInLocal("root@acme.example", "")
+	rootSession, _ := f.openLocalSession("root@acme.example", "")
 	env.mustDo(http.StatusNoContent, adminRequest{
 		method: "DELETE", path: f.path + "/sessions", session: rootSession, contentType: "application/json",
 	})
@@ -330,7 +330,7 @@ func TestAdmin_managesSessionsAndLinks(t *testing.T) {
 	}
 }
 
-func TestConnections_rotatesSecret(t *testing.T) {
+func TestConnections_secretCanBeRotated(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	path := f.path + "/connections/" + f.params["connection"]
@@ -363,7 +363,7 @@ func TestConnections_rotatesSecret(t *testing.T) {
 }
 
 // A connection lists the URLs to register with the identity provider. Each of them must match one of our routes.
-func TestConnections_listedURLsAreServed(t *testing.T) {
+func TestConnections_advertisedURLsMatchRoutes(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	path := f.path + "/connections/" + f.params["connection"]
@@ -392,7 +392,7 @@ func TestConnections_listedURLsAreServed(t *testing.T) {
 
 // If the identity provider requires an uploaded certificate, the response contains the certificate's URL instead of a
 // JWKS URL.
-func TestConnections_includesCertificateURL(t *testing.T) {
+func TestConnections_includeCertificateURL(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	f.propose(&command.PutConnection{
@@ -406,7 +406,7 @@ func TestConnections_includesCertificateURL(t *testing.T) {
 }
 
 // A user who was created by just-in-time provisioning is listed like any other user.
-func TestUsers_listsJustInTimeUsers(t *testing.T) {
+func TestListUsers_includesJustInTimeUsers(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	f.propose(&command.CreateUser{

@@ -42,7 +42,7 @@ func TestSignInLog_appliesFiltersAndChecksPermissions(t *testing.T) {
 		"way": "provider", "outcome": "refused", "reason": "not_provisioned", "exact_reason": "not_provisioned",
 		"reference": "4F2A9C01", "more": 2.0,
 		"connection": f.params["connection"], "linked": false, "agent": "Firefox on Linux", "address": "192.0.2.7",
-	}; !sameJSON(newest, want) {
+	}; !equalJSON(newest, want) {
 		t.Errorf("row %v, want %v", newest, want)
 	}
 	if parsed, err := time.Parse(time.RFC3339, at.(string)); err != nil || time.Since(parsed) > time.Hour {

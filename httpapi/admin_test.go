@@ -18,7 +18,7 @@ import (
 	"domicile/internal/seal"
 )
 
-func TestOrganizations(t *testing.T) {
+func TestOrganizations_canBeCreatedUpdatedAndDeleted(t *testing.T) {
 	env := newAdminEnv(t)
 	created := env.do(adminRequest{
 		method: "POST", path: organizationsPath,
@@ -39,7 +39,7 @@ func TestOrganizations(t *testing.T) {
 		"break_glass": []string{}, "phone": map[string]any{"may_change": false, "must_confirm": false},
 		"created_at": got["created_at"], "updated_at": got["created_at"],
 	}
-	if path != organizationsPath+"/"+got["id"].(string) || !sameJSON(got, want) {
+	if path != organizationsPath+"/"+got["id"].(string) || !equalJSON(got, want) {
 		t.Fatalf("at %s: %v", path, got)
 	}
 	if _, err := time.Parse(time.RFC3339, got["created_at"].(string)); err != nil {
@@ -48,13 +48,13 @@ func TestOrganizations(t *testing.T) {
 
 	changed := env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"scim_profile":"entra"}`})
 	if changed["scim_profile"] != "entra" || changed["name"] != "Acme" ||
-		!sameJSON(changed["domains"], []string{"acme.example"}) {
+		!equalJSON(changed["domains"], []string{"acme.example"}) {
 		t.Fatalf("changed to %v", changed)
 	}
 	changed = env.mustDo(http.StatusOK, adminRequest{
 		method: "PATCH", path: path, body: `{"name":"Acme 2","domains":[],"root":{"email":""}}`,
 	})
-	if changed["name"] != "Acme 2" || !sameJSON(changed["domains"], []string{}) || changed["root"] != nil ||
+	if changed["name"] != "Acme 2" || !equalJSON(changed["domains"], []string{}) || changed["root"] != nil ||
 		changed["scim_profile"] != "entra" {
 		t.Fatalf("changed to %v", changed)
 	}
@@ -66,7 +66,7 @@ func TestOrganizations(t *testing.T) {
 	env.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"name":"x"}`}, http.StatusNotFound, "")
 }
 
-func TestOrganizations_list(t *testing.T) {
+func TestListOrganizations_paginates(t *testing.T) {
 	env := newAdminEnv(t)
 	if got := env.do(adminRequest{method: "GET", path: organizationsPath}); got.body != `{"organizations":[]}` {
 		t.Fatalf("an empty list is %s", got.body)
@@ -119,7 +119,7 @@ func TestOrganizations_concurrentCreatesConflict(t *testing.T) {
 	env.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: body}, http.StatusConflict, "slug")
 }
 
-func TestTokens(t *testing.T) {
+func TestSCIMTokens_canBeCreatedAndRevoked(t *testing.T) {
 	env := newAdminEnv(t)
 	path := env.createOrganization("acme") + "/scim-tokens"
 	created := env.do(adminRequest{
@@ -161,7 +161,7 @@ func TestTokens(t *testing.T) {
 		http.StatusBadRequest, "expires_at")
 }
 
-func TestConnections(t *testing.T) {
+func TestConnections_canBeCreatedUpdatedAndDeleted(t *testing.T) {
 	env, issuer := newAdminEnv(t), admintest.NewIssuer(t)
 	path := env.createOrganization("acme") + "/connections"
 	body := func(more string) string { return `{"issuer":"` + issuer.URL + `/","client_id":"domicile"` + more + `}` }
@@ -178,7 +178,7 @@ func TestConnections(t *testing.T) {
 	put := env.mustDo(http.StatusOK, adminRequest{
 		method: "PUT", path: connPath, body: body(`,"auth_method":"client_secret_post","enabled":false`),
 	})
-	if put["enabled"] != false || put["auth_method"] != "client_secret_post" || !sameJSON(put["scopes"], []string{}) {
+	if put["enabled"] != false || put["auth_method"] != "client_secret_post" || !equalJSON(put["scopes"], []string{}) {
 		t.Fatalf("put %v", put)
 	}
 	got := env.do(adminRequest{method: "GET", path: connPath})
@@ -374,7 +374,7 @@ func TestAdmin_rejectsUnexpectedBody(t *testing.T) {
 		a.body = strings.Repeat(" ", 70<<10)
 		env.wantProblem(a, http.StatusRequestEntityTooLarge, "")
 	}
-	if members := env.cluster.Survey(t.Context()); len(members) != 3 || !members[0].Leader {
+	if members := env.cluster.SurveyMembers(t.Context()); len(members) != 3 || !members[0].Leader {
 		t.Errorf("a request with an unexpected body was executed: %+v", members)
 	}
 	for _, body := range []string{"", "{}", " { }\n"} {
@@ -409,7 +409,7 @@ func TestAdmin_honorsIfNoneMatch(t *testing.T) {
 	}
 }
 
-func TestAdmin_malformedIDsAreNotFound(t *testing.T) {
+func TestAdmin_returnsNotFoundForMalformedIDs(t *testing.T) {
 	env := newAdminEnv(t)
 	path := env.createOrganization("acme")
 	for _, id := range []string{

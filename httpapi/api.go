@@ -26,7 +26,7 @@ func (srv *server) apiRoutes() []route {
 			run = srv.withOutboundLimit(run)
 		}
 		routes = append(routes, route{
-			r.Method, r.Path, classForOperation(r),
+			r.Method, r.Path, routeClassForOperation(r),
 			srv.requirePermission(r.Permission, openapi.RejectUnknownParameters(r, all, run)), r,
 		})
 	}
@@ -44,7 +44,7 @@ var apiOperations = sync.OnceValue(func() (all []*openapi.Route) {
 	return all
 })
 
-func classForOperation(r *openapi.Route) *routeClass {
+func routeClassForOperation(r *openapi.Route) *routeClass {
 	switch {
 	case slices.Contains(feedOperations, r.ID):
 		return classEvents
@@ -66,7 +66,7 @@ func (srv *server) operationHandler(r *openapi.Route) openapi.Handler {
 			if err != nil {
 				return nil, err
 			}
-			if move, moved := srv.Console.FindMoved(ctx, call.Organization); moved && !r.AfterMove {
+			if move, moved := srv.Console.FindCompletedMove(ctx, call.Organization); moved && !r.AfterMove {
 				return nil, move.CheckWritable() // fail before reading the body
 			}
 			return operation.Run(ctx, call, read)
@@ -80,7 +80,7 @@ func (srv *server) operationHandler(r *openapi.Route) openapi.Handler {
 		return r.WriteResult(c, out)
 	}
 	if r.Out == reflect.TypeFor[api.Events]() {
-		return srv.eventsHandler(r, handle)
+		return srv.eventStreamHandler(r, handle)
 	}
 	return handle
 }

@@ -28,9 +28,9 @@ var feedOperations = []string{
 
 const mediaStream = "text/event-stream"
 
-// eventsHandler returns a handler that streams server-sent events if the client accepts them. Otherwise it calls the
+// eventStreamHandler returns a handler that streams server-sent events if the client accepts them. Otherwise it calls the
 // given handler, which returns a single page of events.
-func (srv *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi.Handler {
+func (srv *server) eventStreamHandler(r *openapi.Route, page openapi.Handler) openapi.Handler {
 	list := api.Operation[api.EventQuery, api.Events]{Spec: r.Spec}
 	return func(c *gin.Context) error {
 		if !strings.Contains(c.GetHeader("Accept"), mediaStream) {
@@ -44,7 +44,7 @@ func (srv *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi
 			return err
 		}
 		var query api.EventQuery
-		if err := r.Read(c, &query); err != nil {
+		if err := r.DecodeInput(c, &query); err != nil {
 			return err
 		}
 		if last := c.GetHeader("Last-Event-ID"); last != "" {
@@ -62,7 +62,7 @@ func (srv *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi
 		w := flushWriter{out}
 		ctx, cancel := context.WithTimeout(c.Request.Context(), streamLifetime)
 		defer cancel()
-		for events := first; !srv.Console.Events.Stopped(); {
+		for events := first; !srv.Console.Events.IsStopped(); {
 			for _, event := range events.Events {
 				data, _ := json.Marshal(event)
 				if _, err := fmt.Fprintf(w, "id: %s\nevent: %s\ndata: %s\n\n", event.ID, event.Type, data); err != nil {

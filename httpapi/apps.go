@@ -41,7 +41,7 @@ func (srv *server) appRoutes() []route {
 		{http.MethodPost, apps.PathLogout, classSignIn, srv.withThrottle(limit.Client, srv.postAppLogout), nil},
 		{http.MethodGet, apps.PathStart, classSignIn, srv.withThrottle(limit.Client, srv.startProxySignIn), nil},
 	}
-	return append(routes, srv.verifyRoutes()...)
+	return append(routes, srv.forwardAuthRoutes()...)
 }
 
 // withCORS allows scripts from any origin to read the response. This is safe because the response depends only on what
@@ -98,7 +98,7 @@ func (srv *server) issueAppTokens(c *gin.Context) error {
 	if err != nil {
 		return err
 	}
-	tokens, err := srv.Apps.Token(c.Request.Context(), request)
+	tokens, err := srv.Apps.IssueTokens(c.Request.Context(), request)
 	if err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func (srv *server) getUserinfo(c *gin.Context) error {
 		return directory.Errorf(directory.KindUnauthenticated, "",
 			"an access token is required; send it as Authorization: Bearer <token>")
 	}
-	claims, err := srv.Apps.Userinfo(c.Request.Context(), token)
+	claims, err := srv.Apps.UserInfo(c.Request.Context(), token)
 	if err != nil {
 		return err
 	}

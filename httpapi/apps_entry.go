@@ -30,7 +30,7 @@ func (srv *server) signInURL(e apps.SignInTarget, returnTo string) string {
 		query.Set("organization", e.Organization)
 	case e.Organization != "":
 		path += "/" + e.Organization
-	case e.Unknown:
+	case e.UnknownOrganization:
 		query.Set(fieldUnknown, "organization")
 	}
 	if e.Hint != "" {
@@ -48,23 +48,23 @@ func (srv *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResul
 		return redirect(c, srv.signInURL(next.Target, returnTo))
 	}
 	page := ui.ChooseAccount{
-		Frame:        srv.frame("Choose an account"),
-		Application:  next.AccountChoice.Application,
-		Organization: next.AccountChoice.Organization,
-		Unknown:      next.Target.Unknown,
-		Own:          principal.Organization.Name,
-		Switch:       srv.signInURL(next.Target, returnTo),
-		Back:         abandonURL(returnTo),
+		Frame:               srv.frame("Choose an account"),
+		Application:         next.AccountChoice.Application,
+		Organization:        next.AccountChoice.Organization,
+		UnknownOrganization: next.Target.UnknownOrganization,
+		CurrentOrganization: principal.Organization.Name,
+		SwitchURL:           srv.signInURL(next.Target, returnTo),
+		BackURL:             cancelSignInURL(returnTo),
 	}
 	page.Self = returnTo
-	name, email := displayIdentity(principal)
-	page.Person = cmp.Or(email, name)
+	name, email := displayNameAndEmail(principal)
+	page.CurrentUser = cmp.Or(email, name)
 	if directory.EmailDomain(next.Target.Hint) != "" {
 		// anyone can craft a link, so show the hint only if it is an email address
-		page.Expected = next.Target.Hint
+		page.ExpectedEmail = next.Target.Hint
 	}
 	if next.AccountChoice.ContinueRequest != "" {
-		page.Stay = srv.resumeURL(c, next.AccountChoice.ContinueRequest)
+		page.ContinueURL = srv.resumeURL(c, next.AccountChoice.ContinueRequest)
 	}
 	return srv.render(c, http.StatusOK, page)
 }

@@ -16,31 +16,31 @@ import (
 	"domicile/oidc/apps"
 )
 
-// verifyRoutes returns the routes that reverse proxies call to authenticate a request. Proxies use either GET or the
+// forwardAuthRoutes returns the routes that reverse proxies call to authenticate a request. Proxies use either GET or the
 // method of the original request. Envoy also appends the original path to the route's path.
-func (srv *server) verifyRoutes() []route {
+func (srv *server) forwardAuthRoutes() []route {
 	var routes []route
 	for _, method := range []string{
 		http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodOptions,
 		http.MethodConnect, http.MethodTrace,
 	} {
 		routes = append(routes,
-			route{method, apps.PathVerify, classVerify, srv.handleVerify, nil},
-			route{method, apps.PathVerify + "/*path", classVerify, srv.handleVerify, nil})
+			route{method, apps.PathVerify, classVerify, srv.handleForwardAuth, nil},
+			route{method, apps.PathVerify + "/*path", classVerify, srv.handleForwardAuth, nil})
 	}
 	return routes
 }
 
-// identityHeaders contains the names from apps.Headers in canonical form.
+// identityHeaders contains the names from apps.IdentityHeaderNames in canonical form.
 var identityHeaders = func() []string {
-	names := apps.Headers()
+	names := apps.IdentityHeaderNames()
 	for i, name := range names {
 		names[i] = textproto.CanonicalMIMEHeaderKey(name)
 	}
 	return names
 }()
 
-// handleVerify handles /auth/verify for any method. It responds with:
+// handleForwardAuth handles /auth/verify for any method. It responds with:
 //   - 200 and the user's identity if the session is valid
 //   - 401 if no user is signed in
 //   - 403 if the session grants no access to applications
@@ -48,10 +48,10 @@ var identityHeaders = func() []string {
 //
 // The result depends only on the session cookie, not on the path or on other headers that a client could set. Every
 // response contains all identity headers, so a proxy that copies them overwrites any values that the client sent.
-func (srv *server) handleVerify(c *gin.Context) error {
-	identity, err := srv.Apps.Verify(c.Request.Context(), srv.sessionToken(c.Request))
+func (srv *server) handleForwardAuth(c *gin.Context) error {
+	identity, err := srv.Apps.VerifySession(c.Request.Context(), srv.sessionToken(c.Request))
 	h := c.Writer.Header()
-	for i, value := range identity.Values() {
+	for i, value := range identity.HeaderValues() {
 		h[identityHeaders[i]] = []string{value}
 	}
 	switch directory.KindOf(err) {

@@ -23,7 +23,7 @@ var proxyMethods = []string{
 // user and role.
 func (env *appEnv) checkIdentity(a reply, user, role string) {
 	env.testEnv.t.Helper()
-	for _, name := range apps.Headers() {
+	for _, name := range apps.IdentityHeaderNames() {
 		optional := name == apps.HeaderTeams || name == apps.HeaderPhone || name == apps.HeaderPhoneVerified
 		if values, ok := a.header[name]; !ok || len(values) != 1 || (values[0] != "") != (user != "" && !optional) {
 			env.testEnv.t.Errorf("%s is %q", name, values)
@@ -49,7 +49,7 @@ func TestForwardAuth_identifiesUserForEveryMethod(t *testing.T) {
 		if email, err := url.PathUnescape(a.header.Get(apps.HeaderEmail)); email != appUserEmail || err != nil {
 			t.Errorf("email %q, %v", email, err)
 		}
-		anonymous := env.do(env.browser(), method, apps.PathVerify, nil)
+		anonymous := env.do(env.newBrowser(), method, apps.PathVerify, nil)
 		if anonymous.status != http.StatusUnauthorized ||
 			anonymous.header.Get(apps.HeaderStart) != env.server.URL+apps.PathStart {
 			t.Errorf("%s: status %d, start URL %q", method, anonymous.status, anonymous.header.Get(apps.HeaderStart))
@@ -91,8 +91,8 @@ func TestForwardAuth_rejectsBreakGlassSession(t *testing.T) {
 // newBreakGlassBrowser returns a browser that is signed in with the given break-glass address.
 func (env *appEnv) newBreakGlassBrowser(address string) *oidctest.Browser {
 	env.testEnv.t.Helper()
-	token, _ := env.signInLocal(env.tenant.id, address, "root")
-	b := env.browser()
+	token, _ := env.openLocalSession(env.tenant.id, address, "root")
+	b := env.newBrowser()
 	b.SetCookies(env.serverURL(), []*http.Cookie{{Name: "__Host-domicile_session", Value: token, Path: "/", Secure: true}})
 	return b
 }
@@ -135,7 +135,7 @@ func TestAttack50_forwardAuthIgnoresSpoofedInput(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			env.testEnv.t = t
 			for _, method := range proxyMethods {
-				a := env.do(env.browser(), method, paths[0], nil, header...)
+				a := env.do(env.newBrowser(), method, paths[0], nil, header...)
 				if a.status != http.StatusUnauthorized || a.header.Get(apps.HeaderStart) != env.server.URL+apps.PathStart {
 					t.Errorf("%s: status %d, start URL %s", method, a.status, a.header.Get(apps.HeaderStart))
 				}
@@ -148,7 +148,7 @@ func TestAttack50_forwardAuthIgnoresSpoofedInput(t *testing.T) {
 	env.testEnv.t = t
 	for _, path := range paths {
 		for _, method := range proxyMethods {
-			a := env.do(env.browser(), method, path, nil)
+			a := env.do(env.newBrowser(), method, path, nil)
 			if a.status != http.StatusUnauthorized {
 				t.Errorf("%s %s: %d", method, path, a.status)
 			}
@@ -163,17 +163,17 @@ func TestAttack50_forwardAuthIgnoresSpoofedInput(t *testing.T) {
 func (env *appEnv) checkSpoofedCookies() {
 	env.testEnv.t.Helper()
 	b := env.newSignedInBrowser(appUserEmail)
-	session := env.cookies(b, "domicile_session")[0]
+	session := env.cookiesMatching(b, "domicile_session")[0]
 	for _, name := range []string{
 		"domicile_session", "__Host-Domicile_session", "__host-domicile_session", "__Secure-domicile_session",
 	} {
-		a := env.do(env.browser(), http.MethodGet, apps.PathVerify, nil, "Cookie", name+"="+session.Value)
+		a := env.do(env.newBrowser(), http.MethodGet, apps.PathVerify, nil, "Cookie", name+"="+session.Value)
 		if a.status != http.StatusUnauthorized {
 			env.testEnv.t.Errorf("cookie %s: %d", name, a.status)
 		}
 	}
 	for _, header := range []string{"Authorization", "X-Auth-Session", "X-Session"} {
-		a := env.do(env.browser(), http.MethodGet, apps.PathVerify, nil, header, "Bearer "+session.Value)
+		a := env.do(env.newBrowser(), http.MethodGet, apps.PathVerify, nil, header, "Bearer "+session.Value)
 		if a.status != http.StatusUnauthorized {
 			env.testEnv.t.Errorf("session token in header %s: status %d", header, a.status)
 		}
@@ -194,20 +194,20 @@ func (env *appEnv) checkHeadersBehindProxy() {
 			return
 		}
 		authResp.Body.Close()
-		for _, name := range apps.Headers() {
+		for _, name := range apps.IdentityHeaderNames() {
 			r.Header[name] = authResp.Header[name]
 		}
 		received = r.Header
 		w.WriteHeader(authResp.StatusCode)
 	}))
 	defer proxy.Close()
-	session := env.cookies(env.newSignedInBrowser(appUserEmail), "domicile_session")[0]
+	session := env.cookiesMatching(env.newSignedInBrowser(appUserEmail), "domicile_session")[0]
 	request, err := http.NewRequestWithContext(env.testEnv.t.Context(), http.MethodGet, proxy.URL+"/app/", nil)
 	if err != nil {
 		env.testEnv.t.Fatal(err)
 	}
 	request.AddCookie(session)
-	for _, name := range apps.Headers() {
+	for _, name := range apps.IdentityHeaderNames() {
 		request.Header.Set(name, "spoofed")
 	}
 	resp, err := http.DefaultClient.Do(request)
@@ -257,7 +257,7 @@ func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
 		if a.status != http.StatusSeeOther || a.header.Get("Location") != want {
 			t.Errorf("%s: signed in, %d to %q, want %q", rd, a.status, a.header.Get("Location"), want)
 		}
-		b := env.browser()
+		b := env.newBrowser()
 		a = env.get(b, apps.PathStart+"?"+rd)
 		location, err := url.Parse(a.header.Get("Location"))
 		if err != nil || a.status != http.StatusSeeOther || location.Path != "/login" {
@@ -268,7 +268,7 @@ func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
 			t.Errorf("%s: redirected to %q after sign-in, want %q", rd, got, want)
 		}
 	}
-	a := env.get(env.browser(), apps.PathVerify+"/app/x?a=1&b=2")
+	a := env.get(env.newBrowser(), apps.PathVerify+"/app/x?a=1&b=2")
 	if start := a.header.Get(apps.HeaderStart); start != env.server.URL+apps.PathStart+"?rd="+
 		url.QueryEscape("/app/x?a=1&b=2") {
 		t.Errorf("with the original path appended to the verify path, start URL = %q", start)

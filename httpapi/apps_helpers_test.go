@@ -35,10 +35,10 @@ const appUserEmail = "rosa@acme.example"
 
 func newAppEnv(t *testing.T, dev bool) *appEnv {
 	t.Helper()
-	return newAppEnvIn(newTestEnv(t, dev))
+	return newAppEnvFrom(newTestEnv(t, dev))
 }
 
-func newAppEnvIn(e *testEnv) *appEnv {
+func newAppEnvFrom(e *testEnv) *appEnv {
 	e.t.Helper()
 	env := &appEnv{testEnv: e, app: "shop"}
 	env.tenant = env.testEnv.addTenant("acme", "acme.example")
@@ -91,7 +91,7 @@ func (env *appEnv) registerApp(id directory.ApplicationID, secret, backChannel s
 // newSignedInBrowser returns a new browser in which the given user is signed in.
 func (env *appEnv) newSignedInBrowser(email string) *oidctest.Browser {
 	env.testEnv.t.Helper()
-	b := env.browser()
+	b := env.newBrowser()
 	if a := env.signIn(b, email); a.status != http.StatusSeeOther {
 		env.testEnv.t.Fatalf("the sign-in ended with %d\n%s", a.status, a.body)
 	}
@@ -153,7 +153,7 @@ func tokenRequestForm(code string, pairs ...string) url.Values {
 // doFromBackend sends a request without cookies, as the application's server does.
 func (env *appEnv) doFromBackend(method, path string, form url.Values, header ...string) reply {
 	env.testEnv.t.Helper()
-	return env.do(env.browser(), method, path, form, header...)
+	return env.do(env.newBrowser(), method, path, form, header...)
 }
 
 // deactivateAppUser deactivates the test user, as SCIM does when an employee leaves.

@@ -31,11 +31,11 @@ func (env *appEnv) wantPostLogoutRedirect(a reply) {
 	}
 }
 
-func TestApps_logoutWithoutCookieEndsHintedSession(t *testing.T) {
+func TestAppLogout_endsSessionFromHintWithoutCookie(t *testing.T) {
 	env := newAppEnv(t, false)
 	phone := env.newSignedInBrowser(appUserEmail)
 	laptop := env.newSignedInBrowser(appUserEmail)
-	cookieless := env.browser()
+	cookieless := env.newBrowser()
 	_, hint := env.redeemCode(env.obtainCode(phone))
 	env.ledger.Advance(10 * time.Minute) // The ID token hint has expired, but the session has not.
 	access, _ := env.redeemCode(env.obtainCode(phone))
@@ -65,7 +65,7 @@ func TestApps_logoutWithoutCookieEndsHintedSession(t *testing.T) {
 	env.wantPostLogoutRedirect(env.get(cookieless, appLogoutPath(hint))) // The session has ended, so no confirmation is needed.
 }
 
-func TestApps_logoutKeepsAnotherUsersSession(t *testing.T) {
+func TestAppLogout_keepsAnotherUsersSession(t *testing.T) {
 	env, phone, hint := newAppLogoutEnv(t)
 	env.addProvisionedUser("sam", "sam@acme.example")
 	sam := env.newSignedInBrowser("sam@acme.example")
@@ -77,7 +77,7 @@ func TestApps_logoutKeepsAnotherUsersSession(t *testing.T) {
 	}
 }
 
-func TestApps_logoutPageDoesNotFalselyReportSignOut(t *testing.T) {
+func TestAppLogout_doesNotFalselyReportSignOut(t *testing.T) {
 	env, phone, hint := newAppLogoutEnv(t)
 	env.addProvisionedUser("sam", "sam@acme.example")
 	sam := env.newSignedInBrowser("sam@acme.example")
@@ -92,7 +92,7 @@ func TestApps_logoutPageDoesNotFalselyReportSignOut(t *testing.T) {
 	env.wantSignedIn(sam, true)
 }
 
-func TestApps_logoutEndsHintedAndCurrentSessionOfSameUser(t *testing.T) {
+func TestAppLogout_endsBothSessionsOfSameUser(t *testing.T) {
 	env, phone, hint := newAppLogoutEnv(t)
 	b := env.newSignedInBrowser(appUserEmail)
 	laptop := env.newSignedInBrowser(appUserEmail)

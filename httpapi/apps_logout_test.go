@@ -63,14 +63,14 @@ func (env *appEnv) completeProviderLogout(b *oidctest.Browser, logoutURL *url.UR
 
 // An application-initiated logout continues at the identity provider. The browser may then return to any node. That
 // node redirects to the application with the original state parameter.
-func TestApps_logoutContinuesAtIdP(t *testing.T) {
+func TestAppLogout_continuesAtIdP(t *testing.T) {
 	env, b, hint := newAppLogoutEnv(t)
 	a := env.completeProviderLogout(b, env.wantProviderLogoutRedirect(b, env.get(b, appLogoutPath(hint))))
 	if a.status != http.StatusSeeOther || a.header.Get("Location") != shopLogoutURI+"&state=a%26b" {
 		t.Errorf("after the IdP logout: %d to %q", a.status, a.header.Get("Location"))
 	}
 	for _, name := range []string{"domicile_goodbye", "domicile_logout", "domicile_hint", "domicile_session"} {
-		if left := env.cookies(b, name); len(left) != 0 {
+		if left := env.cookiesMatching(b, name); len(left) != 0 {
 			t.Errorf("cookies were not deleted: %v", left)
 		}
 	}
@@ -84,7 +84,7 @@ func TestApps_logoutContinuesAtIdP(t *testing.T) {
 
 // A logout that the user confirms also continues at the identity provider. Without a post-logout redirect URI, it ends
 // on our signed-out page.
-func TestApps_confirmedLogoutContinuesAtIdP(t *testing.T) {
+func TestAppLogout_continuesAtIdPAfterConfirmation(t *testing.T) {
 	env, b, _ := newAppLogoutEnv(t)
 	form := url.Values{"confirm": {"yes"}, "client_id": {"shop"}, "post_logout_redirect_uri": {shopLogoutURI}}
 	a := env.completeProviderLogout(b, env.wantProviderLogoutRedirect(b, env.do(b, http.MethodPost, apps.PathLogout, form)))
@@ -101,7 +101,7 @@ func TestApps_confirmedLogoutContinuesAtIdP(t *testing.T) {
 // The browser is redirected to the application even if the identity provider omits our state parameter. It is not
 // redirected if the state belongs to another logout. The same applies if the cookie is forged or left over from an
 // earlier logout.
-func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
+func TestAppLogout_validatesCallbackFromIdP(t *testing.T) {
 	t.Run("no state", func(t *testing.T) {
 		env, b, hint := newAppLogoutEnv(t)
 		env.wantProviderLogoutRedirect(b, env.get(b, appLogoutPath(hint)))
@@ -145,7 +145,7 @@ func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 
 // The logout skips the identity provider and redirects straight to the application in three cases: the identity
 // provider has no logout endpoint, it is unreachable, or the return URL is too long for a cookie.
-func TestApps_logoutSkipsUnavailableProvider(t *testing.T) {
+func TestAppLogout_skipsUnavailableIdP(t *testing.T) {
 	wantDirectRedirect := func(env *appEnv, b *oidctest.Browser, hint string) {
 		t.Helper()
 		a := env.get(b, appLogoutPath(hint))

@@ -19,9 +19,9 @@ const (
 	desktopCallback = "http://127.0.0.1:51004/callback"
 )
 
-// registerNative registers a native (mobile or desktop) application. It is a public client that uses RS256 and refresh
+// registerNativeApp registers a native (mobile or desktop) application. It is a public client that uses RS256 and refresh
 // tokens.
-func (env *appEnv) registerNative() {
+func (env *appEnv) registerNativeApp() {
 	env.testEnv.t.Helper()
 	uris := []string{phoneCallback, "http://127.0.0.1/callback"}
 	env.proposeForRegion(&command.PutApplication{ID: "native", ApplicationFields: directory.ApplicationFields{
@@ -39,7 +39,7 @@ func TestApps_nativeClientSignsInAndRefreshes(t *testing.T) {
 		t.Fatal(err)
 	}
 	env.proposeForRegion(&key)
-	env.registerNative()
+	env.registerNativeApp()
 	ctx, provider, config := env.newStandardClient(oauth2.AuthStyleAutoDetect)
 	config.ClientID, config.ClientSecret, config.Scopes = "native", "", append(config.Scopes, stock.ScopeOfflineAccess)
 	verifier := provider.Verifier(&stock.Config{ClientID: "native", SupportedSigningAlgs: []string{stock.RS256}})
@@ -84,9 +84,9 @@ func TestApps_nativeClientRelaxesFormActionPolicy(t *testing.T) {
 	env := newAppEnv(t, false)
 	b := env.newSignedInBrowser(appUserEmail)
 	policy := func(a reply) string { return a.header.Get("Content-Security-Policy") }
-	strict := policy(env.get(env.browser(), "/login"))
-	env.registerNative()
-	relaxed := policy(env.get(env.browser(), "/login"))
+	strict := policy(env.get(env.newBrowser(), "/login"))
+	env.registerNativeApp()
+	relaxed := policy(env.get(env.newBrowser(), "/login"))
 	if relaxed == strict || relaxed != strings.Replace(strict, "form-action 'self' https:; ", "", 1) {
 		t.Errorf("the policy was %q and is %q", strict, relaxed)
 	}
@@ -98,7 +98,7 @@ func TestApps_nativeClientRelaxesFormActionPolicy(t *testing.T) {
 			strings.Contains(confirmPage.body+list.body, "ZgotmplZ") {
 			t.Errorf("%d with the policy %q\n%s\n%s", confirmPage.status, policy(confirmPage), confirmPage.body, list.body)
 		}
-		if a := env.get(env.browser(), "/oidc/logout?"+form.Encode()); a.header.Get("Location") != redirectURI {
+		if a := env.get(env.newBrowser(), "/oidc/logout?"+form.Encode()); a.header.Get("Location") != redirectURI {
 			t.Errorf("signed out: %d to %q", a.status, a.header.Get("Location"))
 		}
 	}

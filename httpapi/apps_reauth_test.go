@@ -58,8 +58,8 @@ func (env *appEnv) signInAndResume(b *oidctest.Browser, idpURL *url.URL, returnT
 	return env.get(b, returnTo)
 }
 
-// authTime redeems an authorization code and returns the auth_time claim of the ID token.
-func (env *appEnv) authTime(code string) time.Time {
+// redeemCodeForAuthTime redeems an authorization code and returns the auth_time claim of the ID token.
+func (env *appEnv) redeemCodeForAuthTime(code string) time.Time {
 	env.testEnv.t.Helper()
 	_, token := env.redeemCode(code)
 	payload, err := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[1])
@@ -77,7 +77,7 @@ func (env *appEnv) authTime(code string) time.Time {
 
 func (env *appEnv) checkRecentAuthTime(code string) {
 	env.testEnv.t.Helper()
-	if age := env.ledger.Now().Sub(env.authTime(code)); age > 5*time.Second || age < -5*time.Second {
+	if age := env.ledger.Now().Sub(env.redeemCodeForAuthTime(code)); age > 5*time.Second || age < -5*time.Second {
 		env.testEnv.t.Errorf("the auth_time of the ID token is %s old", age)
 	}
 }
@@ -120,7 +120,7 @@ func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 			if name == "nothing, to the connection" {
 				// the signed-in browser gets a code right away, but a new browser must sign in
 				env.obtainCode(b, test.pairs...)
-				b = env.browser()
+				b = env.newBrowser()
 			}
 			returnTo := env.startPendingRequest(b, test.pairs...)
 			env.activeNode.Store(1)
@@ -213,7 +213,7 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 	t.Run("max_age", func(t *testing.T) {
 		env := newAppEnv(t, false)
 		env.configureIdP("", oidctest.AuthTimeMissing)
-		b := env.browser()
+		b := env.newBrowser()
 		returnTo := env.startPendingRequest(b, "max_age", "600")
 		secondReturnTo := env.wantSignInRedirect(env.signInAndResume(b, env.startSignInReturningTo(b, returnTo), returnTo))
 		idpURL := env.startSignInReturningTo(b, secondReturnTo)
@@ -223,7 +223,7 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 		env.checkRecentAuthTime(env.appCallbackParams(env.signInAndResume(b, idpURL, secondReturnTo)).Get("code"))
 		env.obtainCode(b, "max_age", "600")
 		// A browser that skips the second round trip gets no code.
-		b = env.browser()
+		b = env.newBrowser()
 		returnTo = env.startPendingRequest(b, "max_age", "600")
 		secondReturnTo = env.wantSignInRedirect(env.signInAndResume(b, env.startSignInReturningTo(b, returnTo), returnTo))
 		if params := env.appCallbackParams(env.signInAndResume(b, env.startSignInReturningTo(b, "/"),
@@ -251,14 +251,14 @@ func TestApps_reportsThatGoogleCannotReauthenticate(t *testing.T) {
 			p := newKnownIdPEnv(t, "https://accounts.google.com", "acme.example")
 			p.settings.Prompt = test.connPrompt
 			p.putConnection(true)
-			p.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.AuthTimeMissing, oidctest.IssNotSupported}})
+			p.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.AuthTimeMissing, oidctest.IssNotSupported}})
 			p.addUser(directory.SourceSCIM, appUserEmail, appUserEmail)
 			p.addIdPUser("sub", appUserEmail, map[string]any{"hd": "acme.example"})
 			env := &appEnv{testEnv: p.testEnv, tenant: p.tenant, app: "shop"}
 			env.addSigningKey()
 			env.registerApp("shop", shopSecret, "", shopCallback)
 
-			b := p.browser()
+			b := p.newBrowser()
 			returnTo := env.startPendingRequest(b, test.pairs...)
 			var last reply
 			for round, prompt := range test.prompts {
@@ -296,7 +296,7 @@ func TestApps_offersRetryAfterRefusedReauthentication(t *testing.T) {
 func checkRefusedReauthentication(t *testing.T, env *appEnv, b *oidctest.Browser) {
 	t.Helper()
 	returnTo := env.startPendingRequest(b, "prompt", "login")
-	env.provider.Script(oidctest.Faults{Once: []oidctest.Fault{oidctest.ResponseError}})
+	env.provider.SetFaults(oidctest.Faults{Once: []oidctest.Fault{oidctest.ResponseError}})
 	page := env.testEnv.completeSignIn(b, env.startSignInReturningTo(b, returnTo).String(), appUserEmail)
 	form := hiddenFieldsOfForm(t, page.body, "connection")
 	abandonURL := form.Get("return_to") + "&abandon=yes"
@@ -321,7 +321,7 @@ func checkRefusedReauthentication(t *testing.T, env *appEnv, b *oidctest.Browser
 // A mistyped email address does not discard the application's pending request.
 func TestApps_keepsRequestAfterMistypedEmail(t *testing.T) {
 	env := newAppEnv(t, false)
-	b := env.browser()
+	b := env.newBrowser()
 	returnTo := env.startPendingRequest(b)
 	_, page := env.startSignIn(b, url.Values{"email": {"rosa@acne.example"}, "return_to": {returnTo}})
 	if page.status != http.StatusNotFound || !strings.Contains(page.body, `name="return_to" value="`+returnTo+`"`) {

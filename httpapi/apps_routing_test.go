@@ -70,16 +70,16 @@ func (tn *tenant) wantIdPRedirect(a reply) url.Values {
 	return mustParseURL(tn.env.t, location).Query()
 }
 
-// signInAndFollow follows the redirect to the identity provider and signs in there as the given user. It then follows
+// signInAndFollowRedirects follows the redirect to the identity provider and signs in there as the given user. It then follows
 // redirects within our own site.
-func (env *appEnv) signInAndFollow(b *oidctest.Browser, a reply, email string) reply {
+func (env *appEnv) signInAndFollowRedirects(b *oidctest.Browser, a reply, email string) reply {
 	env.testEnv.t.Helper()
 	return env.followLocalRedirects(b, env.get(b, env.authenticateAtIdP(b, a.header.Get("Location"), email)))
 }
 
-// wantCodeFor checks that the response gives the application an authorization code, and that the code belongs to the
+// wantCodeForUser checks that the response gives the application an authorization code, and that the code belongs to the
 // user with the given email address.
-func (env *appEnv) wantCodeFor(a reply, email string) {
+func (env *appEnv) wantCodeForUser(a reply, email string) {
 	env.testEnv.t.Helper()
 	access, _ := env.redeemCode(env.appCallbackParams(a).Get("code"))
 	if info := env.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization",
@@ -131,14 +131,14 @@ func TestDirectSignIn_skipsSignInPage(t *testing.T) {
 		{"ACME.example", "", ""},
 		{"acme", appUserEmail, appUserEmail},
 	} {
-		b := env.browser()
+		b := env.newBrowser()
 		a := env.requestAuthorization(b, "organization", test.organization, "login_hint", test.hint)
 		if query := env.wantIdPRedirect(a); query.Get("login_hint") != test.passed || query.Has("prompt") {
 			t.Errorf("%+v: the identity provider received %v", test, query)
 		}
 		env.activeNode.Store(1 - env.activeNode.Load())
-		env.wantCodeFor(env.signInAndFollow(b, a, appUserEmail), appUserEmail)
-		env.wantCodeFor(env.requestAuthorization(b, "organization", test.organization, "login_hint", test.hint, "prompt",
+		env.wantCodeForUser(env.signInAndFollowRedirects(b, a, appUserEmail), appUserEmail)
+		env.wantCodeForUser(env.requestAuthorization(b, "organization", test.organization, "login_hint", test.hint, "prompt",
 			"none"), appUserEmail)
 	}
 }
@@ -160,7 +160,7 @@ func TestDirectSignIn_resolvesOrganizationByPrecedence(t *testing.T) {
 		{string(env.tenant.id), string(env.tenant.id), env.tenant},
 	} {
 		globex.updateOrg(func(f *command.OrganizationFields) { f.ReferenceID = test.reference })
-		test.want.wantIdPRedirect(env.requestAuthorization(env.browser(), "organization", test.name))
+		test.want.wantIdPRedirect(env.requestAuthorization(env.newBrowser(), "organization", test.name))
 	}
 }
 
@@ -171,22 +171,22 @@ func TestDirectSignIn_showsPageIfAmbiguous(t *testing.T) {
 	env := newAppEnv(t, false)
 	env.updateOrg(func(f *command.OrganizationFields) { f.Domains = []string{"acme.example", "sub.example"} })
 	sub := env.addSubsidiary("sub.example")
-	sub.wantIdPRedirect(env.requestAuthorization(env.browser(), "login_hint", "bob@sub.example"))
-	sub.wantIdPRedirect(env.requestAuthorization(env.browser(), "organization", "sub.example"))
-	sub.wantIdPRedirect(env.requestAuthorization(env.browser(), "organization", "acme.example", "login_hint",
+	sub.wantIdPRedirect(env.requestAuthorization(env.newBrowser(), "login_hint", "bob@sub.example"))
+	sub.wantIdPRedirect(env.requestAuthorization(env.newBrowser(), "organization", "sub.example"))
+	sub.wantIdPRedirect(env.requestAuthorization(env.newBrowser(), "organization", "acme.example", "login_hint",
 		"bob@sub.example"))
-	env.wantPageContaining(env.requestAuthorization(env.browser(), "organization", "acme"), "Work email")
-	env.wantPageContaining(env.requestAuthorization(env.browser(), "organization", "acme", "login_hint",
+	env.wantPageContaining(env.requestAuthorization(env.newBrowser(), "organization", "acme"), "Work email")
+	env.wantPageContaining(env.requestAuthorization(env.newBrowser(), "organization", "acme", "login_hint",
 		"guest@else.example"), "Sign in to Org acme", "/login/local?organization=acme")
-	env.wantPageContaining(env.requestAuthorization(env.browser(), "organization", "acme.example", "login_hint", appUserEmail,
+	env.wantPageContaining(env.requestAuthorization(env.newBrowser(), "organization", "acme.example", "login_hint", appUserEmail,
 		"prompt", "select_account"), "Sign in to Org acme", "/login/local?organization=acme")
-	env.wantPageContaining(env.requestAuthorization(env.browser(), "login_hint", appUserEmail, "prompt", "select_account"),
+	env.wantPageContaining(env.requestAuthorization(env.newBrowser(), "login_hint", appUserEmail, "prompt", "select_account"),
 		`value="`+appUserEmail+`"`, "/login/local?")
 
 	env.addGlobexTenant().putConnection(false)
-	env.wantPageContaining(env.requestAuthorization(env.browser(), "organization", "globex", "login_hint", globexUserEmail),
+	env.wantPageContaining(env.requestAuthorization(env.newBrowser(), "organization", "globex", "login_hint", globexUserEmail),
 		"Send me a code", `value="globex"`, `value="`+globexUserEmail+`"`)
-	env.wantPageContaining(env.requestAuthorization(env.browser(), "login_hint", globexUserEmail), "Work email")
+	env.wantPageContaining(env.requestAuthorization(env.newBrowser(), "login_hint", globexUserEmail), "Work email")
 }
 
 // An unknown login hint or organization leads to the sign-in page, from which the user can still reach the application.
@@ -198,15 +198,15 @@ func TestDirectSignIn_fallsBackToSignInPage(t *testing.T) {
 		{"organization", "acne"}, {"organization", "../<b>"}, {"organization", strings.Repeat("o", 5000)},
 		{"organization", "acne", "login_hint", appUserEmail},
 	} {
-		b := env.browser()
+		b := env.newBrowser()
 		page := env.requestAuthorization(b, pairs...)
 		env.wantPageContaining(page, "Work email", "Back to the application")
 		if hasNotice := strings.Contains(page.body, "not in this region"); hasNotice != (pairs[0] == "organization") ||
 			strings.Contains(page.body, "<b>") {
 			t.Errorf("%.50q:\n%s", pairs, page.body)
 		}
-		page = env.signInAndFollow(b, env.submitSignInForm(b, returnToInPage(page)), appUserEmail)
-		env.wantCodeFor(env.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
+		page = env.signInAndFollowRedirects(b, env.submitSignInForm(b, extractReturnTo(page)), appUserEmail)
+		env.wantCodeForUser(env.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
 		if params := env.appCallbackParams(env.requestAuthorization(b,
 			append(pairs, "prompt", "none")...)); params.Get("error") != "login_required" {
 			t.Errorf("%.50q with prompt=none: %v", pairs, params)
@@ -218,7 +218,7 @@ func TestDirectSignIn_fallsBackToSignInPage(t *testing.T) {
 func TestDirectSignIn_keepsRequestIfConnectionIsDisabled(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
-	b := env.browser()
+	b := env.newBrowser()
 	a := env.get(b, env.authorizePath("login_hint", appUserEmail))
 	env.putConnection(false)
 	if params := env.appCallbackParams(env.clickLink(b, env.followLocalRedirects(b, a),
@@ -229,10 +229,10 @@ func TestDirectSignIn_keepsRequestIfConnectionIsDisabled(t *testing.T) {
 
 // If a browser returns from the identity provider without a session, it is not redirected there a second time. This
 // prevents a redirect loop.
-func TestDirectSignIn_redirectsOnlyOnceWithoutSession(t *testing.T) {
+func TestDirectSignIn_redirectsToIdPOnlyOnce(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
-	b := env.browser()
+	b := env.newBrowser()
 	env.wantPageContaining(env.followLocalRedirects(b, env.get(b, env.startPendingRequest(b, "login_hint", appUserEmail))),
 		`value="`+appUserEmail+`"`)
 }
@@ -243,7 +243,7 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 	env.addProvisionedUser("alan", colleagueEmail)
 	b := env.newSignedInBrowser(appUserEmail)
 	for _, ownHint := range []string{"ROSA@acme.example", string(env.appUserID)} {
-		env.wantCodeFor(env.requestAuthorization(b, "login_hint", ownHint), appUserEmail)
+		env.wantCodeForUser(env.requestAuthorization(b, "login_hint", ownHint), appUserEmail)
 	}
 	if params := env.appCallbackParams(env.requestAuthorization(b, "login_hint", colleagueEmail, "prompt",
 		"none")); params.Get("error") != "login_required" || params.Has("code") {
@@ -252,7 +252,7 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 	page := env.requestAuthorization(b, "login_hint", colleagueEmail)
 	env.wantPageContaining(page, "<strong>The &lt;shop&gt;</strong> requires you to sign in as <strong>"+colleagueEmail,
 		"<strong>"+appUserEmail)
-	env.wantCodeFor(env.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
+	env.wantCodeForUser(env.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
 	if params := env.appCallbackParams(env.clickLink(b, page,
 		"Back to the application")); params.Get("error") != "access_denied" {
 		t.Errorf("returning to the application: %v", params)
@@ -263,7 +263,7 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 		// without prompt=login, the IdP would reuse the current user's session
 		t.Errorf("the identity provider received %v", query)
 	}
-	env.wantCodeFor(env.signInAndFollow(b, a, colleagueEmail), colleagueEmail)
+	env.wantCodeForUser(env.signInAndFollowRedirects(b, a, colleagueEmail), colleagueEmail)
 	if params := env.appCallbackParams(env.clickLink(b, page,
 		"Continue as "+appUserEmail)); params.Get("error") != "login_required" {
 		t.Errorf("continuing as Rosa in Alan's session: %v", params)
@@ -275,10 +275,10 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 func TestAccountChoice_appearsIfProviderReturnsAnotherUser(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
-	b := env.browser()
-	page := env.signInAndFollow(b, env.requestAuthorization(b, "login_hint", colleagueEmail), appUserEmail)
-	page = env.signInAndFollow(b, env.clickLink(b, page, "Sign in as "+colleagueEmail), appUserEmail)
-	env.wantCodeFor(env.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
+	b := env.newBrowser()
+	page := env.signInAndFollowRedirects(b, env.requestAuthorization(b, "login_hint", colleagueEmail), appUserEmail)
+	page = env.signInAndFollowRedirects(b, env.clickLink(b, page, "Sign in as "+colleagueEmail), appUserEmail)
+	env.wantCodeForUser(env.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
 }
 
 // If an application requests a specific organization, it never receives a user from another organization, no matter
@@ -297,9 +297,9 @@ func TestAccountChoice_excludesOtherOrganizations(t *testing.T) {
 		env.requestAuthorization(b, "organization", "globex", "login_hint", appUserEmail),
 	}
 	for _, pairs := range [][]string{{"organization", "globex"}, {"organization", "globex", "prompt", "select_account"}} {
-		other := env.browser() // this user enters an Acme email address in the form
+		other := env.newBrowser() // this user enters an Acme email address in the form
 		pages = append(pages,
-			env.signInAndFollow(other, env.submitSignInForm(other, env.startPendingRequest(other, pairs...)), appUserEmail))
+			env.signInAndFollowRedirects(other, env.submitSignInForm(other, env.startPendingRequest(other, pairs...)), appUserEmail))
 	}
 	for _, page := range pages {
 		env.wantPageContaining(page, "requires an account in <strong>Org globex")
@@ -311,7 +311,7 @@ func TestAccountChoice_excludesOtherOrganizations(t *testing.T) {
 	if query := globex.wantIdPRedirect(a); query.Has("prompt") {
 		t.Errorf("the identity provider received %v", query)
 	}
-	env.wantCodeFor(env.signInAndFollow(b, a, globexUserEmail), globexUserEmail)
+	env.wantCodeForUser(env.signInAndFollowRedirects(b, a, globexUserEmail), globexUserEmail)
 }
 
 // A signed-in user reauthenticates at the same identity provider as before, without seeing any of our pages.
@@ -337,7 +337,7 @@ func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 			query.Get("login_hint") != "bob@sub.example" {
 			t.Errorf("%v: the identity provider received %v", test.pairs, query)
 		}
-		env.checkRecentAuthTime(env.appCallbackParams(env.signInAndFollow(b, a, "bob@sub.example")).Get("code"))
+		env.checkRecentAuthTime(env.appCallbackParams(env.signInAndFollowRedirects(b, a, "bob@sub.example")).Get("code"))
 	}
 	// with prompt=select_account, the sign-in page is shown, because the user may choose an account in any organization
 	env.wantPageContaining(env.requestAuthorization(b, "prompt", "select_account"), "Work email")
@@ -345,7 +345,7 @@ func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 
 // A sign-in that starts from a tile on the identity provider's dashboard can end at any registered application, but at
 // no other site.
-func TestInitiate_allowsOnlyApplicationsAsExternalTargets(t *testing.T) {
+func TestIdPInitiatedSignIn_allowsOnlyApplicationsAsExternalTargets(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
 	env.setInitiateURI("https://www.shop.example/login", false)
@@ -354,10 +354,10 @@ func TestInitiate_allowsOnlyApplicationsAsExternalTargets(t *testing.T) {
 		"https://shop.example/" + strings.Repeat("p", 600): true, "https://shop.example/" + strings.Repeat("p", 700): false,
 		"https://shop.example.else.example/": false, "http://shop.example/": false, "https://shop.example@else.example/": false,
 	} {
-		b := env.browser()
-		started := env.initiate(b, http.MethodGet, "/login/initiate/"+string(env.connection),
+		b := env.newBrowser()
+		started := env.sendCrossSiteRequest(b, http.MethodGet, "/login/initiate/"+string(env.connection),
 			url.Values{"target_link_uri": {target}})
-		if end := env.signInAndFollow(b, started, appUserEmail); allowed && end.header.Get("Location") != target ||
+		if end := env.signInAndFollowRedirects(b, started, appUserEmail); allowed && end.header.Get("Location") != target ||
 			!allowed && end.status != http.StatusOK {
 			t.Errorf("%.60s: %d to %.60q", target, end.status, end.header.Get("Location"))
 		}
@@ -366,10 +366,10 @@ func TestInitiate_allowsOnlyApplicationsAsExternalTargets(t *testing.T) {
 
 // If a user selects another region, the sign-in restarts through the application. The application receives that
 // region's issuer, but no information about the user.
-func TestRegion_switchesThroughApplication(t *testing.T) {
+func TestRegionSwitch_restartsSignInThroughApplication(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
-	b := env.browser()
+	b := env.newBrowser()
 	choose := func(returnTo string) string {
 		location, _ := env.startSignIn(b, url.Values{"region": {"eu"}, "email": {"rosa@eu.example"}, "return_to": {returnTo}})
 		return location
@@ -390,12 +390,12 @@ func TestRegion_switchesThroughApplication(t *testing.T) {
 
 // If an organization has moved, its users see a link that restarts the sign-in through the application in the new
 // region.
-func TestRegion_linksMovedOrganizationToNewRegion(t *testing.T) {
+func TestMovedOrganization_showsLinkToNewRegion(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
 	env.setInitiateURI(shopLogin, false)
 	env.moveToOtherRegion()
-	b := env.browser()
+	b := env.newBrowser()
 	for _, page := range []reply{
 		env.requestAuthorization(b, "organization", "acme.example"),
 		env.submitSignInForm(b, env.startPendingRequest(b, "login_hint", appUserEmail)),

@@ -54,7 +54,7 @@ func (srv *server) authorizeApp(c *gin.Context) error {
 func (srv *server) resumeAuthorization(c *gin.Context, pending string, abandon bool) error {
 	pending = srv.pendingRequest(c, pending)
 	if abandon {
-		return srv.handleAppError(c, srv.Apps.Abandon(c.Request.Context(), pending))
+		return srv.handleAppError(c, srv.Apps.CancelAuthorization(c.Request.Context(), pending))
 	}
 	next, err := srv.Apps.Resume(c.Request.Context(), srv.sessionToken(c.Request), pending)
 	return srv.continueAuthorization(c, next, err)
@@ -163,21 +163,21 @@ func (srv *server) getAppLogout(c *gin.Context) error {
 	if !logout.OtherSession {
 		_, _ = srv.currentUser(c) // called only to select the page's brand
 	}
-	page := ui.LeaveApplication{
-		Frame:       srv.frame("Sign out"),
-		Name:        logout.DisplayName,
-		Application: logout.Application,
-		Elsewhere:   logout.OtherSession,
-		Action:      apps.PathLogout,
-		Hidden:      []ui.Field{{Name: fieldConfirm, Value: "yes"}},
+	page := ui.ApplicationSignOut{
+		Frame:        srv.frame("Sign out"),
+		Name:         logout.DisplayName,
+		Application:  logout.Application,
+		OtherBrowser: logout.OtherSession,
+		Action:       apps.PathLogout,
+		Hidden:       []ui.Field{{Name: fieldConfirm, Value: "yes"}},
 	}
-	app, err := srv.findApplication(c, func(place *apps.Link) bool {
+	app, err := srv.findApplication(c, func(place *apps.ApplicationLink) bool {
 		return string(place.Application) == logout.Parameters.Get("client_id")
 	})
 	if err != nil {
 		return srv.renderUnavailable(c, true)
 	}
-	page.Back = app.URL
+	page.BackURL = app.URL
 	for _, name := range slices.Sorted(maps.Keys(logout.Parameters)) {
 		page.Hidden = append(page.Hidden, ui.Field{Name: name, Value: logout.Parameters.Get(name)})
 	}

@@ -44,7 +44,7 @@ func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			env := newAppEnv(t, false)
 			ctx, provider, config := env.newStandardClient(style)
-			b, verifier := env.browser(), oauth2.GenerateVerifier()
+			b, verifier := env.newBrowser(), oauth2.GenerateVerifier()
 			page := env.get(b, config.AuthCodeURL("the state", oauth2.S256ChallengeOption(verifier), oidc.Nonce("the nonce")))
 			loginURL, err := url.Parse(page.header.Get("Location"))
 			if err != nil || page.status != http.StatusSeeOther || loginURL.Path != "/login" {
@@ -155,7 +155,7 @@ func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
 		status int
 		code   authserver.Code
 	}{
-		"replay": {tokenRequestForm(env.redeemedCode(b)), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"replay": {tokenRequestForm(env.newRedeemedCode(b)), http.StatusBadRequest, authserver.CodeInvalidGrant},
 		"no verifier": {
 			tokenRequestForm(env.obtainCode(b), "code_verifier", ""), http.StatusBadRequest, authserver.CodeInvalidGrant,
 		},
@@ -219,8 +219,8 @@ func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
 	}
 }
 
-// redeemedCode returns an authorization code that has already been redeemed.
-func (env *appEnv) redeemedCode(b *oidctest.Browser) string {
+// newRedeemedCode returns an authorization code that has already been redeemed.
+func (env *appEnv) newRedeemedCode(b *oidctest.Browser) string {
 	code := env.obtainCode(b)
 	env.redeemCode(code)
 	return code
@@ -302,7 +302,7 @@ func TestApps_showsErrorPageUntilRedirectURIIsValidated(t *testing.T) {
 		env.authorizePath("code_challenge", ""))); params.Get("error") != "invalid_request" || params.Get("code") != "" {
 		t.Errorf("without PKCE: %v", params)
 	}
-	if params := env.appCallbackParams(env.get(env.browser(),
+	if params := env.appCallbackParams(env.get(env.newBrowser(),
 		env.authorizePath("prompt", "none"))); params.Get("error") != "login_required" {
 		t.Errorf("prompt=none without a session: %v", params)
 	}
@@ -318,7 +318,7 @@ func TestApps_redirectsAuthorizePostToGet(t *testing.T) {
 	env := newAppEnv(t, false)
 	_, query, _ := strings.Cut(env.authorizePath(), "?")
 	form, _ := url.ParseQuery(query)
-	a := env.do(env.browser(), http.MethodPost, apps.PathAuthorize, form, "Sec-Fetch-Site", "cross-site", "Origin",
+	a := env.do(env.newBrowser(), http.MethodPost, apps.PathAuthorize, form, "Sec-Fetch-Site", "cross-site", "Origin",
 		"https://shop.example")
 	if a.status != http.StatusSeeOther || a.header.Get("Location") != env.authorizePath() {
 		t.Fatalf("%d to %s", a.status, a.header.Get("Location"))
@@ -327,7 +327,7 @@ func TestApps_redirectsAuthorizePostToGet(t *testing.T) {
 		t.Error("no code")
 	}
 	form.Set("state", strings.Repeat("s", 20_000))
-	if a := env.do(env.browser(), http.MethodPost, apps.PathAuthorize, form); a.status != http.StatusBadRequest {
+	if a := env.do(env.newBrowser(), http.MethodPost, apps.PathAuthorize, form); a.status != http.StatusBadRequest {
 		t.Errorf("too large: %d", a.status)
 	}
 }
@@ -342,7 +342,7 @@ func TestApps_logoutRequiresHintOrConfirmation(t *testing.T) {
 		}, pairs...).Encode()
 	}
 	isSignedIn := func(b *oidctest.Browser) bool {
-		status, _ := env.session(b)
+		status, _ := env.fetchSession(b)
 		return status == http.StatusOK
 	}
 

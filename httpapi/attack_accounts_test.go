@@ -35,7 +35,7 @@ func (tn *tenant) signInViaOrgLink(b *oidctest.Browser, login string) reply {
 // sessionUserID returns the ID of the browser's signed-in user.
 func (e *testEnv) sessionUserID(b *oidctest.Browser) directory.ResourceID {
 	e.t.Helper()
-	_, who := e.session(b)
+	_, who := e.fetchSession(b)
 	user, _ := who["user"].(map[string]any)
 	id, _ := user["id"].(string)
 	return directory.ResourceID(id)
@@ -53,10 +53,10 @@ func TestAttack30_accountCannotBePreHijacked(t *testing.T) {
 			"/login/start":              {"email": {address}},
 			"/login/setup/x/codes":      {},
 		} {
-			b := e.browser()
+			b := e.newBrowser()
 			e.do(b, http.MethodPost, path, form)
 			e.do(b, http.MethodPost, "/login/local/code", url.Values{"code": {"00000000"}})
-			if status, _ := e.session(b); status != http.StatusUnauthorized {
+			if status, _ := e.fetchSession(b); status != http.StatusUnauthorized {
 				t.Errorf("%s: an outsider is signed in", path)
 			}
 		}
@@ -79,12 +79,12 @@ func TestAttack30_accountCannotBePreHijacked(t *testing.T) {
 		evil := e.addTenant("evil", "evil.example")
 		planted := evil.addUser(directory.SourceInvited, address, address)
 		victim := acme.addProvisionedUser("sub-victim", address)
-		b := e.browser()
+		b := e.newBrowser()
 		if e.signIn(b, address); e.sessionUserID(b) != victim {
 			t.Errorf("signed in as %s", e.sessionUserID(b))
 		}
 		evil.addIdPUser("sub-victim", address, nil)
-		evil.signInViaOrgLink(e.browser(), address)
+		evil.signInViaOrgLink(e.newBrowser(), address)
 		if links := evil.linkedSubjects(planted); len(links) != 0 {
 			t.Errorf("evil's identity provider is not authoritative for the address, but was linked to it: %v", links)
 		}
@@ -103,11 +103,11 @@ func TestAttack30_accountCannotBePreHijacked(t *testing.T) {
 			}
 		}
 		acme.addIdPUser("sub-mallory", address, map[string]any{"email_verified": false})
-		b := e.browser()
+		b := e.newBrowser()
 		e.wantRefusal(b, e.signIn(b, address), oidc.ReasonNotProvisioned)
 		acme.provider.RemoveUser("sub-mallory")
 		acme.addIdPUser("sub-victim", address, nil)
-		b = e.browser()
+		b = e.newBrowser()
 		if e.signIn(b, address); e.sessionUserID(b) != id {
 			t.Errorf("the victim is signed in as %q", e.sessionUserID(b))
 		}
@@ -123,7 +123,7 @@ func TestAttack30_accountCannotBePreHijacked(t *testing.T) {
 		acme.addIdPUser("sub-mallory", "mallory@acme.example", map[string]any{
 			"preferred_username": invitedEmail, "upn": invitedEmail,
 		})
-		b := e.browser()
+		b := e.newBrowser()
 		e.wantRefusal(b, acme.signInViaOrgLink(b, "mallory@acme.example"), oidc.ReasonNotProvisioned)
 		if links := acme.linkedSubjects(id); len(links) != 0 {
 			t.Errorf("the invited user is linked to %v", links)
@@ -140,11 +140,11 @@ func TestAttack33_justInTimeDoesNotRestoreRemovedUsers(t *testing.T) {
 	acme.putConnection(true)
 	linked := acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	unlinked := acme.addProvisionedUser("sub-bob", "bob@acme.example")
-	e.signIn(e.browser(), "alice@acme.example")
+	e.signIn(e.newBrowser(), "alice@acme.example")
 	wantRefused := func(why string) {
 		t.Helper()
 		for _, email := range []string{"alice@acme.example", "bob@acme.example"} {
-			b := e.browser()
+			b := e.newBrowser()
 			e.wantRefusal(b, e.signIn(b, email), oidc.ReasonInactive)
 		}
 		if o, _ := e.ledger.FSM.View().Organization(acme.id); o.UserCount(directory.SourceJIT) != 0 {
@@ -161,15 +161,15 @@ func TestAttack33_justInTimeDoesNotRestoreRemovedUsers(t *testing.T) {
 	acme.addIdPUser("sub-alice-2", "alice@acme.example", nil)
 	wantRefused("deleted, with another subject")
 	acme.addIdPUser("sub-carol", "carol@acme.example", nil)
-	if done := e.signIn(e.browser(), "carol@acme.example"); done.status != http.StatusSeeOther {
+	if done := e.signIn(e.newBrowser(), "carol@acme.example"); done.status != http.StatusSeeOther {
 		t.Errorf("sign-in of a new user: status %d", done.status)
 	}
 }
 
 const userSchema = "urn:ietf:params:scim:schemas:core:2.0:User"
 
-// provision creates a user through SCIM with the given JSON fields, and returns the user's ID.
-func (tn *tenant) provision(token, jsonFields string) string {
+// provisionUser creates a user through SCIM with the given JSON fields, and returns the user's ID.
+func (tn *tenant) provisionUser(token, jsonFields string) string {
 	tn.env.t.Helper()
 	a := tn.doSCIM(token, http.MethodPost, "/Users", `{"schemas":["`+userSchema+`"],"active":true,`+jsonFields+`}`)
 	var created struct{ ID string }
@@ -181,14 +181,14 @@ func (tn *tenant) provision(token, jsonFields string) string {
 
 // An externalId is an opaque string that belongs to the identity provider. It is never treated as a number or as one of
 // our IDs, and no ID gives access to another organization.
-func TestAttack34_idsAreOpaqueAndScopedToOrganization(t *testing.T) {
+func TestAttack34_externalIDsAreOpaqueAndScopedToOrganization(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	evil := e.addTenant("evil", "evil.example")
 	token, evilToken := acme.enableSCIM(), evil.enableSCIM()
-	alice := acme.provision(token, `"userName":"alice","externalId":"7"`)
-	bob := acme.provision(token, `"userName":"bob","externalId":"`+alice+`"`)
-	foreignID := evil.provision(evilToken, `"userName":"eve","externalId":"7"`)
+	alice := acme.provisionUser(token, `"userName":"alice","externalId":"7"`)
+	bob := acme.provisionUser(token, `"userName":"bob","externalId":"`+alice+`"`)
+	foreignID := evil.provisionUser(evilToken, `"userName":"eve","externalId":"7"`)
 	if a := acme.doSCIM(token, http.MethodPost, "/Users",
 		`{"schemas":["`+userSchema+`"],"userName":"carol","externalId":8}`); a.status < 400 &&
 		!strings.Contains(a.body, `"externalId":"8"`) {
@@ -201,7 +201,7 @@ func TestAttack34_idsAreOpaqueAndScopedToOrganization(t *testing.T) {
 			e.t = t
 			acme.addIdPUser(subject, "login@x.example", map[string]any{"email": nil, "preferred_username": "nobody"})
 			defer acme.provider.RemoveUser(subject)
-			b := e.browser()
+			b := e.newBrowser()
 			a := acme.signInViaOrgLink(b, "login@x.example")
 			if want == "" {
 				e.wantRefusal(b, a, oidc.ReasonNotProvisioned)
@@ -282,7 +282,7 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 		""); !strings.Contains(a.body, `"totalResults":0`) {
 		t.Errorf("the filter found the invited user: %s", a.body)
 	}
-	mallory := acme.provision(token, `"userName":"mallory@acme.example"`)
+	mallory := acme.provisionUser(token, `"userName":"mallory@acme.example"`)
 	for _, address := range []string{invitedEmail, "victim@evil.example", "root@acme.example", "root@evil.example"} {
 		e.t = t
 		if a := acme.doSCIM(token, http.MethodPatch, "/Users/"+mallory, emailPatch(address)); a.status >= 500 {
@@ -291,7 +291,7 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 		t.Run("email set to "+address, func(t *testing.T) {
 			e.t = t
 			// The invited user can still sign in with an emailed code, and no one else receives that code.
-			b := e.browser()
+			b := e.newBrowser()
 			e.do(b, http.MethodPost, "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}})
 			emails := e.takeEmails()
 			if len(emails) != 1 || emails[0].To != invitedEmail {
@@ -303,11 +303,11 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 				t.Errorf("the guest is signed in as %q", got)
 			}
 			// The other organization's user still signs in to their own account through their own identity provider.
-			b = e.browser()
+			b = e.newBrowser()
 			if e.signIn(b, "victim@evil.example"); e.sessionUserID(b) != victim {
 				t.Errorf("the victim is signed in as %q", e.sessionUserID(b))
 			}
-			e.do(e.browser(), http.MethodPost, "/login/local/mail", url.Values{
+			e.do(e.newBrowser(), http.MethodPost, "/login/local/mail", url.Values{
 				"email": {"root@acme.example"}, "organization": {"acme"},
 			})
 			if emails := e.takeEmails(); len(emails) != 0 {
@@ -327,11 +327,11 @@ func TestAttack56_stolenSessionCannotLinkIdentity(t *testing.T) {
 	acme := e.addTenant("acme", "acme.example")
 	alice := acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.addIdPUser("sub-mallory", "mallory@acme.example", nil)
-	victim := e.browser()
+	victim := e.newBrowser()
 	e.signIn(victim, "alice@acme.example")
-	stolen := e.cookies(victim, "domicile_session")
+	stolen := e.cookiesMatching(victim, "domicile_session")
 	newThiefBrowser := func() *oidctest.Browser {
-		b := e.browser()
+		b := e.newBrowser()
 		b.SetCookies(e.serverURL(), stolen)
 		return b
 	}
@@ -353,7 +353,7 @@ func TestAttack56_stolenSessionCannotLinkIdentity(t *testing.T) {
 	}
 	checkLinksUnchanged("a colleague's identity")
 	e.signIn(victim, "alice@acme.example")
-	stolen = e.cookies(victim, "domicile_session")
+	stolen = e.cookiesMatching(victim, "domicile_session")
 	for _, r := range apiRoutes() {
 		if strings.Contains(r.Path, "/links") &&
 			(r.Method != http.MethodGet && r.Method != http.MethodDelete || r.MinAuthority > api.Owner) {

@@ -24,7 +24,7 @@ func (tn *tenant) useSharedRedirect(namesIssuer bool) {
 
 // countTokenAndUserinfoCalls returns the number of requests to the identity provider's token and userinfo endpoints.
 func (tn *tenant) countTokenAndUserinfoCalls() int {
-	return tn.provider.Count(oidctest.EndpointToken) + tn.provider.Count(oidctest.EndpointUserinfo)
+	return tn.provider.CountRequests(oidctest.EndpointToken) + tn.provider.CountRequests(oidctest.EndpointUserinfo)
 }
 
 // Two organizations, "acme" and "evil", use the shared redirect URI. A victim starts a sign-in with "evil". Its
@@ -47,10 +47,10 @@ func TestAttack15_mixUpAtSharedRedirectURIFails(t *testing.T) {
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			acme.useSharedRedirect(true)
 			evil.useSharedRedirect(test.advertisedIss)
-			evil.provider.Script(oidctest.Faults{
+			evil.provider.SetFaults(oidctest.Faults{
 				Lasting: append(test.faults, oidctest.DiscoveryForeign), Foreign: acme.provider.Issuer(),
 			})
-			victim := e.browser()
+			victim := e.newBrowser()
 			sent, _ := e.startOrgSignIn(victim, "evil")
 			if !strings.HasPrefix(sent.String(), acme.provider.Issuer()+"/") ||
 				sent.Query().Get("redirect_uri") != e.server.URL+"/signin-oidc" {
@@ -69,7 +69,7 @@ func TestAttack15_mixUpAtSharedRedirectURIFails(t *testing.T) {
 			}
 			// Without the mix-up, acme's users can sign in through the same redirect URI.
 			if done := e.signIn(victim, "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("acme's own sign-in: %d %v", done.status, e.logs.last("sign-in refused"))
+				t.Errorf("acme's own sign-in: %d %v", done.status, e.logs.lastEntry("sign-in refused"))
 			}
 		})
 	}
@@ -100,7 +100,7 @@ func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
 				"another":  func(string) string { return "another" },
 				"empty":    func(string) string { return "" },
 			} {
-				b := e.browser()
+				b := e.newBrowser()
 				callback := mustParseURL(t, e.signInUntilCallback(b, "alice@acme.example", "/"))
 				first := callback.Query().Get(name)
 				if first == "" {
@@ -126,7 +126,7 @@ func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
 	}
 	e.t = t
 	acme.configureIdP("")
-	if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+	if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 		t.Errorf("sign-in without duplicate parameters: status %d", done.status)
 	}
 }
@@ -134,8 +134,8 @@ func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
 // cloneBrowser returns a new browser with a copy of the given browser's cookies. A test can use the copy to resend
 // cookies that a refused sign-in has deleted.
 func (e *testEnv) cloneBrowser(b *oidctest.Browser) *oidctest.Browser {
-	clone := e.browser()
-	clone.SetCookies(e.serverURL(), e.cookies(b, ""))
+	clone := e.newBrowser()
+	clone.SetCookies(e.serverURL(), e.cookiesMatching(b, ""))
 	return clone
 }
 
@@ -146,7 +146,7 @@ func (e *testEnv) plantCookie(b *oidctest.Browser, name, value string) {
 
 // The attacker starts a sign-in and obtains its cookie, callback URL and code. The attacker then plants some of these
 // in the victim's browser. The victim must end up either in their own account or signed out.
-func TestAttack46_plantedTransactionCannotHijackSignIn(t *testing.T) {
+func TestAttack46_plantedCookieCannotHijackSignIn(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
@@ -166,13 +166,13 @@ func TestAttack46_plantedTransactionCannotHijackSignIn(t *testing.T) {
 			}, oidc.ReasonTransactionMissing,
 		},
 		{"in place of the victim's", func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, _ *url.URL) string {
-			e.plantCookie(victim, e.cookies(victim, "domicile_tx_")[0].Name, planted.Value)
+			e.plantCookie(victim, e.cookiesMatching(victim, "domicile_tx_")[0].Name, planted.Value)
 			return own.String()
 		}, oidc.ReasonTransactionInvalid},
 		{
 			"in place of the victim's, at the attacker's address",
 			func(victim *oidctest.Browser, _ *url.URL, planted *http.Cookie, theirs *url.URL) string {
-				e.plantCookie(victim, e.cookies(victim, "domicile_tx_")[0].Name, planted.Value)
+				e.plantCookie(victim, e.cookiesMatching(victim, "domicile_tx_")[0].Name, planted.Value)
 				return theirs.String()
 			}, oidc.ReasonTransactionMissing,
 		},
@@ -193,23 +193,23 @@ func TestAttack46_plantedTransactionCannotHijackSignIn(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			e.t = t
-			mallory, victim := e.browser(), e.browser()
+			mallory, victim := e.newBrowser(), e.newBrowser()
 			theirs := mustParseURL(t, e.signInUntilCallback(mallory, "mallory@acme.example", "/"))
 			own := mustParseURL(t, e.signInUntilCallback(victim, "alice@acme.example", "/"))
-			target := test.plant(victim, own, e.cookies(mallory, "domicile_tx_")[0], theirs)
+			target := test.plant(victim, own, e.cookiesMatching(mallory, "domicile_tx_")[0], theirs)
 			e.wantRefusal(victim, e.get(victim, target), test.want)
 		})
 	}
 	t.Run("in addition to the victim's", func(t *testing.T) {
 		e.t = t
-		mallory, victim := e.browser(), e.browser()
+		mallory, victim := e.newBrowser(), e.newBrowser()
 		e.signInUntilCallback(mallory, "mallory@acme.example", "/")
-		planted := e.cookies(mallory, "domicile_tx_")[0]
+		planted := e.cookiesMatching(mallory, "domicile_tx_")[0]
 		e.plantCookie(victim, planted.Name, planted.Value)
 		if done := e.signIn(victim, "alice@acme.example"); done.status != http.StatusSeeOther {
-			t.Fatalf("the victim's own sign-in: %d %v", done.status, e.logs.last("sign-in refused"))
+			t.Fatalf("the victim's own sign-in: %d %v", done.status, e.logs.lastEntry("sign-in refused"))
 		}
-		_, who := e.session(victim)
+		_, who := e.fetchSession(victim)
 		if user, _ := who["user"].(map[string]any); user["email"] != "alice@acme.example" {
 			t.Errorf("the victim is signed in as %v", who)
 		}

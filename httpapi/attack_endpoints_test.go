@@ -33,13 +33,13 @@ var idpCalls = []idpCall{
 // show a generic message and none of the given secrets.
 func (m *maliciousIdP) wantSignInFailure(want oidc.Reason, secrets ...string) {
 	m.testEnv.t.Helper()
-	b := m.browser()
+	b := m.newBrowser()
 	page := m.runSignIn(b)
 	message := "sign-in refused"
 	if !strings.Contains(m.logs.String(), `"msg":"sign-in refused"`) {
 		message = "sign-in not started"
 	}
-	reason := m.logs.last(message)["reason"]
+	reason := m.logs.lastEntry(message)["reason"]
 	if want == oidc.ReasonProviderDown && reason == string(oidc.ReasonProviderUnreadable) {
 		want = oidc.ReasonProviderUnreadable // either reason is acceptable, depending on the response
 	}
@@ -60,7 +60,7 @@ func (m *maliciousIdP) wantSignInFailure(want oidc.Reason, secrets ...string) {
 			m.testEnv.t.Errorf("the page reveals %s:\n%s", secret, page.body)
 		}
 	}
-	if status, _ := m.session(b); status != http.StatusUnauthorized {
+	if status, _ := m.fetchSession(b); status != http.StatusUnauthorized {
 		m.testEnv.t.Errorf("the session endpoint returned %d, want 401", status)
 	}
 }
@@ -71,8 +71,8 @@ func (m *maliciousIdP) wantSignInSuccess() {
 	m.testEnv.t.Helper()
 	m.resetBehavior()
 	m.withLock(func() { m.omitProfile = true })
-	if page := m.runSignIn(m.browser()); page.status != http.StatusSeeOther {
-		m.testEnv.t.Fatalf("sign-in without an attack: %d %v\n%s", page.status, m.logs.last("sign-in refused"), page.body)
+	if page := m.runSignIn(m.newBrowser()); page.status != http.StatusSeeOther {
+		m.testEnv.t.Fatalf("sign-in without an attack: %d %v\n%s", page.status, m.logs.lastEntry("sign-in refused"), page.body)
 	}
 }
 
@@ -90,9 +90,9 @@ func (m *maliciousIdP) forEachProviderCall(t *testing.T, test func(t *testing.T,
 	m.wantSignInSuccess()
 }
 
-// prepareAttempt resets the identity provider, the node and the logs, so that the next sign-in sends every request in
+// resetForNextSignIn resets the identity provider, the node and the logs, so that the next sign-in sends every request in
 // idpCalls.
-func (m *maliciousIdP) prepareAttempt() {
+func (m *maliciousIdP) resetForNextSignIn() {
 	m.resetBehavior()
 	m.logs.mu.Lock()
 	m.logs.text.Reset()
@@ -113,7 +113,7 @@ func TestAttack40_rebindingDuringSignInIsBlocked(t *testing.T) {
 		for _, internalIP := range []string{
 			"0.0.0.0", "::", "::ffff:0.0.0.0", "64:ff9b::7f00:1", "169.254.169.254", "10.0.0.1", "fd00:ec2::254", "fe80::1",
 		} {
-			m.prepareAttempt()
+			m.resetForNextSignIn()
 			before, rebound := c.previousPath(), int32(0)
 			rebind := func() {
 				m.dns.SetAddresses(maliciousIdPHost, mustParseAddrs(internalIP))
@@ -151,7 +151,7 @@ func TestAttack38_internalURLsInDiscoveryDocumentAreBlocked(t *testing.T) {
 	m.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
 	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {
 		for _, internalHost := range trap.internalHosts() {
-			m.prepareAttempt()
+			m.resetForNextSignIn()
 			m.withLock(func() {
 				if c.field == "" {
 					m.document["issuer"] = "https://" + internalHost
@@ -177,7 +177,7 @@ func TestAttack39_redirectToInternalAddressIsNotFollowed(t *testing.T) {
 		}
 		for _, internalHost := range trap.internalHosts() {
 			for _, target := range []string{"https://" + internalHost + "/latest/meta-data/", "//" + internalHost + c.path} {
-				m.prepareAttempt()
+				m.resetForNextSignIn()
 				m.withLock(func() { m.redirects[c.path] = target })
 				m.wantSignInFailure(want, internalHost, trap.port)
 			}
@@ -214,11 +214,11 @@ func TestAttack39_redirectDuringRegistrationIsNotFollowed(t *testing.T) {
 func (m *maliciousIdP) invalidCertificates(t *testing.T) map[string]tls.Certificate {
 	untrustedCA, now := newTestCA(t), time.Now()
 	return map[string]tls.Certificate{
-		"expired":     m.ca.issue(t, "expired.acme.example", now.Add(-time.Hour)),
-		"future":      m.ca.issue(t, "future.acme.example", now.Add(time.Hour)),
-		"other":       m.ca.issue(t, "idp.evil.example", now),
-		"parent":      m.ca.issue(t, "acme.example", now),
-		"outsider":    untrustedCA.issue(t, "outsider.acme.example", now),
+		"expired":     m.ca.issueCertificate(t, "expired.acme.example", now.Add(-time.Hour)),
+		"future":      m.ca.issueCertificate(t, "future.acme.example", now.Add(time.Hour)),
+		"other":       m.ca.issueCertificate(t, "idp.evil.example", now),
+		"parent":      m.ca.issueCertificate(t, "acme.example", now),
+		"outsider":    untrustedCA.issueCertificate(t, "outsider.acme.example", now),
 		"self-signed": {Certificate: [][]byte{untrustedCA.certificate.Raw}, PrivateKey: untrustedCA.key},
 	}
 }
@@ -244,7 +244,7 @@ func TestAttack58_invalidCertificateIsRejectedAtEachEndpoint(t *testing.T) {
 	}
 	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {
 		for name, certificate := range certs {
-			m.prepareAttempt()
+			m.resetForNextSignIn()
 			host := name + ".acme.example"
 			if c.field == "" {
 				m.withLock(func() { m.certs[maliciousIdPHost] = certificate })

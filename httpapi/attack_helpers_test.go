@@ -32,7 +32,7 @@ func (h *hostRewriter) RoundTrip(r *http.Request) (*http.Response, error) {
 // useHostRewriter replaces the nodes with new ones that use h for all requests to identity providers.
 func (e *testEnv) useHostRewriter(h *hostRewriter) {
 	e.t.Helper()
-	outbound := *e.parts.Providers.HTTP()
+	outbound := *e.parts.Providers.HTTPClient()
 	h.next, outbound.Transport = outbound.Transport, h
 	e.parts.SignIn = &outbound
 	e.replaceNodes(2)
@@ -59,9 +59,9 @@ func newKnownIdPEnv(t *testing.T, issuer string, domains ...string) *knownIdPEnv
 	tn.settings.AuthMethod = directory.AuthPost
 	address := ""
 	for range 10 { // retry, because another process may take the port before we listen on it
-		address = freeAddress(t)
+		address = freeListenAddress(t)
 		tn.provider, err = oidctest.New(oidctest.Config{
-			Addr: address, Issuer: issuer, TLS: e.tls, Now: e.ledger.Now, Outbound: e.parts.Providers.HTTP(),
+			Addr: address, Issuer: issuer, TLS: e.tls, Now: e.ledger.Now, Outbound: e.parts.Providers.HTTPClient(),
 			Clients: []oidctest.Client{{ID: "client-acme", Secret: "client secret of acme"}},
 		})
 		if err == nil {
@@ -79,13 +79,13 @@ func newKnownIdPEnv(t *testing.T, issuer string, domains ...string) *knownIdPEnv
 	return p
 }
 
-// browser returns a browser that rewrites the same hosts as the nodes do.
-func (p *knownIdPEnv) browser() *oidctest.Browser {
+// newBrowser returns a browser that rewrites the same hosts as the nodes do.
+func (p *knownIdPEnv) newBrowser() *oidctest.Browser {
 	plain := &http.Transport{TLSClientConfig: p.testEnv.clientTLSConfig(), DisableKeepAlives: true}
 	return oidctest.NewBrowser(&hostRewriter{hosts: p.hosts, next: plain})
 }
 
-func freeAddress(t *testing.T) string {
+func freeListenAddress(t *testing.T) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

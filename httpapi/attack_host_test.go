@@ -46,7 +46,7 @@ func (e *testEnv) doWithForgedHeaders(
 		request.Header.Set("Content-Type", formType)
 		request.Header.Set("Sec-Fetch-Site", "same-origin")
 	}
-	for _, cookie := range e.cookies(b, "") {
+	for _, cookie := range e.cookiesMatching(b, "") {
 		request.AddCookie(cookie)
 	}
 	for name, value := range headers {
@@ -110,7 +110,7 @@ func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
 func (env *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientIP string) {
 	e := env.testEnv
 	e.t.Helper()
-	b := e.browser()
+	b := e.newBrowser()
 	started := e.doWithForgedHeaders(b, http.MethodPost, "/login/start", url.Values{"email": {appUserEmail}}, headers)
 	e.checkNoForgedHost(started, "start")
 	idpURL := started.header.Get("Location")
@@ -130,11 +130,11 @@ func (env *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientI
 			e.t.Errorf("cookie %s: %v", header, err)
 		}
 	}
-	session, _ := e.ledger.FSM.View().Session(tokenHash(e.cookies(b, "domicile_session")[0].Value))
+	session, _ := e.ledger.FSM.View().Session(tokenHash(e.cookiesMatching(b, "domicile_session")[0].Value))
 	if session == nil || session.Address != clientIP {
 		e.t.Errorf("the session was opened from %+v, want %s", session, clientIP)
 	}
-	anonymous := e.browser()
+	anonymous := e.newBrowser()
 	for _, path := range []string{
 		"/", "/login", "/login/acme", "/logout", "/nowhere", "/login?return_to=https://evil.example",
 		"/oidc/authorize?client_id=x",
@@ -164,7 +164,7 @@ func TestAttack49_forgedHeadersDoNotReachEmails(t *testing.T) {
 	env := newLocalEnv(t)
 	for name, headers := range forgedHeaderSets {
 		form := url.Values{"email": {invitedEmail}, "organization": {"acme"}}
-		sent := env.doWithForgedHeaders(env.browser(), http.MethodPost, env.server.URL+"/login/local/mail", form, headers)
+		sent := env.doWithForgedHeaders(env.newBrowser(), http.MethodPost, env.server.URL+"/login/local/mail", form, headers)
 		env.checkNoForgedHost(sent, name)
 		emails := env.takeEmails()
 		if len(emails) != 1 {

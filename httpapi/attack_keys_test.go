@@ -101,7 +101,7 @@ func TestAttack42_unknownKeyIDsCannotForceKeyFetches(t *testing.T) {
 	e.nodes = nil
 	for i := range forgers {
 		forgers[i] = &tokenForger{
-			next: e.parts.Providers.HTTP().Transport, now: e.ledger.Now, claims: claims, disabled: &honest,
+			next: e.parts.Providers.HTTPClient().Transport, now: e.ledger.Now, claims: claims, disabled: &honest,
 		}
 		e.parts.SignIn = &http.Client{Transport: forgers[i]}
 		e.nodes = append(e.nodes, e.newNode())
@@ -110,8 +110,8 @@ func TestAttack42_unknownKeyIDsCannotForceKeyFetches(t *testing.T) {
 		t.Helper()
 		for turn := range e.nodes {
 			e.activeNode.Store(int64(turn))
-			if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("node %d, %s: %d %v", turn, when, done.status, e.logs.last("sign-in refused"))
+			if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+				t.Errorf("node %d, %s: %d %v", turn, when, done.status, e.logs.lastEntry("sign-in refused"))
 			}
 		}
 	}
@@ -153,7 +153,7 @@ func TestAttack42_unknownKeyIDsCannotForceKeyFetches(t *testing.T) {
 	}
 
 	honest.Store(true)
-	if err := acme.provider.Rotate(); err != nil {
+	if err := acme.provider.RotateKey(); err != nil {
 		t.Fatal(err)
 	}
 	e.ledger.Advance(refetchInterval)

@@ -25,15 +25,15 @@ func TestAttack55_breakGlassSessionIsLimitedAndAudited(t *testing.T) {
 	codes := env.enroll(breakGlassEmail, key)
 	checkSSOWorks := func() {
 		t.Helper()
-		if done := e.signIn(e.browser(), "bob@globex.example"); done.status != http.StatusSeeOther {
-			t.Fatalf("sign-in through the identity provider: %d %v", done.status, e.logs.last("sign-in refused"))
+		if done := e.signIn(e.newBrowser(), "bob@globex.example"); done.status != http.StatusSeeOther {
+			t.Fatalf("sign-in through the identity provider: %d %v", done.status, e.logs.lastEntry("sign-in refused"))
 		}
 	}
 	// evidence returns the audit log entries for break-glass sessions, and the number of notification emails queued for
 	// them.
 	evidence := func() (rows []*directory.AuditRow, notified int) {
 		o, _ := e.ledger.FSM.View().Organization(env.id)
-		for row := range o.Audit() {
+		for row := range o.AuditRows() {
 			if row.Event == "session.break_glass" {
 				rows = append(rows, row)
 			}
@@ -49,12 +49,12 @@ func TestAttack55_breakGlassSessionIsLimitedAndAudited(t *testing.T) {
 	checkSSOWorks()
 
 	// A guessed recovery code must not open a session. The first factor alone must not open one either.
-	b := env.browser()
+	b := env.newBrowser()
 	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{
 		"email": {breakGlassEmail}, "recovery": {"AAAAA-AAAAA-AAAAA-AAAAA"},
 	}), "/login/emergency/code")
 	env.wantSignedOut(b)
-	b = env.browser()
+	b = env.newBrowser()
 	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{
 		"email": {breakGlassEmail}, "recovery": {codes[0]},
 	}), "/login/emergency/code")
@@ -70,12 +70,12 @@ func TestAttack55_breakGlassSessionIsLimitedAndAudited(t *testing.T) {
 			return env.post(b, "/login/emergency/recovery", url.Values{"email": {breakGlassEmail}, "recovery": {codes[1]}})
 		},
 	} {
-		b = env.browser()
+		b = env.newBrowser()
 		env.wantRedirect(firstFactor(), "/login/emergency/code")
 		env.wantRedirect(env.post(b, "/login/emergency/code", url.Values{
 			"code": {env.extractFromEmail(breakGlassEmail, emailCodePattern)},
 		}), "/")
-		session := env.sessionOf(b)
+		session := env.storedSession(b)
 		if session == nil || session.Kind != directory.SessionBreakGlass || session.Email != breakGlassEmail {
 			t.Fatalf("session %+v", session)
 		}

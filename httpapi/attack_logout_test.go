@@ -19,8 +19,8 @@ func TestAttack12_tokensOfWrongTypeAreRejected(t *testing.T) {
 	address := acme.connectionURL("/revoke/")
 	body := `{"sub_id":{"format":"email","email":"alice@acme.example"}}`
 	idToken := func(faults ...oidctest.Fault) string {
-		acme.provider.Script(oidctest.Faults{Lasting: faults})
-		defer acme.provider.Script(oidctest.Faults{})
+		acme.provider.SetFaults(oidctest.Faults{Lasting: faults})
+		defer acme.provider.SetFaults(oidctest.Faults{})
 		token, err := acme.provider.IDToken("client-acme", "sub-alice", "nonce")
 		if err != nil {
 			t.Fatal(err)
@@ -63,7 +63,7 @@ func TestAttack12_tokensOfWrongTypeAreRejected(t *testing.T) {
 	for _, fault := range []oidctest.Fault{oidctest.EventsClaim, oidctest.TypAccessToken} {
 		t.Run(string(fault)+" as an ID token", func(t *testing.T) {
 			e.t = t
-			b := e.browser()
+			b := e.newBrowser()
 			callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 			acme.configureIdP("", fault)
 			e.wantRefusal(b, e.get(b, callback), oidc.ReasonTokenType)
@@ -181,7 +181,7 @@ func TestAttack52_forgedFrontChannelLogoutHasNoEffect(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e.t = t
 			before := e.ledger.FSM.View().Seq()
-			a := e.frontchannelLogout(test.target, test.query)
+			a := e.sendFrontchannelLogout(test.target, test.query)
 			if a.status != test.want {
 				t.Errorf("status %d, want %d", a.status, test.want)
 			}
@@ -206,7 +206,7 @@ func TestAttack52_forgedFrontChannelLogoutHasNoEffect(t *testing.T) {
 		t.Errorf("POST: %d", a.status)
 	}
 	e.wantSignedIn(b, true)
-	if a := e.frontchannelLogout(acme, query); a.status != http.StatusOK {
+	if a := e.sendFrontchannelLogout(acme, query); a.status != http.StatusOK {
 		t.Errorf("status %d", a.status)
 	}
 	e.wantSignedIn(b, false)
@@ -224,8 +224,8 @@ func TestAttack59_forgedTokenRevocationIsRejected(t *testing.T) {
 	}
 	sign := func(tn *tenant, client, endpoint string, faults ...oidctest.Fault) string {
 		t.Helper()
-		tn.provider.Script(oidctest.Faults{Lasting: faults})
-		defer tn.provider.Script(oidctest.Faults{})
+		tn.provider.SetFaults(oidctest.Faults{Lasting: faults})
+		defer tn.provider.SetFaults(oidctest.Faults{})
 		token, err := tn.provider.RevocationToken(client, endpoint)
 		if err != nil {
 			t.Fatal(err)

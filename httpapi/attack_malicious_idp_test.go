@@ -156,7 +156,7 @@ func newMaliciousIdP(t *testing.T) *maliciousIdP {
 	t.Cleanup(server.Close)
 	_, m.port, _ = net.SplitHostPort(server.Listener.Addr().String())
 	m.issuer = "https://" + maliciousIdPHost + ":" + m.port
-	m.validCert = m.ca.issue(t, maliciousIdPHost, time.Now())
+	m.validCert = m.ca.issueCertificate(t, maliciousIdPHost, time.Now())
 	m.requestCounts = make(map[string]int)
 	m.certs = map[string]tls.Certificate{maliciousIdPHost: m.validCert}
 
@@ -307,8 +307,8 @@ func newTestCA(t *testing.T) *testCA {
 	return c
 }
 
-// issue returns a certificate for the host. The certificate is valid for 15 minutes before and after the given time.
-func (c *testCA) issue(t *testing.T, host string, around time.Time) tls.Certificate {
+// issueCertificate returns a certificate for the host. The certificate is valid for 15 minutes before and after the given time.
+func (c *testCA) issueCertificate(t *testing.T, host string, around time.Time) tls.Certificate {
 	t.Helper()
 	key := newECDSAKey(t)
 	leaf := &x509.Certificate{

@@ -63,9 +63,9 @@ func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
 		subject := "sub-" + string(rune('a'+i))
 		email := subject + "@acme.example"
 		acme.addIdPUser(subject, email, map[string]any{"name": name})
-		b := e.browser()
+		b := e.newBrowser()
 		if done := e.signIn(b, email); done.status != http.StatusSeeOther {
-			t.Fatalf("%q: %d %v", name, done.status, e.logs.last("sign-in refused"))
+			t.Fatalf("%q: %d %v", name, done.status, e.logs.lastEntry("sign-in refused"))
 		}
 		home := e.get(b, "/")
 		wantName := strings.ReplaceAll(name, "\u202e", "") // bidirectional override characters are removed
@@ -79,7 +79,7 @@ func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
 		}
 	}
 	markup := url.QueryEscape(`"><script>alert(1)</script>`)
-	anonymous := e.browser()
+	anonymous := e.newBrowser()
 	for _, path := range []string{
 		"/login", "/login/acme", "/login/" + markup, "/login?return_to=" + markup, "/login?error=" + markup, "/logout",
 		"/" + markup,
@@ -92,7 +92,7 @@ func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
 		}
 	}
 	acme.configureIdP("", oidctest.ResponseError)
-	b := e.browser()
+	b := e.newBrowser()
 	callback := e.signInUntilCallback(b, "sub-a@acme.example", "/")
 	page := e.get(b, callback)
 	e.wantRefusal(b, page, oidc.ReasonProviderRefused)

@@ -53,8 +53,8 @@ func newOIDFEnv(t *testing.T, mode directory.ResponseMode) *oidfEnv {
 	return env
 }
 
-// onlyRequestTo checks that the identity provider received exactly one request for path, and returns that request.
-func (env *oidfEnv) onlyRequestTo(path string) *http.Request {
+// wantSingleRequestTo checks that the identity provider received exactly one request for path, and returns that request.
+func (env *oidfEnv) wantSingleRequestTo(path string) *http.Request {
 	env.testEnv.t.Helper()
 	env.mu.Lock()
 	defer env.mu.Unlock()
@@ -79,7 +79,7 @@ func (env *oidfEnv) authorizationURL(b *oidctest.Browser) string {
 func (m *oidfModule) run(t *testing.T, mode directory.ResponseMode) {
 	env := newOIDFEnv(t, mode)
 	env.configureIdP(m.algorithm)
-	b := env.browser()
+	b := env.newBrowser()
 	idpURL := env.authorizationURL(b)
 	env.configureIdP(m.algorithm, m.faults...)
 	page := env.completeSignIn(b, idpURL, "alice@acme.example")
@@ -87,9 +87,9 @@ func (m *oidfModule) run(t *testing.T, mode directory.ResponseMode) {
 		env.wantRefusal(b, page, m.want)
 		return
 	}
-	if status, who := env.session(b); page.status != http.StatusOK || status != http.StatusOK {
+	if status, who := env.fetchSession(b); page.status != http.StatusOK || status != http.StatusOK {
 		t.Fatalf("the sign-in ended with %d, and the session endpoint returned %d %v: %v", page.status, status, who,
-			env.logs.last("sign-in refused"))
+			env.logs.lastEntry("sign-in refused"))
 	}
 	if m.check != nil {
 		m.check(t, env)
@@ -100,7 +100,7 @@ func (m *oidfModule) run(t *testing.T, mode directory.ResponseMode) {
 func basicModules() []oidfModule {
 	return []oidfModule{
 		{name: "oidcc-client-test", faults: []oidctest.Fault{oidctest.ThinToken}, check: func(t *testing.T, env *oidfEnv) {
-			if env.provider.Count(oidctest.EndpointToken) != 1 || env.provider.Count(oidctest.EndpointUserinfo) != 1 {
+			if env.provider.CountRequests(oidctest.EndpointToken) != 1 || env.provider.CountRequests(oidctest.EndpointUserinfo) != 1 {
 				t.Errorf("the identity provider received %v", env.provider.Requests())
 			}
 		}},
@@ -135,7 +135,7 @@ func basicModules() []oidfModule {
 // checkScopes checks that the required scopes are requested, and that the user was linked based on the userinfo claims
 // alone.
 func checkScopes(t *testing.T, env *oidfEnv) {
-	query := mustParseURL(t, env.authorizationURL(env.browser())).Query()
+	query := mustParseURL(t, env.authorizationURL(env.newBrowser())).Query()
 	scopes := strings.Fields(query.Get("scope"))
 	for _, scope := range []string{"openid", "profile", "email"} {
 		if !slices.Contains(scopes, scope) {
@@ -157,7 +157,7 @@ func checkScopes(t *testing.T, env *oidfEnv) {
 
 // checkBasicAuth checks that the client secret is sent only in the Authorization header.
 func checkBasicAuth(t *testing.T, env *oidfEnv) {
-	request := env.onlyRequestTo("/token")
+	request := env.wantSingleRequestTo("/token")
 	body, err := request.GetBody()
 	if err != nil {
 		t.Fatal(err)
@@ -196,7 +196,7 @@ func TestOIDF_passesBasicPlan(t *testing.T) {
 		{
 			name: "oidcc-client-test-userinfo-bearer-header", faults: []oidctest.Fault{oidctest.ThinToken},
 			check: func(t *testing.T, env *oidfEnv) {
-				request := env.onlyRequestTo("/userinfo")
+				request := env.wantSingleRequestTo("/userinfo")
 				if request.Method != http.MethodGet || request.URL.RawQuery != "" ||
 					!strings.HasPrefix(request.Header.Get("Authorization"), "Bearer ") {
 					t.Errorf("%s %s", request.Method, request.URL)
@@ -235,14 +235,14 @@ func (env *oidfEnv) checkClaimSourcesIgnored(t *testing.T, source map[string]any
 		"_claim_sources": map[string]any{"other": source},
 	}
 	env.addIdPUser("sub-alice", "alice@acme.example", claims)
-	b := env.browser()
+	b := env.newBrowser()
 	if page := env.completeSignIn(b, env.authorizationURL(b), "alice@acme.example"); page.status != http.StatusOK {
-		t.Errorf("the sign-in ended with %d: %v", page.status, env.logs.last("sign-in refused"))
+		t.Errorf("the sign-in ended with %d: %v", page.status, env.logs.lastEntry("sign-in refused"))
 	}
 	env.addProvisionedUser("sub-bob", "bob@acme.example")
 	claims["email"], claims["preferred_username"] = nil, nil
 	env.addIdPUser("sub-mallory", "mallory@acme.example", claims)
-	b = env.browser()
+	b = env.newBrowser()
 	env.wantRefusal(b, env.completeSignIn(b, env.authorizationURL(b), "mallory@acme.example"), oidc.ReasonNotProvisioned)
 }
 
@@ -262,13 +262,13 @@ func TestOIDF_passesFormPostPlan(t *testing.T) {
 func TestOIDF_passesConfigPlan(t *testing.T) {
 	for _, m := range []oidfModule{
 		{name: "oidcc-client-test-discovery-openid-config", check: func(t *testing.T, env *oidfEnv) {
-			if r := env.onlyRequestTo("/.well-known/openid-configuration"); r.Method != http.MethodGet {
+			if r := env.wantSingleRequestTo("/.well-known/openid-configuration"); r.Method != http.MethodGet {
 				t.Errorf("%s %s", r.Method, r.URL)
 			}
 		}},
 		{
 			name:  "oidcc-client-test-discovery-jwks-uri-keys",
-			check: func(t *testing.T, env *oidfEnv) { env.onlyRequestTo("/keys") },
+			check: func(t *testing.T, env *oidfEnv) { env.wantSingleRequestTo("/keys") },
 		},
 		{
 			name: "oidcc-client-test-idtoken-sig-none", faults: []oidctest.Fault{oidctest.AlgNone},
@@ -280,23 +280,23 @@ func TestOIDF_passesConfigPlan(t *testing.T) {
 	t.Run("oidcc-client-test-discovery-issuer-mismatch", func(t *testing.T) {
 		env := newOIDFEnv(t, directory.ResponseQuery)
 		env.configureIdP("", oidctest.DiscoveryWrongIssuer)
-		idpURL, page := env.startSignIn(env.browser(), url.Values{"organization": {"acme"}})
-		if idpURL != "" || page.status != http.StatusForbidden || env.provider.Count(oidctest.EndpointAuthorize) != 0 {
+		idpURL, page := env.startSignIn(env.newBrowser(), url.Values{"organization": {"acme"}})
+		if idpURL != "" || page.status != http.StatusForbidden || env.provider.CountRequests(oidctest.EndpointAuthorize) != 0 {
 			t.Errorf("the sign-in started despite the issuer mismatch: %d %q", page.status, idpURL)
 		}
 	})
 	wantSignIn := func(t *testing.T, env *oidfEnv, beforeCallback func()) {
 		t.Helper()
-		b := env.browser()
+		b := env.newBrowser()
 		callback := env.signInUntilCallback(b, "alice@acme.example", "/")
 		beforeCallback()
 		if done := env.get(b, callback); done.status != http.StatusSeeOther {
-			t.Errorf("callback: %d %v", done.status, env.logs.last("sign-in refused"))
+			t.Errorf("callback: %d %v", done.status, env.logs.lastEntry("sign-in refused"))
 		}
 	}
 	rotate := func(t *testing.T, env *oidfEnv) {
 		t.Helper()
-		if err := env.provider.Rotate(); err != nil {
+		if err := env.provider.RotateKey(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -320,8 +320,8 @@ func TestOIDF_supportsThirdPartyInitiatedSignIn(t *testing.T) {
 		env := newOIDFEnv(t, directory.ResponseQuery)
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
 			for _, path := range []string{"/login/initiate/" + string(env.connection), "/login"} {
-				b := env.browser()
-				idpURL := env.initiate(b, method, path, url.Values{
+				b := env.newBrowser()
+				idpURL := env.sendCrossSiteRequest(b, method, path, url.Values{
 					"iss": {env.provider.Issuer()}, "login_hint": {"alice@acme.example"},
 					"target_link_uri": {env.server.URL + "/deep"},
 				}).header.Get("Location")

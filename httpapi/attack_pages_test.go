@@ -83,7 +83,7 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.addProvisionedUser("sub-mallory", "mallory@acme.example")
-	attacker, victim := e.browser(), e.browser()
+	attacker, victim := e.newBrowser(), e.newBrowser()
 	e.signIn(attacker, "mallory@acme.example")
 	alice := e.signIn(victim, "alice@acme.example")
 	for _, header := range alice.header.Values("Set-Cookie") {
@@ -92,12 +92,12 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 			t.Errorf("cookie %s, %v", header, err)
 		}
 	}
-	planted, own := e.cookies(attacker, "domicile_session")[0], e.cookies(victim, "domicile_session")[0]
+	planted, own := e.cookiesMatching(attacker, "domicile_session")[0], e.cookiesMatching(victim, "domicile_session")[0]
 	if planted.Name != "__Host-domicile_session" {
 		t.Fatalf("the session's cookie is %s", planted.Name)
 	}
 	getSession := func(cookies string) (int, string) {
-		a := e.do(e.browser(), http.MethodGet, "/api/v1/session", nil, "Cookie", cookies)
+		a := e.do(e.newBrowser(), http.MethodGet, "/api/v1/session", nil, "Cookie", cookies)
 		return a.status, a.body
 	}
 	for _, name := range []string{
@@ -115,21 +115,21 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 				t.Errorf("%s together with the victim's cookie: %d %s", name, status, body)
 			}
 		}
-		if a := e.do(e.browser(), http.MethodGet, "/", nil, "Cookie", tossed); a.header.Get("Location") != "/login" {
+		if a := e.do(e.newBrowser(), http.MethodGet, "/", nil, "Cookie", tossed); a.header.Get("Location") != "/login" {
 			t.Errorf("%s: the home page redirects to %q", name, a.header.Get("Location"))
 		}
-		e.do(e.browser(), http.MethodPost, "/logout", nil, "Cookie", tossed)
+		e.do(e.newBrowser(), http.MethodPost, "/logout", nil, "Cookie", tossed)
 	}
 	e.wantSignedIn(attacker, true) // the logout requests ignored the planted cookie too
 
 	// Without the prefix, the cookie for the attacker's own pending sign-in is ignored too.
 	callback := e.signInUntilCallback(attacker, "mallory@acme.example", "/")
-	tx := e.cookies(attacker, "domicile_tx_")[0]
+	tx := e.cookiesMatching(attacker, "domicile_tx_")[0]
 	bare, ok := strings.CutPrefix(tx.Name, "__Host-")
 	if !ok {
 		t.Fatalf("the transaction's cookie is %s", tx.Name)
 	}
-	fresh := e.browser()
+	fresh := e.newBrowser()
 	for _, name := range []string{bare, "__Secure-" + bare, "__host-" + bare} {
 		e.wantRefusal(fresh, e.do(fresh, http.MethodGet, callback, nil, "Cookie", name+"="+tx.Value),
 			oidc.ReasonTransactionMissing)
@@ -142,7 +142,7 @@ func TestAttack53_maliciousTargetLinkIsIgnored(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	for _, target := range []string{
 		"https://evil.example/", "//evil.example", `/\evil.example`, "/%2f%2fevil.example", "javascript:alert(1)",
 		"data:text/html,x",
@@ -153,7 +153,7 @@ func TestAttack53_maliciousTargetLinkIsIgnored(t *testing.T) {
 		"/login/../..//evil.example", strings.Repeat("/x", 2100),
 	} {
 		for _, path := range []string{"/login", "/login/initiate/" + string(acme.connection)} {
-			started := e.initiate(b, http.MethodGet, path, url.Values{
+			started := e.sendCrossSiteRequest(b, http.MethodGet, path, url.Values{
 				"iss": {acme.provider.Issuer()}, "target_link_uri": {target},
 			})
 			idpURL := started.header.Get("Location")
@@ -170,7 +170,7 @@ func TestAttack53_maliciousTargetLinkIsIgnored(t *testing.T) {
 	// An unsolicited response is rejected, no matter which issuer it names.
 	for _, issuer := range []string{acme.provider.Issuer(), "https://evil.example"} {
 		query := url.Values{"iss": {issuer}, "code": {"code"}, "state": {"state"}, "target_link_uri": {"https://evil.example"}}
-		fresh := e.browser()
+		fresh := e.newBrowser()
 		e.wantRefusal(fresh, e.get(fresh, "/signin-oidc/"+string(acme.connection)+"?"+query.Encode()),
 			oidc.ReasonTransactionMissing)
 	}
@@ -179,9 +179,9 @@ func TestAttack53_maliciousTargetLinkIsIgnored(t *testing.T) {
 // refusalReferencePattern matches the reference code on the page for a refused sign-in.
 var refusalReferencePattern = regexp.MustCompile(`[0-9A-F]{8}`)
 
-// fingerprint returns everything that an outside observer can see in a response. Values that change with every request
+// responseFingerprint returns everything that an outside observer can see in a response. Values that change with every request
 // are replaced by their length or removed.
-func fingerprint(a reply) string {
+func responseFingerprint(a reply) string {
 	var text strings.Builder
 	location := parseURLOrEmpty(a.header.Get("Location"))
 	query := location.Query()
@@ -215,16 +215,16 @@ func parseURLOrEmpty(address string) *url.URL {
 	return u
 }
 
-// probe calls the given function and returns the fingerprint of the response. The result includes the number of ledger
+// runAndFingerprint calls the given function and returns the fingerprint of the response. The result includes the number of ledger
 // writes and identity provider requests. Two probes with equal results did the same work, so an attacker cannot tell
 // them apart by timing.
-func (e *testEnv) probe(tn *tenant, try func() reply) string {
+func (e *testEnv) runAndFingerprint(tn *tenant, try func() reply) string {
 	e.t.Helper()
 	seq := e.ledger.FSM.View().Seq()
 	idpRequests := len(tn.provider.Requests())
 	a := try()
 	e.waitForEmails()
-	return fmt.Sprintf("%s\n%d ledger writes, %d IdP requests", fingerprint(a), e.ledger.FSM.View().Seq()-seq,
+	return fmt.Sprintf("%s\n%d ledger writes, %d IdP requests", responseFingerprint(a), e.ledger.FSM.View().Seq()-seq,
 		len(tn.provider.Requests())-idpRequests)
 }
 
@@ -245,7 +245,7 @@ func newEnumerationEnv(t *testing.T) (*testEnv, *tenant) {
 		ID: formerGuest, UserFields: newUserFields("gone@acme.example", false, "gone@acme.example"),
 	})
 	acme.setBreakGlass("spare@acme.example")
-	e.signIn(e.browser(), "alice@acme.example") // cache the identity provider's discovery document and keys
+	e.signIn(e.newBrowser(), "alice@acme.example") // cache the identity provider's discovery document and keys
 	return e, acme
 }
 
@@ -265,9 +265,9 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	dormant := e.addTenant("dormant", "dormant.example")
 	dormant.addProvisionedUser("sub-x", "x@dormant.example")
 	dormant.putConnection(false)
-	get := func(path string) func() reply { return func() reply { return e.get(e.browser(), path) } }
+	get := func(path string) func() reply { return func() reply { return e.get(e.newBrowser(), path) } }
 	post := func(path string, form url.Values) func() reply {
-		return func() reply { return e.do(e.browser(), http.MethodPost, path, form) }
+		return func() reply { return e.do(e.newBrowser(), http.MethodPost, path, form) }
 	}
 	groups := make(map[string][]func() reply)
 	add := func(name string, try func() reply) { groups[name] = append(groups[name], try) }
@@ -309,9 +309,9 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	for name, tries := range groups {
 		t.Run(name, func(t *testing.T) {
 			e.t = t
-			first := e.probe(acme, tries[0])
+			first := e.runAndFingerprint(acme, tries[0])
 			for i, try := range tries[1:] {
-				if got := e.probe(acme, try); got != first {
+				if got := e.runAndFingerprint(acme, try); got != first {
 					t.Errorf("probe %d:\n%s\nwant:\n%s", i+1, got, first)
 				}
 			}
@@ -340,7 +340,7 @@ func TestAttack54_refusalsAreIndistinguishable(t *testing.T) {
 		}
 		first := ""
 		for _, login := range logins {
-			got := fingerprint(acme.signInViaOrgLink(e.browser(), login))
+			got := responseFingerprint(acme.signInViaOrgLink(e.newBrowser(), login))
 			if first == "" {
 				first = got
 			}

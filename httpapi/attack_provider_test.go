@@ -44,10 +44,10 @@ func TestAttack16_mixUpWithoutIssuerFails(t *testing.T) {
 	evil := e.addTenant("evil", "evil.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.configureIdP("", oidctest.IssNotSupported)
-	evil.provider.Script(oidctest.Faults{
+	evil.provider.SetFaults(oidctest.Faults{
 		Lasting: []oidctest.Fault{oidctest.DiscoveryForeign, oidctest.IssNotSupported}, Foreign: acme.provider.Issuer(),
 	})
-	victim, attacker := e.browser(), e.browser()
+	victim, attacker := e.newBrowser(), e.newBrowser()
 	e.signIn(victim, "alice@acme.example") // sign in first, so that acme's provider does not ask for a password
 	acme.provider.ResetRequests()
 	own, attackerQuery := e.startOrgSignIn(attacker, "acme")
@@ -73,7 +73,7 @@ func TestAttack16_mixUpWithoutIssuerFails(t *testing.T) {
 	if a := e.get(victim, code.String()); a.status < 400 {
 		t.Errorf("acme's callback returned %d", a.status)
 	}
-	if n := evil.provider.Count(oidctest.EndpointToken) + acme.provider.Count(oidctest.EndpointToken); n != 0 {
+	if n := evil.provider.CountRequests(oidctest.EndpointToken) + acme.provider.CountRequests(oidctest.EndpointToken); n != 0 {
 		t.Errorf("%d codes were sent to a provider", n)
 	}
 }
@@ -86,7 +86,7 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 	f := env.newOrgFixture("acme")
 	withoutIss := admintest.NewIssuer(t)
 	withIss := admintest.NewIssuer(t)
-	withIss.Set("authorization_response_iss_parameter_supported", true)
+	withIss.SetField("authorization_response_iss_parameter_supported", true)
 	hasWarning := func(doc map[string]any) bool {
 		return strings.Contains(fmt.Sprint(doc["discovery"]), "shared_redirect_without_iss")
 	}
@@ -147,7 +147,7 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 
 // An identity provider uses the shared redirect URI and advertises the iss parameter. If it later stops advertising the
 // parameter, the parameter must still be required.
-func TestAttack16_issStaysRequiredAtSharedRedirectURI(t *testing.T) {
+func TestAttack16_sharedRedirectURIKeepsRequiringIssuerParameter(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.settings.SharedRedirect, acme.settings.NamesIssuer = true, true
@@ -156,12 +156,12 @@ func TestAttack16_issStaysRequiredAtSharedRedirectURI(t *testing.T) {
 		ID: "client-acme", Secret: "client secret of acme", RedirectURIs: []string{e.server.URL + "/signin-oidc"},
 	})
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+	if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 		t.Fatalf("sign-in with iss: %d\n%s", done.status, done.body)
 	}
 	acme.configureIdP("", oidctest.IssNotSupported)
 	e.ledger.Advance(25 * time.Hour) // expire the cached discovery document
-	b := e.browser()
+	b := e.newBrowser()
 	e.wantRefusal(b, e.get(b, e.signInUntilCallback(b, "alice@acme.example", "/")), oidc.ReasonResponseIssuer)
 }
 
@@ -190,19 +190,19 @@ func TestAttack23_stolenCodeIsUselessEvenWithoutPKCE(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			e.t = t
 			acme.configureIdP("", test.faults...)
-			stolen := mustParseURL(t, e.signInUntilCallback(e.browser(), "alice@acme.example", "/")).Query().Get("code")
-			attacker := e.browser()
+			stolen := mustParseURL(t, e.signInUntilCallback(e.newBrowser(), "alice@acme.example", "/")).Query().Get("code")
+			attacker := e.newBrowser()
 			own := mustParseURL(t, e.signInUntilCallback(attacker, "alice@acme.example", "/"))
 			e.wantRefusal(attacker, e.get(attacker, rewriteQuery(own, "code", stolen)), test.want)
 		})
 	}
 	e.t = t
 	acme.configureIdP("", oidctest.PKCEIgnored)
-	idpURL, query := e.startOrgSignIn(e.browser(), "acme")
+	idpURL, query := e.startOrgSignIn(e.newBrowser(), "acme")
 	if query.Get("code_challenge_method") != "S256" || len(query.Get("code_challenge")) != 43 {
 		t.Errorf("no challenge is sent: %s", idpURL)
 	}
-	if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+	if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 		t.Errorf("sign-in without an attack: status %d", done.status)
 	}
 }
@@ -212,7 +212,7 @@ func TestAttack06_nonceFromAnotherBrowserIsRejected(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	victim, attacker := e.browser(), e.browser()
+	victim, attacker := e.newBrowser(), e.newBrowser()
 	_, first := e.startOrgSignIn(victim, "acme")
 	idpURL, _ := e.startOrgSignIn(attacker, "acme")
 	callback := e.authenticateAtIdP(attacker, rewriteQuery(idpURL, "nonce", first.Get("nonce")), "alice@acme.example")
@@ -246,10 +246,10 @@ func TestAttack25_otherEntraTenantCannotImpersonateUser(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p.testEnv.t = t
-			p.provider.Script(oidctest.Faults{
+			p.provider.SetFaults(oidctest.Faults{
 				Lasting: []oidctest.Fault{oidctest.IssWrong, oidctest.IssNotSupported}, Foreign: foreign,
 			})
-			b := p.browser()
+			b := p.newBrowser()
 			p.wantRefusal(b, p.signInViaOrgLink(b, "mallory@evil.example"), oidc.ReasonTokenIssuer)
 		})
 	}
@@ -263,17 +263,17 @@ func TestAttack25_otherEntraTenantCannotImpersonateUser(t *testing.T) {
 // has signed in before, that other account cannot sign in as the colleague.
 func TestAttack25_reassignedEmailCannotTakeOverAccount(t *testing.T) {
 	p := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
-	p.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.IssNotSupported}})
+	p.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.IssNotSupported}})
 	p.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
 	p.addIdPUser("sub-alice", "alice@acme.example", map[string]any{"tid": tenantA, "oid": "a-alice"})
-	if done := p.signInViaOrgLink(p.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-		t.Fatalf("alice's own sign-in: %d %v", done.status, p.logs.last("sign-in refused"))
+	if done := p.signInViaOrgLink(p.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+		t.Fatalf("alice's own sign-in: %d %v", done.status, p.logs.lastEntry("sign-in refused"))
 	}
 	p.provider.RemoveUser("sub-alice")
 	p.addIdPUser("sub-mallory", "alice@acme.example", map[string]any{
 		"tid": tenantA, "oid": "a-mallory", "preferred_username": "mallory@acme.example", "xms_edov": true,
 	})
-	b := p.browser()
+	b := p.newBrowser()
 	p.wantRefusal(b, p.signInViaOrgLink(b, "alice@acme.example"), oidc.ReasonLinkConflict)
 }
 
@@ -316,7 +316,7 @@ func TestAttack26_multiTenantIssuerIsRejected(t *testing.T) {
 	for _, advertised := range []string{
 		entraIssuer("{tenantid}"), entraIssuer("common"), "https://sts.windows.net/{tenantid}/",
 	} {
-		issuer.Set("issuer", advertised)
+		issuer.SetField("issuer", advertised)
 		wantRejected(t, issuer.URL)
 	}
 }
@@ -345,7 +345,7 @@ func TestAttack27_googleAccountOutsideHostedDomainIsRefused(t *testing.T) {
 			subject := "sub of " + name
 			p.addIdPUser(subject, "alice@acme.example", map[string]any{"hd": hosted})
 			defer p.provider.RemoveUser(subject)
-			b := p.browser()
+			b := p.newBrowser()
 			p.wantRefusal(b, p.signInViaOrgLink(b, "alice@acme.example"), oidc.ReasonForeignAccount)
 		})
 	}
@@ -353,11 +353,11 @@ func TestAttack27_googleAccountOutsideHostedDomainIsRefused(t *testing.T) {
 	t.Run("account removed from the domain", func(t *testing.T) {
 		p.testEnv.t = t
 		p.addIdPUser("sub-alice", "alice@acme.example", map[string]any{"hd": "Acme.example"})
-		if done := p.signInViaOrgLink(p.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-			t.Errorf("the organization's own account: %d %v", done.status, p.logs.last("sign-in refused"))
+		if done := p.signInViaOrgLink(p.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+			t.Errorf("the organization's own account: %d %v", done.status, p.logs.lastEntry("sign-in refused"))
 		}
 		p.addIdPUser("sub-alice", "alice@acme.example", nil)
-		b := p.browser()
+		b := p.newBrowser()
 		p.wantRefusal(b, p.signInViaOrgLink(b, "alice@acme.example"), oidc.ReasonForeignAccount)
 	})
 }

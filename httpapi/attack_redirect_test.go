@@ -119,7 +119,7 @@ func (e *testEnv) returnURLInputs(tn *tenant) []returnURLInput {
 		}},
 		{name: "IdP-initiated sign-in", stripsOrigin: true, submit: func(b *oidctest.Browser, target string) string {
 			return finish(b,
-				e.initiate(b, http.MethodGet, "/login/initiate/"+string(tn.connection),
+				e.sendCrossSiteRequest(b, http.MethodGet, "/login/initiate/"+string(tn.connection),
 					url.Values{"target_link_uri": {target}}))
 		}},
 		{
@@ -131,13 +131,13 @@ func (e *testEnv) returnURLInputs(tn *tenant) []returnURLInput {
 			},
 		},
 		{name: "page", submit: func(b *oidctest.Browser, target string) string {
-			return returnToInPage(e.get(b, query("/login", "return_to", target)))
+			return extractReturnTo(e.get(b, query("/login", "return_to", target)))
 		}},
 		{name: "page of an organization", submit: func(b *oidctest.Browser, target string) string {
-			return returnToInPage(e.get(b, query("/login/"+tn.slug, "return_to", target)))
+			return extractReturnTo(e.get(b, query("/login/"+tn.slug, "return_to", target)))
 		}},
 		{name: "local sign-in page", submit: func(b *oidctest.Browser, target string) string {
-			return returnToInPage(e.get(b, query("/login/local", "return_to", target)))
+			return extractReturnTo(e.get(b, query("/login/local", "return_to", target)))
 		}},
 		{name: "proxy, signed out", submit: func(b *oidctest.Browser, target string) string {
 			return returnURLOf(e.get(b, query("/auth/start", "rd", target)))
@@ -146,7 +146,7 @@ func (e *testEnv) returnURLInputs(tn *tenant) []returnURLInput {
 			return returnURLOf(e.get(b, "/auth/start?to="+base64.RawURLEncoding.EncodeToString([]byte(target))))
 		}},
 		{name: "proxy, signed in", submit: func(b *oidctest.Browser, target string) string {
-			if len(e.cookies(b, "domicile_session")) == 0 {
+			if len(e.cookiesMatching(b, "domicile_session")) == 0 {
 				e.signIn(b, "alice@acme.example")
 			}
 			return e.get(b, query("/auth/start", "rd", target)).header.Get("Location")
@@ -156,8 +156,8 @@ func (e *testEnv) returnURLInputs(tn *tenant) []returnURLInput {
 
 var returnToFieldPattern = regexp.MustCompile(`name="return_to" value="([^"]*)"`)
 
-// returnToInPage returns the value of the page's return_to field, or the default "/" if the page has none.
-func returnToInPage(page reply) string {
+// extractReturnTo returns the value of the page's return_to field, or the default "/" if the page has none.
+func extractReturnTo(page reply) string {
 	if found := returnToFieldPattern.FindStringSubmatch(page.body); found != nil {
 		return html.UnescapeString(found[1])
 	}
@@ -168,7 +168,7 @@ func returnToInPage(page reply) string {
 // pending sign-in. This simulates a buggy node that stored the URL without validating it.
 func (e *testEnv) overwriteReturnURL(b *oidctest.Browser, target string) {
 	e.t.Helper()
-	cookies := e.cookies(b, "domicile_tx_")
+	cookies := e.cookiesMatching(b, "domicile_tx_")
 	if len(cookies) != 1 {
 		e.t.Fatalf("got %d pending sign-ins, want 1", len(cookies))
 	}

@@ -122,18 +122,18 @@ func (m *meteredBody) Read(p []byte) (int, error) {
 func TestAttack41_endlessResponsesAreCutOff(t *testing.T) {
 	t.Parallel()
 	m := newMaliciousIdP(t)
-	transport := &meteredTransport{normal: m.parts.Providers.HTTP().Transport}
+	transport := &meteredTransport{normal: m.parts.Providers.HTTPClient().Transport}
 	m.parts.SignIn = &http.Client{Transport: transport}
 	shortTimeouts := egress.New(egress.Config{
 		AllowLoopback: true, RootCAs: m.roots, HeaderTimeout: 250 * time.Millisecond, TotalTimeout: 500 * time.Millisecond,
-		Resolver: m.dns.Resolver(), BeforeConnect: egresstest.LoopbackOnly(t),
+		Resolver: m.dns.Resolver(), BeforeConnect: egresstest.AllowLoopbackOnly(t),
 	})
 	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {
 		for _, abusive := range abusiveResponses() {
-			m.prepareAttempt()
+			m.resetForNextSignIn()
 			transport.forPath = transport.normal
 			if abusive.slow {
-				transport.forPath = shortTimeouts.HTTP().Transport
+				transport.forPath = shortTimeouts.HTTPClient().Transport
 			}
 			transport.bytesRead.Store(0)
 			transport.path.Store(&c.path)
@@ -166,14 +166,14 @@ func TestAttack41_slowProviderDoesNotAffectOtherOrganizations(t *testing.T) {
 			e := newTestEnv(t, false)
 			e.parts.Providers = egress.New(egress.Config{
 				AllowLoopback: true, RootCAs: e.roots, HeaderTimeout: hangTimeout, TotalTimeout: hangTimeout,
-				BeforeConnect: egresstest.LoopbackOnly(t),
+				BeforeConnect: egresstest.AllowLoopbackOnly(t),
 			})
 			e.useHostRewriter(new(hostRewriter))
 			acme := e.addTenant("acme", "acme.example")
 			globex := e.addTenant("globex", "globex.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			globex.addProvisionedUser("sub-bob", "bob@globex.example")
-			code := mustParseURL(t, e.signInUntilCallback(e.browser(), "alice@acme.example", "/")).Query().Get("code")
+			code := mustParseURL(t, e.signInUntilCallback(e.newBrowser(), "alice@acme.example", "/")).Query().Get("code")
 			acme.configureIdP("", fault, oidctest.CodeReusable, oidctest.PKCEIgnored) // lets all callbacks use the same code
 
 			ctx, cancel := context.WithCancel(t.Context())
@@ -196,10 +196,10 @@ func TestAttack41_slowProviderDoesNotAffectOtherOrganizations(t *testing.T) {
 			if n := strings.Count(e.logs.String(), `"reason":"`+string(oidc.ReasonProviderBusy)+`"`); n != excessSignIns {
 				t.Errorf("%d sign-ins were refused because the identity provider was busy", n)
 			}
-			if done := e.signIn(e.browser(), "bob@globex.example"); done.status != http.StatusSeeOther {
-				t.Errorf("sign-in to the other organization: %d %v", done.status, e.logs.last("sign-in refused"))
+			if done := e.signIn(e.newBrowser(), "bob@globex.example"); done.status != http.StatusSeeOther {
+				t.Errorf("sign-in to the other organization: %d %v", done.status, e.logs.lastEntry("sign-in refused"))
 			}
-			if len(finished) != 0 || acme.provider.Count(oidctest.EndpointToken) > maxWaitingSignIns {
+			if len(finished) != 0 || acme.provider.CountRequests(oidctest.EndpointToken) > maxWaitingSignIns {
 				t.Errorf("%d more sign-ins finished; the identity provider received %v", len(finished),
 					acme.provider.Requests())
 			}
@@ -207,8 +207,8 @@ func TestAttack41_slowProviderDoesNotAffectOtherOrganizations(t *testing.T) {
 			wg.Wait()
 			acme.configureIdP("")
 			e.ledger.Advance(5 * time.Second) // wait for the cached failure to expire
-			if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("sign-in after the identity provider recovered: %d %v", done.status, e.logs.last("sign-in refused"))
+			if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+				t.Errorf("sign-in after the identity provider recovered: %d %v", done.status, e.logs.lastEntry("sign-in refused"))
 			}
 		})
 	}

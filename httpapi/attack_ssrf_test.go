@@ -18,7 +18,7 @@ import (
 func (env *adminEnv) setEgress(cfg egress.Config) {
 	env.t.Helper()
 	cfg.Resolver = cmp.Or(cfg.Resolver, env.dns.Resolver())
-	cfg.BeforeConnect = egresstest.LoopbackOnly(env.t, unallocatedIP)
+	cfg.BeforeConnect = egresstest.AllowLoopbackOnly(env.t, unallocatedIP)
 	env.parts.Providers = egress.New(cfg)
 	env.replaceNodes(1)
 }

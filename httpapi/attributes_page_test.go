@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestAttributesPage_keepsAllCustomAttributesWithheld(t *testing.T) {
+func TestAttributesPage_keepsWithholdingCustomAttributes(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	urn := f.params["urn"]
@@ -35,7 +35,7 @@ func TestAttributesPage_keepsAllCustomAttributesWithheld(t *testing.T) {
 		body: `{"resource":"User","id":"` + urn +
 			`","name":"X","attributes":[{"name":"x","type":"string"},{"name":"salary","type":"string"}]}`,
 	})
-	user := f.mustSCIM("POST", "/Users",
+	user := f.mustSendSCIM("POST", "/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","`+urn+`"],"userName":"ada@acme.example","`+urn+
 			`":{"salary":"1"}}`)
 	read := adminRequest{

@@ -15,7 +15,7 @@ import (
 // provisionEmployee provisions a user with a title and a department, and returns the user's ID.
 func (f *orgFixture) provisionEmployee() string {
 	const enterprise = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
-	return f.mustSCIM("POST", "/Users",
+	return f.mustSendSCIM("POST", "/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","`+enterprise+`"],"userName":"ada@acme.example",
 		"emails":[{"value":"ada@acme.example"}],"name":{"givenName":"Ada"},"title":"<Analyst>","`+enterprise+
 			`":{"department":"Sums"}}`)["id"].(string)
@@ -148,7 +148,7 @@ func TestEvents_emailVerifiedReflectsDomainOwnership(t *testing.T) {
 	}
 }
 
-func TestReferenceIDs(t *testing.T) {
+func TestReferenceIDs_canBeSetAndQueried(t *testing.T) {
 	env := newAdminEnv(t)
 	f, other := env.newOrgFixture("acme"), env.newOrgFixture("globex")
 	ada, team := f.provisionEmployee(), f.params["team"]

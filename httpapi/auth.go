@@ -35,7 +35,7 @@ func (srv *server) authorizeRequest(c *gin.Context, permission api.Permission) e
 	if err != nil {
 		return err
 	}
-	if isUser := caller.Authority != api.Operator && len(caller.Rights) == 0; isUser &&
+	if isUser := caller.Authority != api.Operator && len(caller.Permissions) == 0; isUser &&
 		!api.Owner.AtLeast(permission.MinAuthority) {
 		return missingTokenError()
 	}
@@ -43,7 +43,7 @@ func (srv *server) authorizeRequest(c *gin.Context, permission api.Permission) e
 		return err
 	}
 	openapi.SetCaller(c, caller)
-	return admin.Allow(api.Call{Caller: caller, Organization: c.Param("id")}, permission)
+	return admin.CheckPermission(api.Call{Caller: caller, Organization: c.Param("id")}, permission)
 }
 
 // authenticateCaller identifies the caller by a bearer token (the operator token or an API key), a link cookie, or a
@@ -61,7 +61,7 @@ func (srv *server) authenticateCaller(c *gin.Context, linkApplies func(api.Calle
 	if linkCookie == "" && session == "" {
 		return api.Caller{}, missingTokenError()
 	}
-	linkCaller, err := srv.Console.CallerByCookie(c.Request.Context(), linkCookie, c.ClientIP())
+	linkCaller, err := srv.Console.AuthenticateCookie(c.Request.Context(), linkCookie, c.ClientIP())
 	if err == nil && linkApplies(linkCaller) || session == "" ||
 		err != nil && directory.KindOf(err) != directory.KindUnauthenticated {
 		return linkCaller, err
@@ -74,7 +74,7 @@ func (srv *server) authenticateCaller(c *gin.Context, linkApplies func(api.Calle
 		return api.Caller{}, sessionErr
 	}
 	caller, err := srv.Console.CallerBySession(c.Request.Context(), principal.User, principal.Session)
-	caller.Name, _ = displayIdentity(principal)
+	caller.Name, _ = displayNameAndEmail(principal)
 	return caller, err
 }
 
@@ -82,7 +82,7 @@ func (srv *server) authenticateToken(c *gin.Context, token string) (api.Caller, 
 	if hash := srv.OperatorTokenHash(); hash != [32]byte{} && seal.EqualHash(seal.HashToken(token), hash) {
 		return api.Caller{Actor: operatorActor, Authority: api.Operator}, nil
 	}
-	caller, err := srv.Console.CallerByKey(c.Request.Context(), token, c.ClientIP())
+	caller, err := srv.Console.AuthenticateKey(c.Request.Context(), token, c.ClientIP())
 	if directory.KindOf(err) == directory.KindUnauthenticated {
 		err = directory.Errorf(directory.KindUnauthenticated, "",
 			"the token is not a valid operator token or API key for region %s", srv.Region.ID)

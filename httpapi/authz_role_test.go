@@ -13,7 +13,7 @@ func TestAuthz_enforcesRoles(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	ann, team := f.path+"/users/"+f.params["user"], f.path+"/teams/"+f.params["team"]
-	other := f.path + "/teams/" + f.create("/teams", `{"name":"Support"}`)
+	other := f.path + "/teams/" + f.createResource("/teams", `{"name":"Support"}`)
 	asAnn := func(method, path, body string, want int) {
 		t.Helper()
 		if got := env.do(adminRequest{method: method, path: path, session: f.member, body: body}); got.status != want {
@@ -50,9 +50,9 @@ func TestAuthz_protectsLastOwner(t *testing.T) {
 	})
 	f := &orgFixture{env: env, id: directory.OrganizationID(created["id"].(string)), slug: "solo"}
 	f.path = organizationsPath + "/" + string(f.id)
-	ann := f.create("/users", `{"email":"ann@solo.example","role":"owner"}`)
-	bob := f.create("/users", `{"email":"bob@solo.example"}`)
-	session, _ := f.signInLocal("ann@solo.example", directory.ResourceID(ann))
+	ann := f.createResource("/users", `{"email":"ann@solo.example","role":"owner"}`)
+	bob := f.createResource("/users", `{"email":"bob@solo.example"}`)
+	session, _ := f.openLocalSession("ann@solo.example", directory.ResourceID(ann))
 	asAnn := func(method, path, body string, want int) {
 		t.Helper()
 		if got := env.do(adminRequest{

@@ -48,17 +48,17 @@ func (env *adminEnv) newOrgFixture(slug string) *orgFixture {
 	}
 	f.params = map[string]string{
 		"id":         string(f.id),
-		"token":      f.create("/scim-tokens", `{"name":"x"}`),
-		"client":     f.create("/scim-clients", `{"name":"x","redirect_uris":["https://x.example/"]}`),
-		"user":       f.create("/users", `{"email":"ann@`+domain+`"}`),
-		"connection": f.create("/connections", `{`+registration(slug)+`}`),
-		"request":    f.create("/connection-requests", `{`+registration("next-"+slug)+`,"domains":["claimed.`+domain+`"]}`),
+		"token":      f.createResource("/scim-tokens", `{"name":"x"}`),
+		"client":     f.createResource("/scim-clients", `{"name":"x","redirect_uris":["https://x.example/"]}`),
+		"user":       f.createResource("/users", `{"email":"ann@`+domain+`"}`),
+		"connection": f.createResource("/connections", `{`+registration(slug)+`}`),
+		"request":    f.createResource("/connection-requests", `{`+registration("next-"+slug)+`,"domains":["claimed.`+domain+`"]}`),
 		"name":       "claimed." + domain,
 		"urn":        "urn:example:" + slug + ":User",
-		"team":       f.create("/teams", `{"name":"Payments"}`),
-		"link":       f.create("/setup-links", `{"steps":["domains"]}`),
-		"key":        f.create("/keys", `{"name":"x","rights":["people:read"]}`),
-		"webhook":    f.create("/webhooks", `{"name":"x","url":"https://x.example/"}`),
+		"team":       f.createResource("/teams", `{"name":"Payments"}`),
+		"link":       f.createResource("/setup-links", `{"steps":["domains"]}`),
+		"key":        f.createResource("/keys", `{"name":"x","rights":["people:read"]}`),
+		"webhook":    f.createResource("/webhooks", `{"name":"x","url":"https://x.example/"}`),
 		"row":        "1.0", "application": "none", "role": "administrator", "group": "none", "loss": "1",
 		"organization": "none",
 	}
@@ -70,9 +70,9 @@ func (env *adminEnv) newOrgFixture(slug string) *orgFixture {
 		body: `{"resource":"User","id":"` + f.params["urn"] +
 			`","name":"X","attributes":[{"name":"x","type":"string"}]}`,
 	})
-	f.owner, f.params["session"] = f.signInLocal("root@"+domain, "")
-	f.breakGlass, _ = f.signInLocal("help@"+domain, "")
-	f.member, _ = f.signInLocal("ann@"+domain, directory.ResourceID(f.params["user"]))
+	f.owner, f.params["session"] = f.openLocalSession("root@"+domain, "")
+	f.breakGlass, _ = f.openLocalSession("help@"+domain, "")
+	f.member, _ = f.openLocalSession("ann@"+domain, directory.ResourceID(f.params["user"]))
 	f.linkIdentity()
 	f.params["credentials"] = "handle-" + slug
 	f.propose(&command.PutRecovery{
@@ -81,7 +81,7 @@ func (env *adminEnv) newOrgFixture(slug string) *orgFixture {
 	return f
 }
 
-func (f *orgFixture) create(path, body string) string {
+func (f *orgFixture) createResource(path, body string) string {
 	f.env.t.Helper()
 	return f.env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: f.path + path, body: body})["id"].(string)
 }
@@ -91,15 +91,15 @@ func (f *orgFixture) propose(p command.Payload) {
 	f.env.ledger.MustApply(f.id, p)
 }
 
-// signInLocal opens a session for the email address and returns the session's token and ID.
-func (f *orgFixture) signInLocal(email string, user directory.ResourceID) (token, id string) {
+// openLocalSession opens a session for the email address and returns the session's token and ID.
+func (f *orgFixture) openLocalSession(email string, user directory.ResourceID) (token, id string) {
 	f.env.t.Helper()
-	return f.env.signInLocal(f.id, email, user)
+	return f.env.openLocalSession(f.id, email, user)
 }
 
-// signInLocal opens a session for an email address in the organization, as a passkey sign-in would. It returns the
+// openLocalSession opens a session for an email address in the organization, as a passkey sign-in would. It returns the
 // session's token and ID.
-func (e *testEnv) signInLocal(org directory.OrganizationID, email string, user directory.ResourceID) (token, id string) {
+func (e *testEnv) openLocalSession(org directory.OrganizationID, email string, user directory.ResourceID) (token, id string) {
 	e.t.Helper()
 	cookie, hash := seal.MintToken("dom_us_session_")
 	_, challenge := seal.MintToken("c")
@@ -147,7 +147,7 @@ var sampleBodies = map[string]string{
 	"replaceConnection": `{"issuer":"https://evil.example","client_id":"x","client_secret":"y"}`,
 }
 
-func bodyFor(r *openapi.Route) string {
+func sampleBodyFor(r *openapi.Route) string {
 	if body, ok := sampleBodies[r.ID]; ok {
 		return body
 	}
@@ -172,7 +172,7 @@ func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
 			}
 			wantStatus := func(session string, f *orgFixture, want int) {
 				t.Helper()
-				got := env.do(adminRequest{method: r.Method, path: f.expandPath(r.Path), session: session, body: bodyFor(r)})
+				got := env.do(adminRequest{method: r.Method, path: f.expandPath(r.Path), session: session, body: sampleBodyFor(r)})
 				if got.status != want {
 					t.Errorf("status %d, want %d: %s", got.status, want, got.body)
 				}
@@ -197,7 +197,7 @@ func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
 				"wrong token with a valid session": {token: "Bearer wrong", session: theirs.owner},
 				"no credentials":                   {token: "-"},
 			} {
-				a.method, a.path, a.body = r.Method, theirs.expandPath(r.Path), bodyFor(r)
+				a.method, a.path, a.body = r.Method, theirs.expandPath(r.Path), sampleBodyFor(r)
 				if got := env.do(a); got.status != http.StatusUnauthorized {
 					t.Errorf("%s: status %d", name, got.status)
 				}
@@ -233,7 +233,7 @@ func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
 					adminRequest{origin: "https://us.example.com", contentType: "text/plain"}, http.StatusUnsupportedMediaType,
 				},
 			} {
-				test.method, test.path, test.session, test.body = r.Method, f.expandPath(r.Path), f.owner, bodyFor(r)
+				test.method, test.path, test.session, test.body = r.Method, f.expandPath(r.Path), f.owner, sampleBodyFor(r)
 				if got := env.do(test.adminRequest); got.status != test.want {
 					t.Errorf("%s: status %d, want %d: %s", name, got.status, test.want, got.body)
 				}
@@ -261,11 +261,11 @@ func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 				path += "?of=member"
 			}
 			if got := env.do(adminRequest{
-				method: r.Method, path: path, session: mine.owner, body: bodyFor(r),
+				method: r.Method, path: path, session: mine.owner, body: sampleBodyFor(r),
 			}); got.status != http.StatusNotFound {
 				t.Errorf("status %d: %s", got.status, got.body)
 			}
-			if after := env.snapshotOrg(theirs); !sameJSON(before, after) {
+			if after := env.snapshotOrg(theirs); !equalJSON(before, after) {
 				t.Errorf("changed %v\nto %v", before, after)
 			}
 		})
@@ -282,7 +282,7 @@ func (env *adminEnv) expectUnchanged(f *orgFixture) func() {
 		if now := f.view().Seq(); now != seq {
 			env.t.Errorf("%d commands reached the ledger", now-seq)
 		}
-		if after := env.snapshotOrg(f); !sameJSON(before, after) {
+		if after := env.snapshotOrg(f); !equalJSON(before, after) {
 			env.t.Errorf("changed %v\nto %v", before, after)
 		}
 	}
@@ -388,7 +388,7 @@ func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 	}
 	got := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path, session: f.owner})
 	if got["name"] != "Acme 2" ||
-		!sameJSON(got["sign_in"], map[string]any{"session_lifetime": 43200, "session_idle": 600, "require_sso": false}) {
+		!equalJSON(got["sign_in"], map[string]any{"session_lifetime": 43200, "session_idle": 600, "require_sso": false}) {
 		t.Fatalf("changed to %v", got)
 	}
 	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: f.path, body: `{"root":{"email":"new@acme.example"}}`})

@@ -35,7 +35,7 @@ func (srv *server) brandOrganization(c *gin.Context) string {
 	}
 	named := cmp.Or(c.Param("slug"), c.Param("connection"))
 	if token := c.Param("token"); token != "" && srv.Local != nil {
-		named = string(srv.Local.OrganizationOf(token))
+		named = string(srv.Local.OrganizationForToken(token))
 	}
 	if strings.HasPrefix(c.FullPath(), pathLogin) { // ignore the current session, which may belong to another organization
 		return cmp.Or(named, srv.resolveSlug(c, c.Request.Form.Get("organization"), true))
@@ -45,7 +45,7 @@ func (srv *server) brandOrganization(c *gin.Context) string {
 
 // applyBrand applies the brand of the request's organization to a page and returns the result.
 func (srv *server) applyBrand(c *gin.Context, page ui.Page) ui.Page {
-	if login, ok := page.(ui.Login); ok { // the general sign-in page has no slug and shows no organization's brand
+	if login, ok := page.(ui.SignIn); ok { // the general sign-in page has no slug and shows no organization's brand
 		setBrandOrganization(c, login.Slug)
 	}
 	name := srv.brandOrganization(c)
@@ -58,7 +58,7 @@ func (srv *server) applyBrand(c *gin.Context, page ui.Page) ui.Page {
 // saveBrand stores the request's organization in a cookie if the organization has a brand. A later page reads the
 // cookie with restoreBrand.
 func (srv *server) saveBrand(c *gin.Context) {
-	if o, ok := srv.brands.Owner(c.Request.Context(), srv.brandOrganization(c)); ok {
+	if o, ok := srv.brands.FindBrandOwner(c.Request.Context(), srv.brandOrganization(c)); ok {
 		srv.setCookie(c, srv.cookieName(brandCookie), o.Slug, brandMaxAge)
 	} else {
 		srv.deleteCookiesIfSet(c, srv.cookieName(brandCookie))
@@ -73,14 +73,14 @@ func (srv *server) restoreBrand(c *gin.Context) {
 // brandedLink rewrites a link to a sign-in page so that the page shows the current brand. It returns other links
 // unchanged.
 func (srv *server) brandedLink(c *gin.Context, link string) string {
-	o, branded := srv.brands.Owner(c.Request.Context(), srv.brandOrganization(c))
+	o, branded := srv.brands.FindBrandOwner(c.Request.Context(), srv.brandOrganization(c))
 	to, err := url.Parse(link)
 	if !branded || err != nil || to.Host != "" {
 		return link
 	}
 	if to.Path == pathLogin {
 		to.Path = pathLocal
-		if _, hasSSO, _ := srv.SignIn.Organization(c.Request.Context(), o.Slug); hasSSO {
+		if _, hasSSO, _ := srv.SignIn.LookupOrganization(c.Request.Context(), o.Slug); hasSSO {
 			to.Path = pathLogin + "/" + o.Slug
 		}
 	}
@@ -94,6 +94,6 @@ func (srv *server) brandedLink(c *gin.Context, link string) string {
 
 // getBrandAsset handles GET /static/brands/:organization/:file.
 func (srv *server) getBrandAsset(c *gin.Context) error {
-	asset, ok := srv.brands.Asset(c.Request.Context(), c.Param("organization"), c.Param("file"))
+	asset, ok := srv.brands.FindAsset(c.Request.Context(), c.Param("organization"), c.Param("file"))
 	return sendAsset(c, asset, ok)
 }

@@ -48,7 +48,7 @@ func TestBrand_appearsDuringSSOSignIn(t *testing.T) {
 	acme.addProvisionedUser("ann", "ann@acme.example")
 	acme.addIdPUser("stranger", "stranger@acme.example", nil)
 	other.addProvisionedUser("bob", "bob@other.example")
-	b := e.browser()
+	b := e.newBrowser()
 	plain := e.get(b, "/login/acme")
 	acme.setBrand()
 	page := e.get(b, "/login/acme")
@@ -69,7 +69,7 @@ func TestBrand_appearsDuringSSOSignIn(t *testing.T) {
 	}
 	wantBrand(t, "a refusal", e.signIn(b, "stranger@acme.example"), true)
 
-	b = e.browser()
+	b = e.newBrowser()
 	e.signIn(b, "ann@acme.example")
 	for path, want := range map[string]bool{
 		"/": true, "/account": true, "/logout": true, "/login": false, "/login/other": false, "/login/local": false,
@@ -93,7 +93,7 @@ func TestBrand_appearsDuringLocalSignIn(t *testing.T) {
 	t.Parallel()
 	env := newLocalEnv(t)
 	env.setBrand()
-	b, link := env.browser(), env.sendEnrollmentLink(invitedEmail)
+	b, link := env.newBrowser(), env.sendEnrollmentLink(invitedEmail)
 	for path, want := range map[string]bool{
 		link: true, "/login/local?organization=acme": true, "/login/emergency?organization=acme": true,
 		"/login/local": false, "/login/acme": false, "/login/setup/none": false,
@@ -132,7 +132,7 @@ func TestBrand_appearsDuringLocalSignIn(t *testing.T) {
 	wantBrand(t, "a link that was replaced", env.getPage(b, link), true)
 }
 
-func TestBrand_apiValidatesAndAuditsChanges(t *testing.T) {
+func TestBrandAPI_validatesAndAuditsChanges(t *testing.T) {
 	t.Parallel()
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestMoveConsent_requiresOwnerOrKeyCreatedByOwner(t *testing.T) {
+func TestMoveConsent_requiresOwnerOrOwnersAPIKey(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	f.propose(&command.StepMove{

@@ -35,11 +35,11 @@ const (
 // consoleRoutes returns the console's routes. Forms are posted to the URL of the page that contains them.
 func (srv *server) consoleRoutes() []route {
 	routes := []route{
-		{http.MethodGet, pathConsole, classSignIn, srv.openConsole, nil},
+		{http.MethodGet, pathConsole, classSignIn, srv.redirectToConsole, nil},
 		{http.MethodPost, "/language", classSignIn, srv.setLanguage, nil},
 	}
 	return slices.Concat(routes, srv.pageRoutes(pathConsole+"/:organization", pages.OrganizationPages),
-		srv.pageRoutes(pages.Root(""), pages.RegionPages))
+		srv.pageRoutes(pages.RootURL(""), pages.RegionPages))
 }
 
 func (srv *server) pageRoutes(root string, all []pages.Page) []route {
@@ -63,14 +63,14 @@ func (srv *server) managementLinks(ctx context.Context, principal oidc.Principal
 	if err != nil {
 		return nil, err
 	}
-	if home := pages.Home(pages.OrganizationPages, caller, principal.Organization.Slug); home != "/" {
+	if home := pages.HomeURL(pages.OrganizationPages, caller, principal.Organization.Slug); home != "/" {
 		return []ui.Destination{{Name: principal.Organization.Name, URL: home}}, nil
 	}
-	teams, err := srv.Console.AdministeredTeams(ctx, principal.User, principal.Session)
+	teams, err := srv.Console.ListAdministeredTeams(ctx, principal.User, principal.Session)
 	var links []ui.Destination
 	for _, team := range teams {
 		links = append(links, ui.Destination{
-			Name: team.Name, URL: pages.Root(principal.Organization.Slug) + "/teams/" + string(team.ID),
+			Name: team.Name, URL: pages.RootURL(principal.Organization.Slug) + "/teams/" + string(team.ID),
 		})
 	}
 	return links, err
@@ -83,18 +83,18 @@ func (srv *server) callerOrganization(c *gin.Context) (*directory.Organization, 
 	if err != nil || caller.Organization == "" {
 		return nil, caller, err
 	}
-	o, err := srv.Console.CallerOrganization(c.Request.Context(), caller, "")
+	o, err := srv.Console.FindCallerOrganization(c.Request.Context(), caller, "")
 	return o, caller, err
 }
 
-// openConsole handles GET /console. It redirects to the caller's organization console or to the region console.
-func (srv *server) openConsole(c *gin.Context) error {
+// redirectToConsole handles GET /console. It redirects to the caller's organization console or to the region console.
+func (srv *server) redirectToConsole(c *gin.Context) error {
 	o, caller, err := srv.callerOrganization(c)
 	switch {
 	case err == nil && o == nil:
-		return redirect(c, pages.Root(""))
+		return redirect(c, pages.RootURL(""))
 	case err == nil:
-		return redirect(c, pages.Home(pages.OrganizationPages, caller, o.Slug))
+		return redirect(c, pages.HomeURL(pages.OrganizationPages, caller, o.Slug))
 	case directory.KindOf(err) == directory.KindUnauthenticated:
 		return redirect(c, withReturnTo(pathLogin, pathConsole))
 	default:
@@ -106,7 +106,7 @@ func (srv *server) openConsole(c *gin.Context) error {
 // may open the page. If handled is true, a response was already written, such as a redirect to the sign-in page.
 func (srv *server) authorizePage(c *gin.Context, page *pages.Page) (req *pages.Request, handled bool, err error) {
 	slug := c.Param("organization")
-	if move, moved := srv.Console.FindMoved(c.Request.Context(), slug); moved {
+	if move, moved := srv.Console.FindCompletedMove(c.Request.Context(), slug); moved {
 		return nil, true, srv.renderMovedPage(c, move)
 	}
 	caller, err := srv.authenticateCaller(c, func(linkCaller api.Caller) bool {
@@ -137,7 +137,7 @@ func (srv *server) authorizePage(c *gin.Context, page *pages.Page) (req *pages.R
 	}
 	return &pages.Request{
 		Context: c.Request.Context(), Console: srv.Console, Caller: caller, ID: c.Param("id"), Query: c.Request.URL.Query(),
-		Organization: o, Language: srv.language(c),
+		Organization: o, Language: srv.preferredLanguage(c),
 	}, false, nil
 }
 
@@ -151,7 +151,7 @@ func (srv *server) resolvePageOrganization(c *gin.Context, caller api.Caller, sl
 		}
 		return pages.Organization{}, nil
 	}
-	o, err := srv.Console.CallerOrganization(c.Request.Context(), caller, slug)
+	o, err := srv.Console.FindCallerOrganization(c.Request.Context(), caller, slug)
 	if directory.KindOf(err) == directory.KindNotFound {
 		err = directory.Errorf(directory.KindNotFound, "", "this organization does not exist, or you do not have access to it")
 	}
@@ -193,7 +193,7 @@ func (srv *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
 			return err
 		}
 		flash, undo := srv.popFlash(c)
-		if created := srv.lastCreateForm(c); strings.HasPrefix(created, shortHash(c.Request.URL.Path)) {
+		if created := srv.lastSecretFormDigest(c); strings.HasPrefix(created, shortHash(c.Request.URL.Path)) {
 			// from now on, submitting the same form is a new request, not a reload
 			srv.deleteCookie(c, srv.cookieName(createdCookie))
 		}
@@ -207,7 +207,7 @@ func (srv *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
 			return err
 		}
 		return srv.render(c, http.StatusOK, srv.withLayout(c, all, page, req, ui.Console{
-			File: page.File, Done: flash, Undo: undo, Data: data,
+			File: page.File, SuccessMessage: flash, UndoURL: undo, Data: data,
 		}))
 	}
 }
@@ -243,7 +243,7 @@ func (srv *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 			}
 		}
 		form := shortHash(c.Request.URL.Path) + shortHash(req.Form.Encode())
-		if srv.lastCreateForm(c) == form {
+		if srv.lastSecretFormDigest(c) == form {
 			return srv.redirectWithFlash(c, req, page, pages.Result{
 				Text: "This item was already created. Its secret cannot be shown again.",
 			})
@@ -260,7 +260,7 @@ func (srv *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 				srv.setCookie(c, srv.cookieName(createdCookie), form, createdMaxAge)
 			}
 			return srv.render(c, http.StatusOK,
-				srv.withLayout(c, all, page, req, ui.Console{File: done.File, Typed: req.Form, Data: done.Data}))
+				srv.withLayout(c, all, page, req, ui.Console{File: done.File, Submitted: req.Form, Data: done.Data}))
 		case err == nil && done.TestSignIn != nil:
 			return srv.startTestSignIn(c, req, done.TestSignIn)
 		case err == nil:
@@ -272,9 +272,9 @@ func (srv *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 	}
 }
 
-// lastCreateForm returns the digest of the last form that created a secret. The digest is used to detect page reloads,
+// lastSecretFormDigest returns the digest of the last form that created a secret. The digest is used to detect page reloads,
 // which submit the same form again. A secret is shown only once.
-func (srv *server) lastCreateForm(c *gin.Context) string {
+func (srv *server) lastSecretFormDigest(c *gin.Context) string {
 	return cookieValue(c.Request, srv.cookieName(createdCookie))
 }
 
@@ -294,13 +294,13 @@ var correctableKinds = []directory.Kind{
 func (srv *server) withLayout(
 	c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request, content ui.Console,
 ) ui.Console {
-	content.Frame, content.Home, content.Organization = srv.frame(page.Title), pages.Home(all, req.Caller,
+	content.Frame, content.HomeURL, content.Organization = srv.frame(page.Title), pages.HomeURL(all, req.Caller,
 		req.Organization.Slug), req.Organization.Name
-	content.Person, content.Menu, content.Self = req.Caller.Name, req.Menu(all, page), c.Request.URL.RequestURI()
+	content.UserName, content.Menu, content.Self = req.Caller.Name, req.Menu(all, page), c.Request.URL.RequestURI()
 	content.Operator = req.Caller.Authority == api.Operator
-	content.Guest = req.Caller.Guest
+	content.ViaSetupLink = req.Caller.ViaSetupLink
 	content.Suspended = req.Organization.Suspended
-	content.Call, content.Closed = req.APIEndpoint(page, srv.Region.URL), pages.ForbiddenFunc(all, req.Caller,
+	content.APICall, content.IsForbidden = req.APIEndpoint(page, srv.Region.URL), pages.ForbiddenPathFunc(all, req.Caller,
 		req.Organization.Slug)
 	return content
 }
@@ -309,7 +309,7 @@ func (srv *server) withLayout(
 // message.
 func (srv *server) redirectWithFlash(c *gin.Context, req *pages.Request, page *pages.Page, done pages.Result) error {
 	if done.Text != "" {
-		language := srv.language(c)
+		language := srv.preferredLanguage(c)
 		for i, value := range done.Args {
 			if phrase, ok := value.(pages.APIMessage); ok {
 				done.Args[i] = language.TranslateText(string(phrase))
@@ -348,8 +348,8 @@ func (srv *server) popFlash(c *gin.Context) (text, undo string) {
 	return text, undo
 }
 
-// language returns the language that the user selected, or else the browser's preferred language.
-func (srv *server) language(c *gin.Context) *ui.Language {
+// preferredLanguage returns the language that the user selected, or else the browser's preferred language.
+func (srv *server) preferredLanguage(c *gin.Context) *ui.Language {
 	return srv.pages.LanguageFor(cookieValue(c.Request, srv.cookieName(languageCookie)),
 		c.Request.Header.Get("Accept-Language"))
 }

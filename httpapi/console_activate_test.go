@@ -10,7 +10,7 @@ import (
 func TestConsole_activatesInactiveUser(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
-	id := f.create("/users", `{"email":"lee@acme.example"}`)
+	id := f.createResource("/users", `{"email":"lee@acme.example"}`)
 	if got := env.do(adminRequest{
 		method: "PATCH", path: f.path + "/users/" + id, body: `{"active":false}`,
 	}); got.status != http.StatusOK {

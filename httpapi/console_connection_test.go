@@ -22,7 +22,7 @@ func newTenantWithOwner(t *testing.T) (*testEnv, *tenant, *oidctest.Browser) {
 	tn.propose(&command.ChangeGrants{
 		Put: []command.Grant{{User: tn.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}},
 	})
-	b := e.browser()
+	b := e.newBrowser()
 	e.signIn(b, "ada@acme.example")
 	return e, tn, b
 }
@@ -94,7 +94,7 @@ func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
 		"Single sign-on is enabled. People now sign in through your identity provider.") {
 		t.Errorf("%d\n%s", got.status, got.body)
 	}
-	if o := tn.record(); len(o.BreakGlass) != 1 || !o.Phone.MayChange || !o.Phone.MustConfirm {
+	if o := tn.storedOrganization(); len(o.BreakGlass) != 1 || !o.Phone.MayChange || !o.Phone.MustConfirm {
 		t.Errorf("the organization has %v, %+v", o.BreakGlass, o.Phone)
 	}
 }
@@ -128,11 +128,11 @@ func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 		"it@acme.example":  {oidc.ReasonNewcomerReserved, "The root user can do this at /account/keys"},
 		"far@else.example": {oidc.ReasonNewcomerDomain, "not in a verified domain of this connection"},
 	} {
-		other := e.browser()
-		idpURL := e.initiate(other, http.MethodGet, "/login/initiate/"+string(sub.connection), nil).header.Get("Location")
+		other := e.newBrowser()
+		idpURL := e.sendCrossSiteRequest(other, http.MethodGet, "/login/initiate/"+string(sub.connection), nil).header.Get("Location")
 		e.wantRefusal(other, e.get(other, e.authenticateAtIdP(other, idpURL, email)), want.reason)
 
-		b := e.browser()
+		b := e.newBrowser()
 		e.signIn(b, "ada@acme.example")
 		b.StopAt = func(u *url.URL) bool { return strings.HasPrefix(sub.provider.Issuer(), u.Scheme+"://"+u.Host) }
 		started := e.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{
@@ -160,7 +160,7 @@ func TestConsole_hidesBreakGlassStatusFromSetupLinks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	guest := e.browser()
+	guest := e.newBrowser()
 	address, _ := url.Parse(string(link.URL))
 	e.do(guest, http.MethodPost, address.Path, nil)
 	tn.checkConsolePage(guest, "/sign-in", []string{"it@acme.example"},
@@ -193,7 +193,7 @@ func TestConsole_warningsStayUntilResolved(t *testing.T) {
 		Reason: string(oidc.ReasonNotProvisioned), Reference: "4F2A9C01", Connection: tn.connection,
 	}}})
 	tn.checkConsolePage(b, "", []string{red, "No person here matches this account."}, nil)
-	e.signIn(e.browser(), "ada@acme.example")
+	e.signIn(e.newBrowser(), "ada@acme.example")
 	tn.checkConsolePage(b, "", nil, []string{red, "No person here matches this account."})
 
 	tn.propose(&command.PutConnectionRequest{
@@ -230,7 +230,7 @@ func TestConsole_confirmsBeforeDisablingConnection(t *testing.T) {
 	if c := tn.storedConnection(); c.Enabled {
 		t.Error("the connection is still enabled")
 	}
-	if status, _ := e.session(b); status != http.StatusUnauthorized {
+	if status, _ := e.fetchSession(b); status != http.StatusUnauthorized {
 		t.Errorf("session of the disabled connection: status %d, want 401", status)
 	}
 }

@@ -21,7 +21,7 @@ func (srv *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *
 	if err != nil {
 		return nil // the resource was deleted; the action will report that
 	}
-	forms, err := srv.pages.Forms(req.Language, srv.withLayout(c, all, page, &current, ui.Console{File: page.File, Data: data}))
+	forms, err := srv.pages.RenderForms(req.Language, srv.withLayout(c, all, page, &current, ui.Console{File: page.File, Data: data}))
 	if err != nil {
 		return err
 	}
@@ -68,8 +68,8 @@ func (srv *server) renderPageWithErrors(
 		})
 	}
 	return srv.render(c, httpErr.status, srv.withLayout(c, all, page, req, ui.Console{
-		File: page.File, Faults: fieldErrors, There: conflictLink, Typed: req.Form, Data: data,
-		Keep: func(field, secret string) string {
+		File: page.File, Errors: fieldErrors, ConflictURL: conflictLink, Submitted: req.Form, Data: data,
+		SealSecret: func(field, secret string) string {
 			return srv.Console.SealFormSecret(secret, formSecretScope(c, req, field)...)
 		},
 	}))
@@ -83,7 +83,7 @@ func (srv *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *p
 		return err
 	}
 	return srv.render(c, http.StatusOK,
-		srv.withLayout(c, all, page, req, ui.Console{File: page.File, Typed: req.Form, Data: data}))
+		srv.withLayout(c, all, page, req, ui.Console{File: page.File, Submitted: req.Form, Data: data}))
 }
 
 // restoreFormSecrets fills in the secrets from an earlier submission of the form that was rejected. Newly entered

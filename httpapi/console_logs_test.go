@@ -18,14 +18,14 @@ func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
 	f := env.newOrgFixture("acme")
 	sam := f.provisionUser("sam")
 	f.putSCIMGroup("Sales", sam)
-	deletedTeam := f.create("/teams", `{"name":"Short-lived"}`)
+	deletedTeam := f.createResource("/teams", `{"name":"Short-lived"}`)
 	f.submitAsOwner("/teams/"+f.params["team"], url.Values{
 		"do": {"put"}, "user": {"ann@acme.example"}, "role": {"administrator"},
 	})
 	f.submitAsOwner("/teams/"+deletedTeam, url.Values{"do": {"put"}, "user": {"ann@acme.example"}, "role": {"member"}})
 	f.submitAsOwner("/teams/"+deletedTeam, url.Values{"do": {"delete"}})
-	hook := f.create("/webhooks", `{"name":"Archive","url":"https://archive.example/events"}`)
-	deletedHook := f.create("/webhooks", `{"name":"Past","url":"https://past.example/events"}`)
+	hook := f.createResource("/webhooks", `{"name":"Archive","url":"https://archive.example/events"}`)
+	deletedHook := f.createResource("/webhooks", `{"name":"Past","url":"https://past.example/events"}`)
 	f.submitAsOwner("/webhooks/"+deletedHook, url.Values{"do": {"delete"}, "sure": {"true"}})
 	f.submitAsOwner("/settings", url.Values{"do": {"save"}, "scim_token_mode": {"single"}})
 	f.submitAsOwner("/people", url.Values{"do": {"take"}, "ids": {sam}})

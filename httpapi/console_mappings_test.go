@@ -44,7 +44,7 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 	sam := f.provisionUser("sam")
 	f.putSCIMGroup(`Sales`, sam, f.provisionUser("kim"))
 	f.putSCIMGroup("Gone soon", sam)
-	teamID := f.create("/teams", `{"name":"<b>\"Süd\" & %d {{.}}</b>"}`)
+	teamID := f.createResource("/teams", `{"name":"<b>\"Süd\" & %d {{.}}</b>"}`)
 	teams := func() string {
 		t.Helper()
 		return env.do(adminRequest{method: "GET", path: f.path + "/users/" + sam + "/access"}).body

@@ -14,7 +14,7 @@ import (
 func TestConsole_showsHelpfulMessages(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
-	f.mustSCIM("POST", "/Users",
+	f.mustSendSCIM("POST", "/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"e.yilmaz","displayName":"Emre Yılmaz"}`)
 	for _, c := range []struct {
 		path, language string
@@ -87,7 +87,7 @@ func TestConsole_confirmsIrreversibleActions(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	env.server.Client().Jar, _ = cookiejar.New(nil)
-	id := f.create("/webhooks", `{"name":"Archive","url":"https://archive.example/events"}`)
+	id := f.createResource("/webhooks", `{"name":"Archive","url":"https://archive.example/events"}`)
 	for _, step := range []struct {
 		form     url.Values
 		wantText string

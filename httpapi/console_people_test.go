@@ -13,7 +13,7 @@ func TestConsole_teamAdministratorManagesOnlyOwnTeam(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	f.setUpConsoleUsers()
-	f.create("/users", `{"email":"bob@acme.example"}`)
+	f.createResource("/users", `{"email":"bob@acme.example"}`)
 	team := "/console/acme/teams/" + f.params["team"]
 	get := func(path string) reply { return env.do(adminRequest{method: "GET", path: path, session: f.member}) }
 	if home := get("/").body; !strings.Contains(home, `href="`+team+`"`) || strings.Contains(home, `href="/console/acme"`) {
@@ -105,8 +105,8 @@ func TestConsole_managesUsers(t *testing.T) {
 func TestConsole_changesUserEmail(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
-	f.create("/users", `{"email":"bob@acme.example"}`)
-	lee := "/people/" + f.create("/users", `{"email":"le@acme.example"}`)
+	f.createResource("/users", `{"email":"bob@acme.example"}`)
+	lee := "/people/" + f.createResource("/users", `{"email":"le@acme.example"}`)
 	setEmail := func(address string) reply {
 		return f.submitAsOwner(lee, url.Values{"do": {"save"}, "email": {address}})
 	}
@@ -138,7 +138,7 @@ func TestConsole_changesUserEmail(t *testing.T) {
 func TestConsole_invitesUserToTeam(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
-	f.create("/teams", `{"name":"Shipping"}`)
+	f.createResource("/teams", `{"name":"Shipping"}`)
 	invite := func(address, team string) reply {
 		return f.submitAsOwner("/people", url.Values{
 			"do": {"invite"}, "email": {address}, "teams.team": {team}, "teams.role": {"administrator"},

@@ -12,7 +12,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestConsole_restoreShowsFieldsAndChoices(t *testing.T) {
+func TestRestorePage_showsChangedFieldsAndOptions(t *testing.T) {
 	env := newAdminEnv(t)
 	env.enableBackups()
 	acme := env.createOrganization("acme")
@@ -61,7 +61,7 @@ func TestRecovery_regionAPIKeyCanRestoreOwner(t *testing.T) {
 	}
 }
 
-func TestDeleteOrganization_savedCopyStillNeedsEncryptionKey(t *testing.T) {
+func TestKeyring_listsKeyForCopyOfDeletedOrganization(t *testing.T) {
 	env := newAdminEnv(t)
 	env.enableBackups()
 	env.parts.Backups.ReadKeyIDs = func(io.Reader) ([]string, error) { return []string{"key-of-the-copy"}, nil }
@@ -71,7 +71,7 @@ func TestDeleteOrganization_savedCopyStillNeedsEncryptionKey(t *testing.T) {
 	}
 }
 
-func TestConsole_restoreListsChangesDespiteManyDeletedUsers(t *testing.T) {
+func TestRestorePage_listsChangesDespiteManyDeletedUsers(t *testing.T) {
 	env := newAdminEnv(t)
 	env.enableBackups()
 	id := directory.OrganizationID(path.Base(env.createOrganization("acme")))

@@ -40,7 +40,7 @@ func TestConsole_regionPagesRequireOperator(t *testing.T) {
 		if strings.HasPrefix(pages.RegionPages[i].Path, "/webhooks") {
 			resource = webhook
 		}
-		address := strings.Replace(pages.Root("")+pages.RegionPages[i].Path, ":id", resource["id"].(string), 1)
+		address := strings.Replace(pages.RootURL("")+pages.RegionPages[i].Path, ":id", resource["id"].(string), 1)
 		for who, c := range map[string]struct {
 			ask  adminRequest
 			want int
@@ -67,7 +67,7 @@ func TestConsole_regionPagesRequireOperator(t *testing.T) {
 
 // When the operator reviews a connection request, the changed fields have the same labels as in the owner's form. API
 // field names are not shown.
-func TestConsole_reviewUsesFormLabels(t *testing.T) {
+func TestReviewPage_usesSameLabelsAsForm(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	got := env.do(adminRequest{
@@ -97,7 +97,7 @@ func (env *adminEnv) postFormWithLinkCookie(path, linkCookie string, fields ...s
 
 // The operator's forms apply valid input. For invalid input, they show the error on the form so that it can be
 // corrected.
-func TestConsole_regionFormsApplyOrReportErrors(t *testing.T) {
+func TestRegionForms_saveValidInputAndShowErrors(t *testing.T) {
 	env := newAdminEnv(t)
 	operator := env.signInAsOperator()
 	for _, c := range []struct {
@@ -142,7 +142,7 @@ func TestConsole_regionFormsApplyOrReportErrors(t *testing.T) {
 	}
 }
 
-func TestConsole_regionMarksDivergedNodes(t *testing.T) {
+func TestRegionPage_flagsDivergedNodes(t *testing.T) {
 	env := newAdminEnv(t)
 	operator := env.signInAsOperator()
 	for divergence, want := range map[directory.Divergence][]string{

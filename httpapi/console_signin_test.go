@@ -16,14 +16,14 @@ import (
 // An owner requests a connection with the redirect URI from the setup guide. The owner then tests the connection before
 // it is activated. The test sign-in shows who would be signed in. Only the owner's browser sees the result, and nothing
 // is written to the ledger.
-func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
+func TestConsole_runsTestSignInWithoutWritingToLedger(t *testing.T) {
 	e := newTestEnv(t, false)
 	tn := e.addTenant("acme", "acme.example")
 	tn.propose(&command.ChangeGrants{
 		Put: []command.Grant{{User: tn.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}},
 	})
 	owner := func() *oidctest.Browser {
-		b := e.browser()
+		b := e.newBrowser()
 		e.signIn(b, "ada@acme.example")
 		return b
 	}
@@ -31,7 +31,7 @@ func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
 	address := regexp.MustCompile(`https://[^"<]*/signin-oidc/[0-9a-f-]+`).FindString(e.get(b,
 		"/console/acme/connect/okta").body)
 	other, err := oidctest.New(oidctest.Config{
-		TLS: e.tls, Now: e.ledger.Now, Outbound: e.parts.Providers.HTTP(),
+		TLS: e.tls, Now: e.ledger.Now, Outbound: e.parts.Providers.HTTPClient(),
 		Clients: []oidctest.Client{{
 			ID: "new", Secret: "new secret", RedirectURIs: []string{address},
 		}},
@@ -64,7 +64,7 @@ func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
 		callback := e.authenticateAtIdP(b, started.header.Get("Location"), email)
 		tn.addProvisionedUser("new-"+email[:3], "new-"+email) // an unrelated write during the test sign-in
 		before := e.ledgerSeq()
-		if stranger := e.get(e.browser(), callback); strings.Contains(stranger.body, email) {
+		if stranger := e.get(e.newBrowser(), callback); strings.Contains(stranger.body, email) {
 			t.Errorf("another browser can see the test sign-in of %s", email)
 		}
 		if got := e.get(b, callback); !strings.Contains(got.body, wantText) ||
@@ -74,7 +74,7 @@ func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
 		if after := e.ledgerSeq(); after != before {
 			t.Errorf("the test sign-in of %s wrote %d commands", email, after-before)
 		}
-		if status, _ := e.session(b); status != http.StatusOK {
+		if status, _ := e.fetchSession(b); status != http.StatusOK {
 			t.Errorf("the owner's session after the test sign-in: status %d, want 200", status)
 		}
 	}

@@ -25,8 +25,8 @@ type consoleUser struct {
 // administrator.
 func (f *orgFixture) setUpConsoleUsers() []consoleUser {
 	f.env.t.Helper()
-	admin := f.create("/users", `{"email":"admin@`+f.slug+`.example","role":"administrator"}`)
-	session, _ := f.signInLocal("admin@"+f.slug+".example", directory.ResourceID(admin))
+	admin := f.createResource("/users", `{"email":"admin@`+f.slug+`.example","role":"administrator"}`)
+	session, _ := f.openLocalSession("admin@"+f.slug+".example", directory.ResourceID(admin))
 	f.env.mustDo(http.StatusOK, adminRequest{ // make the member a team administrator
 		method: "PUT", path: f.path + "/teams/" + f.params["team"] + "/members/" + f.params["user"],
 		body: `{"role":"administrator"}`,
@@ -46,7 +46,7 @@ func (f *orgFixture) setUpConsoleUsers() []consoleUser {
 // consolePagePath returns the path of a console page for this organization. It replaces any :id placeholder with the ID
 // of an existing resource.
 func (f *orgFixture) consolePagePath(page *pages.Page) string {
-	path := pages.Root(f.slug) + page.Path
+	path := pages.RootURL(f.slug) + page.Path
 	if strings.Contains(path, "/sync-log/") {
 		f.propose(&command.AppendSyncLog{
 			Rows: []directory.SyncRow{{Actor: "operator", Resource: "User", Name: "ann", Status: 400}},
@@ -106,9 +106,9 @@ func TestConsole_enforcesPermissions(t *testing.T) {
 	}
 }
 
-// mustSCIM sends a SCIM POST or PUT request, as the organization's identity provider would. It checks that the request
+// mustSendSCIM sends a SCIM POST or PUT request, as the organization's identity provider would. It checks that the request
 // succeeds and returns the decoded response.
-func (f *orgFixture) mustSCIM(method, path, body string) map[string]any {
+func (f *orgFixture) mustSendSCIM(method, path, body string) map[string]any {
 	f.env.t.Helper()
 	if f.params["bearer"] == "" {
 		created := f.env.mustDo(http.StatusCreated, adminRequest{
@@ -125,7 +125,7 @@ func (f *orgFixture) mustSCIM(method, path, body string) map[string]any {
 // provisionUser creates a user through SCIM and returns the user's ID.
 func (f *orgFixture) provisionUser(name string) string {
 	f.env.t.Helper()
-	return f.mustSCIM("POST", "/Users",
+	return f.mustSendSCIM("POST", "/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+`","active":true}`)["id"].(string)
 }
 
@@ -141,10 +141,10 @@ func (f *orgFixture) putSCIMGroup(name string, members ...string) {
 		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": name, "members": list,
 	})
 	if f.params["group "+name] == "" {
-		f.params["group "+name] = f.mustSCIM("POST", "/Groups", string(body))["id"].(string)
+		f.params["group "+name] = f.mustSendSCIM("POST", "/Groups", string(body))["id"].(string)
 		return
 	}
-	f.mustSCIM("PUT", "/Groups/"+f.params["group "+name], string(body))
+	f.mustSendSCIM("PUT", "/Groups/"+f.params["group "+name], string(body))
 	if losses := f.env.mustDo(http.StatusOK,
 		adminRequest{method: "GET", path: f.path + "/losses"})["losses"].([]any); len(losses) > 0 {
 		f.params["loss"] = losses[0].(map[string]any)["id"].(string)
@@ -155,7 +155,7 @@ func (f *orgFixture) putSCIMGroup(name string, members ...string) {
 func (f *orgFixture) submitAsOwner(path string, form url.Values) reply {
 	f.env.t.Helper()
 	return f.env.do(adminRequest{
-		method: "POST", path: pages.Root(f.slug) + path, body: form.Encode(), contentType: "application/x-www-form-urlencoded",
+		method: "POST", path: pages.RootURL(f.slug) + path, body: form.Encode(), contentType: "application/x-www-form-urlencoded",
 		session: f.owner, site: "same-origin",
 	})
 }
@@ -191,7 +191,7 @@ func TestConsole_rejectedFormKeepsInput(t *testing.T) {
 func TestConsole_translatesErrorsIntoGerman(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
-	f.create("/teams", `{"name":"Sales"}`)
+	f.createResource("/teams", `{"name":"Sales"}`)
 	for _, c := range []struct {
 		path, wantText string
 		form           url.Values

@@ -17,7 +17,7 @@ import (
 
 // No role is preselected on a user's page. Assigning the owner role or inviting an owner requires confirmation. The
 // confirmation shows the user's name.
-func TestConsole_confirmsNewOwners(t *testing.T) {
+func TestConsole_requiresConfirmationToAddOwner(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	ann := "/people/" + f.params["user"]
@@ -83,7 +83,7 @@ func TestConsole_sortsAndSearchesUsers(t *testing.T) {
 	f := env.newOrgFixture("acme")
 	names := []string{"zoe Young", "Jürgen Müller", "Ann Able", "Ágnes Nagy", "Øystein", "anna b", "李小龍"}
 	for i, name := range names {
-		f.create("/users", fmt.Sprintf(`{"email":"p%d@acme.example","display_name":%q}`, i, name))
+		f.createResource("/users", fmt.Sprintf(`{"email":"p%d@acme.example","display_name":%q}`, i, name))
 	}
 	list := func(query string) (found []string, total any) {
 		t.Helper()
@@ -144,7 +144,7 @@ func TestConsole_searchesGroupsAndTeams(t *testing.T) {
 		})
 	}
 	f.putSCIMGroup("Büro Süd")
-	f.create("/teams", `{"name":"Café Nord"}`)
+	f.createResource("/teams", `{"name":"Café Nord"}`)
 	for path, name := range map[string]string{
 		"/groups?search=sud": "Büro Süd", "/groups?search=name+499": "name 499", "/teams?search=cafe": "Café Nord",
 		"/teams?search=nord": "Café Nord", "/teams?search=buro": "Büro Süd",
@@ -165,7 +165,7 @@ func TestConsole_searchesGroupsAndTeams(t *testing.T) {
 
 // The holder of a setup link sees only the actions that the link allows. Lists include visible text that explains the
 // lock icon.
-func TestConsole_hidesForbiddenActionsAndExplainsLocks(t *testing.T) {
+func TestConsole_hidesForbiddenActionsAndExplainsLockIcon(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	f.putSCIMGroup("Sales", f.provisionUser("sam")) // simulate a first sync by the identity provider
@@ -195,7 +195,7 @@ func TestConsole_hidesForbiddenActionsAndExplainsLocks(t *testing.T) {
 		}
 	}
 	f.submitAsOwner("/domains", url.Values{"do": {"claim"}, "name": {"new.example"}})
-	f.create("/scim-clients", `{"name":"Okta","redirect_uris":["https://okta.example/callback"]}`)
+	f.createResource("/scim-clients", `{"name":"Okta","redirect_uris":["https://okta.example/callback"]}`)
 	for path, forbidden := range map[string][]string{
 		"/requests/" + f.params["request"]: {"delete"},
 		"/directory-sync": {

@@ -13,7 +13,7 @@ import (
 func TestConsole_restartsWebhookStoppedByReceiver(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
-	id := f.create("/webhooks", `{"name":"Shop","url":"https://shop.example/events"}`)
+	id := f.createResource("/webhooks", `{"name":"Shop","url":"https://shop.example/events"}`)
 	webhook := func() *directory.Webhook {
 		for w := range env.ledger.FSM.View().Webhooks() {
 			if string(w.ID) == id {

@@ -80,7 +80,7 @@ func newTestEnvWithLedger(t testing.TB, ledger *fsmtest.Ledger, dev bool) *testE
 	e.parts = servicestest.Parts(t, ledger, e.dns)
 	e.parts.Providers = egress.New(egress.Config{
 		AllowLoopback: true, AllowHTTP: dev, RootCAs: e.roots, Resolver: e.dns.Resolver(),
-		BeforeConnect: egresstest.LoopbackOnly(t),
+		BeforeConnect: egresstest.AllowLoopbackOnly(t),
 	})
 	e.parts.Operator = e.cluster
 	e.parts.Dev = dev
@@ -128,7 +128,7 @@ func (e *testEnv) newNode() *node {
 	n := &node{parts: e.parts, rateLimited: e.rateLimited}
 	n.parts.Registry = prometheus.NewRegistry()
 	if n.parts.Applications == nil {
-		n.parts.Applications = n.parts.Providers.HTTP()
+		n.parts.Applications = n.parts.Providers.HTTPClient()
 	}
 	return n
 }
@@ -220,8 +220,8 @@ func (l *logBuffer) String() string {
 	return l.text.String()
 }
 
-// last returns the most recent log entry with the given message, or nil if there is none.
-func (l *logBuffer) last(message string) map[string]any {
+// lastEntry returns the most recent log entry with the given message, or nil if there is none.
+func (l *logBuffer) lastEntry(message string) map[string]any {
 	lines := strings.Split(strings.TrimSpace(l.String()), "\n")
 	for _, line := range slices.Backward(lines) {
 		var doc map[string]any

@@ -15,7 +15,7 @@ func (srv *server) renderResubmitPage(c *gin.Context) error {
 		Frame: srv.frame("Your session has ended"), Tone: ui.ToneNotice, Heading: "Your session has ended",
 		Text:   "Your input has been preserved.",
 		Advice: "Sign in using a new tab, then return to this page and submit the form again. If you got here through a link, open that link again.",
-		Action: "Sign in using a new tab", Link: withReturnTo(pathLogin, c.Request.URL.RequestURI()), Typed: c.Request.PostForm,
+		Action: "Sign in using a new tab", Link: withReturnTo(pathLogin, c.Request.URL.RequestURI()), Submitted: c.Request.PostForm,
 	}
 	if c.Param("organization") == "" {
 		page.Advice = "Run “domicile console” to get an operator link. Open the link in a new tab, then return to this page and submit the form again."

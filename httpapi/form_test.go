@@ -22,8 +22,8 @@ type editCase struct {
 }
 
 func newEditCases(f *orgFixture) []editCase {
-	userID := f.create("/users", `{"email":"bob@acme.example","display_name":"Bob"}`)
-	hook := f.create("/webhooks", `{"name":"Hook","url":"https://app.example/events","types":["user."]}`)
+	userID := f.createResource("/users", `{"email":"bob@acme.example","display_name":"Bob"}`)
+	hook := f.createResource("/webhooks", `{"name":"Hook","url":"https://app.example/events","types":["user."]}`)
 	return []editCase{
 		{"/settings", "save", nil, "name", "Mine", f.path, `{"name":"Theirs"}`, `{"phone":{"may_change":true}}`},
 		{
@@ -142,7 +142,7 @@ func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 	f := env.newOrgFixture("acme")
 	f.putSCIMGroup("Sales")
 	f.putSCIMGroup("Support")
-	teamID := f.create("/teams", `{"name":"Crew"}`)
+	teamID := f.createResource("/teams", `{"name":"Crew"}`)
 	activeMappings := func() string {
 		t.Helper()
 		return env.do(adminRequest{method: "GET", path: f.path + "/access"}).body

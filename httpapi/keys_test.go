@@ -109,7 +109,7 @@ func TestConsoleLink_worksOnce(t *testing.T) {
 }
 
 // If several browsers use a console link at the same time, exactly one is signed in.
-func TestConsoleLink_concurrentRequestsUseItOnce(t *testing.T) {
+func TestConsoleLink_worksOnceUnderConcurrentRequests(t *testing.T) {
 	env := newAdminEnv(t)
 	path := linkPath(t, env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"}))
 	var entered sync.Map
@@ -281,7 +281,7 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 			}
 			routeSubject, required, _ := strings.Cut(r.Scope, ":")
 			got := env.do(adminRequest{
-				method: r.Method, path: paramPattern.ReplaceAllString(r.Path, "none"), body: bodyFor(r), token: token,
+				method: r.Method, path: paramPattern.ReplaceAllString(r.Path, "none"), body: sampleBodyFor(r), token: token,
 			})
 			covers := routeSubject == subject || subject == "region" && (routeSubject == "backups" || routeSubject == "nodes")
 			allowed := covers && (granted == "write" || required == "read") ||

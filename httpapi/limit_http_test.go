@@ -46,7 +46,7 @@ func TestSCIM_limitsRequestRatePerOrganization(t *testing.T) {
 	start := time.Now()
 	var wg sync.WaitGroup
 	for _, path := range []string{"/Users", "/Groups", "/Schemas", "/Users/x"} {
-		wg.Go(func() { checkLimited(t, path, get("noisy", path)) })
+		wg.Go(func() { checkRateLimited(t, path, get("noisy", path)) })
 	}
 	wg.Wait()
 	if took := time.Since(start); took < 900*time.Millisecond {
@@ -79,7 +79,7 @@ func TestSCIM_limitsRequestRatePerOrganization(t *testing.T) {
 	}
 }
 
-func checkLimited(t *testing.T, path string, got reply) {
+func checkRateLimited(t *testing.T, path string, got reply) {
 	t.Helper()
 	var body struct {
 		Schemas []string `json:"schemas"`

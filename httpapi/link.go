@@ -31,7 +31,7 @@ func (srv *server) getLink(c *gin.Context) error {
 		Text:    "This browser will have operator permissions for 12 hours.",
 		Advice:  "This link can be used only once. If you did not request it, close this page.",
 		Action:  "Open the console",
-		Send:    c.Request.URL.EscapedPath(),
+		PostURL: c.Request.URL.EscapedPath(),
 	})
 }
 
@@ -50,9 +50,9 @@ func (srv *server) redeemLink(c *gin.Context) error {
 	}
 	srv.setCookie(c, srv.linkCookieName(), cookie, lifetime)
 	if link.Organization == "" {
-		return redirect(c, pages.Root(""))
+		return redirect(c, pages.RootURL(""))
 	}
-	return redirect(c, pages.Home(pages.OrganizationPages, link.Caller, link.Organization))
+	return redirect(c, pages.HomeURL(pages.OrganizationPages, link.Caller, link.Organization))
 }
 
 // renderLinkError renders a page that explains why a link cannot be used.

@@ -62,7 +62,7 @@ func (srv *server) localSignInHandler(p *localSignInPage) handler {
 func (srv *server) renderLocalSignIn(
 	c *gin.Context, p *localSignInPage, status int, formValue func(string) string, notice string,
 ) error {
-	page := ui.LocalSignIn{Frame: srv.frame(p.title), Action: p.path, Emergency: p.emergency, Notice: notice}
+	page := ui.LocalSignIn{Frame: srv.frame(p.title), Action: p.path, BreakGlass: p.emergency, Notice: notice}
 	if hint := formValue(fieldHint); directory.EmailDomain(hint) != "" {
 		page.Email = directory.Truncate(hint, maxInputLength)
 	}
@@ -75,10 +75,10 @@ func (srv *server) renderLocalSignIn(
 	if target := oidc.SanitizeReturnTo(formValue("return_to")); target != "/" {
 		page.ReturnTo = target
 	}
-	page.Back, page.Self = withReturnTo(pathLogin, page.ReturnTo), srv.brandedLink(c, withReturnTo(p.path, page.ReturnTo))
-	if link := srv.brandedLink(c, page.Back); !strings.HasPrefix(link, pathLocal+"?") {
+	page.BackURL, page.Self = withReturnTo(pathLogin, page.ReturnTo), srv.brandedLink(c, withReturnTo(p.path, page.ReturnTo))
+	if link := srv.brandedLink(c, page.BackURL); !strings.HasPrefix(link, pathLocal+"?") {
 		// the organization has an identity provider
-		page.Back = link
+		page.BackURL = link
 	}
 	prompt, err := srv.Local.BeginPasskeySignIn(c.Request.Context())
 	if err != nil {
@@ -90,7 +90,7 @@ func (srv *server) renderLocalSignIn(
 
 // startPasskeyPrompt stores the challenge of a passkey prompt in a cookie, and returns the WebAuthn options for the
 // page.
-func (srv *server) startPasskeyPrompt(c *gin.Context, prompt local.Prompt) string {
+func (srv *server) startPasskeyPrompt(c *gin.Context, prompt local.PasskeyPrompt) string {
 	if len(prompt.Options) > 0 {
 		srv.setCookie(c, prompt.Cookie.Name, prompt.Cookie.Value, prompt.Cookie.MaxAge)
 	}
@@ -109,12 +109,12 @@ func (srv *server) parseForm(c *gin.Context) (formValue func(string) string, han
 	return c.Request.PostForm.Get, false, nil
 }
 
-func (srv *server) clientInfo(c *gin.Context) local.Browser {
+func (srv *server) browserInfo(c *gin.Context) local.Browser {
 	return local.Browser{
 		Cookies:  c.Request.Cookies(),
 		Agent:    oidc.BrowserFamily(c.Request.UserAgent()),
 		Address:  c.ClientIP(),
-		Language: srv.language(c),
+		Language: srv.preferredLanguage(c),
 	}
 }
 
@@ -125,7 +125,7 @@ func (srv *server) signInWithPasskey(p *localSignInPage) handler {
 		if handled {
 			return err
 		}
-		step, err := srv.Local.CheckPasskey(c.Request.Context(), srv.clientInfo(c), []byte(formValue("response")))
+		step, err := srv.Local.SignInWithPasskey(c.Request.Context(), srv.browserInfo(c), []byte(formValue("response")))
 		if err != nil {
 			return srv.renderLocalRefusal(c, err, p.path, formValue("return_to"))
 		}
@@ -137,30 +137,30 @@ func (srv *server) signInWithPasskey(p *localSignInPage) handler {
 	}
 }
 
-// signInWithRecoveryCode handles POST /login/emergency/recovery.
-func (srv *server) signInWithRecoveryCode(c *gin.Context) error {
-	return srv.handleFirstStep(c, breakGlassSignIn, noticeRecovery, func(formValue func(string) string) (local.Cookie, error) {
-		return srv.Local.CheckRecovery(c.Request.Context(), local.RecoveryRequest{
-			Email: normalizeEmail(formValue("email")), Code: formValue("recovery"), Browser: srv.clientInfo(c),
+// startRecoveryCodeSignIn handles POST /login/emergency/recovery.
+func (srv *server) startRecoveryCodeSignIn(c *gin.Context) error {
+	return srv.startCodeSignIn(c, breakGlassSignIn, noticeRecovery, func(formValue func(string) string) (local.Cookie, error) {
+		return srv.Local.CheckRecoveryCode(c.Request.Context(), local.RecoveryRequest{
+			Email: normalizeEmail(formValue("email")), Code: formValue("recovery"), Browser: srv.browserInfo(c),
 		})
 	})
 }
 
-// signInWithEmail handles POST /login/local/mail.
-func (srv *server) signInWithEmail(c *gin.Context) error {
+// startEmailSignIn handles POST /login/local/mail.
+func (srv *server) startEmailSignIn(c *gin.Context) error {
 	network, site := limit.Networks(c.ClientIP())
-	return srv.handleFirstStep(c, invitedSignIn, noticeEmail, func(formValue func(string) string) (local.Cookie, error) {
+	return srv.startCodeSignIn(c, invitedSignIn, noticeEmail, func(formValue func(string) string) (local.Cookie, error) {
 		return srv.Local.RequestEmailCode(c.Request.Context(), local.EmailCodeRequest{
 			Email: normalizeEmail(formValue("email")), Organization: srv.resolveSlug(c, formValue("organization"), true),
-			Network: cmp.Or(site, network), Browser: srv.clientInfo(c),
+			Network: cmp.Or(site, network), Browser: srv.browserInfo(c),
 		})
 	})
 }
 
-// handleFirstStep handles the first step of a sign-in that requires an emailed code. It passes the form to the submit
+// startCodeSignIn handles the first step of a sign-in that requires an emailed code. It passes the form to the submit
 // function, and then redirects to the code entry page. The response does not reveal whether the user exists. A
 // malformed form is shown again with the given notice.
-func (srv *server) handleFirstStep(
+func (srv *server) startCodeSignIn(
 	c *gin.Context, p *localSignInPage, notice string, submit func(formValue func(string) string) (local.Cookie, error),
 ) error {
 	formValue, handled, err := srv.parseForm(c)
@@ -196,11 +196,11 @@ func (srv *server) codePageHandler(p *localSignInPage) handler {
 
 func (srv *server) renderCodePage(c *gin.Context, p *localSignInPage, status int, returnTo, notice string) error {
 	srv.restoreBrand(c)
-	page := ui.MailedCode{
+	page := ui.EmailCodePrompt{
 		Frame:    srv.frame(p.title),
 		Action:   p.codePath(),
 		ReturnTo: oidc.SanitizeReturnTo(returnTo),
-		Back:     srv.brandedLink(c, withReturnTo(p.path, returnTo)),
+		BackURL:  srv.brandedLink(c, withReturnTo(p.path, returnTo)),
 		Notice:   notice,
 	}
 	page.Self = withReturnTo(p.codePath(), returnTo)
@@ -215,7 +215,7 @@ func (srv *server) signInWithCode(p *localSignInPage) handler {
 			return err
 		}
 		srv.restoreBrand(c)
-		done, err := srv.Local.CheckCode(c.Request.Context(), srv.clientInfo(c), formValue("code"))
+		done, err := srv.Local.SignInWithCode(c.Request.Context(), srv.browserInfo(c), formValue("code"))
 		switch class := localRefusalClass(err); {
 		case class == local.ClassForm, class == local.ClassWrongCode:
 			return srv.renderCodePage(c, p, http.StatusBadRequest, formValue("return_to"), noticeCode)
@@ -234,9 +234,9 @@ func (srv *server) finishLocalSignIn(c *gin.Context, done local.SignedIn, return
 		// An error is harmless: the cookie is replaced anyway, and the old session eventually expires.
 		_ = srv.SignIn.Close(c.Request.Context(), oldToken)
 	}
-	srv.deleteCookiesIfSet(c, done.ClearCookie, srv.SignIn.HintCookie(), srv.linkCookieName())
+	srv.deleteCookiesIfSet(c, done.ClearCookie, srv.SignIn.HintCookieName(), srv.linkCookieName())
 	telemetry.EventFrom(c.Request.Context()).SetOrganization(string(done.Organization))
-	srv.setCookie(c, srv.SignIn.SessionCookie(), done.Token.Reveal(), done.MaxAge)
+	srv.setCookie(c, srv.SignIn.SessionCookieName(), done.Token.Reveal(), done.MaxAge)
 	srv.setCookie(c, srv.cookieName(regionCookie), srv.Region.ID, regionMaxAge)
 	if done.BreakGlass {
 		return redirect(c, "/")

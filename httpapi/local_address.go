@@ -23,7 +23,7 @@ var emailChangeNotices = map[local.Reason]string{
 
 // requestEmailChange handles POST /account/keys/address, which starts a change of the root user's email address.
 func (srv *server) requestEmailChange(c *gin.Context, p local.Caller, formValue func(string) string) error {
-	cookie, err := srv.Local.RequestAddressChange(c.Request.Context(), p, normalizeEmail(formValue("email")))
+	cookie, err := srv.Local.RequestEmailChange(c.Request.Context(), p, normalizeEmail(formValue("email")))
 	if err != nil {
 		return srv.handleEmailChangeError(c, p, err)
 	}
@@ -45,15 +45,15 @@ func (srv *server) getEmailChangeForm(c *gin.Context) error {
 }
 
 func (srv *server) renderEmailChangeForm(c *gin.Context, status int, notice string) error {
-	return srv.render(c, status, ui.MailedCode{
-		Frame: srv.frame("Change address"), Action: pathAddress, Back: pathKeys, Notice: notice, Address: true,
+	return srv.render(c, status, ui.EmailCodePrompt{
+		Frame: srv.frame("Change address"), Action: pathAddress, BackURL: pathKeys, Notice: notice, ConfirmsNewEmail: true,
 	})
 }
 
 // confirmEmailChange handles POST /account/address. A successful change ends all of the user's sessions, including the
 // current one.
 func (srv *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue func(string) string) error {
-	changed, err := srv.Local.ConfirmAddressChange(c.Request.Context(), p, srv.clientInfo(c), formValue("code"))
+	changed, err := srv.Local.ConfirmEmailChange(c.Request.Context(), p, srv.browserInfo(c), formValue("code"))
 	switch class := localRefusalClass(err); {
 	case class == local.ClassForm, class == local.ClassWrongCode:
 		return srv.renderEmailChangeForm(c, http.StatusBadRequest, noticeCode)
@@ -61,7 +61,7 @@ func (srv *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue 
 		return srv.handleEmailChangeError(c, p, err)
 	}
 	srv.deleteCookie(c, changed.ClearCookie)
-	srv.deleteCookie(c, srv.SignIn.SessionCookie())
+	srv.deleteCookie(c, srv.SignIn.SessionCookieName())
 	return srv.render(c, http.StatusOK, ui.Message{
 		Frame:   srv.frame("Change address"),
 		Tone:    ui.ToneCalm,
@@ -74,19 +74,19 @@ func (srv *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue 
 	})
 }
 
-// confirmUndoEmailChange handles GET /account/address/:token. This undo link is emailed to the previous address. The
+// getUndoEmailChangePage handles GET /account/address/:token. This undo link is emailed to the previous address. The
 // handler only shows a confirmation page, because email scanners also follow links.
-func (srv *server) confirmUndoEmailChange(c *gin.Context) error {
-	found, err := srv.Local.PreviewAddressUndo(c.Request.Context(), c.Param("token"))
+func (srv *server) getUndoEmailChangePage(c *gin.Context) error {
+	found, err := srv.Local.PreviewEmailChangeUndo(c.Request.Context(), c.Param("token"))
 	if err != nil {
 		return srv.renderLocalRefusal(c, err, c.Request.URL.Path, "")
 	}
 	return srv.render(c, http.StatusOK, ui.RevertEmailChange{
-		Frame:        srv.frame("Didn’t make this change?"),
-		Organization: found.Organization,
-		Before:       found.Previous,
-		Present:      found.Current,
-		Action:       local.UndoAddressPath + c.Param("token"),
+		Frame:         srv.frame("Didn’t make this change?"),
+		Organization:  found.Organization,
+		PreviousEmail: found.Previous,
+		CurrentEmail:  found.Current,
+		Action:        local.UndoAddressPath + c.Param("token"),
 	})
 }
 
@@ -95,7 +95,7 @@ func (srv *server) undoEmailChange(c *gin.Context) error {
 	if _, handled, err := srv.parseForm(c); handled {
 		return err
 	}
-	found, err := srv.Local.UndoAddressChange(c.Request.Context(), c.Param("token"))
+	found, err := srv.Local.UndoEmailChange(c.Request.Context(), c.Param("token"))
 	if err != nil {
 		return srv.renderLocalRefusal(c, err, c.Request.URL.Path, "")
 	}

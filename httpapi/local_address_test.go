@@ -14,11 +14,11 @@ var undoLinkPattern = regexp.MustCompile(`(?m)^ +http\S+(/account/address/\S+)$`
 
 // A company's founder changes the root account's email address to a shared mailbox. This frees the founder's own
 // address for provisioning by the identity provider. The old address receives a link that undoes the change.
-func TestLocal_changesRootEmailAndUndoesIt(t *testing.T) {
+func TestLocal_rootEmailCanBeChangedAndReverted(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()
 	env.enroll(rootEmail, key)
-	b := env.browser()
+	b := env.newBrowser()
 	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
 	env.wantPage(env.getPage(b, "/account/keys"), http.StatusOK, "New email address")
 	env.wantPage(env.post(b, "/account/keys/address", url.Values{"email": {breakGlassEmail}}), http.StatusBadRequest,
@@ -37,14 +37,14 @@ func TestLocal_changesRootEmailAndUndoesIt(t *testing.T) {
 	env.addUser(directory.SourceSCIM, "founder", rootEmail)
 
 	o, _ := env.ledger.FSM.View().Organization(env.id)
-	if err := env.nodes[0].services().Local.SendAddressChangeNotice(t.Context(), env.id,
+	if err := env.nodes[0].services().Local.SendEmailChangeNotice(t.Context(), env.id,
 		o.Record().RootMoves[0].Seq); err != nil {
 		t.Fatal(err)
 	}
 	link := env.extractFromEmail(rootEmail, undoLinkPattern)
-	stranger := env.browser()
+	stranger := env.newBrowser()
 	env.wantPage(env.getPage(stranger, link), http.StatusOK, "Didn’t make this change?")
-	if env.sessionOf(b) == nil {
+	if env.storedSession(b) == nil {
 		t.Error("a GET of the undo link ended the session")
 	}
 	env.wantPage(env.post(stranger, link, nil, "Sec-Fetch-Site", "cross-site"), http.StatusForbidden, "not accepted")

@@ -44,7 +44,7 @@ func (e *testEnv) takeEmails() []mail.Message {
 // waitForEmails waits until the nodes have sent all queued emails.
 func (e *testEnv) waitForEmails() {
 	for _, n := range e.nodes {
-		n.services().Local.Wait(e.t.Context())
+		n.services().Local.DrainEmails(e.t.Context())
 	}
 }
 
@@ -143,7 +143,7 @@ func (env *localEnv) sendEnrollmentLink(to string) string {
 // enroll follows an enrollment link, adds a passkey and returns the recovery codes.
 func (env *localEnv) enroll(to string, key *localtest.Authenticator) []string {
 	env.testEnv.t.Helper()
-	b, link := env.browser(), env.sendEnrollmentLink(to)
+	b, link := env.newBrowser(), env.sendEnrollmentLink(to)
 	response, err := key.Create(env.passkeyOptions(env.getPage(b, link)))
 	if err != nil {
 		env.testEnv.t.Fatal(err)
@@ -189,8 +189,8 @@ func (env *localEnv) wantPage(a reply, status int, text string) {
 	}
 }
 
-// sessionOf returns the ledger's record of the browser's session.
-func (env *localEnv) sessionOf(b *oidctest.Browser) *directory.Session {
+// storedSession returns the ledger's record of the browser's session.
+func (env *localEnv) storedSession(b *oidctest.Browser) *directory.Session {
 	env.testEnv.t.Helper()
 	u, _ := url.Parse(env.origin())
 	for _, cookie := range b.Cookies(u) {
@@ -204,7 +204,7 @@ func (env *localEnv) sessionOf(b *oidctest.Browser) *directory.Session {
 
 func (env *localEnv) wantSignedOut(b *oidctest.Browser) {
 	env.testEnv.t.Helper()
-	if session := env.sessionOf(b); session != nil {
+	if session := env.storedSession(b); session != nil {
 		env.testEnv.t.Errorf("a session is open: %s", session.ID)
 	}
 	if page := env.getPage(b, "/api/v1/session"); page.status != http.StatusUnauthorized {

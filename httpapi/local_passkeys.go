@@ -28,7 +28,7 @@ func (srv *server) requireUser(c *gin.Context) (p local.Caller, handled bool, er
 	switch directory.KindOf(err) {
 	case 0:
 		return local.Caller{
-			User: principal.User, Organization: principal.Organization, Session: principal.Session, Language: srv.language(c),
+			User: principal.User, Organization: principal.Organization, Session: principal.Session, Language: srv.preferredLanguage(c),
 		}, false, nil
 	case directory.KindUnauthenticated:
 		return local.Caller{}, true, redirect(c, reauthenticateURL)
@@ -51,17 +51,17 @@ func (srv *server) renderPasskeysPage(c *gin.Context, p local.Caller, status int
 	if err != nil {
 		return srv.renderLocalRefusal(c, err, pathKeys, "")
 	}
-	page := ui.Keys{
-		Frame:   srv.frame("Passkeys"),
-		Email:   keys.Email,
-		Action:  pathKeys,
-		Options: srv.startPasskeyPrompt(c, keys.Prompt),
-		Root:    keys.Root,
-		Codes:   keys.CanHaveCodes,
-		Left:    keys.RemainingCodes,
-		Fresh:   keys.Fresh,
-		Again:   reauthenticateURL,
-		Notice:  notice,
+	page := ui.ManageCredentials{
+		Frame:        srv.frame("Passkeys"),
+		Email:        keys.Email,
+		Action:       pathKeys,
+		Options:      srv.startPasskeyPrompt(c, keys.Prompt),
+		IsRoot:       keys.IsRoot,
+		CanHaveCodes: keys.CanHaveCodes,
+		CodesLeft:    keys.RemainingCodes,
+		RecentSignIn: keys.RecentSignIn,
+		ReauthURL:    reauthenticateURL,
+		Notice:       notice,
 	}
 	page.Self = pathKeys
 	for _, key := range keys.Passkeys {
@@ -105,7 +105,7 @@ func (srv *server) credentialFormHandler(
 
 // addPasskey handles POST /account/keys/passkey.
 func (srv *server) addPasskey(c *gin.Context, p local.Caller, formValue func(string) string) error {
-	added, err := srv.Local.AddPasskey(c.Request.Context(), p, srv.clientInfo(c), passkeyFromForm(formValue))
+	added, err := srv.Local.AddPasskey(c.Request.Context(), p, srv.browserInfo(c), passkeyFromForm(formValue))
 	switch {
 	case canRetryPasskey(err):
 		return srv.renderPasskeysPage(c, p, http.StatusBadRequest, passkeyErrorNotice(err))
@@ -135,11 +135,11 @@ func (srv *server) renewRecoveryCodes(c *gin.Context, p local.Caller, _ func(str
 		return err
 	}
 	return srv.render(c, http.StatusOK, ui.RecoveryCodes{
-		Frame:  srv.frame("Recovery codes"),
-		Email:  renewed.Email,
-		Codes:  collections.Map(renewed.Recovery, seal.Secret.Reveal),
-		Where:  renewed.RecoveryURL,
-		Link:   pathKeys,
-		Action: "I have saved them",
+		Frame:         srv.frame("Recovery codes"),
+		Email:         renewed.Email,
+		Codes:         collections.Map(renewed.Recovery, seal.Secret.Reveal),
+		SignInURL:     renewed.RecoveryURL,
+		ContinueURL:   pathKeys,
+		ContinueLabel: "I have saved them",
 	})
 }

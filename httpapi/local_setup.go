@@ -24,16 +24,16 @@ func (srv *server) renderEnrollmentPage(c *gin.Context, status int, notice strin
 	if err != nil {
 		return srv.renderLocalRefusal(c, err, c.Request.URL.Path, "")
 	}
-	return srv.render(c, status, ui.SetUp{
-		Frame:        srv.frame("Set up your sign-in method"),
-		Action:       local.EnrollmentPath + token,
-		Organization: setup.Organization,
-		Email:        setup.Email,
-		Options:      srv.startPasskeyPrompt(c, setup.Prompt),
-		Passkeys:     setup.Passkeys,
-		Codes:        setup.CanHaveCodes,
-		Mail:         setup.AllowsEmailCode,
-		Notice:       notice,
+	return srv.render(c, status, ui.Enrollment{
+		Frame:            srv.frame("Set up your sign-in method"),
+		Action:           local.EnrollmentPath + token,
+		Organization:     setup.Organization,
+		Email:            setup.Email,
+		Options:          srv.startPasskeyPrompt(c, setup.Prompt),
+		Passkeys:         setup.Passkeys,
+		CanCreateCodes:   setup.CanHaveCodes,
+		AllowsEmailCodes: setup.AllowsEmailCode,
+		Notice:           notice,
 	})
 }
 
@@ -43,7 +43,7 @@ func (srv *server) enrollPasskey(c *gin.Context) error {
 	if handled {
 		return err
 	}
-	enrolled, err := srv.Local.EnrollPasskey(c.Request.Context(), c.Param("token"), srv.clientInfo(c),
+	enrolled, err := srv.Local.EnrollPasskey(c.Request.Context(), c.Param("token"), srv.browserInfo(c),
 		passkeyFromForm(formValue))
 	switch {
 	case canRetryPasskey(err):
@@ -72,7 +72,7 @@ func (srv *server) enrollWithEmailCode(c *gin.Context) error {
 		return err
 	}
 	network, site := limit.Networks(c.ClientIP())
-	cookie, err := srv.Local.SkipEnrollment(c.Request.Context(), c.Param("token"), cmp.Or(site, network), srv.clientInfo(c))
+	cookie, err := srv.Local.SkipEnrollment(c.Request.Context(), c.Param("token"), cmp.Or(site, network), srv.browserInfo(c))
 	if err != nil {
 		return srv.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
 	}
@@ -116,16 +116,16 @@ func (srv *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollR
 		})
 	}
 	page := ui.RecoveryCodes{
-		Frame:   srv.frame("Recovery codes"),
-		Passkey: enrolled.Passkey,
-		Email:   enrolled.Email,
-		Codes:   collections.Map(enrolled.Recovery, seal.Secret.Reveal),
-		Where:   enrolled.RecoveryURL,
-		Link:    next,
-		Action:  "I have saved them. Continue to sign-in",
+		Frame:         srv.frame("Recovery codes"),
+		Passkey:       enrolled.Passkey,
+		Email:         enrolled.Email,
+		Codes:         collections.Map(enrolled.Recovery, seal.Secret.Reveal),
+		SignInURL:     enrolled.RecoveryURL,
+		ContinueURL:   next,
+		ContinueLabel: "I have saved them. Continue to sign-in",
 	}
 	if srv.Local.SupportsPasskeys() {
-		page.Next = local.EnrollmentPath + enrolled.NextToken
+		page.AddPasskeyURL = local.EnrollmentPath + enrolled.NextToken
 	}
 	return srv.render(c, http.StatusOK, page)
 }

@@ -25,7 +25,7 @@ func TestLocal_rootSignsInWithPasskey(t *testing.T) {
 	if codes := env.enroll(rootEmail, key); len(codes) != 10 {
 		t.Fatalf("codes %v", codes)
 	}
-	b := env.browser()
+	b := env.newBrowser()
 	signedIn := env.signInWithPasskey(b, "/login/local?return_to=%2Faccount%2Fkeys", key)
 	env.wantRedirect(signedIn, "/account/keys")
 	session := findSetCookie(signedIn, "domicile_session")
@@ -34,7 +34,7 @@ func TestLocal_rootSignsInWithPasskey(t *testing.T) {
 		session.MaxAge != 12*3600 || !strings.HasPrefix(session.Value, "dom_us_session_") {
 		t.Errorf("session cookie %v", session)
 	}
-	if record := env.sessionOf(b); record == nil || record.Kind != directory.SessionLocal || record.Address == "" {
+	if record := env.storedSession(b); record == nil || record.Kind != directory.SessionLocal || record.Address == "" {
 		t.Errorf("session %+v", record)
 	}
 	if used := findSetCookie(signedIn, "domicile_passkey"); used == nil || used.MaxAge >= 0 {
@@ -52,7 +52,7 @@ func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()
 	codes := env.enroll(breakGlassEmail, key)
-	b := env.browser()
+	b := env.newBrowser()
 	env.wantRedirect(env.signInWithPasskey(b, "/login/emergency", key), "/login/emergency/code")
 	env.wantSignedOut(b)
 	env.wantPage(env.getPage(b, "/login/emergency/code"), http.StatusOK, "eight-digit")
@@ -60,7 +60,7 @@ func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 		"code": {env.extractFromEmail(breakGlassEmail, emailCodePattern)},
 	})
 	env.wantRedirect(signedIn, "/")
-	if record := env.sessionOf(b); record == nil || record.Kind != directory.SessionBreakGlass ||
+	if record := env.storedSession(b); record == nil || record.Kind != directory.SessionBreakGlass ||
 		record.Email != breakGlassEmail ||
 		record.Expires-record.Created != directory.BreakGlassLifetime ||
 		findSetCookie(signedIn, "domicile_session").MaxAge != 3600 {
@@ -69,7 +69,7 @@ func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 	env.wantPage(env.getPage(b, "/account/keys"), http.StatusForbidden, "No passkeys to manage")
 
 	// Sign in with a recovery code, which works without JavaScript.
-	b = env.browser()
+	b = env.newBrowser()
 	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{
 		"email": {breakGlassEmail}, "recovery": {strings.ToLower(codes[3])},
 	}), "/login/emergency/code")
@@ -85,7 +85,7 @@ func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 		t.Errorf("owners were notified %d times, want 2", notifications)
 	}
 	// Neither the recovery code nor the emailed code can be reused.
-	b = env.browser()
+	b = env.newBrowser()
 	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{
 		"email": {breakGlassEmail}, "recovery": {codes[3]},
 	}), "/login/emergency/code")
@@ -98,7 +98,7 @@ func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 
 func TestLocal_invitedUserSignsInWithEmailCode(t *testing.T) {
 	env := newLocalEnv(t)
-	b := env.browser()
+	b := env.newBrowser()
 	page := env.getPage(b, "/login/local?organization=acme&return_to=%2Fx")
 	env.wantPage(page, http.StatusOK, `value="acme"`)
 	env.wantRedirect(env.post(b, "/login/local/mail", url.Values{
@@ -107,7 +107,7 @@ func TestLocal_invitedUserSignsInWithEmailCode(t *testing.T) {
 	env.wantRedirect(env.post(b, "/login/local/code", url.Values{
 		"code": {env.extractFromEmail(invitedEmail, emailCodePattern)}, "return_to": {"/x"},
 	}), "/x")
-	if record := env.sessionOf(b); record == nil || record.Kind != directory.SessionLocal {
+	if record := env.storedSession(b); record == nil || record.Kind != directory.SessionLocal {
 		t.Errorf("session %+v", record)
 	}
 	env.wantPage(env.post(b, "/login/local/mail", url.Values{"email": {"x"}, "organization": {"acme"}}),
@@ -124,20 +124,20 @@ func TestLocal_invitedUserSignsInWithEmailCode(t *testing.T) {
 // an emailed code alone.
 func TestLocal_invitationWorksWithoutJavaScript(t *testing.T) {
 	env := newLocalEnv(t)
-	b, link := env.browser(), env.sendEnrollmentLink(invitedEmail)
+	b, link := env.newBrowser(), env.sendEnrollmentLink(invitedEmail)
 	env.wantPage(env.getPage(b, link), http.StatusOK, "Sign in with email codes")
 	env.wantRedirect(env.post(b, link+"/mail", nil), "/login/local/code")
 	env.wantRedirect(env.post(b, "/login/local/code", url.Values{
 		"code": {env.extractFromEmail(invitedEmail, emailCodePattern)},
 	}), "/")
-	if record := env.sessionOf(b); record == nil || record.Kind != directory.SessionLocal {
+	if record := env.storedSession(b); record == nil || record.Kind != directory.SessionLocal {
 		t.Errorf("session %+v", record)
 	}
 	root := env.sendEnrollmentLink(rootEmail)
-	if page := env.getPage(env.browser(), root); strings.Contains(page.body, "Sign in with email codes") {
+	if page := env.getPage(env.newBrowser(), root); strings.Contains(page.body, "Sign in with email codes") {
 		t.Errorf("the root user is offered sign-in with only an emailed code:\n%s", page.body)
 	}
-	env.wantPage(env.post(env.browser(), root+"/mail", nil), http.StatusForbidden, "not valid, or no longer valid")
+	env.wantPage(env.post(env.newBrowser(), root+"/mail", nil), http.StatusForbidden, "not valid, or no longer valid")
 }
 
 // Responses must not reveal which users exist. They are identical for known and unknown addresses, and for correct and
@@ -147,7 +147,7 @@ func TestAttack54_localResponsesAreIdentical(t *testing.T) {
 	codes := env.enroll(rootEmail, env.newAuthenticator())
 	guess := "AAAAA-AAAAA-AAAAA-AAAAA"
 	observe := func(path string, form url.Values) string {
-		b := env.browser()
+		b := env.newBrowser()
 		a := env.post(b, path, form)
 		cookie := findSetCookie(a, "domicile_code")
 		if cookie == nil {
@@ -191,7 +191,7 @@ func TestAttack54_localResponsesAreIdentical(t *testing.T) {
 // requested is limited too.
 func TestAttack55_codesCannotBeBruteForced(t *testing.T) {
 	env := newLocalEnv(t)
-	b := env.browser()
+	b := env.newBrowser()
 	env.wantRedirect(env.post(b, "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}}),
 		"/login/local/code")
 	code := env.extractFromEmail(invitedEmail, emailCodePattern)
@@ -202,19 +202,19 @@ func TestAttack55_codesCannotBeBruteForced(t *testing.T) {
 	env.wantPage(env.post(b, "/login/local/code", url.Values{"code": {code}}), http.StatusBadRequest, "code is incorrect")
 	env.wantSignedOut(b)
 	for range 4 {
-		env.wantRedirect(env.post(env.browser(), "/login/local/mail",
+		env.wantRedirect(env.post(env.newBrowser(), "/login/local/mail",
 			url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
 	}
 	if n := len(env.takeEmails()); n != 4 {
 		t.Errorf("got %d emails, want 4", n)
 	}
-	env.wantRedirect(env.post(env.browser(), "/login/local/mail",
+	env.wantRedirect(env.post(env.newBrowser(), "/login/local/mail",
 		url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
 	if n := len(env.takeEmails()); n != 0 {
 		t.Errorf("%d emails were sent beyond the limit", n)
 	}
 	env.ledger.Advance(16 * time.Minute)
-	env.wantRedirect(env.post(env.browser(), "/login/local/mail",
+	env.wantRedirect(env.post(env.newBrowser(), "/login/local/mail",
 		url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
 }
 
@@ -223,15 +223,15 @@ func TestAttack55_challengesCannotBeReused(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()
 	env.enroll(rootEmail, key)
-	b := env.browser()
+	b := env.newBrowser()
 	response, err := key.Get(env.passkeyOptions(env.getPage(b, "/login/local")))
 	if err != nil {
 		t.Fatal(err)
 	}
 	form := url.Values{"response": {string(response)}}
 	// this browser has no challenge cookie
-	env.wantPage(env.post(env.browser(), "/login/local/passkey", form), http.StatusBadRequest, "Cookies are required")
-	other := env.browser()
+	env.wantPage(env.post(env.newBrowser(), "/login/local/passkey", form), http.StatusBadRequest, "Cookies are required")
+	other := env.newBrowser()
 	env.getPage(other, "/login/local")
 	// this browser has a different challenge
 	env.wantPage(env.post(other, "/login/local/passkey", form), http.StatusForbidden, "not valid, or no longer valid")
@@ -239,7 +239,7 @@ func TestAttack55_challengesCannotBeReused(t *testing.T) {
 
 	// Send the challenge in a cookie that is meant for a different purpose.
 	u, _ := url.Parse(env.origin())
-	planted := env.browser()
+	planted := env.newBrowser()
 	for _, cookie := range b.Cookies(u) {
 		planted.SetCookies(u, []*http.Cookie{{Name: "domicile_code", Value: cookie.Value, Path: "/"}})
 	}
@@ -248,13 +248,13 @@ func TestAttack55_challengesCannotBeReused(t *testing.T) {
 	// Replay the response. The ledger records the challenge as used, so a copy of the cookie does not help.
 	savedCookies := b.Cookies(u)
 	env.wantRedirect(env.post(b, "/login/local/passkey", form), "/")
-	thief := env.browser()
+	thief := env.newBrowser()
 	thief.SetCookies(u, savedCookies)
 	env.wantPage(env.post(thief, "/login/local/passkey", form), http.StatusBadRequest, "expired")
 	env.wantSignedOut(thief)
 
 	// Respond after the challenge has expired.
-	late := env.browser()
+	late := env.newBrowser()
 	if response, err = key.Get(env.passkeyOptions(env.getPage(late, "/login/local"))); err != nil {
 		t.Fatal(err)
 	}
@@ -276,16 +276,16 @@ func TestLocal_preventsCSRFAndSessionFixation(t *testing.T) {
 		"/account/keys/remove", "/account/keys/codes",
 		"/account/keys/address", "/account/address",
 	} {
-		env.wantPage(env.post(env.browser(), path, nil, "Sec-Fetch-Site", "cross-site"), http.StatusForbidden,
+		env.wantPage(env.post(env.newBrowser(), path, nil, "Sec-Fetch-Site", "cross-site"), http.StatusForbidden,
 			"not sent from one of our pages")
-		env.wantPage(env.post(env.browser(), path, nil, "Sec-Fetch-Site", "", "Origin", "https://evil.example"),
+		env.wantPage(env.post(env.newBrowser(), path, nil, "Sec-Fetch-Site", "", "Origin", "https://evil.example"),
 			http.StatusForbidden, "not sent from one of our pages")
 	}
-	b := env.browser()
+	b := env.newBrowser()
 	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
-	before := env.sessionOf(b)
+	before := env.storedSession(b)
 	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
-	after := env.sessionOf(b)
+	after := env.storedSession(b)
 	if _, open := env.ledger.FSM.View().Session(before.Hash); open || after == nil || after.ID == before.ID {
 		t.Errorf("sessions %v and %v", before, after)
 	}
@@ -294,7 +294,7 @@ func TestLocal_preventsCSRFAndSessionFixation(t *testing.T) {
 func TestLocal_enrollmentLinkWorksOnceAndExpires(t *testing.T) {
 	env := newLocalEnv(t)
 	link := env.sendEnrollmentLink(breakGlassEmail)
-	b := env.browser()
+	b := env.newBrowser()
 	page := env.getPage(b, link)
 	env.wantPage(page, http.StatusOK, "Acme &lt;Works&gt;")
 	if policy := page.header.Get("Content-Security-Policy"); !strings.Contains(policy, "; script-src 'self'") ||
@@ -326,7 +326,7 @@ func TestLocal_managesPasskeysAndRecoveryCodes(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()
 	env.enroll(rootEmail, key)
-	b := env.browser()
+	b := env.newBrowser()
 	env.wantRedirect(env.getPage(b, "/account/keys"), "/login/local?return_to=%2Faccount%2Fkeys")
 	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
 
@@ -345,13 +345,13 @@ func TestLocal_managesPasskeysAndRecoveryCodes(t *testing.T) {
 	env.wantPage(env.post(b, "/account/keys/codes", nil), http.StatusOK, "replace all previous ones")
 	org, _ := env.ledger.FSM.View().Organization(env.id)
 	credentials, _ := org.Credentials(rootEmail)
-	env.wantRedirect(env.post(b, "/account/keys/remove", url.Values{"id": {encodeID(credentials.Passkeys[0].ID)}}),
+	env.wantRedirect(env.post(b, "/account/keys/remove", url.Values{"id": {encodeBase64URL(credentials.Passkeys[0].ID)}}),
 		"/account/keys")
 	env.wantPage(env.post(b, "/account/keys/remove", url.Values{"id": {"?"}}), http.StatusBadRequest,
 		"Invalid passkey ID")
-	env.wantPage(env.signInWithPasskey(env.browser(), "/login/local", key), http.StatusForbidden,
+	env.wantPage(env.signInWithPasskey(env.newBrowser(), "/login/local", key), http.StatusForbidden,
 		"not valid, or no longer valid")
-	env.wantRedirect(env.signInWithPasskey(env.browser(), "/login/local", second), "/")
+	env.wantRedirect(env.signInWithPasskey(env.newBrowser(), "/login/local", second), "/")
 
 	env.ledger.Advance(16 * time.Minute)
 	page = env.getPage(b, "/account/keys")
@@ -368,7 +368,7 @@ func TestAttack56_ssoSessionCannotChangeLocalCredentials(t *testing.T) {
 	e := newTestEnv(t, false)
 	tn := e.addTenant("acme", "acme.example")
 	tn.addProvisionedUser("ada", "ada@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	if a := e.signIn(b, "ada@acme.example"); a.status != http.StatusSeeOther {
 		t.Fatalf("status %d", a.status)
 	}
@@ -386,7 +386,7 @@ func TestAttack55_removedBreakGlassAddressIsRefused(t *testing.T) {
 	key := env.newAuthenticator()
 	env.enroll(breakGlassEmail, key)
 	env.setBreakGlass()
-	b := env.browser()
+	b := env.newBrowser()
 	env.wantPage(env.signInWithPasskey(b, "/login/emergency", key), http.StatusForbidden, "not valid, or no longer valid")
 	if emails := env.takeEmails(); len(emails) != 0 {
 		t.Errorf("unexpected emails: %v", emails)
@@ -399,7 +399,7 @@ func TestLocal_reportsOutageAndLogsNoSecrets(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()
 	codes := env.enroll(rootEmail, key)
-	b := env.browser()
+	b := env.newBrowser()
 	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{"email": {rootEmail}, "recovery": {codes[0]}}),
 		"/login/emergency/code")
 	code := env.extractFromEmail(rootEmail, emailCodePattern)
@@ -431,19 +431,19 @@ func TestLocal_reportsOutageAndLogsNoSecrets(t *testing.T) {
 func TestLocal_disablesPasskeysWithoutDomain(t *testing.T) {
 	e := newTestEnv(t, false)
 	for _, path := range []string{"/login/local", "/login/emergency"} {
-		a := e.get(e.browser(), path)
+		a := e.get(e.newBrowser(), path)
 		if a.status != http.StatusOK || strings.Contains(a.body, "passkey") ||
 			strings.Contains(a.header.Get("Content-Security-Policy"), "script-src") {
 			t.Errorf("%s: %d\n%s", path, a.status, a.body)
 		}
 	}
-	if a := e.get(e.browser(), "/login"); !strings.Contains(a.body, `href="/login/local"`) ||
+	if a := e.get(e.newBrowser(), "/login"); !strings.Contains(a.body, `href="/login/local"`) ||
 		strings.Contains(a.body, "emergency") || strings.Contains(strings.ToLower(a.body), "break-glass") {
 		t.Errorf("sign-in page:\n%s", a.body)
 	}
 }
 
-func encodeID(raw string) string { return base64.RawURLEncoding.EncodeToString([]byte(raw)) }
+func encodeBase64URL(raw string) string { return base64.RawURLEncoding.EncodeToString([]byte(raw)) }
 
 // An owner can email enrollment links, but only to users of the owner's organization.
 func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
@@ -451,7 +451,7 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 	key, spare := env.newAuthenticator(), env.newAuthenticator()
 	env.enroll(rootEmail, key)
 	env.enroll(breakGlassEmail, spare)
-	b := env.browser()
+	b := env.newBrowser()
 	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
 	send := func(b *oidctest.Browser, organization, address string) (int, string) {
 		t.Helper()
@@ -481,11 +481,11 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 	if status, _ := send(b, "globex", invitedEmail); status != http.StatusNotFound {
 		t.Errorf("another organization: %d", status)
 	}
-	if status, _ := send(env.browser(), "acme", invitedEmail); status != http.StatusUnauthorized {
+	if status, _ := send(env.newBrowser(), "acme", invitedEmail); status != http.StatusUnauthorized {
 		t.Errorf("without a session: %d", status)
 	}
 	env.takeEmails()
-	breakGlass := env.browser()
+	breakGlass := env.newBrowser()
 	env.wantRedirect(env.signInWithPasskey(breakGlass, "/login/emergency", spare), "/login/emergency/code")
 	env.wantRedirect(env.post(breakGlass, "/login/emergency/code", url.Values{
 		"code": {env.extractFromEmail(breakGlassEmail, emailCodePattern)},
@@ -505,7 +505,7 @@ func TestLocal_ownerListsAndDeletesCredentials(t *testing.T) {
 	env.enroll(rootEmail, root)
 	env.enroll(breakGlassEmail, spare)
 	env.enroll(invitedEmail, guest)
-	owner, invited := env.browser(), env.browser()
+	owner, invited := env.newBrowser(), env.newBrowser()
 	env.wantRedirect(env.signInWithPasskey(owner, "/login/local", root), "/")
 	env.wantRedirect(env.signInWithPasskey(invited, "/login/local", guest), "/")
 	env.takeEmails()
@@ -549,7 +549,7 @@ func TestLocal_ownerListsAndDeletesCredentials(t *testing.T) {
 	if status, body := send(invited, http.MethodGet, ""); status != http.StatusForbidden {
 		t.Errorf("user who is not an owner: %d %s", status, body)
 	}
-	if status, _ := send(env.browser(), http.MethodDelete, "/"+guestID); status != http.StatusUnauthorized {
+	if status, _ := send(env.newBrowser(), http.MethodDelete, "/"+guestID); status != http.StatusUnauthorized {
 		t.Errorf("without a session: %d", status)
 	}
 	if status, body := send(owner, http.MethodDelete, "/"+guestID); status != http.StatusNoContent {

@@ -32,7 +32,7 @@ var (
 // logoutRoutes returns the routes that let users and identity providers end sessions.
 func (srv *server) logoutRoutes() []route {
 	return []route{
-		{http.MethodGet, pathLogout, classSignIn, srv.confirmLogout, nil},
+		{http.MethodGet, pathLogout, classSignIn, srv.getLogoutPage, nil},
 		{http.MethodPost, pathLogout, classSignIn, srv.logout, nil},
 		{http.MethodGet, directory.PathSignedOut, classSignIn, srv.finishLogout, nil},
 		{
@@ -43,16 +43,16 @@ func (srv *server) logoutRoutes() []route {
 			http.MethodGet, "/frontchannel-logout/:connection", classLogout,
 			srv.withThrottle(limit.Logout, srv.frontchannelLogout), nil,
 		},
-		{http.MethodPost, "/revoke/:connection", classLogout, srv.withThrottle(limit.Logout, srv.revokeUser), nil},
+		{http.MethodPost, "/revoke/:connection", classLogout, srv.withThrottle(limit.Logout, srv.revokeUserSessions), nil},
 	}
 }
 
-// confirmLogout handles GET /logout. It asks for confirmation, because following a link must not sign a user out.
-func (srv *server) confirmLogout(c *gin.Context) error {
+// getLogoutPage handles GET /logout. It asks for confirmation, because following a link must not sign a user out.
+func (srv *server) getLogoutPage(c *gin.Context) error {
 	principal, err := srv.currentUser(c)
 	switch directory.KindOf(err) {
 	case 0:
-		name, _ := displayIdentity(principal)
+		name, _ := displayNameAndEmail(principal)
 		return srv.render(c, http.StatusOK, ui.SignOut{Frame: srv.frame("Sign out"), Name: name})
 	case directory.KindUnauthenticated:
 		text := "Your session has ended. You may still be signed in at your identity provider."
@@ -82,13 +82,13 @@ func (srv *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 		_, _ = srv.currentUser(c) // called only to select the brand of the signed-out page
 		srv.saveBrand(c)
 		var err error
-		idpLogout, err = srv.SignIn.SignOut(c.Request.Context(), session, cookieValue(c.Request, srv.SignIn.HintCookie()))
+		idpLogout, err = srv.SignIn.SignOut(c.Request.Context(), session, cookieValue(c.Request, srv.SignIn.HintCookieName()))
 		if err != nil {
 			return srv.renderUnavailable(c, false)
 		}
 	}
-	srv.deleteCookie(c, srv.SignIn.SessionCookie())
-	srv.deleteCookiesIfSet(c, srv.SignIn.HintCookie(), srv.linkCookieName(), srv.cookieName(postLogoutCookie))
+	srv.deleteCookie(c, srv.SignIn.SessionCookieName())
+	srv.deleteCookiesIfSet(c, srv.SignIn.HintCookieName(), srv.linkCookieName(), srv.cookieName(postLogoutCookie))
 	switch {
 	case appLogout.Location != "" && (idpLogout.URL == "" || appLogout.SealedLocation == ""):
 		return redirectExternal(c, appLogout.Location)
@@ -100,15 +100,15 @@ func (srv *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 	if appLogout.SealedLocation != "" {
 		srv.setCookie(c, srv.cookieName(postLogoutCookie), appLogout.SealedLocation, oidc.LogoutStateLifetime)
 	}
-	srv.setCookie(c, srv.SignIn.LogoutStateCookie(), idpLogout.State, oidc.LogoutStateLifetime)
+	srv.setCookie(c, srv.SignIn.LogoutStateCookieName(), idpLogout.State, oidc.LogoutStateLifetime)
 	c.Redirect(http.StatusSeeOther, idpLogout.URL)
 	return nil
 }
 
 // setLogoutHint stores the hint that the identity provider expects at logout in a cookie. If this sign-in has no hint,
 // any cookie from an earlier sign-in is deleted.
-func (srv *server) setLogoutHint(c *gin.Context, done oidc.SignedIn) {
-	name := srv.SignIn.HintCookie()
+func (srv *server) setLogoutHint(c *gin.Context, done oidc.SignInResult) {
+	name := srv.SignIn.HintCookieName()
 	switch {
 	case done.LogoutHint != "":
 		srv.setCookie(c, name, done.LogoutHint, done.Lifetime)
@@ -120,7 +120,7 @@ func (srv *server) setLogoutHint(c *gin.Context, done oidc.SignedIn) {
 // finishLogout handles GET /logout/done, where the browser returns after signing out at the identity provider. If an
 // application started the logout, finishLogout redirects to that application. Otherwise it shows the signed-out page.
 func (srv *server) finishLogout(c *gin.Context) error {
-	name := srv.SignIn.LogoutStateCookie()
+	name := srv.SignIn.LogoutStateCookieName()
 	mismatch := srv.SignIn.RecordLogoutReturn(c.Query("state"), cookieValue(c.Request, name))
 	srv.deleteCookiesIfSet(c, name, srv.cookieName(postLogoutCookie))
 	if location := srv.postLogoutURL(c); location != "" && !mismatch {
@@ -165,8 +165,8 @@ func (srv *server) backchannelLogout(c *gin.Context) error {
 	return nil
 }
 
-// revokeUser handles POST /revoke/:connection (draft-parecki-oauth-global-token-revocation §3).
-func (srv *server) revokeUser(c *gin.Context) error {
+// revokeUserSessions handles POST /revoke/:connection (draft-parecki-oauth-global-token-revocation §3).
+func (srv *server) revokeUserSessions(c *gin.Context) error {
 	body, err := io.ReadAll(c.Request.Body)
 	if err != nil {
 		return bodyReadError(err)

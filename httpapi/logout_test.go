@@ -44,7 +44,7 @@ func (tn *tenant) connectionURL(path string) string {
 // signInWithNewBrowser signs a user in with a new browser and returns that browser.
 func (tn *tenant) signInWithNewBrowser(email string) *oidctest.Browser {
 	tn.env.t.Helper()
-	b := tn.env.browser()
+	b := tn.env.newBrowser()
 	if done := tn.env.signIn(b, email); done.status != http.StatusSeeOther {
 		tn.env.t.Fatalf("sign-in of %s: %d\n%s", email, done.status, done.body)
 	}
@@ -58,7 +58,7 @@ func (e *testEnv) wantSignedIn(b *oidctest.Browser, want bool) {
 	e.t.Helper()
 	for node := range e.nodes {
 		e.activeNode.Store(int64(node))
-		status, _ := e.session(b)
+		status, _ := e.fetchSession(b)
 		if (status == http.StatusOK) != want || !want && status != http.StatusUnauthorized {
 			e.t.Errorf("session endpoint returned %d on node %d, want signed in: %v", status, node, want)
 		}
@@ -90,8 +90,8 @@ func (tn *tenant) postLogoutToken(token string) reply {
 // logoutToken returns a logout token that the tenant's identity provider has signed for the tenant's client.
 func (tn *tenant) logoutToken(sub, sid string, faults ...oidctest.Fault) string {
 	tn.env.t.Helper()
-	tn.provider.Script(oidctest.Faults{Lasting: faults})
-	defer tn.provider.Script(oidctest.Faults{})
+	tn.provider.SetFaults(oidctest.Faults{Lasting: faults})
+	defer tn.provider.SetFaults(oidctest.Faults{})
 	token, err := tn.provider.LogoutToken("client-"+tn.slug, sub, sid)
 	if err != nil {
 		tn.env.t.Fatal(err)
@@ -119,11 +119,11 @@ func wantJSONError(t *testing.T, a reply, status int, code string) {
 }
 
 // If the browser has no session, logout succeeds even while the ledger is unavailable.
-func TestLogout_withoutSessionNeedsNoLedger(t *testing.T) {
+func TestLogout_succeedsWithoutSessionDuringLedgerOutage(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
 	e.ledger.SetUnavailable(true)
-	if a := e.do(e.browser(), http.MethodPost, "/logout", nil); a.status != http.StatusSeeOther ||
+	if a := e.do(e.newBrowser(), http.MethodPost, "/logout", nil); a.status != http.StatusSeeOther ||
 		a.header.Get("Location") != "/logout" {
 		t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 	}
@@ -138,8 +138,8 @@ func TestOIDF_passesBackchannelLogoutPlan(t *testing.T) {
 	t.Run("oidcc-client-test-rp-backchannel-rpinitlogout", func(t *testing.T) {
 		e.t = t
 		b := acme.signInWithNewBrowser("alice@acme.example")
-		other := e.browser() // opens a second local session from the same IdP session
-		other.SetCookies(e.serverURL(), e.cookies(b, "oidctest_"))
+		other := e.newBrowser() // opens a second local session from the same IdP session
+		other.SetCookies(e.serverURL(), e.cookiesMatching(b, "oidctest_"))
 		if done := e.signIn(other, "alice@acme.example"); done.status != http.StatusSeeOther {
 			t.Fatalf("second sign-in %d", done.status)
 		}
@@ -197,7 +197,7 @@ func TestOIDF_passesRPInitiatedLogoutPlan(t *testing.T) {
 				len(query.Get("state")) < 43 || strings.Count(query.Get("id_token_hint"), ".") != 2 {
 				t.Fatalf("%d to %s", logoutResp.status, location)
 			}
-			if cookies := e.cookies(b, "domicile_logout"); len(cookies) != 1 || cookies[0].Value != query.Get("state") {
+			if cookies := e.cookiesMatching(b, "domicile_logout"); len(cookies) != 1 || cookies[0].Value != query.Get("state") {
 				t.Errorf("logout cookies = %v", cookies)
 			}
 			change(query)
@@ -207,8 +207,8 @@ func TestOIDF_passesRPInitiatedLogoutPlan(t *testing.T) {
 				t.Fatalf("back from the provider: %v at %q, %v", resp, trail, err)
 			}
 			body, _ := io.ReadAll(resp.Body)
-			if !strings.Contains(string(body), "You are signed out") || len(e.cookies(b, "domicile_logout")) != 0 {
-				t.Errorf("cookies %v\n%s", e.cookies(b, "domicile_logout"), body)
+			if !strings.Contains(string(body), "You are signed out") || len(e.cookiesMatching(b, "domicile_logout")) != 0 {
+				t.Errorf("cookies %v\n%s", e.cookiesMatching(b, "domicile_logout"), body)
 			}
 			// The IdP session has ended too, so the identity provider asks for the password again.
 			authURL, _ := e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
@@ -221,7 +221,7 @@ func TestOIDF_passesRPInitiatedLogoutPlan(t *testing.T) {
 	t.Run("oidcc-client-test-rp-frontchannel-rpinitlogout", func(t *testing.T) {
 		e.t = t
 		b := acme.signInWithNewBrowser("alice@acme.example")
-		a := e.frontchannelLogout(acme, url.Values{"iss": {acme.provider.Issuer()}, "sid": {acme.providerSIDs()[0]}})
+		a := e.sendFrontchannelLogout(acme, url.Values{"iss": {acme.provider.Issuer()}, "sid": {acme.providerSIDs()[0]}})
 		if a.status != http.StatusOK || a.header.Get("Cache-Control") != "no-store" || a.header.Get("X-Frame-Options") != "" ||
 			a.header.Get("Content-Security-Policy") != "default-src 'none'; frame-ancestors "+acme.provider.Issuer() {
 			t.Errorf("%d %v", a.status, a.header)
@@ -239,9 +239,9 @@ func mustParseURL(t testing.TB, address string) *url.URL {
 	return u
 }
 
-// frontchannelLogout simulates the request from an iframe on the identity provider's logout page. The request has no
+// sendFrontchannelLogout simulates the request from an iframe on the identity provider's logout page. The request has no
 // cookies.
-func (e *testEnv) frontchannelLogout(tn *tenant, query url.Values) reply {
+func (e *testEnv) sendFrontchannelLogout(tn *tenant, query url.Values) reply {
 	e.t.Helper()
 	return e.send(http.MethodGet, tn.connectionURL("/frontchannel-logout/")+"?"+query.Encode(), "", "")
 }
@@ -320,7 +320,7 @@ func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
 	}
 	left := 0
 	for _, b := range []*oidctest.Browser{b, bob} {
-		if status, _ := e.session(b); status == http.StatusOK {
+		if status, _ := e.fetchSession(b); status == http.StatusOK {
 			left++
 		}
 	}
@@ -384,9 +384,9 @@ func TestBackchannelLogout_rejectsInvalidRequests(t *testing.T) {
 func TestBackchannelLogout_isRetryableWhileProviderIsDown(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	token := acme.logoutToken("sub-alice", "")
-	acme.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.KeysFail, oidctest.DiscoveryFails}})
+	acme.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.KeysFail, oidctest.DiscoveryFails}})
 	wantJSONError(t, acme.postLogoutToken(token), http.StatusServiceUnavailable, "temporarily_unavailable")
-	acme.provider.Script(oidctest.Faults{})
+	acme.provider.SetFaults(oidctest.Faults{})
 	e.ledger.Advance(time.Minute)
 	if a := acme.postLogoutToken(token); a.status != http.StatusOK {
 		t.Errorf("once the provider is back: %d %s", a.status, a.body)
@@ -484,7 +484,7 @@ func TestLogout_endsLocalSessionIndependentlyOfIdP(t *testing.T) {
 		acme.addProvisionedUser("sub-alice", "alice@acme.example")
 		acme.configureIdP("", oidctest.EndSessionNotAnnounced)
 		b := acme.signInWithNewBrowser("alice@acme.example")
-		if hints := e.cookies(b, "domicile_hint"); len(hints) != 0 {
+		if hints := e.cookiesMatching(b, "domicile_hint"); len(hints) != 0 {
 			t.Errorf("unexpected hint cookies: %v", hints)
 		}
 		if resp := e.do(b, http.MethodPost, "/logout", nil); resp.header.Get("Location") != "/logout" {
@@ -504,7 +504,7 @@ func TestLogout_endsLocalSessionIndependentlyOfIdP(t *testing.T) {
 	})
 	t.Run("no session", func(t *testing.T) {
 		e, _ := newLogoutEnv(t)
-		if resp := e.do(e.browser(), http.MethodPost, "/logout", nil); resp.header.Get("Location") != "/logout" {
+		if resp := e.do(e.newBrowser(), http.MethodPost, "/logout", nil); resp.header.Get("Location") != "/logout" {
 			t.Errorf("redirected to %q", resp.header.Get("Location"))
 		}
 	})
@@ -536,7 +536,7 @@ func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	first := acme.signInWithNewBrowser("alice@acme.example")
 	second := acme.signInWithNewBrowser("alice@acme.example")
-	hint := e.cookies(first, "domicile_hint")
+	hint := e.cookiesMatching(first, "domicile_hint")
 	if len(hint) != 1 || len(hint[0].Value) > 3500 || strings.Contains(hint[0].Value, ".") {
 		t.Fatalf("hint %v", hint)
 	}
@@ -550,7 +550,7 @@ func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
 	if !mustParseURL(t, done.header.Get("Location")).Query().Has("id_token_hint") {
 		t.Errorf("redirected to %s", done.header.Get("Location"))
 	}
-	if left := e.cookies(first, "domicile_"); slices.ContainsFunc(left, func(c *http.Cookie) bool {
+	if left := e.cookiesMatching(first, "domicile_"); slices.ContainsFunc(left, func(c *http.Cookie) bool {
 		return strings.Contains(c.Name, "hint") || strings.Contains(c.Name, "session")
 	}) {
 		t.Errorf("cookies left %v", left)
@@ -564,7 +564,7 @@ func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
 }
 
 // Query parameters cannot make the signed-out page redirect, and are never reflected on the page.
-func TestSignedOut_ignoresQueryParameters(t *testing.T) {
+func TestSignedOutPage_ignoresQueryParameters(t *testing.T) {
 	e, _ := newLogoutEnv(t)
 	query := url.Values{}
 	for _, name := range []string{
@@ -572,7 +572,7 @@ func TestSignedOut_ignoresQueryParameters(t *testing.T) {
 	} {
 		query.Set(name, "https://evil.example/<script>")
 	}
-	a := e.get(e.browser(), directory.PathSignedOut+"?"+query.Encode())
+	a := e.get(e.newBrowser(), directory.PathSignedOut+"?"+query.Encode())
 	if a.status != http.StatusOK || a.header.Get("Location") != "" || a.header.Get("Refresh") != "" ||
 		strings.Contains(a.body, "evil.example") {
 		t.Errorf("%d %v\n%s", a.status, a.header, a.body)

@@ -25,7 +25,7 @@ type routeHandler struct {
 	*server
 	route   route
 	span    serverSpan
-	metrics *telemetry.HTTPClass
+	metrics *telemetry.RouteClassMetrics
 	headers []header
 }
 
@@ -43,7 +43,7 @@ func (srv *server) newRouteHandler(r route) gin.HandlerFunc {
 	}
 	rh := &routeHandler{
 		server: srv, route: r, span: srv.newServerSpan(r),
-		metrics: srv.Metrics.Class(r.class.name), headers: srv.responseHeaders(r.class),
+		metrics: srv.Metrics.ForRouteClass(r.class.name), headers: srv.responseHeaders(r.class),
 	}
 	return rh.serve
 }
@@ -57,10 +57,10 @@ func (rh *routeHandler) serve(c *gin.Context) {
 		defer cancel()
 	}
 	event := telemetry.NewEvent(c.Request.Method, rh.route.path)
-	ctx, span := rh.startSpan(ctx, rh.span.nameFor(c.Request), c.Request, event)
+	ctx, span := rh.startSpan(ctx, rh.span.spanName(c.Request), c.Request, event)
 	ctx = telemetry.WithEvent(ctx, event)
 	c.Request = c.Request.WithContext(ctx)
-	rh.metrics.Begin()
+	rh.metrics.StartRequest()
 	defer func() {
 		recovered := recover()
 		if recovered != nil {
@@ -70,20 +70,20 @@ func (rh *routeHandler) serve(c *gin.Context) {
 		event.SetStatus(status)
 		rh.span.end(span, c.Request, status)
 		took := rh.Now().Sub(start)
-		rh.metrics.Done(c.Request.Method, status, took)
-		rh.events.Finish(ctx, event, took)
+		rh.metrics.EndRequest(c.Request.Method, status, took)
+		rh.events.LogEvent(ctx, event, took)
 		if recovered != nil && (recovered == http.ErrAbortHandler || c.Writer.Size() > 0 && !c.IsAborted()) {
 			panic(http.ErrAbortHandler) // abort the connection so that a partial response does not look complete
 		}
 	}()
-	rh.prepare(c, telemetry.RequestID(ctx))
+	rh.setHeadersAndLimitBody(c, telemetry.RequestID(ctx))
 	if err := rh.route.handler(c); err != nil {
 		rh.writeError(c, rh.route.class.protocol, err)
 	}
 }
 
-// prepare sets the common response headers and limits the size of the request body.
-func (rh *routeHandler) prepare(c *gin.Context, requestID string) {
+// setHeadersAndLimitBody sets the common response headers and limits the size of the request body.
+func (rh *routeHandler) setHeadersAndLimitBody(c *gin.Context, requestID string) {
 	h := c.Writer.Header()
 	for _, field := range rh.headers {
 		h[field.name] = field.value
@@ -169,7 +169,7 @@ func (srv *server) registerUnmatchedHandlers(engine *gin.Engine) {
 				server:  srv,
 				route:   route{path: root + "*", class: &cl, handler: handle},
 				span:    srv.newServerSpan(route{path: root}),
-				metrics: srv.Metrics.Class(cl.name),
+				metrics: srv.Metrics.ForRouteClass(cl.name),
 				headers: srv.responseHeaders(classUnmatched),
 			}
 		}
@@ -184,7 +184,7 @@ func (srv *server) registerUnmatchedHandlers(engine *gin.Engine) {
 func isConsolePathWithSlash(r *http.Request) bool {
 	path := r.URL.Path
 	return r.Method == http.MethodGet && strings.HasSuffix(path, "/") &&
-		(strings.HasPrefix(path, pathConsole+"/") || strings.HasPrefix(path, pages.Root("")+"/"))
+		(strings.HasPrefix(path, pathConsole+"/") || strings.HasPrefix(path, pages.RootURL("")+"/"))
 }
 
 const apiRoot = "/api/"

@@ -12,15 +12,15 @@ import (
 	"domicile/internal/ui"
 )
 
-// withMovedCheck wraps the handler for a page on which users identify their organization. If the organization has
+// withMovedOrganizationCheck wraps the handler for a page on which users identify their organization. If the organization has
 // moved, the wrapper shows a link to the new location instead of the page. It does not redirect, because that could
 // leak user input or identity provider data to another region.
-func (srv *server) withMovedCheck(next handler) handler {
+func (srv *server) withMovedOrganizationCheck(next handler) handler {
 	return func(c *gin.Context) error {
 		if err := c.Request.ParseForm(); err != nil && c.Request.Method == http.MethodPost {
 			return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 		}
-		if move, moved := srv.Console.FindMoved(c.Request.Context(), requestedOrganization(c)); moved {
+		if move, moved := srv.Console.FindCompletedMove(c.Request.Context(), requestedOrganization(c)); moved {
 			return srv.renderMovedPage(c, move)
 		}
 		return next(c)

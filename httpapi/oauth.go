@@ -58,7 +58,7 @@ func (srv *server) issueOAuthTokens(c *gin.Context) error {
 	if err != nil {
 		return err
 	}
-	tokens, err := srv.OAuth.Token(c.Request.Context(), request)
+	tokens, err := srv.OAuth.IssueTokens(c.Request.Context(), request)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (srv *server) postConsent(c *gin.Context) error {
 		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 	}
 	values := c.Request.PostForm
-	location, err := srv.OAuth.Decide(c.Request.Context(), values)
+	location, err := srv.OAuth.CompleteAuthorization(c.Request.Context(), values)
 	if errors.Is(err, oauth.ErrApproval) {
 		prompt, authorizeErr := srv.OAuth.Authorize(c.Request.Context(), values)
 		if authorizeErr != nil {
@@ -132,8 +132,8 @@ func (srv *server) postConsent(c *gin.Context) error {
 	return nil
 }
 
-func (srv *server) newConsentPage(q *oauth.ConsentRequest, notice string) ui.Connect {
-	page := ui.Connect{
+func (srv *server) newConsentPage(q *oauth.ConsentRequest, notice string) ui.OAuthConsent {
+	page := ui.OAuthConsent{
 		Frame: srv.frame("Connect"), Client: q.Client, Organization: q.Organization, Host: q.Redirect.Host, Notice: notice,
 	}
 	for _, name := range slices.Sorted(maps.Keys(q.Parameters)) {

@@ -55,9 +55,9 @@ func (env *oauthEnv) propose(p command.Payload) {
 	env.ledger.MustApply(env.org, p)
 }
 
-func (env *oauthEnv) approve() string {
+func (env *oauthEnv) createApprovalCode() string {
 	env.t.Helper()
-	approval, err := env.service.Approve(env.t.Context(), api.Call{
+	approval, err := env.service.IssueApprovalCode(env.t.Context(), api.Call{
 		Organization: string(env.org), ID: string(env.client),
 	}, api.None{})
 	if err != nil {
@@ -79,8 +79,8 @@ func (env *oauthEnv) config() *oauth2.Config {
 	}
 }
 
-// listUsers requests the organization's SCIM users with an authenticated client and returns the status code.
-func (env *oauthEnv) listUsers(client *http.Client) int {
+// listUsersStatusCode requests the organization's SCIM users with an authenticated client and returns the status code.
+func (env *oauthEnv) listUsersStatusCode(client *http.Client) int {
 	env.t.Helper()
 	return env.roundTrip(client.Do, env.newRequest(http.MethodGet, "/scim/v2/"+string(env.org)+"/Users", "")).status
 }
@@ -88,7 +88,7 @@ func (env *oauthEnv) listUsers(client *http.Client) int {
 // post submits a form directly, without the oauth2 package.
 func (env *oauthEnv) post(path string, form url.Values, header ...string) reply {
 	env.t.Helper()
-	return env.do(env.browser(), http.MethodPost, path, form, header...)
+	return env.do(env.newBrowser(), http.MethodPost, path, form, header...)
 }
 
 // wantOAuthError checks that the response is an error as defined in RFC 6749 §5.2.
@@ -121,7 +121,7 @@ func TestOAuth_supportsClientCredentialsGrant(t *testing.T) {
 				left < 59*time.Minute || left > time.Hour {
 				t.Errorf("a %s token for %s", token.Type(), left)
 			}
-			if status := env.listUsers(config.Client(env.context())); status != http.StatusOK {
+			if status := env.listUsersStatusCode(config.Client(env.context())); status != http.StatusOK {
 				t.Errorf("SCIM request: status %d", status)
 			}
 		})
@@ -140,7 +140,7 @@ func TestOAuth_supportsAuthorizationCodeGrant(t *testing.T) {
 	env := newOAuthEnv(t)
 	config := env.config()
 	verifier := oauth2.GenerateVerifier()
-	browser := env.browser()
+	browser := env.newBrowser()
 	page := env.get(browser, config.AuthCodeURL("state &<>", oauth2.S256ChallengeOption(verifier)))
 	if page.status != http.StatusOK || !strings.Contains(page.body, "Connect Okta &lt;i&gt;?") ||
 		!strings.Contains(page.body, "Acme &amp; &lt;Sons&gt;") {
@@ -156,7 +156,7 @@ func TestOAuth_supportsAuthorizationCodeGrant(t *testing.T) {
 		t.Errorf("a wrong approval: %d\n%s", rejected.status, rejected.body)
 	}
 	form = hiddenFields(rejected.body)
-	form.Set(oauth.FieldApproval, env.approve())
+	form.Set(oauth.FieldApproval, env.createApprovalCode())
 	if foreign := env.do(browser, http.MethodPost, "/oauth/authorize", form, "Sec-Fetch-Site",
 		"cross-site"); foreign.status != http.StatusForbidden {
 		t.Errorf("another site's form: %d", foreign.status)
@@ -176,20 +176,20 @@ func TestOAuth_supportsAuthorizationCodeGrant(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if status := env.listUsers(config.Client(env.context(), token)); status != http.StatusOK {
+	if status := env.listUsersStatusCode(config.Client(env.context(), token)); status != http.StatusOK {
 		t.Errorf("SCIM request: status %d", status)
 	}
 	env.ledger.Advance(oauth.AccessTokenTTL)
-	old := env.listUsers(oauth2.NewClient(env.context(), oauth2.StaticTokenSource(token)))
+	old := env.listUsersStatusCode(oauth2.NewClient(env.context(), oauth2.StaticTokenSource(token)))
 	token.Expiry = time.Now()
 	fresh := config.Client(env.context(), token)
-	if status := env.listUsers(fresh); status != http.StatusOK || old != http.StatusUnauthorized {
+	if status := env.listUsersStatusCode(fresh); status != http.StatusOK || old != http.StatusUnauthorized {
 		t.Errorf("after an hour, SCIM returned %d for the old token and %d for the refreshed one", old, status)
 	}
 	revoked := env.post("/oauth/revoke", url.Values{
 		"token": {token.RefreshToken}, "client_id": {string(env.client)}, "client_secret": {oauthSecret},
 	})
-	if status := env.listUsers(fresh); revoked.status != http.StatusOK || revoked.body != "" ||
+	if status := env.listUsersStatusCode(fresh); revoked.status != http.StatusOK || revoked.body != "" ||
 		status != http.StatusUnauthorized {
 		t.Errorf("the revocation returned %d %q, and SCIM then returned %d", revoked.status, revoked.body, status)
 	}
@@ -200,18 +200,18 @@ func TestOAuth_redirectsErrorsOnlyToRegisteredURI(t *testing.T) {
 	env := newOAuthEnv(t)
 	config := env.config()
 	config.RedirectURL = "https://evil.example/"
-	page := env.get(env.browser(), config.AuthCodeURL("x"))
+	page := env.get(env.newBrowser(), config.AuthCodeURL("x"))
 	if page.status != http.StatusBadRequest || page.header.Get("Location") != "" ||
 		strings.Contains(page.body, "evil.example") {
 		t.Errorf("a foreign redirect URI: %d\n%s", page.status, page.body)
 	}
-	redirect := env.get(env.browser(), env.config().AuthCodeURL("x", oauth2.SetAuthURLParam("response_type", "token")))
+	redirect := env.get(env.newBrowser(), env.config().AuthCodeURL("x", oauth2.SetAuthURLParam("response_type", "token")))
 	if location := redirect.header.Get("Location"); redirect.status != http.StatusSeeOther ||
 		!strings.Contains(location, "error=unsupported_response_type") {
 		t.Errorf("%d to %q", redirect.status, location)
 	}
 	form := url.Values{"client_id": {string(env.client)}, "response_type": {"code"}, oauth.FieldDeny: {"1"}, "state": {"s"}}
-	denied := env.do(env.browser(), http.MethodPost, "/oauth/authorize", form)
+	denied := env.do(env.newBrowser(), http.MethodPost, "/oauth/authorize", form)
 	if location := denied.header.Get("Location"); !strings.Contains(location, "error=access_denied") ||
 		!strings.Contains(location, "state=s") {
 		t.Errorf("%d to %q", denied.status, location)
@@ -262,22 +262,22 @@ func TestOAuth_tokenEndpointReturnsStandardErrors(t *testing.T) {
 		t.Error("the response of a node that is cut off has no Retry-After header")
 	}
 	wantOAuthError(t, cut, http.StatusServiceUnavailable, "temporarily_unavailable")
-	if got := env.do(env.browser(), http.MethodGet, "/oauth/token", nil); got.status != http.StatusMethodNotAllowed {
+	if got := env.do(env.newBrowser(), http.MethodGet, "/oauth/token", nil); got.status != http.StatusMethodNotAllowed {
 		t.Errorf("GET: status %d, want 405", got.status)
 	}
 }
 
 // Every endpoint in the metadata document must exist.
-func TestOAuth_metadataEndpointsExist(t *testing.T) {
+func TestOAuth_advertisedEndpointsExist(t *testing.T) {
 	env := newOAuthEnv(t)
-	resp := env.get(env.browser(), "/.well-known/oauth-authorization-server")
+	resp := env.get(env.newBrowser(), "/.well-known/oauth-authorization-server")
 	var doc oauth.Metadata
 	if err := json.Unmarshal([]byte(resp.body), &doc); err != nil || resp.status != http.StatusOK ||
 		doc.Issuer != env.server.URL {
 		t.Fatalf("%d %s", resp.status, resp.body)
 	}
 	for _, endpoint := range []string{doc.AuthorizationEndpoint, doc.TokenEndpoint, doc.RevocationEndpoint} {
-		if got := env.do(env.browser(), http.MethodPost, endpoint, nil); got.status == http.StatusNotFound ||
+		if got := env.do(env.newBrowser(), http.MethodPost, endpoint, nil); got.status == http.StatusNotFound ||
 			got.status == http.StatusMethodNotAllowed {
 			t.Errorf("%s: status %d", endpoint, got.status)
 		}

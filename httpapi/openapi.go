@@ -15,7 +15,7 @@ func buildOpenAPI(routes []route, region directory.Region) ([]byte, error) {
 			described = append(described, r.doc)
 		}
 	}
-	return openapi.Document(described, region)
+	return openapi.GenerateDocument(described, region)
 }
 
 // getOpenAPI handles GET /api/v1/openapi.json.

@@ -119,17 +119,17 @@ func readContract(t *testing.T, text []byte) contract {
 			c.provided[name] = true
 			for _, parameter := range operation.Parameters {
 				location := name + ": " + parameter.In + " " + parameter.Name
-				c.add(location, parameter.Schema)
+				c.addSchema(location, parameter.Schema)
 				if parameter.Required {
 					c.required[location] = name
 				}
 			}
 			for _, body := range operation.RequestBody.Content {
-				c.add(name+": request", body.Schema)
+				c.addSchema(name+": request", body.Schema)
 			}
 			for status, response := range operation.Responses {
 				for _, body := range response.Content {
-					c.add(name+": response "+status, body.Schema)
+					c.addSchema(name+": response "+status, body.Schema)
 				}
 			}
 		}
@@ -137,9 +137,9 @@ func readContract(t *testing.T, text []byte) contract {
 	return c
 }
 
-// add adds the facts from a schema and its nested schemas to the contract. The location identifies the value that the
+// addSchema adds the facts from a schema and its nested schemas to the contract. The location identifies the value that the
 // schema describes.
-func (c contract) add(location string, schema contractSchema) {
+func (c contract) addSchema(location string, schema contractSchema) {
 	if schema.Reference != "" {
 		schema = c.schemas[path.Base(schema.Reference)]
 	}
@@ -149,10 +149,10 @@ func (c contract) add(location string, schema contractSchema) {
 		c.provided[location+" may be "+value] = true
 	}
 	if schema.Items != nil {
-		c.add(location+"[]", *schema.Items)
+		c.addSchema(location+"[]", *schema.Items)
 	}
 	for name, property := range schema.Properties {
-		c.add(location+"."+name, property)
+		c.addSchema(location+"."+name, property)
 	}
 	if strings.Contains(location, ": request") {
 		for _, name := range schema.Required {

@@ -114,7 +114,7 @@ func TestOpenAPI_hasValidStructure(t *testing.T) {
 			checkOperation(t, path, method, op.(map[string]any), ids)
 		}
 	}
-	walkReferences(t, doc, components)
+	checkReferencesResolve(t, doc, components)
 	for name, s := range components {
 		if _, ok := s.(map[string]any)["type"]; !ok {
 			t.Errorf("component %s has no type", name)
@@ -213,7 +213,7 @@ func checkOperation(t *testing.T, path, method string, op map[string]any, ids ma
 	}
 }
 
-func walkReferences(t *testing.T, v any, components map[string]any) {
+func checkReferencesResolve(t *testing.T, v any, components map[string]any) {
 	t.Helper()
 	switch v := v.(type) {
 	case map[string]any:
@@ -224,11 +224,11 @@ func walkReferences(t *testing.T, v any, components map[string]any) {
 			}
 		}
 		for _, member := range v {
-			walkReferences(t, member, components)
+			checkReferencesResolve(t, member, components)
 		}
 	case []any:
 		for _, item := range v {
-			walkReferences(t, item, components)
+			checkReferencesResolve(t, item, components)
 		}
 	}
 }

@@ -20,14 +20,14 @@ import (
 // redirects to an identity provider, so the directive allows any HTTPS URL. In development mode, it also allows any
 // HTTP URL.
 func (srv *server) defaultPageCSP() string {
-	return buildCSP("form-action 'self' " + strings.Join(srv.formSchemes(), " ") + "; ")
+	return buildCSP("form-action 'self' " + strings.Join(srv.allowedFormSchemes(), " ") + "; ")
 }
 
 func buildCSP(formAction string) string {
 	return "default-src 'none'; style-src 'self'; img-src 'self'; " + formAction + "frame-ancestors 'none'; base-uri 'none'"
 }
 
-func (srv *server) formSchemes() []string {
+func (srv *server) allowedFormSchemes() []string {
 	if srv.Dev {
 		return []string{"https:", "http:"}
 	}
@@ -44,7 +44,7 @@ func (srv *server) pageCSP(c *gin.Context, page ui.Page) string {
 	policy := srv.defaultPageCSP()
 	if _, isConsole := page.(ui.Console); isConsole {
 		policy += "; connect-src 'self'" // console pages fetch live updates
-	} else if srv.Apps != nil && srv.Apps.UsesOtherSchemes(c.Request.Context(), srv.formSchemes()) {
+	} else if srv.Apps != nil && srv.Apps.UsesOtherSchemes(c.Request.Context(), srv.allowedFormSchemes()) {
 		policy = buildCSP("")
 	}
 	if ui.UsesScript(page) {
@@ -60,7 +60,7 @@ func (srv *server) frame(title string) ui.Frame {
 // render writes an HTML page as the response.
 func (srv *server) render(c *gin.Context, status int, page ui.Page) error {
 	var body bytes.Buffer
-	if err := srv.pages.Render(&body, srv.language(c), srv.applyBrand(c, page)); err != nil {
+	if err := srv.pages.Render(&body, srv.preferredLanguage(c), srv.applyBrand(c, page)); err != nil {
 		return err
 	}
 	h := c.Writer.Header()

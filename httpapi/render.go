@@ -84,14 +84,14 @@ func bearerChallenge(r *http.Request) string {
 
 func writeProblem(_ *server, c *gin.Context, httpErr *httpError, requestID string) {
 	p := api.Problem{
-		Type:      "about:blank",
-		Title:     httpErr.title,
-		Status:    httpErr.status,
-		Detail:    httpErr.detail,
-		Field:     httpErr.field,
-		Also:      httpErr.additionalErrors(),
-		RequestID: requestID,
-		Preview:   httpErr.preview,
+		Type:        "about:blank",
+		Title:       httpErr.title,
+		Status:      httpErr.status,
+		Detail:      httpErr.detail,
+		Field:       httpErr.field,
+		OtherErrors: httpErr.additionalErrors(),
+		RequestID:   requestID,
+		Preview:     httpErr.preview,
 	}
 	if httpErr.kind != 0 {
 		p.Type = "urn:domicile:problem:" + strings.ReplaceAll(httpErr.kind.String(), " ", "-")
@@ -114,7 +114,7 @@ func writeErrorPage(srv *server, c *gin.Context, httpErr *httpError, requestID s
 	var page bytes.Buffer
 	action, link, form := "Go to sign-in", pathLogin, url.Values(nil)
 	switch path := c.Request.URL.Path; {
-	case !strings.HasPrefix(path, pathConsole+"/") && !strings.HasPrefix(path, pages.Root("")):
+	case !strings.HasPrefix(path, pathConsole+"/") && !strings.HasPrefix(path, pages.RootURL("")):
 	case httpErr.status >= http.StatusTooManyRequests && c.Request.PostForm != nil:
 		// the error is temporary, so let the user submit the form again
 		action, form = "", c.Request.PostForm
@@ -123,15 +123,15 @@ func writeErrorPage(srv *server, c *gin.Context, httpErr *httpError, requestID s
 	default: // the remaining errors occur only for signed-in users
 		action, link = "Back to the console", pathConsole
 	}
-	err := srv.pages.Render(&page, srv.language(c), srv.applyBrand(c, ui.Message{
+	err := srv.pages.Render(&page, srv.preferredLanguage(c), srv.applyBrand(c, ui.Message{
 		Frame:     srv.frame(httpErr.title),
 		Tone:      tone,
 		Heading:   httpErr.title,
-		Text:      httpErr.translate(srv.language(c)),
+		Text:      httpErr.translate(srv.preferredLanguage(c)),
 		Reference: requestID,
 		Action:    action,
 		Link:      link,
-		Typed:     form,
+		Submitted: form,
 	}))
 	if err != nil {
 		page.WriteString(template.HTMLEscapeString(httpErr.title)) // fall back to the bare title

@@ -67,7 +67,7 @@ func (srv *server) scimRoutes() []route {
 	s.canonical = []route{
 		{http.MethodGet, pathSCIM, classSCIMRead, s.withoutBody(s.listAll), nil},
 		{http.MethodPost, pathSCIM + "/.search", classSCIM, s.searchAll(), nil},
-		{http.MethodPost, pathSCIM + "/Bulk", classSCIM, s.bulk(), nil},
+		{http.MethodPost, pathSCIM + "/Bulk", classSCIM, s.bulkHandler(), nil},
 
 		{http.MethodGet, pathSCIM + "/Users", classSCIMRead, s.list(users), nil},
 		{http.MethodPost, pathSCIM + "/Users", classSCIM, s.create(users), nil},
@@ -85,19 +85,19 @@ func (srv *server) scimRoutes() []route {
 		{http.MethodPatch, pathSCIM + "/Groups/:id", classSCIMGroups, s.patch(groups), nil},
 		{http.MethodDelete, pathSCIM + "/Groups/:id", classSCIM, s.delete(groups), nil},
 
-		{http.MethodGet, pathSCIM + "/Me", classSCIM, s.withoutBody(s.me), nil},
-		{http.MethodPost, pathSCIM + "/Me", classSCIM, s.withoutBody(s.me), nil},
-		{http.MethodPut, pathSCIM + "/Me", classSCIM, s.withoutBody(s.me), nil},
-		{http.MethodPatch, pathSCIM + "/Me", classSCIM, s.withoutBody(s.me), nil},
-		{http.MethodDelete, pathSCIM + "/Me", classSCIM, s.withoutBody(s.me), nil},
+		{http.MethodGet, pathSCIM + "/Me", classSCIM, s.withoutBody(s.getMe), nil},
+		{http.MethodPost, pathSCIM + "/Me", classSCIM, s.withoutBody(s.getMe), nil},
+		{http.MethodPut, pathSCIM + "/Me", classSCIM, s.withoutBody(s.getMe), nil},
+		{http.MethodPatch, pathSCIM + "/Me", classSCIM, s.withoutBody(s.getMe), nil},
+		{http.MethodDelete, pathSCIM + "/Me", classSCIM, s.withoutBody(s.getMe), nil},
 
-		{http.MethodGet, pathSCIM + "/ServiceProviderConfig", classSCIM, s.discoveryHandler(s.config), nil},
+		{http.MethodGet, pathSCIM + "/ServiceProviderConfig", classSCIM, s.discoveryHandler(s.getServiceProviderConfig), nil},
 		// SCIM 1.1 name of the endpoint
-		{http.MethodGet, pathSCIM + "/ServiceProviderConfigs", classSCIM, s.discoveryHandler(s.config), nil},
-		{http.MethodGet, pathSCIM + "/ResourceTypes", classSCIM, s.discoveryHandler(s.resourceTypes), nil},
-		{http.MethodGet, pathSCIM + "/ResourceTypes/:id", classSCIM, s.discoveryHandler(s.resourceType), nil},
-		{http.MethodGet, pathSCIM + "/Schemas", classSCIM, s.discoveryHandler(s.schemas), nil},
-		{http.MethodGet, pathSCIM + "/Schemas/:id", classSCIM, s.discoveryHandler(s.schema), nil},
+		{http.MethodGet, pathSCIM + "/ServiceProviderConfigs", classSCIM, s.discoveryHandler(s.getServiceProviderConfig), nil},
+		{http.MethodGet, pathSCIM + "/ResourceTypes", classSCIM, s.discoveryHandler(s.listResourceTypes), nil},
+		{http.MethodGet, pathSCIM + "/ResourceTypes/:id", classSCIM, s.discoveryHandler(s.getResourceType), nil},
+		{http.MethodGet, pathSCIM + "/Schemas", classSCIM, s.discoveryHandler(s.listSchemas), nil},
+		{http.MethodGet, pathSCIM + "/Schemas/:id", classSCIM, s.discoveryHandler(s.getSchema), nil},
 	}
 	// Catch-all routes handle unknown endpoints, and endpoints that differ only in letter case. They also handle
 	// OPTIONS, although no endpoint supports it. If the router handled OPTIONS itself, the Allow header would list the
@@ -107,27 +107,27 @@ func (srv *server) scimRoutes() []route {
 		http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodOptions,
 	} {
 		all = append(all,
-			route{method, pathSCIM + "/:endpoint", classSCIMGroups, s.routeIgnoringCase, nil},
-			route{method, pathSCIM + "/:endpoint/:id", classSCIMGroups, s.routeIgnoringCase, nil})
+			route{method, pathSCIM + "/:endpoint", classSCIMGroups, s.serveCaseInsensitiveRoute, nil},
+			route{method, pathSCIM + "/:endpoint/:id", classSCIMGroups, s.serveCaseInsensitiveRoute, nil})
 	}
 	return all
 }
 
 // signInRoutes returns the routes for browsers: sign-in, the user's own sessions, links and static assets.
 func (srv *server) signInRoutes() []route {
-	start := func(next handler) handler { return srv.withThrottle(limit.Start, srv.withMovedCheck(next)) }
+	start := func(next handler) handler { return srv.withThrottle(limit.Start, srv.withMovedOrganizationCheck(next)) }
 	begin := func(next handler) handler { return start(srv.requireLoginHost(next)) }
 	throttle := func(next handler) handler { return srv.withThrottle(limit.Code, next) }
 	finish := srv.withThrottle(limit.Callback, srv.finishSignIn)
 	return []route{
 		{http.MethodGet, "/", classSignIn, srv.getHome, nil},
-		{http.MethodGet, pathLogin, classSignIn, begin(srv.login), nil},
-		{http.MethodPost, pathLogin, classSignIn, start(srv.initiateSignIn), nil},
-		{http.MethodGet, pathStart, classSignIn, srv.redirectToParent, nil},
+		{http.MethodGet, pathLogin, classSignIn, begin(srv.getLoginPage), nil},
+		{http.MethodPost, pathLogin, classSignIn, start(srv.startIdPInitiatedSignIn), nil},
+		{http.MethodGet, pathStart, classSignIn, srv.redirectToParentPage, nil},
 		{http.MethodPost, pathStart, classSignIn, start(srv.startSignIn), nil},
-		{http.MethodGet, pathLogin + "/:slug", classSignIn, begin(srv.loginOrganization), nil},
-		{http.MethodGet, pathInitiate + ":connection", classSignIn, begin(srv.initiateSignIn), nil},
-		{http.MethodPost, pathInitiate + ":connection", classSignIn, start(srv.initiateSignIn), nil},
+		{http.MethodGet, pathLogin + "/:slug", classSignIn, begin(srv.getOrganizationLoginPage), nil},
+		{http.MethodGet, pathInitiate + ":connection", classSignIn, begin(srv.startIdPInitiatedSignIn), nil},
+		{http.MethodPost, pathInitiate + ":connection", classSignIn, start(srv.startIdPInitiatedSignIn), nil},
 		{http.MethodGet, pathBack + ":id", classSignIn, srv.followReturnURL, nil},
 		{http.MethodGet, pathCallback, classSignIn, finish, nil},
 		{http.MethodPost, pathCallback, classSignIn, finish, nil},
@@ -155,8 +155,8 @@ func (srv *server) localRoutes() []route {
 	setup := local.EnrollmentPath + ":token"
 	undo := local.UndoAddressPath + ":token"
 	routes := []route{
-		{http.MethodPost, invitedSignIn.path + "/mail", classSignIn, throttle(srv.withMovedCheck(srv.signInWithEmail)), nil},
-		{http.MethodPost, breakGlassSignIn.path + "/recovery", classSignIn, throttle(srv.signInWithRecoveryCode), nil},
+		{http.MethodPost, invitedSignIn.path + "/mail", classSignIn, throttle(srv.withMovedOrganizationCheck(srv.startEmailSignIn)), nil},
+		{http.MethodPost, breakGlassSignIn.path + "/recovery", classSignIn, throttle(srv.startRecoveryCodeSignIn), nil},
 
 		{http.MethodGet, setup, classSignIn, throttle(srv.getEnrollmentPage), nil},
 		{http.MethodPost, setup + "/passkey", classSignIn, throttle(srv.enrollPasskey), nil},
@@ -170,14 +170,14 @@ func (srv *server) localRoutes() []route {
 		{http.MethodPost, pathKeys + "/address", classSignIn, throttle(srv.credentialFormHandler(srv.requestEmailChange)), nil},
 		{http.MethodGet, pathAddress, classSignIn, srv.getEmailChangeForm, nil},
 		{http.MethodPost, pathAddress, classSignIn, throttle(srv.credentialFormHandler(srv.confirmEmailChange)), nil},
-		{http.MethodGet, undo, classSignIn, throttle(srv.confirmUndoEmailChange), nil},
+		{http.MethodGet, undo, classSignIn, throttle(srv.getUndoEmailChangePage), nil},
 		{http.MethodPost, undo, classSignIn, throttle(srv.undoEmailChange), nil},
 	}
 	for _, p := range []*localSignInPage{invitedSignIn, breakGlassSignIn} {
 		routes = append(routes,
 			route{
 				http.MethodGet, p.path, classSignIn,
-				srv.withThrottle(limit.Start, srv.withMovedCheck(srv.requireLoginHost(srv.localSignInHandler(p)))), nil,
+				srv.withThrottle(limit.Start, srv.withMovedOrganizationCheck(srv.requireLoginHost(srv.localSignInHandler(p)))), nil,
 			},
 			route{http.MethodPost, p.path + "/passkey", classSignIn, throttle(srv.signInWithPasskey(p)), nil},
 			route{http.MethodGet, p.codePath(), classSignIn, srv.codePageHandler(p), nil},
@@ -189,7 +189,7 @@ func (srv *server) localRoutes() []route {
 		setup + "/passkey", setup + "/codes", setup + "/mail", pathKeys + "/passkey", pathKeys + "/remove",
 		pathKeys + "/codes", pathKeys + "/address",
 	} {
-		routes = append(routes, route{http.MethodGet, formPath, classSignIn, srv.redirectToParent, nil})
+		routes = append(routes, route{http.MethodGet, formPath, classSignIn, srv.redirectToParentPage, nil})
 	}
 	return routes
 }

@@ -95,7 +95,7 @@ func (s *scimAPI) newHandler(run scimOperation, hasBody bool) handler {
 		telemetry.EventFrom(c.Request.Context()).SetOrganization(string(actor.Organization))
 		call := scimCall{actor: actor, gate: s.large}
 		defer call.releaseSlot()
-		if err := call.read(c.Request, hasBody); err != nil {
+		if err := call.readQueryAndBody(c.Request, hasBody); err != nil {
 			_, path, _ := strings.Cut(c.Request.URL.Path, c.Param("org"))
 			return s.engine.RecordRejection(actor, c.Request.Method, path, err)
 		}
@@ -103,7 +103,7 @@ func (s *scimAPI) newHandler(run scimOperation, hasBody bool) handler {
 		if err != nil {
 			return err
 		}
-		s.write(c, &response)
+		s.writeResponse(c, &response)
 		return nil
 	}
 }
@@ -136,7 +136,7 @@ func (s *scimAPI) clientIP(c *gin.Context) string {
 	return host
 }
 
-func (call *scimCall) read(r *http.Request, hasBody bool) (err error) {
+func (call *scimCall) readQueryAndBody(r *http.Request, hasBody bool) (err error) {
 	if hasBody {
 		if err := checkMediaType(r.Header.Get("Content-Type")); err != nil {
 			return err
@@ -148,14 +148,14 @@ func (call *scimCall) read(r *http.Request, hasBody bool) (err error) {
 	return call.readBody(r)
 }
 
-// scimDiscovery runs a discovery operation, which requires no authentication. If the request has no token, call.actor
+// scimDiscoveryOperation runs a discovery operation, which requires no authentication. If the request has no token, call.actor
 // is the zero value.
-type scimDiscovery func(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error)
+type scimDiscoveryOperation func(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error)
 
 // discoveryHandler returns a handler for a discovery operation (RFC 7644 §4). If the request has a token, the token is
 // verified and the response includes the organization's schema extensions. Without a token, the response is the same
 // for all organizations.
-func (s *scimAPI) discoveryHandler(run scimDiscovery) handler {
+func (s *scimAPI) discoveryHandler(run scimDiscoveryOperation) handler {
 	return func(c *gin.Context) error {
 		var call scimCall
 		if c.GetHeader("Authorization") != "" {
@@ -164,14 +164,14 @@ func (s *scimAPI) discoveryHandler(run scimDiscovery) handler {
 				return err
 			}
 		}
-		if err := call.read(c.Request, false); err != nil {
+		if err := call.readQueryAndBody(c.Request, false); err != nil {
 			return err
 		}
 		response, err := run(c, directory.OrganizationID(c.Param("org")), &call)
 		if err != nil {
 			return err
 		}
-		s.write(c, &response)
+		s.writeResponse(c, &response)
 		return nil
 	}
 }
@@ -228,33 +228,33 @@ func (s *scimAPI) delete(kind scim.Kind) handler {
 	})
 }
 
-func (s *scimAPI) bulk() handler {
+func (s *scimAPI) bulkHandler() handler {
 	return s.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
 		return s.engine.Bulk(c.Request.Context(), call.actor, call.body)
 	})
 }
 
-func (s *scimAPI) me(_ *gin.Context, call *scimCall) (scim.Response, error) {
+func (s *scimAPI) getMe(_ *gin.Context, call *scimCall) (scim.Response, error) {
 	return s.engine.Me(call.actor)
 }
 
-func (s *scimAPI) config(_ *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
+func (s *scimAPI) getServiceProviderConfig(_ *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
 	return s.engine.ServiceProviderConfig(org, call.query)
 }
 
-func (s *scimAPI) resourceTypes(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
+func (s *scimAPI) listResourceTypes(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
 	return s.engine.ResourceTypes(c.Request.Context(), org, call.actor, call.query)
 }
 
-func (s *scimAPI) resourceType(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
+func (s *scimAPI) getResourceType(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
 	return s.engine.ResourceType(c.Request.Context(), org, call.actor, c.Param("id"), call.query)
 }
 
-func (s *scimAPI) schemas(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
+func (s *scimAPI) listSchemas(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
 	return s.engine.Schemas(c.Request.Context(), org, call.actor, call.query)
 }
 
-func (s *scimAPI) schema(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
+func (s *scimAPI) getSchema(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
 	return s.engine.Schema(c.Request.Context(), org, call.actor, c.Param("id"), call.query)
 }
 
@@ -318,8 +318,8 @@ func scimResponseType(r *http.Request) string {
 	return mediaJSON
 }
 
-// write sends a response and releases its buffer.
-func (s *scimAPI) write(c *gin.Context, r *scim.Response) {
+// writeResponse sends a response and releases its buffer.
+func (s *scimAPI) writeResponse(c *gin.Context, r *scim.Response) {
 	defer r.Release()
 	h := c.Writer.Header()
 	values := make([]string, 0, 5) // a single allocation for all header values
@@ -349,9 +349,9 @@ func (s *scimAPI) write(c *gin.Context, r *scim.Response) {
 	_, _ = c.Writer.Write(r.Body) // fails only if the client disconnected
 }
 
-// routeIgnoringCase serves paths that differ from a SCIM route only in letter case. It responds with 404 for an unknown
+// serveCaseInsensitiveRoute serves paths that differ from a SCIM route only in letter case. It responds with 404 for an unknown
 // endpoint, and with 405 and an Allow header for an unsupported method.
-func (s *scimAPI) routeIgnoringCase(c *gin.Context) error {
+func (s *scimAPI) serveCaseInsensitiveRoute(c *gin.Context) error {
 	path := strings.Split(strings.TrimPrefix(c.Request.URL.Path, scimRoot), "/")
 	var allowed []string
 	for _, r := range s.canonical {

@@ -57,7 +57,7 @@ func (s legacySCIMPaths) standardPath(r *http.Request, authorization string) (st
 		if directory.ValidateSCIMPath(base) != nil {
 			continue
 		}
-		if org, ok := s.engine.OrganizationAt(r.Context(), base, authorization); ok {
+		if org, ok := s.engine.FindOrganizationByLegacyPath(r.Context(), base, authorization); ok {
 			return standardSCIMPrefix + string(org) + rest, true
 		}
 		if org, ok := strings.CutPrefix(base, standardSCIMPrefix); ok && !strings.Contains(org, "/") {

@@ -34,7 +34,7 @@ func newSCIMEnv(t testing.TB) *scimEnv {
 }
 
 // createOrganization creates an organization and returns its ID and a SCIM token.
-func (env *scimEnv) createOrganization(profile directory.Profile) (directory.OrganizationID, string) {
+func (env *scimEnv) createOrganization(profile directory.SCIMProfile) (directory.OrganizationID, string) {
 	env.t.Helper()
 	org := directory.OrganizationID(seal.NewID())
 	env.ledger.MustApply(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
@@ -65,7 +65,7 @@ func TestSCIMConversations(t *testing.T) {
 		t.Fatal(err)
 	}
 	runner := scimtest.Runner{Tenant: func(_ context.Context, profile string) (scimtest.Tenant, error) {
-		orgProfile := map[string]directory.Profile{"entra": directory.ProfileEntra, "strict": directory.ProfileStrict}[profile]
+		orgProfile := map[string]directory.SCIMProfile{"entra": directory.ProfileEntra, "strict": directory.ProfileStrict}[profile]
 		if orgProfile == "" {
 			orgProfile = directory.ProfileInterop
 		}

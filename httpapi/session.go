@@ -16,7 +16,7 @@ import (
 // currentUser returns the signed-in user, based on the session cookie. It returns a KindUnauthenticated error if the
 // session is invalid, and a KindUnavailable error if this node cannot check the session.
 func (srv *server) currentUser(c *gin.Context) (oidc.Principal, error) {
-	principal, err := srv.SignIn.Resolve(c.Request.Context(), srv.sessionToken(c.Request))
+	principal, err := srv.SignIn.ResolveSession(c.Request.Context(), srv.sessionToken(c.Request))
 	if err == nil {
 		telemetry.EventFrom(c.Request.Context()).SetOrganization(string(principal.Organization.ID))
 		c.Set(keySessionOrganization, string(principal.Organization.ID))
@@ -25,7 +25,7 @@ func (srv *server) currentUser(c *gin.Context) (oidc.Principal, error) {
 }
 
 func (srv *server) sessionToken(r *http.Request) string {
-	cookie, err := r.Cookie(srv.SignIn.SessionCookie())
+	cookie, err := r.Cookie(srv.SignIn.SessionCookieName())
 	if err != nil {
 		return ""
 	}
@@ -42,7 +42,7 @@ func (srv *server) getSession(c *gin.Context) error {
 	if principal.Organization.Suspended { // owners can still use the console, but applications must not accept the session
 		return directory.Errorf(directory.KindUnauthenticated, "", "the organization is suspended")
 	}
-	name, email := displayIdentity(principal)
+	name, email := displayNameAndEmail(principal)
 	return openapi.Respond(c, http.StatusOK, api.Session{
 		User: api.SessionUser{
 			ID: string(principal.User.ID), UserName: principal.User.UserName, DisplayName: name, Email: email,
@@ -65,7 +65,7 @@ func (srv *server) getHome(c *gin.Context) error {
 		return srv.renderUnavailable(c, true)
 	}
 	if principal.Kind == directory.SessionBreakGlass { // break-glass sessions are for repairs in the console
-		return srv.openConsole(c)
+		return srv.redirectToConsole(c)
 	}
 	page := ui.Home{
 		Frame:        srv.frame("Signed in"),
@@ -74,14 +74,14 @@ func (srv *server) getHome(c *gin.Context) error {
 		Expires:      principal.Session.Expires.UTC(),
 	}
 	page.Self = "/"
-	if page.Name, page.Email = displayIdentity(principal); page.Email == page.Name {
+	if page.Name, page.Email = displayNameAndEmail(principal); page.Email == page.Name {
 		page.Email = ""
 	}
-	if page.Manage, err = srv.managementLinks(c.Request.Context(), principal); err != nil {
+	if page.ConsoleLinks, err = srv.managementLinks(c.Request.Context(), principal); err != nil {
 		return srv.renderUnavailable(c, true)
 	}
 	if srv.Apps != nil && !page.Suspended {
-		applications, err := srv.Apps.Links(c.Request.Context())
+		applications, err := srv.Apps.ListApplicationLinks(c.Request.Context())
 		if err != nil {
 			return srv.renderUnavailable(c, true)
 		}
@@ -94,9 +94,9 @@ func (srv *server) getHome(c *gin.Context) error {
 	return srv.render(c, http.StatusOK, page)
 }
 
-// displayIdentity returns the name and email address of the user who signed in. For a break-glass session, it returns
+// displayNameAndEmail returns the name and email address of the user who signed in. For a break-glass session, it returns
 // the holder of the break-glass address, even though the session acts as the root user.
-func displayIdentity(principal oidc.Principal) (name, email string) {
+func displayNameAndEmail(principal oidc.Principal) (name, email string) {
 	switch {
 	case principal.Kind != directory.SessionBreakGlass:
 		return displayName(principal.User), principal.User.Email()

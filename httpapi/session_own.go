@@ -23,7 +23,7 @@ func (srv *server) listOwnSessions(c *gin.Context) error {
 	if err != nil {
 		return err
 	}
-	sessions, err := srv.SignIn.Sessions(c.Request.Context(), principal)
+	sessions, err := srv.SignIn.ListSessions(c.Request.Context(), principal)
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (srv *server) endOwnSession(c *gin.Context) error {
 		return err
 	}
 	if directory.SessionID(id) == principal.Session.ID {
-		srv.deleteCookie(c, srv.SignIn.SessionCookie())
+		srv.deleteCookie(c, srv.SignIn.SessionCookieName())
 	}
 	return openapi.RespondNoContent(c)
 }

@@ -51,16 +51,16 @@ func (env *appEnv) setPhonePolicy(policy directory.PhonePolicy) {
 	env.updateOrg(func(f *command.OrganizationFields) { f.Phone, f.BreakGlass = policy, []string{breakGlassEmail} })
 }
 
-// phoneRequest calls the phone number API with the browser's session. Successive calls alternate between the nodes.
-func (env *appEnv) phoneRequest(b *oidctest.Browser, method, subpath, body string, header ...string) reply {
+// sendPhoneRequest calls the phone number API with the browser's session. Successive calls alternate between the nodes.
+func (env *appEnv) sendPhoneRequest(b *oidctest.Browser, method, subpath, body string, header ...string) reply {
 	env.testEnv.t.Helper()
 	env.activeNode.Store((env.activeNode.Load() + 1) % 2)
 	return env.doJSON(b, method, pathPhone+subpath, body, header...)
 }
 
-// phoneClaims returns the phone number that an application receives for the user. It also checks that a reverse proxy
+// fetchPhoneClaims returns the phone number that an application receives for the user. It also checks that a reverse proxy
 // receives the same number.
-func (env *appEnv) phoneClaims(b *oidctest.Browser) (number string, verified bool) {
+func (env *appEnv) fetchPhoneClaims(b *oidctest.Browser) (number string, verified bool) {
 	env.testEnv.t.Helper()
 	access, _ := env.redeemCode(env.obtainCode(b, "scope", "openid phone"))
 	a := env.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
@@ -88,13 +88,13 @@ func TestPhone_usesChosenNumberAfterConfirmation(t *testing.T) {
 	b := env.newSignedInBrowser(appUserEmail)
 	expect := func(when, want string, confirmed bool) {
 		t.Helper()
-		if number, verified := env.phoneClaims(b); number != want || verified != confirmed {
+		if number, verified := env.fetchPhoneClaims(b); number != want || verified != confirmed {
 			t.Errorf("%s: %q %t, want %q %t", when, number, verified, want, confirmed)
 		}
 	}
 	mustSucceed := func(method, subpath, body string) {
 		t.Helper()
-		if a := env.phoneRequest(b, method, subpath, body); a.status != http.StatusOK {
+		if a := env.sendPhoneRequest(b, method, subpath, body); a.status != http.StatusOK {
 			t.Fatalf("%s %s: %d %s", method, subpath, a.status, a.body)
 		}
 	}
@@ -150,7 +150,7 @@ func TestPhone_rejectsInvalidRequests(t *testing.T) {
 		"half a code":      {http.MethodPost, "/confirmation", `{"code":"1234"}`, nil, 400, "8 digits"},
 		"another endpoint": {http.MethodPost, "", number, nil, 405, ""},
 	} {
-		if a := env.phoneRequest(b, test.method, test.subpath, test.body, test.header...); a.status != test.status ||
+		if a := env.sendPhoneRequest(b, test.method, test.subpath, test.body, test.header...); a.status != test.status ||
 			!strings.Contains(a.body, test.part) {
 			t.Errorf("%s: %d %s", name, a.status, a.body)
 		}
@@ -159,23 +159,23 @@ func TestPhone_rejectsInvalidRequests(t *testing.T) {
 		{http.MethodGet, "", ""}, {http.MethodPut, "", number}, {http.MethodDelete, "", ""}, {http.MethodPost, "/code", ""},
 		{http.MethodPost, "/confirmation", `{"code":"12345678"}`},
 	} {
-		if a := env.phoneRequest(env.browser(), r[0], r[1], r[2]); a.status != http.StatusUnauthorized {
+		if a := env.sendPhoneRequest(env.newBrowser(), r[0], r[1], r[2]); a.status != http.StatusUnauthorized {
 			t.Errorf("%s %s without a session: %d", r[0], r[1], a.status)
 		}
 	}
 	for range 5 {
-		env.phoneRequest(b, http.MethodPost, "/code", "")
+		env.sendPhoneRequest(b, http.MethodPost, "/code", "")
 	}
-	if a := env.phoneRequest(b, http.MethodPost, "/code", ""); a.status != http.StatusTooManyRequests ||
+	if a := env.sendPhoneRequest(b, http.MethodPost, "/code", ""); a.status != http.StatusTooManyRequests ||
 		a.header.Get("Retry-After") != "3600" {
 		t.Errorf("a sixth code: %d %v", a.status, a.header)
 	}
 	env.setPhonePolicy(directory.PhonePolicy{})
-	if a := env.phoneRequest(b, http.MethodPut, "", number); a.status != http.StatusForbidden ||
+	if a := env.sendPhoneRequest(b, http.MethodPut, "", number); a.status != http.StatusForbidden ||
 		!strings.Contains(a.body, "identity provider") {
 		t.Errorf("change forbidden by the policy: %d %s", a.status, a.body)
 	}
-	if number, _ := env.phoneClaims(b); number != idpPhone {
+	if number, _ := env.fetchPhoneClaims(b); number != idpPhone {
 		t.Errorf("after the rejected requests, the number is %q", number)
 	}
 }
@@ -185,7 +185,7 @@ func TestPhone_rejectsBreakGlassSession(t *testing.T) {
 	env := newPhoneEnv(t, directory.PhonePolicy{})
 	b := env.newBreakGlassBrowser(breakGlassEmail)
 	for _, method := range []string{http.MethodGet, http.MethodDelete} {
-		if a := env.phoneRequest(b, method, "", ""); a.status != http.StatusForbidden {
+		if a := env.sendPhoneRequest(b, method, "", ""); a.status != http.StatusForbidden {
 			t.Errorf("%s: %d %s", method, a.status, a.body)
 		}
 	}

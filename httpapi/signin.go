@@ -31,11 +31,11 @@ const (
 	regionMaxAge       = 365 * 24 * time.Hour
 )
 
-// login handles GET /login, which asks for the region and the email address. Identity providers also use this URL to
+// getLoginPage handles GET /login, which asks for the region and the email address. Identity providers also use this URL to
 // initiate a sign-in, in which case the query contains the issuer.
-func (srv *server) login(c *gin.Context) error {
+func (srv *server) getLoginPage(c *gin.Context) error {
 	if c.Request.URL.Query().Has(fieldIssuer) {
-		return srv.initiateSignIn(c)
+		return srv.startIdPInitiatedSignIn(c)
 	}
 	if srv.resumeIfSignedIn(c, c.Query("return_to")) {
 		return nil
@@ -48,16 +48,16 @@ func (srv *server) login(c *gin.Context) error {
 }
 
 // newLoginPage returns the page that asks for an email address. The notice must be a fixed string, never user input.
-func (srv *server) newLoginPage(c *gin.Context, notice string) ui.Login {
+func (srv *server) newLoginPage(c *gin.Context, notice string) ui.SignIn {
 	return srv.newLoginPageWithReturn(c, notice, c.Request.FormValue("return_to"))
 }
 
 // newLoginPageWithReturn is like newLoginPage, but takes the return path as an argument.
-func (srv *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo string) ui.Login {
-	page := ui.Login{
+func (srv *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo string) ui.SignIn {
+	page := ui.SignIn{
 		Frame:      srv.frame("Sign in"),
 		Regions:    srv.regionLinks(c, "", returnTo),
-		Remembered: srv.isRegionRemembered(c),
+		Remembered: srv.hasRegionCookie(c),
 		Notice:     notice,
 	}
 	if target := oidc.SanitizeReturnTo(returnTo); target != "/" {
@@ -69,16 +69,16 @@ func (srv *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo strin
 	if email := c.Request.PostForm.Get("email"); email != "" { // keep the input so that the user can correct it
 		page.Email = directory.Truncate(email, maxInputLength)
 	}
-	page.Local, page.Back, page.Self = srv.localSignInURL("",
-		page.ReturnTo), abandonURL(page.ReturnTo), withReturnTo(pathLogin, page.ReturnTo)
+	page.LocalURL, page.BackURL, page.Self = srv.localSignInURL("",
+		page.ReturnTo), cancelSignInURL(page.ReturnTo), withReturnTo(pathLogin, page.ReturnTo)
 	return page
 }
 
-// loginOrganization handles GET /login/:slug, an organization's own sign-in page. That page does not ask for an email
+// getOrganizationLoginPage handles GET /login/:slug, an organization's own sign-in page. That page does not ask for an email
 // address.
-func (srv *server) loginOrganization(c *gin.Context) error {
+func (srv *server) getOrganizationLoginPage(c *gin.Context) error {
 	slug := c.Param("slug")
-	organization, ok, err := srv.SignIn.Organization(c.Request.Context(), slug)
+	organization, ok, err := srv.SignIn.LookupOrganization(c.Request.Context(), slug)
 	switch {
 	case err != nil:
 		return srv.renderUnavailable(c, true)
@@ -87,9 +87,9 @@ func (srv *server) loginOrganization(c *gin.Context) error {
 	}
 	page := srv.newLoginPage(c, "")
 	page.Regions = srv.regionLinks(c, "/"+organization.Slug, page.ReturnTo)
-	page.Organization, page.Slug, page.Plain = organization.Name, organization.Slug, withReturnTo(pathLogin, page.ReturnTo)
+	page.Organization, page.Slug, page.GenericURL = organization.Name, organization.Slug, withReturnTo(pathLogin, page.ReturnTo)
 	page.Self = withReturnTo(pathLogin+"/"+organization.Slug, page.ReturnTo)
-	page.Local = srv.localSignInURL(organization.Slug, page.ReturnTo)
+	page.LocalURL = srv.localSignInURL(organization.Slug, page.ReturnTo)
 	return srv.render(c, http.StatusOK, page)
 }
 
@@ -105,9 +105,9 @@ func (srv *server) regionLinks(c *gin.Context, path, returnTo string) []ui.Regio
 	return links
 }
 
-// isRegionRemembered reports whether this browser has signed in to this region before. The cookie contains only the
+// hasRegionCookie reports whether this browser has signed in to this region before. The cookie contains only the
 // region ID.
-func (srv *server) isRegionRemembered(c *gin.Context) bool {
+func (srv *server) hasRegionCookie(c *gin.Context) bool {
 	cookie, err := c.Request.Cookie(srv.cookieName(regionCookie))
 	return err == nil && cookie.Value == srv.Region.ID
 }
@@ -132,12 +132,12 @@ func (srv *server) startSignIn(c *gin.Context) error {
 		Cookies:          c.Request.Cookies(),
 	}
 	request.Requirements = oidc.AuthRequirements{
-		Login: form.Get(fieldSwitchAccount) == "login", Select: form.Has(fieldSwitchAccount),
+		ForceLogin: form.Get(fieldSwitchAccount) == "login", Select: form.Has(fieldSwitchAccount),
 	}
 	if !request.Requirements.Select && srv.isAlreadySignedIn(c, request) && srv.resumeIfSignedIn(c, request.ReturnTo) {
 		return nil
 	}
-	return srv.beginSignIn(c, request)
+	return srv.redirectToProviderOrShowError(c, request)
 }
 
 // switchRegion redirects the browser to another region's sign-in page. If returnTo refers to an application's pending
@@ -172,8 +172,8 @@ func (srv *server) isAlreadySignedIn(c *gin.Context, request oidc.StartRequest) 
 		email != "" && (email == principal.User.Email() || email == directory.Fold(principal.User.UserName))
 }
 
-// beginSignIn redirects the browser to the identity provider, or renders an error page.
-func (srv *server) beginSignIn(c *gin.Context, request oidc.StartRequest) error {
+// redirectToProviderOrShowError redirects the browser to the identity provider, or renders an error page.
+func (srv *server) redirectToProviderOrShowError(c *gin.Context, request oidc.StartRequest) error {
 	if err := srv.redirectToProvider(c, request); err != nil {
 		return srv.renderSignInRefusal(c, err, request)
 	}
@@ -185,13 +185,13 @@ func (srv *server) beginSignIn(c *gin.Context, request oidc.StartRequest) error 
 func (srv *server) redirectToProvider(c *gin.Context, request oidc.StartRequest) error {
 	target := srv.shortenReturnURL(c, request.ReturnTo)
 	_, demand := srv.pendingApplication(c, request.ReturnTo)
-	demand.Login = demand.Login || request.Requirements.Login
+	demand.ForceLogin = demand.ForceLogin || request.Requirements.ForceLogin
 	demand.Select = demand.Select || request.Requirements.Select
 	request.Requirements = demand
 	request.UserAgent, request.Address = c.Request.UserAgent(), c.ClientIP()
 	start := request
 	start.ReturnTo, start.ExtraCookieBytes = target.short, len(target.long)
-	redirect, err := srv.SignIn.Start(c.Request.Context(), start)
+	redirect, err := srv.SignIn.StartSignIn(c.Request.Context(), start)
 	if err != nil {
 		return err
 	}
@@ -237,14 +237,14 @@ func (srv *server) finishSignIn(c *gin.Context) error {
 	if name, ok := srv.SignIn.FindTestSignIn(callback); ok {
 		return srv.finishTestSignIn(c, name, callback)
 	}
-	done, err := srv.SignIn.Finish(c.Request.Context(), callback)
+	done, err := srv.SignIn.FinishSignIn(c.Request.Context(), callback)
 	if err != nil {
 		srv.recordCallbackFailure(c, err, values)
-		return srv.retryFailedSignIn(c, err, connection)
+		return srv.handleFailedCallback(c, err, connection)
 	}
 	srv.deleteCookie(c, done.TransactionCookie)
 	srv.deleteCookiesIfSet(c, srv.linkCookieName())
-	srv.setCookie(c, srv.SignIn.SessionCookie(), done.SessionToken.Reveal(), done.Lifetime)
+	srv.setCookie(c, srv.SignIn.SessionCookieName(), done.SessionToken.Reveal(), done.Lifetime)
 	srv.setLogoutHint(c, done)
 	return srv.redirectAfterSignIn(c, done.ReturnTo)
 }
@@ -263,14 +263,14 @@ func isPrefetch(r *http.Request) bool {
 //
 // Forms that contain tokens are never repeated, so that tokens do not appear in URLs.
 func (srv *server) shouldRetryAsGet(r *http.Request, values url.Values) bool {
-	return !hasCookie(r, srv.SignIn.TransactionCookie(values)) && values.Get("state") != "" &&
+	return !hasCookie(r, srv.SignIn.TransactionCookieName(values)) && values.Get("state") != "" &&
 		!values.Has("id_token") && !values.Has("access_token") && len(values.Encode()) <= maxRedirectQuery
 }
 
-// retryFailedSignIn responds to a failed callback. It can recover from two failures: a duplicate callback and lost
+// handleFailedCallback responds to a failed callback. It can recover from two failures: a duplicate callback and lost
 // sign-in state. The user then keeps an existing session or starts a new sign-in, which the identity provider completes
 // without interaction. For other failures, it shows an error page.
-func (srv *server) retryFailedSignIn(c *gin.Context, err error, connection directory.ConnectionID) error {
+func (srv *server) handleFailedCallback(c *gin.Context, err error, connection directory.ConnectionID) error {
 	refusal, ok := errors.AsType[*oidc.Refusal](err)
 	if !ok {
 		return err
@@ -300,7 +300,7 @@ func (srv *server) recordCallbackFailure(c *gin.Context, err error, values url.V
 	if unavailable && (refusal == nil || !refusal.CodeUsed) {
 		return
 	}
-	if name := srv.SignIn.TransactionCookie(values); hasCookie(c.Request, name) {
+	if name := srv.SignIn.TransactionCookieName(values); hasCookie(c.Request, name) {
 		srv.deleteCookie(c, name)
 	}
 	if !unavailable {
@@ -314,7 +314,7 @@ func (srv *server) isSignedIn(c *gin.Context) bool {
 	if token == "" {
 		return false
 	}
-	_, err := srv.SignIn.Resolve(c.Request.Context(), token)
+	_, err := srv.SignIn.ResolveSession(c.Request.Context(), token)
 	return err == nil
 }
 
@@ -342,16 +342,16 @@ func (srv *server) renderSignInRefusal(c *gin.Context, err error, request oidc.S
 	page.Frame = srv.frame(page.Heading)
 	page.Reference = refusal.Reference
 	returnTo := oidc.SanitizeReturnTo(cmp.Or(refusal.ReturnTo, request.ReturnTo))
-	page.Back = abandonURL(returnTo)
+	page.BackURL = cancelSignInURL(returnTo)
 	if page.Link == "" {
 		page.Link = pathLogin + safeQuery(url.Values{"return_to": {returnTo}})
 		connection := string(cmp.Or(request.Connection, refusal.Connection))
 		page.ReturnTo = returnTo
 		if class != oidc.ClassInvalid && class != oidc.ClassNotProvisioned {
-			page.Retry = connection
+			page.RetryConnection = connection
 		}
 		if refusals.MayWorkWithAnotherAccount(refusal) {
-			page.Another, page.Login = connection, refusal.SelectAccount
+			page.SwitchConnection, page.ForceLogin = connection, refusal.SelectAccount
 		}
 	}
 	if response.Status == http.StatusServiceUnavailable {

@@ -105,7 +105,7 @@ func TestAttacks_maliciousProviderResponsesAreRejected(t *testing.T) {
 			// Let the cached metadata expire, so that it is fetched again with this case's algorithm.
 			e.ledger.Advance(25 * time.Hour)
 			acme.configureIdP(test.algorithm)
-			b := e.browser()
+			b := e.newBrowser()
 			authURL, _ := e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 			acme.configureIdP(test.algorithm, test.faults...)
 			a := e.get(b, e.authenticateAtIdP(b, authURL, "alice@acme.example"))
@@ -121,7 +121,7 @@ func TestAttacks_maliciousProviderResponsesAreRejected(t *testing.T) {
 	e.t = t
 	acme.configureIdP("")
 	e.ledger.Advance(25 * time.Hour)
-	if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+	if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 		t.Errorf("afterwards a correct sign-in is refused: %d\n%s", done.status, done.body)
 	}
 }
@@ -146,8 +146,8 @@ func TestSignIn_toleratesProviderQuirks(t *testing.T) {
 			acme := e.addTenant("acme", "acme.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			acme.configureIdP("", test.faults...)
-			if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("callback: %d %v", done.status, e.logs.last("sign-in refused"))
+			if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+				t.Errorf("callback: %d %v", done.status, e.logs.lastEntry("sign-in refused"))
 			}
 		})
 	}
@@ -157,8 +157,8 @@ func TestSignIn_toleratesProviderQuirks(t *testing.T) {
 			acme := e.addTenant("acme", "acme.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			acme.configureIdP(algorithm)
-			if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("callback: %d %v", done.status, e.logs.last("sign-in refused"))
+			if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+				t.Errorf("callback: %d %v", done.status, e.logs.lastEntry("sign-in refused"))
 			}
 		})
 	}
@@ -169,7 +169,7 @@ func TestAttack13_callbackFromAnotherBrowserIsRefused(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	callback := e.signInUntilCallback(e.browser(), "alice@acme.example", "/")
+	callback := e.signInUntilCallback(e.newBrowser(), "alice@acme.example", "/")
 	u, err := url.Parse(callback)
 	if err != nil {
 		t.Fatal(err)
@@ -192,13 +192,13 @@ func TestAttack13_callbackFromAnotherBrowserIsRefused(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			e.t = t
-			b := e.browser()
+			b := e.newBrowser()
 			// start a separate sign-in in this browser, with a different state parameter
 			e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 			e.wantRefusal(b, e.get(b, test.target), test.want)
 		})
 	}
-	if n := acme.provider.Count(oidctest.EndpointToken); n != 0 {
+	if n := acme.provider.CountRequests(oidctest.EndpointToken); n != 0 {
 		t.Errorf("%d codes were sent to the provider", n)
 	}
 }
@@ -209,11 +209,11 @@ func TestAttack14_callbackForAnotherConnectionIsRefused(t *testing.T) {
 	acme := e.addTenant("acme", "acme.example")
 	evil := e.addTenant("evil", "evil.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 	e.wantRefusal(b, e.get(b, strings.Replace(callback, string(acme.connection), string(evil.connection), 1)),
 		oidc.ReasonOtherConnection)
-	if acme.provider.Count(oidctest.EndpointToken)+evil.provider.Count(oidctest.EndpointToken) != 0 {
+	if acme.provider.CountRequests(oidctest.EndpointToken)+evil.provider.CountRequests(oidctest.EndpointToken) != 0 {
 		t.Error("the code was sent to a provider")
 	}
 }
@@ -225,8 +225,8 @@ func TestAttack17_separateRedirectURIsPreventMixUp(t *testing.T) {
 	acme := e.addTenant("acme", "acme.example")
 	evil := e.addTenant("evil", "evil.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	evil.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}, Foreign: acme.provider.Issuer()})
-	b := e.browser()
+	evil.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}, Foreign: acme.provider.Issuer()})
+	b := e.newBrowser()
 	authURL, _ := e.startSignIn(b, url.Values{"email": {"x@evil.example"}})
 	forged := strings.Replace(authURL, "client-evil", "client-acme", 1)
 	if page := e.get(b, forged); page.status < 400 || page.header.Get("Location") != "" {
@@ -239,17 +239,17 @@ func TestAttack20_replayedCallbackIsRefused(t *testing.T) {
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.configureIdP("", oidctest.CodeReusable) // only the ledger can prevent the replay now
-	b := e.browser()
+	b := e.newBrowser()
 	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
-	thief := e.browser()
-	thief.SetCookies(e.serverURL(), e.cookies(b, "domicile_tx_"))
+	thief := e.newBrowser()
+	thief.SetCookies(e.serverURL(), e.cookiesMatching(b, "domicile_tx_"))
 	if done := e.get(b, callback); done.status != http.StatusSeeOther {
 		t.Fatalf("callback: %d", done.status)
 	}
 	e.wantRefusal(thief, e.get(thief, callback), oidc.ReasonReplayed)
 	e.ledger.Advance(11 * time.Minute)
-	late := e.browser()
-	late.SetCookies(e.serverURL(), e.cookies(thief, "domicile_tx_"))
+	late := e.newBrowser()
+	late.SetCookies(e.serverURL(), e.cookiesMatching(thief, "domicile_tx_"))
 	if done := e.get(late, callback); done.status < 400 && !startsNewAttempt(done) {
 		t.Errorf("the replay works later: %d", done.status)
 	}
@@ -260,13 +260,13 @@ func TestAttack20_replayOnTwoNodesAtOnceIsRefused(t *testing.T) {
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.configureIdP("", oidctest.CodeReusable)
-	b := e.browser()
+	b := e.newBrowser()
 	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 	u, err := url.Parse(callback)
 	if err != nil {
 		t.Fatal(err)
 	}
-	cookies := e.cookies(b, "domicile_tx_")
+	cookies := e.cookiesMatching(b, "domicile_tx_")
 	var group sync.WaitGroup
 	statuses, sessions := make([]int, 8), make([]bool, 8)
 	for i := range statuses {
@@ -326,11 +326,11 @@ func TestAttack21_connectionChangeAbortsPendingSignIn(t *testing.T) {
 			e := newTestEnv(t, false)
 			acme := e.addTenant("acme", "acme.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
-			b := e.browser()
+			b := e.newBrowser()
 			callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 			change(acme)
 			e.wantRefusal(b, e.get(b, callback), oidc.ReasonConnectionChanged)
-			if acme.provider.Count(oidctest.EndpointToken) != 0 {
+			if acme.provider.CountRequests(oidctest.EndpointToken) != 0 {
 				t.Error("the code was sent to the provider")
 			}
 		})
@@ -358,14 +358,14 @@ func TestAttack22_invalidTransactionCookieIsRefused(t *testing.T) {
 		{"from another sign-in", func(b *oidctest.Browser, c *http.Cookie) {
 			old := c.Name
 			e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
-			for _, other := range e.cookies(b, "domicile_tx_") {
+			for _, other := range e.cookiesMatching(b, "domicile_tx_") {
 				if other.Name != old {
 					c.Value = other.Value
 				}
 			}
 		}, oidc.ReasonTransactionInvalid},
 		{"from another region", func(_ *oidctest.Browser, c *http.Cookie) {
-			c.Value = e.foreignTransaction(acme)
+			c.Value = e.transactionCookieFromOtherRegion(acme)
 		}, oidc.ReasonTransactionInvalid},
 		{
 			"expired", func(*oidctest.Browser, *http.Cookie) { e.ledger.Advance(10*time.Minute + time.Second) },
@@ -375,28 +375,28 @@ func TestAttack22_invalidTransactionCookieIsRefused(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			e.t = t
-			b := e.browser()
+			b := e.newBrowser()
 			callback := e.signInUntilCallback(b, "alice@acme.example", "/")
-			cookie := e.cookies(b, "domicile_tx_")[0]
+			cookie := e.cookiesMatching(b, "domicile_tx_")[0]
 			test.tamper(b, cookie)
 			// A browser would drop an expired cookie, but an attacker can keep sending it.
-			fresh := e.browser()
+			fresh := e.newBrowser()
 			fresh.SetCookies(e.serverURL(), []*http.Cookie{{Name: cookie.Name, Value: cookie.Value, Path: "/", Secure: true}})
 			e.wantRefusal(fresh, e.get(fresh, callback), test.want)
 		})
 	}
 }
 
-// foreignTransaction returns a transaction cookie from another region. Both regions use the same encryption keys.
-func (e *testEnv) foreignTransaction(tn *tenant) string {
+// transactionCookieFromOtherRegion returns a transaction cookie from another region. Both regions use the same encryption keys.
+func (e *testEnv) transactionCookieFromOtherRegion(tn *tenant) string {
 	e.t.Helper()
 	service := oidc.New(oidc.Deps{
 		Proposer: e.ledger, Viewer: e.ledger, Keyring: e.parts.Keyring,
 		Identity: state.Identity{Region: "eu", Cluster: testIdentity.Cluster},
 		Region:   directory.Region{ID: "eu", URL: e.server.URL, LoginURL: e.server.URL + "/login"},
-		HTTP:     e.parts.Providers.HTTP(), Now: e.ledger.Now,
+		HTTP:     e.parts.Providers.HTTPClient(), Now: e.ledger.Now,
 	})
-	redirect, err := service.Start(e.t.Context(), oidc.StartRequest{Connection: tn.connection})
+	redirect, err := service.StartSignIn(e.t.Context(), oidc.StartRequest{Connection: tn.connection})
 	if err != nil {
 		e.t.Fatal(err)
 	}
@@ -418,10 +418,10 @@ func TestAttack24_providerCannotSignInUserOfAnotherTenant(t *testing.T) {
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	evil.addIdPUser("sub-alice", "alice@acme.example", nil)
 	evil.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	authURL, _ := e.startSignIn(b, url.Values{"organization": {"evil"}})
 	done := e.get(b, e.authenticateAtIdP(b, authURL, "alice@acme.example"))
-	_, session := e.session(b)
+	_, session := e.fetchSession(b)
 	if organization, ok := session["organization"].(map[string]any); done.status == http.StatusSeeOther &&
 		(!ok || organization["slug"] != "evil") {
 		t.Errorf("evil's provider signed in to %v", session)
@@ -429,7 +429,7 @@ func TestAttack24_providerCannotSignInUserOfAnotherTenant(t *testing.T) {
 	// If the malicious tenant has no user with that address, the identity matches no user at all.
 	evil.addIdPUser("sub-carol", "carol@acme.example", nil)
 	acme.addUser(directory.SourceSCIM, "carol@acme.example", "carol@acme.example")
-	b = e.browser()
+	b = e.newBrowser()
 	authURL, _ = e.startSignIn(b, url.Values{"organization": {"evil"}})
 	e.wantRefusal(b, e.get(b, e.authenticateAtIdP(b, authURL, "carol@acme.example")), oidc.ReasonNotProvisioned)
 }
@@ -439,10 +439,10 @@ func TestAttack28_reusedEmailCannotTakeOverAccount(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	e.signIn(e.browser(), "alice@acme.example")
+	e.signIn(e.newBrowser(), "alice@acme.example")
 	acme.provider.RemoveUser("sub-alice")
 	acme.addIdPUser("sub-alice-2", "alice@acme.example", nil)
-	b := e.browser()
+	b := e.newBrowser()
 	e.wantRefusal(b, e.signIn(b, "alice@acme.example"), oidc.ReasonLinkConflict)
 }
 
@@ -461,7 +461,7 @@ func TestAttack31_lookalikeEmailAddressesDoNotMatch(t *testing.T) {
 			corp.addIdPUser("sub-x", "login@x.example", map[string]any{
 				"email": address, "email_verified": true, "preferred_username": "nobody",
 			})
-			b := e.browser()
+			b := e.newBrowser()
 			authURL, _ := e.startSignIn(b, url.Values{"organization": {"corp"}})
 			e.wantRefusal(b, e.get(b, e.authenticateAtIdP(b, authURL, "login@x.example")), oidc.ReasonNotProvisioned)
 			if address == "b@corp.example\x00" {
@@ -469,7 +469,7 @@ func TestAttack31_lookalikeEmailAddressesDoNotMatch(t *testing.T) {
 			}
 			// The sign-in form may normalize a lookalike address to the real address that it resembles. In that case,
 			// the login hint must be the normalized address.
-			authURL, page := e.startSignIn(e.browser(), url.Values{"email": {address}})
+			authURL, page := e.startSignIn(e.newBrowser(), url.Values{"email": {address}})
 			if authURL != "" && mustParseURL(t, authURL).Query().Get("login_hint") != "b@corp.example" {
 				t.Errorf("the address chose a provider: %d", page.status)
 			}
@@ -489,7 +489,7 @@ func TestAttack32_idpCannotSignInAsRoot(t *testing.T) {
 		{"email": "root@acme.example", "email_verified": true, "preferred_username": "nobody"},
 	} {
 		acme.addIdPUser("sub-x", "login@acme.example", claims)
-		b := e.browser()
+		b := e.newBrowser()
 		authURL, _ := e.startSignIn(b, url.Values{"organization": {"acme"}})
 		e.wantRefusal(b, e.get(b, e.authenticateAtIdP(b, authURL, "login@acme.example")), oidc.ReasonNotProvisioned)
 	}
@@ -500,17 +500,17 @@ func TestAttack33_deactivatedUserCannotSignIn(t *testing.T) {
 	acme := e.addTenant("acme", "acme.example")
 	id := acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	neverSignedIn := acme.addProvisionedUser("sub-bob", "bob@acme.example")
-	e.signIn(e.browser(), "alice@acme.example")
+	e.signIn(e.newBrowser(), "alice@acme.example")
 	acme.propose(&command.ReplaceUser{ID: id, UserFields: newUserFields("alice@acme.example", false, "alice@acme.example")})
 	acme.propose(&command.ReplaceUser{
 		ID: neverSignedIn, UserFields: newUserFields("bob@acme.example", false, "bob@acme.example"),
 	})
 	for _, email := range []string{"alice@acme.example", "bob@acme.example"} {
-		b := e.browser()
+		b := e.newBrowser()
 		e.wantRefusal(b, e.signIn(b, email), oidc.ReasonInactive)
 	}
 	acme.propose(&command.DeleteUser{ID: id})
-	b := e.browser()
+	b := e.newBrowser()
 	e.wantRefusal(b, e.signIn(b, "alice@acme.example"), oidc.ReasonNotProvisioned)
 	if o, _ := e.ledger.FSM.View().Organization(acme.id); o.UserCount(directory.SourceSCIM) != 1 {
 		t.Errorf("got %d users, want 1; the sign-in created a user", o.UserCount(directory.SourceSCIM))
@@ -525,7 +525,7 @@ func TestAttack45_signInDoesNotRedirectToOtherSites(t *testing.T) {
 		"//evil.example", "https://evil.example", "/\\evil.example", "javascript:alert(1)", "/a\r\nSet-Cookie: x=y",
 		"/%2fevil.example",
 	} {
-		b := e.browser()
+		b := e.newBrowser()
 		done := e.get(b, e.signInUntilCallback(b, "alice@acme.example", target))
 		if done.header.Get("Location") != "/" || len(done.header.Values("Set-Cookie")) > 3 {
 			t.Errorf("%q redirects to %q", target, done.header.Get("Location"))
@@ -539,17 +539,17 @@ func TestAttack46_sessionFixationFails(t *testing.T) {
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.addProvisionedUser("sub-mallory", "mallory@acme.example")
-	mallory := e.browser()
+	mallory := e.newBrowser()
 	e.signIn(mallory, "mallory@acme.example")
-	planted := e.cookies(mallory, "domicile_session")
+	planted := e.cookiesMatching(mallory, "domicile_session")
 
-	victim := e.browser()
+	victim := e.newBrowser()
 	victim.SetCookies(e.serverURL(), planted)
 	e.signIn(victim, "alice@acme.example")
-	if got := e.cookies(victim, "domicile_session"); len(got) != 1 || got[0].Value == planted[0].Value {
+	if got := e.cookiesMatching(victim, "domicile_session"); len(got) != 1 || got[0].Value == planted[0].Value {
 		t.Error("the planted session was not replaced")
 	}
-	if status, _ := e.session(mallory); status != http.StatusUnauthorized {
+	if status, _ := e.fetchSession(mallory); status != http.StatusUnauthorized {
 		t.Errorf("the replaced session returned %d, want 401", status)
 	}
 }
@@ -566,7 +566,7 @@ func TestAttack48_markupIsEscaped(t *testing.T) {
 	acme.propose(&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: `"><script>alert(1)</script>`, Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
 	}})
-	b := e.browser()
+	b := e.newBrowser()
 	e.signIn(b, "alice@acme.example")
 	for _, path := range []string{
 		"/", "/login/acme", "/logout", "/login?return_to=%22%3E%3Cscript%3E",
@@ -583,7 +583,7 @@ func TestAttack48_markupIsEscaped(t *testing.T) {
 func TestAttack_prefetchDoesNotConsumeCode(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 	if a := e.do(b, http.MethodHead, callback, nil); a.status != http.StatusMethodNotAllowed {
 		t.Errorf("HEAD: %d", a.status)

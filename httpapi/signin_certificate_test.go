@@ -31,18 +31,18 @@ func (e *testEnv) addCertificateKey() {
 // works without further setup.
 func TestClientCertificate_authenticatesAtEntraID(t *testing.T) {
 	p := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
-	p.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.IssNotSupported}})
+	p.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.IssNotSupported}})
 	p.settings.AuthMethod = directory.AuthPrivateKey
 	p.putConnection(true)
 	p.addProvisionedUser("sub-alice", "alice@acme.example")
-	if a := p.get(p.testEnv.browser(), pathCertificate); a.status != http.StatusNotFound {
+	if a := p.get(p.testEnv.newBrowser(), pathCertificate); a.status != http.StatusNotFound {
 		t.Errorf("download before the certificate exists: %d\n%s", a.status, a.body)
 	}
-	if page := p.signInViaOrgLink(p.browser(), "alice@acme.example"); page.status != http.StatusServiceUnavailable {
+	if page := p.signInViaOrgLink(p.newBrowser(), "alice@acme.example"); page.status != http.StatusServiceUnavailable {
 		t.Errorf("sign-in before the certificate exists: %d", page.status)
 	}
 	p.addCertificateKey()
-	a := p.get(p.testEnv.browser(), pathCertificate)
+	a := p.get(p.testEnv.newBrowser(), pathCertificate)
 	block, rest := pem.Decode([]byte(a.body))
 	if a.status != http.StatusOK || block == nil || len(rest) != 0 ||
 		a.header.Get("Content-Type") != "application/pem-certificate-chain" ||
@@ -53,12 +53,12 @@ func TestClientCertificate_authenticatesAtEntraID(t *testing.T) {
 	if err != nil || certificate.Subject.CommonName != "Domicile "+testIdentity.Region {
 		t.Fatal(err)
 	}
-	b := p.browser()
+	b := p.newBrowser()
 	p.wantRefusal(b, p.signInViaOrgLink(b, "alice@acme.example"), oidc.ReasonClientSecret)
 	p.provider.SetClient(oidctest.Client{
 		ID: "client-acme", Keys: &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: certificate.PublicKey}}},
 	})
 	if done := p.signInViaOrgLink(b, "alice@acme.example"); done.status != http.StatusSeeOther {
-		t.Errorf("%d %v", done.status, p.logs.last("sign-in refused"))
+		t.Errorf("%d %v", done.status, p.logs.lastEntry("sign-in refused"))
 	}
 }

@@ -24,7 +24,7 @@ func TestSignIn_supportsFormPost(t *testing.T) {
 			acme.settings.ResponseMode = directory.ResponseFormPost
 			acme.putConnection(true)
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
-			b := e.browser()
+			b := e.newBrowser()
 			authURL, page := e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 			for _, header := range page.header.Values("Set-Cookie") {
 				transaction := strings.Contains(header, "domicile_tx_")
@@ -36,7 +36,7 @@ func TestSignIn_supportsFormPost(t *testing.T) {
 			if err != nil || resp.StatusCode != http.StatusOK {
 				t.Fatalf("%v after %v", err, trail)
 			}
-			if status, _ := e.session(b); status != http.StatusOK {
+			if status, _ := e.fetchSession(b); status != http.StatusOK {
 				t.Errorf("session: %d", status)
 			}
 			acme.configureIdP("", oidctest.ResponseError)
@@ -82,8 +82,8 @@ func TestSignIn_canBeInitiatedByIdP(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			e.t = t
-			b := e.browser()
-			page := e.initiate(b, test.method, test.target, test.form)
+			b := e.newBrowser()
+			page := e.sendCrossSiteRequest(b, test.method, test.target, test.form)
 			authURL := page.header.Get("Location")
 			if page.status != http.StatusSeeOther || !strings.HasPrefix(authURL, issuer) {
 				t.Fatalf("%d to %q", page.status, authURL)
@@ -99,8 +99,8 @@ func TestSignIn_canBeInitiatedByIdP(t *testing.T) {
 	}
 }
 
-// initiate sends a cross-site request, as a browser does when it comes from the identity provider's site.
-func (e *testEnv) initiate(b *oidctest.Browser, method, target string, form url.Values) reply {
+// sendCrossSiteRequest sends a cross-site request, as a browser does when it comes from the identity provider's site.
+func (e *testEnv) sendCrossSiteRequest(b *oidctest.Browser, method, target string, form url.Values) reply {
 	e.t.Helper()
 	if method == http.MethodGet && len(form) > 0 {
 		target += "?" + form.Encode()
@@ -127,7 +127,7 @@ func TestAttack53_unknownIssuerShowsGenericSignInPage(t *testing.T) {
 		"markup instead of a connection": {"/login/initiate/%3Cscript%3E", url.Values{"login_hint": {"<script>"}}},
 	} {
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
-			page := e.initiate(e.browser(), method, test.target, test.form)
+			page := e.sendCrossSiteRequest(e.newBrowser(), method, test.target, test.form)
 			if page.header.Get("Location") != "" || page.status != http.StatusNotFound && page.status != http.StatusOK ||
 				!strings.Contains(page.body, `action="/login/start"`) || strings.Contains(page.body, "evil") ||
 				strings.Contains(page.body, "<script") {
@@ -142,7 +142,7 @@ func TestAttack53_unknownIssuerShowsGenericSignInPage(t *testing.T) {
 		ID: "second", Issuer: acme.provider.Issuer(), ClientID: "another", Enabled: true, ClientSecret: []byte("sealed"),
 		ConnectionSettings: acme.settings,
 	})
-	if page := e.initiate(e.browser(), http.MethodGet, "/login",
+	if page := e.sendCrossSiteRequest(e.newBrowser(), http.MethodGet, "/login",
 		url.Values{"iss": {acme.provider.Issuer()}}); page.status != http.StatusNotFound {
 		t.Errorf("issuer shared by two connections: %d", page.status)
 	}
@@ -158,7 +158,7 @@ func TestSignIn_supportsSharedRedirectURI(t *testing.T) {
 		ID: "client-acme", Secret: "client secret of acme", RedirectURIs: []string{e.server.URL + "/signin-oidc"},
 	})
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 	withID := strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)
 	if withID == callback {
@@ -167,7 +167,7 @@ func TestSignIn_supportsSharedRedirectURI(t *testing.T) {
 	if done := e.get(b, callback); done.status != http.StatusSeeOther {
 		t.Errorf("callback: %d\n%s", done.status, done.body)
 	}
-	b = e.browser()
+	b = e.newBrowser()
 	callback = e.signInUntilCallback(b, "alice@acme.example", "/")
 	e.wantRefusal(b,
 		e.get(b, strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)),
@@ -188,7 +188,7 @@ func TestSignIn_supportsPrivateKeyJWT(t *testing.T) {
 	acme.putConnection(true)
 	acme.provider.SetClient(oidctest.Client{ID: "client-acme", KeysURL: e.server.URL + "/.well-known/client-keys.json"})
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	if page := e.signIn(b, "alice@acme.example"); page.status != http.StatusServiceUnavailable {
 		t.Errorf("without a key: %d", page.status)
 	}
@@ -200,7 +200,7 @@ func TestSignIn_supportsPrivateKeyJWT(t *testing.T) {
 	if page := e.signIn(b, "alice@acme.example"); page.status != http.StatusSeeOther {
 		t.Errorf("with a key: %d\n%s", page.status, page.body)
 	}
-	keys := e.get(e.browser(), "/.well-known/client-keys.json")
+	keys := e.get(e.newBrowser(), "/.well-known/client-keys.json")
 	if keys.status != http.StatusOK || !strings.HasPrefix(keys.header.Get("Cache-Control"), "public, max-age=") ||
 		keys.header.Get("Content-Type") != "application/jwk-set+json" || strings.Contains(keys.body, `"d"`) ||
 		!strings.Contains(keys.body, key.ID) {
@@ -209,15 +209,15 @@ func TestSignIn_supportsPrivateKeyJWT(t *testing.T) {
 }
 
 // Users can list and end their own sessions. Cross-site requests cannot end them.
-func TestSessions_userListsAndEndsOwnSessions(t *testing.T) {
+func TestSessions_canBeListedAndEndedByTheirUser(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.addProvisionedUser("sub-bob", "bob@acme.example")
-	b := e.browser()
-	second := e.browser()
-	third := e.browser()
-	bob := e.browser()
+	b := e.newBrowser()
+	second := e.newBrowser()
+	third := e.newBrowser()
+	bob := e.newBrowser()
 	for browser, email := range map[*oidctest.Browser]string{
 		b: "alice@acme.example", second: "alice@acme.example", third: "alice@acme.example", bob: "bob@acme.example",
 	} {
@@ -269,7 +269,7 @@ func TestSessions_userListsAndEndsOwnSessions(t *testing.T) {
 				t.Errorf("%s from %q: %d", target, header, a.status)
 			}
 		}
-		if a := e.do(e.browser(), http.MethodDelete, target, nil); a.status != http.StatusUnauthorized {
+		if a := e.do(e.newBrowser(), http.MethodDelete, target, nil); a.status != http.StatusUnauthorized {
 			t.Errorf("%s without a session: %d", target, a.status)
 		}
 	}
@@ -282,15 +282,15 @@ func TestSessions_userListsAndEndsOwnSessions(t *testing.T) {
 	for browser, want := range map[*oidctest.Browser]int{
 		b: http.StatusOK, second: http.StatusUnauthorized, third: http.StatusUnauthorized, bob: http.StatusOK,
 	} {
-		if status, _ := e.session(browser); status != want {
+		if status, _ := e.fetchSession(browser); status != want {
 			t.Errorf("%d, want %d", status, want)
 		}
 	}
-	if _, doc := e.session(b); doc["kind"] != "sso" {
+	if _, doc := e.fetchSession(b); doc["kind"] != "sso" {
 		t.Errorf("%v", doc)
 	}
 	if a := e.do(b, http.MethodDelete, path+"/"+current, nil); a.status != http.StatusNoContent ||
-		len(e.cookies(b, "domicile_session")) != 0 {
+		len(e.cookiesMatching(b, "domicile_session")) != 0 {
 		t.Errorf("ending the current session: %d", a.status)
 	}
 }
@@ -301,7 +301,7 @@ func TestSignIn_explainsRejectedClientSecret(t *testing.T) {
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.configureIdP("", oidctest.TokenClient)
-	b := e.browser()
+	b := e.newBrowser()
 	page := e.signIn(b, "alice@acme.example")
 	e.wantRefusal(b, page, oidc.ReasonClientSecret)
 	if !strings.Contains(page.body, "administrator must fix single sign-on") {

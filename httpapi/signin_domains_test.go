@@ -44,19 +44,19 @@ func TestSignIn_separatesConnectionsByDomain(t *testing.T) {
 		{acme.provider, url.Values{"organization": {"acme"}}},
 		{sub.provider, url.Values{"organization": {"acme"}, "email": {"bob@sub.example"}}},
 	} {
-		if authURL, _ := e.startSignIn(e.browser(), test.form); !strings.HasPrefix(authURL, test.provider.Issuer()) {
+		if authURL, _ := e.startSignIn(e.newBrowser(), test.form); !strings.HasPrefix(authURL, test.provider.Issuer()) {
 			t.Errorf("%v redirects to %s", test.form, authURL)
 		}
 	}
-	page := e.get(e.browser(), "/login/acme?login_hint=bob@sub.example")
+	page := e.get(e.newBrowser(), "/login/acme?login_hint=bob@sub.example")
 	if !strings.Contains(page.body, `<input type="hidden" name="email" value="bob@sub.example">`) {
 		t.Errorf("the organization's sign-in page lost the login hint:\n%s", page.body)
 	}
 
 	for _, email := range []string{"alice@acme.example", "bob@sub.example"} {
-		b := e.browser()
+		b := e.newBrowser()
 		e.get(b, e.signInUntilCallback(b, email, "/"))
-		if status, session := e.session(b); status != http.StatusOK {
+		if status, session := e.fetchSession(b); status != http.StatusOK {
 			t.Errorf("%s: %d %v", email, status, session)
 		}
 	}
@@ -72,8 +72,8 @@ func TestSignIn_separatesConnectionsByDomain(t *testing.T) {
 		{"carol@sub.example", map[string]any{"preferred_username": "alice@acme.example"}, oidc.ReasonNewcomerTaken},
 	} {
 		sub.addIdPUser("sub-of-"+test.email, test.email, test.claims)
-		b := e.browser()
-		authURL := e.initiate(b, http.MethodGet, "/login/initiate/"+string(sub.connection), nil).header.Get("Location")
+		b := e.newBrowser()
+		authURL := e.sendCrossSiteRequest(b, http.MethodGet, "/login/initiate/"+string(sub.connection), nil).header.Get("Location")
 		e.wantRefusal(b, e.get(b, e.authenticateAtIdP(b, authURL, test.email)), test.want)
 	}
 	view := e.ledger.FSM.View()

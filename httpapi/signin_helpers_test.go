@@ -52,7 +52,7 @@ func (tn *tenant) startProvider() {
 	e.t.Helper()
 	var err error
 	tn.provider, err = oidctest.New(oidctest.Config{
-		TLS: e.tls, Now: e.ledger.Now, Outbound: e.parts.Providers.HTTP(),
+		TLS: e.tls, Now: e.ledger.Now, Outbound: e.parts.Providers.HTTPClient(),
 		Clients: []oidctest.Client{{
 			ID: "client-" + tn.slug, Secret: "client secret of " + tn.slug,
 			RedirectURIs: []string{e.origin() + "/signin-oidc/" + string(tn.connection)},
@@ -69,7 +69,7 @@ func (tn *tenant) propose(p command.Payload) {
 	tn.env.ledger.MustApply(tn.id, p)
 }
 
-func (tn *tenant) record() *directory.Organization {
+func (tn *tenant) storedOrganization() *directory.Organization {
 	o, _ := tn.env.ledger.FSM.View().Organization(tn.id)
 	return o.Record()
 }
@@ -85,7 +85,7 @@ func (tn *tenant) createOrg(name string, domains ...string) {
 // updateOrg calls the edit function with the organization's current fields and stores the result.
 func (tn *tenant) updateOrg(edit func(*command.OrganizationFields)) {
 	tn.env.t.Helper()
-	o := tn.record()
+	o := tn.storedOrganization()
 	fields := command.OrganizationFields{
 		Slug: o.Slug, Name: o.Name, Domains: o.Domains, RootEmail: o.RootEmail, Profile: o.Profile, SCIM: o.SCIM,
 		BreakGlass: o.BreakGlass,
@@ -146,7 +146,7 @@ func (tn *tenant) addProvisionedUser(subject, email string) directory.ResourceID
 	return tn.addUser(directory.SourceSCIM, email, email)
 }
 
-func (e *testEnv) browser() *oidctest.Browser {
+func (e *testEnv) newBrowser() *oidctest.Browser {
 	return oidctest.NewBrowser(&http.Transport{TLSClientConfig: e.clientTLSConfig()})
 }
 
@@ -225,8 +225,8 @@ func (e *testEnv) signIn(b *oidctest.Browser, email string) reply {
 	return e.get(b, e.signInUntilCallback(b, email, "/"))
 }
 
-// session returns the status and the decoded body of GET /api/v1/session.
-func (e *testEnv) session(b *oidctest.Browser) (int, map[string]any) {
+// fetchSession returns the status and the decoded body of GET /api/v1/session.
+func (e *testEnv) fetchSession(b *oidctest.Browser) (int, map[string]any) {
 	e.t.Helper()
 	a := e.get(b, "/api/v1/session")
 	var doc map[string]any
@@ -240,7 +240,7 @@ func (e *testEnv) session(b *oidctest.Browser) (int, map[string]any) {
 // either start a new sign-in attempt or show an error page. The page must have the same reference ID as the log entry.
 func (e *testEnv) wantRefusal(b *oidctest.Browser, a reply, want oidc.Reason) {
 	e.t.Helper()
-	line := e.logs.last("sign-in refused")
+	line := e.logs.lastEntry("sign-in refused")
 	if got, _ := line["reason"].(string); got != string(want) {
 		e.t.Errorf("reason %q, want %q (status %d)", got, want, a.status)
 	}
@@ -248,7 +248,7 @@ func (e *testEnv) wantRefusal(b *oidctest.Browser, a reply, want oidc.Reason) {
 	if reference == "" || !startsNewAttempt(a) && (a.status < 400 || !strings.Contains(a.body, reference)) {
 		e.t.Errorf("status %d, and the page does not show reference %q:\n%s", a.status, reference, a.body)
 	}
-	if status, _ := e.session(b); status != http.StatusUnauthorized {
+	if status, _ := e.fetchSession(b); status != http.StatusUnauthorized {
 		e.t.Errorf("after the refusal, the session endpoint returned %d, want 401", status)
 	}
 }
@@ -266,8 +266,8 @@ func (e *testEnv) serverURL() *url.URL {
 	return u
 }
 
-// cookies returns the browser's cookies whose names contain the given substring.
-func (e *testEnv) cookies(b *oidctest.Browser, part string) []*http.Cookie {
+// cookiesMatching returns the browser's cookies whose names contain the given substring.
+func (e *testEnv) cookiesMatching(b *oidctest.Browser, part string) []*http.Cookie {
 	return slices.DeleteFunc(b.Cookies(e.serverURL()), func(c *http.Cookie) bool { return !strings.Contains(c.Name, part) })
 }
 
@@ -279,5 +279,5 @@ func (tn *tenant) configureIdP(algorithm jose.SignatureAlgorithm, faults ...oidc
 	if err := tn.provider.SetAlgorithm(algorithm); err != nil {
 		tn.env.t.Fatal(err)
 	}
-	tn.provider.Script(oidctest.Faults{Lasting: faults})
+	tn.provider.SetFaults(oidctest.Faults{Lasting: faults})
 }

@@ -41,9 +41,9 @@ func (srv *server) isOtherHost(r *http.Request) bool {
 	return err == nil && host != "" && !strings.EqualFold(host, page.Hostname())
 }
 
-// redirectToParent handles a GET request for a URL that accepts only form submissions. Such requests occur when a user
+// redirectToParentPage handles a GET request for a URL that accepts only form submissions. Such requests occur when a user
 // opens the URL from the address bar. It redirects to the parent path, which shows the form.
-func (srv *server) redirectToParent(c *gin.Context) error {
+func (srv *server) redirectToParentPage(c *gin.Context) error {
 	path := c.Request.URL.EscapedPath()
 	return redirect(c, path[:strings.LastIndexByte(path, '/')]+safeQuery(c.Request.URL.Query()))
 }

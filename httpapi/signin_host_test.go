@@ -22,7 +22,7 @@ func TestSignIn_redirectsToCanonicalHost(t *testing.T) {
 		"/login/local?organization=acme":   "/login/local?organization=acme",
 		"/login/emergency":                 "/login/emergency",
 	} {
-		b := env.browser()
+		b := env.newBrowser()
 		a := env.get(b, env.server.URL+path)
 		if a.status != http.StatusSeeOther || a.header.Get("Location") != env.origin()+want {
 			t.Errorf("%s: %d to %q", path, a.status, a.header.Get("Location"))
@@ -33,7 +33,7 @@ func TestSignIn_redirectsToCanonicalHost(t *testing.T) {
 	}
 	// Behind a proxy that rewrites the Host header, the redirected request has the wrong host again. It is served
 	// anyway, to avoid a redirect loop.
-	b := env.browser()
+	b := env.newBrowser()
 	headers := map[string]string{"Host": "backend.internal:8443"}
 	first := env.doWithForgedHeaders(b, http.MethodGet, "/login", nil, headers)
 	if first.status != http.StatusSeeOther || first.header.Get("Location") != env.origin()+"/login" {
@@ -43,7 +43,7 @@ func TestSignIn_redirectsToCanonicalHost(t *testing.T) {
 }
 
 // A GET request for a form's action URL redirects to the page that contains the form.
-func TestSignIn_redirectsGetOnActionURLToForm(t *testing.T) {
+func TestSignIn_redirectsGetRequestsBackToForm(t *testing.T) {
 	env := newLocalEnv(t)
 	for path, want := range map[string]string{
 		"/login/start?return_to=%2Fx":                       "/login?return_to=%2Fx",
@@ -58,7 +58,7 @@ func TestSignIn_redirectsGetOnActionURLToForm(t *testing.T) {
 		"/account/keys/remove":                              "/account/keys",
 		"/account/keys/codes":                               "/account/keys",
 	} {
-		env.wantRedirect(env.getPage(env.browser(), path), want)
+		env.wantRedirect(env.getPage(env.newBrowser(), path), want)
 	}
 }
 
@@ -67,7 +67,7 @@ func TestSignIn_redirectsGetOnActionURLToForm(t *testing.T) {
 func TestApps_keepsRequestIfUserIsNotProvisioned(t *testing.T) {
 	env := newAppEnv(t, false)
 	env.tenant.addIdPUser("eve", "eve@acme.example", nil)
-	b := env.browser()
+	b := env.newBrowser()
 	returnTo := env.startPendingRequest(b)
 	authURL, _ := env.startSignIn(b, url.Values{"email": {"eve@acme.example"}, "return_to": {returnTo}})
 	page := env.get(b, env.authenticateAtIdP(b, authURL, "eve@acme.example"))
@@ -86,7 +86,7 @@ func TestApps_keepsRequestIfUserIsNotProvisioned(t *testing.T) {
 // After a local sign-in, the signed-out page does not mention an identity provider.
 func TestLogout_doesNotMentionProviderAfterLocalSignIn(t *testing.T) {
 	env := newLocalEnv(t)
-	b := env.browser()
+	b := env.newBrowser()
 	key := env.newAuthenticator()
 	env.enroll(rootEmail, key)
 	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
@@ -97,13 +97,13 @@ func TestLogout_doesNotMentionProviderAfterLocalSignIn(t *testing.T) {
 	if strings.Contains(page.body, "identity provider") {
 		t.Errorf("%s", page.body)
 	}
-	env.wantPage(env.getPage(env.browser(), "/logout"), http.StatusOK, "identity provider")
+	env.wantPage(env.getPage(env.newBrowser(), "/logout"), http.StatusOK, "identity provider")
 }
 
 // Error pages do not capitalize a parameter name at the start of a sentence.
-func TestPages_preserveParameterNames(t *testing.T) {
+func TestErrorPages_doNotCapitalizeParameterNames(t *testing.T) {
 	env := newAppEnv(t, false)
-	a := env.get(env.browser(), env.authorizePath("redirect_uri", "https://evil.example/"))
+	a := env.get(env.newBrowser(), env.authorizePath("redirect_uri", "https://evil.example/"))
 	if !strings.Contains(a.body, "redirect_uri is not registered") {
 		t.Errorf("%d\n%s", a.status, a.body)
 	}

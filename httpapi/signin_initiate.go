@@ -18,10 +18,10 @@ const (
 	fieldTarget = "target_link_uri"
 )
 
-// initiateSignIn handles an IdP-initiated sign-in, which is a GET or POST to /login/initiate/:connection or /login. For
+// startIdPInitiatedSignIn handles an IdP-initiated sign-in, which is a GET or POST to /login/initiate/:connection or /login. For
 // example, the user may have clicked a tile on the identity provider's dashboard. The request is cross-site by design.
 // It only starts a normal sign-in in this browser, so unsolicited authorization responses are never accepted.
-func (srv *server) initiateSignIn(c *gin.Context) error {
+func (srv *server) startIdPInitiatedSignIn(c *gin.Context) error {
 	if err := c.Request.ParseForm(); err != nil {
 		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 	}
@@ -37,7 +37,7 @@ func (srv *server) initiateSignIn(c *gin.Context) error {
 	if request.Connection == "" && request.Issuer == "" {
 		return srv.render(c, http.StatusOK, srv.newLoginPage(c, ""))
 	}
-	return srv.beginSignIn(c, request)
+	return srv.redirectToProviderOrShowError(c, request)
 }
 
 // targetLinkPath returns the local path that leads to a target_link_uri. It returns "/" unless the URI belongs to this

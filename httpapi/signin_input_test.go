@@ -60,7 +60,7 @@ func FuzzReadShort(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, short string) {
 		id, demand := parseShortReturnURL(short)
-		if demand.MaxAge < 0 || demand.Login && demand.Select || id != "" && !strings.HasPrefix(short, pathBack) {
+		if demand.MaxAge < 0 || demand.ForceLogin && demand.Select || id != "" && !strings.HasPrefix(short, pathBack) {
 			t.Errorf("%q: %q %+v", short, id, demand)
 		}
 	})

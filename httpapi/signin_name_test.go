@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/command"
 )
 
-// withName sets the organization's name and returns the tenant.
-func (tn *tenant) withName(name string) *tenant {
+// setName sets the organization's name and returns the tenant.
+func (tn *tenant) setName(name string) *tenant {
 	tn.env.t.Helper()
 	tn.updateOrg(func(f *command.OrganizationFields) { f.Name = name })
 	return tn
@@ -20,14 +20,14 @@ func (tn *tenant) withName(name string) *tenant {
 // as an unknown name.
 func TestSignIn_findsOrganizationByName(t *testing.T) {
 	e := newTestEnv(t, false)
-	zuse := e.addTenant("zuse-ag", "zuse-ag.example").withName("Zuse Apparatebau")
-	cafe := e.addTenant("cafe", "cafe.example").withName("Müller & Söhne, Café/Bar")
-	accents := e.addTenant("sole", "sole.example").withName("Sólé")
-	noAccents := e.addTenant("sole2", "sole2.example").withName("Sole")
-	e.addTenant("twin1", "twin1.example").withName("Twin Works")
-	e.addTenant("twin2", "twin2.example").withName("twin works")
-	e.addTenant("off", "off.example").withName("Zuse  Apparatebau!").putConnection(false)
-	e.addTenant("fake", "fake.example").withName("zuse-ag") // a slug takes precedence over another organization's name
+	zuse := e.addTenant("zuse-ag", "zuse-ag.example").setName("Zuse Apparatebau")
+	cafe := e.addTenant("cafe", "cafe.example").setName("Müller & Söhne, Café/Bar")
+	accents := e.addTenant("sole", "sole.example").setName("Sólé")
+	noAccents := e.addTenant("sole2", "sole2.example").setName("Sole")
+	e.addTenant("twin1", "twin1.example").setName("Twin Works")
+	e.addTenant("twin2", "twin2.example").setName("twin works")
+	e.addTenant("off", "off.example").setName("Zuse  Apparatebau!").putConnection(false)
+	e.addTenant("fake", "fake.example").setName("zuse-ag") // a slug takes precedence over another organization's name
 	for input, want := range map[string]*tenant{
 		"Zuse Apparatebau": zuse, " zuse apparatebau\u00a0": zuse, "ZUSE-APPARATEBAU": zuse, "zuse-ag": zuse,
 		"https://eu.example/login/zuse-ag": zuse,
@@ -36,14 +36,14 @@ func TestSignIn_findsOrganizationByName(t *testing.T) {
 		"zuse-ag.example": zuse, "kim@zuse-ag.example": zuse, "sólé": accents, "SOLE": accents, "Sole": accents,
 		"sole2": noAccents,
 	} {
-		if authURL, page := e.startSignIn(e.browser(), url.Values{"organization": {input}}); !strings.HasPrefix(authURL,
+		if authURL, page := e.startSignIn(e.newBrowser(), url.Values{"organization": {input}}); !strings.HasPrefix(authURL,
 			want.provider.Issuer()) {
 			t.Errorf("%q redirects to %q, want the identity provider of %s: %d", input, authURL, want.slug, page.status)
 		}
 	}
-	_, unknown := e.startSignIn(e.browser(), url.Values{"organization": {"Nobody Ltd"}})
+	_, unknown := e.startSignIn(e.newBrowser(), url.Values{"organization": {"Nobody Ltd"}})
 	for _, input := range []string{"Twin Works", "twinworks", "Zuse", "!", "/", "?"} {
-		authURL, page := e.startSignIn(e.browser(), url.Values{"organization": {input}})
+		authURL, page := e.startSignIn(e.newBrowser(), url.Values{"organization": {input}})
 		if authURL != "" || page.status != http.StatusNotFound || page.body != unknown.body ||
 			!strings.Contains(page.body, "exactly one organization") {
 			t.Errorf("%q redirects to %q, %d\n%s", input, authURL, page.status, page.body)

@@ -31,7 +31,7 @@ func TestAttacks_invalidDiscoveryDocumentIsRejected(t *testing.T) {
 			e.t = t
 			tn.addProvisionedUser("sub-alice", "alice@"+slug+".example")
 			tn.configureIdP("", test.fault)
-			authURL, page := e.startSignIn(e.browser(), url.Values{"email": {"alice@" + slug + ".example"}})
+			authURL, page := e.startSignIn(e.newBrowser(), url.Values{"email": {"alice@" + slug + ".example"}})
 			want := http.StatusForbidden // the provider responds, but the document is invalid
 			if test.fault == oidctest.DiscoveryFails {
 				want = http.StatusServiceUnavailable
@@ -41,7 +41,7 @@ func TestAttacks_invalidDiscoveryDocumentIsRejected(t *testing.T) {
 			}
 			tn.configureIdP("")
 			e.ledger.Advance(5 * time.Second) // wait until the cached failure expires
-			if done := e.signIn(e.browser(), "alice@"+slug+".example"); done.status != http.StatusSeeOther {
+			if done := e.signIn(e.newBrowser(), "alice@"+slug+".example"); done.status != http.StatusSeeOther {
 				t.Errorf("after the document was fixed: %d", done.status)
 			}
 		})
@@ -53,15 +53,15 @@ func TestAttack42_unknownKeyIDsDoNotTriggerRepeatedFetches(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	e.signIn(e.browser(), "alice@acme.example")
+	e.signIn(e.newBrowser(), "alice@acme.example")
 	acme.provider.ResetRequests()
 	acme.configureIdP("", oidctest.KidUnknown)
 	for range 10 {
-		if done := e.signIn(e.browser(), "alice@acme.example"); done.status == http.StatusSeeOther {
+		if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status == http.StatusSeeOther {
 			t.Fatal("a token signed with an unknown key was accepted")
 		}
 	}
-	if n := acme.provider.Count(oidctest.EndpointKeys); n != 1 {
+	if n := acme.provider.CountRequests(oidctest.EndpointKeys); n != 1 {
 		t.Errorf("keys were fetched %d times", n)
 	}
 }
@@ -73,12 +73,12 @@ func TestAttack43_signInSurvivesKeyRotationAndOutage(t *testing.T) {
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	wantSignIn := func(when string) {
 		t.Helper()
-		if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-			t.Errorf("%s: %d %v", when, done.status, e.logs.last("sign-in refused"))
+		if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+			t.Errorf("%s: %d %v", when, done.status, e.logs.lastEntry("sign-in refused"))
 		}
 	}
 	wantSignIn("at first")
-	if err := acme.provider.Rotate(); err != nil {
+	if err := acme.provider.RotateKey(); err != nil {
 		t.Fatal(err)
 	}
 	wantSignIn("right after a rotation")
@@ -86,7 +86,7 @@ func TestAttack43_signInSurvivesKeyRotationAndOutage(t *testing.T) {
 	e.ledger.Advance(25 * time.Hour)
 	wantSignIn("while nothing can be fetched")
 	e.ledger.Advance(73 * time.Hour)
-	if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusServiceUnavailable {
+	if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusServiceUnavailable {
 		t.Errorf("with keys cached four days ago: %d", done.status)
 	}
 	acme.configureIdP("")
@@ -94,7 +94,7 @@ func TestAttack43_signInSurvivesKeyRotationAndOutage(t *testing.T) {
 	wantSignIn("when it is back")
 	acme.provider.ResetRequests()
 	wantSignIn("again")
-	if acme.provider.Count(oidctest.EndpointKeys)+acme.provider.Count(oidctest.EndpointDiscovery) != 0 {
+	if acme.provider.CountRequests(oidctest.EndpointKeys)+acme.provider.CountRequests(oidctest.EndpointDiscovery) != 0 {
 		t.Error("documents are fetched for each sign-in")
 	}
 }

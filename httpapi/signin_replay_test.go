@@ -67,9 +67,9 @@ func TestSignIn_failedCallbackConsumesTransaction(t *testing.T) {
 			})
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			acme.configureIdP("", oidctest.CodeReusable, oidctest.NonceOther)
-			b, outsider := e.browser(), e.browser()
+			b, outsider := e.newBrowser(), e.newBrowser()
 			callback := e.signInUntilCallback(b, "alice@acme.example", "/")
-			cookie := e.cookies(b, "domicile_tx_")[0]
+			cookie := e.cookiesMatching(b, "domicile_tx_")[0]
 
 			page := e.sendCallback(outsider, callback, test.method)
 			e.wantRefusal(outsider, page, oidc.ReasonTransactionMissing)
@@ -79,7 +79,7 @@ func TestSignIn_failedCallbackConsumesTransaction(t *testing.T) {
 
 			page = e.sendCallback(b, callback, test.method)
 			e.wantRefusal(b, page, oidc.ReasonTokenNonce)
-			if !page.deletesCookie(cookie.Name) || len(e.cookies(b, "domicile_tx_")) != 0 {
+			if !page.deletesCookie(cookie.Name) || len(e.cookiesMatching(b, "domicile_tx_")) != 0 {
 				t.Errorf("the transaction cookie was not deleted: %q", page.header.Values("Set-Cookie"))
 			}
 			// Resending the cookie fails, even though the identity provider would now return a valid token.
@@ -91,7 +91,7 @@ func TestSignIn_failedCallbackConsumesTransaction(t *testing.T) {
 			if !startsNewAttempt(page) {
 				t.Errorf("the browser has no session, but was not redirected to a new sign-in: %d\n%s", page.status, page.body)
 			}
-			if n := acme.provider.Count(oidctest.EndpointToken); n != 0 || !page.deletesCookie(cookie.Name) {
+			if n := acme.provider.CountRequests(oidctest.EndpointToken); n != 0 || !page.deletesCookie(cookie.Name) {
 				t.Errorf("%d requests to the token endpoint, %q", n, page.header.Values("Set-Cookie"))
 			}
 			if done := e.signIn(b, "alice@acme.example"); done.status != http.StatusSeeOther {
@@ -103,14 +103,14 @@ func TestSignIn_failedCallbackConsumesTransaction(t *testing.T) {
 
 // A node does not know which codes another node has sent to the identity provider. A replay on another node fails
 // because the identity provider accepts each code only once.
-func TestSignIn_idpRejectsCodeUsedOnAnotherNode(t *testing.T) {
+func TestSignIn_reliesOnIdPToRejectCrossNodeReplay(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.configureIdP("", oidctest.NonceOther)
-	b := e.browser()
+	b := e.newBrowser()
 	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
-	cookie := e.cookies(b, "domicile_tx_")[0]
+	cookie := e.cookiesMatching(b, "domicile_tx_")[0]
 	e.wantRefusal(b, e.get(b, callback), oidc.ReasonTokenNonce)
 	acme.configureIdP("")
 	e.activeNode.Store(1)
@@ -123,9 +123,9 @@ func TestSignIn_allowsRetryOnlyIfCodeIsUnused(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
-	cookie := e.cookies(b, "domicile_tx_")[0].Name
+	cookie := e.cookiesMatching(b, "domicile_tx_")[0].Name
 	e.ledger.SetUnavailable(true)
 	if page := e.get(b, callback); page.status != http.StatusServiceUnavailable || page.deletesCookie(cookie) {
 		t.Errorf("cut off: %d %q", page.status, page.header.Values("Set-Cookie"))

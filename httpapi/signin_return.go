@@ -57,7 +57,7 @@ func (srv *server) shortenReturnURL(c *gin.Context, returnTo string) returnURL {
 
 func promptParam(demand oidc.AuthRequirements) string {
 	switch {
-	case demand.Login:
+	case demand.ForceLogin:
 		return "login"
 	case demand.Select:
 		return "select_account"
@@ -95,7 +95,7 @@ func parseShortReturnURL(short string) (directory.ApplicationID, oidc.AuthRequir
 	}
 	age, _ := strconv.ParseInt(query.Get("max_age"), 10, 64)
 	return directory.ApplicationID(query.Get(fieldApp)), oidc.AuthRequirements{
-		Login: query.Get("prompt") == "login", Select: query.Get("prompt") == "select_account", MaxAge: max(age, 0),
+		ForceLogin: query.Get("prompt") == "login", Select: query.Get("prompt") == "select_account", MaxAge: max(age, 0),
 	}
 }
 
@@ -137,16 +137,16 @@ func (srv *server) followReturnURL(c *gin.Context) error {
 	}
 	srv.setReturnCookie(c, c.Request.URL.Path, "")
 	if c.Request.URL.Query().Has(fieldAbandon) {
-		if back := abandonURL(long); back != "" {
+		if back := cancelSignInURL(long); back != "" {
 			long = back
 		}
 	}
 	return redirect(c, long)
 }
 
-// abandonURL returns a URL that cancels the sign-in and notifies the requesting application. It returns "" if no
+// cancelSignInURL returns a URL that cancels the sign-in and notifies the requesting application. It returns "" if no
 // application requested the sign-in.
-func abandonURL(returnTo string) string {
+func cancelSignInURL(returnTo string) string {
 	if !strings.HasPrefix(returnTo, resumePath) && !strings.HasPrefix(returnTo, pathBack) {
 		return ""
 	}
@@ -159,7 +159,7 @@ func abandonURL(returnTo string) string {
 
 // restartInApplication sends the user to the start page of an application after the original request was lost.
 func (srv *server) restartInApplication(c *gin.Context, id directory.ApplicationID) error {
-	app, err := srv.findApplication(c, func(place *apps.Link) bool { return place.Application == id })
+	app, err := srv.findApplication(c, func(place *apps.ApplicationLink) bool { return place.Application == id })
 	switch {
 	case err != nil:
 		return srv.renderUnavailable(c, true)
@@ -179,17 +179,17 @@ func (srv *server) restartInApplication(c *gin.Context, id directory.Application
 }
 
 // findApplication returns the first application for which match returns true, or the zero value if there is none.
-func (srv *server) findApplication(c *gin.Context, match func(*apps.Link) bool) (apps.Link, error) {
+func (srv *server) findApplication(c *gin.Context, match func(*apps.ApplicationLink) bool) (apps.ApplicationLink, error) {
 	if srv.Apps == nil {
-		return apps.Link{}, nil
+		return apps.ApplicationLink{}, nil
 	}
-	applications, err := srv.Apps.Links(c.Request.Context())
+	applications, err := srv.Apps.ListApplicationLinks(c.Request.Context())
 	for i := range applications {
 		if match(&applications[i]) {
 			return applications[i], nil
 		}
 	}
-	return apps.Link{}, err
+	return apps.ApplicationLink{}, err
 }
 
 // redirectAfterSignIn redirects to returnTo, or to the default application if there is no destination. For example,
@@ -197,7 +197,7 @@ func (srv *server) findApplication(c *gin.Context, match func(*apps.Link) bool) 
 func (srv *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 	if returnTo = oidc.SanitizeReturnTo(returnTo); returnTo == "/" {
 		// If the lookup fails, fall back to our home page, which also lists the applications.
-		if app, err := srv.findApplication(c, func(place *apps.Link) bool { return place.Default }); err == nil &&
+		if app, err := srv.findApplication(c, func(place *apps.ApplicationLink) bool { return place.Default }); err == nil &&
 			app.URL != "" {
 			return redirectExternal(c, app.URL)
 		}

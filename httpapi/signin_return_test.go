@@ -69,26 +69,26 @@ func (env *appEnv) submitSignInForm(b *oidctest.Browser, returnTo string) reply 
 	return page
 }
 
-func TestReturnToApp_worksInFourTabsAfterSessionEnded(t *testing.T) {
+func TestReturnToApp_worksInMultipleTabsAfterSessionEnds(t *testing.T) {
 	env := newAppEnv(t, false)
-	b := env.browser()
+	b := env.newBrowser()
 	var returnURLs [4]string
 	for i := range returnURLs {
 		returnURLs[i] = env.startPendingRequest(b)
 	}
 	env.wantAppCallback(env.followToExternalURL(b, env.submitSignInForm(b, returnURLs[0])), "the state")
-	calls := env.provider.Count(oidctest.EndpointToken)
+	calls := env.provider.CountRequests(oidctest.EndpointToken)
 	// submit the form
 	env.wantAppCallback(env.followToExternalURL(b, env.submitSignInForm(b, returnURLs[1])), "the state")
 	// reload the page
 	env.wantAppCallback(env.followToExternalURL(b, env.get(b, "/login?return_to="+url.QueryEscape(returnURLs[2]))), "the state")
 	env.wantAppCallback(env.followToExternalURL(b, env.get(b, returnURLs[3])), "the state")
-	if n := env.provider.Count(oidctest.EndpointToken); n != calls {
+	if n := env.provider.CountRequests(oidctest.EndpointToken); n != calls {
 		t.Errorf("a signed-in user was sent to the identity provider %d times", n-calls)
 	}
 	// If the form has another user's address, the session from the other tab is not reused.
 	if authURL, page := env.startSignIn(b, url.Values{
-		"email": {"other@acme.example"}, "return_to": {env.startPendingRequest(env.browser())},
+		"email": {"other@acme.example"}, "return_to": {env.startPendingRequest(env.newBrowser())},
 	}); authURL == "" || !strings.HasPrefix(authURL, env.provider.Issuer()) {
 		t.Errorf("another address redirects to %q, %d", authURL, page.status)
 	}
@@ -96,7 +96,7 @@ func TestReturnToApp_worksInFourTabsAfterSessionEnded(t *testing.T) {
 
 func TestReturnToApp_worksAfterTabWasIdleOvernight(t *testing.T) {
 	env := newAppEnv(t, false)
-	b := env.browser()
+	b := env.newBrowser()
 	returnTo := env.startPendingRequest(b)
 	env.ledger.Advance(14 * time.Hour)
 	env.wantAppCallback(env.followToExternalURL(b, env.submitSignInForm(b, returnTo)), "the state")
@@ -121,7 +121,7 @@ func (env *appEnv) setInitiateURI(uri string, isDefault bool) {
 func TestReturnToApp_usesDefaultApplicationForDashboardTile(t *testing.T) {
 	env := newAppEnv(t, false)
 	tile := "/login/initiate/" + string(env.connection)
-	b := env.browser()
+	b := env.newBrowser()
 	if a := env.get(b,
 		env.authenticateAtIdP(b, env.get(b, tile).header.Get("Location"), appUserEmail)); a.header.Get("Location") != "/" {
 		t.Errorf("without a default: %d to %q", a.status, a.header.Get("Location"))
@@ -133,12 +133,12 @@ func TestReturnToApp_usesDefaultApplicationForDashboardTile(t *testing.T) {
 	env.setInitiateURI(initiateURI, true)
 	want := initiateURI + "&iss=" + url.QueryEscape(env.server.URL+"/oidc")
 	for _, path := range []string{tile, "/login?iss=" + url.QueryEscape(env.provider.Issuer())} {
-		b := env.browser()
+		b := env.newBrowser()
 		if location := env.followToExternalURL(b, env.get(b, path)); location.String() != want {
 			t.Errorf("%s ends at %s, want %s", path, location, want)
 		}
 	}
-	b = env.browser()
+	b = env.newBrowser()
 	if location := env.followToExternalURL(b, env.submitSignInForm(b, "/")); location.String() != want {
 		t.Errorf("the sign-in page ends at %s", location)
 	}
@@ -147,14 +147,14 @@ func TestReturnToApp_usesDefaultApplicationForDashboardTile(t *testing.T) {
 	}
 	// The application has probably forgotten an old request, so the sign-in restarts at the application. However, an
 	// old request with a prompt parameter is completed, so that the user is not prompted twice.
-	returnTo := env.startPendingRequest(env.browser())
-	returnToWithPrompt := env.startPendingRequest(env.browser(), "prompt", "select_account")
+	returnTo := env.startPendingRequest(env.newBrowser())
+	returnToWithPrompt := env.startPendingRequest(env.newBrowser(), "prompt", "select_account")
 	env.ledger.Advance(14 * time.Hour)
-	b = env.browser()
+	b = env.newBrowser()
 	if location := env.followToExternalURL(b, env.submitSignInForm(b, returnTo)); location.String() != want {
 		t.Errorf("an old request ends at %s", location)
 	}
-	b = env.browser()
+	b = env.newBrowser()
 	env.wantAppCallback(env.followToExternalURL(b, env.submitSignInForm(b, returnToWithPrompt)), "the state")
 }
 
@@ -164,7 +164,7 @@ func TestReturnToApp_worksAfterLateCallback(t *testing.T) {
 	for name, state := range map[string]string{"short state": "the state", "long state": strings.Repeat("s", 1900)} {
 		t.Run(name, func(t *testing.T) {
 			env := newAppEnv(t, false)
-			b := env.browser()
+			b := env.newBrowser()
 			callback := env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b, "state", state))
 			env.ledger.Advance(25 * time.Minute) // the user is slow to complete the second factor
 			env.wantAppCallback(env.followToExternalURL(b, env.get(b, callback)), state)
@@ -179,7 +179,7 @@ func TestReturnToApp_worksAfterLateCallback(t *testing.T) {
 
 			// Weeks later, another browser uses a bookmark of the identity provider's sign-in page.
 			env.ledger.Advance(20 * 24 * time.Hour)
-			b = env.browser()
+			b = env.newBrowser()
 			a := env.get(b, callback)
 			if !strings.HasPrefix(a.header.Get("Location"), env.provider.Issuer()) {
 				t.Fatalf("%d to %q\n%s", a.status, a.header.Get("Location"), a.body)
@@ -197,7 +197,7 @@ func TestReturnToApp_worksAfterLateCallback(t *testing.T) {
 func TestReturnToApp_keepsCookiesSmall(t *testing.T) {
 	for _, length := range []int{1000, 2000} {
 		env := newAppEnv(t, false)
-		b := env.browser()
+		b := env.newBrowser()
 		var callbacks []string
 		for range 5 {
 			returnTo := env.startPendingRequest(b, "state", strings.Repeat("s", length))
@@ -240,11 +240,11 @@ func TestReturnToApp_keepsPromptAfterTransactionExpires(t *testing.T) {
 
 // During an upgrade from v0.2, the application's request is stored in a cookie, because v0.2 nodes expect it there.
 func TestReturnToApp_worksDuringUpgrade(t *testing.T) {
-	env := newAppEnvIn(newTestEnvWithLedger(t, fsmtest.New(t, testIdentity, command.SecondLevel), false))
-	b := env.browser()
+	env := newAppEnvFrom(newTestEnvWithLedger(t, fsmtest.New(t, testIdentity, command.SecondLevel), false))
+	b := env.newBrowser()
 	returnTo := env.startPendingRequest(b, "prompt", "login")
-	if _, name, _ := strings.Cut(returnTo, "resume="); len(name) > 16 || len(env.cookies(b, "domicile_request_"+name)) != 1 {
-		t.Errorf("return URL = %s, cookies = %v", returnTo, env.cookies(b, ""))
+	if _, name, _ := strings.Cut(returnTo, "resume="); len(name) > 16 || len(env.cookiesMatching(b, "domicile_request_"+name)) != 1 {
+		t.Errorf("return URL = %s, cookies = %v", returnTo, env.cookiesMatching(b, ""))
 	}
 	authURL := env.startSignInReturningTo(b, returnTo)
 	if authURL.Query().Get("prompt") != "login" {
@@ -262,7 +262,7 @@ func TestReturnToApp_worksDuringUpgrade(t *testing.T) {
 func TestSignIn_retriesSilently(t *testing.T) {
 	t.Run("Keycloak's authentication_expired", func(t *testing.T) {
 		env := newAppEnv(t, false)
-		b := env.browser()
+		b := env.newBrowser()
 		callback := mustParseURL(t, env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b)))
 		callback.RawQuery = withOverrides(callback.Query(), "code", "", "error", "temporarily_unavailable",
 			"error_description", "authentication_expired").Encode()
@@ -270,7 +270,7 @@ func TestSignIn_retriesSilently(t *testing.T) {
 	})
 	t.Run("a double click at the provider", func(t *testing.T) {
 		env := newAppEnv(t, false)
-		b := env.browser()
+		b := env.newBrowser()
 		callback := env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b))
 		twin := env.cloneBrowser(b) // the first response never reaches the browser
 		if a := env.get(twin, callback); a.status != http.StatusSeeOther {
@@ -281,7 +281,7 @@ func TestSignIn_retriesSilently(t *testing.T) {
 	})
 	t.Run("a browser that prefetches", func(t *testing.T) {
 		env := newAppEnv(t, false)
-		b := env.browser()
+		b := env.newBrowser()
 		callback := env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b))
 		for _, purpose := range []string{"prefetch", "prefetch;prerender"} {
 			a := env.do(b, http.MethodGet, callback, nil, "Sec-Purpose", purpose)
@@ -289,14 +289,14 @@ func TestSignIn_retriesSilently(t *testing.T) {
 				t.Errorf("%s: %d %v", purpose, a.status, a.header)
 			}
 		}
-		if n := env.provider.Count(oidctest.EndpointToken); n != 0 {
+		if n := env.provider.CountRequests(oidctest.EndpointToken); n != 0 {
 			t.Errorf("%d codes were used", n)
 		}
 		env.wantAppCallback(env.followToExternalURL(b, env.get(b, callback)), "the state")
 	})
 	t.Run("once only", func(t *testing.T) {
 		env := newAppEnv(t, false)
-		b := env.browser()
+		b := env.newBrowser()
 		expired := func(callback string) reply {
 			u := mustParseURL(t, callback)
 			u.RawQuery = withOverrides(u.Query(), "code", "", "error", "temporarily_unavailable", "error_description",
@@ -319,17 +319,17 @@ func TestSignIn_retriesSilently(t *testing.T) {
 // explains that cookies are required.
 func TestRefusalPage_explainsMissingCookies(t *testing.T) {
 	env := newAppEnv(t, false)
-	callback := env.signInUntilCallback(env.browser(), appUserEmail, env.startPendingRequest(env.browser()))
-	a := env.get(env.browser(), callback)
+	callback := env.signInUntilCallback(env.newBrowser(), appUserEmail, env.startPendingRequest(env.newBrowser()))
+	a := env.get(env.newBrowser(), callback)
 	if a.status != http.StatusSeeOther {
 		t.Fatalf("first callback: %d", a.status)
 	}
-	a = env.get(env.browser(), env.authenticateAtIdP(env.browser(), a.header.Get("Location"), appUserEmail))
-	env.wantRefusal(env.browser(), a, oidc.ReasonNoCookies)
+	a = env.get(env.newBrowser(), env.authenticateAtIdP(env.newBrowser(), a.header.Get("Location"), appUserEmail))
+	env.wantRefusal(env.newBrowser(), a, oidc.ReasonNoCookies)
 	if !strings.Contains(a.body, "Cookies are required") || !strings.Contains(a.body, "/login") {
 		t.Errorf("%s", a.body)
 	}
-	a = env.do(env.browser(), http.MethodPost, "/login/local/code", url.Values{"code": {"12345678"}})
+	a = env.do(env.newBrowser(), http.MethodPost, "/login/local/code", url.Values{"code": {"12345678"}})
 	if !strings.Contains(a.body, "Cookies are required") {
 		t.Errorf("with an emailed code: %s", a.body)
 	}
@@ -337,10 +337,10 @@ func TestRefusalPage_explainsMissingCookies(t *testing.T) {
 
 // A user who signed in with the wrong account can choose another one and return to the application. If the identity
 // provider ignores prompt=select_account, the next attempt uses prompt=login.
-func TestRefusalPage_offersAnotherAccount(t *testing.T) {
+func TestRefusalPage_offersToSwitchAccounts(t *testing.T) {
 	env := newAppEnv(t, false)
 	env.tenant.addIdPUser("private", "private@acme.example", nil)
-	b := env.browser()
+	b := env.newBrowser()
 	authURL, _ := env.startSignIn(b, url.Values{"email": {"private@acme.example"}, "return_to": {env.startPendingRequest(b)}})
 	a := env.get(b, env.authenticateAtIdP(b, authURL, "private@acme.example"))
 	env.wantRefusal(b, a, oidc.ReasonNotProvisioned)
@@ -388,7 +388,7 @@ func TestRefusalPage_isSameForInactiveAndUnknownUsers(t *testing.T) {
 	for email, reason := range map[string]oidc.Reason{
 		appUserEmail: oidc.ReasonInactive, "outsider@acme.example": oidc.ReasonNotProvisioned,
 	} {
-		b := env.browser()
+		b := env.newBrowser()
 		a := env.signIn(b, email)
 		env.wantRefusal(b, a, reason)
 		text, _, _ := strings.Cut(a.body, "<form")
@@ -406,7 +406,7 @@ func TestRefusalPage_isSameForInactiveAndUnknownUsers(t *testing.T) {
 // to the application.
 func TestReturnToApp_everySignInPageKeepsReturnURL(t *testing.T) {
 	env := newAppEnv(t, false)
-	b := env.browser()
+	b := env.newBrowser()
 	returnTo := env.startPendingRequest(b, "state", strings.Repeat("s", 1900))
 	hiddenInput := `name="return_to" value="` + returnTo + `"`
 	page := env.get(b, "/login?return_to="+url.QueryEscape(returnTo))
@@ -455,7 +455,7 @@ func TestReturnToApp_ignoresForgedReturnURLs(t *testing.T) {
 
 // Typed or pasted addresses in common formats lead to the right identity provider. A mistyped address stays in the
 // form, so that the user can correct it.
-func TestSignIn_acceptsPastedAddresses(t *testing.T) {
+func TestSignIn_acceptsPastedEmailAddresses(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example", "xn--bcher-kva.example")
 	for _, input := range []string{
@@ -463,31 +463,31 @@ func TestSignIn_acceptsPastedAddresses(t *testing.T) {
 		"alice@acme.example,",
 		"alice＠acme.example", " alice@acme.example ",
 	} {
-		authURL, page := e.startSignIn(e.browser(), url.Values{"email": {input}})
+		authURL, page := e.startSignIn(e.newBrowser(), url.Values{"email": {input}})
 		if hint := mustParseURL(t, authURL).Query().Get("login_hint"); directory.EmailDomain(hint) == "" ||
 			!strings.HasPrefix(hint, "alice@") {
 			t.Errorf("%q: %d to %q", input, page.status, authURL)
 		}
 	}
-	if authURL, _ := e.startSignIn(e.browser(), url.Values{"organization": {e.server.URL + "/login/Acme/"}}); authURL == "" {
+	if authURL, _ := e.startSignIn(e.newBrowser(), url.Values{"organization": {e.server.URL + "/login/Acme/"}}); authURL == "" {
 		t.Error("a sign-in URL entered as the organization's name did not start a sign-in")
 	}
-	_, page := e.startSignIn(e.browser(), url.Values{"email": {`al"ice@acne.example`}})
+	_, page := e.startSignIn(e.newBrowser(), url.Values{"email": {`al"ice@acne.example`}})
 	if page.status != http.StatusNotFound || !strings.Contains(page.body, `value="al&#34;ice@acne.example"`) {
 		t.Errorf("the address is lost: %d\n%s", page.status, page.body)
 	}
-	page = e.do(e.browser(), http.MethodPost, "/login/start", url.Values{
+	page = e.do(e.newBrowser(), http.MethodPost, "/login/start", url.Values{
 		"email": {"alice@acme.example"}, "region": {"eu"}, "return_to": {"/secret"},
 	})
 	if got := page.header.Get("Location"); got != "https://eu.example.com/login?login_hint=alice%40acme.example" {
 		t.Errorf("the redirect to the other region is %q", got)
 	}
-	if page := e.get(e.browser(), "/login?login_hint=alice%40acme.example"); !strings.Contains(page.body,
+	if page := e.get(e.newBrowser(), "/login?login_hint=alice%40acme.example"); !strings.Contains(page.body,
 		`value="alice@acme.example"`) {
 		t.Errorf("the login hint from another region is lost:\n%s", page.body)
 	}
 	for _, id := range []string{"nowhere", "https://evil.example"} {
-		if a := e.do(e.browser(), http.MethodPost, "/login/start",
+		if a := e.do(e.newBrowser(), http.MethodPost, "/login/start",
 			url.Values{"region": {id}}); a.header.Get("Location") != "/login" {
 			t.Errorf("%s: to %q", id, a.header.Get("Location"))
 		}

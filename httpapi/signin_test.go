@@ -20,12 +20,12 @@ func TestSignIn_opensSession(t *testing.T) {
 			e := newTestEnv(t, dev)
 			acme := e.addTenant("acme", "acme.example")
 			id := acme.addProvisionedUser("sub-alice", "alice@acme.example")
-			b := e.browser()
+			b := e.newBrowser()
 			done := e.get(b, e.signInUntilCallback(b, "alice@acme.example", "/projects?tab=1"))
 			if done.status != http.StatusSeeOther || done.header.Get("Location") != "/projects?tab=1" {
 				t.Fatalf("callback: %d to %q\n%s", done.status, done.header.Get("Location"), done.body)
 			}
-			status, session := e.session(b)
+			status, session := e.fetchSession(b)
 			user, _ := session["user"].(map[string]any)
 			organization, _ := session["organization"].(map[string]any)
 			if status != http.StatusOK || user["id"] != string(id) || user["userName"] != "alice@acme.example" ||
@@ -42,7 +42,7 @@ func TestSignIn_opensSession(t *testing.T) {
 				!strings.Contains(home.body, "Person &lt;alice@acme.example&gt;") {
 				t.Errorf("home: %d\n%s", home.status, home.body)
 			}
-			if tx := e.cookies(b, "domicile_tx_"); len(tx) != 0 {
+			if tx := e.cookiesMatching(b, "domicile_tx_"); len(tx) != 0 {
 				t.Errorf("transaction cookies are left: %v", tx)
 			}
 		})
@@ -52,14 +52,14 @@ func TestSignIn_opensSession(t *testing.T) {
 func TestSignIn_canStartAndFinishOnDifferentNodes(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 	e.activeNode.Store(1)
 	if done := e.get(b, callback); done.status != http.StatusSeeOther {
 		t.Fatalf("callback on the other node: %d\n%s", done.status, done.body)
 	}
 	e.activeNode.Store(0)
-	if status, _ := e.session(b); status != http.StatusOK {
+	if status, _ := e.fetchSession(b); status != http.StatusOK {
 		t.Errorf("session on the first node: %d", status)
 	}
 }
@@ -67,7 +67,7 @@ func TestSignIn_canStartAndFinishOnDifferentNodes(t *testing.T) {
 func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	authURL, page := e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 	done := e.get(b, e.authenticateAtIdP(b, authURL, "alice@acme.example"))
 	seen, ages := 0, make(map[string][]int)
@@ -107,7 +107,7 @@ func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
 	if strings.Contains(page.body, "<script") || strings.Contains(page.body, "style=") {
 		t.Errorf("inline script or style:\n%s", page.body)
 	}
-	remembered := e.cookies(b, "domicile_region")
+	remembered := e.cookiesMatching(b, "domicile_region")
 	if len(remembered) != 1 || remembered[0].Value != testIdentity.Region {
 		t.Errorf("region cookie %v", remembered)
 	}
@@ -121,31 +121,31 @@ func TestSignIn_handlesRepeatedCallback(t *testing.T) {
 			e := newTestEnv(t, dev)
 			acme := e.addTenant("acme", "acme.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
-			b, late := e.browser(), e.browser()
+			b, late := e.newBrowser(), e.newBrowser()
 			callback := e.signInUntilCallback(b, "alice@acme.example", "/")
-			late.SetCookies(e.serverURL(), e.cookies(b, "domicile_tx_")) // simulates a reload before the first response arrives
+			late.SetCookies(e.serverURL(), e.cookiesMatching(b, "domicile_tx_")) // simulates a reload before the first response arrives
 			if done := e.get(b, callback); done.status != http.StatusSeeOther {
 				t.Fatalf("callback: %d", done.status)
 			}
-			session := e.cookies(b, "domicile_session")[0].Value
+			session := e.cookiesMatching(b, "domicile_session")[0].Value
 			e.activeNode.Store(1)
 			if page := e.get(b, callback); page.status != http.StatusSeeOther || page.header.Get("Location") != "/" {
 				t.Errorf("with a session: %d to %q\n%s", page.status, page.header.Get("Location"), page.body)
 			}
 			page := e.get(late, callback)
-			if left := e.cookies(late, "domicile_tx_"); !startsNewAttempt(page) || len(left) != 1 {
+			if left := e.cookiesMatching(late, "domicile_tx_"); !startsNewAttempt(page) || len(left) != 1 {
 				t.Errorf("without a session: %d to %q, with cookies %v", page.status, page.header.Get("Location"), left)
 			}
-			if status, _ := e.session(b); status != http.StatusOK || e.cookies(b, "domicile_session")[0].Value != session {
+			if status, _ := e.fetchSession(b); status != http.StatusOK || e.cookiesMatching(b, "domicile_session")[0].Value != session {
 				t.Errorf("the original session returned %d, or was replaced", status)
 			}
-			if status, _ := e.session(late); status != http.StatusUnauthorized {
+			if status, _ := e.fetchSession(late); status != http.StatusUnauthorized {
 				t.Errorf("the second browser has a session: %d", status)
 			}
-			if n := acme.provider.Count(oidctest.EndpointToken); n != 1 {
+			if n := acme.provider.CountRequests(oidctest.EndpointToken); n != 1 {
 				t.Errorf("%d codes were sent to the provider", n)
 			}
-			if page := e.get(e.browser(), callback); !startsNewAttempt(page) {
+			if page := e.get(e.newBrowser(), callback); !startsNewAttempt(page) {
 				t.Errorf("another browser was not redirected to a new sign-in:\n%s", page.body)
 			}
 		})
@@ -155,7 +155,7 @@ func TestSignIn_handlesRepeatedCallback(t *testing.T) {
 func TestSignIn_worksInParallelTabs(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	first := e.signInUntilCallback(b, "alice@acme.example", "/first")
 	second := e.signInUntilCallback(b, "alice@acme.example", "/second")
 	for target, callback := range map[string]string{"/first": first, "/second": second} {
@@ -167,7 +167,7 @@ func TestSignIn_worksInParallelTabs(t *testing.T) {
 		e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 		e.ledger.Advance(time.Second)
 	}
-	if n := len(e.cookies(b, "domicile_tx_")); n != 5 {
+	if n := len(e.cookiesMatching(b, "domicile_tx_")); n != 5 {
 		t.Errorf("%d transactions are kept", n)
 	}
 }
@@ -176,7 +176,7 @@ func TestSignIn_worksThroughOrganizationLink(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	page := e.get(b, "/login/acme")
 	if page.status != http.StatusOK || !strings.Contains(page.body, "Org acme") ||
 		!strings.Contains(page.body, `href="https://eu.example.com/login/acme"`) {
@@ -199,19 +199,19 @@ func TestSignIn_worksThroughOrganizationLink(t *testing.T) {
 }
 
 // If an organization's plan does not include single sign-on, new sign-ins cannot start, and pending ones cannot finish.
-func TestSignIn_requiresPlanWithSignIn(t *testing.T) {
+func TestSignIn_requiresPlanThatIncludesSSO(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 	plans := command.SettingsFields{Plans: []directory.Plan{{Name: "free"}}, DefaultPlan: "free"}
 	e.ledger.MustApply("", &command.PutSettings{SettingsFields: plans})
 	e.wantRefusal(b, e.get(b, callback), oidc.ReasonPlan)
-	if authURL, page := e.startSignIn(e.browser(), url.Values{"email": {"alice@acme.example"}}); authURL != "" ||
+	if authURL, page := e.startSignIn(e.newBrowser(), url.Values{"email": {"alice@acme.example"}}); authURL != "" ||
 		page.status != http.StatusForbidden || !strings.Contains(page.body, "plan") {
 		t.Errorf("start: %d %q\n%s", page.status, authURL, page.body)
 	}
-	if page := e.get(e.browser(), "/login/acme"); page.status != http.StatusNotFound {
+	if page := e.get(e.newBrowser(), "/login/acme"); page.status != http.StatusNotFound {
 		t.Errorf("the organization's link: %d", page.status)
 	}
 }
@@ -219,7 +219,7 @@ func TestSignIn_requiresPlanWithSignIn(t *testing.T) {
 // The sign-in page offers the other regions and keeps return_to, but does not reflect an email parameter from the URL.
 func TestSignIn_offersOtherRegions(t *testing.T) {
 	e := newTestEnv(t, false)
-	page := e.get(e.browser(), "/login?return_to=/secret&email=alice@acme.example")
+	page := e.get(e.newBrowser(), "/login?return_to=/secret&email=alice@acme.example")
 	if !strings.Contains(page.body, `name="region" value="eu"`) || strings.Contains(page.body, "alice") {
 		t.Errorf("page:\n%s", page.body)
 	}
@@ -232,15 +232,15 @@ func TestSignIn_offersOtherRegions(t *testing.T) {
 func TestSignIn_doesNotRevealWhichUsersExist(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	known, first := e.startSignIn(e.browser(), url.Values{"email": {"alice@acme.example"}})
-	unknown, second := e.startSignIn(e.browser(), url.Values{"email": {"nobody@acme.example"}})
+	known, first := e.startSignIn(e.newBrowser(), url.Values{"email": {"alice@acme.example"}})
+	unknown, second := e.startSignIn(e.newBrowser(), url.Values{"email": {"nobody@acme.example"}})
 	if known == "" || unknown == "" || first.status != second.status {
 		t.Errorf("%d %q and %d %q", first.status, known, second.status, unknown)
 	}
 	if hint, err := url.Parse(known); err != nil || hint.Query().Get("login_hint") != "alice@acme.example" {
 		t.Errorf("no login_hint in %q", known)
 	}
-	if authURL, page := e.startSignIn(e.browser(), url.Values{"email": {"alice@elsewhere.example"}}); authURL != "" ||
+	if authURL, page := e.startSignIn(e.newBrowser(), url.Values{"email": {"alice@elsewhere.example"}}); authURL != "" ||
 		page.status != http.StatusNotFound ||
 		!strings.Contains(page.body, `value="alice@elsewhere.example"`) {
 		t.Errorf("unknown domain: %d %q\n%s", page.status, authURL, page.body)
@@ -252,10 +252,10 @@ func TestSignIn_fetchesMissingClaimsFromUserinfo(t *testing.T) {
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.configureIdP("", oidctest.ThinToken)
-	if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+	if done := e.signIn(e.newBrowser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 		t.Fatalf("callback: %d\n%s", done.status, done.body)
 	}
-	if acme.provider.Count(oidctest.EndpointUserinfo) != 1 {
+	if acme.provider.CountRequests(oidctest.EndpointUserinfo) != 1 {
 		t.Error("the userinfo endpoint was not called exactly once")
 	}
 }
@@ -264,12 +264,12 @@ func TestDeactivation_endsSessionsAtOnce(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	id := acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	e.signIn(b, "alice@acme.example")
 	acme.propose(&command.ReplaceUser{ID: id, UserFields: newUserFields("alice@acme.example", false, "alice@acme.example")})
 	for node := range e.nodes {
 		e.activeNode.Store(int64(node))
-		if status, _ := e.session(b); status != http.StatusUnauthorized {
+		if status, _ := e.fetchSession(b); status != http.StatusUnauthorized {
 			t.Errorf("node %d returned %d, want 401", node, status)
 		}
 	}
@@ -281,10 +281,10 @@ func TestDeactivation_endsSessionsAtOnce(t *testing.T) {
 func TestSession_expires(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	e.signIn(b, "alice@acme.example")
 	e.ledger.Advance(12*time.Hour + time.Second)
-	if status, _ := e.session(b); status != http.StatusUnauthorized {
+	if status, _ := e.fetchSession(b); status != http.StatusUnauthorized {
 		t.Errorf("after 12 hours: %d", status)
 	}
 }
@@ -293,7 +293,7 @@ func TestSession_expires(t *testing.T) {
 func TestSession_returns503WhenNodeIsCutOff(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	e.signIn(b, "alice@acme.example")
 	late := e.signInUntilCallback(b, "alice@acme.example", "/")
 	e.ledger.SetUnavailable(true)
@@ -315,7 +315,7 @@ func TestSession_returns503WhenNodeIsCutOff(t *testing.T) {
 		}
 	}
 	e.ledger.SetUnavailable(false)
-	if status, _ := e.session(b); status != http.StatusOK {
+	if status, _ := e.fetchSession(b); status != http.StatusOK {
 		t.Errorf("after reconnecting: %d", status)
 	}
 	if done := e.get(b, late); done.status != http.StatusSeeOther {
@@ -326,14 +326,14 @@ func TestSession_returns503WhenNodeIsCutOff(t *testing.T) {
 func TestLogout_endsSession(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	e.signIn(b, "alice@acme.example")
-	stolen := e.browser()
-	stolen.SetCookies(e.serverURL(), e.cookies(b, "domicile_session"))
+	stolen := e.newBrowser()
+	stolen.SetCookies(e.serverURL(), e.cookiesMatching(b, "domicile_session"))
 	if page := e.get(b, "/logout"); page.status != http.StatusOK || !strings.Contains(page.body, `action="/logout"`) {
 		t.Errorf("confirmation page: %d\n%s", page.status, page.body)
 	}
-	if status, _ := e.session(b); status != http.StatusOK {
+	if status, _ := e.fetchSession(b); status != http.StatusOK {
 		t.Fatal("a GET request ended the session")
 	}
 	if a := e.do(b, http.MethodPost, "/logout", nil); a.status != http.StatusSeeOther {
@@ -342,10 +342,10 @@ func TestLogout_endsSession(t *testing.T) {
 	if page := e.get(b, "/logout"); !strings.Contains(page.body, "You are signed out") {
 		t.Errorf("afterwards:\n%s", page.body)
 	}
-	if len(e.cookies(b, "domicile_session")) != 0 {
+	if len(e.cookiesMatching(b, "domicile_session")) != 0 {
 		t.Error("the session cookie was not deleted")
 	}
-	if status, _ := e.session(stolen); status != http.StatusUnauthorized {
+	if status, _ := e.fetchSession(stolen); status != http.StatusUnauthorized {
 		t.Errorf("a copy of the cookie returned %d, want 401", status)
 	}
 }
@@ -353,7 +353,7 @@ func TestLogout_endsSession(t *testing.T) {
 func TestForms_rejectCrossSitePosts(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := e.browser()
+	b := e.newBrowser()
 	e.signIn(b, "alice@acme.example")
 	for _, path := range []string{"/logout", "/login/start"} {
 		for _, header := range [][]string{
@@ -368,7 +368,7 @@ func TestForms_rejectCrossSitePosts(t *testing.T) {
 			}
 		}
 	}
-	if status, _ := e.session(b); status != http.StatusOK {
+	if status, _ := e.fetchSession(b); status != http.StatusOK {
 		t.Error("a cross-site form ended the session")
 	}
 }
@@ -378,13 +378,13 @@ func TestSignIn_logsNoPersonalData(t *testing.T) {
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.addIdPUser("sub-mallory", "mallory@acme.example", nil)
-	b := e.browser()
+	b := e.newBrowser()
 	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 	e.get(b, callback)
 	e.get(b, callback)
-	e.signIn(e.browser(), "mallory@acme.example")
+	e.signIn(e.newBrowser(), "mallory@acme.example")
 	acme.configureIdP("", oidctest.TokenError)
-	e.signIn(e.browser(), "alice@acme.example")
+	e.signIn(e.newBrowser(), "alice@acme.example")
 	u, err := url.Parse(callback)
 	if err != nil {
 		t.Fatal(err)
@@ -408,7 +408,7 @@ func TestSignIn_acceptsUserProvisionedDuringSignIn(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addIdPUser("sub-bob", "bob@acme.example", nil)
-	b := e.browser()
+	b := e.newBrowser()
 	callback := e.signInUntilCallback(b, "bob@acme.example", "/")
 	acme.addUser(directory.SourceSCIM, "bob@acme.example", "bob@acme.example")
 	if done := e.get(b, callback); done.status != http.StatusSeeOther {
@@ -421,7 +421,7 @@ func TestSignIn_concurrentCallbacksSucceed(t *testing.T) {
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	var group sync.WaitGroup
 	for range 8 {
-		b := e.browser()
+		b := e.newBrowser()
 		callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 		group.Go(func() {
 			if done := e.get(b, callback); done.status != http.StatusSeeOther {
@@ -436,7 +436,7 @@ func TestSignIn_concurrentCallbacksSucceed(t *testing.T) {
 func TestLoginHint_prefillsOnlyEmailAddresses(t *testing.T) {
 	e := newTestEnv(t, false)
 	for hint, want := range map[string]bool{"ada@acme.example": true, "<b>ada</b>": false, "ada": false} {
-		page := e.get(e.browser(), e.server.URL+"/login?login_hint="+url.QueryEscape(hint))
+		page := e.get(e.newBrowser(), e.server.URL+"/login?login_hint="+url.QueryEscape(hint))
 		if got := strings.Contains(page.body, `value="ada@acme.example"`); got != want || strings.Contains(page.body, "<b>") {
 			t.Errorf("hint %q: shown %t, want %t", hint, got, want)
 		}

@@ -19,7 +19,7 @@ func (env *appEnv) setSuspended(suspended bool) {
 
 // Users of a suspended organization cannot access applications, and see the reason when they sign in. Owners can still
 // sign in to the console, but not to applications.
-func TestSuspended_blocksApplications(t *testing.T) {
+func TestSuspension_blocksAccessToApplications(t *testing.T) {
 	env := newAppEnv(t, false)
 	env.propose(&command.ChangeGrants{
 		Put: []command.Grant{{User: env.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}},
@@ -35,7 +35,7 @@ func TestSuspended_blocksApplications(t *testing.T) {
 		!strings.Contains(a.body, string(authserver.CodeInvalidGrant)) {
 		t.Errorf("redeeming a code from before the suspension: %d %s", a.status, a.body)
 	}
-	if a := env.signIn(env.browser(), appUserEmail); a.status != http.StatusForbidden ||
+	if a := env.signIn(env.newBrowser(), appUserEmail); a.status != http.StatusForbidden ||
 		!strings.Contains(a.body, "Your organization is suspended") {
 		t.Errorf("signing in: %d\n%s", a.status, a.body)
 	}
@@ -63,10 +63,10 @@ func TestSuspended_blocksApplications(t *testing.T) {
 }
 
 // Invited users see the suspension notice only after they have entered the correct code.
-func TestSuspended_blocksEmailCodeSignIn(t *testing.T) {
+func TestSuspension_blocksEmailCodeSignIn(t *testing.T) {
 	env := newLocalEnv(t)
 	(&appEnv{testEnv: env.testEnv, tenant: env.tenant}).setSuspended(true)
-	b := env.browser()
+	b := env.newBrowser()
 	env.post(b, "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}})
 	a := env.post(b, "/login/local/code", url.Values{"code": {env.extractFromEmail(invitedEmail, emailCodePattern)}})
 	if a.status != http.StatusForbidden || !strings.Contains(a.body, "Your organization is suspended") {
@@ -76,7 +76,7 @@ func TestSuspended_blocksEmailCodeSignIn(t *testing.T) {
 
 // Only the operator can suspend an organization, either through the API or in the console. The console shows how many
 // users are affected. Changes from the identity provider are still stored during the suspension.
-func TestSuspended_isControlledByOperator(t *testing.T) {
+func TestSuspension_isControlledByOperator(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	id := f.provisionUser("sam")
@@ -94,7 +94,7 @@ func TestSuspended_isControlledByOperator(t *testing.T) {
 		t.Errorf("the owner's session from before the suspension: %d", got.status)
 	}
 	f.provisionUser("late")
-	f.mustSCIM("PUT", "/Users/"+id,
+	f.mustSendSCIM("PUT", "/Users/"+id,
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"sam","active":false}`)
 	operator := env.signInAsOperator()
 	const page = "/region/organizations"

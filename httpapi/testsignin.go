@@ -18,7 +18,7 @@ import (
 func (srv *server) startTestSignIn(c *gin.Context, req *pages.Request, test *pages.TestSignInSetup) error {
 	req.ID = test.TargetID
 	request := oidc.StartRequest{Connection: directory.ConnectionID(test.Connection), ReturnTo: req.URL("/sign-in")}
-	redirect, err := srv.SignIn.ForTestSignIn(test.Ledger, req.Organization.Slug+"."+req.ID).Start(c.Request.Context(), request)
+	redirect, err := srv.SignIn.ForTestSignIn(test.Ledger, req.Organization.Slug+"."+req.ID).StartSignIn(c.Request.Context(), request)
 	if err != nil {
 		return srv.renderTestSignInResult(c, req, pages.TestSignInResult{}, err)
 	}
@@ -40,20 +40,20 @@ func (srv *server) finishTestSignIn(c *gin.Context, name string, callback oidc.C
 	if handled || err != nil {
 		return err
 	}
-	ledger, err := srv.Console.TryConnectionRequest(c, req.NewCall(request))
+	ledger, err := srv.Console.PrepareTestSignIn(c, req.NewCall(request))
 	if err != nil {
 		return err
 	}
 	before := *ledger
 	service := srv.SignIn.ForTestSignIn(ledger, name)
-	srv.deleteCookie(c, service.TransactionCookie(callback.Values))
-	done, err := service.Finish(c.Request.Context(), callback)
+	srv.deleteCookie(c, service.TransactionCookieName(callback.Values))
+	done, err := service.FinishSignIn(c.Request.Context(), callback)
 	result := pages.TestSignInResult{}
 	for _, claim := range service.Claims() {
 		result.Claims = append(result.Claims, pages.Value{Name: claim.Name, Text: claim.Value})
 	}
 	if err == nil {
-		result.Person, result.New = done.User.UserName, !before.HasUser(done.Organization, done.User.ID)
+		result.User, result.CreatesUser = done.User.UserName, !before.HasUser(done.Organization, done.User.ID)
 	}
 	return srv.renderTestSignInResult(c, req, result, err)
 }
@@ -64,9 +64,9 @@ func (srv *server) renderTestSignInResult(c *gin.Context, req *pages.Request, re
 	} else if err != nil {
 		return err
 	}
-	result.Of, result.Request = req.ID, pages.TestSignInOrigin(req)
+	result.TargetID, result.StartURL = req.ID, pages.TestSignInStartURL(req)
 	page := srv.withLayout(c, pages.OrganizationPages, &pages.TestSignInPage, req,
 		ui.Console{File: pages.TestSignInPage.File, Data: result})
-	page.Call = "" // a test sign-in has no equivalent API call
+	page.APICall = "" // a test sign-in has no equivalent API call
 	return srv.render(c, http.StatusOK, page)
 }

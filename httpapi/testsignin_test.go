@@ -13,7 +13,7 @@ import (
 
 // Like an owner, the holder of a console link or setup link can run a test sign-in. The identity provider redirects the
 // browser back to the organization under test, and no session is opened.
-func TestTestSignIn_worksForLinkHolders(t *testing.T) {
+func TestConsoleAndSetupLinks_allowTestSignIn(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
@@ -36,7 +36,7 @@ func TestTestSignIn_worksForLinkHolders(t *testing.T) {
 		t.Fatal(err)
 	}
 	for who, link := range map[string]api.Secret{"the operator": region.URL, "a guest": guest.URL} {
-		b := e.browser()
+		b := e.newBrowser()
 		address, _ := url.Parse(string(link))
 		if a := e.do(b, http.MethodPost, address.Path, nil); a.status != http.StatusSeeOther {
 			t.Fatalf("%s opens the link: %d\n%s", who, a.status, a.body)
@@ -50,7 +50,7 @@ func TestTestSignIn_worksForLinkHolders(t *testing.T) {
 			!strings.Contains(a.body, "sub-alice") {
 			t.Errorf("%s sees %d\n%s", who, a.status, a.body)
 		}
-		if status, _ := e.session(b); status != http.StatusUnauthorized {
+		if status, _ := e.fetchSession(b); status != http.StatusUnauthorized {
 			t.Errorf("%s is signed in: %d", who, status)
 		}
 	}

@@ -52,7 +52,7 @@ func redactParameters(path string) string {
 	return strings.Join(parts, "/")
 }
 
-func (s *serverSpan) nameFor(r *http.Request) string {
+func (s *serverSpan) spanName(r *http.Request) string {
 	if s.name != "" {
 		return s.name
 	}

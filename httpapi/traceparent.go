@@ -16,23 +16,23 @@ import (
 func (srv *server) startSpan(
 	ctx context.Context, name string, r *http.Request, event *telemetry.Event,
 ) (context.Context, trace.Span) {
-	parent := srv.Tracing.Parent(r.Header)
+	parent := srv.Tracing.ExtractParent(r.Header)
 	switch {
 	case !parent.IsValid():
 		return srv.tracer.Start(ctx, name, serverSpanOptions...)
-	case srv.trustsTrace(r):
+	case srv.isTraceparentTrusted(r):
 		event.SetRequestID(telemetry.NewRequestID())
-		return srv.tracer.Start(srv.Tracing.Continue(ctx, parent), name, serverSpanOptions...)
+		return srv.tracer.Start(srv.Tracing.ContinueTrace(ctx, parent), name, serverSpanOptions...)
 	default:
 		return srv.tracer.Start(ctx, name,
 			append(slices.Clip(serverSpanOptions), trace.WithLinks(trace.Link{SpanContext: parent}))...)
 	}
 }
 
-// trustsTrace reports whether a trusted proxy generated the traceparent header. The operator must enable this
+// isTraceparentTrusted reports whether a trusted proxy generated the traceparent header. The operator must enable this
 // explicitly, because most proxies just forward the client's header. The check ignores the client address that a proxy
 // reports, which may be missing or forged.
-func (srv *server) trustsTrace(r *http.Request) bool {
+func (srv *server) isTraceparentTrusted(r *http.Request) bool {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	return err == nil && srv.TrustForwardedTraces &&
 		slices.ContainsFunc(srv.TrustedProxies, func(p netip.Prefix) bool { return p.Contains(peer.Addr().Unmap()) })

@@ -20,7 +20,7 @@ type frame struct {
 func (f *frame) Picture() *ui.Logo {
 	const maxHeight, maxWidth = 40, 220 // in pixels
 	logo := f.Logo
-	if !f.Own || logo.Width == 0 || logo.Height == 0 {
+	if !f.FromOrganization || logo.Width == 0 || logo.Height == 0 {
 		return nil
 	}
 	scale := min(1, maxHeight/float64(logo.Height), maxWidth/float64(logo.Width))
@@ -48,7 +48,7 @@ func (m *Message) renderHTML(f *frame) (string, error) {
 		*Message
 		Frame    *frame
 		Greeting string
-		Foot     []string
+		Footer   []string
 	}{m, f, m.greeting(), m.footer(f)})
 	return text.String(), err
 }
@@ -93,7 +93,7 @@ func (m *Message) writeContent(text *strings.Builder) {
 	if m.Button.URL != "" {
 		fmt.Fprintf(text, "\n%s:\n    %s\n", singleLine(m.Button.Title), singleLine(m.Button.URL))
 	}
-	paragraphs(m.After)
+	paragraphs(m.TextAfterButton)
 }
 
 func (m *Message) greeting() string {
@@ -109,5 +109,5 @@ func (m *Message) footer(f *frame) []string {
 	if f.Region != "" {
 		from += " · " + m.Language.Text("Hosted in %s.", f.Region)
 	}
-	return []string{m.Why, from}
+	return []string{m.Reason, from}
 }

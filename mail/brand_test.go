@@ -46,7 +46,7 @@ func TestSend_usesOrganizationBrand(t *testing.T) {
 		l.Organization = directory.OrganizationID(organization)
 		l.Button = mail.Button{Title: "Go", URL: "https://us.example.com/"}
 		s := newSender(t, mail.Config{
-			Server: serve(t, sink.Server(), false), Security: mail.None,
+			Server: startSMTPServer(t, sink.Server(), false), Security: mail.None,
 			Brand: func(_ context.Context, id string) *ui.Brand {
 				if id != organization {
 					t.Errorf("requested the brand of %q, want %q", id, organization)

@@ -26,9 +26,9 @@ var (
 	ErrUnconfirmed = errors.New("the mail server did not confirm that it accepted the email")
 )
 
-// serverError wraps an error that affects all emails, not just the current one. It keeps the status codes of the
+// newServerError wraps an error that affects all emails, not just the current one. It keeps the status codes of the
 // server's response and discards the text.
-func serverError(step string, err error) error {
+func newServerError(step string, err error) error {
 	reply, ok := errors.AsType[*smtp.SMTPError](err)
 	switch {
 	case !ok:
@@ -40,20 +40,20 @@ func serverError(step string, err error) error {
 }
 
 // classifyError converts the result of an SMTP command to one of the errors that Send returns. If the failure is not
-// specific to this email, it is wrapped with serverError. A nil error stays nil.
+// specific to this email, it is wrapped with newServerError. A nil error stays nil.
 func classifyError(step string, err error) error {
 	reply, ok := errors.AsType[*smtp.SMTPError](err)
 	switch {
 	case err == nil:
 		return nil
 	case !ok || reply.Code == codeAuthRequired:
-		return serverError(step, err)
+		return newServerError(step, err)
 	case !reply.Temporary() && isSenderError(reply.EnhancedCode):
-		return serverError(step, err)
+		return newServerError(step, err)
 	case !reply.Temporary() && !isAmbiguousPolicyError(reply.EnhancedCode):
 		return fmt.Errorf("%s: %w: the mail server responded with %s", step, ErrRejected, formatCodes(reply))
 	case reply.Temporary() && isSystemError(reply):
-		return serverError(step, err)
+		return newServerError(step, err)
 	}
 	return fmt.Errorf("%s: %w: the mail server responded with %s", step, ErrDeferred, formatCodes(reply))
 }
@@ -65,7 +65,7 @@ func classifyMailFromError(err error) error {
 	if ok && reply.Code == codeTooLarge && (reply.EnhancedCode[0] <= 0 || slices.Contains(sizeCodes, reply.EnhancedCode)) {
 		return fmt.Errorf("cannot declare the message size: %w: the mail server responded with %s", ErrRejected, formatCodes(reply))
 	}
-	return serverError("cannot set the sender", err)
+	return newServerError("cannot set the sender", err)
 }
 
 // sizeCodes are the enhanced status codes for a message that is too large for the system or the mailbox (RFC 3463).

@@ -11,9 +11,9 @@ import (
 	"domicile/internal/ui"
 )
 
-// readHeaders composes an email and returns its decoded sender name and subject. It also checks that every header line
+// roundTripHeaders composes an email and returns its decoded sender name and subject. It also checks that every header line
 // is well formed and within the length limit.
-func readHeaders(t *testing.T, name, subject string) (readName, readSubject string) {
+func roundTripHeaders(t *testing.T, name, subject string) (readName, readSubject string) {
 	t.Helper()
 	l := Message{ID: "a", To: "a@b.example", Subject: subject, Language: ui.New().Languages()[0], Text: []string{"x"}}
 	message, err := l.compose(&mail.Address{Name: name, Address: "no-reply@us.example.com"}, l.To, time.Now(),
@@ -62,7 +62,7 @@ func TestMessage_headersAreFolded(t *testing.T) {
 		"accents, and words": "Société générale des eaux et forêts de la région " + strings.Repeat("de l’Île ", 10) + "du Nord",
 	} {
 		t.Run(name, func(t *testing.T) {
-			if from, subject := readHeaders(t, text, text); from != text || subject != text {
+			if from, subject := roundTripHeaders(t, text, text); from != text || subject != text {
 				t.Errorf("read\n%q and\n%q, want\n%q", from, subject, text)
 			}
 		})
@@ -74,7 +74,7 @@ func FuzzLetter_headers(f *testing.F) {
 	f.Add("Break-glass access to 株式会社")
 	f.Add("  a  " + strings.Repeat("b ", 100) + strings.Repeat("c", 100))
 	f.Fuzz(func(t *testing.T, text string) {
-		_, got := readHeaders(t, "Domicile", text)
+		_, got := roundTripHeaders(t, "Domicile", text)
 		if want := strings.TrimSpace(sanitizeLine(text, maxSubject)); got != want {
 			t.Errorf("read %q, want %q", got, want)
 		}

@@ -25,13 +25,13 @@ type Message struct {
 
 	Organization directory.OrganizationID // selects the brand; empty for the region's brand
 
-	Name   string   // recipient's name, for the greeting
-	Text   []string // paragraphs that explain what happened and what to do
-	Code   string   // a code for the recipient to enter
-	Facts  []Fact
-	Button Button
-	After  []string // less important paragraphs, shown after the button
-	Why    string   // why the recipient is getting this email
+	Name            string   // recipient's name, for the greeting
+	Text            []string // paragraphs that explain what happened and what to do
+	Code            string   // a code for the recipient to enter
+	Facts           []Fact
+	Button          Button
+	TextAfterButton []string // less important paragraphs, shown after the button
+	Reason          string   // why the recipient is getting this email
 }
 
 // Fact is a labeled value, such as a role or a date.
@@ -69,7 +69,7 @@ func (m *Message) compose(from *mail.Address, to string, date time.Time, f *fram
 	}
 	html = textPart("text/html", html)
 	if logo := f.Picture(); logo != nil {
-		html = withLogo(html, logo)
+		html = htmlPartWithLogo(html, logo)
 	}
 	// the preferred format comes last (RFC 2046 §5.1.4)
 	message.WriteString(joinParts(boundary, textPart("text/plain", m.renderText(f)), html))

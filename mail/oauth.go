@@ -63,7 +63,7 @@ func (o *OAuth) authenticate(ctx context.Context, client *smtp.Client, username 
 		o.mu.Lock()
 		o.token = nil // the token may have been revoked
 		o.mu.Unlock()
-		return serverError("cannot authenticate with the mail server", err)
+		return newServerError("cannot authenticate with the mail server", err)
 	}
 	return nil
 }

@@ -34,9 +34,9 @@ func textPart(mediaType, text string) string {
 	return part.String()
 }
 
-// withLogo returns a multipart/related part that contains the HTML and its logo (RFC 2387). Because the logo is
+// htmlPartWithLogo returns a multipart/related part that contains the HTML and its logo (RFC 2387). Because the logo is
 // embedded, email clients do not have to ask for permission to load it.
-func withLogo(html string, logo *ui.Logo) string {
+func htmlPartWithLogo(html string, logo *ui.Logo) string {
 	part := bytes.NewBufferString("Content-Transfer-Encoding: base64\r\nContent-Type: " + logo.ContentType +
 		"\r\nContent-ID: <" + logoID + ">\r\n" +
 		"Content-Disposition: inline; filename=" + logo.Name + "\r\n")

@@ -18,14 +18,14 @@ import (
 	"domicile/mail/mailtest"
 )
 
-// relay is a mail server that, like Google's relay, rejects clients that identify themselves as localhost.
-type relay struct {
+// strictRelay is a mail server that, like Google's relay, rejects clients that identify themselves as localhost.
+type strictRelay struct {
 	smtp.Backend
 	mu    sync.Mutex
 	names []string
 }
 
-func (r *relay) NewSession(c *smtp.Conn) (smtp.Session, error) {
+func (r *strictRelay) NewSession(c *smtp.Conn) (smtp.Session, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.names = append(r.names, c.Hostname())
@@ -42,10 +42,10 @@ func TestSend_usesSenderDomainInEHLO(t *testing.T) {
 	settings, pool := newTLSConfig()
 	for _, mode := range []mail.Security{mail.StartTLS, mail.Implicit, mail.None} {
 		sink := new(mailtest.Sink)
-		strict := &relay{Backend: sink}
+		strict := &strictRelay{Backend: sink}
 		server := smtp.NewServer(strict)
 		server.Domain, server.TLSConfig = "relay.example", settings
-		s := newSender(t, mail.Config{Security: mode, RootCAs: pool, Server: serve(t, server, mode == mail.Implicit)})
+		s := newSender(t, mail.Config{Security: mode, RootCAs: pool, Server: startSMTPServer(t, server, mode == mail.Implicit)})
 		if err := s.Send(t.Context(), testMessage()); err != nil || len(sink.Messages()) != 1 {
 			t.Errorf("%s: %v, %d emails arrived", mode, err, len(sink.Messages()))
 		}
@@ -79,7 +79,7 @@ func TestSend_classifiesEnhancedStatusCodes(t *testing.T) {
 		sink := &mailtest.Sink{Reject: func(string) *smtp.SMTPError {
 			return &smtp.SMTPError{Code: c.code, EnhancedCode: c.enhanced, Message: c.text}
 		}}
-		err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)}).Send(t.Context(),
+		err := newSender(t, mail.Config{Security: mail.None, Server: startSMTPServer(t, sink.Server(), false)}).Send(t.Context(),
 			testMessage())
 		for _, kind := range []error{mail.ErrRejected, mail.ErrDenied, mail.ErrDeferred} {
 			if errors.Is(err, kind) != (kind == c.want) {
@@ -122,7 +122,7 @@ func TestSend_cachesAndRenewsOAuthTokens(t *testing.T) {
 	now := time.Now()
 	sender := func(secret string) *mail.Sender {
 		s, err := mail.New(mail.Config{
-			Server: serve(t, server, false), Security: mail.StartTLS, RootCAs: pool, From: sender,
+			Server: startSMTPServer(t, server, false), Security: mail.StartTLS, RootCAs: pool, From: sender,
 			Username: "no-reply@us.example.com", Now: func() time.Time { return now },
 			OAuth: &mail.OAuth{
 				TokenURL: endpoint.URL, ClientID: "domicile", Secret: seal.NewSecret(secret),
@@ -166,7 +166,7 @@ func TestSend_cachesAndRenewsOAuthTokens(t *testing.T) {
 func TestSend_sizeLimitRejectsOnlyThatEmail(t *testing.T) {
 	server := new(mailtest.Sink).Server()
 	server.MaxMessageBytes = 100
-	err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, server, false)}).Send(t.Context(), testMessage())
+	err := newSender(t, mail.Config{Security: mail.None, Server: startSMTPServer(t, server, false)}).Send(t.Context(), testMessage())
 	if !errors.Is(err, mail.ErrRejected) {
 		t.Errorf("got %v, want the email to be rejected", err)
 	}

@@ -29,8 +29,8 @@ const (
 	None     Security = "none"     // unencrypted, for a server on the same host or local network
 )
 
-// Valid reports whether s is a supported security mode.
-func (s Security) Valid() bool { return s == StartTLS || s == Implicit || s == None }
+// IsValid reports whether s is a supported security mode.
+func (s Security) IsValid() bool { return s == StartTLS || s == Implicit || s == None }
 
 // Config configures a Sender.
 type Config struct {
@@ -80,7 +80,7 @@ func New(config Config) (*Sender, error) {
 	if err != nil || host == "" {
 		return nil, fmt.Errorf("mail server %q must have the form host:port", config.Server)
 	}
-	if !config.Security.Valid() {
+	if !config.Security.IsValid() {
 		return nil, fmt.Errorf("mail server: unknown security mode %q", config.Security)
 	}
 	if config.Username != "" && config.Security == None {
@@ -118,7 +118,7 @@ func (s *Sender) Send(ctx context.Context, m Message) error {
 	}
 	f := &frame{s.config.Brand(ctx, string(m.Organization)), s.config.Region}
 	from := &mail.Address{Name: cmp.Or(s.from.Name, f.Name), Address: s.from.Address}
-	if f.Own {
+	if f.FromOrganization {
 		from.Name = singleLine(f.Name)
 	}
 	message, err := m.compose(from, to, s.config.Now(), f)
@@ -162,7 +162,7 @@ func (s *Sender) greet(ctx context.Context, conn net.Conn) (*smtp.Client, error)
 	case StartTLS:
 		secure, err := startTLS(conn, domainOf(s.from.Address), tlsConfig)
 		if err != nil {
-			return nil, serverError("cannot start TLS with the mail server", err)
+			return nil, newServerError("cannot start TLS with the mail server", err)
 		}
 		client = smtp.NewClient(secure)
 	case Implicit:
@@ -176,7 +176,7 @@ func (s *Sender) greet(ctx context.Context, conn net.Conn) (*smtp.Client, error)
 		client = smtp.NewClient(conn)
 	}
 	if err := client.Hello(domainOf(s.from.Address)); err != nil {
-		return nil, serverError("cannot greet the mail server", err)
+		return nil, newServerError("cannot greet the mail server", err)
 	}
 	return client, nil
 }
@@ -193,7 +193,7 @@ func (s *Sender) authenticate(ctx context.Context, client *smtp.Client) error {
 		mechanism = sasl.NewLoginClient(s.config.Username, s.config.Password.Reveal())
 	}
 	if err := client.Auth(mechanism); err != nil {
-		return serverError("cannot authenticate with the mail server", err)
+		return newServerError("cannot authenticate with the mail server", err)
 	}
 	return nil
 }
@@ -216,7 +216,7 @@ func (s *Sender) submit(client *smtp.Client, conn net.Conn, to string, message [
 	}
 	_ = conn.SetDeadline(time.Now().Add(dataTimeout)) // applies until the client starts waiting for the response
 	if _, err := body.Write(message); err != nil {
-		return serverError("cannot send the message data", err)
+		return newServerError("cannot send the message data", err)
 	}
 	err = body.Close()
 	if _, responded := errors.AsType[*smtp.SMTPError](err); err != nil && !responded {

@@ -33,7 +33,7 @@ func testMessage() mail.Message {
 	return mail.Message{
 		ID: "sync-failures.1", To: "rosa@acme.example", Language: ui.New().Languages()[0], Subject: "A subject",
 		Name: "Rosa Lind",
-		Text: []string{"One line.", "Another."}, Why: "You own it.",
+		Text: []string{"One line.", "Another."}, Reason: "You own it.",
 	}
 }
 
@@ -48,8 +48,8 @@ func newTLSConfig() (*tls.Config, *x509.CertPool) {
 	return &tls.Config{Certificates: server.TLS.Certificates}, pool
 }
 
-// serve runs an SMTP server and returns its address.
-func serve(t *testing.T, server *smtp.Server, implicit bool) string {
+// startSMTPServer runs an SMTP server and returns its address.
+func startSMTPServer(t *testing.T, server *smtp.Server, implicit bool) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -90,7 +90,7 @@ func TestSend_deliversInEachSecurityMode(t *testing.T) {
 			}
 			server := sink.Server()
 			server.TLSConfig = settings
-			config.Server = serve(t, server, mode == mail.Implicit)
+			config.Server = startSMTPServer(t, server, mode == mail.Implicit)
 			if err := newSender(t, config).Send(t.Context(), testMessage()); err != nil {
 				t.Fatal(err)
 			}
@@ -122,11 +122,11 @@ func TestSend_deliversInEachSecurityMode(t *testing.T) {
 // Email content cannot inject another message, recipient or header. Every string is escaped and stays on one line.
 func TestSend_preventsInjection(t *testing.T) {
 	sink := &mailtest.Sink{}
-	s := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)})
+	s := newSender(t, mail.Config{Security: mail.None, Server: startSMTPServer(t, sink.Server(), false)})
 	const name = "Eve\r\n.\r\n--=_part\r\nContent-Type: text/html\r\n\r\n<script>alert(1)</script><a href=\"https://evil.example\">\u202e\xff & Sons"
 	nasty := testMessage()
 	nasty.Subject = "hello\r\nBcc: mallory@evil.example\r\n\r\nbody\x00 é \u2028"
-	nasty.Name, nasty.Text, nasty.Code, nasty.After, nasty.Why = name, []string{name, strings.Repeat("long ",
+	nasty.Name, nasty.Text, nasty.Code, nasty.TextAfterButton, nasty.Reason = name, []string{name, strings.Repeat("long ",
 		1000)}, name, []string{name}, name
 	nasty.Facts = []mail.Fact{{Title: name, Text: name}}
 	nasty.Button = mail.Button{Title: name, URL: "javascript:alert(1)"}
@@ -183,7 +183,7 @@ func TestSend_reportsFailuresWithoutPersonalData(t *testing.T) {
 		}
 	}
 	plain := func(refuse func(string) *smtp.SMTPError) string {
-		return serve(t, (&mailtest.Sink{Reject: refuse}).Server(), false)
+		return startSMTPServer(t, (&mailtest.Sink{Reject: refuse}).Server(), false)
 	}
 	locked := (&mailtest.Sink{Login: func(string, string) bool { return false }}).Server()
 	locked.TLSConfig = settings
@@ -200,16 +200,16 @@ func TestSend_reportsFailuresWithoutPersonalData(t *testing.T) {
 		"unknown recipient": {mail.Config{Security: mail.None, Server: plain(replyWith(550))}, "", true, "550 5.1.1"},
 		"temporary failure": {mail.Config{Security: mail.None, Server: plain(replyWith(450))}, "", false, "450 4.1.1"},
 		"connection refused": {
-			mail.Config{Security: mail.None, Server: closedAddress(t)}, "", false, "connect to the mail server",
+			mail.Config{Security: mail.None, Server: unusedListenAddress(t)}, "", false, "connect to the mail server",
 		},
 		"no STARTTLS": {mail.Config{Security: mail.StartTLS, Server: plain(nil)}, "", false, "STARTTLS"},
 		"unknown authority": {
-			mail.Config{Security: mail.StartTLS, Server: serve(t, unnamed, false)}, "", false, "certificate",
+			mail.Config{Security: mail.StartTLS, Server: startSMTPServer(t, unnamed, false)}, "", false, "certificate",
 		},
-		"wrong password": {mail.Config{Security: mail.StartTLS, RootCAs: pool, Server: serve(t, locked, false), Username: "u",
+		"wrong password": {mail.Config{Security: mail.StartTLS, RootCAs: pool, Server: startSMTPServer(t, locked, false), Username: "u",
 			Password: seal.NewSecret("p4ssword")}, "", false,
 			"authenticate with the mail server: the mail server responded with 535"},
-		"ASCII only": {mail.Config{Security: mail.None, Server: serve(t, ascii, false)}, "rösa@acme.example", true, "ASCII"},
+		"ASCII only": {mail.Config{Security: mail.None, Server: startSMTPServer(t, ascii, false)}, "rösa@acme.example", true, "ASCII"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := testMessage()
@@ -227,8 +227,8 @@ func TestSend_reportsFailuresWithoutPersonalData(t *testing.T) {
 	}
 }
 
-// closedAddress returns a loopback address that nothing listens on.
-func closedAddress(t *testing.T) string {
+// unusedListenAddress returns a loopback address that nothing listens on.
+func unusedListenAddress(t *testing.T) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -303,7 +303,7 @@ func FuzzLetter(f *testing.F) {
 	f.Add("a\r\n@b.example", "s\r\nBcc: x@y.example", "\r\n.\r\nQUIT\r\n")
 	f.Fuzz(func(t *testing.T, to, subject, text string) {
 		sink := &mailtest.Sink{}
-		s := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)})
+		s := newSender(t, mail.Config{Security: mail.None, Server: startSMTPServer(t, sink.Server(), false)})
 		err := s.Send(t.Context(), mail.Message{
 			ID: "1", To: to, Language: ui.New().Languages()[0], Subject: subject, Text: []string{text},
 		})
@@ -335,7 +335,7 @@ func TestSend_classifiesResponses(t *testing.T) {
 		sink := &mailtest.Sink{Reject: func(string) *smtp.SMTPError {
 			return &smtp.SMTPError{Code: tc.code, EnhancedCode: tc.enhanced, Message: "no"}
 		}}
-		err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)}).Send(t.Context(),
+		err := newSender(t, mail.Config{Security: mail.None, Server: startSMTPServer(t, sink.Server(), false)}).Send(t.Context(),
 			testMessage())
 		if err == nil {
 			t.Errorf("%d: the email was accepted", tc.code)
@@ -358,7 +358,7 @@ func TestSend_limitsConcurrentConnections(t *testing.T) {
 		open.Add(-1)
 		return nil
 	}}
-	s := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)})
+	s := newSender(t, mail.Config{Security: mail.None, Server: startSMTPServer(t, sink.Server(), false)})
 	var wg sync.WaitGroup
 	for range count {
 		wg.Go(func() {

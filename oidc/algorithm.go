@@ -17,13 +17,13 @@ type signingInfo struct {
 	advertised []string
 }
 
-// metadataForToken returns the discovery document to use for verifying a token. It tries to fetch a newer document if
+// fetchMetadataForToken returns the discovery document to use for verifying a token. It tries to fetch a newer document if
 // the given one does not list the token's algorithm, or if the connection is pinned to a different algorithm. An
 // algorithm change therefore takes effect as soon as the identity provider advertises it, not a day later.
 //
 // The token's header has not been verified yet. It is used only to decide whether to fetch, and can trigger at most one
 // request every 30 seconds.
-func metadataForToken(
+func fetchMetadataForToken(
 	ctx context.Context, p *provider.Provider, connection *directory.Connection, meta *provider.Metadata, raw string,
 ) *provider.Metadata {
 	alg := tokenAlgorithm(raw)
@@ -31,7 +31,7 @@ func metadataForToken(
 	if _, ok := provider.LookupAlgorithm(alg); !ok || expected {
 		return meta
 	}
-	if newer, err := p.NewerMetadata(ctx); err == nil {
+	if newer, err := p.FetchNewerMetadata(ctx); err == nil {
 		return newer
 	}
 	return meta

@@ -90,7 +90,7 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 	f.putConnection(flowSecret, "")
 	f.wantPinned("PS256", "")
 	var rows []string
-	for row := range f.organization().Audit() {
+	for row := range f.organization().AuditRows() {
 		if row.Event == "connection.algorithm" {
 			rows = append(rows, row.Detail)
 		}
@@ -121,7 +121,7 @@ func TestAlgorithm_pinsEverySupportedAlgorithm(t *testing.T) {
 }
 
 // If an IdP switches algorithms abruptly, the new algorithm is accepted as soon as the IdP advertises it.
-func TestAlgorithm_followsAdvertisedChangeImmediately(t *testing.T) {
+func TestAlgorithm_acceptsNewlyAdvertisedAlgorithm(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256)
@@ -130,7 +130,7 @@ func TestAlgorithm_followsAdvertisedChangeImmediately(t *testing.T) {
 	f.provider.ResetRequests()
 	f.mustSignIn("alice@acme.example")
 	f.wantPinned("ES256", "")
-	if n := f.provider.Count(oidctest.EndpointDiscovery); n != 1 {
+	if n := f.provider.CountRequests(oidctest.EndpointDiscovery); n != 1 {
 		t.Errorf("the discovery document was fetched %d times, want 1", n)
 	}
 	// The IdP switches algorithms without advertising the new one.
@@ -142,13 +142,13 @@ func TestAlgorithm_followsAdvertisedChangeImmediately(t *testing.T) {
 	for range 3 {
 		f.wantSignInRefused("alice@acme.example", ReasonTokenAlgorithm)
 	}
-	if n := f.provider.Count(oidctest.EndpointDiscovery); n > 1 {
+	if n := f.provider.CountRequests(oidctest.EndpointDiscovery); n > 1 {
 		t.Errorf("the discovery document was fetched %d times, want at most 1", n)
 	}
 	f.wantPinned("ES256", "")
 }
 
-func TestAlgorithm_invalidTokenCreatesNoOffer(t *testing.T) {
+func TestAlgorithm_isNotRecordedFromInvalidToken(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256)
@@ -158,14 +158,14 @@ func TestAlgorithm_invalidTokenCreatesNoOffer(t *testing.T) {
 		oidctest.SigBad: ReasonTokenSignature, oidctest.NonceOther: ReasonTokenNonce, oidctest.AudOther: ReasonTokenAudience,
 		oidctest.AlgHS256Public: ReasonTokenAlgorithm, oidctest.AlgNone: ReasonTokenAlgorithm,
 	} {
-		f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
+		f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
 		f.wantSignInRefused("alice@acme.example", want)
 		f.wantPinned("RS256", "")
 	}
 }
 
 // The sign-in is refused even if the offered algorithm cannot be written to the ledger.
-func TestAlgorithm_refusesWhenOfferCannotBeRecorded(t *testing.T) {
+func TestAlgorithm_refusesSignInEvenIfRecordingFails(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256)
@@ -247,7 +247,7 @@ func TestAlgorithm_concurrentFirstSignInsPinOnce(t *testing.T) {
 			ended := make(chan error, 2)
 			finish := func(callback Callback) {
 				go func() {
-					_, err := f.service.Finish(context.Background(), callback)
+					_, err := f.service.FinishSignIn(context.Background(), callback)
 					ended <- err
 				}()
 				select {

@@ -65,7 +65,7 @@ func NewSigningKey(
 // It is created once and stored with the key so that every node serves the same bytes.
 func addCertificate(public *jose.JSONWebKey, signer crypto.Signer, region string, now time.Time) error {
 	until := now.Add(time.Duration(directory.CertificateLifetime) * time.Microsecond)
-	der, err := seal.SelfSignedCertificate(signer, "Domicile "+region, now.Add(-time.Hour), until)
+	der, err := seal.NewSelfSignedCertificate(signer, "Domicile "+region, now.Add(-time.Hour), until)
 	if err != nil {
 		return err
 	}
@@ -176,7 +176,7 @@ func (s *Service) assertionCredentials(
 func (s *Service) signClientAssertion(
 	key *directory.SigningKey, connection *directory.Connection, audience string,
 ) (string, error) {
-	now := s.providers.Provider(connection.Issuer).Clock(s.deps.Now())
+	now := s.providers.Provider(connection.Issuer).EstimatedTime(s.deps.Now())
 	client := connection.ClientID
 	claims, err := json.Marshal(map[string]any{
 		"iss": client, "sub": client, "aud": audience, "jti": seal.NewID(),
@@ -185,12 +185,12 @@ func (s *Service) signClientAssertion(
 	if err != nil {
 		return "", err
 	}
-	return s.sign(key, claims)
+	return s.signJWS(key, claims)
 }
 
-// sign signs payload with one of the region's keys and returns a compact JWS. The header identifies the key by its ID
+// signJWS signs payload with one of the region's keys and returns a compact JWS. The header identifies the key by its ID
 // or, for a certificate, by its thumbprint.
-func (s *Service) sign(key *directory.SigningKey, payload []byte) (string, error) {
+func (s *Service) signJWS(key *directory.SigningKey, payload []byte) (string, error) {
 	private, err := s.deps.Keyring.Open(SigningKeyScope(s.deps.Identity, key.ID), key.Private)
 	if err != nil {
 		return "", err

@@ -39,7 +39,7 @@ func (s *Service) BackchannelLogout(ctx context.Context, id directory.Connection
 }
 
 func (s *Service) backchannelLogout(ctx context.Context, id directory.ConnectionID, token string) *Refusal {
-	_, connection, refusal := s.enabledConnection(ctx, id)
+	_, connection, refusal := s.loadEnabledConnection(ctx, id)
 	if refusal != nil {
 		return refusal
 	}
@@ -59,29 +59,29 @@ func (s *Service) backchannelLogout(ctx context.Context, id directory.Connection
 		Once:       replayKey(logoutType, connection.ID, logout.id),
 		OnceExpiry: replayKeyExpiry(logout.expires),
 	})
-	return s.allowRetry(ctx, id, refusal, func(o *state.Organization) bool {
+	return s.ignoreReplayIfApplied(ctx, id, refusal, func(o *state.Organization) bool {
 		return len(o.ConnectionSessions(connection.ID, logout.subject, logout.session)) == 0
 	})
 }
 
-// allowRetry lets an identity provider repeat a request whose response was lost. If the request was refused as a
-// replay, allowRetry asks the done callback whether the original request is still in effect. If so, the repeated
+// ignoreReplayIfApplied lets an identity provider repeat a request whose response was lost. If the request was refused as a
+// replay, ignoreReplayIfApplied asks the done callback whether the original request is still in effect. If so, the repeated
 // request succeeds. Other refusals are returned unchanged.
-func (s *Service) allowRetry(
+func (s *Service) ignoreReplayIfApplied(
 	ctx context.Context, id directory.ConnectionID, refusal *Refusal, done func(*state.Organization) bool,
 ) *Refusal {
 	if refusal == nil || refusal.Reason != ReasonReplayed {
 		return refusal
 	}
-	if o, _, lookupRefusal := s.enabledConnection(ctx, id); lookupRefusal != nil || !done(o) {
+	if o, _, lookupRefusal := s.loadEnabledConnection(ctx, id); lookupRefusal != nil || !done(o) {
 		return refusal
 	}
 	return nil
 }
 
-// enabledConnection returns an enabled connection and its organization. It uses a confirmed view, because a partitioned
+// loadEnabledConnection returns an enabled connection and its organization. It uses a confirmed view, because a partitioned
 // node must not respond to an identity provider's requests with stale data.
-func (s *Service) enabledConnection(
+func (s *Service) loadEnabledConnection(
 	ctx context.Context, id directory.ConnectionID,
 ) (*state.Organization, *directory.Connection, *Refusal) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
@@ -108,7 +108,7 @@ func (s *Service) verifyProviderJWT(
 	if len(raw) > maxProviderJWTSize || strings.Count(raw, ".") != 2 {
 		return nil, signed, refuse(ReasonTokenForm, &tokenError{size: len(raw)}) // fail before contacting the identity provider
 	}
-	meta, refusal := s.metadata(ctx, connection.Issuer)
+	meta, refusal := s.fetchMetadata(ctx, connection.Issuer)
 	if refusal != nil {
 		return nil, signed, refusal
 	}
@@ -118,7 +118,7 @@ func (s *Service) verifyProviderJWT(
 		return nil, signed, refuse(ReasonProviderBusy, nil)
 	}
 	defer release()
-	meta = metadataForToken(ctx, p, connection, meta, raw)
+	meta = fetchMetadataForToken(ctx, p, connection, meta, raw)
 	alg, id, refusal := checkTokenFormat(raw, meta.Algorithms, typ)
 	if refusal != nil {
 		return nil, signed, refusal
@@ -151,10 +151,10 @@ func validateLogoutClaims(claims claimSet, now time.Time, connection *directory.
 	if !hasLogoutEvent(claims) || claims.has("nonce") {
 		return logout, ReasonTokenType // an ID token or a different type of event
 	}
-	if !issuedBy(claims, connection.Issuer) {
+	if !isIssuedBy(claims, connection.Issuer) {
 		return logout, ReasonTokenIssuer
 	}
-	if !issuedTo(claims, connection.ClientID) {
+	if !isIssuedTo(claims, connection.ClientID) {
 		return logout, ReasonTokenAudience
 	}
 	var ok bool
@@ -200,16 +200,16 @@ func hasOnlyAudience(claims claimSet, audience string) bool {
 // valid.
 func logoutTokenExpiry(claims claimSet, now time.Time) (time.Time, bool) {
 	if !claims.has("exp") {
-		issued, ok := issuedWithin(claims, now, logoutMaxAge+clockDrift)
+		issued, ok := recentIssueTime(claims, now, logoutMaxAge+clockDrift)
 		return issued.Add(logoutMaxAge), ok
 	}
-	issued, ok := issuedWithin(claims, now, logoutTokenLifetime)
+	issued, ok := recentIssueTime(claims, now, logoutTokenLifetime)
 	return issued.Add(logoutTokenLifetime), ok && isUnexpired(claims, now)
 }
 
-// issuedWithin returns the token's iat time and reports whether it is at most maxAge in the past. It also validates
+// recentIssueTime returns the token's iat time and reports whether it is at most maxAge in the past. It also validates
 // nbf, if present.
-func issuedWithin(claims claimSet, now time.Time, maxAge time.Duration) (time.Time, bool) {
+func recentIssueTime(claims claimSet, now time.Time, maxAge time.Duration) (time.Time, bool) {
 	seconds, ok := claims.numericDate("iat")
 	issued := time.Unix(seconds, 0)
 	if !ok || issued.After(now.Add(clockDrift)) || issued.Before(now.Add(-maxAge)) {
@@ -256,7 +256,7 @@ func (s *Service) endSessions(ctx context.Context, connection *directory.Connect
 		Payload:      end,
 	})
 	if err != nil {
-		return refuse(ledgerReason(err), err)
+		return refuse(ledgerErrorReason(err), err)
 	}
 	return nil
 }

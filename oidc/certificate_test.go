@@ -127,11 +127,11 @@ func TestExchange_triesBothCertificatesDuringRotation(t *testing.T) {
 			t.Fatal(refusal)
 		}
 		f.provider.ResetRequests()
-		_, refusal = f.service.exchange(t.Context(), entra, meta, tx, callback.Values.Get("code"))
+		_, refusal = f.service.exchangeCode(t.Context(), entra, meta, tx, callback.Values.Get("code"))
 		if (refusal == nil) != (want == "") || refusal != nil && refusal.Reason != want {
 			t.Errorf("%v, want %q", refusal, want)
 		}
-		if n := f.provider.Count(oidctest.EndpointToken); n != requests {
+		if n := f.provider.CountRequests(oidctest.EndpointToken); n != requests {
 			t.Errorf("%d requests, want %d", n, requests)
 		}
 	}

@@ -17,9 +17,9 @@ var errClaims = errors.New("claims must be a single well-formed JSON object")
 // encoding/json matches "SUB" and "ſub" to "sub", and lets the last duplicate win.
 type claimSet map[string]json.RawMessage
 
-// protectedNames returns the claim and header names that must be spelled exactly. parseClaims rejects variants that
+// caseSensitiveNames returns the claim and header names that must be spelled exactly. parseClaims rejects variants that
 // differ only by case.
-func protectedNames() []string {
+func caseSensitiveNames() []string {
 	return []string{
 		"iss", "sub", "aud", "exp", "nbf", "iat", "jti", "azp", "nonce", "acr", "amr", "auth_time", "at_hash", "c_hash",
 		"events", "sid", "email", "email_verified", "xms_edov", "preferred_username", "upn", "oid", "tid", "hd",
@@ -39,7 +39,7 @@ func parseClaims(text []byte) (claimSet, error) {
 		return nil, errClaims
 	}
 	claims := claimSet{}
-	names := protectedNames()
+	names := caseSensitiveNames()
 	for decoder.More() {
 		token, err := decoder.Token()
 		if err != nil {
@@ -114,9 +114,9 @@ func (c claimSet) audience() []string {
 	return list
 }
 
-// stringList returns the value of a claim that is an array of strings, truncated to directory.MaxSessionMethods
+// stringListClaim returns the value of a claim that is an array of strings, truncated to directory.MaxSessionMethods
 // elements. It returns nil for any other type.
-func (c claimSet) stringList(name string) []string {
+func (c claimSet) stringListClaim(name string) []string {
 	var list []string
 	if json.Unmarshal(c[name], &list) != nil {
 		return nil

@@ -1,7 +1,7 @@
 package oidc
 
-// SessionCookie returns the name of the cookie that holds the session token.
-func (s *Service) SessionCookie() string { return s.cookieName("domicile_session") }
+// SessionCookieName returns the name of the cookie that holds the session token.
+func (s *Service) SessionCookieName() string { return s.cookieName("domicile_session") }
 
 // cookieName adds the __Host- prefix to name, except in development mode. Browsers accept the prefix only with Secure,
 // Path=/ and no Domain, so a sibling host cannot set the cookie.

@@ -46,16 +46,16 @@ func (s *Service) clientCredentials(
 // credentialCheckTimeout is the timeout for testing a connection's client credentials.
 const credentialCheckTimeout = 5 * time.Second
 
-// RejectsSecrets tests a connection's client credentials. The first result reports whether the identity provider
+// CheckRejectedSecrets tests a connection's client credentials. The first result reports whether the identity provider
 // rejects the newest credential, and the second whether it rejects all of them. Both are false if the identity provider
 // does not respond.
 //
 // The test tries to redeem a random authorization code. This works because identity providers check client
 // authentication before they check the code (RFC 6749 §5.2).
-func (s *Service) RejectsSecrets(ctx context.Context, connection *directory.Connection) (newest, all bool) {
+func (s *Service) CheckRejectedSecrets(ctx context.Context, connection *directory.Connection) (newest, all bool) {
 	ctx, cancel := context.WithTimeout(ctx, credentialCheckTimeout)
 	defer cancel()
-	meta, refusal := s.metadata(ctx, connection.Issuer)
+	meta, refusal := s.fetchMetadata(ctx, connection.Issuer)
 	if refusal != nil {
 		return false, false
 	}
@@ -65,7 +65,7 @@ func (s *Service) RejectsSecrets(ctx context.Context, connection *directory.Conn
 	}
 	all = true
 	for i, credential := range credentials {
-		_, err := s.providers.Exchange(ctx, meta, &provider.Exchange{
+		_, err := s.providers.ExchangeCode(ctx, meta, &provider.ExchangeRequest{
 			Code:        seal.RandomText(32),
 			Verifier:    seal.RandomText(43),
 			RedirectURI: s.deps.Region.RedirectURI(connection),

@@ -29,7 +29,7 @@ func TestAttack43_coldNodeUsesStoredDocuments(t *testing.T) {
 	f.addAlice(nil)
 	f.mustSignIn("alice@acme.example")
 	f.flushDocuments()
-	f.provider.Script(providerDown)
+	f.provider.SetFaults(providerDown)
 	f.restart()
 	f.mustSignIn("alice@acme.example")
 
@@ -41,10 +41,10 @@ func TestAttack43_coldNodeUsesStoredDocuments(t *testing.T) {
 	f.wantSignInRefused("alice@acme.example", ReasonProviderDown) // the keys are too old
 	f.Advance(metadataStale - keysStale)
 	f.restart()
-	_, err := f.service.Start(t.Context(), StartRequest{Connection: connection})
+	_, err := f.service.StartSignIn(t.Context(), StartRequest{Connection: connection})
 	f.wantRefusal(err, ReasonProviderDown)
 
-	f.provider.Script(oidctest.Faults{})
+	f.provider.SetFaults(oidctest.Faults{})
 	f.restart()
 	f.mustSignIn("alice@acme.example")
 }
@@ -55,11 +55,11 @@ func TestAttack43_coldNodeToleratesHangingProvider(t *testing.T) {
 	f.addAlice(nil)
 	f.mustSignIn("alice@acme.example")
 	f.flushDocuments()
-	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryHang}})
+	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryHang}})
 	f.restart()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*renewTimeout)
 	defer cancel()
-	if _, err := f.service.Start(ctx, StartRequest{Connection: connection}); err != nil {
+	if _, err := f.service.StartSignIn(ctx, StartRequest{Connection: connection}); err != nil {
 		t.Error(err)
 	}
 }
@@ -70,14 +70,14 @@ func TestFlow_usesKeysFetchedByAnotherNode(t *testing.T) {
 	f.addAlice(nil)
 	f.mustSignIn("alice@acme.example")
 	firstNode := f.service
-	if err := f.provider.Rotate(); err != nil {
+	if err := f.provider.RotateKey(); err != nil {
 		t.Fatal(err)
 	}
 	f.Advance(time.Minute)
 	f.restart()
 	f.mustSignIn("alice@acme.example")
 	f.flushDocuments()
-	f.provider.Script(providerDown)
+	f.provider.SetFaults(providerDown)
 	f.service = firstNode
 	f.mustSignIn("alice@acme.example")
 }
@@ -115,7 +115,7 @@ func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
 	if got := seq(); got != start+2 {
 		t.Errorf("an hour later: %d after %d", got, start)
 	}
-	if err := f.provider.Rotate(); err != nil {
+	if err := f.provider.RotateKey(); err != nil {
 		t.Fatal(err)
 	}
 	f.Advance(15 * time.Minute)
@@ -126,7 +126,7 @@ func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
 	if f.counterValue("domicile_oidc_endpoints_moved_total") != 0 {
 		t.Error("an endpoint change was counted unexpectedly")
 	}
-	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}})
+	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}})
 	f.Advance(2 * time.Hour)
 	f.restart() // after a restart, the node has only the ledger's copy
 	refresh()
@@ -150,7 +150,7 @@ func TestRefreshProviders(t *testing.T) {
 		t.Errorf("%d requests", n)
 	}
 	f.Advance(15 * time.Minute)
-	f.provider.Script(providerDown)
+	f.provider.SetFaults(providerDown)
 	if err := f.service.RefreshProviders(t.Context()); err == nil || !strings.Contains(err.Error(), "1 of 1") {
 		t.Errorf("%v", err)
 	}

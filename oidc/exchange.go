@@ -12,8 +12,8 @@ import (
 	"domicile/oidc/provider"
 )
 
-// metadata returns the discovery document of an issuer.
-func (s *Service) metadata(ctx context.Context, issuer string) (*provider.Metadata, *Refusal) {
+// fetchMetadata returns the discovery document of an issuer.
+func (s *Service) fetchMetadata(ctx context.Context, issuer string) (*provider.Metadata, *Refusal) {
 	meta, err := s.providers.Metadata(ctx, issuer)
 	if err != nil {
 		return nil, refuse(providerErrorReason(err), err)
@@ -34,11 +34,11 @@ func providerErrorReason(err error) Reason {
 	}
 }
 
-// exchange redeems the authorization code at the token endpoint, at most once per sign-in. It uses only the
+// exchangeCode redeems the authorization code at the token endpoint, at most once per sign-in. It uses only the
 // connection's client authentication method, because probing other methods could invalidate the code. While a client
 // secret or certificate is being rotated, it retries once with the other credential if the identity provider rejects
 // the first.
-func (s *Service) exchange(
+func (s *Service) exchangeCode(
 	ctx context.Context, connection *directory.Connection, meta *provider.Metadata, t *transaction, code string,
 ) (provider.Tokens, *Refusal) {
 	credentials, refusal := s.clientCredentials(ctx, connection, meta)
@@ -50,7 +50,7 @@ func (s *Service) exchange(
 	}
 	var first *Refusal
 	for attempt, credential := range s.order.reorder(connection, credentials) {
-		tokens, err := s.providers.Exchange(ctx, meta, &provider.Exchange{
+		tokens, err := s.providers.ExchangeCode(ctx, meta, &provider.ExchangeRequest{
 			Code:        code,
 			Verifier:    t.Verifier,
 			RedirectURI: t.RedirectURI,

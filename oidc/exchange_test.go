@@ -23,11 +23,11 @@ func TestFlow_fallsBackToPreviousSecret(t *testing.T) {
 		strings.Contains(f.logs.String(), flowSecret) || strings.Contains(f.logs.String(), "a newer secret") {
 		t.Errorf("counted %v, logs %s", f.counterValue(previous), f.logs)
 	}
-	if n := f.provider.Count(oidctest.EndpointToken); n != 2 {
+	if n := f.provider.CountRequests(oidctest.EndpointToken); n != 2 {
 		t.Errorf("%d requests to the token endpoint", n)
 	}
 	f.mustSignIn("alice@acme.example")
-	if n := f.provider.Count(oidctest.EndpointToken); n != 3 {
+	if n := f.provider.CountRequests(oidctest.EndpointToken); n != 3 {
 		t.Errorf("%d requests; the secret that worked should be tried first", n)
 	}
 	// The IdP is updated with the new secret.
@@ -35,7 +35,7 @@ func TestFlow_fallsBackToPreviousSecret(t *testing.T) {
 	f.mustSignIn("alice@acme.example")
 	f.provider.ResetRequests()
 	f.mustSignIn("alice@acme.example")
-	if n := f.provider.Count(oidctest.EndpointToken); n != 1 || f.counterValue(previous) != 2 {
+	if n := f.provider.CountRequests(oidctest.EndpointToken); n != 1 || f.counterValue(previous) != 2 {
 		t.Errorf("%d requests, counted %v", n, f.counterValue(previous))
 	}
 	f.provider.SetClient(oidctest.Client{ID: "client", Secret: "a third one"})
@@ -43,7 +43,7 @@ func TestFlow_fallsBackToPreviousSecret(t *testing.T) {
 	f.provider.ResetRequests()
 	f.putConnection("wrong", "")
 	f.wantSignInRefused("alice@acme.example", ReasonClientSecret)
-	if n := f.provider.Count(oidctest.EndpointToken); n != 1 {
+	if n := f.provider.CountRequests(oidctest.EndpointToken); n != 1 {
 		t.Errorf("%d requests with one secret", n)
 	}
 }
@@ -64,10 +64,10 @@ func TestRejectsSecrets(t *testing.T) {
 		"IdP rejects all clients": {"wrong", flowSecret, []oidctest.Fault{oidctest.TokenClient}, true, true},
 	} {
 		f.putConnection(c.newest, c.previous)
-		f.provider.Script(oidctest.Faults{Lasting: c.faults})
+		f.provider.SetFaults(oidctest.Faults{Lasting: c.faults})
 		o, _ := f.ledger.FSM.View().Organization(acme)
 		conn, _ := o.Connection(connection)
-		if newest, all := f.service.RejectsSecrets(t.Context(), conn); newest != c.wantNewest || all != c.all {
+		if newest, all := f.service.CheckRejectedSecrets(t.Context(), conn); newest != c.wantNewest || all != c.all {
 			t.Errorf("%s: newest %v, all %v", name, newest, all)
 		}
 	}
@@ -75,11 +75,11 @@ func TestRejectsSecrets(t *testing.T) {
 
 // Some IdPs invalidate the code when client authentication fails. Each node then remembers which secret works, so only
 // its first sign-in fails.
-func TestFlow_remembersWorkingSecretAfterCodeIsInvalidated(t *testing.T) {
+func TestFlow_remembersWhichSecretWorks(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
 	f.putConnection("a newer secret", flowSecret)
-	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeBurned}})
+	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeBurned}})
 	f.wantSignInRefused("alice@acme.example", ReasonCodeSpent)
 	if ReasonCodeSpent.Class() != ClassExpired {
 		t.Error("the user is not prompted to start again")
@@ -100,9 +100,9 @@ func TestFlow_triesPreviousSecretOnlyAfterRejection(t *testing.T) {
 		oidctest.TokenFails: ReasonProviderDown, oidctest.TokenError: ReasonExchange,
 	} {
 		f.provider.ResetRequests()
-		f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
+		f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
 		f.wantSignInRefused("alice@acme.example", want)
-		if n := f.provider.Count(oidctest.EndpointToken); n != 1 {
+		if n := f.provider.CountRequests(oidctest.EndpointToken); n != 1 {
 			t.Errorf("%s: %d requests", fault, n)
 		}
 	}

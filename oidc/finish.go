@@ -30,8 +30,8 @@ type Callback struct {
 	Address    string // client IP address
 }
 
-// SignedIn is the result of a successful sign-in.
-type SignedIn struct {
+// SignInResult is the result of a successful sign-in.
+type SignInResult struct {
 	SessionToken      seal.Secret // value for the session cookie
 	Session           directory.SessionID
 	Lifetime          time.Duration // lifetime of the session and its cookie
@@ -39,14 +39,14 @@ type SignedIn struct {
 	Organization      directory.OrganizationID
 	ReturnTo          string // a path on this origin
 	TransactionCookie string // name of the transaction cookie to delete
-	LogoutHint        string // value for HintCookie; may be empty; the cookie lasts as long as the session
+	LogoutHint        string // value for HintCookieName; may be empty; the cookie lasts as long as the session
 }
 
-// Finish completes a sign-in. It validates the callback, exchanges the code, verifies the ID token, finds the user and
+// FinishSignIn completes a sign-in. It validates the callback, exchanges the code, verifies the ID token, finds the user and
 // opens a session. Before it contacts the identity provider, it checks that this browser started the sign-in. The
 // browser's previous session is closed only on success. Any error is a *Refusal.
-func (s *Service) Finish(ctx context.Context, callback Callback) (SignedIn, error) {
-	result, refusal := s.finish(ctx, callback)
+func (s *Service) FinishSignIn(ctx context.Context, callback Callback) (SignInResult, error) {
+	result, refusal := s.finishSignIn(ctx, callback)
 	s.deps.Metrics.signins.WithLabelValues(outcomeLabel(refusal)).Inc()
 	if refusal != nil {
 		s.addRetryInfo(callback, refusal)
@@ -54,78 +54,78 @@ func (s *Service) Finish(ctx context.Context, callback Callback) (SignedIn, erro
 		s.recordRefusal(ctx, refusal, callback.Connection, directory.SignIn{
 			Method: directory.SignInProvider, Agent: BrowserFamily(callback.UserAgent), Address: callback.Address,
 		})
-		return SignedIn{}, refusal
+		return SignInResult{}, refusal
 	}
 	for _, cookie := range callback.Cookies {
-		if cookie.Name == s.SessionCookie() {
+		if cookie.Name == s.SessionCookieName() {
 			_ = s.Close(ctx, cookie.Value) // best effort: the cookie is replaced, and the old session expires anyway
 		}
 	}
 	return result, nil
 }
 
-// TransactionCookie returns the name of the transaction cookie for a callback, so that the caller can delete it
+// TransactionCookieName returns the name of the transaction cookie for a callback, so that the caller can delete it
 // regardless of the outcome.
-func (s *Service) TransactionCookie(values url.Values) string {
-	return s.transactionCookie(values.Get("state"))
+func (s *Service) TransactionCookieName(values url.Values) string {
+	return s.transactionCookieName(values.Get("state"))
 }
 
-func (s *Service) finish(ctx context.Context, callback Callback) (SignedIn, *Refusal) {
+func (s *Service) finishSignIn(ctx context.Context, callback Callback) (SignInResult, *Refusal) {
 	if !isWellFormedCallback(callback.Values) {
-		return SignedIn{}, refuse(ReasonRequest, nil)
+		return SignInResult{}, refuse(ReasonRequest, nil)
 	}
 	t, refusal := s.loadTransaction(callback)
 	if refusal != nil {
-		return SignedIn{}, refusal
+		return SignInResult{}, refusal
 	}
 	result, refusal := s.finishTransaction(ctx, callback, t)
 	if refusal != nil {
 		refusal.Connection, refusal.ReturnTo, refusal.CodeUsed = t.Connection, t.ReturnTo, s.usedCodes.contains(t.ID)
-		return SignedIn{}, refusal.withConnection(t.Connection)
+		return SignInResult{}, refusal.withConnection(t.Connection)
 	}
 	s.deps.Logger.InfoContext(ctx, "signed in", slog.String("organization", string(result.Organization)),
 		slog.String("connection", string(t.Connection)), slog.String("session", string(result.Session)))
 	return result, nil
 }
 
-func (s *Service) finishTransaction(ctx context.Context, callback Callback, t *transaction) (SignedIn, *Refusal) {
+func (s *Service) finishTransaction(ctx context.Context, callback Callback, t *transaction) (SignInResult, *Refusal) {
 	connection, refusal := s.revalidateConnection(ctx, t)
 	if refusal != nil {
-		return SignedIn{}, refusal
+		return SignInResult{}, refusal
 	}
-	meta, refusal := s.metadata(ctx, t.Issuer)
+	meta, refusal := s.fetchMetadata(ctx, t.Issuer)
 	if refusal != nil {
-		return SignedIn{}, refusal
+		return SignInResult{}, refusal
 	}
 	if refusal := validateAuthResponse(callback.Values, meta, connection.NamesIssuer); refusal != nil {
-		return SignedIn{}, refusal
+		return SignInResult{}, refusal
 	}
 	id, refusal := s.authenticate(ctx, connection, meta, t, callback.Values.Get("code"))
 	if refusal != nil {
-		return SignedIn{}, refusal
+		return SignInResult{}, refusal
 	}
 	if id.authTime == 0 && t.Fresh { // the token has no auth_time claim, but the user has just reauthenticated
 		id.authTime = s.deps.Now().Unix()
 	}
-	result, refusal := s.signInIdentity(ctx, callback, t, connection, &id)
+	result, refusal := s.signInWithIdentity(ctx, callback, t, connection, &id)
 	if refusal != nil {
 		refusal.logEmail = id.email
 	}
 	return result, refusal
 }
 
-// signInIdentity opens a session for an identity that the identity provider has authenticated. It fails if the
+// signInWithIdentity opens a session for an identity that the identity provider has authenticated. It fails if the
 // connection's relevant settings change concurrently.
-func (s *Service) signInIdentity(
+func (s *Service) signInWithIdentity(
 	ctx context.Context, callback Callback, t *transaction, connection *directory.Connection, id *identity,
-) (SignedIn, *Refusal) {
+) (SignInResult, *Refusal) {
 	for range maxOpenAttempts {
 		if refusal := s.checkPinnedAlgorithm(ctx, connection, id.signed); refusal != nil {
-			return SignedIn{}, refusal
+			return SignInResult{}, refusal
 		}
 		resolved, refusal := s.findOrCreateUser(ctx, connection, id)
 		if refusal != nil {
-			return SignedIn{}, refusal
+			return SignInResult{}, refusal
 		}
 		result, refusal := s.openSession(ctx, sessionParams{
 			connection: connection, transaction: t, identity: id, resolvedUser: resolved,
@@ -137,10 +137,10 @@ func (s *Service) signInIdentity(
 		// The ledger rejected the command because the connection's version changed. If the settings that this sign-in
 		// depends on are still the same, look up the user again and retry.
 		if connection, refusal = s.revalidateConnection(ctx, t); refusal != nil {
-			return SignedIn{}, refusal
+			return SignInResult{}, refusal
 		}
 	}
-	return SignedIn{}, refuse(ReasonConnectionChanged, nil)
+	return SignInResult{}, refuse(ReasonConnectionChanged, nil)
 }
 
 // isWellFormedCallback reports whether the callback parameters could come from a legitimate identity provider. The
@@ -171,7 +171,7 @@ func isWellFormedCallback(values url.Values) bool {
 // loadTransaction decrypts and validates the transaction cookie that belongs to a callback.
 func (s *Service) loadTransaction(callback Callback) (*transaction, *Refusal) {
 	stateParam := callback.Values.Get("state")
-	name := s.transactionCookie(stateParam)
+	name := s.transactionCookieName(stateParam)
 	value, found := "", false
 	for _, cookie := range callback.Cookies {
 		if cookie.Name == name {
@@ -196,7 +196,7 @@ func (s *Service) loadTransaction(callback Callback) (*transaction, *Refusal) {
 	// or the shared URI.
 	redirectURI := s.deps.Region.SharedRedirectURI()
 	if callback.Connection != "" {
-		redirectURI = s.deps.Region.OwnRedirectURI(callback.Connection)
+		redirectURI = s.deps.Region.DedicatedRedirectURI(callback.Connection)
 	}
 	if t.RedirectURI != redirectURI {
 		return nil, refuse(ReasonOtherConnection, nil).withConnection(t.Connection)
@@ -214,7 +214,7 @@ func (s *Service) revalidateConnection(ctx context.Context, t *transaction) (*di
 	if err != nil {
 		return nil, refuse(ReasonUnavailable, err)
 	}
-	if view.TransactionUsed(seal.HashToken(t.ID)) {
+	if view.IsTransactionUsed(seal.HashToken(t.ID)) {
 		return nil, refuse(ReasonReplayed, nil)
 	}
 	connection, ok := view.Connection(t.Connection)
@@ -259,11 +259,11 @@ func (s *Service) authenticate(
 		return identity{}, refuse(ReasonProviderBusy, nil)
 	}
 	defer release()
-	tokens, refusal := s.exchange(ctx, connection, meta, t, code)
+	tokens, refusal := s.exchangeCode(ctx, connection, meta, t, code)
 	if refusal != nil {
 		return identity{}, refusal
 	}
-	meta = metadataForToken(ctx, p, connection, meta, tokens.ID)
+	meta = fetchMetadataForToken(ctx, p, connection, meta, tokens.ID)
 	claims, alg, refusal := s.verifyToken(ctx, p, tokens.ID, tokenExpectations{
 		issuer: t.Issuer, clientID: connection.ClientID, nonce: t.Nonce, algorithms: meta.Algorithms,
 		started: t.startTime(), accessToken: tokens.Access, code: code,

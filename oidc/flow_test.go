@@ -140,7 +140,7 @@ func (f *flow) addAlice(claims map[string]any) {
 // runUntilCallback starts a sign-in, authenticates at the IdP, and returns the initial redirect and the callback.
 func (f *flow) runUntilCallback(request StartRequest, email string) (Redirect, Callback) {
 	f.t.Helper()
-	redirect, err := f.service.Start(f.t.Context(), request)
+	redirect, err := f.service.StartSignIn(f.t.Context(), request)
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -158,10 +158,10 @@ func (f *flow) runUntilCallback(request StartRequest, email string) (Redirect, C
 }
 
 // signIn performs a complete sign-in.
-func (f *flow) signIn(email string) (SignedIn, error) {
+func (f *flow) signIn(email string) (SignInResult, error) {
 	f.t.Helper()
 	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, email)
-	return f.service.Finish(f.t.Context(), callback)
+	return f.service.FinishSignIn(f.t.Context(), callback)
 }
 
 // mustSignIn signs in and returns the session. It fails the test on error.
@@ -253,7 +253,7 @@ func TestFlow_appliesConnectionSettings(t *testing.T) {
 	if !redirect.CrossSite {
 		t.Error("the cookie would not be sent with a cross-site form post")
 	}
-	result, err := f.service.Finish(t.Context(), callback)
+	result, err := f.service.FinishSignIn(t.Context(), callback)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -265,10 +265,10 @@ func TestFlow_appliesConnectionSettings(t *testing.T) {
 	}
 
 	for _, fault := range []oidctest.Fault{oidctest.AuthTimeMissing, oidctest.AuthTimeOld} {
-		f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
+		f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
 		f.wantSignInRefused("alice@acme.example", ReasonTokenAuthTime)
 	}
-	f.provider.Script(oidctest.Faults{})
+	f.provider.SetFaults(oidctest.Faults{})
 	for _, acr := range []any{"phr2", "", nil, []string{"phr"}, 2} {
 		f.addAlice(map[string]any{"acr": acr})
 		f.wantSignInRefused("alice@acme.example", ReasonTokenContext)
@@ -327,7 +327,7 @@ func TestFlow_worksAtFirstLedgerLevel(t *testing.T) {
 	})
 	f.addAlice(nil)
 	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
-	if _, err := f.service.Finish(t.Context(), callback); err != nil {
+	if _, err := f.service.FinishSignIn(t.Context(), callback); err != nil {
 		t.Fatal(err)
 	}
 	f.Advance(2 * 60e9)
@@ -346,32 +346,32 @@ func TestFlow_supportsProviderInitiatedSignIn(t *testing.T) {
 	if got := parseQuery(t, redirect.URL).Get("login_hint"); got != "00u1" {
 		t.Errorf("login_hint %q", got)
 	}
-	result, err := f.service.Finish(t.Context(), callback)
+	result, err := f.service.FinishSignIn(t.Context(), callback)
 	if err != nil || result.ReturnTo != "/target" {
 		t.Errorf("%q, %v", result.ReturnTo, err)
 	}
 	for _, issuer := range []string{
 		f.provider.Issuer() + "/", "https://foreign.example", strings.ToUpper(f.provider.Issuer()), "x",
 	} {
-		_, err := f.service.Start(t.Context(), StartRequest{Issuer: issuer, Email: "alice@acme.example"})
+		_, err := f.service.StartSignIn(t.Context(), StartRequest{Issuer: issuer, Email: "alice@acme.example"})
 		f.wantRefusal(err, ReasonNoConnection)
 	}
 	f.mustApply(&command.PutConnection{
 		ID: "second", Issuer: f.provider.Issuer(), ClientID: "another client", ClientSecret: f.sealSecret("x"), Enabled: true,
 		ConnectionSettings: f.settings,
 	})
-	_, err = f.service.Start(t.Context(), StartRequest{Issuer: f.provider.Issuer()})
+	_, err = f.service.StartSignIn(t.Context(), StartRequest{Issuer: f.provider.Issuer()})
 	f.wantRefusal(err, ReasonNoConnection)
-	if _, err := f.service.Start(t.Context(), StartRequest{Connection: connection, Issuer: f.provider.Issuer()}); err != nil {
+	if _, err := f.service.StartSignIn(t.Context(), StartRequest{Connection: connection, Issuer: f.provider.Issuer()}); err != nil {
 		t.Errorf("start by connection ID: %v", err)
 	}
 	// An unsolicited callback is refused before any request to the IdP.
-	before := f.provider.Count(oidctest.EndpointToken)
-	_, err = f.service.Finish(t.Context(), Callback{
+	before := f.provider.CountRequests(oidctest.EndpointToken)
+	_, err = f.service.FinishSignIn(t.Context(), Callback{
 		Connection: connection, Values: url.Values{"code": {"code"}, "state": {"state"}, "iss": {f.provider.Issuer()}},
 	})
 	f.wantRefusal(err, ReasonTransactionMissing)
-	if f.provider.Count(oidctest.EndpointToken) != before {
+	if f.provider.CountRequests(oidctest.EndpointToken) != before {
 		t.Error("an unsolicited code was sent to the provider")
 	}
 }
@@ -383,7 +383,7 @@ func TestFlow_acceptsCallbackOnlyAtConfiguredRedirectURI(t *testing.T) {
 	f.addAlice(nil)
 	_, own := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	own.Connection = ""
-	_, err := f.service.Finish(t.Context(), own)
+	_, err := f.service.FinishSignIn(t.Context(), own)
 	f.wantRefusal(err, ReasonOtherConnection)
 
 	f.settings.SharedRedirect = true
@@ -394,23 +394,23 @@ func TestFlow_acceptsCallbackOnlyAtConfiguredRedirectURI(t *testing.T) {
 	}
 	misdirected := shared
 	misdirected.Connection = connection
-	_, err = f.service.Finish(t.Context(), misdirected)
+	_, err = f.service.FinishSignIn(t.Context(), misdirected)
 	f.wantRefusal(err, ReasonOtherConnection)
-	if _, err := f.service.Finish(t.Context(), shared); err != nil {
+	if _, err := f.service.FinishSignIn(t.Context(), shared); err != nil {
 		t.Error(err)
 	}
 	for fault, want := range map[oidctest.Fault]Reason{
 		oidctest.ResponseIssMissing: ReasonResponseIssuer, oidctest.ResponseIssWrong: ReasonResponseIssuer,
 	} {
-		f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
+		f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
 		f.wantSignInRefused("alice@acme.example", want)
 	}
 	// The setting changes while the user is at the IdP.
-	f.provider.Script(oidctest.Faults{})
+	f.provider.SetFaults(oidctest.Faults{})
 	_, late := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	f.settings.SharedRedirect = false
 	f.putConnection(flowSecret, "")
-	_, err = f.service.Finish(t.Context(), late)
+	_, err = f.service.FinishSignIn(t.Context(), late)
 	f.wantRefusal(err, ReasonConnectionChanged)
 	if refusal := err.(*Refusal); refusal.Connection != connection {
 		t.Errorf("a retry would use connection %q", refusal.Connection)

@@ -59,7 +59,7 @@ func authenticationFromClaims(claims claimSet) authentication {
 	if sid, ok := claims.stringClaim("sid"); ok && len(sid) <= directory.MaxSessionText {
 		a.sid = sid // an overlong sid is ignored, because a truncated one would match no session
 	}
-	a.methods = claims.stringList("amr")
+	a.methods = claims.stringListClaim("amr")
 	a.context, _ = claims.stringClaim("acr")
 	a.authTime, _ = claims.numericDate("auth_time")
 	a.sessionExpiry, _ = claims.numericDate("session_expiry")
@@ -122,7 +122,7 @@ func (s *Service) fetchUserinfo(ctx context.Context, id *identity) *Refusal {
 		return refuse(ReasonProviderBusy, nil)
 	}
 	defer release()
-	body, err := s.providers.Userinfo(ctx, req.meta, req.accessToken)
+	body, err := s.providers.FetchUserInfo(ctx, req.meta, req.accessToken)
 	if err != nil {
 		return refuse(ReasonUserinfo, err)
 	}

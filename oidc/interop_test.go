@@ -24,23 +24,23 @@ func (f *flow) wantLogged(substrings ...string) {
 }
 
 // The UserInfo endpoint is called only if the ID token matches no user, so its failure does not block other sign-ins.
-func TestUserinfo_isFetchedOnlyWhenNeeded(t *testing.T) {
+func TestUserInfo_isFetchedOnlyWhenNeeded(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
 	thin := []oidctest.Fault{oidctest.ThinToken}
 	broken := append(thin, oidctest.UserinfoFails)
-	f.provider.Script(oidctest.Faults{Lasting: broken})
+	f.provider.SetFaults(oidctest.Faults{Lasting: broken})
 	f.wantSignInRefused("alice@acme.example", ReasonUserinfo)
 	f.wantLogged(`"status":500`, `"content_type":"text/plain"`)
-	f.provider.Script(oidctest.Faults{Lasting: thin})
+	f.provider.SetFaults(oidctest.Faults{Lasting: thin})
 	f.mustSignIn("alice@acme.example")
 	f.provider.ResetRequests()
-	f.provider.Script(oidctest.Faults{Lasting: broken})
+	f.provider.SetFaults(oidctest.Faults{Lasting: broken})
 	f.mustSignIn("alice@acme.example") // matched by link
 	f.addAccount("sub-bob", "bob@acme.example", nil)
 	f.addUser(directory.SourceSCIM, "bob", "sub-bob", true)
 	f.mustSignIn("bob@acme.example") // matched by externalId
-	if n := f.provider.Count(oidctest.EndpointUserinfo); n != 0 {
+	if n := f.provider.CountRequests(oidctest.EndpointUserinfo); n != 0 {
 		t.Errorf("the UserInfo endpoint was called %d times, want 0", n)
 	}
 }
@@ -52,15 +52,15 @@ func TestJIT_requiresEmailButNotUsername(t *testing.T) {
 	f.settings.JustInTime = true
 	f.putConnection(flowSecret, "")
 	f.addAccount("sub-carol", "carol@acme.example", map[string]any{"preferred_username": 7})
-	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.UserinfoFails, oidctest.ThinToken}})
+	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.UserinfoFails, oidctest.ThinToken}})
 	f.wantSignInRefused("carol@acme.example", ReasonUserinfo)
-	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.UserinfoFails}})
+	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.UserinfoFails}})
 	f.mustSignIn("carol@acme.example")
 }
 
 // If the connection is marked as authoritative, an email address is trusted even without an email_verified claim. The
 // address is not trusted if the claim is explicitly false.
-func TestFlow_authoritativeConnectionImpliesVerifiedEmail(t *testing.T) {
+func TestFlow_trustsEmailFromAuthoritativeConnection(t *testing.T) {
 	f := newFlow(t, command.ThirdLevel)
 	f.addAccount("sub-guest", "guest@acme.example", map[string]any{"email_verified": nil, "preferred_username": "g"})
 	f.addAccount("sub-other", "other@acme.example", map[string]any{"email_verified": false, "preferred_username": "o"})
@@ -83,7 +83,7 @@ func TestSignInLog_includesDiagnostics(t *testing.T) {
 		f.drift = 3 * time.Minute
 		f.addAlice(nil)
 		f.mustSignIn("alice@acme.example")
-		f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.TokenFails}})
+		f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.TokenFails}})
 		f.wantSignInRefused("alice@acme.example", ReasonProviderDown)
 		f.service.flushRefusals(t.Context())
 		var rows []string
@@ -126,7 +126,7 @@ func TestIssuedTo_requiresAzpForMultipleAudiences(t *testing.T) {
 		{[]string{"account"}, "client", false}, {nil, "client", false}, {[]string{}, "client", false},
 	} {
 		claims := buildClaims(t, map[string]any{"aud": test.audience}, map[string]any{"azp": test.party})
-		if got := issuedTo(claims, "client"); got != test.want {
+		if got := isIssuedTo(claims, "client"); got != test.want {
 			t.Errorf("aud %v, azp %v: %v", test.audience, test.party, got)
 		}
 	}
@@ -181,13 +181,13 @@ func TestClientAssertion_usesProviderClock(t *testing.T) {
 // diagnostics.
 func TestStart_distinguishesMalformedResponseFromOutage(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryHTML}})
-	_, err := f.service.Start(t.Context(), StartRequest{Connection: connection})
+	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryHTML}})
+	_, err := f.service.StartSignIn(t.Context(), StartRequest{Connection: connection})
 	f.wantRefusal(err, ReasonProviderUnreadable)
 	f.wantLogged(`"status":200`, `"bytes":`)
-	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryFails}})
+	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryFails}})
 	f.restart()
-	_, err = f.service.Start(t.Context(), StartRequest{Connection: connection})
+	_, err = f.service.StartSignIn(t.Context(), StartRequest{Connection: connection})
 	f.wantRefusal(err, ReasonProviderDown)
 	f.wantLogged(`"status":500`)
 }
@@ -201,21 +201,21 @@ func TestLink_relinksRecreatedAccount(t *testing.T) {
 		f.addAccount("sub-alice", "alice@acme.example", nil)
 		f.addUser(directory.SourceSCIM, "alice@acme.example", "another-subject", true, "alice@acme.example")
 		before := f.mustSignIn("alice@acme.example")
-		f.provider.Script(newSubject)
+		f.provider.SetFaults(newSubject)
 		if now := f.mustSignIn("alice@acme.example"); now.User != before.User || now.Subject != "another-subject" {
 			t.Errorf("signed in as %+v", now)
 		}
 		if _, open := f.FSM.View().Session(before.Hash); open {
 			t.Error("the old account still has a session")
 		}
-		f.provider.Script(oidctest.Faults{})
+		f.provider.SetFaults(oidctest.Faults{})
 		f.wantSignInRefused("alice@acme.example", ReasonLinkConflict) // sign-in with the old account
 	})
 	t.Run("owner deletes the link", func(t *testing.T) {
 		f := newFlow(t, command.SecondLevel)
 		f.addAlice(nil)
 		f.mustSignIn("alice@acme.example")
-		f.provider.Script(newSubject)
+		f.provider.SetFaults(newSubject)
 		_, err := f.signIn("alice@acme.example")
 		f.wantRefusal(err, ReasonLinkConflict)
 		if refusal, ok := err.(*Refusal); !ok || refusal.logUser != "alice@acme.example" {
@@ -273,7 +273,7 @@ func TestIssuedBy_allowsMissingSchemeOnlyForGoogle(t *testing.T) {
 		{"https://accounts.google.com", googleIssuer, true}, {"accounts.google.com", googleIssuer, true},
 		{"accounts.google.com/", googleIssuer, false}, {"", googleIssuer, false}, {"idp.example", "https://idp.example", false},
 	} {
-		if got := issuedBy(buildClaims(t, map[string]any{"iss": test.iss}, nil), test.issuer); got != test.want {
+		if got := isIssuedBy(buildClaims(t, map[string]any{"iss": test.iss}, nil), test.issuer); got != test.want {
 			t.Errorf("%q for %q: %v", test.iss, test.issuer, got)
 		}
 	}

@@ -97,7 +97,7 @@ func (s *Service) deleteLinks(ctx context.Context, connection *directory.Connect
 		})
 		if err != nil && directory.KindOf(err) != directory.KindNotFound {
 			// KindNotFound means that the link was deleted concurrently
-			return refuse(ledgerReason(err), err).withUser(link.User)
+			return refuse(ledgerErrorReason(err), err).withUser(link.User)
 		}
 	}
 	return nil
@@ -228,7 +228,7 @@ func (s *Service) createUser(
 		ExternalID:  fields.ExternalID,
 		DisplayName: fields.DisplayName,
 		Emails:      fields.Emails,
-		Attributes:  directory.Pack(fields.Attributes),
+		Attributes:  directory.PackDocument(fields.Attributes),
 		Created:     result.Created,
 		Modified:    result.Modified,
 		Version:     result.Version,

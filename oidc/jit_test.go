@@ -112,10 +112,10 @@ func TestJIT_concurrentSignInsCreateOneUser(t *testing.T) {
 	f.addAccount("sub-new", "new@acme.example", nil)
 	_, first := f.runUntilCallback(StartRequest{Connection: connection}, "new@acme.example")
 	_, second := f.runUntilCallback(StartRequest{Connection: connection}, "new@acme.example")
-	results := make(chan SignedIn, 2)
+	results := make(chan SignInResult, 2)
 	for _, callback := range []Callback{first, second} {
 		go func() {
-			result, err := f.service.Finish(f.t.Context(), callback)
+			result, err := f.service.FinishSignIn(f.t.Context(), callback)
 			if err != nil {
 				f.t.Error(err)
 			}
@@ -166,7 +166,7 @@ func TestJIT_sanitizesNames(t *testing.T) {
 	}
 }
 
-func TestPerson_documentMatchesSCIMEncoding(t *testing.T) {
+func TestJIT_userDocumentMatchesSCIMEncoding(t *testing.T) {
 	for _, person := range []directory.Person{
 		{UserName: "x@acme.example", Email: "x@acme.example"},
 		{UserName: `Zoë "<&>" \`, ExternalID: "7", DisplayName: "Zoë <b>", Email: "Z@acme.example"},
@@ -191,7 +191,7 @@ func TestPerson_documentMatchesSCIMEncoding(t *testing.T) {
 func TestJIT_fetchesMissingClaims(t *testing.T) {
 	f := newJITFlow(t)
 	f.addAccount("sub-new", "new@acme.example", nil)
-	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.ThinToken}})
+	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.ThinToken}})
 	session := f.mustSignIn("new@acme.example")
 	if user, _ := f.organization().User(session.User); user.DisplayName != "Name of sub-new" {
 		t.Errorf("%+v", user)

@@ -28,18 +28,18 @@ const (
 // can end its session too.
 type LogoutRedirect struct {
 	URL   string // empty if there is no logout endpoint to redirect to
-	State string // value for LogoutStateCookie, which lasts for LogoutStateLifetime
+	State string // value for LogoutStateCookieName, which lasts for LogoutStateLifetime
 	Local bool   // the session was opened without an identity provider
 }
 
-// LogoutStateCookie returns the name of the cookie that holds the state parameter during RP-initiated logout.
-func (s *Service) LogoutStateCookie() string { return s.cookieName("domicile_logout") }
+// LogoutStateCookieName returns the name of the cookie that holds the state parameter during RP-initiated logout.
+func (s *Service) LogoutStateCookieName() string { return s.cookieName("domicile_logout") }
 
-// HintCookie returns the name of the cookie that holds SignedIn.LogoutHint.
-func (s *Service) HintCookie() string { return s.cookieName("domicile_hint") }
+// HintCookieName returns the name of the cookie that holds SignedIn.LogoutHint.
+func (s *Service) HintCookieName() string { return s.cookieName("domicile_hint") }
 
 // SignOut ends the session like Close. It also returns a redirect that ends the session at the identity provider
-// (OpenID Connect RP-Initiated Logout 1.0 §2). The hint argument is the value of HintCookie, or "" if the browser has
+// (OpenID Connect RP-Initiated Logout 1.0 §2). The hint argument is the value of HintCookieName, or "" if the browser has
 // no such cookie. Any error is a *directory.Error with KindUnavailable, and means that the session may still be open.
 func (s *Service) SignOut(ctx context.Context, cookieValue, hint string) (LogoutRedirect, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
@@ -72,7 +72,7 @@ func (s *Service) buildLogoutRedirect(
 ) LogoutRedirect {
 	ctx, cancel := context.WithTimeout(ctx, logoutDiscoveryTimeout)
 	defer cancel()
-	meta, refusal := s.metadata(ctx, connection.Issuer)
+	meta, refusal := s.fetchMetadata(ctx, connection.Issuer)
 	if refusal != nil || !s.providers.IsValidEndpoint(meta.EndSessionEndpoint) {
 		return LogoutRedirect{}
 	}
@@ -93,7 +93,7 @@ func (s *Service) buildLogoutRedirect(
 }
 
 // RecordLogoutReturn updates the metrics when a browser returns from the identity provider's logout page. It reports
-// whether the returned state parameter conflicts with the value of LogoutStateCookie. A mismatch does not affect the
+// whether the returned state parameter conflicts with the value of LogoutStateCookieName. A mismatch does not affect the
 // session, because the session ended before the redirect.
 func (s *Service) RecordLogoutReturn(stateParam, cookieValue string) (mismatch bool) {
 	switch {
@@ -108,7 +108,7 @@ func (s *Service) RecordLogoutReturn(stateParam, cookieValue string) (mismatch b
 	return false
 }
 
-// sealHint encrypts an ID token for HintCookie. The value can be decrypted only in this region, and only for this
+// sealHint encrypts an ID token for HintCookieName. The value can be decrypted only in this region, and only for this
 // session and issuer. sealHint returns "" if the token is too long for a cookie.
 func (s *Service) sealHint(session directory.SessionID, issuer, token string) string {
 	if token == "" {
@@ -130,7 +130,7 @@ func (s *Service) openHint(session directory.SessionID, issuer, value string) (s
 }
 
 func (s *Service) hintAAD(session directory.SessionID, issuer string) []byte {
-	return []byte(s.HintCookie() + "\x00" + string(session) + "\x00" + issuer)
+	return []byte(s.HintCookieName() + "\x00" + string(session) + "\x00" + issuer)
 }
 
 // FrontchannelLogout ends the local sessions that belong to one identity provider session. The identity provider
@@ -149,7 +149,7 @@ func (s *Service) frontchannelLogout(ctx context.Context, id directory.Connectio
 	if len(query["iss"]) != 1 || len(query["sid"]) != 1 || sid == "" || len(sid) > maxSessionID {
 		return "", refuse(ReasonRequest, nil)
 	}
-	o, connection, refusal := s.enabledConnection(ctx, id)
+	o, connection, refusal := s.loadEnabledConnection(ctx, id)
 	if refusal != nil {
 		return "", refusal
 	}

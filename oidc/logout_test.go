@@ -77,7 +77,7 @@ func buildClaims(t *testing.T, base map[string]any, changes map[string]any) clai
 	return claims
 }
 
-type changes = map[string]any
+type claimChanges = map[string]any
 
 func TestValidateLogoutClaims(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
@@ -89,51 +89,51 @@ func TestValidateLogoutClaims(t *testing.T) {
 	}
 	tests := []struct {
 		name    string
-		changes changes
+		changes claimChanges
 		want    Reason
 	}{
 		{"correct", nil, ""},
-		{"audience in a list", changes{"aud": []string{"client"}}, ""},
-		{"no exp", changes{"exp": nil}, ""},
-		{"subject only", changes{"sid": nil}, ""},
-		{"session only", changes{"sub": nil}, ""},
-		{"retried after 20 minutes", changes{"iat": at(-20 * time.Minute)}, ""},
-		{"two minutes old, no exp", changes{"iat": at(-2 * time.Minute), "exp": nil}, ""},
-		{"five minutes ahead", changes{"iat": at(5 * time.Minute)}, ""},
-		{"clock five minutes behind", changes{"iat": at(-5 * time.Minute), "exp": at(-3 * time.Minute)}, ""},
-		{"multiple audiences with azp", changes{"aud": []string{"client", "other"}, "azp": "client"}, ""},
-		{"additional event", changes{"events": map[string]any{logoutEvent: map[string]any{"x": 1}, "urn:x": 1}}, ""},
-		{"no events", changes{"events": nil}, ReasonTokenType},
-		{"events is a list", changes{"events": []string{logoutEvent}}, ReasonTokenType},
-		{"another event", changes{"events": map[string]any{logoutEvent + "s": map[string]any{}}}, ReasonTokenType},
-		{"the event is a string", changes{"events": map[string]any{logoutEvent: "{}"}}, ReasonTokenType},
-		{"the event is null", changes{"events": map[string]any{logoutEvent: nil}}, ReasonTokenType},
-		{"nonce", changes{"nonce": "n"}, ReasonTokenType},
-		{"empty nonce", changes{"nonce": ""}, ReasonTokenType},
-		{"other issuer", changes{"iss": testIssuer + "/"}, ReasonTokenIssuer},
-		{"no issuer", changes{"iss": nil}, ReasonTokenIssuer},
-		{"other audience", changes{"aud": "other"}, ReasonTokenAudience},
-		{"no audience", changes{"aud": nil}, ReasonTokenAudience},
-		{"two audiences", changes{"aud": []string{"client", "other"}}, ReasonTokenAudience},
-		{"too old", changes{"iat": at(-31 * time.Minute)}, ReasonTokenTime},
-		{"too old, no exp", changes{"iat": at(-7*time.Minute - time.Second), "exp": nil}, ReasonTokenTime},
-		{"ahead", changes{"iat": at(301 * time.Second)}, ReasonTokenTime},
-		{"no iat", changes{"iat": nil}, ReasonTokenTime},
-		{"iat is a string", changes{"iat": "1800000000"}, ReasonTokenTime},
-		{"expired", changes{"exp": at(-301 * time.Second)}, ReasonTokenTime},
-		{"exp is a string", changes{"exp": "never"}, ReasonTokenTime},
-		{"nbf ahead", changes{"nbf": at(301 * time.Second)}, ReasonTokenTime},
-		{"no jti", changes{"jti": nil}, ReasonTokenClaims},
-		{"empty jti", changes{"jti": ""}, ReasonTokenClaims},
-		{"jti is a number", changes{"jti": 1}, ReasonTokenClaims},
-		{"long jti", changes{"jti": strings.Repeat("j", 256)}, ReasonTokenClaims},
-		{"neither subject nor session", changes{"sub": nil, "sid": nil}, ReasonTokenSubject},
-		{"subject is a number", changes{"sub": 1}, ReasonTokenSubject},
-		{"empty subject with a session", changes{"sub": ""}, ReasonTokenSubject},
-		{"empty session with a subject", changes{"sid": ""}, ReasonTokenSubject},
-		{"long subject", changes{"sub": strings.Repeat("s", 256)}, ReasonTokenSubject},
-		{"long session", changes{"sid": strings.Repeat("s", 256)}, ReasonTokenSubject},
-		{"subject with a control character", changes{"sub": "a\nb"}, ReasonTokenSubject},
+		{"audience in a list", claimChanges{"aud": []string{"client"}}, ""},
+		{"no exp", claimChanges{"exp": nil}, ""},
+		{"subject only", claimChanges{"sid": nil}, ""},
+		{"session only", claimChanges{"sub": nil}, ""},
+		{"retried after 20 minutes", claimChanges{"iat": at(-20 * time.Minute)}, ""},
+		{"two minutes old, no exp", claimChanges{"iat": at(-2 * time.Minute), "exp": nil}, ""},
+		{"five minutes ahead", claimChanges{"iat": at(5 * time.Minute)}, ""},
+		{"clock five minutes behind", claimChanges{"iat": at(-5 * time.Minute), "exp": at(-3 * time.Minute)}, ""},
+		{"multiple audiences with azp", claimChanges{"aud": []string{"client", "other"}, "azp": "client"}, ""},
+		{"additional event", claimChanges{"events": map[string]any{logoutEvent: map[string]any{"x": 1}, "urn:x": 1}}, ""},
+		{"no events", claimChanges{"events": nil}, ReasonTokenType},
+		{"events is a list", claimChanges{"events": []string{logoutEvent}}, ReasonTokenType},
+		{"another event", claimChanges{"events": map[string]any{logoutEvent + "s": map[string]any{}}}, ReasonTokenType},
+		{"the event is a string", claimChanges{"events": map[string]any{logoutEvent: "{}"}}, ReasonTokenType},
+		{"the event is null", claimChanges{"events": map[string]any{logoutEvent: nil}}, ReasonTokenType},
+		{"nonce", claimChanges{"nonce": "n"}, ReasonTokenType},
+		{"empty nonce", claimChanges{"nonce": ""}, ReasonTokenType},
+		{"other issuer", claimChanges{"iss": testIssuer + "/"}, ReasonTokenIssuer},
+		{"no issuer", claimChanges{"iss": nil}, ReasonTokenIssuer},
+		{"other audience", claimChanges{"aud": "other"}, ReasonTokenAudience},
+		{"no audience", claimChanges{"aud": nil}, ReasonTokenAudience},
+		{"two audiences", claimChanges{"aud": []string{"client", "other"}}, ReasonTokenAudience},
+		{"too old", claimChanges{"iat": at(-31 * time.Minute)}, ReasonTokenTime},
+		{"too old, no exp", claimChanges{"iat": at(-7*time.Minute - time.Second), "exp": nil}, ReasonTokenTime},
+		{"ahead", claimChanges{"iat": at(301 * time.Second)}, ReasonTokenTime},
+		{"no iat", claimChanges{"iat": nil}, ReasonTokenTime},
+		{"iat is a string", claimChanges{"iat": "1800000000"}, ReasonTokenTime},
+		{"expired", claimChanges{"exp": at(-301 * time.Second)}, ReasonTokenTime},
+		{"exp is a string", claimChanges{"exp": "never"}, ReasonTokenTime},
+		{"nbf ahead", claimChanges{"nbf": at(301 * time.Second)}, ReasonTokenTime},
+		{"no jti", claimChanges{"jti": nil}, ReasonTokenClaims},
+		{"empty jti", claimChanges{"jti": ""}, ReasonTokenClaims},
+		{"jti is a number", claimChanges{"jti": 1}, ReasonTokenClaims},
+		{"long jti", claimChanges{"jti": strings.Repeat("j", 256)}, ReasonTokenClaims},
+		{"neither subject nor session", claimChanges{"sub": nil, "sid": nil}, ReasonTokenSubject},
+		{"subject is a number", claimChanges{"sub": 1}, ReasonTokenSubject},
+		{"empty subject with a session", claimChanges{"sub": ""}, ReasonTokenSubject},
+		{"empty session with a subject", claimChanges{"sid": ""}, ReasonTokenSubject},
+		{"long subject", claimChanges{"sub": strings.Repeat("s", 256)}, ReasonTokenSubject},
+		{"long session", claimChanges{"sid": strings.Repeat("s", 256)}, ReasonTokenSubject},
+		{"subject with a control character", claimChanges{"sub": "a\nb"}, ReasonTokenSubject},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -159,32 +159,32 @@ func TestValidateRevocationClaims(t *testing.T) {
 	}
 	tests := []struct {
 		name    string
-		changes changes
+		changes claimChanges
 		want    Reason
 	}{
 		{"correct", nil, ""},
-		{"no sub", changes{"sub": nil}, ""},
-		{"no nbf", changes{"nbf": nil}, ""},
-		{"ten minutes ahead", changes{"exp": at(10 * time.Minute)}, ""},
-		{"nonce", changes{"nonce": "n"}, ReasonTokenType},
-		{"at_hash", changes{"at_hash": "h"}, ReasonTokenType},
-		{"c_hash", changes{"c_hash": "h"}, ReasonTokenType},
-		{"events", changes{"events": map[string]any{}}, ReasonTokenType},
-		{"lifetime too long", changes{"exp": at(16 * time.Minute)}, ReasonTokenTime},
-		{"expired", changes{"exp": at(-301 * time.Second)}, ReasonTokenTime},
-		{"no exp", changes{"exp": nil}, ReasonTokenTime},
-		{"no iat", changes{"iat": nil}, ReasonTokenTime},
-		{"old", changes{"iat": at(-16 * time.Minute)}, ReasonTokenTime},
-		{"iat ahead", changes{"iat": at(6 * time.Minute)}, ReasonTokenTime},
-		{"nbf ahead", changes{"nbf": at(6 * time.Minute)}, ReasonTokenTime},
-		{"no jti", changes{"jti": nil}, ReasonTokenClaims},
-		{"other issuer", changes{"iss": "https://other.example"}, ReasonTokenIssuer},
-		{"other endpoint", changes{"aud": endpoint + "x"}, ReasonTokenAudience},
-		{"audience of ID tokens", changes{"aud": "client"}, ReasonTokenAudience},
-		{"two audiences", changes{"aud": []string{endpoint, "client"}}, ReasonTokenAudience},
-		{"no audience", changes{"aud": nil}, ReasonTokenAudience},
-		{"other client", changes{"sub": "other"}, ReasonTokenAudience},
-		{"sub is a number", changes{"sub": 1}, ReasonTokenAudience},
+		{"no sub", claimChanges{"sub": nil}, ""},
+		{"no nbf", claimChanges{"nbf": nil}, ""},
+		{"ten minutes ahead", claimChanges{"exp": at(10 * time.Minute)}, ""},
+		{"nonce", claimChanges{"nonce": "n"}, ReasonTokenType},
+		{"at_hash", claimChanges{"at_hash": "h"}, ReasonTokenType},
+		{"c_hash", claimChanges{"c_hash": "h"}, ReasonTokenType},
+		{"events", claimChanges{"events": map[string]any{}}, ReasonTokenType},
+		{"lifetime too long", claimChanges{"exp": at(16 * time.Minute)}, ReasonTokenTime},
+		{"expired", claimChanges{"exp": at(-301 * time.Second)}, ReasonTokenTime},
+		{"no exp", claimChanges{"exp": nil}, ReasonTokenTime},
+		{"no iat", claimChanges{"iat": nil}, ReasonTokenTime},
+		{"old", claimChanges{"iat": at(-16 * time.Minute)}, ReasonTokenTime},
+		{"iat ahead", claimChanges{"iat": at(6 * time.Minute)}, ReasonTokenTime},
+		{"nbf ahead", claimChanges{"nbf": at(6 * time.Minute)}, ReasonTokenTime},
+		{"no jti", claimChanges{"jti": nil}, ReasonTokenClaims},
+		{"other issuer", claimChanges{"iss": "https://other.example"}, ReasonTokenIssuer},
+		{"other endpoint", claimChanges{"aud": endpoint + "x"}, ReasonTokenAudience},
+		{"audience of ID tokens", claimChanges{"aud": "client"}, ReasonTokenAudience},
+		{"two audiences", claimChanges{"aud": []string{endpoint, "client"}}, ReasonTokenAudience},
+		{"no audience", claimChanges{"aud": nil}, ReasonTokenAudience},
+		{"other client", claimChanges{"sub": "other"}, ReasonTokenAudience},
+		{"sub is a number", claimChanges{"sub": 1}, ReasonTokenAudience},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -250,7 +250,7 @@ func TestSubjectID_findUser(t *testing.T) {
 	l.addUser(directory.SourceSCIM, "twin2", "ext-twin", true, "twin@acme.example")
 	l.openSession("alice@acme.example", "sub-alice")
 	l.openSession("linus@acme.example", "sub-linus")
-	l.addOutsider("eve@evil.example", "ext-eve")
+	l.addUserInOtherOrganization("eve@evil.example", "ext-eve")
 	view, _ := l.View(context.Background(), state.Local())
 	o, _ := view.Organization(acme)
 	conn, _ := o.Connection(connection)
@@ -294,8 +294,8 @@ func TestSubjectID_findUser(t *testing.T) {
 	}
 }
 
-// addOutsider creates a second organization with one user.
-func (l *ledger) addOutsider(name, external string) {
+// addUserInOtherOrganization creates a second organization with one user.
+func (l *ledger) addUserInOtherOrganization(name, external string) {
 	l.tb.Helper()
 	for _, p := range []command.Payload{
 		&command.CreateOrganization{OrganizationFields: command.OrganizationFields{

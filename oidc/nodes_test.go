@@ -51,7 +51,7 @@ func (r *region) flushAllNodes() {
 
 // takeFetchCounts returns how often the discovery document and the key set were fetched, and resets both counts.
 func (r *region) takeFetchCounts() (discovery, keys int) {
-	discovery, keys = r.provider.Count(oidctest.EndpointDiscovery), r.provider.Count(oidctest.EndpointKeys)
+	discovery, keys = r.provider.CountRequests(oidctest.EndpointDiscovery), r.provider.CountRequests(oidctest.EndpointKeys)
 	r.provider.ResetRequests()
 	return discovery, keys
 }
@@ -73,7 +73,7 @@ func TestNodes_fetchEachDocumentOnce(t *testing.T) {
 	}
 	r.wantFetches("the first sign-ins of three nodes", 1, 1)
 
-	if err := r.provider.Rotate(); err != nil {
+	if err := r.provider.RotateKey(); err != nil {
 		t.Fatal(err)
 	}
 	r.Advance(time.Minute)
@@ -168,23 +168,23 @@ func TestNodes_recordEndpointChangeOnce(t *testing.T) {
 		r.useNode(n).mustSignIn("alice@acme.example")
 		r.flushAllNodes()
 	}
-	r.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}})
+	r.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}})
 	r.Advance(2 * time.Hour)
 	for _, node := range r.nodes { // every node fetches before any of them writes
-		if _, err := node.providers.Provider(r.provider.Issuer()).NewerMetadata(t.Context()); err != nil {
+		if _, err := node.providers.Provider(r.provider.Issuer()).FetchNewerMetadata(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
 	r.flushAllNodes()
 	p, _ := r.FSM.View().Provider(r.provider.Issuer())
 	host := strings.TrimPrefix(r.provider.Issuer(), "http://")
-	want := directory.ProviderMove{
+	want := directory.EndpointMove{
 		Endpoint: "authorization_endpoint", From: host, To: "foreign.example", At: directory.Time(r.Now().UnixMicro()),
 	}
 	if len(p.Moves) != 1 || p.Moves[0] != want {
 		t.Fatalf("moves %+v", p.Moves)
 	}
-	r.provider.Script(oidctest.Faults{})
+	r.provider.SetFaults(oidctest.Faults{})
 	r.Advance(2 * time.Hour)
 	r.runRefreshJob()
 	if p, _ = r.FSM.View().Provider(r.provider.Issuer()); len(p.Moves) != 2 || p.Moves[1].To != host {

@@ -65,31 +65,31 @@ func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 }
 
 // openSession proposes the single command that completes a sign-in.
-func (s *Service) openSession(ctx context.Context, p sessionParams) (SignedIn, *Refusal) {
+func (s *Service) openSession(ctx context.Context, p sessionParams) (SignInResult, *Refusal) {
 	now := s.deps.Now()
 	payload := p.buildCommand(now)
-	token, hash := seal.MintToken(s.SessionPrefix())
+	token, hash := seal.MintToken(s.SessionTokenPrefix())
 	payload.Hash = hash
 	_, err := propose(ctx, s.deps.Proposer, command.Command{
 		Organization: p.connection.Organization, Actor: "user:" + string(p.user.ID), Payload: payload,
 	})
 	if err != nil {
-		return SignedIn{}, refuse(ledgerReason(err), err).withUser(p.user.ID)
+		return SignInResult{}, refuse(ledgerErrorReason(err), err).withUser(p.user.ID)
 	}
-	return SignedIn{
+	return SignInResult{
 		SessionToken:      token,
 		Session:           payload.ID,
 		Lifetime:          p.lifetime(now),
 		User:              p.user,
 		Organization:      p.connection.Organization,
 		ReturnTo:          SanitizeReturnTo(p.transaction.ReturnTo),
-		TransactionCookie: s.transactionCookie(p.transaction.State),
+		TransactionCookie: s.transactionCookieName(p.transaction.State),
 		LogoutHint:        s.sealHint(payload.ID, p.connection.Issuer, p.identity.token),
 	}, nil
 }
 
-// ledgerReason maps an error from the ledger to a refusal reason.
-func ledgerReason(err error) Reason {
+// ledgerErrorReason maps an error from the ledger to a refusal reason.
+func ledgerErrorReason(err error) Reason {
 	ledgerErr, ok := errors.AsType[*directory.Error](err)
 	if !ok {
 		return ReasonInternal

@@ -10,9 +10,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// Organization looks up an organization by the slug from a sign-in link. It returns false if the organization does not
+// LookupOrganization looks up an organization by the slug from a sign-in link. It returns false if the organization does not
 // exist or does not use single sign-on. Any error is a *directory.Error with KindUnavailable.
-func (s *Service) Organization(ctx context.Context, slug string) (*directory.Organization, bool, error) {
+func (s *Service) LookupOrganization(ctx context.Context, slug string) (*directory.Organization, bool, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return nil, false, err
@@ -25,7 +25,7 @@ func (s *Service) Organization(ctx context.Context, slug string) (*directory.Org
 }
 
 func hasSingleSignOn(view *state.View, o *state.Organization) bool {
-	connection, ok := o.ConnectionFor("")
+	connection, ok := o.ConnectionForDomain("")
 	return ok && planAllowsSignIn(view, connection)
 }
 

@@ -11,9 +11,9 @@ import (
 // causeSelf is the cause recorded in the audit log when users end one of their own sessions.
 const causeSelf = "person"
 
-// Sessions returns the signed-in user's sessions, oldest first, including the current one. Any error is a
+// ListSessions returns the signed-in user's sessions, oldest first, including the current one. Any error is a
 // *directory.Error with KindForbidden (for a break-glass session) or KindUnavailable.
-func (s *Service) Sessions(ctx context.Context, principal Principal) ([]*directory.Session, error) {
+func (s *Service) ListSessions(ctx context.Context, principal Principal) ([]*directory.Session, error) {
 	if principal.Kind == directory.SessionBreakGlass {
 		return nil, directory.Errorf(directory.KindForbidden, "", "a break-glass session can only manage connection settings")
 	}
@@ -38,7 +38,7 @@ func (s *Service) Sessions(ctx context.Context, principal Principal) ([]*directo
 // applies the command. If the user has no such session, EndSession returns a *directory.Error with KindNotFound. For
 // other errors, see Sessions.
 func (s *Service) EndSession(ctx context.Context, principal Principal, id directory.SessionID) error {
-	sessions, err := s.Sessions(ctx, principal)
+	sessions, err := s.ListSessions(ctx, principal)
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (s *Service) EndSession(ctx context.Context, principal Principal, id direct
 // EndOtherSessions ends all of the signed-in user's sessions except the current one, and returns how many it ended.
 // Some sessions may have ended even if it returns an error. For the possible errors, see Sessions.
 func (s *Service) EndOtherSessions(ctx context.Context, principal Principal) (int, error) {
-	sessions, err := s.Sessions(ctx, principal)
+	sessions, err := s.ListSessions(ctx, principal)
 	if err != nil {
 		return 0, err
 	}

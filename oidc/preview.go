@@ -9,9 +9,9 @@ import (
 	"domicile/oidc/local"
 )
 
-// LocksOut reports whether a user can sign in before a change but not after it. It simulates the same sign-in attempts
+// WouldLockOut reports whether a user can sign in before a change but not after it. It simulates the same sign-in attempts
 // in both views, using the real sign-in logic.
-func LocksOut(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool {
+func WouldLockOut(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool {
 	o, ok := before.Organization(organization)
 	if !ok {
 		return false
@@ -87,7 +87,7 @@ func canSignIn(
 		return false
 	}
 	user, ok := o.User(id)
-	if !ok || o.InvitationExpired(user, now) || o.IsLockedOut(user, now) {
+	if !ok || o.IsInvitationExpired(user, now) || o.IsLockedOut(user, now) {
 		return false
 	}
 	return local.CanSignIn(o, user) || slices.ContainsFunc(attempts, func(a simulatedSignIn) bool {

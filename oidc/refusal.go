@@ -228,15 +228,15 @@ func (r *Refusal) withUser(user directory.ResourceID) *Refusal {
 // newReference returns a random reference code that is short enough to read out over the phone.
 func newReference() string { return strings.ToUpper(seal.NewID()[:8]) }
 
-// measuredError is an error that provides numeric diagnostics, such as sizes and clock offsets.
-type measuredError interface {
+// diagnosticError is an error that provides numeric diagnostics, such as sizes and clock offsets.
+type diagnosticError interface {
 	error
 	LogAttrs() []slog.Attr
 }
 
 // diagnostics returns the numeric diagnostics of the underlying error as space-separated name=value pairs.
 func (r *Refusal) diagnostics() string {
-	m, ok := errors.AsType[measuredError](r.Err)
+	m, ok := errors.AsType[diagnosticError](r.Err)
 	if !ok {
 		return ""
 	}
@@ -251,7 +251,7 @@ func (r *Refusal) diagnostics() string {
 // callback's query string.
 func (s *Service) logRefusal(ctx context.Context, message string, refusal *Refusal, connection directory.ConnectionID) {
 	attrs := []slog.Attr{slog.String("reason", string(refusal.Reason)), slog.String("reference", refusal.Reference)}
-	if m, ok := errors.AsType[measuredError](refusal.Err); ok {
+	if m, ok := errors.AsType[diagnosticError](refusal.Err); ok {
 		attrs = append(attrs, m.LogAttrs()...)
 	}
 	if refusal.Provider != "" {

@@ -107,9 +107,9 @@ func (r *refusalBuffer) release(rows int) {
 	r.rows -= rows
 }
 
-// Record queues a refused sign-in for an organization's sign-in log. The row is written within a few seconds. The
+// QueueRefusal queues a refused sign-in for an organization's sign-in log. The row is written within a few seconds. The
 // caller fills in the details of the refusal, and Record sets the timestamp.
-func (s *Service) Record(organization directory.OrganizationID, row directory.SignIn) {
+func (s *Service) QueueRefusal(organization directory.OrganizationID, row directory.SignIn) {
 	s.bufferRefusal(logKey{organization: organization}, row)
 }
 

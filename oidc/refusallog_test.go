@@ -48,17 +48,17 @@ func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 	wantRefusal(err, ReasonNotProvisioned, "provider connection  Firefox on Linux 192.0.2.7")
 	_, err = f.signIn("gone@acme.example")
 	wantRefusal(err, ReasonInactive, "provider connection gone@acme.example Firefox on Linux 192.0.2.7")
-	_, err = f.service.Finish(t.Context(), unsolicitedCallback())
+	_, err = f.service.FinishSignIn(t.Context(), unsolicitedCallback())
 	wantRefusal(err, ReasonTransactionMissing, "provider connection  Firefox on Linux 192.0.2.7")
 	_, late := f.runUntilCallback(StartRequest{Connection: connection}, "nobody@acme.example")
 	f.Advance(transactionLifetime)
 	late.Connection = "" // shared redirect URI, so only the transaction identifies the connection
-	_, err = f.service.Finish(t.Context(), late)
+	_, err = f.service.FinishSignIn(t.Context(), late)
 	wantRefusal(err, ReasonTransactionExpired, "provider connection  Firefox on Linux 192.0.2.7")
 	first := f.flushAndListRefusals()
 	f.restart()
 	f.provider.Close()
-	_, err = f.service.Start(t.Context(), StartRequest{
+	_, err = f.service.StartSignIn(t.Context(), StartRequest{
 		Email: "nobody@acme.example", UserAgent: "curl", Address: "198.51.100.9",
 	})
 	wantRefusal(err, ReasonProviderDown, "provider connection   198.51.100.9")
@@ -66,10 +66,10 @@ func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 	// These refusals do not belong to any organization.
 	other := unsolicitedCallback()
 	other.Connection = "unknown"
-	if _, err := f.service.Finish(t.Context(), other); err == nil {
+	if _, err := f.service.FinishSignIn(t.Context(), other); err == nil {
 		t.Error("a callback for an unknown connection succeeded")
 	}
-	if _, err := f.service.Start(t.Context(), StartRequest{Email: "nobody@nowhere.example"}); err == nil {
+	if _, err := f.service.StartSignIn(t.Context(), StartRequest{Email: "nobody@nowhere.example"}); err == nil {
 		t.Error("a sign-in started for an unknown domain")
 	}
 	if err := f.service.BackchannelLogout(t.Context(), connection, "junk"); err == nil {
@@ -92,13 +92,13 @@ func TestRefusalLog_mergesSimilarRefusals(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	const many = maxUnmergedRefusals + 10
 	for range many {
-		_, err := f.service.Finish(t.Context(), unsolicitedCallback())
+		_, err := f.service.FinishSignIn(t.Context(), unsolicitedCallback())
 		f.wantRefusal(err, ReasonTransactionMissing)
 	}
 	malformed := unsolicitedCallback()
 	malformed.Values.Set("id_token", "x")
 	for range 2 {
-		_, err := f.service.Finish(t.Context(), malformed)
+		_, err := f.service.FinishSignIn(t.Context(), malformed)
 		f.wantRefusal(err, ReasonRequest)
 	}
 	writes := f.FSM.View().Seq()
@@ -120,7 +120,7 @@ func TestRefusalLog_mergesSimilarRefusals(t *testing.T) {
 		t.Errorf("%v refusals counted", got)
 	}
 	for range 3 {
-		_, _ = f.service.Finish(t.Context(), unsolicitedCallback())
+		_, _ = f.service.FinishSignIn(t.Context(), unsolicitedCallback())
 	}
 	if rows := f.flushAndListRefusals(); len(rows) != maxUnmergedRefusals+1+3 || rows[len(rows)-1].More != 0 {
 		t.Errorf("%d rows after the next flush", len(rows))
@@ -133,10 +133,10 @@ func TestRefusalLog_retriesFailedWrite(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	lost := func(command.Command) error { return directory.Unavailable(time.Second, nil, "no answer") }
 	for i, fail := range []func(func(command.Command) error){f.BeforeApply, f.AfterApply} {
-		_, _ = f.service.Finish(t.Context(), unsolicitedCallback())
+		_, _ = f.service.FinishSignIn(t.Context(), unsolicitedCallback())
 		fail(lost)
 		f.service.flushRefusals(t.Context())
-		_, _ = f.service.Finish(t.Context(), unsolicitedCallback())
+		_, _ = f.service.FinishSignIn(t.Context(), unsolicitedCallback())
 		f.service.flushRefusals(t.Context())
 		fail(nil)
 		if rows := f.flushAndListRefusals(); len(rows) != 2*(i+1) {
@@ -157,9 +157,9 @@ func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
 	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	at := directory.Time(f.Now().UnixMicro())
 	f.SetUnavailable(true)
-	_, err := f.service.Finish(t.Context(), callback)
+	_, err := f.service.FinishSignIn(t.Context(), callback)
 	f.wantRefusal(err, ReasonUnavailable)
-	_, err = f.service.Finish(t.Context(), unsolicitedCallback()) // the organization cannot be determined during the partition
+	_, err = f.service.FinishSignIn(t.Context(), unsolicitedCallback()) // the organization cannot be determined during the partition
 	f.wantRefusal(err, ReasonTransactionMissing)
 	f.service.flushRefusals(t.Context())
 	f.Advance(time.Minute)
@@ -168,7 +168,7 @@ func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
 	if len(rows) != 1 || rows[0].Reason != string(ReasonUnavailable) || rows[0].At != at {
 		t.Errorf("rows %v", rows)
 	}
-	_, _ = f.service.Finish(t.Context(), unsolicitedCallback())
+	_, _ = f.service.FinishSignIn(t.Context(), unsolicitedCallback())
 	f.BeforeApply(func(command.Command) error { return directory.Errorf(directory.KindInvalid, "", "not these") })
 	f.service.flushRefusals(t.Context())
 	f.BeforeApply(nil)
@@ -182,7 +182,7 @@ func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
 		t.Error("the dropped refusals were not logged")
 	}
 	f = newFlow(t, 1)
-	_, _ = f.service.Finish(t.Context(), unsolicitedCallback())
+	_, _ = f.service.FinishSignIn(t.Context(), unsolicitedCallback())
 	if rows := f.flushAndListRefusals(); len(rows) != 0 {
 		t.Errorf("a ledger of level 1 has %d rows", len(rows))
 	}

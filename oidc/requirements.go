@@ -14,15 +14,15 @@ const (
 // connection's settings, and are passed on to the identity provider. The caller must verify that the resulting session
 // meets the requirements.
 type AuthRequirements struct {
-	Login  bool  // the user must reauthenticate
-	Select bool  // the user must select an account
-	MaxAge int64 // maximum authentication age in seconds; 0 means no limit
+	ForceLogin bool  // the user must reauthenticate
+	Select     bool  // the user must select an account
+	MaxAge     int64 // maximum authentication age in seconds; 0 means no limit
 }
 
 // promptParam returns the prompt parameter for the authentication request. Some identity providers do not accept a list
 // of values, so the result is a single value: the strictest one that the provider supports.
 func promptParam(connection *directory.Connection, required AuthRequirements) string {
-	login := required.Login || connection.Prompt == promptLogin
+	login := required.ForceLogin || connection.Prompt == promptLogin
 	switch {
 	case login && !idp.ByIssuer(connection.Issuer).NoPromptLogin:
 		return promptLogin

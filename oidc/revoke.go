@@ -56,7 +56,7 @@ func (s *Service) RevokeUser(ctx context.Context, id directory.ConnectionID, tok
 }
 
 func (s *Service) revokeUser(ctx context.Context, id directory.ConnectionID, token string, body []byte) *Refusal {
-	o, connection, refusal := s.enabledConnection(ctx, id)
+	o, connection, refusal := s.loadEnabledConnection(ctx, id)
 	if refusal != nil {
 		return refusal
 	}
@@ -82,7 +82,7 @@ func (s *Service) revokeUser(ctx context.Context, id directory.ConnectionID, tok
 		Once:       replayKey(revocationType, connection.ID, tokenID),
 		OnceExpiry: replayKeyExpiry(expires),
 	})
-	return s.allowRetry(ctx, id, refusal, func(o *state.Organization) bool {
+	return s.ignoreReplayIfApplied(ctx, id, refusal, func(o *state.Organization) bool {
 		for range o.SessionsOf(user.Number) {
 			return false
 		}
@@ -100,7 +100,7 @@ func validateRevocationClaims(
 			return "", expires, ReasonTokenType // an ID token or a logout token
 		}
 	}
-	if _, ok := issuedWithin(claims, now, revocationTokenLifetime+clockDrift); !ok || !isUnexpired(claims, now) {
+	if _, ok := recentIssueTime(claims, now, revocationTokenLifetime+clockDrift); !ok || !isUnexpired(claims, now) {
 		return "", expires, ReasonTokenTime
 	}
 	seconds, _ := claims.numericDate("exp")
@@ -111,7 +111,7 @@ func validateRevocationClaims(
 	if !ok {
 		return "", expires, ReasonTokenClaims
 	}
-	if !issuedBy(claims, connection.Issuer) {
+	if !isIssuedBy(claims, connection.Issuer) {
 		return "", expires, ReasonTokenIssuer
 	}
 	if client, _ := claims.stringClaim("sub"); !hasOnlyAudience(claims, audience) ||

@@ -21,15 +21,15 @@ type Principal struct {
 	Session      *directory.Session
 }
 
-// Resolve returns the principal for a session cookie. It reads this node's local view first. If the cookie is well
+// ResolveSession returns the principal for a session cookie. It reads this node's local view first. If the cookie is well
 // formed but not found, Resolve checks a confirmed view, because another node may have just opened the session.
 //
 // Any error is a *directory.Error. KindUnauthenticated means that the session is unknown, expired or ended, or that the
 // user is inactive. KindUnavailable means that this node is partitioned and cannot check the session. In that case,
 // callers must respond with 503, never 401.
-func (s *Service) Resolve(ctx context.Context, cookieValue string) (Principal, error) {
+func (s *Service) ResolveSession(ctx context.Context, cookieValue string) (Principal, error) {
 	principal, ok, err := s.resolveWithFreshness(ctx, cookieValue, state.Local())
-	if err == nil && !ok && strings.HasPrefix(cookieValue, s.SessionPrefix()) {
+	if err == nil && !ok && strings.HasPrefix(cookieValue, s.SessionTokenPrefix()) {
 		principal, ok, err = s.resolveWithFreshness(ctx, cookieValue, state.Confirmed())
 	}
 	if err != nil {
@@ -44,8 +44,8 @@ func (s *Service) Resolve(ctx context.Context, cookieValue string) (Principal, e
 	return principal, nil
 }
 
-// SessionPrefix returns the prefix of all session tokens in this region.
-func (s *Service) SessionPrefix() string { return "dom_" + s.deps.Identity.Region + "_session_" }
+// SessionTokenPrefix returns the prefix of all session tokens in this region.
+func (s *Service) SessionTokenPrefix() string { return "dom_" + s.deps.Identity.Region + "_session_" }
 
 func (s *Service) resolveWithFreshness(ctx context.Context, cookieValue string, f state.Freshness) (Principal, bool, error) {
 	view, err := s.deps.Viewer.View(ctx, f)
@@ -73,7 +73,7 @@ func (s *Service) lookupSession(view *state.View, cookieValue string) (Principal
 	if !ok || !user.Active {
 		return Principal{}, false
 	}
-	s.touch(session, now)
+	s.touchSession(session, now)
 	principal := Principal{Kind: session.Kind, User: user, Organization: o.Record(), Session: session}
 	if session.Kind == directory.SessionBreakGlass {
 		for person := range o.UsersByEmail(session.Email) {

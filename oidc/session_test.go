@@ -15,30 +15,30 @@ func TestResolve(t *testing.T) {
 	l.addUser(directory.SourceSCIM, "alice", "", true)
 	cookie := l.openSession("alice", "sub-alice")
 	s := l.newService()
-	principal, err := s.Resolve(t.Context(), cookie)
+	principal, err := s.ResolveSession(t.Context(), cookie)
 	if err != nil || principal.User.ID != "alice" || principal.Organization.ID != acme ||
 		principal.Session.Connection != connection {
 		t.Fatalf("%+v, %v", principal, err)
 	}
 	for _, bad := range []string{"", "x", cookie + "x", cookie[:len(cookie)-1]} {
-		if _, err := s.Resolve(t.Context(), bad); directory.KindOf(err) != directory.KindUnauthenticated {
+		if _, err := s.ResolveSession(t.Context(), bad); directory.KindOf(err) != directory.KindUnauthenticated {
 			t.Errorf("%q: %v", bad, err)
 		}
 	}
 	s.deps.Now = func() time.Time { return time.Now().Add(12*time.Hour + time.Minute) }
-	if _, err := s.Resolve(t.Context(), cookie); directory.KindOf(err) != directory.KindUnauthenticated {
+	if _, err := s.ResolveSession(t.Context(), cookie); directory.KindOf(err) != directory.KindUnauthenticated {
 		t.Errorf("expired: %v", err)
 	}
 	s.deps.Now = time.Now
 	l.SetUnavailable(true)
-	if _, err := s.Resolve(t.Context(), cookie); directory.KindOf(err) != directory.KindUnavailable {
+	if _, err := s.ResolveSession(t.Context(), cookie); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("cut off: %v", err)
 	}
 	l.SetUnavailable(false)
 	if err := s.Close(t.Context(), cookie); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Resolve(t.Context(), cookie); directory.KindOf(err) != directory.KindUnauthenticated {
+	if _, err := s.ResolveSession(t.Context(), cookie); directory.KindOf(err) != directory.KindUnauthenticated {
 		t.Errorf("closed: %v", err)
 	}
 	if err := s.Close(t.Context(), cookie); err != nil {
@@ -47,12 +47,12 @@ func TestResolve(t *testing.T) {
 }
 
 func TestRedirectURI(t *testing.T) {
-	if got := newLedger(t).newService().deps.Region.OwnRedirectURI("7f"); got != "https://eu.example.com/signin-oidc/7f" {
+	if got := newLedger(t).newService().deps.Region.DedicatedRedirectURI("7f"); got != "https://eu.example.com/signin-oidc/7f" {
 		t.Error(got)
 	}
 }
 
-func TestReason_classHidesWhetherUserExists(t *testing.T) {
+func TestReasonClass_hidesWhetherUserExists(t *testing.T) {
 	for _, reason := range []Reason{ReasonNotProvisioned, ReasonInactive, ReasonLinkConflict, ReasonForeignAccount} {
 		if reason.Class() != ClassNotProvisioned {
 			t.Errorf("%s reveals whether the user exists", reason)
@@ -80,7 +80,7 @@ func TestLedgerReason(t *testing.T) {
 		{directory.Errorf(directory.KindInvalid, "", ""), ReasonInternal},
 		{errors.New("a fault"), ReasonInternal},
 	} {
-		if got := ledgerReason(test.err); got != test.want {
+		if got := ledgerErrorReason(test.err); got != test.want {
 			t.Errorf("%v is %s, want %s", test.err, got, test.want)
 		}
 	}
@@ -102,7 +102,7 @@ func BenchmarkResolve(b *testing.B) {
 			rand.Shuffle(users, func(i, j int) { cookies[i], cookies[j] = cookies[j], cookies[i] })
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
-				if _, err := s.Resolve(b.Context(), cookies[i%users]); err != nil {
+				if _, err := s.ResolveSession(b.Context(), cookies[i%users]); err != nil {
 					b.Fatal(err)
 				}
 			}
@@ -118,7 +118,7 @@ func BenchmarkResolve_parallel(b *testing.B) {
 	b.ReportAllocs()
 	b.RunParallel(func(pb *testing.PB) {
 		for pb.Next() {
-			if _, err := s.Resolve(b.Context(), cookie); err != nil {
+			if _, err := s.ResolveSession(b.Context(), cookie); err != nil {
 				b.Error(err)
 				return
 			}

@@ -51,10 +51,10 @@ type Redirect struct {
 	Drop        []string // names of older cookies to delete
 }
 
-// Start begins a sign-in. It uses only the domain of the email address, so the result does not reveal whether a user
+// StartSignIn begins a sign-in. It uses only the domain of the email address, so the result does not reveal whether a user
 // exists. Start does not write to the ledger, although a refusal is recorded there later. Any error is a *Refusal.
-func (s *Service) Start(ctx context.Context, req StartRequest) (Redirect, error) {
-	redirect, refusal := s.start(ctx, req)
+func (s *Service) StartSignIn(ctx context.Context, req StartRequest) (Redirect, error) {
+	redirect, refusal := s.startSignIn(ctx, req)
 	s.deps.Metrics.starts.WithLabelValues(outcomeLabel(refusal)).Inc()
 	if refusal != nil {
 		s.logRefusal(ctx, "sign-in not started", refusal, req.Connection)
@@ -69,12 +69,12 @@ func (s *Service) Start(ctx context.Context, req StartRequest) (Redirect, error)
 	return redirect, nil
 }
 
-func (s *Service) start(ctx context.Context, req StartRequest) (Redirect, *Refusal) {
+func (s *Service) startSignIn(ctx context.Context, req StartRequest) (Redirect, *Refusal) {
 	connection, refusal := s.resolveConnection(ctx, req)
 	if refusal != nil {
 		return Redirect{}, refusal
 	}
-	meta, refusal := s.metadata(ctx, connection.Issuer)
+	meta, refusal := s.fetchMetadata(ctx, connection.Issuer)
 	if refusal != nil {
 		return Redirect{}, refusal.withConnection(connection.ID)
 	}
@@ -106,7 +106,7 @@ func (s *Service) start(ctx context.Context, req StartRequest) (Redirect, *Refus
 		Started:           now.Unix(),
 		Expires:           now.Add(transactionLifetime).Unix(),
 	}
-	name := s.transactionCookie(t.State)
+	name := s.transactionCookieName(t.State)
 	value, err := s.sealTransaction(name, t)
 	if err != nil {
 		return Redirect{}, refuse(ReasonInternal, err).withConnection(connection.ID)
@@ -142,7 +142,7 @@ func (s *Service) resolveConnection(ctx context.Context, req StartRequest) (*dir
 // planAllowsSignIn reports whether the plan of the connection's organization includes sign-in.
 func planAllowsSignIn(view *state.View, connection *directory.Connection) bool {
 	o, ok := view.Organization(connection.Organization)
-	return ok && view.Settings().Allows(o.Record().Plan).SignIn
+	return ok && view.Settings().EffectivePlan(o.Record().Plan).SignIn
 }
 
 // findConnection returns the enabled connection that matches req. If the organization has several connections, the
@@ -166,7 +166,7 @@ func findConnection(view *state.View, req StartRequest) (*directory.Connection, 
 	if !ok {
 		return nil, false
 	}
-	return o.ConnectionFor(domain)
+	return o.ConnectionForDomain(domain)
 }
 
 // findConnectionByIssuer returns the enabled connection with the given issuer. It returns false if there are several,

@@ -56,11 +56,11 @@ func (t *touchBuffer) drain() []command.TouchSessions {
 	return batches
 }
 
-// Touch records activity on a session. It is for requests from applications, which do not carry the session cookie.
-func (s *Service) Touch(session *directory.Session) { s.touch(session, s.now()) }
+// TouchSession records activity on a session. It is for requests from applications, which do not carry the session cookie.
+func (s *Service) TouchSession(session *directory.Session) { s.touchSession(session, s.now()) }
 
-// touch buffers activity on a session. It does nothing if activity was recorded for the session recently.
-func (s *Service) touch(session *directory.Session, now directory.Time) {
+// touchSession buffers activity on a session. It does nothing if activity was recorded for the session recently.
+func (s *Service) touchSession(session *directory.Session, now directory.Time) {
 	if session.ShouldTouch(now) && !s.touches.add(session.Hash, now) {
 		s.deps.Metrics.touchesDropped.Inc()
 	}

@@ -67,7 +67,7 @@ func TestSession_expiresWhenIdle(t *testing.T) {
 		for range 6 { // twice the idle timeout in total
 			f.Advance(step)
 			for range 5 {
-				if _, err := f.service.Resolve(t.Context(), cookie); err != nil {
+				if _, err := f.service.ResolveSession(t.Context(), cookie); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -81,7 +81,7 @@ func TestSession_expiresWhenIdle(t *testing.T) {
 			t.Errorf("seen %v", session.Seen)
 		}
 		f.Advance(3 * step)
-		if _, err := f.service.Resolve(t.Context(), cookie); directory.KindOf(err) != directory.KindUnauthenticated {
+		if _, err := f.service.ResolveSession(t.Context(), cookie); directory.KindOf(err) != directory.KindUnauthenticated {
 			t.Errorf("after the idle timeout: %v", err)
 		}
 		f.service.flushTouches(t.Context())
@@ -100,7 +100,7 @@ func TestSessionActivity_survivesPartition(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.Advance(2 * time.Minute)
-	if _, err := f.service.Resolve(t.Context(), result.SessionToken.Reveal()); err != nil {
+	if _, err := f.service.ResolveSession(t.Context(), result.SessionToken.Reveal()); err != nil {
 		t.Fatal(err)
 	}
 	f.SetUnavailable(true)
@@ -124,7 +124,7 @@ func TestSessionActivity_isWrittenAfterElection(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.Advance(2 * time.Minute)
-	if _, err := f.service.Resolve(t.Context(), result.SessionToken.Reveal()); err != nil {
+	if _, err := f.service.ResolveSession(t.Context(), result.SessionToken.Reveal()); err != nil {
 		t.Fatal(err)
 	}
 	f.BeforeApply(func(command.Command) error { return directory.Errorf(directory.KindUnavailable, "", "no leader") })
@@ -157,7 +157,7 @@ func TestTouchBuffer_limitsBufferAndBatchSize(t *testing.T) {
 	}
 }
 
-func TestSessions_userCannotManageOtherUsersSessions(t *testing.T) {
+func TestSessions_canBeManagedOnlyByTheirUser(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
 	f.addAccount("sub-bob", "bob@acme.example", nil)
@@ -173,11 +173,11 @@ func TestSessions_userCannotManageOtherUsersSessions(t *testing.T) {
 	}
 	f.provider.RemoveUser("sub-alice")
 	bob := f.mustSignIn("bob@acme.example")
-	principal, err := f.service.Resolve(t.Context(), cookies[0])
+	principal, err := f.service.ResolveSession(t.Context(), cookies[0])
 	if err != nil || principal.Kind != directory.SessionSSO {
 		t.Fatalf("%+v, %v", principal, err)
 	}
-	list, err := f.service.Sessions(t.Context(), principal)
+	list, err := f.service.ListSessions(t.Context(), principal)
 	if err != nil || len(list) != 4 {
 		t.Fatalf("%d sessions, %v", len(list), err)
 	}
@@ -189,20 +189,20 @@ func TestSessions_userCannotManageOtherUsersSessions(t *testing.T) {
 	if err := f.service.EndSession(t.Context(), principal, ids[1]); err != nil {
 		t.Error(err)
 	}
-	if _, err := f.service.Resolve(t.Context(), cookies[1]); directory.KindOf(err) != directory.KindUnauthenticated {
+	if _, err := f.service.ResolveSession(t.Context(), cookies[1]); directory.KindOf(err) != directory.KindUnauthenticated {
 		t.Errorf("the ended session: %v", err)
 	}
 	if n, err := f.service.EndOtherSessions(t.Context(), principal); n != 2 || err != nil {
 		t.Errorf("%d ended, %v", n, err)
 	}
-	if list, _ := f.service.Sessions(t.Context(), principal); len(list) != 1 || list[0].ID != ids[0] {
+	if list, _ := f.service.ListSessions(t.Context(), principal); len(list) != 1 || list[0].ID != ids[0] {
 		t.Errorf("remaining sessions: %v", list)
 	}
 	if _, ok := f.FSM.View().SessionByID(bob.ID); !ok {
 		t.Error("another user's session was ended")
 	}
 	principal.Kind = directory.SessionBreakGlass
-	if _, err := f.service.Sessions(t.Context(), principal); directory.KindOf(err) != directory.KindForbidden {
+	if _, err := f.service.ListSessions(t.Context(), principal); directory.KindOf(err) != directory.KindForbidden {
 		t.Errorf("break glass: %v", err)
 	}
 	if err := f.service.EndSession(t.Context(), principal, ids[0]); directory.KindOf(err) != directory.KindForbidden {

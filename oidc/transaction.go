@@ -59,9 +59,9 @@ func (t *transaction) matchesConnection(connection *directory.Connection) bool {
 
 const transactionPrefix = "domicile_tx_"
 
-// transactionCookie returns the name of a transaction's cookie. The name is derived from the state parameter, so that
+// transactionCookieName returns the name of a transaction's cookie. The name is derived from the state parameter, so that
 // sign-ins in parallel tabs do not overwrite each other.
-func (s *Service) transactionCookie(state string) string {
+func (s *Service) transactionCookieName(state string) string {
 	if s.test != nil {
 		return s.cookieName(testCookiePrefix + s.test.name)
 	}

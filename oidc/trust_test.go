@@ -12,7 +12,7 @@ import (
 )
 
 // If a connection is updated while the user is at the IdP, the sign-in fails only if a relevant setting changed.
-func TestFlow_failsOnlyIfRelevantSettingChangesBeforeCallback(t *testing.T) {
+func TestFlow_detectsRelevantChangesBeforeCallback(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(put *command.PutConnection)
 		want   Reason
@@ -40,7 +40,7 @@ func TestFlow_failsOnlyIfRelevantSettingChangesBeforeCallback(t *testing.T) {
 			put := f.currentConnectionCommand()
 			test.change(put)
 			f.mustApply(put)
-			_, err := f.service.Finish(t.Context(), callback)
+			_, err := f.service.FinishSignIn(t.Context(), callback)
 			if test.want != "" {
 				f.wantRefusal(err, test.want)
 			} else if err != nil {
@@ -64,7 +64,7 @@ func (f *flow) currentConnectionCommand() *command.PutConnection {
 }
 
 // If a connection is updated while the session is being opened, the sign-in fails only if a relevant setting changed.
-func TestFlow_failsOnlyIfRelevantSettingChangesWhileOpeningSession(t *testing.T) {
+func TestFlow_detectsRelevantChangesWhileOpeningSession(t *testing.T) {
 	for name, test := range map[string]struct {
 		times  int
 		change func(put *command.PutConnection)
@@ -107,7 +107,7 @@ func TestFlow_failsOnlyIfRelevantSettingChangesWhileOpeningSession(t *testing.T)
 
 // Transactions from the first release have no trust fingerprint, so they are checked against the connection's version
 // instead.
-func TestTransaction_withoutFingerprintFallsBackToVersion(t *testing.T) {
+func TestTransaction_usesVersionIfFingerprintIsMissing(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
 	stripFingerprint := func(callback *Callback) {
@@ -127,13 +127,13 @@ func TestTransaction_withoutFingerprintFallsBackToVersion(t *testing.T) {
 	}
 	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	stripFingerprint(&callback)
-	if _, err := f.service.Finish(t.Context(), callback); err != nil {
+	if _, err := f.service.FinishSignIn(t.Context(), callback); err != nil {
 		t.Error(err)
 	}
 	_, callback = f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	stripFingerprint(&callback)
 	f.putConnection(flowSecret, "")
-	_, err := f.service.Finish(t.Context(), callback)
+	_, err := f.service.FinishSignIn(t.Context(), callback)
 	f.wantRefusal(err, ReasonConnectionChanged)
 }
 
@@ -156,23 +156,23 @@ func TestFlow_exchangesCodeOnlyOnce(t *testing.T) {
 	f.addAlice(nil)
 	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	f.SetUnavailable(true)
-	_, err := f.service.Finish(t.Context(), callback)
+	_, err := f.service.FinishSignIn(t.Context(), callback)
 	f.wantRefusal(err, ReasonUnavailable)
 	if err.(*Refusal).CodeUsed {
 		t.Error("an unsent code was marked as used")
 	}
 	f.SetUnavailable(false)
-	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeReusable, oidctest.NonceOther}})
-	_, err = f.service.Finish(t.Context(), callback)
+	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeReusable, oidctest.NonceOther}})
+	_, err = f.service.FinishSignIn(t.Context(), callback)
 	f.wantRefusal(err, ReasonTokenNonce)
 	if !err.(*Refusal).CodeUsed {
 		t.Error("a sent code was not marked as used")
 	}
-	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeReusable}})
+	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeReusable}})
 	f.provider.ResetRequests()
-	_, err = f.service.Finish(t.Context(), callback)
+	_, err = f.service.FinishSignIn(t.Context(), callback)
 	f.wantRefusal(err, ReasonReplayed)
-	if n := f.provider.Count(oidctest.EndpointToken); n != 0 {
+	if n := f.provider.CountRequests(oidctest.EndpointToken); n != 0 {
 		t.Errorf("got %d more token requests, want 0", n)
 	}
 	f.mustSignIn("alice@acme.example") // a new sign-in is unaffected

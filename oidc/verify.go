@@ -153,10 +153,10 @@ func validateIDTokenClaims(claims claimSet, alg string, now time.Time, want toke
 	if claims.has("events") {
 		return ReasonTokenType // a logout token or security event (RFC 8417), not an ID token
 	}
-	if !issuedBy(claims, want.issuer) {
+	if !isIssuedBy(claims, want.issuer) {
 		return ReasonTokenIssuer
 	}
-	if !issuedTo(claims, want.clientID) {
+	if !isIssuedTo(claims, want.clientID) {
 		return ReasonTokenAudience
 	}
 	if nonce, _ := claims.stringClaim("nonce"); subtle.ConstantTimeCompare([]byte(nonce), []byte(want.nonce)) != 1 {
@@ -175,19 +175,19 @@ func validateIDTokenClaims(claims claimSet, alg string, now time.Time, want toke
 	return validateAuthentication(claims, now, want)
 }
 
-// issuedBy reports whether the iss claim matches issuer. Google's issuer also matches without the scheme, since Google
+// isIssuedBy reports whether the iss claim matches issuer. Google's issuer also matches without the scheme, since Google
 // documents both forms.
-func issuedBy(claims claimSet, issuer string) bool {
+func isIssuedBy(claims claimSet, issuer string) bool {
 	iss, _ := claims.stringClaim("iss")
 	return iss == issuer || issuer == googleIssuer && "https://"+iss == googleIssuer
 }
 
 const googleIssuer = "https://accounts.google.com"
 
-// issuedTo reports whether a token was issued to the given client. If the token has additional audiences, its azp claim
+// isIssuedTo reports whether a token was issued to the given client. If the token has additional audiences, its azp claim
 // must name the client (Core §3.1.3.7, steps 3 to 5). This rejects tokens that another client requested, because their
 // azp claim is missing or names that other client.
-func issuedTo(claims claimSet, client string) bool {
+func isIssuedTo(claims claimSet, client string) bool {
 	audience := claims.audience()
 	party, _ := claims.stringClaim("azp")
 	return slices.Contains(audience, client) && (party == client || !claims.has("azp") && len(audience) == 1)
@@ -197,7 +197,7 @@ func issuedTo(claims claimSet, client string) bool {
 // session at the identity provider has not expired.
 func validateAuthentication(claims claimSet, now time.Time, want tokenExpectations) Reason {
 	slack := int64(clockSlack / time.Second)
-	drift := estimateDrift(claims, now, want.started)
+	drift := estimateClockOffset(claims, now, want.started)
 	authTime, ok := claims.numericDate("auth_time")
 	if claims.has("auth_time") && (!ok || authTime > now.Unix()+max(drift, 0)+slack) {
 		return ReasonTokenAuthTime
@@ -215,10 +215,10 @@ func validateAuthentication(claims claimSet, now time.Time, want tokenExpectatio
 	return ""
 }
 
-// estimateDrift estimates the offset of the identity provider's clock from ours, in seconds. The offset is positive if
+// estimateClockOffset estimates the offset of the identity provider's clock from ours, in seconds. The offset is positive if
 // the provider's clock is ahead. The estimate assumes that the token was issued between the start of the sign-in and
 // now.
-func estimateDrift(claims claimSet, now, started time.Time) int64 {
+func estimateClockOffset(claims claimSet, now, started time.Time) int64 {
 	issued, ok := claims.numericDate("iat")
 	switch {
 	case ok && issued > now.Unix():

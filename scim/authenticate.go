@@ -24,7 +24,7 @@ type Caller struct {
 type Actor struct {
 	Organization directory.OrganizationID
 	Token        directory.TokenID
-	Profile      directory.Profile
+	Profile      directory.SCIMProfile
 	RequestID    string
 	Client       string // product name from the User-Agent header
 	Rate         int    // the organization's limit in requests per second per node; 0 means unlimited
@@ -62,9 +62,9 @@ func (e *Engine) Authenticate(ctx context.Context, org directory.OrganizationID,
 	if err != nil {
 		return Actor{}, err
 	}
-	e.Recorder.RecordUse(org, actor.Token, e.now(), c.IP)
+	e.Recorder.RecordTokenUse(org, actor.Token, e.now(), c.IP)
 	if actor.firstUse {
-		e.Recorder.FlushNewUses() // record the first use now, because an administrator is waiting to see that the token works
+		e.Recorder.FlushNewTokenUses() // record the first use now, because an administrator is waiting to see that the token works
 	}
 	actor.RequestID, actor.Client = c.RequestID, userAgentProduct(c.UserAgent)
 	return actor, nil
@@ -99,11 +99,11 @@ func (e *Engine) lookupActor(
 	if !ok {
 		return Actor{}, unauthenticatedError("")
 	}
-	if err := checkAvailable(o.Record(), view.Settings()); err != nil {
+	if err := checkSCIMAvailable(o.Record(), view.Settings()); err != nil {
 		return Actor{}, err
 	}
 	actor, err := e.newActor(o)
-	actor.Token, actor.Rate, actor.level = token.ID, view.Settings().Rate(), view.Level()
+	actor.Token, actor.Rate, actor.level = token.ID, view.Settings().SCIMRateLimit(), view.Level()
 	actor.firstUse = token.LastUsed == 0
 	return actor, err
 }
@@ -117,14 +117,14 @@ func (e *Engine) newActor(o *state.Organization) (Actor, error) {
 // pausedRetrySeconds is the Retry-After value for an organization whose provisioning is paused.
 const pausedRetrySeconds = 300
 
-// checkAvailable returns an error if the organization cannot use SCIM at the moment.
-func checkAvailable(o *directory.Organization, settings *directory.Settings) error {
-	switch settings.SCIMBlockOf(o) {
+// checkSCIMAvailable returns an error if the organization cannot use SCIM at the moment.
+func checkSCIMAvailable(o *directory.Organization, settings *directory.Settings) error {
+	switch settings.SCIMBlockReasonFor(o) {
 	case directory.SCIMBlockedByState:
 		return &Error{Status: statusNotFound, Detail: fmt.Sprintf(
 			"SCIM is not active for this organization (status: %s); the token is valid and will work once SCIM is activated", o.SCIM)}
 	case directory.SCIMBlockedByPlan:
-		plan := settings.Allows(o.Plan)
+		plan := settings.EffectivePlan(o.Plan)
 		return &Error{Status: statusForbidden, Detail: fmt.Sprintf(
 			"this organization's plan %s does not include SCIM; ask the service operator to change the plan",
 			quoteName(cmp.Or(plan.Name, "(none)")))}

@@ -84,7 +84,7 @@ func (r *request) parseBulk(body []byte) (*bulkJob, error) {
 	if err != nil {
 		return nil, err
 	}
-	list, ok := getMember(o, "Operations").([]any)
+	list, ok := getField(o, "Operations").([]any)
 	if !ok || len(list) == 0 {
 		return nil, badRequest(schema.InvalidSyntax, "Operations must be a list with at least one operation")
 	}
@@ -95,7 +95,7 @@ func (r *request) parseBulk(body []byte) (*bulkJob, error) {
 		}
 	}
 	job := &bulkJob{request: r, posts: make(map[string]*bulkOperation)}
-	if v := getMember(o, "failOnErrors"); v != nil {
+	if v := getField(o, "failOnErrors"); v != nil {
 		if job.failOnErrors, err = integerValue("failOnErrors", v); err != nil {
 			return nil, err
 		}
@@ -117,7 +117,7 @@ func (j *bulkJob) parseOperation(v any) (*bulkOperation, error) {
 		return nil, badRequest(schema.InvalidSyntax, "each operation in a bulk request must be an object")
 	}
 	stringMember := func(name string) string {
-		s, _ := getMember(o, name).(string)
+		s, _ := getField(o, name).(string)
 		return s
 	}
 	operation := &bulkOperation{
@@ -125,7 +125,7 @@ func (j *bulkJob) parseOperation(v any) (*bulkOperation, error) {
 		path:    stringMember("path"),
 		bulkID:  stringMember("bulkId"),
 		version: stringMember("version"),
-		data:    getMember(o, "data"),
+		data:    getField(o, "data"),
 	}
 	if operation.method == "POST" && operation.bulkID != "" {
 		if _, repeated := j.posts[operation.bulkID]; repeated {
@@ -137,8 +137,8 @@ func (j *bulkJob) parseOperation(v any) (*bulkOperation, error) {
 	return operation, nil
 }
 
-// getMember returns the member of a JSON object with the given name, ignoring case, or nil if there is none.
-func getMember(o schema.Object, name string) any {
+// getField returns the member of a JSON object with the given name, ignoring case, or nil if there is none.
+func getField(o schema.Object, name string) any {
 	for key, v := range o {
 		if strings.EqualFold(key, name) {
 			return v
@@ -156,7 +156,7 @@ func (j *bulkJob) run(ctx context.Context) {
 			if operation.done || len(j.pendingDependencies(operation)) > 0 {
 				continue
 			}
-			if j.errorLimitReached() {
+			if j.hasReachedErrorLimit() {
 				return
 			}
 			j.runBatch(ctx, j.nextBatch(ctx, i))
@@ -168,7 +168,9 @@ func (j *bulkJob) run(ctx context.Context) {
 	}
 }
 
-func (j *bulkJob) errorLimitReached() bool { return j.failOnErrors > 0 && j.failures >= j.failOnErrors }
+func (j *bulkJob) hasReachedErrorLimit() bool {
+	return j.failOnErrors > 0 && j.failures >= j.failOnErrors
+}
 
 // pendingDependencies returns the operations that must still run before the given one.
 func (j *bulkJob) pendingDependencies(operation *bulkOperation) []*bulkOperation {
@@ -216,7 +218,7 @@ func referencedBulkIDs(operation *bulkOperation) map[string]bool {
 // exist. It returns false if no operation is waiting or failOnErrors has been reached.
 func (j *bulkJob) breakCycle(ctx context.Context) bool {
 	i := slices.IndexFunc(j.operations, func(operation *bulkOperation) bool { return !operation.done })
-	if i < 0 || j.errorLimitReached() {
+	if i < 0 || j.hasReachedErrorLimit() {
 		return false
 	}
 	first := j.operations[i]
@@ -253,7 +255,7 @@ func extractPendingMembers(data schema.Object, pending []*bulkOperation) []any {
 		remaining := make([]any, 0, len(list))
 		for _, item := range list {
 			member, _ := item.(schema.Object)
-			reference, _ := getMember(member, "value").(string)
+			reference, _ := getField(member, "value").(string)
 			id, isReference := strings.CutPrefix(reference, bulkPrefix)
 			if isReference && slices.ContainsFunc(pending, func(post *bulkOperation) bool { return post.bulkID == id }) {
 				deferred = append(deferred, item)

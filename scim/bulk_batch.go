@@ -103,7 +103,7 @@ func (j *bulkJob) runBatch(ctx context.Context, steps []*bulkStep) {
 		if s.panicValue != nil {
 			panic(s.panicValue) // re-panic in the request's goroutine, so that only this request fails
 		}
-		j.quirks.Add(s.quirks)
+		j.quirks.RecordAll(s.quirks)
 		s.recordOutcome(&s.resp, s.err)
 		s.resp.Release()
 		j.recordResult(ctx, s.operation, &s.resp, s.err)

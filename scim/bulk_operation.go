@@ -51,14 +51,14 @@ func (s *bulkStep) parse(ctx context.Context, j *bulkJob) error {
 		return err
 	}
 	s.kind, s.id = kind, id
-	if s.body.value, err = j.resolve(operation.data); err != nil {
+	if s.body.value, err = j.resolveBulkIDs(operation.data); err != nil {
 		return err
 	}
 	if (operation.method == "POST") == (id != "") {
 		return &Error{Status: statusMethodNotAllowed, Detail: operation.method + " is not allowed on " + schema.Quote(path)}
 	}
 	if id != "" && operation.parent == nil {
-		operation.location = j.Base(j.Organization) + kind.endpoint() + "/" + id
+		operation.location = j.BaseURL(j.Organization) + kind.endpoint() + "/" + id
 	}
 	return s.selectHandler(ctx, id, Conditions{IfMatch: operation.version})
 }
@@ -95,8 +95,8 @@ func (s *bulkStep) selectHandler(ctx context.Context, id string, c Conditions) e
 	return nil
 }
 
-// resolve returns a copy of v in which every bulkId reference is replaced with the ID of the created resource.
-func (j *bulkJob) resolve(v any) (any, error) {
+// resolveBulkIDs returns a copy of v in which every bulkId reference is replaced with the ID of the created resource.
+func (j *bulkJob) resolveBulkIDs(v any) (any, error) {
 	var err error
 	switch v := v.(type) {
 	case string:
@@ -106,7 +106,7 @@ func (j *bulkJob) resolve(v any) (any, error) {
 	case []any:
 		list := make([]any, len(v))
 		for i := range v {
-			if list[i], err = j.resolve(v[i]); err != nil {
+			if list[i], err = j.resolveBulkIDs(v[i]); err != nil {
 				return nil, err
 			}
 		}
@@ -114,7 +114,7 @@ func (j *bulkJob) resolve(v any) (any, error) {
 	case schema.Object:
 		o := make(schema.Object, len(v))
 		for key := range v {
-			if o[key], err = j.resolve(v[key]); err != nil {
+			if o[key], err = j.resolveBulkIDs(v[key]); err != nil {
 				return nil, err
 			}
 		}

@@ -9,8 +9,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// position identifies the last resource of a page.
-type position struct {
+// pagePosition identifies the last resource of a page.
+type pagePosition struct {
 	kind      Kind
 	number    directory.Number
 	sortValue []byte // minimal document with the resource's sort value; nil if the list is not sorted
@@ -22,7 +22,7 @@ type position struct {
 type cursor struct {
 	issued directory.Time
 	count  int
-	pos    position
+	pos    pagePosition
 }
 
 const (
@@ -54,7 +54,7 @@ func (e *Engine) decodeCursor(text string, aad []byte, count int) (cursor, error
 	if err != nil || len(plain) < 2 || plain[0] != cursorFormat || Kind(plain[1]) >= kinds {
 		return cursor{}, invalid
 	}
-	c := cursor{pos: position{kind: Kind(plain[1])}}
+	c := cursor{pos: pagePosition{kind: Kind(plain[1])}}
 	rest := plain[2:]
 	var fields [3]uint64
 	for i := range fields {

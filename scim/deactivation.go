@@ -33,8 +33,8 @@ func isDeactivation(v any) bool {
 	case []any:
 		return slices.ContainsFunc(v, isDeactivation)
 	case schema.Object:
-		if path, _ := getMember(v, "path").(string); path != "" && !strings.EqualFold(path, schema.UserURN) {
-			return isActivePath(path) && isFalse(getMember(v, "value"))
+		if path, _ := getField(v, "path").(string); path != "" && !strings.EqualFold(path, schema.UserURN) {
+			return isActivePath(path) && isFalse(getField(v, "value"))
 		}
 		for key, value := range v {
 			nested := strings.EqualFold(key, "Operations") || strings.EqualFold(key, "value") ||
@@ -63,7 +63,7 @@ func isFalse(v any) bool {
 	case []any:
 		return slices.ContainsFunc(v, isFalse)
 	case schema.Object:
-		return isFalse(getMember(v, "value")) || isFalse(getMember(v, "active"))
+		return isFalse(getField(v, "value")) || isFalse(getField(v, "active"))
 	}
 	return false
 }

@@ -22,7 +22,7 @@ func TestSyncLog_marksFailedDeactivations(t *testing.T) {
 		t.Helper()
 		rows := env.syncRows(t)
 		row := rows[len(rows)-1]
-		if !row.Failed() || row.FailedDeactivation() != want || want && (row.Name != "anna" || string(row.ID) != anna) {
+		if !row.Failed() || row.IsFailedDeactivation() != want || want && (row.Name != "anna" || string(row.ID) != anna) {
 			t.Errorf("%s: %+v, want a failed deactivation: %v", request, row, want)
 		}
 	}
@@ -57,7 +57,7 @@ func TestSyncLog_marksFailedDeactivations(t *testing.T) {
 	check("Bulk", true)
 }
 
-func TestSyncLog_keepsFailedDeactivationInABurst(t *testing.T) {
+func TestSyncLog_keepsFailedDeactivationDuringErrorBurst(t *testing.T) {
 	env := newTestEnvWithRecorder(t)
 	env.ledger.Stop(time.Now())
 	anna := env.create(t, scim.Users, userJSON("anna"))
@@ -68,7 +68,7 @@ func TestSyncLog_keepsFailedDeactivationInABurst(t *testing.T) {
 		}
 		_, _ = env.tryPatch(scim.Users, anna, operations, scim.Conditions{})
 	}
-	if !slices.ContainsFunc(env.syncRows(t), func(row directory.SyncRow) bool { return row.FailedDeactivation() }) {
+	if !slices.ContainsFunc(env.syncRows(t), func(row directory.SyncRow) bool { return row.IsFailedDeactivation() }) {
 		t.Error("the failed deactivation was counted, but has no entry of its own")
 	}
 }

@@ -78,7 +78,7 @@ func (env *randomEnv) queryIDs(t testing.TB, kinds []scim.Kind, q scim.Query) (l
 		t.Fatalf("%+v: %v", q, err)
 	}
 	for _, o := range decodeResources(t, r) {
-		list = append(list, schema.String(o, "id"))
+		list = append(list, schema.GetString(o, "id"))
 	}
 	return list
 }
@@ -91,7 +91,7 @@ func (env *randomEnv) changeRandomResource(t testing.TB) string {
 	if len(list) == 0 || env.IntN(3) == 0 {
 		return env.create(t, scim.Users, env.randomUser(1000+int(env.Uint32())))
 	}
-	id := schema.String(list[env.IntN(len(list))], "id")
+	id := schema.GetString(list[env.IntN(len(list))], "id")
 	if env.IntN(2) == 0 {
 		if _, err := env.Delete(context.Background(), env.actor, kind, id, scim.Conditions{}); err != nil {
 			t.Fatal(err)

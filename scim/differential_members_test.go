@@ -91,7 +91,7 @@ func (env *randomEnv) applyRandomChange(t testing.TB, model membershipModel, use
 	candidates := slices.Sorted(maps.Keys(users))
 	candidates = append(candidates, groups...)
 	if len(groups) == 0 || len(groups) < 4 && env.IntN(6) == 0 {
-		members := env.pickSome(candidates)
+		members := env.randomSample(candidates)
 		id := env.create(t, scim.Groups, groupJSON(fmt.Sprintf("g%d", env.Uint32()), members...))
 		model[id] = setOf(members)
 		return "create"
@@ -102,7 +102,7 @@ func (env *randomEnv) applyRandomChange(t testing.TB, model membershipModel, use
 	}
 	candidates = slices.DeleteFunc(candidates, func(other string) bool { return other == id }) // a group cannot contain itself
 	if env.IntN(12) == 0 {
-		members := env.pickSome(candidates)
+		members := env.randomSample(candidates)
 		r, err := env.Replace(context.Background(), env.actor, scim.Groups, id, []byte(groupJSON("g."+id, members...)),
 			scim.Query{}, scim.Conditions{})
 		if err != nil {
@@ -122,7 +122,7 @@ func (env *randomEnv) applyRandomChange(t testing.TB, model membershipModel, use
 	return text
 }
 
-func (env *randomEnv) pickSome(candidates []string) (some []string) {
+func (env *randomEnv) randomSample(candidates []string) (some []string) {
 	for range env.IntN(4) {
 		some = append(some, env.choose(candidates...))
 	}

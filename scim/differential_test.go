@@ -158,7 +158,7 @@ func (env *randomEnv) randomOperand(t testing.TB, name string) string {
 		if len(list) == 0 {
 			return "none"
 		}
-		return schema.String(list[env.IntN(len(list))], path)
+		return schema.GetString(list[env.IntN(len(list))], path)
 	}
 	switch {
 	case name == "id" || strings.HasPrefix(name, "members") && env.IntN(3) > 0 || name == "groups.value":
@@ -254,7 +254,7 @@ func (env *randomEnv) listAllPages(t testing.TB, kinds []scim.Kind, q scim.Query
 		}
 		list := decodeResources(t, r)
 		for _, o := range list {
-			ids = append(ids, schema.String(o, "id"))
+			ids = append(ids, schema.GetString(o, "id"))
 		}
 		if len(list) < count {
 			return ids, nil
@@ -296,7 +296,7 @@ func (env *randomEnv) naiveList(
 			if !filter.Match(nodes[i], o) {
 				continue
 			}
-			m := match{id: schema.String(o, "id")}
+			m := match{id: schema.GetString(o, "id")}
 			if ok && sortBy != "" {
 				m.key = naiveKey(ref, o)
 			}
@@ -333,7 +333,7 @@ func naiveKey(ref schema.Ref, o schema.Object) any {
 	}
 	sub := ref.Sub
 	if sub == nil && a.Type == schema.TypeComplex {
-		sub = a.Sub("value")
+		sub = a.SubAttribute("value")
 	}
 	if sub != nil {
 		inner, _ := v.(schema.Object)
@@ -423,7 +423,7 @@ func TestList_substringFiltersMatchFullScan(t *testing.T) {
 		var want []string
 		for _, o := range all {
 			if filter.Match(n, o) {
-				want = append(want, schema.String(o, "id"))
+				want = append(want, schema.GetString(o, "id"))
 			}
 		}
 		got, err := env.listAllPages(t, []scim.Kind{scim.Users}, scim.Query{Filter: text, HasFilter: true}, scim.MaxPage,

@@ -13,7 +13,7 @@ import (
 // ConfigURN is the schema URI of the service provider configuration (RFC 7643 §5).
 const ConfigURN = "urn:ietf:params:scim:schemas:core:2.0:ServiceProviderConfig"
 
-type supported struct {
+type featureSupport struct {
 	Supported bool `json:"supported"`
 }
 
@@ -48,12 +48,12 @@ type authenticationScheme struct {
 
 type serviceProviderConfig struct {
 	Schemas               []string               `json:"schemas"`
-	Patch                 supported              `json:"patch"`
+	Patch                 featureSupport         `json:"patch"`
 	Bulk                  bulkSupport            `json:"bulk"`
 	Filter                filterSupport          `json:"filter"`
-	ChangePassword        supported              `json:"changePassword"`
-	Sort                  supported              `json:"sort"`
-	ETag                  supported              `json:"etag"`
+	ChangePassword        featureSupport         `json:"changePassword"`
+	Sort                  featureSupport         `json:"sort"`
+	ETag                  featureSupport         `json:"etag"`
 	Pagination            pagination             `json:"pagination"`
 	AuthenticationSchemes []authenticationScheme `json:"authenticationSchemes"`
 	Meta                  schema.DocumentMeta    `json:"meta"`
@@ -64,11 +64,11 @@ type serviceProviderConfig struct {
 func (e *Engine) ServiceProviderConfig(org directory.OrganizationID, q Query) (Response, error) {
 	return discoveryResponse(q, serviceProviderConfig{
 		Schemas: []string{ConfigURN},
-		Patch:   supported{true},
+		Patch:   featureSupport{true},
 		Bulk:    bulkSupport{true, MaxBulkOperations, MaxBulkBytes},
 		Filter:  filterSupport{true, MaxPage},
-		Sort:    supported{true},
-		ETag:    supported{true},
+		Sort:    featureSupport{true},
+		ETag:    featureSupport{true},
 		Pagination: pagination{
 			Cursor: true, Index: true, DefaultPaginationMethod: "index",
 			DefaultPageSize: defaultPage, MaxPageSize: MaxPage, CursorTimeout: int(cursorTTL.Seconds()),
@@ -82,7 +82,7 @@ func (e *Engine) ServiceProviderConfig(org directory.OrganizationID, q Query) (R
 			Description: "Client credentials, or authorization code with refresh token, at " + e.Region.URL + "/oauth/token.",
 			SpecURI:     "https://www.rfc-editor.org/info/rfc6749",
 		}},
-		Meta: schema.DocumentMeta{ResourceType: "ServiceProviderConfig", Location: e.Base(org) + "/ServiceProviderConfig"},
+		Meta: schema.DocumentMeta{ResourceType: "ServiceProviderConfig", Location: e.BaseURL(org) + "/ServiceProviderConfig"},
 	})
 }
 
@@ -164,7 +164,7 @@ func (e *Engine) resourceTypeDocs(
 	}
 	var docs []schema.ResourceTypeDoc
 	for _, rt := range t.byKind {
-		docs = append(docs, schema.ResourceTypeDocument(rt, e.Base(org)))
+		docs = append(docs, schema.ResourceTypeDocument(rt, e.BaseURL(org)))
 	}
 	return docs, nil
 }
@@ -176,9 +176,9 @@ func (e *Engine) schemaDocs(ctx context.Context, org directory.OrganizationID, a
 	}
 	var docs []schema.SchemaDoc
 	for _, rt := range t.byKind {
-		docs = append(docs, schema.SchemaDocument(rt.Core, e.Base(org)))
+		docs = append(docs, schema.SchemaDocument(rt.Core, e.BaseURL(org)))
 		for _, extension := range rt.Extensions {
-			docs = append(docs, schema.SchemaDocument(extension.Schema, e.Base(org)))
+			docs = append(docs, schema.SchemaDocument(extension.Schema, e.BaseURL(org)))
 		}
 	}
 	return docs, nil

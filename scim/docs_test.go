@@ -12,8 +12,8 @@ import (
 	"domicile/scim"
 )
 
-// TestDocs_serviceProviderConfig checks that the manual shows exactly the ServiceProviderConfig that the engine serves.
-func TestDocs_serviceProviderConfig(t *testing.T) {
+// TestDocs_matchServiceProviderConfig checks that the manual shows exactly the ServiceProviderConfig that the engine serves.
+func TestDocs_matchServiceProviderConfig(t *testing.T) {
 	const org = "0d4c1e1c-5a5e-4a53-9f0d-8f1c2c6a7b10" // the ID used in the manual's examples
 	engine := scim.New(scim.Deps{Region: directory.Region{ID: "us", URL: "https://us.domicile.example"}})
 	served, err := engine.ServiceProviderConfig(org, scim.Query{})

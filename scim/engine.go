@@ -36,7 +36,7 @@ type Engine struct {
 
 // sharedState is the state that an Engine shares with its dry runs.
 type sharedState struct {
-	dialects  map[directory.Profile]schema.Dialect
+	dialects  map[directory.SCIMProfile]schema.Dialect
 	types     typeCache
 	writers   writerLocks
 	buffers   sync.Pool     // holds *buffer values
@@ -47,7 +47,7 @@ type sharedState struct {
 func New(deps Deps) *Engine {
 	return &Engine{Deps: deps, sharedState: &sharedState{
 		types: newTypeCache(), bulkSlots: make(chan struct{}, maxConcurrentSteps),
-		dialects: map[directory.Profile]schema.Dialect{
+		dialects: map[directory.SCIMProfile]schema.Dialect{
 			directory.ProfileInterop: schema.Interop(),
 			directory.ProfileStrict:  schema.Strict(),
 			directory.ProfileEntra:   schema.Interop(),
@@ -67,18 +67,18 @@ const (
 
 var kindNames = [kinds + 1]string{"User", "Group", ""}
 
-// String returns the resource type's name, as in meta.resourceType.
+// String returns the resource type's name, as in meta.getResourceType.
 func (k Kind) String() string { return kindNames[k] }
 
 // endpoint returns the path of the resource type, relative to the base URL.
 func (k Kind) endpoint() string { return [kinds + 1]string{"/Users", "/Groups", ""}[k] }
 
-// Base returns the SCIM base URL of an organization, without a trailing slash. Administrators enter it in their
+// BaseURL returns the SCIM base URL of an organization, without a trailing slash. Administrators enter it in their
 // identity provider, and every resource location starts with it.
-func (e *Engine) Base(org directory.OrganizationID) string { return e.Region.SCIMBase(org) }
+func (e *Engine) BaseURL(org directory.OrganizationID) string { return e.Region.SCIMBase(org) }
 
 // dialect returns the set of quirks that are tolerated for a profile.
-func (e *Engine) dialect(p directory.Profile) schema.Dialect {
+func (e *Engine) dialect(p directory.SCIMProfile) schema.Dialect {
 	if d, ok := e.dialects[p]; ok {
 		return d
 	}

@@ -133,8 +133,8 @@ func fromLedgerError(ledgerErr *directory.Error) *Error {
 // ceilSeconds rounds d up to whole seconds. The result is at least 1, because clients only accept positive integers.
 func ceilSeconds(d time.Duration) int { return max(1, int(math.Ceil(d.Seconds()))) }
 
-// notFound returns the 404 error for a resource that does not exist or is not visible to the actor.
-func notFound(kind Kind, id string) error {
+// notFoundError returns the 404 error for a resource that does not exist or is not visible to the actor.
+func notFoundError(kind Kind, id string) error {
 	return &Error{Status: statusNotFound, Detail: kind.String() + " " + schema.Quote(id) + " does not exist"}
 }
 

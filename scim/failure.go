@@ -24,7 +24,7 @@ func (r *request) recordFailure(err error) {
 			return
 		}
 	}
-	r.Recorder.Add(r.Organization, r.failureRow(scimErr))
+	r.Recorder.Add(r.Organization, r.failureSyncRow(scimErr))
 }
 
 // syncRow returns the sync log row for a request that did not write to the ledger.
@@ -39,8 +39,8 @@ func (r *request) syncRow() directory.SyncRow {
 	}
 }
 
-// failureRow returns the sync log row for a failed request. The row must not contain the value of a secret attribute.
-func (r *request) failureRow(scimErr *Error) directory.SyncRow {
+// failureSyncRow returns the sync log row for a failed request. The row must not contain the value of a secret attribute.
+func (r *request) failureSyncRow(scimErr *Error) directory.SyncRow {
 	t := r.lastTypes
 	if t == nil {
 		t = r.sharedState.types.standard
@@ -53,7 +53,7 @@ func (r *request) failureRow(scimErr *Error) directory.SyncRow {
 	row.Changes = nil // nothing changed
 	body := r.body.decodeForLog()
 	if o, ok := body.(schema.Object); ok && row.Name == "" && r.kind < kinds {
-		row.Name, _ = getMember(o, nameAttribute(r.kind)).(string)
+		row.Name, _ = getField(o, nameAttribute(r.kind)).(string)
 	}
 	if user, ok := r.findStillActiveUser(); ok {
 		row.ID = user.ID
@@ -114,7 +114,7 @@ const redactedValue = "(not kept)"
 func (t *resourceTypes) redact(v any) any {
 	switch v := v.(type) {
 	case schema.Object:
-		path, _ := getMember(v, "path").(string)
+		path, _ := getField(v, "path").(string)
 		out := make(schema.Object, len(v))
 		for key, value := range v {
 			if t.mentionsSecret(key) || strings.EqualFold(key, "value") && t.mentionsSecret(path) {

@@ -25,7 +25,7 @@ func requireClientError(t *testing.T, input string, err error) *scim.Error {
 
 // FuzzQuery checks that every query string results in a consistent page or a client error.
 func FuzzQuery(f *testing.F) {
-	for _, raw := range scimtest.Corpus(f).Queries {
+	for _, raw := range scimtest.EmbeddedSeeds(f).Queries {
 		f.Add(raw)
 	}
 	for _, in := range slices.Concat(scimtest.HostileFilters(), scimtest.ExtremeFilters()) {
@@ -50,7 +50,7 @@ func FuzzQuery(f *testing.F) {
 
 // FuzzSearch is like FuzzQuery, but for the body of POST /.search.
 func FuzzSearch(f *testing.F) {
-	for _, body := range append(scimtest.Corpus(f).Searches, scimtest.FuzzSeeds(scimtest.HostileJSON())...) {
+	for _, body := range append(scimtest.EmbeddedSeeds(f).Searches, scimtest.FuzzSeeds(scimtest.HostileJSON())...) {
 		f.Add([]byte(body))
 	}
 	f.Add([]byte(`{"filter":"userName pr","sortBy":"title","startIndex":2,"count":"3","attributes":["emails.value"],"cursor":null}`))
@@ -175,7 +175,7 @@ type bulkDocument struct {
 // or each operation has one result. Each result must be a success or a well-formed SCIM error. A result may be missing
 // only because of failOnErrors.
 func FuzzBulk(f *testing.F) {
-	for _, body := range append(scimtest.Corpus(f).Bulks, scimtest.FuzzSeeds(scimtest.HostileJSON())...) {
+	for _, body := range append(scimtest.EmbeddedSeeds(f).Bulks, scimtest.FuzzSeeds(scimtest.HostileJSON())...) {
 		f.Add([]byte(body))
 	}
 	for _, operations := range []string{
@@ -242,9 +242,9 @@ func trimBOM(body []byte) []byte {
 	return body
 }
 
-// TestHostile checks that the engine quickly rejects malicious filters and JSON, and accepts harmless filters that look
+// TestEngine_rejectsMaliciousInputQuickly checks that the engine quickly rejects malicious filters and JSON, and accepts harmless filters that look
 // suspicious.
-func TestHostile(t *testing.T) {
+func TestEngine_rejectsMaliciousInputQuickly(t *testing.T) {
 	env := newRandomEnv(t, 1, 30, 3)
 	for _, in := range scimtest.HostileFilters() {
 		done := scimtest.LimitCPUTime(t, in.Name)

@@ -19,7 +19,7 @@ func (e *Engine) Get(ctx context.Context, a Actor, kind Kind, id string, q Query
 	}
 	found, ok := findRecord(v.Organization, kind, id)
 	if !ok {
-		return Response{}, notFound(kind, id)
+		return Response{}, notFoundError(kind, id)
 	}
 	if c.IfNoneMatch != "" && matchesETag(c.IfNoneMatch, found.version) {
 		return Response{Status: statusNotModified, ETag: etag(found.version), Location: v.location(&found)}, nil

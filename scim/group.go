@@ -26,11 +26,11 @@ func (t *resourceTypes) groupFields(o schema.Object) (command.GroupFields, error
 	if err != nil {
 		return command.GroupFields{}, err
 	}
-	name := schema.String(o, "displayName")
+	name := schema.GetString(o, "displayName")
 	return command.GroupFields{
 		DisplayName:    name,
 		DisplayNameKey: directory.Fold(name),
-		ExternalID:     schema.String(o, "externalId"),
+		ExternalID:     schema.GetString(o, "externalId"),
 		Attributes:     document,
 	}, nil
 }
@@ -75,9 +75,9 @@ func unknownMembersError(quoted []string) error {
 		strings.Join(quoted, ", "), more)
 }
 
-// retryIfMemberDeleted converts err to KindStale if a member was deleted after the view was loaded. The write is then
+// markStaleIfMemberDeleted converts err to KindStale if a member was deleted after the view was loaded. The write is then
 // retried on a fresh view, where the member is treated as unknown.
-func retryIfMemberDeleted(err error) error {
+func markStaleIfMemberDeleted(err error) error {
 	ledgerErr, ok := errors.AsType[*directory.Error](err)
 	if ok && ledgerErr.Kind == directory.KindInvalid && ledgerErr.Field == "members" {
 		return directory.Errorf(directory.KindStale, "", "%s", ledgerErr.Detail)
@@ -123,7 +123,7 @@ func (r *request) tryCreateGroup(ctx context.Context, id directory.ResourceID, q
 			})
 	}
 	if err != nil {
-		return Response{}, retryIfMemberDeleted(explainConflict(v.Organization, Groups, "displayName", fields.DisplayName, err))
+		return Response{}, markStaleIfMemberDeleted(explainConflict(v.Organization, Groups, "displayName", fields.DisplayName, err))
 	}
 	created := record{kind: Groups, source: directory.SourceSCIM, id: id, links: members}.afterWrite(fields.Attributes, result)
 	return r.resourceResponse(&v, &created, v.types.compileSelection(q), statusCreated)
@@ -227,7 +227,7 @@ func (r *request) updateGroup(
 			})
 	}
 	if err != nil {
-		return result, false, retryIfMemberDeleted(explainConflict(v.Organization, Groups, "displayName", name, err))
+		return result, false, markStaleIfMemberDeleted(explainConflict(v.Organization, Groups, "displayName", name, err))
 	}
 	return result, true, nil
 }

@@ -46,7 +46,7 @@ func newTestEnv(t testing.TB) *testEnv {
 }
 
 // createOrganization creates an organization, and returns its ID and a SCIM token for it.
-func (env *testEnv) createOrganization(t testing.TB, profile directory.Profile) (directory.OrganizationID, string) {
+func (env *testEnv) createOrganization(t testing.TB, profile directory.SCIMProfile) (directory.OrganizationID, string) {
 	t.Helper()
 	return env.createOrganizationWith(t, func(f *command.OrganizationFields) { f.Profile = profile })
 }

@@ -10,23 +10,23 @@ import (
 	"domicile/scim/schema"
 )
 
-// ReadUser parses a user that was exported from another service. It treats the resource like the body of a POST, and
+// ParseImportedUser parses a user that was exported from another service. It treats the resource like the body of a POST, and
 // uses the organization's schemas. It also returns the attributes that were ignored because no schema defines them. The
 // error has KindInvalid if the resource is invalid.
-func (e *Engine) ReadUser(o *state.Organization, resource []byte) (fields command.UserFields, ignored []string, err error) {
+func (e *Engine) ParseImportedUser(o *state.Organization, resource []byte) (fields command.UserFields, ignored []string, err error) {
 	t, user, ignored, err := e.parseImported(o, Users, resource)
 	if err != nil {
 		return fields, nil, err
 	}
-	if _, ok := schema.Active(user); !ok {
+	if _, ok := schema.GetActive(user); !ok {
 		user["active"] = true
 	}
 	fields, err = t.userFields(user)
 	return fields, ignored, err
 }
 
-// ReadGroup is like ReadUser, but parses a group. It ignores the members.
-func (e *Engine) ReadGroup(o *state.Organization, resource []byte) (fields command.GroupFields, ignored []string, err error) {
+// ParseImportedGroup is like ParseImportedUser, but parses a group. It ignores the members.
+func (e *Engine) ParseImportedGroup(o *state.Organization, resource []byte) (fields command.GroupFields, ignored []string, err error) {
 	t, group, ignored, err := e.parseImported(o, Groups, resource)
 	if err != nil {
 		return fields, nil, err
@@ -53,10 +53,10 @@ func (e *Engine) parseImported(
 	return t, parsed, leftOut, nil
 }
 
-// OrganizationAt finds the organization for a request that was sent to a legacy base path, left over from the
+// FindOrganizationByLegacyPath finds the organization for a request that was sent to a legacy base path, left over from the
 // organization's previous SCIM service. The token identifies the organization, so all organizations can share one path.
-// OrganizationAt does not authenticate the request.
-func (e *Engine) OrganizationAt(ctx context.Context, path, authorization string) (directory.OrganizationID, bool) {
+// FindOrganizationByLegacyPath does not authenticate the request.
+func (e *Engine) FindOrganizationByLegacyPath(ctx context.Context, path, authorization string) (directory.OrganizationID, bool) {
 	view, err := e.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return "", false

@@ -21,7 +21,7 @@ var indexes = [kinds][]index{
 		{"id", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] { return lookupByID(o, Users, v) }},
 		{"userName", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] {
 			u, ok := o.UserByName(directory.Fold(v))
-			return visibleRecords(optionalSeq(u, ok), userRecord)
+			return visibleRecords(seqOfZeroOrOne(u, ok), userRecord)
 		}},
 		{"externalId", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] {
 			return visibleRecords(o.UsersByExternalID(v), userRecord)
@@ -72,7 +72,7 @@ func indexFor(kind Kind, path string, op filter.Op, value string) (x *index, ran
 	return nil, -1
 }
 
-func optionalSeq[T any](item T, ok bool) iter.Seq[T] {
+func seqOfZeroOrOne[T any](item T, ok bool) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		if ok {
 			yield(item)
@@ -82,7 +82,7 @@ func optionalSeq[T any](item T, ok bool) iter.Seq[T] {
 
 func lookupByID(o *state.Organization, kind Kind, id string) iter.Seq[record] {
 	r, ok := findRecord(o, kind, id)
-	return optionalSeq(r, ok)
+	return seqOfZeroOrOne(r, ok)
 }
 
 // transitiveMembers returns an iterator over the users in a group, including those in nested groups.

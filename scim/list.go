@@ -104,7 +104,7 @@ func (k Kind) expand() []Kind {
 
 // compileQuery validates a query against the organization's schemas and decodes its cursor. The position is nil for the
 // first page.
-func (r *request) compileQuery(t *resourceTypes, params *Query) (*compiledQuery, *position, error) {
+func (r *request) compileQuery(t *resourceTypes, params *Query) (*compiledQuery, *pagePosition, error) {
 	q := &compiledQuery{
 		scope: "root", selection: t.compileSelection(params), filterText: params.Filter,
 		start: max(params.StartIndex, 1) - 1, count: defaultPage, useCursor: params.HasCursor, cursor: params.Cursor,
@@ -142,7 +142,7 @@ func (r *request) compileFilter(t *resourceTypes, params *Query, q *compiledQuer
 			return nil
 		}
 		n, quirks, err := filter.Parse(t.byKind[queried[0]], params.Filter, r.dialect)
-		r.quirks.Add(quirks)
+		r.quirks.RecordAll(quirks)
 		if err != nil {
 			return err
 		}
@@ -150,7 +150,7 @@ func (r *request) compileFilter(t *resourceTypes, params *Query, q *compiledQuer
 		return nil
 	}
 	nodes, quirks, err := filter.ParseRoot(t.byKind[:], params.Filter, r.dialect)
-	r.quirks.Add(quirks)
+	r.quirks.RecordAll(quirks)
 	if err != nil {
 		return err
 	}
@@ -194,7 +194,7 @@ type page struct {
 }
 
 // listUnfiltered returns a page of an unfiltered, unsorted list, without iterating over the earlier pages.
-func listUnfiltered(o *state.Organization, q *compiledQuery, pos *position, b *buffer) page {
+func listUnfiltered(o *state.Organization, q *compiledQuery, pos *pagePosition, b *buffer) page {
 	found := page{}
 	start := q.start
 	for _, p := range q.plans {
@@ -239,7 +239,7 @@ func (r *request) listResponse(v *view, q *compiledQuery, found page, b *buffer)
 	out = appendUint(out, uint64(len(b.records)))
 	if q.useCursor && found.hasMore && len(b.records) > 0 {
 		last := b.records[len(b.records)-1]
-		c := cursor{issued: r.now(), count: q.count, pos: position{last.kind, last.number, found.lastSortValue}}
+		c := cursor{issued: r.now(), count: q.count, pos: pagePosition{last.kind, last.number, found.lastSortValue}}
 		out = append(out, `,"nextCursor":"`...)
 		out = append(out, r.encodeCursor(c, q.cursorAAD(r.Actor))...)
 		out = append(out, '"')

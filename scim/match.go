@@ -9,8 +9,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// hit is a matching record with its sort key.
-type hit struct {
+// matchedRecord is a matching record with its sort key.
+type matchedRecord struct {
 	record
 	key filter.Key
 }
@@ -20,15 +20,15 @@ type matcher struct {
 	ctx     context.Context
 	v       *view
 	q       *compiledQuery
-	pos     *position
+	pos     *pagePosition
 	budget  int
 	total   int
-	hits    []hit         // all matches if the list is sorted; otherwise one page of matches plus one extra
-	partial schema.Object // the current record, with only the attributes that the query needs; reused for each record
+	hits    []matchedRecord // all matches if the list is sorted; otherwise one page of matches plus one extra
+	partial schema.Object   // the current record, with only the attributes that the query needs; reused for each record
 }
 
 // listMatches returns a page of the records that match the filter, in the requested order.
-func (r *request) listMatches(ctx context.Context, v *view, q *compiledQuery, pos *position, b *buffer) (page, error) {
+func (r *request) listMatches(ctx context.Context, v *view, q *compiledQuery, pos *pagePosition, b *buffer) (page, error) {
 	m := matcher{ctx: ctx, v: v, q: q, pos: pos, budget: maxScan, partial: schema.Object{}}
 	defer func() { r.Metrics.countScanned(maxScan - m.budget) }()
 	for i := range q.plans {
@@ -75,7 +75,7 @@ func (m *matcher) collect(p *plan, s filter.Sort) error {
 		if ok {
 			m.total++
 			if m.mayBeOnPage(&r) {
-				m.hits = append(m.hits, hit{r, key})
+				m.hits = append(m.hits, matchedRecord{r, key})
 			}
 		}
 		if m.budget < 0 {
@@ -118,7 +118,7 @@ func (m *matcher) loadAttributes(attrs *neededAttributes, r *record) (schema.Obj
 	for _, name := range attrs.separate {
 		m.v.addAttribute(m.partial, r, name)
 	}
-	err := schema.Pick(r.storedJSON(), attrs.stored, m.partial)
+	err := schema.DecodeAttributes(r.storedJSON(), attrs.stored, m.partial)
 	if attrs.schemas {
 		m.partial["schemas"] = schema.SchemasInUse(m.v.types.byKind[r.kind], m.partial)
 	}
@@ -141,7 +141,7 @@ func (m *matcher) mayBeOnPage(r *record) bool {
 
 // buildPage fills the buffer with up to the requested number of matches from the start of the window, and returns the
 // page.
-func (m *matcher) buildPage(window []hit, b *buffer) (page, error) {
+func (m *matcher) buildPage(window []matchedRecord, b *buffer) (page, error) {
 	found := page{total: m.total, hasMore: len(window) > m.q.count}
 	window = window[:min(len(window), m.q.count)]
 	for i := range window {
@@ -156,7 +156,7 @@ func (m *matcher) buildPage(window []hit, b *buffer) (page, error) {
 }
 
 // compare orders two matches by sort key. Matches with equal keys are ordered by resource type, then by creation.
-func (m *matcher) compare(a, b hit) int {
+func (m *matcher) compare(a, b matchedRecord) int {
 	return cmp.Or(m.sortOrder().Compare(a.key, b.key), cmp.Compare(a.kind, b.kind), cmp.Compare(a.number, b.number))
 }
 
@@ -201,7 +201,7 @@ func (m *matcher) indexAfterCursor() (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	last := hit{record{kind: m.pos.kind, number: m.pos.number}, m.sortOrderFor(m.pos.kind).Key(o)}
+	last := matchedRecord{record{kind: m.pos.kind, number: m.pos.number}, m.sortOrderFor(m.pos.kind).Key(o)}
 	first, exact := slices.BinarySearchFunc(m.hits, last, m.compare)
 	if exact {
 		first++

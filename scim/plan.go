@@ -67,7 +67,7 @@ func newPlan(kind Kind, n filter.Node) plan {
 	p := plan{kind: kind}
 	var rest []filter.Node
 	best, indexedTerm := -1, -1
-	for _, term := range conjuncts(n) {
+	for _, term := range splitAndTerms(n) {
 		compare, value := asStringComparison(term)
 		if value != "" && compare.Op == filter.Eq && compare.Ref.String() == "members.value" {
 			p.members = append(p.members, directory.ResourceID(value))
@@ -78,7 +78,7 @@ func newPlan(kind Kind, n filter.Node) plan {
 				p.index, p.value, best, indexedTerm = x, value, rank, len(rest)
 			}
 		}
-		if substring := searchSubstring(kind, &compare, value); len(substring) > len(p.substring) {
+		if substring := requiredSubstring(kind, &compare, value); len(substring) > len(p.substring) {
 			p.substring = substring
 		}
 		rest = append(rest, term)
@@ -118,9 +118,9 @@ func newPlan(kind Kind, n filter.Node) plan {
 // searchableAttributes are the attributes that the ledger's search index covers.
 var searchableAttributes = []string{"userName", "displayName", "emails.value"}
 
-// searchSubstring returns the case-folded substring that a name or email address must contain to satisfy a comparison.
+// requiredSubstring returns the case-folded substring that a name or email address must contain to satisfy a comparison.
 // It returns "" if the search index does not apply. Surrounding spaces are trimmed, as they are in the index.
-func searchSubstring(kind Kind, compare *filter.Compare, value string) string {
+func requiredSubstring(kind Kind, compare *filter.Compare, value string) string {
 	if kind != Users || value == "" || !compare.Op.IsSubstring() ||
 		!slices.Contains(searchableAttributes, compare.Ref.String()) {
 		return ""
@@ -140,14 +140,14 @@ func (p *plan) useValuePathIndex(n filter.Node) {
 	}
 }
 
-func conjuncts(n filter.Node) []filter.Node {
+func splitAndTerms(n filter.Node) []filter.Node {
 	and, ok := n.(filter.And)
 	if !ok {
 		return []filter.Node{n}
 	}
 	var parts []filter.Node
 	for _, child := range and {
-		parts = append(parts, conjuncts(child)...)
+		parts = append(parts, splitAndTerms(child)...)
 	}
 	return parts
 }
@@ -189,7 +189,7 @@ func (p *plan) matchesStringFilters(user *directory.User) bool {
 		name, _ := p.stringFilters[i].StringAttribute()
 		text, ok, conclusive := user.Attributes.LookupString(name)
 		if !conclusive {
-			text, ok = schema.PickString(user.Attributes.Text(), name)
+			text, ok = schema.DecodeStringAttribute(user.Attributes.Text(), name)
 		}
 		if !ok || !p.stringFilters[i].MatchString(text) {
 			return false
@@ -206,7 +206,7 @@ type neededAttributes struct {
 }
 
 func collectNeededAttributes(rt *schema.ResourceType, kind Kind, n filter.Node, order filter.Sort) neededAttributes {
-	names := filter.Attributes(n)
+	names := filter.ReferencedAttributes(n)
 	if sortBy := order.Attribute(); sortBy != "" && !slices.Contains(names, sortBy) {
 		names = append(names, sortBy)
 	}

@@ -106,7 +106,7 @@ func parseInteger(name, text string) (int, error) {
 	text = strings.TrimSpace(text)
 	n, err := strconv.ParseInt(text, 10, 64)
 	if number, ok := schema.ParseNumber(text); ok && err != nil && !isRangeError(err) {
-		if n, ok = schema.Integer(number); ok {
+		if n, ok = schema.ToInt64(number); ok {
 			err = nil
 		}
 	}
@@ -153,8 +153,8 @@ func (r *request) parseMessage(body []byte, urn string) (schema.Object, error) {
 		return nil, badRequest(schema.InvalidSyntax, "the body must be a JSON object")
 	}
 	lenience := schema.Lenience{Dialect: r.dialect}
-	err = lenience.CheckMessageSchemas(getMember(o, "schemas"), urn)
-	r.quirks.Add(lenience.Quirks)
+	err = lenience.CheckMessageSchemas(getField(o, "schemas"), urn)
+	r.quirks.RecordAll(lenience.Quirks)
 	return o, err
 }
 

@@ -149,8 +149,8 @@ func TestUnprovisionedUsers_areHidden(t *testing.T) {
 	}
 }
 
-// TestFilters checks that the fast path, parsed filters and scans find the same resources.
-func TestFilters(t *testing.T) {
+// TestFilters_matchSameResourcesWithEveryPlan checks that the fast path, parsed filters and scans find the same resources.
+func TestFilters_matchSameResourcesWithEveryPlan(t *testing.T) {
 	env := newTestEnv(t)
 	body := func(name, external, email string, active bool) string {
 		return fmt.Sprintf(`{"schemas":[%q],"userName":%q,"externalId":%q,"active":%t,"title":"T %s","emails":[{"value":%q,"type":"work"}]}`,
@@ -236,7 +236,7 @@ func TestFilters(t *testing.T) {
 	}
 	anna := env.get(t, scim.Users, a)
 	if len(anna.Groups) != 2 || anna.Groups[0].Value != h || anna.Groups[0].Type != "direct" ||
-		anna.Groups[1].Value != g || anna.Groups[1].Type != "indirect" || anna.Groups[1].Ref != env.Base(env.org)+"/Groups/"+g {
+		anna.Groups[1].Value != g || anna.Groups[1].Type != "indirect" || anna.Groups[1].Ref != env.BaseURL(env.org)+"/Groups/"+g {
 		t.Errorf("the groups of a user are %+v", anna.Groups)
 	}
 }
@@ -384,8 +384,8 @@ func TestListAll(t *testing.T) {
 	}
 }
 
-// TestRender_splicedMatchesDecoded checks that splicing and decoding produce the same representation of a resource.
-func TestRender_splicedMatchesDecoded(t *testing.T) {
+// TestRender_splicedOutputMatchesDecodedOutput checks that splicing and decoding produce the same representation of a resource.
+func TestRender_splicedOutputMatchesDecodedOutput(t *testing.T) {
 	env := newTestEnv(t)
 	u := env.create(t, scim.Users, fmt.Sprintf(benchUser, 1))
 	g := env.create(t, scim.Groups, groupJSON("g", u))

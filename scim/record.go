@@ -73,8 +73,8 @@ func (r record) isNew() bool { return r.number == 0 }
 // it provisioned.
 func (r record) isVisible() bool { return r.source == directory.SourceSCIM }
 
-// display returns the value of the display sub-attribute in references to the record.
-func (r record) display() string {
+// displayValue returns the value of the display sub-attribute in references to the record.
+func (r record) displayValue() string {
 	switch {
 	case r.group != nil:
 		return r.group.DisplayName
@@ -102,7 +102,7 @@ func (r record) externalID() string {
 // findRecord returns the visible record with the given ID. An imported record is also found by its ID in the previous
 // service.
 func findRecord(o *state.Organization, kind Kind, id string) (record, bool) {
-	if localID, ok := o.BySCIMID(kind == Groups, id); ok {
+	if localID, ok := o.ResolveSCIMID(kind == Groups, id); ok {
 		id = string(localID)
 	}
 	var r record

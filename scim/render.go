@@ -52,7 +52,7 @@ func (t *resourceTypes) compileSelection(q *Query) selection {
 	isAll := true
 	for kind, rt := range t.byKind {
 		s.projection[kind] = schema.NewProjection(rt, q.Attributes, q.Excluded)
-		isAll = isAll && s.projection[kind].IsAll()
+		isAll = isAll && s.projection[kind].IncludesAll()
 	}
 	if isAll {
 		return selectAll()
@@ -63,7 +63,7 @@ func (t *resourceTypes) compileSelection(q *Query) selection {
 // appendResource appends the selected attributes of a resource as JSON.
 func (s *selection) appendResource(out []byte, v *view, r *record) ([]byte, error) {
 	if s.spliced {
-		return v.splice(out, r, s.members), nil
+		return v.appendSpliced(out, r, s.members), nil
 	}
 	o, err := v.toObject(r, s.projection[r.kind].Includes)
 	if err != nil {
@@ -75,9 +75,9 @@ func (s *selection) appendResource(out []byte, v *view, r *record) ([]byte, erro
 // typicalLinkSize is the approximate size in bytes of one element of members, excluding the base URL.
 const typicalLinkSize = 160
 
-// splice appends a resource without decoding it. It first writes id, meta, and either groups or members. It then
+// appendSpliced appends a resource without decoding it. It first writes id, meta, and either groups or members. It then
 // appends the stored document without the opening brace. IDs need no JSON escaping (see directory.ValidateSCIMID).
-func (v *view) splice(out []byte, r *record, members bool) []byte {
+func (v *view) appendSpliced(out []byte, r *record, members bool) []byte {
 	id := v.scimID(r)
 	out = append(out, `{"id":"`...)
 	out = append(out, id...)
@@ -100,7 +100,7 @@ func (v *view) splice(out []byte, r *record, members bool) []byte {
 	switch {
 	case r.kind == Users && r.isNew():
 	case r.kind == Users:
-		out = v.spliceGroups(out, r)
+		out = v.appendGroups(out, r)
 	case members:
 		out = slices.Grow(out, len(r.links)*(len(v.base)+typicalLinkSize))
 		out = append(out, `"members":[`...)
@@ -116,7 +116,7 @@ func (v *view) splice(out []byte, r *record, members bool) []byte {
 	return out
 }
 
-func (v *view) spliceGroups(out []byte, r *record) []byte {
+func (v *view) appendGroups(out []byte, r *record) []byte {
 	var buf [16]directory.Number
 	direct := slices.AppendSeq(buf[:0], v.GroupsOf(r.number))
 	mark := len(out)
@@ -175,7 +175,7 @@ func (v *view) appendLinks(out []byte, records iter.Seq[record], label string) [
 			out = append(out, label...)
 		}
 		out = append(out, `","display":`...)
-		out = schema.AppendString(out, r.display())
+		out = schema.AppendString(out, r.displayValue())
 		out = append(out, '}')
 	}
 	return out
@@ -203,7 +203,7 @@ const maxIndirect = 1000
 // indirectGroups returns the groups that transitively contain the direct groups, nearest first. Each group is visited
 // once, so cycles are safe.
 func indirectGroups(o *state.Organization, direct []directory.Number) []record {
-	if !slices.ContainsFunc(direct, o.InAnyGroup) {
+	if !slices.ContainsFunc(direct, o.IsInAnyGroup) {
 		return nil
 	}
 	queue := slices.Clone(direct)
@@ -310,5 +310,5 @@ func (v *view) linkObject(r *record, label string) schema.Object {
 	if label == "" {
 		label = r.kind.String()
 	}
-	return schema.Object{"value": v.scimID(r), "$ref": v.location(r), "type": label, "display": r.display()}
+	return schema.Object{"value": v.scimID(r), "$ref": v.location(r), "type": label, "display": r.displayValue()}
 }

@@ -101,7 +101,7 @@ func (r *request) loadView(ctx context.Context, f state.Freshness) (view, error)
 	if err == nil {
 		r.lastTypes = t
 	}
-	return view{r.Base(r.Organization), t, o}, err
+	return view{r.BaseURL(r.Organization), t, o}, err
 }
 
 // actorName returns the actor's name as recorded in the ledger.
@@ -114,8 +114,8 @@ func (r *request) propose(ctx context.Context, p command.Payload) (command.Resul
 	return r.send(ctx, command.Command{Organization: r.Organization, Actor: r.actorName(), Note: &note, Payload: p})
 }
 
-// proposePart is like propose, but adds no sync log entry. It is used for the staged parts of a write.
-func (r *request) proposePart(ctx context.Context, p command.Payload) error {
+// proposeWithoutLogEntry is like propose, but adds no sync log entry. It is used for the staged parts of a write.
+func (r *request) proposeWithoutLogEntry(ctx context.Context, p command.Payload) error {
 	_, err := r.send(ctx, command.Command{Organization: r.Organization, Actor: r.actorName(), Payload: p})
 	return err
 }
@@ -154,7 +154,7 @@ func (r requestBody) parseResource(rt *schema.ResourceType, d schema.Dialect) (s
 		}
 		r.value = v
 	}
-	return patch.Read(rt, r.value, d)
+	return patch.ReadResource(rt, r.value, d)
 }
 
 // parsePatch parses the body of a PATCH.

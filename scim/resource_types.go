@@ -25,7 +25,7 @@ type resourceTypes struct {
 func newResourceTypes(version uint64, byKind [kinds]*schema.ResourceType) *resourceTypes {
 	t := &resourceTypes{version: version, byKind: byKind, returnsAll: true, secrets: make(map[string]bool)}
 	for _, rt := range byKind {
-		t.returnsAll = t.returnsAll && schema.NewProjection(rt, nil, nil).IsAll()
+		t.returnsAll = t.returnsAll && schema.NewProjection(rt, nil, nil).IncludesAll()
 		t.addSecrets(rt.Core.Attributes)
 		for _, extension := range rt.Extensions {
 			t.addSecrets(extension.Schema.Attributes)

@@ -72,7 +72,7 @@ func TestCustomSchemas_omitEmptyExtension(t *testing.T) {
 				`.seat[type eq \"window\"].value"},{"op":"remove","path":"floors","value":"1"}`,
 		},
 	} {
-		for _, profile := range []directory.Profile{directory.ProfileInterop, directory.ProfileEntra, directory.ProfileStrict} {
+		for _, profile := range []directory.SCIMProfile{directory.ProfileInterop, directory.ProfileEntra, directory.ProfileStrict} {
 			env.actor.Profile = profile
 			if _, err := env.replace(scim.Users, id, full, scim.Conditions{}); err != nil {
 				t.Fatal(err)
@@ -229,7 +229,7 @@ func TestCustomSchemas_workOnLaggingNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, profile := range []directory.Profile{directory.ProfileInterop, directory.ProfileStrict} {
+	for _, profile := range []directory.SCIMProfile{directory.ProfileInterop, directory.ProfileStrict} {
 		env.actor, env.actor.Profile = actor, profile
 		id := env.create(t, scim.Users,
 			fmt.Sprintf(`{"schemas":[%q,%q],"userName":%q,%[2]q:{"number":1}}`, userURN, badgeURN, profile))

@@ -10,7 +10,7 @@ import (
 	"domicile/scim"
 )
 
-func TestRootAddress_conflictErrorSuggestsFix(t *testing.T) {
+func TestRootEmail_conflictErrorSuggestsFix(t *testing.T) {
 	env := newTestEnv(t)
 	existing := env.create(t, scim.Users, userJSON("root@acme.example"))
 	other := env.create(t, scim.Users, userJSON("bo"))

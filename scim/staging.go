@@ -24,7 +24,7 @@ func (r *request) proposeWithMembers(ctx context.Context, add, remove []director
 		return propose(add, remove, directory.ChangeID{})
 	}
 	for isRetry := false; ; isRetry = true {
-		change, err := r.stage(ctx, add, remove)
+		change, err := r.stageMembershipChange(ctx, add, remove)
 		if err != nil {
 			return command.Result{}, err
 		}
@@ -39,8 +39,8 @@ func (r *request) proposeWithMembers(ctx context.Context, add, remove []director
 // does not matter.
 const maxConcurrentParts = 8
 
-// stage stores a membership change in the ledger. The change has no effect until a command refers to the returned ID.
-func (r *request) stage(ctx context.Context, add, remove []directory.ResourceID) (directory.ChangeID, error) {
+// stageMembershipChange stores a membership change in the ledger. The change has no effect until a command refers to the returned ID.
+func (r *request) stageMembershipChange(ctx context.Context, add, remove []directory.ResourceID) (directory.ChangeID, error) {
 	change := directory.ChangeID(seal.NewRequestID())
 	total := len(add) + len(remove)
 	parts, ctx := errgroup.WithContext(ctx)
@@ -49,9 +49,9 @@ func (r *request) stage(ctx context.Context, add, remove []directory.ResourceID)
 		part := command.StageMembers{Change: change}
 		part.Add, add = splitAt(add, directory.MaxStagedIDs)
 		part.Remove, remove = splitAt(remove, directory.MaxStagedIDs-len(part.Add))
-		parts.Go(func() error { return r.proposePart(ctx, &part) })
+		parts.Go(func() error { return r.proposeWithoutLogEntry(ctx, &part) })
 	}
-	return change, retryIfStagingFull(parts.Wait(), total)
+	return change, markTemporaryIfStagingFull(parts.Wait(), total)
 }
 
 // isStagingExpired reports whether err means that the ledger no longer has a staged change.
@@ -60,9 +60,9 @@ func isStagingExpired(err error) bool {
 	return ok && ledgerErr.Kind == directory.KindStale && ledgerErr.Field == "members"
 }
 
-// retryIfStagingFull converts err to a temporary error if the staging area is full because of other changes. It returns
+// markTemporaryIfStagingFull converts err to a temporary error if the staging area is full because of other changes. It returns
 // any other error unchanged.
-func retryIfStagingFull(err error, members int) error {
+func markTemporaryIfStagingFull(err error, members int) error {
 	if directory.KindOf(err) == directory.KindTooLarge && members <= directory.MaxStagedNumbers {
 		return directory.Unavailable(time.Duration(directory.StagedTTL)*time.Microsecond/4, err,
 			"too many large membership changes are pending")

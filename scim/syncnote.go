@@ -17,7 +17,7 @@ func changedAttributes(rt *schema.ResourceType, current record, next schema.Obje
 	}
 	names := diffKeys("", before, next, func(name string) bool {
 		a := rt.Attribute(name)
-		return name != "schemas" && (a == nil || a.Stored())
+		return name != "schemas" && (a == nil || a.IsStored())
 	})
 	names = slices.DeleteFunc(names, func(name string) bool { return rt.Extension(name) != nil })
 	for _, extension := range rt.Extensions {

@@ -17,13 +17,13 @@ func (t *resourceTypes) userFields(o schema.Object) (command.UserFields, error) 
 	if err != nil {
 		return command.UserFields{}, err
 	}
-	active, _ := schema.Active(o)
-	userName := schema.String(o, "userName")
+	active, _ := schema.GetActive(o)
+	userName := schema.GetString(o, "userName")
 	return command.UserFields{
 		Active:      active,
 		UserName:    userName,
 		UserNameKey: directory.Fold(userName),
-		ExternalID:  schema.String(o, "externalId"),
+		ExternalID:  schema.GetString(o, "externalId"),
 		DisplayName: displayName(o),
 		Emails:      foldedEmails(o),
 		Attributes:  document,
@@ -33,13 +33,13 @@ func (t *resourceTypes) userFields(o schema.Object) (command.UserFields, error) 
 // displayName returns the first of these values that is not empty: displayName, name.formatted, the given and family
 // names combined, or userName.
 func displayName(o schema.Object) string {
-	full := strings.TrimSpace(schema.String(o, "name.givenName") + " " + schema.String(o, "name.familyName"))
-	for _, name := range []string{schema.String(o, "displayName"), schema.String(o, "name.formatted"), full} {
+	full := strings.TrimSpace(schema.GetString(o, "name.givenName") + " " + schema.GetString(o, "name.familyName"))
+	for _, name := range []string{schema.GetString(o, "displayName"), schema.GetString(o, "name.formatted"), full} {
 		if name = strings.TrimSpace(name); name != "" {
 			return name
 		}
 	}
-	return schema.String(o, "userName")
+	return schema.GetString(o, "userName")
 }
 
 // foldedEmails returns the user's case-folded email addresses without duplicates, with the primary address first.
@@ -75,7 +75,7 @@ func (r *request) parseNewUser(ctx context.Context) (parsedUser, error) {
 	if err != nil {
 		return parsedUser{}, err
 	}
-	if _, ok := schema.Active(o); !ok {
+	if _, ok := schema.GetActive(o); !ok {
 		o["active"] = true
 	}
 	fields, err := t.userFields(o)
@@ -91,7 +91,7 @@ func (r *request) addUser(ctx context.Context, id directory.ResourceID, user par
 	if err != nil {
 		return Response{}, err
 	}
-	v := view{r.Base(r.Organization), user.types, nil}
+	v := view{r.BaseURL(r.Organization), user.types, nil}
 	created := record{kind: Users, source: directory.SourceSCIM, id: id}.afterWrite(user.Attributes, result)
 	return r.resourceResponse(&v, &created, user.types.compileSelection(q), statusCreated)
 }
@@ -171,7 +171,7 @@ func (r *request) resolveCreateConflict(
 // putUser replaces the user's document with o if the two differ. The "active" attribute cannot be removed, so its
 // current value is kept if o omits it.
 func (r *request) putUser(ctx context.Context, v *view, current record, o schema.Object, s selection) (Response, error) {
-	if _, ok := schema.Active(o); !ok {
+	if _, ok := schema.GetActive(o); !ok {
 		o["active"] = current.user.Active
 	}
 	fields, err := v.types.userFields(o)

@@ -75,7 +75,7 @@ func (r *request) tryMutation(ctx context.Context, c Conditions, m *mutation) (R
 	}
 	current, ok := findRecord(v.Organization, r.kind, r.id)
 	if !ok {
-		return Response{}, notFound(r.kind, r.id)
+		return Response{}, notFoundError(r.kind, r.id)
 	}
 	r.name = current.uniqueName()
 	if err := c.checkIfMatch(current.version); err != nil {
@@ -87,7 +87,7 @@ func (r *request) tryMutation(ctx context.Context, c Conditions, m *mutation) (R
 // translateNotFound replaces the ledger's "not found" error with the SCIM one.
 func translateNotFound(err error, kind Kind, id string) error {
 	if directory.KindOf(err) == directory.KindNotFound {
-		return notFound(kind, id)
+		return notFoundError(kind, id)
 	}
 	return err
 }

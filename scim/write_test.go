@@ -124,9 +124,9 @@ func TestMembers_changesByIDDoNotConflict(t *testing.T) {
 	wantError(t, err, 400, "invalidValue")
 }
 
-// TestMembers_concurrent checks that no change is lost when 64 clients concurrently add and remove individual members
+// TestMembers_concurrentChangesAreNotLost checks that no change is lost when 64 clients concurrently add and remove individual members
 // of one group.
-func TestMembers_concurrent(t *testing.T) {
+func TestMembers_concurrentChangesAreNotLost(t *testing.T) {
 	env := newTestEnv(t)
 	const clients, each = 64, 6
 	var users [clients][each]string
@@ -251,7 +251,7 @@ func TestReplaceUser_keepsOmittedActiveAndExternalID(t *testing.T) {
 
 // A PATCH on a small group returns the whole group. A PATCH on a large group returns no body. The Prefer header
 // overrides these defaults.
-func TestPatch_responseDependsOnSizeAndPrefer(t *testing.T) {
+func TestPatch_responseDependsOnSizeAndPreferHeader(t *testing.T) {
 	env := newTestEnv(t)
 	var users []string
 	for i := range 201 {
@@ -291,7 +291,7 @@ func TestPatch_responseDependsOnSizeAndPrefer(t *testing.T) {
 func TestGroup_supportsManyMembers(t *testing.T) {
 	env := newTestEnv(t)
 	const size = 50_000
-	users := env.populate(t, size)
+	users := env.seedUsers(t, size)
 	q := scim.Query{Excluded: []string{"members"}}
 	r, err := env.Create(t.Context(), env.actor, scim.Groups, []byte(groupJSON("g", users...)), q)
 	if err != nil {
@@ -335,7 +335,7 @@ func TestGroup_supportsManyMembers(t *testing.T) {
 	}
 }
 
-func TestUnavailable(t *testing.T) {
+func TestEngine_reportsUnavailableLedger(t *testing.T) {
 	env := newTestEnv(t)
 	id := env.create(t, scim.Users, userJSON("u"))
 	env.ledger.SetUnavailable(true)
@@ -351,7 +351,7 @@ func TestUnavailable(t *testing.T) {
 	}
 }
 
-func TestConditions(t *testing.T) {
+func TestConditionalRequests(t *testing.T) {
 	env := newTestEnv(t)
 	id := env.create(t, scim.Users, userJSON("u"))
 	r, err := env.Get(t.Context(), env.actor, scim.Users, id, scim.Query{}, scim.Conditions{})

@@ -26,11 +26,11 @@ var kinds = map[string]Kind{
 	"name":   {ParseName, nil},        // a resource name, or a search term for names
 	"word":   {ParseWord, splitWords}, // an ID, type or scope, without spaces
 	"slug":   {ParseSlug, nil},        // a lowercase identifier
-	"since":  {ParseSince, nil},       // start or end of a period, normalized to RFC 3339
-	"until":  {ParseUntil, nil},
+	"since":  {ParsePeriodStart, nil}, // start or end of a period, normalized to RFC 3339
+	"until":  {ParsePeriodEnd, nil},
 	"phone":  {ParsePhone, nil},
-	"prose":  {ParseProse, nil}, // free text of one or more lines
-	"exact":  {parseExact, nil}, // machine-readable input that is never changed
+	"prose":  {ParseFreeText, nil}, // free text of one or more lines
+	"exact":  {parseExact, nil},    // machine-readable input that is never changed
 
 	"color":      {ParseColor, nil},
 	"contact":    {ParseContact, nil},    // a URL or email address to link to

@@ -50,8 +50,8 @@ func lowerASCII(text string) string {
 	}, text)
 }
 
-// ParseProse normalizes the line endings of free text, and trims surrounding white space.
-func ParseProse(text string) (string, error) {
+// ParseFreeText normalizes the line endings of free text, and trims surrounding white space.
+func ParseFreeText(text string) (string, error) {
 	return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n")), nil
 }
 

@@ -88,11 +88,11 @@ func ParseDate(text string) (time.Time, error) {
 // includes January 31.
 func ParseTime(text string) (time.Time, error) { return parseTimeOrDate(text, 1) }
 
-// ParseSince parses the start of a period and returns it in RFC 3339 format. A date means the start of that day.
-func ParseSince(text string) (string, error) { return parsePeriodBound(text, 0) }
+// ParsePeriodStart parses the start of a period and returns it in RFC 3339 format. A date means the start of that day.
+func ParsePeriodStart(text string) (string, error) { return parsePeriodBound(text, 0) }
 
-// ParseUntil parses the end of a period and returns it in RFC 3339 format. A date means the end of that day.
-func ParseUntil(text string) (string, error) { return parsePeriodBound(text, 1) }
+// ParsePeriodEnd parses the end of a period and returns it in RFC 3339 format. A date means the end of that day.
+func ParsePeriodEnd(text string) (string, error) { return parsePeriodBound(text, 1) }
 
 func parsePeriodBound(text string, offsetDays int) (string, error) {
 	if trimInput(text) == "" {

@@ -112,19 +112,19 @@ type comparison struct {
 // compareAutomaticTeams records the group-derived teams that the change adds or removes.
 func (c *comparison) compareAutomaticTeams() {
 	for group := range c.before.AllGroups() {
-		id, before := c.before.Rules().TeamOf(group)
-		other, after := c.after.Rules().TeamOf(group)
+		id, before := c.before.Rules().AutoTeamOf(group)
+		other, after := c.after.Rules().AutoTeamOf(group)
 		id = cmp.Or(id, other)
 		if _, stored := c.before.StoredTeam(id); before == after || stored {
 			continue
 		}
-		team := c.team(id)
+		team := c.getOrAddTeamDifference(id)
 		team.New, team.Removed = after, before
 		fmt.Fprintf(c.digest, "%s %t\n", id, after)
 	}
 }
 
-func (c *comparison) team(id directory.TeamID) *TeamDifference {
+func (c *comparison) getOrAddTeamDifference(id directory.TeamID) *TeamDifference {
 	team, ok := c.teams[id]
 	if !ok {
 		team = &TeamDifference{ID: id, Name: c.teamName(id)}
@@ -136,7 +136,7 @@ func (c *comparison) team(id directory.TeamID) *TeamDifference {
 // teamName returns a team's name after the change, or its old name if the change removes the team.
 func (c *comparison) teamName(id directory.TeamID) string {
 	stored, isStored := c.after.StoredTeam(id)
-	if group, ok := c.before.GroupOfTeam(id); ok && (!isStored || c.after.Rules().HasAutoTeam(group)) {
+	if group, ok := c.before.GroupByAutoTeamID(id); ok && (!isStored || c.after.Rules().HasAutoTeam(group)) {
 		return group.DisplayName
 	}
 	if !isStored {
@@ -192,7 +192,7 @@ func (c *comparison) compareTeamRole(p *UserDifference, id directory.TeamID, bef
 	if before == after {
 		return
 	}
-	team := c.team(id)
+	team := c.getOrAddTeamDifference(id)
 	if after.Rank() > before.Rank() {
 		team.Gain++
 		c.gains = true
@@ -229,19 +229,19 @@ func (c *comparison) compareRoles(p *UserDifference) {
 
 func (c *comparison) recordLostRole(p *UserDifference, role directory.RoleID) {
 	if role != directory.RoleMember { // every user is at least a member
-		c.role(role).Lose++
+		c.getOrAddRoleDifference(role).Lose++
 		fmt.Fprintf(c.digest, "%d -%s\n", p.User.Number, role)
 	}
 }
 
 func (c *comparison) recordGainedRole(p *UserDifference, role directory.RoleID) {
 	if role != directory.RoleMember {
-		c.role(role).Gain++
+		c.getOrAddRoleDifference(role).Gain++
 		fmt.Fprintf(c.digest, "%d +%s\n", p.User.Number, role)
 	}
 }
 
-func (c *comparison) role(id directory.RoleID) *RoleDifference {
+func (c *comparison) getOrAddRoleDifference(id directory.RoleID) *RoleDifference {
 	role, ok := c.roles[id]
 	if !ok {
 		role = &RoleDifference{Role: id}

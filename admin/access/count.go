@@ -14,10 +14,10 @@ import (
 func CountMembers(o *state.Organization, id directory.TeamID, now directory.Time) int {
 	var numbers []directory.Number
 	for _, group := range teamGroups(o, id) {
-		numbers = append(numbers, o.FilterProvisioned(o.Members(group.Number))...)
+		numbers = append(numbers, o.FilterProvisioned(o.CollectMembers(group.Number))...)
 		numbers = append(numbers, o.FilterProvisioned(slices.Collect(o.RestoredMembers(group.Number, 0)))...)
 	}
-	for grant := range o.GrantsIn(id) {
+	for grant := range o.TeamGrants(id) {
 		if user, ok := o.UserByNumber(grant.User); ok && user.Active && !grant.Override && !grant.Expired(now) {
 			numbers = append(numbers, grant.User)
 		}

@@ -17,26 +17,26 @@ import (
 // Explain returns the reasons why a user does or does not have a role or a team membership. The error is KindInvalid if
 // several teams have the requested name.
 func (s *Service) Explain(ctx context.Context, call api.Call, in api.ExplanationQuery) (api.AccessExplanation, error) {
-	view, o, err := s.Read(ctx, call)
+	view, o, err := s.ReadOrganization(ctx, call)
 	if err != nil {
 		return api.AccessExplanation{}, err
 	}
 	user, ok := o.User(directory.ResourceID(call.ID))
 	if !ok {
-		return api.AccessExplanation{}, ledger.NotFound("user", call.ID)
+		return api.AccessExplanation{}, ledger.NotFoundError("user", call.ID)
 	}
-	teams := findTeamsByIDOrName(o, in.Of)
+	teams := findTeamsByIDOrName(o, in.Target)
 	var out api.AccessExplanation
-	switch role, access := directory.RoleID(in.Of), o.Access(user, s.now()); {
+	switch role, access := directory.RoleID(in.Target), o.Access(user, s.now()); {
 	case view.HasRole(role):
 		out = explainRole(o, &access, role)
 	case len(teams) == 1:
 		out = explainTeam(o, &access, &teams[0])
 	case len(teams) == 0:
-		return explainUnknownTeam(o, user, in.Of), nil
+		return explainUnknownTeam(o, user, in.Target), nil
 	default:
 		ids := collections.Map(teams, func(t Team) string { return string(t.ID) + " (" + toAPITeamSummary(o, &t).Source + ")" })
-		return out, directory.Errorf(directory.KindInvalid, "of", "%s matches %d teams; specify one by ID: %s", in.Of,
+		return out, directory.Errorf(directory.KindInvalid, "of", "%s matches %d teams; specify one by ID: %s", in.Target,
 			len(ids), strings.Join(ids, ", "))
 	}
 	out.UserName, out.Outcome = user.UserName, explanationOutcome(o, user, &out)
@@ -45,7 +45,7 @@ func (s *Service) Explain(ctx context.Context, call api.Call, in api.Explanation
 
 func explanationOutcome(o *state.Organization, user *directory.User, e *api.AccessExplanation) string {
 	switch {
-	case len(e.Access.Why)+len(e.Access.Teams) > 0:
+	case len(e.Access.Reasons)+len(e.Access.Teams) > 0:
 		return "has"
 	case !user.Active:
 		return "deactivated"
@@ -98,7 +98,7 @@ func explainTeam(o *state.Organization, access *directory.Access, team *Team) ap
 // excluded by the group filter.
 func explainUnknownTeam(o *state.Organization, user *directory.User, name string) api.AccessExplanation {
 	out := api.AccessExplanation{Outcome: "unknown", UserName: user.UserName}
-	for _, group := range filteredOutGroups(o, user) {
+	for _, group := range groupsExcludedByFilter(o, user) {
 		if key := directory.Fold(name); key == directory.Fold(group.DisplayName) || key == directory.Fold(group.Formerly) {
 			out.Outcome = "filtered"
 			out.Access.WithoutTeam = []api.GroupWithoutTeam{group}
@@ -115,7 +115,7 @@ func findTeamsByIDOrName(o *state.Organization, name string) (found []Team) {
 		return []Team{team}
 	}
 	key := directory.Fold(name)
-	for team := range Teams(o, key) {
+	for team := range IterateTeams(o, key) {
 		if !strings.HasPrefix(team.Key, key) {
 			break
 		}

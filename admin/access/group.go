@@ -26,7 +26,7 @@ func (s *Service) ListGroups(ctx context.Context, call api.Call, in api.GroupQue
 	key, number, _ := strings.Cut(after, "\x00")
 	_, last, _ := directory.ParsePair(number)
 	all := func(yield func(*directory.Group) bool) {
-		for group := range o.GroupsFromName(prefix) {
+		for group := range o.GroupsStartingAt(prefix) {
 			if !strings.HasPrefix(group.DisplayNameKey, prefix) {
 				return
 			}
@@ -39,7 +39,7 @@ func (s *Service) ListGroups(ctx context.Context, call api.Call, in api.GroupQue
 	rows := collections.Filter(all, func(group *directory.Group) bool {
 		return group.DisplayNameKey > key || group.DisplayNameKey == key && group.Number > directory.Number(last)
 	})
-	groups, next := paging.Take(rows, size, func(g *directory.Group) string {
+	groups, next := paging.TakePage(rows, size, func(g *directory.Group) string {
 		return g.DisplayNameKey + "\x00" + directory.FormatPair(0, uint32(g.Number))
 	})
 	return api.Groups{
@@ -53,7 +53,7 @@ func (s *Service) ListGroups(ctx context.Context, call api.Call, in api.GroupQue
 // it.
 func toAPIGroup(o *state.Organization, g *directory.Group) api.Group {
 	out := api.Group{ID: string(g.ID), DisplayName: g.DisplayName, ExternalID: g.ExternalID}
-	if imported, ok := o.Imported(g.ID); ok {
+	if imported, ok := o.ImportRecord(g.ID); ok {
 		out.SCIMID = imported.SCIMID
 	}
 	for member := range o.MembersOf(g.Number) {

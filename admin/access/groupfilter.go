@@ -11,9 +11,9 @@ import (
 	"domicile/text"
 )
 
-// resolveFilter parses and case-folds the group filter's patterns, which determine the groups that become teams. An
+// resolveGroupFilter parses and case-folds the group filter's patterns, which determine the groups that become teams. An
 // entry is split at commas, unless the whole entry is already in the filter or matches an existing group.
-func (n *nameResolver) resolveFilter(field string, entries []string) []string {
+func (n *nameResolver) resolveGroupFilter(field string, entries []string) []string {
 	folded := make([]string, 0, len(entries))
 	for i, entry := range entries {
 		names, err := text.ParsePatterns(entry)
@@ -21,7 +21,7 @@ func (n *nameResolver) resolveFilter(field string, entries []string) []string {
 			names, err = []string{entry}, nil
 		}
 		if err != nil {
-			n.fail(fmt.Sprintf("%s[%d]", field, i), "%v", err)
+			n.recordError(fmt.Sprintf("%s[%d]", field, i), "%v", err)
 		}
 		for _, name := range names {
 			folded = append(folded, groupNameKey(n.o, name))

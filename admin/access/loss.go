@@ -21,17 +21,17 @@ import (
 
 func toAPILoss(o *state.Organization, l *directory.Loss) api.Loss {
 	out := api.Loss{
-		ID:          strconv.FormatUint(l.Seq, 10),
-		Begun:       l.Begun.UTC(),
-		Last:        l.Last.UTC(),
-		Actor:       l.Actor,
-		People:      l.People,
-		Memberships: l.Memberships,
-		Much:        l.Notified,
-		Partial:     l.Partial,
-		Restored:    l.Restored + l.Regranted,
-		RestoredBy:  l.RestoredBy,
-		Until:       (l.Begun + directory.LossRetention).UTC(),
+		ID:            strconv.FormatUint(l.Seq, 10),
+		Started:       l.Begun.UTC(),
+		Last:          l.Last.UTC(),
+		Actor:         l.Actor,
+		People:        l.People,
+		Memberships:   l.Memberships,
+		OverThreshold: l.Notified,
+		Partial:       l.Partial,
+		Restored:      l.Restored + l.Regranted,
+		RestoredBy:    l.RestoredBy,
+		Until:         (l.Begun + directory.LossRetention).UTC(),
 	}
 	if largest := LargestLossStep(o, l); largest != nil {
 		out.LossCause = toAPILossReason(largest)
@@ -41,7 +41,7 @@ func toAPILoss(o *state.Organization, l *directory.Loss) api.Loss {
 
 func toAPILossReason(step *directory.LossStep) api.LossCause {
 	text, values := step.Describe()
-	return api.LossCause{Why: fmt.Sprintf(text, values...), Reason: text, Values: values}
+	return api.LossCause{Description: fmt.Sprintf(text, values...), Reason: text, Values: values}
 }
 
 // LargestLossStep returns the step that affected the most users. It considers only the first 1,000 steps of the loss,
@@ -70,16 +70,16 @@ func (s *Service) ListLosses(ctx context.Context, call api.Call, in api.Paging) 
 	if err != nil {
 		return api.Losses{}, err
 	}
-	rows := collections.Filter(o.Losses(), func(l *directory.Loss) bool { return older(l.Seq, 0) && s.isVisible(l) })
-	losses, next := paging.Take(rows, size, func(l *directory.Loss) string { return directory.FormatPair(l.Seq, 0) })
+	rows := collections.Filter(o.Losses(), func(l *directory.Loss) bool { return older(l.Seq, 0) && s.isLossVisible(l) })
+	losses, next := paging.TakePage(rows, size, func(l *directory.Loss) string { return directory.FormatPair(l.Seq, 0) })
 	return api.Losses{
 		Losses: collections.Map(losses, func(l *directory.Loss) api.Loss { return toAPILoss(o, l) }), NextPage: next,
 	}, nil
 }
 
-// isVisible reports whether the API should show a loss. A loss is shown while it can still be restored, and while any
+// isLossVisible reports whether the API should show a loss. A loss is shown while it can still be restored, and while any
 // access that was restored from it is still active.
-func (s *Service) isVisible(l *directory.Loss) bool {
+func (s *Service) isLossVisible(l *directory.Loss) bool {
 	return l.Restored+l.Regranted > 0 || !l.Expired(s.now())
 }
 
@@ -90,8 +90,8 @@ func (s *Service) findLoss(ctx context.Context, call api.Call) (*state.Organizat
 	}
 	seq, err := strconv.ParseUint(call.ID, 10, 64)
 	loss, ok := o.Loss(seq)
-	if err != nil || !ok || !s.isVisible(loss) {
-		return nil, nil, ledger.NotFound("loss", call.ID)
+	if err != nil || !ok || !s.isLossVisible(loss) {
+		return nil, nil, ledger.NotFoundError("loss", call.ID)
 	}
 	return o, loss, nil
 }
@@ -106,7 +106,7 @@ func (s *Service) GetLoss(ctx context.Context, call api.Call, in api.Paging) (ap
 	if err != nil {
 		return api.LossWithPeople{}, err
 	}
-	page, next := paging.Take(s.affectedUsers(o, loss, directory.Number(number)), size, func(p affectedUser) string {
+	page, next := paging.TakePage(s.affectedUsers(o, loss, directory.Number(number)), size, func(p affectedUser) string {
 		return paging.FormatNumber(uint32(p.user.Number))
 	})
 	return api.LossWithPeople{
@@ -129,7 +129,7 @@ func summarizeSteps(o *state.Organization, loss *directory.Loss) (steps []api.Lo
 	last := make(map[cause]int)
 	for raw := range o.LossSteps(loss.Seq) {
 		reason, at := toAPILossReason(raw), raw.At.UTC()
-		key := cause{reason.Why, raw.Actor, raw.Group}
+		key := cause{reason.Description, raw.Actor, raw.Group}
 		if i, ok := last[key]; ok && at.Sub(steps[i].Last) < maxGap {
 			steps[i].Last = at
 			steps[i].People += raw.People
@@ -160,7 +160,7 @@ type affectedUser struct {
 func (s *Service) affectedUsers(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[affectedUser] {
 	facts := o.LossFacts(loss.Seq, n)
 	if loss.Expired(s.now()) {
-		facts = restoredFacts(o, loss, n)
+		facts = activeRestoredAccess(o, loss, n)
 	}
 	return func(yield func(affectedUser) bool) {
 		find := newUserFinder(o)
@@ -181,13 +181,13 @@ func (s *Service) affectedUsers(o *state.Organization, loss *directory.Loss, n d
 	}
 }
 
-// restoredFacts returns an iterator over the access that was restored from a loss and is still active. The results are
+// activeRestoredAccess returns an iterator over the access that was restored from a loss and is still active. The results are
 // sorted by user number and start after user number n.
-func restoredFacts(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[directory.LossFact] {
+func activeRestoredAccess(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[directory.LossFact] {
 	if loss.Regranted == 0 {
-		return o.RestoredFromLoss(loss.Seq, n)
+		return o.MembershipsRestoredFrom(loss.Seq, n)
 	}
-	all := slices.Collect(o.RestoredFromLoss(loss.Seq, n))
+	all := slices.Collect(o.MembershipsRestoredFrom(loss.Seq, n))
 	for grant := range o.GrantsAfter(n) {
 		if grant.Loss == loss.Seq {
 			all = append(all, directory.LossFact{User: grant.User, Group: directory.LostAccess})
@@ -227,12 +227,12 @@ func toAPIAffectedUser(o *state.Organization, loss *directory.Loss, p *affectedU
 		var items []api.LostThing
 		switch fact.Group {
 		case directory.LostActiveStatus, directory.LostAccount:
-			item := api.LostThing{What: "account", Now: "lost"}
+			item := api.LostThing{Kind: "account", State: "lost"}
 			if out.Account = "deactivated"; fact.Group == directory.LostAccount {
 				out.Account = "deleted"
 			}
 			if out.State == "active" {
-				item.Now = "returned"
+				item.State = "returned"
 			}
 			items = append(items, item)
 		case directory.LostAccess:
@@ -242,17 +242,17 @@ func toAPIAffectedUser(o *state.Organization, loss *directory.Loss, p *affectedU
 			if !slices.Contains(out.Groups, group) {
 				out.Groups = append(out.Groups, group)
 			}
-			items = append(items, api.LostThing{What: "group", ID: group.ID, Name: group.DisplayName, Now: group.Now})
+			items = append(items, api.LostThing{Kind: "group", ID: group.ID, Name: group.DisplayName, State: group.State})
 		}
 		for _, item := range items {
-			out.Lost = append(out.Lost, withCause(item, step))
+			out.Lost = append(out.Lost, withLossCause(item, step))
 		}
 	}
 	return out
 }
 
-// withCause copies the time, actor and reason from a loss step to a lost item. The step may be nil.
-func withCause(item api.LostThing, step *directory.LossStep) api.LostThing {
+// withLossCause copies the time, actor and reason from a loss step to a lost item. The step may be nil.
+func withLossCause(item api.LostThing, step *directory.LossStep) api.LostThing {
 	if step == nil {
 		return item
 	}
@@ -285,11 +285,11 @@ func newCurrentAccess(o *state.Organization, user *directory.User) *currentAcces
 }
 
 func (a *currentAccess) describeGroup(number directory.Number) api.LostGroup {
-	group := api.LostGroup{Now: "lost"}
+	group := api.LostGroup{State: "lost"}
 	if g, ok := a.o.ResolveGroup(number); ok {
 		group.ID, group.DisplayName = string(g.ID), g.DisplayName
 		if isRestored, isMember := a.restored[g.Number]; isMember {
-			group.Now = map[bool]string{true: "restored", false: "returned"}[isRestored]
+			group.State = map[bool]string{true: "restored", false: "returned"}[isRestored]
 		}
 	}
 	return group
@@ -319,9 +319,9 @@ func (a *currentAccess) describeAccess(loss *directory.Loss, step *directory.Los
 }
 
 func toAPILostAccess(step *directory.LossStep, team *directory.Team, status string) api.LostThing {
-	item := api.LostThing{What: "role", Role: string(step.Role), Now: status}
+	item := api.LostThing{Kind: "role", Role: string(step.Role), State: status}
 	if step.Team != "" {
-		item.What, item.ID, item.Name = "team", string(step.Team), step.TeamName
+		item.Kind, item.ID, item.Name = "team", string(step.Team), step.TeamName
 		if team != nil {
 			item.Name = team.Name
 		}
@@ -382,7 +382,7 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 	if err != nil {
 		return api.LossRestored{}, err
 	}
-	return api.LossRestored{Loss: toAPILoss(o, loss), LeftOut: leftOut}, nil
+	return api.LossRestored{Loss: toAPILoss(o, loss), Skipped: leftOut}, nil
 }
 
 // parseLossPart returns the part of a loss that a request selects.
@@ -438,7 +438,7 @@ func (s *Service) EndRestoration(ctx context.Context, call api.Call, in api.Rest
 	}
 	var ids []directory.ResourceID
 	find := newUserFinder(o)
-	for fact := range restoredFacts(o, loss, 0) {
+	for fact := range activeRestoredAccess(o, loss, 0) {
 		p, ok := find(fact.User)
 		if ok && (in.User == "" || in.User == string(p.user.ID)) && !slices.Contains(ids[max(0, len(ids)-1):], p.user.ID) {
 			// Facts are sorted by user, so checking the last ID in the list is enough to avoid duplicates.
@@ -446,7 +446,7 @@ func (s *Service) EndRestoration(ctx context.Context, call api.Call, in api.Rest
 		}
 	}
 	if in.User != "" && len(ids) == 0 {
-		return api.None{}, ledger.NotFound("restored membership of user", in.User)
+		return api.None{}, ledger.NotFoundError("restored membership of user", in.User)
 	}
 	for batch := range slices.Chunk(ids, directory.MaxLossBatch) {
 		if _, err := s.Propose(ctx, call, &command.EndRestored{Loss: loss.Seq, Users: batch}); err != nil {

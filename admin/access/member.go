@@ -10,8 +10,8 @@ import (
 	"domicile/internal/collections"
 )
 
-// Members returns an iterator over a team's members, sorted by user number. It starts after the given number.
-func Members(o *state.Organization, id directory.TeamID, after directory.Number, now directory.Time) iter.Seq[*directory.User] {
+// TeamMembers returns an iterator over a team's members, sorted by user number. It starts after the given number.
+func TeamMembers(o *state.Organization, id directory.TeamID, after directory.Number, now directory.Time) iter.Seq[*directory.User] {
 	return mergeUsers(teamMemberSources(o, id, now), after)
 }
 
@@ -20,7 +20,7 @@ func Members(o *state.Organization, id directory.TeamID, after directory.Number,
 func mergeUsers(sources []userSource, after directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for {
-			users, more := mergeBatch(sources, after)
+			users, more := mergeNextBatch(sources, after)
 			for _, user := range users {
 				if !yield(user) {
 					return
@@ -67,7 +67,7 @@ func teamMemberSources(o *state.Organization, id directory.TeamID, now directory
 	}
 	return append(sources, func(n directory.Number) iter.Seq[*directory.User] {
 		return activeUsers(o, func(yield func(directory.Number) bool) {
-			for grant := range o.GrantsInAfter(id, n) {
+			for grant := range o.TeamGrantsAfter(id, n) {
 				if !grant.Override && !grant.Expired(now) && !yield(grant.User) {
 					return
 				}
@@ -92,9 +92,9 @@ func teamGroups(o *state.Organization, id directory.TeamID) (groups []*directory
 	return groups
 }
 
-// mergeBatch returns the next batch of users from all sources, sorted and without duplicates, and reports whether more
+// mergeNextBatch returns the next batch of users from all sources, sorted and without duplicates, and reports whether more
 // may follow.
-func mergeBatch(sources []userSource, after directory.Number) (users []*directory.User, more bool) {
+func mergeNextBatch(sources []userSource, after directory.Number) (users []*directory.User, more bool) {
 	const batchSize = 128 // per source; slightly more than a page
 	end := ^directory.Number(0)
 	for _, source := range sources {

@@ -17,16 +17,16 @@ import (
 // PreviewSettings reports how new group mappings would change the users' access, without applying them. The error is
 // KindForbidden if the caller's authority does not allow the change.
 func (s *Service) PreviewSettings(ctx context.Context, call api.Call, in api.AccessTrial) (api.AccessPreview, error) {
-	call.Rights = nil // Let a read-only API key preview changes that would require teams:write.
+	call.Permissions = nil // Let a read-only API key preview changes that would require teams:write.
 	c, err := s.parseMappingChange(ctx, call, &in.AccessFields, in.Convert)
 	if err != nil {
 		return api.AccessPreview{}, err
 	}
-	return s.preview(call, c, in.Paging)
+	return s.previewChange(call, c, in.Paging)
 }
 
-// preview applies the change to a copy of the view and compares the result with the original.
-func (s *Service) preview(call api.Call, c *mappingChange, page api.Paging) (api.AccessPreview, error) {
+// previewChange applies the change to a copy of the view and compares the result with the original.
+func (s *Service) previewChange(call api.Call, c *mappingChange, page api.Paging) (api.AccessPreview, error) {
 	size, after, err := paging.Parse(page)
 	if err != nil {
 		return api.AccessPreview{}, err
@@ -35,7 +35,7 @@ func (s *Service) preview(call api.Call, c *mappingChange, page api.Paging) (api
 	if after != "" {
 		source, number, ok := directory.ParsePair(after)
 		if !ok {
-			return api.AccessPreview{}, paging.InvalidToken()
+			return api.AccessPreview{}, paging.InvalidTokenError()
 		}
 		opts.Source, opts.Number = directory.Source(min(source, 255)), directory.Number(number)
 	}
@@ -44,7 +44,7 @@ func (s *Service) preview(call api.Call, c *mappingChange, page api.Paging) (api
 		return api.AccessPreview{}, err
 	}
 	out := toAPIPreview(c.o, changed.Rules(), Compare(c.o, changed, opts), opts.Now)
-	out.Collisions = findCollisions(c.o, c.change.Convert)
+	out.Collisions = findNameCollisions(c.o, c.change.Convert)
 	return out, nil
 }
 
@@ -68,14 +68,14 @@ const maxPreviewTeams = 1000
 
 func toAPIPreview(o *state.Organization, next *directory.Rules, d Difference, now directory.Time) api.AccessPreview {
 	out := api.AccessPreview{
-		Digest: d.Digest, People: d.People, Gain: d.Gain, Lose: d.Lose, WarningMessages: previewWarnings(o, next, &d, now),
+		Digest: d.Digest, People: d.People, Gain: d.Gain, Lose: d.Lose, WarningMessages: collectPreviewWarnings(o, next, &d, now),
 		Teams: collections.Map(d.Teams[:min(len(d.Teams), maxPreviewTeams)], func(t TeamDifference) api.TeamChange {
 			change := api.TeamChange{ID: string(t.ID), Name: t.Name, Gain: t.Gain, Lose: t.Lose}
 			switch {
 			case t.New:
-				change.What = "new"
+				change.Change = "new"
 			case t.Removed:
-				change.What = "gone"
+				change.Change = "gone"
 			}
 			return change
 		}),
@@ -98,14 +98,14 @@ func toAPIPreview(o *state.Organization, next *directory.Rules, d Difference, no
 	}
 	if d.More {
 		last := d.Page[len(d.Page)-1].User
-		out.NextPage = paging.NextAfter(directory.FormatPair(uint64(last.Source), uint32(last.Number)))
+		out.NextPage = paging.NextPageAfter(directory.FormatPair(uint64(last.Source), uint32(last.Number)))
 	}
 	return out
 }
 
-// findCollisions returns the invited and just-in-time users whose names conflict with users that the identity provider
+// findNameCollisions returns the invited and just-in-time users whose names conflict with users that the identity provider
 // tried to provision. The most recent conflict comes first. Only conflicts that are still in the sync log are found.
-func findCollisions(o *state.Organization, converted []directory.ResourceID) []api.Collision {
+func findNameCollisions(o *state.Organization, converted []directory.ResourceID) []api.Collision {
 	var found []api.Collision
 	seen := make(map[directory.Number]bool)
 	for row := range o.SyncLog() {
@@ -124,8 +124,8 @@ func findCollisions(o *state.Organization, converted []directory.ResourceID) []a
 	return found
 }
 
-// previewWarnings returns the warnings that an administrator should see before applying new group mappings.
-func previewWarnings(o *state.Organization, next *directory.Rules, d *Difference, now directory.Time) []message.Message {
+// collectPreviewWarnings returns the warnings that an administrator should see before applying new group mappings.
+func collectPreviewWarnings(o *state.Organization, next *directory.Rules, d *Difference, now directory.Time) []message.Message {
 	const maxLossPercent = 10
 	var all []message.Message
 	warn := func(format string, args ...any) { all = append(all, message.New(format, args...)) }
@@ -136,7 +136,7 @@ func previewWarnings(o *state.Organization, next *directory.Rules, d *Difference
 	if d.Owners <= 1 && slices.ContainsFunc(d.Roles, losesOwner) {
 		warn("the number of owners after this change would be %d", d.Owners)
 	}
-	if last, ok := o.LastSync(); ok && now-last < syncWindow {
+	if last, ok := o.LastSyncTime(); ok && now-last < syncWindow {
 		warn("the identity provider is currently sending changes, so these numbers may change")
 	}
 	active := next.Settings().ActiveRules()
@@ -153,9 +153,9 @@ func previewWarnings(o *state.Organization, next *directory.Rules, d *Difference
 	for _, origin := range slices.Compact(mapped) {
 		group, _ := o.GroupByOrigin(origin)
 		switch info := names.lookup(origin); {
-		case info.Now != "":
+		case info.ReplacementID != "":
 			recreated = append(recreated, info.name)
-		case info.Gone:
+		case info.GroupDeleted:
 			deleted = append(deleted, cmp.Or(info.name, string(origin)))
 		case o.CountMembersUpTo(group.Number, 1) == 0:
 			empty = append(empty, group.DisplayName)

@@ -61,7 +61,7 @@ func referenceAccess(o *state.Organization, s *directory.AccessSettings, user *d
 		}
 	}
 	join := func(team directory.TeamID, role directory.RoleID) {
-		if name, ok := teamsBySettings(o, s)[team]; ok {
+		if name, ok := expectedTeamNames(o, s)[team]; ok {
 			found.teams[team] = teamMembership{name, higher(found.teams[team].role, role)}
 		}
 	}
@@ -89,7 +89,7 @@ func referenceAccess(o *state.Organization, s *directory.AccessSettings, user *d
 			}
 		}
 		if groupCreatesTeam(s, group) {
-			join(directory.AutomaticTeam(acme, group.Origin()), cmp.Or(rules.TeamRole, directory.RoleMember))
+			join(directory.AutomaticTeamID(acme, group.Origin()), cmp.Or(rules.TeamRole, directory.RoleMember))
 		}
 	}
 	for _, overrides := range []bool{false, true} {
@@ -118,23 +118,23 @@ func groupCreatesTeam(s *directory.AccessSettings, group *directory.Group) bool 
 	return passes && s.Mode == directory.AccessAuto && !s.Waiting
 }
 
-// teamsBySettings returns the names, by ID, of all teams that would exist with the given settings. It includes both
+// expectedTeamNames returns the names, by ID, of all teams that would exist with the given settings. It includes both
 // stored and group-derived teams.
-func teamsBySettings(o *state.Organization, s *directory.AccessSettings) map[directory.TeamID]string {
+func expectedTeamNames(o *state.Organization, s *directory.AccessSettings) map[directory.TeamID]string {
 	teams := make(map[directory.TeamID]string)
-	for stored := range o.StoredTeamsFromName("") {
+	for stored := range o.StoredTeamsStartingAt("") {
 		teams[stored.ID] = stored.Name
 	}
 	for group := range o.AllGroups() {
 		if groupCreatesTeam(s, group) {
-			teams[directory.AutomaticTeam(acme, group.Origin())] = group.DisplayName
+			teams[directory.AutomaticTeamID(acme, group.Origin())] = group.DisplayName
 		}
 	}
 	return teams
 }
 
-func teamsByScan(o *state.Organization) map[directory.TeamID]string {
-	return teamsBySettings(o, o.Rules().Settings())
+func scanTeamNames(o *state.Organization) map[directory.TeamID]string {
+	return expectedTeamNames(o, o.Rules().Settings())
 }
 
 // withoutReasons converts the result of directory.Derive to an accessSpec.
@@ -222,7 +222,7 @@ func userIDsInPage(page []access.UserDifference) (ids []directory.ResourceID) {
 func referenceDifference(before, after *state.Organization, now directory.Time) (d access.Difference) {
 	accessBefore := deriveAllAccess(before, now)
 	accessAfter := deriveAllAccess(after, now)
-	old, current := teamsByScan(before), teamsByScan(after)
+	old, current := scanTeamNames(before), scanTeamNames(after)
 	teams := make(map[directory.TeamID]*access.TeamDifference)
 	roles := make(map[directory.RoleID]*access.RoleDifference)
 	for id, name := range old {
@@ -342,7 +342,7 @@ func TestPutAccess_preservesManualGrants(t *testing.T) {
 }
 
 // Commands that affect different users produce the same result in either order.
-func TestCommands_commuteForDifferentUsers(t *testing.T) {
+func TestCommands_orderDoesNotMatterForDifferentUsers(t *testing.T) {
 	checkProperty(t, func(r *randomOrg) {
 		for range 10 {
 			one, other := r.randomUser(), r.randomUser()
@@ -363,7 +363,7 @@ func TestCommands_commuteForDifferentUsers(t *testing.T) {
 func TestMembers_matchesFullScan(t *testing.T) {
 	checkProperty(t, func(r *randomOrg) {
 		o := r.organization()
-		for id := range teamsByScan(o) {
+		for id := range scanTeamNames(o) {
 			var want []directory.ResourceID
 			for user := range o.AllUsers() {
 				if _, in := withoutReasons(o.Access(user, r.now())).teams[id]; in {
@@ -374,7 +374,7 @@ func TestMembers_matchesFullScan(t *testing.T) {
 			after := directory.Number(0)
 			for more := true; more; { // simulate pages of one member
 				more = false
-				for user := range access.Members(o, id, after, r.now()) {
+				for user := range access.TeamMembers(o, id, after, r.now()) {
 					got = append(got, user.ID)
 					after = user.Number
 					more = true
@@ -389,7 +389,7 @@ func TestMembers_matchesFullScan(t *testing.T) {
 			slices.SortFunc(want, byNumber)
 			r.wantEqual("members of "+string(id), got, want)
 			var all []directory.ResourceID
-			for user := range access.Members(o, id, 0, r.now()) {
+			for user := range access.TeamMembers(o, id, 0, r.now()) {
 				all = append(all, user.ID)
 			}
 			r.wantEqual("members of "+string(id)+" at once", all, want)
@@ -417,7 +417,7 @@ func TestFilter_matchesFullScan(t *testing.T) {
 			f := access.Filter{Role: role}
 			found := make(map[directory.ResourceID]bool)
 			want := make(map[directory.ResourceID]bool)
-			for user := range f.Candidates(o, 0, r.now()) {
+			for user := range f.CandidateUsers(o, 0, r.now()) {
 				if f.Matches(o, user, r.now()) {
 					found[user.ID] = true
 				}
@@ -436,13 +436,13 @@ func TestTeams_matchesFullScan(t *testing.T) {
 	checkProperty(t, func(r *randomOrg) {
 		o := r.organization()
 		names := make(map[string]int)
-		want := teamsByScan(o)
+		want := scanTeamNames(o)
 		for _, name := range want {
 			names[directory.Fold(name)]++
 		}
 		got := make(map[directory.TeamID]string)
 		last := ""
-		for team := range access.Teams(o, "") {
+		for team := range access.IterateTeams(o, "") {
 			got[team.ID] = team.Name
 			if position := team.Key + "\x00" + string(team.ID); position <= last {
 				r.Fatalf("team %q comes after %q", position, last)

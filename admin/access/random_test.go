@@ -16,12 +16,12 @@ import (
 // randomOrg is an organization that changes at random. It draws from a small set of names, so collisions are frequent.
 // The same seed always produces the same history.
 type randomOrg struct {
-	*story
+	*scenarioRunner
 	*rand.Rand
 }
 
 func newRandomOrg(t *testing.T, seed uint64) *randomOrg {
-	r := &randomOrg{newStory(t, command.FourthLevel), rand.New(rand.NewPCG(seed, 3))}
+	r := &randomOrg{newScenarioRunner(t, command.FourthLevel), rand.New(rand.NewPCG(seed, 3))}
 	for i := range 12 {
 		r.createUser(fmt.Sprint("person", i), directory.Source(1+r.IntN(20)/14)) // mostly SCIM users, some invited
 	}
@@ -70,7 +70,7 @@ func (r *randomOrg) randomRole(team directory.TeamID) directory.RoleID {
 
 func (r *randomOrg) randomTeam() directory.TeamID {
 	ids := []directory.TeamID{"team0"}
-	for id := range teamsByScan(r.organization()) {
+	for id := range scanTeamNames(r.organization()) {
 		ids = append(ids, id)
 	}
 	slices.Sort(ids)
@@ -167,7 +167,7 @@ func (r *randomOrg) randomPutAccess() *command.PutAccess {
 		})
 	}
 	var stored []directory.TeamID
-	for team := range r.organization().StoredTeamsFromName("") {
+	for team := range r.organization().StoredTeamsStartingAt("") {
 		stored = append(stored, team.ID)
 	}
 	for range 6 {

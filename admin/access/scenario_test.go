@@ -291,7 +291,9 @@ var scenarios = []struct {
 
 func TestScenarios(t *testing.T) {
 	for _, scenario := range scenarios {
-		t.Run(scenario.rule, func(t *testing.T) { newStory(t, command.FourthLevel).runScenario(scenario.steps, scenario.want) })
+		t.Run(scenario.rule, func(t *testing.T) {
+			newScenarioRunner(t, command.FourthLevel).runScenario(scenario.steps, scenario.want)
+		})
 	}
 }
 
@@ -303,13 +305,13 @@ func TestScenarios_upgradePreservesAccess(t *testing.T) {
 		Ada is taken from the provider
 		the provider takes Ada out of group Design`
 	const want = "Ada: member of Sales; Bob: member of Sales; Dan: member of Sales"
-	s := newStory(t, command.ThirdLevel)
+	s := newScenarioRunner(t, command.ThirdLevel)
 	s.runScenario(steps, want)
 	s.runScenario("the region is upgraded", want)
 	s.runScenario("the provider takes Ada and Bob and Dan out of group Sales", "Ada: member of Sales; Dan: member of Sales")
 }
 
-func (s *story) runScenario(steps, want string) {
+func (s *scenarioRunner) runScenario(steps, want string) {
 	s.Helper()
 	for sentence := range strings.Lines(strings.TrimSpace(steps)) {
 		s.runSentence(strings.TrimSpace(sentence))

@@ -46,7 +46,7 @@ func (s *Service) PutSettings(ctx context.Context, call api.Call, in api.AccessC
 				"the group mappings have changed since you loaded them; review them again")
 			return nil
 		}
-		preview, err := s.preview(call, c, api.Paging{})
+		preview, err := s.previewChange(call, c, api.Paging{})
 		if err != nil {
 			return err
 		}
@@ -101,11 +101,11 @@ func (c *mappingChange) isNoop() bool {
 func (s *Service) parseMappingChange(
 	ctx context.Context, call api.Call, in *api.AccessFields, convert []string,
 ) (*mappingChange, error) {
-	view, o, err := s.Read(ctx, call)
+	view, o, err := s.ReadOrganization(ctx, call)
 	if err != nil {
 		return nil, err
 	}
-	settings := directory.AccessSettings{Waiting: in.Waiting, OwnerByGroup: in.OwnerByGroup}
+	settings := directory.AccessSettings{Waiting: in.OnHold, OwnerByGroup: in.OwnerByGroup}
 	if in.Mode != "" {
 		if settings.Mode, err = directory.ParseAccessMode(in.Mode); err != nil {
 			return nil, err
@@ -114,7 +114,7 @@ func (s *Service) parseMappingChange(
 	names := nameResolver{view: view, o: o, current: o.Rules().Settings(), groups: &groupNames{o: o}}
 	settings.Auto = directory.AccessRules{
 		DefaultRole: directory.RoleID(in.Auto.DefaultRole),
-		Filter:      names.resolveFilter("auto.filter", in.Auto.Filter),
+		Filter:      names.resolveGroupFilter("auto.filter", in.Auto.Filter),
 		TeamRole:    directory.RoleID(in.Auto.TeamRole),
 		Roles:       names.resolveRoleMappings("auto.roles", in.Auto.Roles),
 	}
@@ -143,20 +143,20 @@ type nameResolver struct {
 	err     error
 }
 
-func (n *nameResolver) fail(field, format string, args ...any) {
+func (n *nameResolver) recordError(field, format string, args ...any) {
 	if n.err == nil {
 		n.err = directory.Errorf(directory.KindInvalid, field, format, args...)
 	}
 }
 
-// failLookup records an error for a name that has no match or several matches. The last two parameters are the format
+// recordLookupError records an error for a name that has no match or several matches. The last two parameters are the format
 // strings for these two cases.
-func (n *nameResolver) failLookup(field, name string, found int, missing, ambiguous string) {
+func (n *nameResolver) recordLookupError(field, name string, found int, missing, ambiguous string) {
 	const maxNameLength = 128 // bytes of the name to include in the error
 	if found == 0 {
-		n.fail(field, missing, directory.Truncate(name, maxNameLength))
+		n.recordError(field, missing, directory.Truncate(name, maxNameLength))
 	} else {
-		n.fail(field, ambiguous, directory.Truncate(name, maxNameLength))
+		n.recordError(field, ambiguous, directory.Truncate(name, maxNameLength))
 	}
 }
 
@@ -165,9 +165,9 @@ func (n *nameResolver) resolveRoleMappings(field string, list []api.GroupRole) [
 	for i, m := range list {
 		mappings[i] = directory.GroupRole{Group: n.resolveGroup(field, m.Group, m.Name), Role: directory.RoleID(m.Role)}
 		if m.Role == "" {
-			n.fail(field, "choose a role first")
+			n.recordError(field, "choose a role first")
 		} else if !n.view.HasRole(mappings[i].Role) {
-			n.fail(field, "role %q not found", m.Role)
+			n.recordError(field, "role %q not found", m.Role)
 		}
 	}
 	return removeDuplicates(mappings)
@@ -200,7 +200,7 @@ func removeDuplicates[T comparable](list []T) []T {
 func (n *nameResolver) checkNameMatches(field, kind, id, givenName, name string) {
 	if name != "" && givenName != "" &&
 		directory.Fold(strings.TrimSpace(givenName)) != directory.Fold(strings.TrimSpace(name)) {
-		n.fail(field, "%s %s is named %q, not %q; correct the name, or replace the ID with the name", kind,
+		n.recordError(field, "%s %s is named %q, not %q; correct the name, or replace the ID with the name", kind,
 			directory.Truncate(id, 128), name, directory.Truncate(givenName, 128))
 	}
 }
@@ -228,7 +228,7 @@ func (n *nameResolver) lookupGroup(field, name string) directory.ResourceID {
 	if len(found) == 1 {
 		return found[0].Origin()
 	}
-	n.failLookup(field, name, len(found), "group %q not found", "more than one group is named %q; specify the group by ID")
+	n.recordLookupError(field, name, len(found), "group %q not found", "more than one group is named %q; specify the group by ID")
 	return ""
 }
 
@@ -254,7 +254,7 @@ func (n *nameResolver) lookupTeam(field, name string) directory.TeamID {
 	if len(found) == 1 {
 		return found[0].ID
 	}
-	n.failLookup(field, name, len(found), "manually created team %q not found",
+	n.recordLookupError(field, name, len(found), "manually created team %q not found",
 		"more than one manually created team is named %q; specify the team by ID")
 	return ""
 }
@@ -263,7 +263,7 @@ func toAPIAccessSettings(o *state.Organization, s *directory.AccessSettings) api
 	guard, names := s.Guard.WithDefaults(), &groupNames{o: o}
 	return api.Access{
 		AccessFields: api.AccessFields{
-			Mode: s.Mode.String(), Waiting: s.Waiting, OwnerByGroup: s.OwnerByGroup,
+			Mode: s.Mode.String(), OnHold: s.Waiting, OwnerByGroup: s.OwnerByGroup,
 			Auto: api.AutoAccess{
 				DefaultRole: string(cmp.Or(s.Auto.DefaultRole, directory.RoleMember)), Filter: s.Auto.Filter,
 				TeamRole: string(cmp.Or(s.Auto.TeamRole, directory.RoleMember)), Roles: toAPIGroupRoles(names, s.Auto.Roles),

@@ -18,17 +18,17 @@ import (
 
 const acme directory.OrganizationID = "acme"
 
-// story runs the sentences of a scenario against a test organization.
-type story struct {
+// scenarioRunner runs the sentences of a scenario against a test organization.
+type scenarioRunner struct {
 	*testing.T
 	*fsmtest.Ledger
 	idCount int                         // number of IDs generated so far
 	teams   map[string]directory.TeamID // team IDs by name; the first team to use a name wins
 }
 
-// newStory creates an organization with the SCIM users Ada, Bob and Cleo, the invited user Dan, and the root user Rita.
-func newStory(t *testing.T, level uint64) *story {
-	s := &story{
+// newScenarioRunner creates an organization with the SCIM users Ada, Bob and Cleo, the invited user Dan, and the root user Rita.
+func newScenarioRunner(t *testing.T, level uint64) *scenarioRunner {
+	s := &scenarioRunner{
 		T: t, Ledger: fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, level),
 		teams: make(map[string]directory.TeamID),
 	}
@@ -49,7 +49,7 @@ func newStory(t *testing.T, level uint64) *story {
 	return s
 }
 
-func (s *story) createUser(name string, source directory.Source) {
+func (s *scenarioRunner) createUser(name string, source directory.Source) {
 	s.MustApply(acme, &command.CreateUser{
 		ID: directory.ResourceID(name), Source: source, UserFields: newUserFields(name, true),
 	})
@@ -62,14 +62,14 @@ func newUserFields(name string, active bool) command.UserFields {
 // sentences lists the steps that a scenario can contain. The capture groups of each pattern are passed to its function.
 var sentences = []struct {
 	pattern string
-	do      func(s *story, args ...string)
+	do      func(s *scenarioRunner, args ...string)
 }{
-	{`the provider makes group (\w+)(?: of (.+))?`, func(s *story, w ...string) { s.createGroup(w[0], w[0], w[1]) }},
+	{`the provider makes group (\w+)(?: of (.+))?`, func(s *scenarioRunner, w ...string) { s.createGroup(w[0], w[0], w[1]) }},
 	{
 		`the provider makes another group (\w+) of (.+)`,
-		func(s *story, w ...string) { s.createGroup(w[0], "another "+w[0], w[1]) },
+		func(s *scenarioRunner, w ...string) { s.createGroup(w[0], "another "+w[0], w[1]) },
 	},
-	{`the provider renames group (\w+) to (\w+)`, func(s *story, w ...string) {
+	{`the provider renames group (\w+) to (\w+)`, func(s *scenarioRunner, w ...string) {
 		fields := command.GroupFields{
 			DisplayName: w[1], DisplayNameKey: directory.Fold(w[1]), ExternalID: s.groupByName(w[0]).ExternalID,
 		}
@@ -77,33 +77,37 @@ var sentences = []struct {
 	}},
 	{
 		`the provider deletes group (\w+)`,
-		func(s *story, w ...string) { s.MustApply(acme, &command.DeleteGroup{ID: s.groupByName(w[0]).ID}) },
+		func(s *scenarioRunner, w ...string) {
+			s.MustApply(acme, &command.DeleteGroup{ID: s.groupByName(w[0]).ID})
+		},
 	},
-	{`the provider adds (.+) to group (\w+)`, func(s *story, w ...string) {
+	{`the provider adds (.+) to group (\w+)`, func(s *scenarioRunner, w ...string) {
 		s.MustApply(acme, &command.UpdateGroup{
 			ID: s.groupByName(w[1]).ID, Mode: command.MembersDelta, Add: s.parseMemberIDs(w[0]),
 		})
 	}},
-	{`the provider takes (.+) out of group (\w+)`, func(s *story, w ...string) {
+	{`the provider takes (.+) out of group (\w+)`, func(s *scenarioRunner, w ...string) {
 		s.MustApply(acme, &command.UpdateGroup{
 			ID: s.groupByName(w[1]).ID, Mode: command.MembersDelta, Remove: s.parseMemberIDs(w[0]),
 		})
 	}},
-	{`the provider (deactivates|activates) (\w+)`, func(s *story, w ...string) {
+	{`the provider (deactivates|activates) (\w+)`, func(s *scenarioRunner, w ...string) {
 		s.MustApply(acme, &command.ReplaceUser{
 			ID: directory.ResourceID(w[1]), UserFields: newUserFields(w[1], w[0] == "activates"),
 		})
 	}},
 	{
 		`the provider deletes (\w+)`,
-		func(s *story, w ...string) { s.MustApply(acme, &command.DeleteUser{ID: directory.ResourceID(w[0])}) },
+		func(s *scenarioRunner, w ...string) {
+			s.MustApply(acme, &command.DeleteUser{ID: directory.ResourceID(w[0])})
+		},
 	},
-	{`the provider brings (\w+), who was invited`, func(s *story, w ...string) {
+	{`the provider brings (\w+), who was invited`, func(s *scenarioRunner, w ...string) {
 		s.MustApply(acme, &command.CreateUser{
 			ID: directory.ResourceID(s.newID(w[0])), Source: directory.SourceSCIM, UserFields: newUserFields(w[0], true),
 		})
 	}},
-	{`an owner invites (\w+) to team (\w+)`, func(s *story, w ...string) {
+	{`an owner invites (\w+) to team (\w+)`, func(s *scenarioRunner, w ...string) {
 		s.MustApply(acme, &command.CreateUser{
 			ID: directory.ResourceID(w[0]), Source: directory.SourceInvited, UserFields: newUserFields(w[0], true),
 			Invitation: command.Invitation{Grants: []command.Grant{{Team: s.teamID(w[1]), Role: directory.RoleMember}}},
@@ -111,68 +115,70 @@ var sentences = []struct {
 	}},
 	{
 		`(\w+) is restored`,
-		func(s *story, w ...string) { s.MustApply(acme, &command.RestoreUser{ID: directory.ResourceID(w[0])}) },
+		func(s *scenarioRunner, w ...string) {
+			s.MustApply(acme, &command.RestoreUser{ID: directory.ResourceID(w[0])})
+		},
 	},
-	{`(\w+) is taken from the provider`, func(s *story, w ...string) {
+	{`(\w+) is taken from the provider`, func(s *scenarioRunner, w ...string) {
 		s.MustApply(acme, &command.ConvertUsers{IDs: s.parseMemberIDs(w[0]), To: directory.SourceInvited})
 	}},
-	{`(\w+) is given to the provider`, func(s *story, w ...string) {
+	{`(\w+) is given to the provider`, func(s *scenarioRunner, w ...string) {
 		s.MustApply(acme, &command.ConvertUsers{IDs: s.parseMemberIDs(w[0]), To: directory.SourceSCIM})
 	}},
 
-	{`an owner makes team (\w+)`, func(s *story, w ...string) {
+	{`an owner makes team (\w+)`, func(s *scenarioRunner, w ...string) {
 		s.MustApply(acme, &command.PutTeam{
 			ID: directory.TeamID(s.newID("team")), TeamFields: directory.TeamFields{Name: w[0]}, NameKey: directory.Fold(w[0]),
 		})
 	}},
-	{`an owner puts (\w+) into team (\w+)(?: as (\w+))?( for an hour)?`, func(s *story, w ...string) {
+	{`an owner puts (\w+) into team (\w+)(?: as (\w+))?( for an hour)?`, func(s *scenarioRunner, w ...string) {
 		s.putGrant(command.Grant{
-			User: directory.ResourceID(w[0]), Team: s.teamID(w[1]), Role: roleOrMember(w[2]), Expires: s.expiry(w[3]),
+			User: directory.ResourceID(w[0]), Team: s.teamID(w[1]), Role: roleOrMember(w[2]), Expires: s.parseExpiry(w[3]),
 		})
 	}},
-	{`an owner takes (\w+) out of team (\w+)`, func(s *story, w ...string) {
+	{`an owner takes (\w+) out of team (\w+)`, func(s *scenarioRunner, w ...string) {
 		s.MustApply(acme, &command.ChangeGrants{
 			Drop: []command.Grant{{User: directory.ResourceID(w[0]), Team: s.teamID(w[1])}},
 		})
 	}},
-	{`an owner makes (\w+), who is in team (\w+), its (\w+)( for an hour)?`, func(s *story, w ...string) {
+	{`an owner makes (\w+), who is in team (\w+), its (\w+)( for an hour)?`, func(s *scenarioRunner, w ...string) {
 		s.putGrant(command.Grant{
 			User: directory.ResourceID(w[0]), Team: s.teamID(w[1]), Override: true, Role: roleOrMember(w[2]),
-			Expires: s.expiry(w[3]),
+			Expires: s.parseExpiry(w[3]),
 		})
 	}},
-	{`an owner makes (\w+) (administrator|owner|billing)( for an hour)?`, func(s *story, w ...string) {
-		s.putGrant(command.Grant{User: directory.ResourceID(w[0]), Role: roleOrMember(w[1]), Expires: s.expiry(w[2])})
+	{`an owner makes (\w+) (administrator|owner|billing)( for an hour)?`, func(s *scenarioRunner, w ...string) {
+		s.putGrant(command.Grant{User: directory.ResourceID(w[0]), Role: roleOrMember(w[1]), Expires: s.parseExpiry(w[2])})
 	}},
-	{`(\w+) is (administrator|owner|billing) by hand no more`, func(s *story, w ...string) {
+	{`(\w+) is (administrator|owner|billing) by hand no more`, func(s *scenarioRunner, w ...string) {
 		s.MustApply(acme, &command.ChangeGrants{
 			Drop: []command.Grant{{User: directory.ResourceID(w[0]), Role: roleOrMember(w[1])}},
 		})
 	}},
 
-	{`all groups make teams`, func(s *story, _ ...string) {
+	{`all groups make teams`, func(s *scenarioRunner, _ ...string) {
 		s.updateSettings(func(a *directory.AccessSettings) {
 			a.Mode = directory.AccessAuto
 			a.Auto.Filter = nil
 			a.Waiting = false
 		})
 	}},
-	{`only groups called (.+) make teams`, func(s *story, w ...string) {
+	{`only groups called (.+) make teams`, func(s *scenarioRunner, w ...string) {
 		s.updateSettings(func(a *directory.AccessSettings) {
 			a.Mode, a.Auto.Filter = directory.AccessAuto, strings.Split(directory.Fold(w[0]), " or ")
 		})
 	}},
-	{`groups make administrators of their team`, func(s *story, _ ...string) {
+	{`groups make administrators of their team`, func(s *scenarioRunner, _ ...string) {
 		s.updateSettings(func(a *directory.AccessSettings) { a.Auto.TeamRole = directory.RoleAdministrator })
 	}},
-	{`groups lead to teams by hand`, func(s *story, _ ...string) {
+	{`groups lead to teams by hand`, func(s *scenarioRunner, _ ...string) {
 		s.updateSettings(func(a *directory.AccessSettings) { a.Mode = directory.AccessManual })
 	}},
-	{`group (\w+) leads to team (\w+)(?: as (\w+))?`, func(s *story, w ...string) {
+	{`group (\w+) leads to team (\w+)(?: as (\w+))?`, func(s *scenarioRunner, w ...string) {
 		mapping := directory.GroupTeam{Group: s.groupByName(w[0]).Origin(), Team: s.teamID(w[1]), Role: roleOrMember(w[2])}
 		s.updateSettings(func(a *directory.AccessSettings) { a.Manual.Teams = append(slices.Clip(a.Manual.Teams), mapping) })
 	}},
-	{`group (\w+) makes people (\w+)`, func(s *story, w ...string) {
+	{`group (\w+) makes people (\w+)`, func(s *scenarioRunner, w ...string) {
 		mapping := directory.GroupRole{Group: s.groupByName(w[0]).Origin(), Role: roleOrMember(w[1])}
 		s.updateSettings(func(a *directory.AccessSettings) {
 			in := a.ActiveRules()
@@ -180,34 +186,36 @@ var sentences = []struct {
 			a.OwnerByGroup = true
 		})
 	}},
-	{`everybody is (\w+)`, func(s *story, w ...string) {
+	{`everybody is (\w+)`, func(s *scenarioRunner, w ...string) {
 		s.updateSettings(func(a *directory.AccessSettings) { a.ActiveRules().DefaultRole = roleOrMember(w[0]) })
 	}},
 	{
 		`groups give nothing yet`,
-		func(s *story, _ ...string) { s.updateSettings(func(a *directory.AccessSettings) { a.Waiting = true }) },
+		func(s *scenarioRunner, _ ...string) {
+			s.updateSettings(func(a *directory.AccessSettings) { a.Waiting = true })
+		},
 	},
-	{`the settings before are put back`, func(s *story, _ ...string) {
+	{`the settings before are put back`, func(s *scenarioRunner, _ ...string) {
 		before := s.organization().AccessHistory()
 		s.updateSettings(func(a *directory.AccessSettings) { *a = *before[len(before)-1] })
 	}},
 
-	{`an hour passes`, func(s *story, _ ...string) { s.Advance(time.Hour) }},
-	{`(\d+) days pass`, func(s *story, w ...string) {
+	{`an hour passes`, func(s *scenarioRunner, _ ...string) { s.Advance(time.Hour) }},
+	{`(\d+) days pass`, func(s *scenarioRunner, w ...string) {
 		var days time.Duration
 		fmt.Sscan(w[0], &days)
 		s.Advance(days * 24 * time.Hour)
 	}},
 	{
 		`the region is upgraded`,
-		func(s *story, _ ...string) { s.MustApply("", &command.RaiseLevel{Level: command.FourthLevel}) },
+		func(s *scenarioRunner, _ ...string) { s.MustApply("", &command.RaiseLevel{Level: command.FourthLevel}) },
 	},
-	{`team (\w+) is the one that was (\w+)`, func(s *story, w ...string) {
+	{`team (\w+) is the one that was (\w+)`, func(s *scenarioRunner, w ...string) {
 		if now := s.findTeams(w[0]); len(now) != 1 || now[0].ID != s.teams[w[1]] {
 			s.Errorf("team %s is %v, not %s", w[0], now, s.teams[w[1]])
 		}
 	}},
-	{`nobody may rename team (\w+): (.+)`, func(s *story, w ...string) {
+	{`nobody may rename team (\w+): (.+)`, func(s *scenarioRunner, w ...string) {
 		stored, _ := s.organization().StoredTeam(s.teamID(w[0]))
 		s.wantRejected(&command.PutTeam{
 			ID: s.teamID(w[0]), ExpectVersion: cmp.Or(stored, new(directory.Team)).Version,
@@ -216,19 +224,19 @@ var sentences = []struct {
 	}},
 	{
 		`nobody may delete team (\w+): (.+)`,
-		func(s *story, w ...string) { s.wantRejected(&command.DeleteTeam{ID: s.teamID(w[0])}, w[1]) },
+		func(s *scenarioRunner, w ...string) { s.wantRejected(&command.DeleteTeam{ID: s.teamID(w[0])}, w[1]) },
 	},
-	{`nobody may make another team (\w+): (.+)`, func(s *story, w ...string) {
+	{`nobody may make another team (\w+): (.+)`, func(s *scenarioRunner, w ...string) {
 		s.wantRejected(&command.PutTeam{
 			ID: "another", TeamFields: directory.TeamFields{Name: w[0]}, NameKey: directory.Fold(w[0]),
 		}, w[1])
 	}},
-	{`there is no team (\w+)`, func(s *story, w ...string) {
+	{`there is no team (\w+)`, func(s *scenarioRunner, w ...string) {
 		if now := s.findTeams(w[0]); len(now) > 0 {
 			s.Errorf("there is a team %s: %v", w[0], now)
 		}
 	}},
-	{`there are two teams (\w+), and a list marks both`, func(s *story, w ...string) {
+	{`there are two teams (\w+), and a list marks both`, func(s *scenarioRunner, w ...string) {
 		if now := s.findTeams(w[0]); len(now) != 2 || !now[0].HasDuplicateName || !now[1].HasDuplicateName {
 			s.Errorf("teams %s: %+v", w[0], now)
 		}
@@ -236,12 +244,12 @@ var sentences = []struct {
 }
 
 // runSentence runs the step whose pattern matches the sentence.
-func (s *story) runSentence(sentence string) {
+func (s *scenarioRunner) runSentence(sentence string) {
 	s.Helper()
 	for _, step := range sentences {
 		if match := regexp.MustCompile("^" + step.pattern + "$").FindStringSubmatch(sentence); match != nil {
 			step.do(s, match[1:]...)
-			for team := range access.Teams(s.organization(), "") {
+			for team := range access.IterateTeams(s.organization(), "") {
 				if _, seen := s.teams[team.Name]; !seen {
 					s.teams[team.Name] = team.ID
 				}
@@ -253,7 +261,7 @@ func (s *story) runSentence(sentence string) {
 }
 
 // wantRejected checks that the ledger rejects the command and that the error contains the given reason.
-func (s *story) wantRejected(p command.Payload, reason string) {
+func (s *scenarioRunner) wantRejected(p command.Payload, reason string) {
 	s.Helper()
 	_, err := s.Propose(s.Context(), command.Command{Organization: acme, Payload: p})
 	if err == nil || !strings.Contains(err.Error(), reason) {
@@ -261,12 +269,12 @@ func (s *story) wantRejected(p command.Payload, reason string) {
 	}
 }
 
-func (s *story) newID(prefix string) string {
+func (s *scenarioRunner) newID(prefix string) string {
 	s.idCount++
 	return fmt.Sprintf("%s-%d", prefix, s.idCount)
 }
 
-func (s *story) parseMemberIDs(names string) (ids []directory.ResourceID) {
+func (s *scenarioRunner) parseMemberIDs(names string) (ids []directory.ResourceID) {
 	for name := range strings.SplitSeq(names, " and ") {
 		if group, ok := strings.CutPrefix(name, "group "); ok {
 			name = string(s.groupByName(group).ID)
@@ -278,14 +286,14 @@ func (s *story) parseMemberIDs(names string) (ids []directory.ResourceID) {
 	return ids
 }
 
-func (s *story) createGroup(name, externalID, members string) {
+func (s *scenarioRunner) createGroup(name, externalID, members string) {
 	s.MustApply(acme, &command.CreateGroup{
 		ID: directory.ResourceID(s.newID("group")), Source: directory.SourceSCIM, Members: s.parseMemberIDs(members),
 		GroupFields: command.GroupFields{DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: externalID},
 	})
 }
 
-func (s *story) groupByName(name string) *directory.Group {
+func (s *scenarioRunner) groupByName(name string) *directory.Group {
 	for group := range s.organization().GroupsByName(directory.Fold(name)) {
 		return group
 	}
@@ -293,8 +301,8 @@ func (s *story) groupByName(name string) *directory.Group {
 	return nil
 }
 
-func (s *story) findTeams(name string) (teams []access.Team) {
-	for team := range access.Teams(s.organization(), directory.Fold(name)) {
+func (s *scenarioRunner) findTeams(name string) (teams []access.Team) {
+	for team := range access.IterateTeams(s.organization(), directory.Fold(name)) {
 		if team.Name == name {
 			teams = append(teams, team)
 		}
@@ -302,7 +310,7 @@ func (s *story) findTeams(name string) (teams []access.Team) {
 	return teams
 }
 
-func (s *story) teamID(name string) directory.TeamID {
+func (s *scenarioRunner) teamID(name string) directory.TeamID {
 	found := s.findTeams(name)
 	if len(found) == 0 {
 		s.Fatalf("there is no team %s", name)
@@ -310,7 +318,7 @@ func (s *story) teamID(name string) directory.TeamID {
 	return found[0].ID
 }
 
-func (s *story) expiry(hour string) directory.Time {
+func (s *scenarioRunner) parseExpiry(hour string) directory.Time {
 	if hour == "" {
 		return 0
 	}
@@ -321,26 +329,26 @@ func roleOrMember(name string) directory.RoleID {
 	return cmp.Or(directory.RoleID(name), directory.RoleMember)
 }
 
-func (s *story) putGrant(grant command.Grant) {
+func (s *scenarioRunner) putGrant(grant command.Grant) {
 	s.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{grant}})
 }
 
 // updateSettings applies change to the current access settings and stores the result.
-func (s *story) updateSettings(change func(*directory.AccessSettings)) {
+func (s *scenarioRunner) updateSettings(change func(*directory.AccessSettings)) {
 	next := *s.organization().Rules().Settings()
 	version := next.Version
 	change(&next)
 	s.MustApply(acme, &command.PutAccess{ExpectVersion: version, Settings: next})
 }
 
-func (s *story) organization() *state.Organization {
+func (s *scenarioRunner) organization() *state.Organization {
 	o, _ := s.FSM.View().Organization(acme)
 	return o
 }
 
 // describeAccess returns a summary of each user's roles and teams. It omits users who are only ordinary members of the
 // organization.
-func (s *story) describeAccess() string {
+func (s *scenarioRunner) describeAccess() string {
 	var all []string
 	for user := range s.organization().AllUsers() {
 		found := s.organization().Access(user, directory.Time(s.Now().UnixMicro()))

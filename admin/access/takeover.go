@@ -26,7 +26,7 @@ type mappedGroup struct {
 func (n *groupNames) lookup(origin directory.ResourceID) mappedGroup {
 	if group, ok := n.o.GroupByOrigin(origin); ok {
 		_, exists := n.o.GroupByNumber(group.Number)
-		return mappedGroup{group.DisplayName, n.state(group, exists)}
+		return mappedGroup{group.DisplayName, n.groupState(group, exists)}
 	}
 	if n.deleted == nil {
 		n.deleted = make(map[directory.ResourceID]*directory.Group)
@@ -36,14 +36,14 @@ func (n *groupNames) lookup(origin directory.ResourceID) mappedGroup {
 	}
 	group, known := n.deleted[origin]
 	if !known {
-		return mappedGroup{GroupState: api.GroupState{Gone: true}}
+		return mappedGroup{GroupState: api.GroupState{GroupDeleted: true}}
 	}
-	return mappedGroup{group.DisplayName, n.state(group, false)}
+	return mappedGroup{group.DisplayName, n.groupState(group, false)}
 }
 
-// state reports whether a group was deleted. For a deleted group, the result includes the ID of its successor if
+// groupState reports whether a group was deleted. For a deleted group, the result includes the ID of its successor if
 // exactly one provisioned group now has the same name.
-func (n *groupNames) state(group *directory.Group, exists bool) api.GroupState {
+func (n *groupNames) groupState(group *directory.Group, exists bool) api.GroupState {
 	if exists {
 		return api.GroupState{}
 	}
@@ -54,16 +54,16 @@ func (n *groupNames) state(group *directory.Group, exists bool) api.GroupState {
 		}
 	}
 	if len(found) != 1 {
-		return api.GroupState{Gone: true}
+		return api.GroupState{GroupDeleted: true}
 	}
-	return api.GroupState{Gone: true, Now: string(found[0].ID)}
+	return api.GroupState{GroupDeleted: true, ReplacementID: string(found[0].ID)}
 }
 
-// TakeOver replaces each deleted group in the mappings with its successor, which is a new group with the same name. It
+// ReplaceDeletedGroups replaces each deleted group in the mappings with its successor, which is a new group with the same name. It
 // updates the mappings for both auto and manual mode. The error is KindInvalid if a requested group was not deleted or
 // has no successor. It is KindForbidden if the caller may not make the resulting change.
-func (s *Service) TakeOver(ctx context.Context, call api.Call, in api.TakeOver) (out api.Access, err error) {
-	err = s.Change(ctx, call, func(_ *state.View, o *state.Organization) error {
+func (s *Service) ReplaceDeletedGroups(ctx context.Context, call api.Call, in api.TakeOver) (out api.Access, err error) {
+	err = s.ReadAndChange(ctx, call, func(_ *state.View, o *state.Organization) error {
 		current := o.Rules().Settings()
 		next, err := replaceDeletedGroups(o, current, in.Groups)
 		if err != nil {
@@ -106,10 +106,10 @@ func replaceDeletedGroups(
 	var missing error
 	replace := func(origin directory.ResourceID) directory.ResourceID {
 		group := names.lookup(origin)
-		if !group.Gone || !isRequested(origin, &group) {
+		if !group.GroupDeleted || !isRequested(origin, &group) {
 			return origin
 		}
-		successor, ok := o.Group(directory.ResourceID(group.Now))
+		successor, ok := o.Group(directory.ResourceID(group.ReplacementID))
 		if !ok {
 			if len(requested) > 0 {
 				missing = directory.Errorf(directory.KindInvalid, "groups",

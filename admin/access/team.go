@@ -60,9 +60,9 @@ func teamFromStored(stored *directory.Team) Team {
 	return Team{ID: stored.ID, TeamFields: stored.TeamFields, Key: stored.NameKey, Stored: stored}
 }
 
-// Teams returns an iterator over the teams, sorted by name and ID. It skips teams whose case-folded name sorts before
+// IterateTeams returns an iterator over the teams, sorted by name and ID. It skips teams whose case-folded name sorts before
 // the given key.
-func Teams(o *state.Organization, key string) iter.Seq[Team] {
+func IterateTeams(o *state.Organization, key string) iter.Seq[Team] {
 	return func(yield func(Team) bool) {
 		var same []Team // consecutive teams with the same name
 		flush := func() bool {
@@ -93,8 +93,8 @@ func mergeTeams(o *state.Organization, key string) iter.Seq[Team] {
 		next, stop := iter.Pull(storedOnlyTeams(o, key))
 		defer stop()
 		stored, more := next()
-		for group := range o.EffectiveGroupsFromName(key) {
-			id, ok := o.Rules().TeamOf(group)
+		for group := range o.EffectiveGroupsStartingAt(key) {
+			id, ok := o.Rules().AutoTeamOf(group)
 			if !ok {
 				continue
 			}
@@ -117,7 +117,7 @@ func mergeTeams(o *state.Organization, key string) iter.Seq[Team] {
 
 // storedOnlyTeams returns an iterator over the stored teams that are not derived from a group.
 func storedOnlyTeams(o *state.Organization, key string) iter.Seq[Team] {
-	return collections.MapSeq(collections.Filter(o.StoredTeamsFromName(key), func(stored *directory.Team) bool {
+	return collections.MapSeq(collections.Filter(o.StoredTeamsStartingAt(key), func(stored *directory.Team) bool {
 		_, derived := findSourceGroup(o, stored.ID)
 		return !derived
 	}), teamFromStored)
@@ -125,8 +125,8 @@ func storedOnlyTeams(o *state.Organization, key string) iter.Seq[Team] {
 
 // findSourceGroup returns the group that a team is currently derived from.
 func findSourceGroup(o *state.Organization, id directory.TeamID) (group *directory.Group, ok bool) {
-	if group, ok = o.GroupOfTeam(id); ok {
-		_, ok = o.Rules().TeamOf(group)
+	if group, ok = o.GroupByAutoTeamID(id); ok {
+		_, ok = o.Rules().AutoTeamOf(group)
 	}
 	return group, ok
 }

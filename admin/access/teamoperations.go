@@ -25,7 +25,7 @@ func (s *Service) toAPITeam(o *state.Organization, team *Team) api.Team {
 // toAPITeamSummary is like toAPITeam, but does not count the members.
 func toAPITeamSummary(o *state.Organization, team *Team) api.Team {
 	out := api.Team{
-		ID: string(team.ID), TeamFields: api.TeamFields(team.TeamFields), Source: "hand", Twin: team.HasDuplicateName,
+		ID: string(team.ID), TeamFields: api.TeamFields(team.TeamFields), Source: "hand", DuplicateName: team.HasDuplicateName,
 	}
 	out.ReferenceID = o.ReferenceID(directory.ReferenceTeam, string(team.ID))
 	if team.Group != nil {
@@ -58,7 +58,7 @@ func (s *Service) ListTeams(ctx context.Context, call api.Call, in api.TeamQuery
 		}
 	}
 	rows := collections.Filter(all, func(team Team) bool { return team.Key > key || team.Key == key && string(team.ID) > id })
-	teams, next := paging.Take(rows, size, func(t Team) string { return t.Key + "\x00" + string(t.ID) })
+	teams, next := paging.TakePage(rows, size, func(t Team) string { return t.Key + "\x00" + string(t.ID) })
 	return api.Teams{NextPage: next, Total: collections.Count(all), Teams: collections.Map(teams, func(t Team) api.Team {
 		if in.Names {
 			return toAPITeamSummary(o, &t)
@@ -71,10 +71,10 @@ func (s *Service) ListTeams(ctx context.Context, call api.Call, in api.TeamQuery
 // starting at the given case-folded name.
 func candidateTeams(o *state.Organization, from string, reference *string) iter.Seq[Team] {
 	if reference == nil {
-		return Teams(o, from)
+		return IterateTeams(o, from)
 	}
 	return func(yield func(Team) bool) {
-		id, _ := o.ByReferenceID(directory.ReferenceTeam, *reference)
+		id, _ := o.ResolveReferenceID(directory.ReferenceTeam, *reference)
 		if team, ok := FindTeam(o, directory.TeamID(id)); ok {
 			yield(team)
 		}
@@ -95,7 +95,7 @@ func (s *Service) findManagedTeam(ctx context.Context, call api.Call) (*state.Or
 	}
 	team, ok := FindTeam(o, id)
 	if !ok {
-		return nil, Team{}, ledger.NotFound("team", call.ID)
+		return nil, Team{}, ledger.NotFoundError("team", call.ID)
 	}
 	return o, team, nil
 }
@@ -181,13 +181,13 @@ func (s *Service) ListMembers(ctx context.Context, call api.Call, in api.Paging)
 		return api.TeamMembers{}, err
 	}
 	renderer := newAccessRenderer(o)
-	users, next := paging.Take(Members(o, team.ID, directory.Number(number), s.now()), size,
+	users, next := paging.TakePage(TeamMembers(o, team.ID, directory.Number(number), s.now()), size,
 		func(u *directory.User) string { return paging.FormatNumber(uint32(u.Number)) })
 	return api.TeamMembers{NextPage: next, Members: collections.Map(users, func(u *directory.User) api.TeamMember {
 		member := api.TeamMember{ID: string(u.ID), UserName: u.UserName, DisplayName: u.DisplayName}
 		for _, t := range o.Access(u, s.now()).Teams {
 			if t.ID == team.ID {
-				member.Role, member.Why = string(t.Role), renderer.toAPIReasons(t.Reasons)
+				member.Role, member.Reasons = string(t.Role), renderer.toAPIReasons(t.Reasons)
 			}
 		}
 		return member
@@ -244,7 +244,7 @@ func (s *Service) RemoveMember(ctx context.Context, call api.Call, _ api.None) (
 		if t.ID != string(team.ID) {
 			continue
 		}
-		for _, reason := range t.Why {
+		for _, reason := range t.Reasons {
 			if reason.Group != nil {
 				return api.None{}, directory.Errorf(directory.KindConflict, "",
 					"the manual assignment was removed, but the user is still in the team through group %q; remove the user from that group in %s",

@@ -21,16 +21,16 @@ func (s *Service) GetUserAccess(ctx context.Context, call api.Call, _ api.None) 
 	}
 	user, ok := o.User(directory.ResourceID(call.ID))
 	if !ok {
-		return api.UserAccess{}, ledger.NotFound("user", call.ID)
+		return api.UserAccess{}, ledger.NotFoundError("user", call.ID)
 	}
 	found := o.Access(user, s.now())
 	out := newAccessRenderer(o).toAPIAccess(&found)
-	out.WithoutTeam = filteredOutGroups(o, user)
+	out.WithoutTeam = groupsExcludedByFilter(o, user)
 	return out, nil
 }
 
-// filteredOutGroups returns the user's groups that would create a team if the filter did not exclude them.
-func filteredOutGroups(o *state.Organization, user *directory.User) (groups []api.GroupWithoutTeam) {
+// groupsExcludedByFilter returns the user's groups that would create a team if the filter did not exclude them.
+func groupsExcludedByFilter(o *state.Organization, user *directory.User) (groups []api.GroupWithoutTeam) {
 	rules, settings := o.Rules(), o.Rules().Settings()
 	if settings.Mode != directory.AccessAuto || settings.Waiting || !user.Active || !rules.GroupsApplyTo(user) {
 		return nil
@@ -68,11 +68,11 @@ func newAccessRenderer(o *state.Organization) accessRenderer { return accessRend
 
 func (ar accessRenderer) toAPIAccess(a *directory.Access) api.UserAccess {
 	return api.UserAccess{
-		Role:  string(a.Role),
-		Roles: collections.Map(a.Roles, func(r directory.RoleID) string { return string(r) }),
-		Why:   ar.toAPIReasons(a.Reasons),
+		Role:    string(a.Role),
+		Roles:   collections.Map(a.Roles, func(r directory.RoleID) string { return string(r) }),
+		Reasons: ar.toAPIReasons(a.Reasons),
 		Teams: collections.Map(a.Teams, func(in directory.TeamAccess) api.UserInTeam {
-			return api.UserInTeam{ID: string(in.ID), Name: in.Name, Role: string(in.Role), Why: ar.toAPIReasons(in.Reasons)}
+			return api.UserInTeam{ID: string(in.ID), Name: in.Name, Role: string(in.Role), Reasons: ar.toAPIReasons(in.Reasons)}
 		}),
 	}
 }
@@ -89,7 +89,7 @@ func (ar accessRenderer) toAPIReasons(reasons []directory.Reason) []api.Reason {
 				if loss, ok := ar.o.Loss(r.Membership.Restored); ok {
 					out.Loss = strconv.FormatUint(loss.Seq, 10)
 					out.Actor = loss.RestoredBy
-				} else if row, ok := ar.o.SyncChange(group.ID, since); ok { // the request that added the user to the group
+				} else if row, ok := ar.o.FindSyncChange(group.ID, since); ok { // the request that added the user to the group
 					out.Actor, out.Request = row.Actor, row.Request
 				}
 			}
@@ -104,18 +104,18 @@ func (ar accessRenderer) toAPIReasons(reasons []directory.Reason) []api.Reason {
 	})
 }
 
-// GiveRole manually assigns an organization role to a user. The error is KindForbidden if the caller may not assign
+// AssignRole manually assigns an organization role to a user. The error is KindForbidden if the caller may not assign
 // that role.
-func (s *Service) GiveRole(ctx context.Context, call api.Call, in api.RoleGiven) (api.UserAccess, error) {
+func (s *Service) AssignRole(ctx context.Context, call api.Call, in api.RoleGiven) (api.UserAccess, error) {
 	grant := command.Grant{
 		User: directory.ResourceID(call.ID), Role: directory.RoleID(call.ChildID), Expires: toLedgerTime(in.Expires),
 	}
 	return s.changeGrants(ctx, call, call.ID, &command.ChangeGrants{Put: []command.Grant{grant}})
 }
 
-// TakeRole removes a manually assigned role from a user. The error is KindForbidden if the caller may not remove that
+// RemoveRole removes a manually assigned role from a user. The error is KindForbidden if the caller may not remove that
 // role, and KindConflict if the user is the last owner.
-func (s *Service) TakeRole(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+func (s *Service) RemoveRole(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	role := directory.RoleID(call.ChildID)
 	if role == directory.RoleOwner {
 		o, err := s.Organization(ctx, call)
@@ -143,7 +143,7 @@ func (s *Service) CheckNotLastOwner(o *state.Organization, call api.Call, leavin
 		!owners.Matches(o, user, now) {
 		return nil
 	}
-	for other := range owners.Candidates(o, 0, now) {
+	for other := range owners.CandidateUsers(o, 0, now) {
 		if other.ID != leaving && owners.Matches(o, other, now) {
 			return nil
 		}

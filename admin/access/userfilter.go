@@ -28,11 +28,11 @@ func (f Filter) Matches(o *state.Organization, user *directory.User, now directo
 		(f.Role == "" || access.Role == f.Role || slices.Contains(access.Roles, f.Role))
 }
 
-// Candidates returns an iterator over all users that match the filter, and possibly a few that do not. The users are
+// CandidateUsers returns an iterator over all users that match the filter, and possibly a few that do not. The users are
 // sorted by number, starting after the given number.
-func (f Filter) Candidates(o *state.Organization, after directory.Number, now directory.Time) iter.Seq[*directory.User] {
+func (f Filter) CandidateUsers(o *state.Organization, after directory.Number, now directory.Time) iter.Seq[*directory.User] {
 	if f.Team != "" {
-		return Members(o, f.Team, after, now)
+		return TeamMembers(o, f.Team, after, now)
 	}
 	return mergeUsers(roleHolderSources(o, f.Role), after)
 }
@@ -81,7 +81,7 @@ func ResolveTeam(o *state.Organization, field, name string) (Team, error) {
 		return team, nil
 	}
 	key := directory.Fold(name)
-	for team := range Teams(o, key) {
+	for team := range IterateTeams(o, key) {
 		switch {
 		case team.Key != key:
 		case team.HasDuplicateName:

@@ -29,15 +29,15 @@ func NewFakeCluster(names ...string) *FakeCluster {
 	return c
 }
 
-// Fail makes leadership transfers, node removals and backups return err. Pass nil to make them succeed again.
-func (c *FakeCluster) Fail(err error) {
+// SetError makes leadership transfers, node removals and backups return err. Pass nil to make them succeed again.
+func (c *FakeCluster) SetError(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.err = err
 }
 
-// Survey implements admin.Operator. It reports every node as up.
-func (c *FakeCluster) Survey(context.Context) []directory.Member {
+// SurveyMembers implements admin.Operator. It reports every node as up.
+func (c *FakeCluster) SurveyMembers(context.Context) []directory.Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	members := slices.Clone(c.members)
@@ -54,8 +54,8 @@ func (c *FakeCluster) SetDivergence(name string, divergence directory.Divergence
 	c.members[slices.IndexFunc(c.members, func(m directory.Member) bool { return m.Node == name })].Divergence = divergence
 }
 
-// Keep implements admin.Operator. It clears the divergence of the given node and excludes all other diverged nodes.
-func (c *FakeCluster) Keep(_ context.Context, id, _ string) error {
+// KeepDataOf implements admin.Operator. It clears the divergence of the given node and excludes all other diverged nodes.
+func (c *FakeCluster) KeepDataOf(_ context.Context, id, _ string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	kept := slices.IndexFunc(c.members, func(m directory.Member) bool { return m.ID == id || m.Node == id })
@@ -115,8 +115,8 @@ func (c *FakeCluster) Remove(_ context.Context, id, _ string) error {
 	return nil
 }
 
-// Backup implements admin.Operator. An error set with Fail is returned after the snapshot has been written.
-func (c *FakeCluster) Backup(w io.Writer, view *state.View) error {
+// WriteBackup implements admin.Operator. An error set with Fail is returned after the snapshot has been written.
+func (c *FakeCluster) WriteBackup(w io.Writer, view *state.View) error {
 	if err := view.Snapshot(w); err != nil {
 		return err
 	}

@@ -31,8 +31,8 @@ func NewIssuer(t testing.TB) *Issuer {
 	return i
 }
 
-// Set sets a field of the discovery document. A nil value removes the field.
-func (i *Issuer) Set(field string, value any) {
+// SetField sets a field of the discovery document. A nil value removes the field.
+func (i *Issuer) SetField(field string, value any) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if value == nil {
@@ -42,8 +42,8 @@ func (i *Issuer) Set(field string, value any) {
 	i.document[field] = value
 }
 
-// Redirect makes the issuer redirect all requests.
-func (i *Issuer) Redirect(target string) {
+// RedirectAllRequests makes the issuer redirect all requests.
+func (i *Issuer) RedirectAllRequests(target string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.redirect = target

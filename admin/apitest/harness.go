@@ -167,8 +167,8 @@ func Deps(t testing.TB, h *Harness) admin.Deps {
 	return admin.Deps{
 		Proposer: h.Ledger, Viewer: h.Ledger, Operator: h.Cluster, Keyring: h.Keyring, Identity: admintest.Identity,
 		Region: directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"},
-		Egress: egress.New(egress.Config{AllowLoopback: true, AllowHTTP: true, BeforeConnect: egresstest.LoopbackOnly(t)}),
-		NewID:  seal.NewID, Now: h.Ledger.Now, Try: fsm.DryRun, LocksOut: oidc.LocksOut,
+		Egress: egress.New(egress.Config{AllowLoopback: true, AllowHTTP: true, BeforeConnect: egresstest.AllowLoopbackOnly(t)}),
+		NewID:  seal.NewID, Now: h.Ledger.Now, Try: fsm.DryRun, LocksOut: oidc.WouldLockOut,
 		RejectsSecrets: func(_ context.Context, c *directory.Connection) (newest, all bool) { return h.RejectsSecrets(c) },
 	}
 }
@@ -210,8 +210,8 @@ func WantRejected[In, Out any](
 	return err.Error()
 }
 
-// EachPage calls fetch for each page of a list until there is no next page token.
-func EachPage(size int, fetch func(api.Paging) api.NextPage) {
+// ForEachPage calls fetch for each page of a list until there is no next page token.
+func ForEachPage(size int, fetch func(api.Paging) api.NextPage) {
 	for p := (api.Paging{PageSize: size}); ; {
 		if p.PageToken = fetch(p).NextPageToken; p.PageToken == "" {
 			return
@@ -251,8 +251,8 @@ func WantOneWinner(t *testing.T, kind directory.Kind, field string, do func(i in
 	}
 }
 
-// OrganizationPatch parses JSON into a patch for an organization. It panics if the JSON is invalid.
-func OrganizationPatch(text string) (patch api.Patch[api.OrganizationChange]) {
+// ParseOrganizationPatch parses JSON into a patch for an organization. It panics if the JSON is invalid.
+func ParseOrganizationPatch(text string) (patch api.Patch[api.OrganizationChange]) {
 	if err := json.Unmarshal([]byte(text), &patch); err != nil {
 		panic(err)
 	}

@@ -29,9 +29,9 @@ func newChain(actor string) (rows []*directory.AuditRow) {
 	return rows
 }
 
-func mustWrite(t testing.TB, rows ...*directory.AuditRow) []byte {
+func mustEncode(t testing.TB, rows ...*directory.AuditRow) []byte {
 	t.Helper()
-	file, err := Write("acme", slices.Values(rows))
+	file, err := Encode("acme", slices.Values(rows))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func mustWrite(t testing.TB, rows ...*directory.AuditRow) []byte {
 
 func mustVerify(t *testing.T, rows ...*directory.AuditRow) *Log {
 	t.Helper()
-	log, err := Verify(mustWrite(t, rows...))
+	log, err := Verify(mustEncode(t, rows...))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,15 +54,15 @@ func TestHash_golden(t *testing.T) {
 	}
 }
 
-func TestVerify_findsForgeries(t *testing.T) {
+func TestVerify_detectsTampering(t *testing.T) {
 	r := newChain("operator")
 	for want, file := range map[string][]byte{
-		"line 2 was changed":     bytes.Replace(mustWrite(t, r...), []byte("operator"), []byte("somebody"), 1),
-		"line 4 was changed":     bytes.Replace(mustWrite(t, r...), []byte("team-2"), []byte("team-9"), 1),
-		"line 3 was changed":     mustWrite(t, r[0], &directory.AuditRow{Event: "slipped.in"}, r[1]),
-		"line 3 does not follow": mustWrite(t, r[0], r[2]),
-		"line 4 does not follow": mustWrite(t, r[0], r[1], r[1]),
-		"line 3 is damaged":      append(mustWrite(t, r[0]), '{'),
+		"line 2 was changed":     bytes.Replace(mustEncode(t, r...), []byte("operator"), []byte("somebody"), 1),
+		"line 4 was changed":     bytes.Replace(mustEncode(t, r...), []byte("team-2"), []byte("team-9"), 1),
+		"line 3 was changed":     mustEncode(t, r[0], &directory.AuditRow{Event: "slipped.in"}, r[1]),
+		"line 3 does not follow": mustEncode(t, r[0], r[2]),
+		"line 4 does not follow": mustEncode(t, r[0], r[1], r[1]),
+		"line 3 is damaged":      append(mustEncode(t, r[0]), '{'),
 		"not an export":          nil,
 	} {
 		if _, err := Verify(file); err == nil || !strings.Contains(err.Error(), want) {
@@ -101,9 +101,9 @@ func TestVerifyContinuity_detectsRewrittenLogs(t *testing.T) {
 func TestVerify_acceptsLogsWrittenByLedger(t *testing.T) {
 	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.SixthLevel)
 	rows := func() []*directory.AuditRow {
-		mustVerify(t, slices.Collect(l.FSM.View().RegionAuditFrom(0))...)
+		mustVerify(t, slices.Collect(l.FSM.View().RegionAuditRowsFrom(0))...)
 		o, _ := l.FSM.View().Organization("acme")
-		return slices.Collect(o.AuditFrom(0))
+		return slices.Collect(o.AuditRowsFrom(0))
 	}
 	const ann = "ann@acme.example"
 	l.MustApply("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme"}})
@@ -114,8 +114,8 @@ func TestVerify_acceptsLogsWrittenByLedger(t *testing.T) {
 	before := mustVerify(t, rows()...)
 	l.MustApply("acme", &command.DeleteUser{ID: "ann", Erase: true})
 	if log := mustVerify(t, rows()...); log.Unchained != 1 || log.Erased == 0 ||
-		log.VerifyContinuity(before, l.Now()) != nil || bytes.Contains(mustWrite(t, rows()...), []byte(ann)) {
-		t.Errorf("%+v:\n%s", log, mustWrite(t, rows()...))
+		log.VerifyContinuity(before, l.Now()) != nil || bytes.Contains(mustEncode(t, rows()...), []byte(ann)) {
+		t.Errorf("%+v:\n%s", log, mustEncode(t, rows()...))
 	}
 	for i := range directory.MaxAuditRows + 5 {
 		if i == 100 {
@@ -131,7 +131,7 @@ func TestVerify_acceptsLogsWrittenByLedger(t *testing.T) {
 }
 
 func FuzzVerify(f *testing.F) {
-	file := mustWrite(f, newChain("operator")...)
+	file := mustEncode(f, newChain("operator")...)
 	f.Add(file)
 	earlier, _ := Verify(file)
 	f.Fuzz(func(t *testing.T, file []byte) {

@@ -32,7 +32,7 @@ func (log *Log) VerifyContinuity(earlier *Log, at time.Time) error {
 		switch current := added[rowID(old)]; {
 		case current == nil && log.Rows < directory.MaxAuditRows && !expired(old):
 			return rowError(old, "is missing")
-		case current != nil && !current.EqualExceptErased(old):
+		case current != nil && !current.EqualIgnoringErasures(old):
 			return rowError(old, "has changed")
 		}
 		delete(added, rowID(old))
@@ -44,15 +44,15 @@ func (log *Log) VerifyContinuity(earlier *Log, at time.Time) error {
 		}
 	}
 	for chain, rows := range earlier.chains {
-		if len(rows) > 0 && !expired(rows[len(rows)-1]) && !connectsTo(log.chains[chain], rows[len(rows)-1]) {
+		if len(rows) > 0 && !expired(rows[len(rows)-1]) && !chainContinuesFrom(log.chains[chain], rows[len(rows)-1]) {
 			return errors.New("the log does not connect to the earlier export: either too many rows have been pruned since that export, or the log was rewritten")
 		}
 	}
 	return nil
 }
 
-// connectsTo reports whether a chain contains the given row or starts directly after it.
-func connectsTo(chain []*directory.AuditRow, last *directory.AuditRow) bool {
+// chainContinuesFrom reports whether a chain contains the given row or starts directly after it.
+func chainContinuesFrom(chain []*directory.AuditRow, last *directory.AuditRow) bool {
 	hash := last.Hash()
 	return slices.ContainsFunc(chain, func(row *directory.AuditRow) bool {
 		return row.Previous == hash || row.Seq == last.Seq && row.Hash() == hash

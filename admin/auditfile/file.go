@@ -22,8 +22,8 @@ type header struct {
 	Organization string `json:"organization"` // empty for the region's audit log
 }
 
-// line is the JSON form of an audit row.
-type line struct {
+// jsonRow is the JSON form of an audit row.
+type jsonRow struct {
 	ID           string            `json:"id"`
 	At           time.Time         `json:"at"`
 	Actor        string            `json:"actor"`
@@ -41,19 +41,19 @@ type line struct {
 // erasedPrefix marks an entry of Salts that holds the digest of an erased value instead of a salt.
 const erasedPrefix = "erased:"
 
-// Write encodes an audit log as JSON lines. The rows must be ordered oldest first.
-func Write(organization string, rows iter.Seq[*directory.AuditRow]) ([]byte, error) {
+// Encode encodes an audit log as JSON lines. The rows must be ordered oldest first.
+func Encode(organization string, rows iter.Seq[*directory.AuditRow]) ([]byte, error) {
 	var file bytes.Buffer
 	lines := json.NewEncoder(&file)
 	err := lines.Encode(header{format, organization})
 	for row := range rows {
-		err = errors.Join(err, lines.Encode(toLine(row)))
+		err = errors.Join(err, lines.Encode(toJSONRow(row)))
 	}
 	return file.Bytes(), err
 }
 
-func toLine(row *directory.AuditRow) line {
-	l := line{
+func toJSONRow(row *directory.AuditRow) jsonRow {
+	l := jsonRow{
 		ID:           directory.FormatPair(row.Seq, row.Ordinal),
 		At:           row.At.UTC(),
 		Actor:        row.Actor,
@@ -82,7 +82,7 @@ func encodeHash(hash directory.Hash) string { return hex.EncodeToString(hash[:])
 
 // toRow converts the line to an audit row. It does not report malformed content. Such content is detected later as a
 // hash mismatch.
-func (l *line) toRow() *directory.AuditRow {
+func (l *jsonRow) toRow() *directory.AuditRow {
 	row := &directory.AuditRow{
 		At:           directory.Time(l.At.UnixMicro()),
 		Actor:        l.Actor,
@@ -133,7 +133,7 @@ func Verify(file []byte) (*Log, error) {
 	}
 	log := &Log{Organization: h.Organization}
 	for text := range bytes.Lines(rest) {
-		if err := log.add(text); err != nil {
+		if err := log.verifyAndAddLine(text); err != nil {
 			return nil, fmt.Errorf("line %d %w", log.Rows+2, err)
 		}
 		log.Rows++
@@ -141,8 +141,8 @@ func Verify(file []byte) (*Log, error) {
 	return log, nil
 }
 
-func (log *Log) add(text []byte) error {
-	var l line
+func (log *Log) verifyAndAddLine(text []byte) error {
+	var l jsonRow
 	if json.Unmarshal(text, &l) != nil {
 		return errors.New("is damaged")
 	}

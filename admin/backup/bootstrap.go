@@ -28,7 +28,7 @@ func (g *BootstrapGuard) Check(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if backups := list.withoutKeepFile(); len(backups) > 0 {
+		if backups := list.backupsWithoutKeepFile(); len(backups) > 0 {
 			candidate.Store(&EarlierRegionError{g.Store.Location.String(), backups[0]})
 		}
 		// Check the owner file first. If the location belongs to another cluster, reading all of its backup headers
@@ -38,7 +38,7 @@ func (g *BootstrapGuard) Check(ctx context.Context) error {
 			candidate.Store(nil)
 			return nil
 		}
-		for _, b := range list.withoutKeepFile() {
+		for _, b := range list.backupsWithoutKeepFile() {
 			candidate.Store(&EarlierRegionError{g.Store.Location.String(), b})
 			if header, err := g.Store.readHeader(ctx, b.Name); err != nil || g.Store.belongsToCluster(header) {
 				return nil

@@ -51,7 +51,7 @@ func NewBucket(c BucketConfig) (*Bucket, error) {
 		Transport: deleteMarkerDetector{c.Transport, &b.versioned},
 	}
 	if c.Role != nil {
-		options.Creds = c.Role.credentials()
+		options.Creds = c.Role.newCredentials()
 	}
 	var err error
 	if b.writer, err = minio.New(host, &options); err != nil {

@@ -18,7 +18,7 @@ import (
 func newBucketConfig(server *backuptest.Server) BucketConfig {
 	return BucketConfig{
 		Endpoint: server.URL, Name: backuptest.Bucket, Prefix: "eu/", AccessKey: backuptest.AccessKey, SecretKey: "made-up",
-		Transport: egress.New(egress.Config{Kind: egress.ToBackup, AllowLoopback: true, AllowHTTP: true}).HTTP().Transport,
+		Transport: egress.New(egress.Config{Kind: egress.ToBackup, AllowLoopback: true, AllowHTTP: true}).HTTPClient().Transport,
 	}
 }
 
@@ -34,7 +34,7 @@ func newBucketFixture(t *testing.T, c BucketConfig) *fixture {
 func TestBucket_supportsObjectLock(t *testing.T) {
 	f := newBucketFixture(t, newBucketConfig(backuptest.New(t, backuptest.Options{ObjectLock: true})))
 	f.runHours(t, 1)
-	if files := f.files(t); len(files) != 1 {
+	if files := f.listFileNames(t); len(files) != 1 {
 		t.Errorf("the bucket has %q", files)
 	}
 }
@@ -52,7 +52,7 @@ func TestBucket_supportsGoogleCloudStorage(t *testing.T) {
 	c.Endpoint, c.Transport = "https://storage.googleapis.com", transport
 	f := newBucketFixture(t, c)
 	f.runHours(t, 4)
-	if files := f.files(t); len(files) != 3 {
+	if files := f.listFileNames(t); len(files) != 3 {
 		t.Errorf("the bucket has %q", files)
 	}
 }
@@ -83,7 +83,7 @@ func TestBucket_errorsExplainCause(t *testing.T) {
 		"lack a permission":         func(c *BucketConfig) { c.Endpoint = denying.URL },
 		"host cannot be reached":    func(c *BucketConfig) { c.Endpoint = hangUp.URL },
 		"backup.s3.allow_private": func(c *BucketConfig) {
-			c.Transport = egress.New(egress.Config{AllowHTTP: true}).HTTP().Transport
+			c.Transport = egress.New(egress.Config{AllowHTTP: true}).HTTPClient().Transport
 		},
 	} {
 		c := newBucketConfig(server)
@@ -99,7 +99,7 @@ func TestBucket_errorsExplainCause(t *testing.T) {
 	}
 }
 
-func TestBucket_canceledListReturnsError(t *testing.T) {
+func TestBucket_listFailsWhenCanceled(t *testing.T) {
 	f := newBucketFixture(t, newBucketConfig(backuptest.New(t, backuptest.Options{})))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -29,8 +29,8 @@ func (s *Store) ParseCopyName(name string) (Backup, bool) {
 	return Backup{name, at}, hasPrefix && isCopy && err == nil && seq != "" && strings.Trim(seq, "0123456789") == ""
 }
 
-// Copies returns the copies of deleted organizations, newest first. It returns within QuickTimeout.
-func (s *Store) Copies(ctx context.Context) ([]Backup, error) {
+// ListCopies returns the copies of deleted organizations, newest first. It returns within QuickTimeout.
+func (s *Store) ListCopies(ctx context.Context) ([]Backup, error) {
 	list, err := s.listFilesWithTimeout(ctx)
 	return s.filterCopies(list), err
 }
@@ -50,10 +50,10 @@ func (s *Store) AddCopy(ctx context.Context, now time.Time, seq uint64, write fu
 	now = now.UTC().Truncate(time.Second)
 	file := Backup{fmt.Sprintf("%s-%s-%d%s", s.Identity.Region, now.Format(timeFormat), seq, copyExtension), now}
 	err := s.withTimeout(ctx, runTimeout, func(ctx context.Context) error {
-		if _, _, err := s.checkMayWrite(ctx); err != nil {
+		if _, _, err := s.checkCanWrite(ctx); err != nil {
 			return err
 		}
-		return s.write(ctx, file, func(_ context.Context, to io.WriteCloser) error {
+		return s.writeAndVerify(ctx, file, func(_ context.Context, to io.WriteCloser) error {
 			if err := write(to); err != nil {
 				return err
 			}
@@ -66,9 +66,9 @@ func (s *Store) AddCopy(ctx context.Context, now time.Time, seq uint64, write fu
 	return file, nil
 }
 
-// expiredCopies returns the names of the copies to delete. A copy is deleted if it was abandoned while being written,
+// findExpiredCopies returns the names of the copies to delete. A copy is deleted if it was abandoned while being written,
 // or if it belongs to this ledger and is older than the longest retention period.
-func (s *Scheduler) expiredCopies(ctx context.Context, list listing, lineage Lineage) (names []string, errs []error) {
+func (s *Scheduler) findExpiredCopies(ctx context.Context, list listing, lineage Lineage) (names []string, errs []error) {
 	for _, name := range list.names {
 		base, _, _ := strings.Cut(name, copyExtension+".")
 		b, ok := s.ParseCopyName(base + copyExtension)

@@ -38,12 +38,12 @@ func TestCopy_isNotTreatedAsBackupAndExpires(t *testing.T) {
 		t.Error("the scheduler treated the copy as a backup")
 	}
 	f.runHours(t, 2)
-	if copies, err := f.Copies(t.Context()); err != nil || !slices.Equal(copies, []Backup{saved}) ||
-		!slices.Contains(f.files(t), partial) {
-		t.Errorf("files within the retention period: %q, %v", f.files(t), err)
+	if copies, err := f.ListCopies(t.Context()); err != nil || !slices.Equal(copies, []Backup{saved}) ||
+		!slices.Contains(f.listFileNames(t), partial) {
+		t.Errorf("files within the retention period: %q, %v", f.listFileNames(t), err)
 	}
-	if f.runHours(t, 1); slices.Contains(f.files(t), saved.Name) || slices.Contains(f.files(t), partial) {
-		t.Errorf("files after the retention period: %q", f.files(t))
+	if f.runHours(t, 1); slices.Contains(f.listFileNames(t), saved.Name) || slices.Contains(f.listFileNames(t), partial) {
+		t.Errorf("files after the retention period: %q", f.listFileNames(t))
 	}
 }
 
@@ -55,7 +55,7 @@ func TestCopy_isNotDeletedByAnotherLedger(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if successor.runHours(t, 5); !slices.Contains(successor.files(t), saved.Name) {
+	if successor.runHours(t, 5); !slices.Contains(successor.listFileNames(t), saved.Name) {
 		t.Error("another ledger deleted the copy")
 	}
 	_, err = lost.addCopy(t)

@@ -41,7 +41,7 @@ func (d Directory) checkMounted() error {
 	if err != nil {
 		return err
 	}
-	if !d.AllowLocalDisk && fileDevice(info) == fileDevice(root) {
+	if !d.AllowLocalDisk && deviceIDOfFile(info) == deviceIDOfFile(root) {
 		return fmt.Errorf("%s is on the node's own disk, so the backups would be lost with the node; mount a shared file system at this path on all nodes", d.Path)
 	}
 	return nil
@@ -49,17 +49,17 @@ func (d Directory) checkMounted() error {
 
 // isOnDataVolume reports whether the directory is on the same volume as the node's data directory.
 func (d Directory) isOnDataVolume() bool {
-	device, ok := pathDevice(d.Path)
+	device, ok := deviceIDOfPath(d.Path)
 	data := d.DataDir
 	if _, err := os.Stat(data); err != nil {
 		data = filepath.Dir(data) // The node creates the data directory when it first starts.
 	}
-	if other, known := pathDevice(data); !ok || !known || other != device {
+	if other, known := deviceIDOfPath(data); !ok || !known || other != device {
 		return false
 	}
 	// On the root file system, report only paths inside the data directory. Other paths on that file system are either
 	// rejected by checkMounted or intended for development.
-	root, _ := pathDevice("/")
+	root, _ := deviceIDOfPath("/")
 	return device != root || strings.HasPrefix(filepath.Clean(d.Path)+"/", filepath.Clean(d.DataDir)+"/")
 }
 
@@ -75,15 +75,15 @@ func (d Directory) checkWritable() error {
 	return nil
 }
 
-func pathDevice(path string) (uint64, bool) {
+func deviceIDOfPath(path string) (uint64, bool) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return 0, false
 	}
-	return fileDevice(info), true
+	return deviceIDOfFile(info), true
 }
 
-func fileDevice(info os.FileInfo) uint64 {
+func deviceIDOfFile(info os.FileInfo) uint64 {
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
 		return uint64(stat.Dev)
 	}

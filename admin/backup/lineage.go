@@ -40,7 +40,7 @@ func ReadLineage(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 			"backups cannot start until the ledger is above level 1, which requires all nodes to be running")
 	}
 	l := Lineage{Seq: view.Seq()}
-	since := view.At()
+	since := view.Timestamp()
 	for node := range view.KnownNodes() {
 		since = min(since, node.Joined)
 	}
@@ -50,7 +50,7 @@ func ReadLineage(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 	l.Since = since.UTC()
 	// The audit row for the restore eventually expires. By then, the restored ledger has its own backups, so the row is
 	// no longer needed.
-	for row := range view.RegionAudit() {
+	for row := range view.RegionAuditRows() {
 		if l.Restored = row.Event == "region.restored"; l.Restored {
 			break
 		}
@@ -100,10 +100,10 @@ func (l Lineage) isBehind(backup Header) bool {
 	return l.Founded.IsZero() && !l.Restored && backup.Seq > l.Seq
 }
 
-// checkMayWrite checks that the ledger may write to the location. It returns an *EarlierRegionError if the location has
+// checkCanWrite checks that the ledger may write to the location. It returns an *EarlierRegionError if the location has
 // backups of another ledger and no backups of this ledger. The other ledger's backups are ignored if they have keep
 // files.
-func (s *Store) checkMayWrite(ctx context.Context) (listing, Lineage, error) {
+func (s *Store) checkCanWrite(ctx context.Context) (listing, Lineage, error) {
 	if err := claimLocation(ctx, s.Location, s.Identity); err != nil {
 		return listing{}, Lineage{}, err
 	}
@@ -112,7 +112,7 @@ func (s *Store) checkMayWrite(ctx context.Context) (listing, Lineage, error) {
 		return list, Lineage{}, err
 	}
 	lineage, err := s.Lineage(ctx)
-	if err != nil || lineage.Restored || len(list.withoutKeepFile()) == 0 {
+	if err != nil || lineage.Restored || len(list.backupsWithoutKeepFile()) == 0 {
 		return list, lineage, err
 	}
 	// An upgraded ledger is blocked only if it is known to have replaced an earlier ledger.

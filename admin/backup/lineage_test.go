@@ -22,26 +22,26 @@ import (
 	"domicile/fsm/state"
 )
 
-// newLostRegion returns a region that has written three backups to a directory, and the names of those backups.
-func newLostRegion(t *testing.T) (lost *fixture, backups []string) {
+// newRegionWithBackups returns a region that has written three backups to a directory, and the names of those backups.
+func newRegionWithBackups(t *testing.T) (lost *fixture, backups []string) {
 	t.Helper()
 	lost = newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	lost.seq = 1000
 	lost.runHours(t, 3)
-	return lost, lost.files(t)
+	return lost, lost.listFileNames(t)
 }
 
-// newSuccessor returns an empty region that is bootstrapped a day after the original one. By then, all backups of the
+// newEmptyReplacementRegion returns an empty region that is bootstrapped a day after the original one. By then, all backups of the
 // original region have expired.
-func (f *fixture) newSuccessor() *fixture {
+func (f *fixture) newEmptyReplacementRegion() *fixture {
 	next := newFixture(f.Location)
 	next.now = f.now.Add(day)
 	next.lineage, next.since = Lineage{Founded: next.now}, next.now
 	return next
 }
 
-// nextLeader returns another node of the same region. It has the same ledger and location, but a new scheduler.
-func (f *fixture) nextLeader() *fixture {
+// newNodeInSameRegion returns another node of the same region. It has the same ledger and location, but a new scheduler.
+func (f *fixture) newNodeInSameRegion() *fixture {
 	next := newFixture(f.Location)
 	next.now = f.now
 	next.lineage = f.lineage
@@ -58,7 +58,7 @@ func (f *fixture) startOver(t *testing.T) {
 
 func (f *fixture) wantFiles(t *testing.T, names []string) {
 	t.Helper()
-	files := f.files(t)
+	files := f.listFileNames(t)
 	for _, name := range names {
 		if !slices.Contains(files, name) {
 			t.Errorf("%s was deleted; left: %q", name, files)
@@ -93,9 +93,9 @@ func wantEarlierRegionError(t *testing.T, err error, newest string) {
 	}
 }
 
-func TestScheduler_emptySuccessorWritesNothing(t *testing.T) {
-	lost, backups := newLostRegion(t)
-	empty := lost.newSuccessor()
+func TestScheduler_emptyReplacementRegionWritesNothing(t *testing.T) {
+	lost, backups := newRegionWithBackups(t)
+	empty := lost.newEmptyReplacementRegion()
 	for _, op := range []string{"list", "open"} {
 		empty.Location = newFailingLocation(lost.Location, op)
 		if err := empty.Run(t.Context()); err == nil {
@@ -104,14 +104,14 @@ func TestScheduler_emptySuccessorWritesNothing(t *testing.T) {
 		empty.wantBlocked(t, ReasonUnchecked)
 	}
 	empty.Location = lost.Location
-	slowClock := empty.nextLeader()
+	slowClock := empty.newNodeInSameRegion()
 	slowClock.now = start.Add(-day)
-	for _, f := range []*fixture{empty, empty.nextLeader(), slowClock} {
+	for _, f := range []*fixture{empty, empty.newNodeInSameRegion(), slowClock} {
 		wantEarlierRegionError(t, f.Run(t.Context()), backups[2])
 		_, err := f.Add(t.Context(), f.now, f.Take)
 		wantEarlierRegionError(t, err, backups[2])
 		f.wantBlocked(t, ReasonEarlierBackups)
-		if files := f.files(t); f.taken > 0 || f.lastVerified.Load() != 0 || !slices.Equal(files, backups) {
+		if files := f.listFileNames(t); f.taken > 0 || f.lastVerified.Load() != 0 || !slices.Equal(files, backups) {
 			t.Errorf("took %d backups, last verified at %d, and left %q", f.taken, f.lastVerified.Load(), files)
 		}
 	}
@@ -121,9 +121,9 @@ func TestScheduler_emptySuccessorWritesNothing(t *testing.T) {
 
 // The check may pass for an empty directory, such as an unused mount point. The check must be repeated when the real
 // location becomes available.
-func TestScheduler_checksEachLocation(t *testing.T) {
-	lost, backups := newLostRegion(t)
-	empty := lost.newSuccessor()
+func TestScheduler_rechecksWhenLocationChanges(t *testing.T) {
+	lost, backups := newRegionWithBackups(t)
+	empty := lost.newEmptyReplacementRegion()
 	empty.Location = Directory{Path: t.TempDir(), AllowLocalDisk: true}
 	empty.runHours(t, 1)
 	empty.Location = lost.Location
@@ -150,17 +150,17 @@ func TestScheduler_reportsHangingCheck(t *testing.T) {
 }
 
 func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
-	first, firstBackups := newLostRegion(t)
-	second := first.newSuccessor()
+	first, firstBackups := newRegionWithBackups(t)
+	second := first.newEmptyReplacementRegion()
 	errDeclined := errors.New("no")
 	if _, err := second.StartOver(t.Context(), func([]Backup) error { return errDeclined }, nil); err != errDeclined ||
-		!slices.Equal(second.files(t), firstBackups) {
-		t.Fatalf("without consent: %v, %q", err, second.files(t))
+		!slices.Equal(second.listFileNames(t), firstBackups) {
+		t.Fatalf("without consent: %v, %q", err, second.listFileNames(t))
 	}
 	second.startOver(t)
 	second.runHours(t, 5)
 	second.wantBlocked(t, "")
-	second = second.nextLeader()
+	second = second.newNodeInSameRegion()
 	second.runHours(t, 5)
 	second.wantFiles(t, firstBackups)
 	all, err := second.List(t.Context())
@@ -169,12 +169,12 @@ func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
 	}
 	secondBackups := []string{all[2].Name, all[1].Name, all[0].Name}
 
-	third := second.newSuccessor()
+	third := second.newEmptyReplacementRegion()
 	wantEarlierRegionError(t, (&BootstrapGuard{Store: third.Store}).Check(t.Context()), all[0].Name)
 	wantEarlierRegionError(t, third.Run(t.Context()), all[0].Name)
 
 	// Restore each region in turn. Neither may delete the other region's backups, or backups that have keep files.
-	for _, restored := range []*fixture{first.nextLeader(), second.nextLeader()} {
+	for _, restored := range []*fixture{first.newNodeInSameRegion(), second.newNodeInSameRegion()} {
 		restored.now, restored.lineage.Restored = third.now, true
 		restored.runHours(t, 5)
 		third.now = restored.now.Add(day)
@@ -191,7 +191,7 @@ func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
 // After start-over, the bootstrap guard has no effect until there is a new backup. That backup must therefore be taken
 // immediately, and must not reuse a name that already has a keep file.
 func TestStartOver_nextBackupIsTakenImmediately(t *testing.T) {
-	f, _ := newLostRegion(t)
+	f, _ := newRegionWithBackups(t)
 	f.startOver(t)
 	if err := f.Location.Delete(t.Context(), backupFileName("eu", f.now)); err != nil {
 		t.Fatal(err)
@@ -203,14 +203,14 @@ func TestStartOver_nextBackupIsTakenImmediately(t *testing.T) {
 
 func TestScheduler_doesNotBlockRestoredOrUpgradedRegions(t *testing.T) {
 	for name, lineage := range map[string]Lineage{"upgraded": {}, "restored": {Founded: start.Add(-day), Restored: true}} {
-		lost, backups := newLostRegion(t)
-		f := lost.nextLeader()
+		lost, backups := newRegionWithBackups(t)
+		f := lost.newNodeInSameRegion()
 		f.lineage = lineage
 		f.run(t) // The other region's backup is recent, but must not count as this region's.
 		f.now = f.now.Add(time.Minute)
 		f.runHours(t, 5)
 		f.wantFiles(t, backups)
-		if files := f.files(t); f.taken != 6 || len(files) != 6 {
+		if files := f.listFileNames(t); f.taken != 6 || len(files) != 6 {
 			t.Errorf("%s: took %d backups, and left %q", name, f.taken, files)
 		}
 	}
@@ -222,8 +222,8 @@ func TestScheduler_keepsBackupsThatAreAheadOfLedger(t *testing.T) {
 	lost := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	lost.lineage, lost.seq = Lineage{}, 1000
 	lost.runHours(t, 3)
-	backups := lost.files(t)
-	empty := lost.newSuccessor()
+	backups := lost.listFileNames(t)
+	empty := lost.newEmptyReplacementRegion()
 	empty.lineage = Lineage{}
 	wantEarlierRegionError(t, empty.Run(t.Context()), backups[2])
 
@@ -244,15 +244,15 @@ func TestScheduler_keepsBackupsOlderThanUpgradedLedger(t *testing.T) {
 	lost := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	lost.lineage, lost.seq = Lineage{}, 40
 	lost.runHours(t, 3)
-	backups := lost.files(t)
-	empty := lost.newSuccessor()
+	backups := lost.listFileNames(t)
+	empty := lost.newEmptyReplacementRegion()
 	empty.lineage, empty.seq = Lineage{}, 50
 	empty.runHours(t, 5)
 	empty.wantFiles(t, backups)
 }
 
 func TestScheduler_deletesExpiredArchivedBackups(t *testing.T) {
-	f, backups := newLostRegion(t)
+	f, backups := newRegionWithBackups(t)
 	f.Location = faultyLocation{f.Location, func(op, name string) error {
 		if op == "open" && name == backups[0] {
 			return translateS3Error(minio.ErrorResponse{Code: "InvalidObjectState"})
@@ -263,14 +263,14 @@ func TestScheduler_deletesExpiredArchivedBackups(t *testing.T) {
 		t.Errorf("latest is %s, %v", found.Name, err)
 	}
 	f.runHours(t, 1)
-	if slices.Contains(f.files(t), backups[0]) {
+	if slices.Contains(f.listFileNames(t), backups[0]) {
 		t.Error("the archived backup is kept")
 	}
 }
 
 func TestScheduler_keepsArchivedBackupsOlderThanLedger(t *testing.T) {
-	lost, backups := newLostRegion(t)
-	empty := lost.newSuccessor()
+	lost, backups := newRegionWithBackups(t)
+	empty := lost.newEmptyReplacementRegion()
 	empty.lineage = Lineage{} // An earlier release bootstrapped this ledger.
 	empty.Location = faultyLocation{lost.Location, func(op, name string) error {
 		if op == "open" && slices.Contains(backups, name) {
@@ -283,8 +283,8 @@ func TestScheduler_keepsArchivedBackupsOlderThanLedger(t *testing.T) {
 }
 
 func TestScheduler_retentionIgnoresOtherLedgers(t *testing.T) {
-	own, backups := newLostRegion(t)
-	other := own.nextLeader()
+	own, backups := newRegionWithBackups(t)
+	other := own.newNodeInSameRegion()
 	other.lineage = Lineage{Founded: start.Add(time.Minute), Restored: true}
 	other.runHours(t, 1)
 	own.now = own.now.Add(day)
@@ -294,7 +294,7 @@ func TestScheduler_retentionIgnoresOtherLedgers(t *testing.T) {
 }
 
 func TestScheduler_keepsUnrelatedFiles(t *testing.T) {
-	f, backups := newLostRegion(t)
+	f, backups := newRegionWithBackups(t)
 	files := []string{backups[0] + ".bak", backups[0] + ".sha256", backups[0] + ".keep"}
 	for _, name := range files {
 		if err := writeFile(t.Context(), f.Location, name, nil); err != nil {
@@ -325,14 +325,14 @@ func TestStore_keepsBackupReplacedDuringVerification(t *testing.T) {
 		}
 		return nil
 	}}
-	if _, err := f.Add(t.Context(), f.now, f.Take); err != nil || !failed || len(f.files(t)) != 1 {
-		t.Errorf("Add: %v; files: %q", err, f.files(t))
+	if _, err := f.Add(t.Context(), f.now, f.Take); err != nil || !failed || len(f.listFileNames(t)) != 1 {
+		t.Errorf("Add: %v; files: %q", err, f.listFileNames(t))
 	}
 }
 
 func TestBootstrapGuard_ignoresLocationOfAnotherCluster(t *testing.T) {
-	lost, backups := newLostRegion(t)
-	other := lost.newSuccessor()
+	lost, backups := newRegionWithBackups(t)
+	other := lost.newEmptyReplacementRegion()
 	other.Identity.Cluster, other.Location = "c2", newFailingLocation(lost.Location, "open", backups[2])
 	if err := (&BootstrapGuard{Store: other.Store}).Check(t.Context()); err != nil {
 		t.Error(err)
@@ -340,8 +340,8 @@ func TestBootstrapGuard_ignoresLocationOfAnotherCluster(t *testing.T) {
 }
 
 func TestBootstrapGuard_blocksWhileBackupsExist(t *testing.T) {
-	lost, backups := newLostRegion(t)
-	f := lost.newSuccessor()
+	lost, backups := newRegionWithBackups(t)
+	f := lost.newEmptyReplacementRegion()
 	guard := &BootstrapGuard{Store: f.Store, Logger: f.Logger}
 	f.Location = newFailingLocation(lost.Location, "list")
 	if err := guard.Check(t.Context()); err != nil || !strings.Contains(f.log.String(), "injected fault") {
@@ -360,7 +360,7 @@ func TestBootstrapGuard_blocksWhileBackupsExist(t *testing.T) {
 	}
 	wantEarlierRegionError(t, guard.Check(t.Context()), backups[2])
 
-	other := lost.newSuccessor()
+	other := lost.newEmptyReplacementRegion()
 	other.Identity.Cluster = "c2"
 	if err := (&BootstrapGuard{Store: other.Store}).Check(t.Context()); err != nil {
 		t.Errorf("the backups of another cluster: %v", err)
@@ -413,7 +413,7 @@ func TestReadLineage(t *testing.T) {
 		t.Fatal(err)
 	}
 	var snapshot bytes.Buffer
-	if err := errors.Join(view.WithQuiet(1).Snapshot(&snapshot), ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
+	if err := errors.Join(view.WithQuietSince(1).Snapshot(&snapshot), ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
 		t.Fatal(err)
 	}
 	ledger.MustApply("", &command.EndQuiet{})
@@ -428,7 +428,7 @@ func TestReadLineage_upgradedLedgerStartsWhenOldestNodeJoined(t *testing.T) {
 	ledger.MustApply("", &command.NoteNodes{Names: []string{"eu-1"}})
 	oldest, _ := ledger.FSM.View().KnownNode("eu-2")
 	if l, err := ReadLineage(t.Context(), ledger); err != nil || !l.Since.Equal(oldest.Joined.UTC()) ||
-		oldest.Joined == ledger.FSM.View().At() {
+		oldest.Joined == ledger.FSM.View().Timestamp() {
 		t.Errorf("%+v, %v; want it to begin at %s", l, err, oldest.Joined.UTC())
 	}
 }

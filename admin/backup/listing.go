@@ -32,7 +32,7 @@ func (list listing) hasKeepFile(b Backup) bool {
 	return ok
 }
 
-// withoutKeepFile returns the backups that have no keep file, newest first.
-func (list listing) withoutKeepFile() []Backup {
+// backupsWithoutKeepFile returns the backups that have no keep file, newest first.
+func (list listing) backupsWithoutKeepFile() []Backup {
 	return slices.DeleteFunc(slices.Clone(list.backups), list.hasKeepFile)
 }

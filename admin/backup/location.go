@@ -45,7 +45,7 @@ const maxOwnerFileSize = 4 << 10
 // claimLocation checks that the location belongs to this region and cluster. If the location has no owner file yet, it
 // writes one.
 func claimLocation(ctx context.Context, location Location, identity seal.Identity) error {
-	err := compareOwner(ctx, location, identity)
+	err := verifyOwnerFile(ctx, location, identity)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -56,18 +56,18 @@ func claimLocation(ctx context.Context, location Location, identity seal.Identit
 	if err := writeFile(ctx, location, ownerFileName, append(text, '\n')); err != nil {
 		return fmt.Errorf("cannot write the owner file in %s: %w", location, err)
 	}
-	return compareOwner(ctx, location, identity) // Another region may have claimed the location at the same time.
+	return verifyOwnerFile(ctx, location, identity) // Another region may have claimed the location at the same time.
 }
 
 // checkOwner is like claimLocation, but does not write. It accepts a location that has no owner file.
 func checkOwner(ctx context.Context, location Location, identity seal.Identity) error {
-	if err := compareOwner(ctx, location, identity); !errors.Is(err, fs.ErrNotExist) {
+	if err := verifyOwnerFile(ctx, location, identity); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
 }
 
-func compareOwner(ctx context.Context, location Location, identity seal.Identity) error {
+func verifyOwnerFile(ctx context.Context, location Location, identity seal.Identity) error {
 	found, err := readOwner(ctx, location)
 	if err != nil {
 		return fmt.Errorf("cannot read the owner file in %s: %w", location, err)

@@ -35,7 +35,7 @@ func (s *Store) Probe(ctx context.Context) error {
 			return fmt.Errorf("cannot write %s in %s: %w", name, s.Location, err)
 		}
 		var errs []error
-		if err := s.readProbe(ctx, name); err != nil {
+		if err := s.verifyProbeFile(ctx, name); err != nil {
 			errs = append(errs, fmt.Errorf("cannot read %s in %s: %w", name, s.Location, err))
 		}
 		if err := s.Location.Delete(ctx, name); err != nil {
@@ -45,7 +45,7 @@ func (s *Store) Probe(ctx context.Context) error {
 	})
 }
 
-func (s *Store) readProbe(ctx context.Context, name string) error {
+func (s *Store) verifyProbeFile(ctx context.Context, name string) error {
 	file, err := s.Location.Open(ctx, name)
 	if err != nil {
 		return err

@@ -36,8 +36,8 @@ func parseBackupNames(names []string, region string) (files []Backup) {
 	return files
 }
 
-// findAbandoned returns the names of old partial backups, which a node leaves behind if it is killed while writing.
-func findAbandoned(names []string, region string, now time.Time) (files []string) {
+// findAbandonedBackups returns the names of old partial backups, which a node leaves behind if it is killed while writing.
+func findAbandonedBackups(names []string, region string, now time.Time) (files []string) {
 	for _, name := range names {
 		base, _, _ := strings.Cut(name, extension+".")
 		partial := base != name && strings.HasSuffix(name, ".partial")

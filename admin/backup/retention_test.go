@@ -9,7 +9,7 @@ import (
 
 var start = time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 
-func backupAt(at time.Time) Backup { return Backup{backupFileName("eu", at), at} }
+func newBackupAt(at time.Time) Backup { return Backup{backupFileName("eu", at), at} }
 
 // The test simulates a year of hourly backups and checks which ones remain.
 func TestRetention_keepsHourlyDailyAndWeeklyBackups(t *testing.T) {
@@ -18,7 +18,7 @@ func TestRetention_keepsHourlyDailyAndWeeklyBackups(t *testing.T) {
 	now := start
 	for range 365 * 24 {
 		now = now.Add(time.Hour)
-		files = slices.Insert(files, 0, backupAt(now))
+		files = slices.Insert(files, 0, newBackupAt(now))
 		expired := keep.selectExpired(files, now)
 		files = slices.DeleteFunc(files, func(f Backup) bool { return slices.Contains(expired, f) })
 	}
@@ -26,7 +26,7 @@ func TestRetention_keepsHourlyDailyAndWeeklyBackups(t *testing.T) {
 		t.Errorf("the oldest backup is %s old", oldest)
 	}
 	for age := time.Duration(0); age <= 48*time.Hour; age += time.Hour {
-		if !slices.Contains(files, backupAt(now.Add(-age))) {
+		if !slices.Contains(files, newBackupAt(now.Add(-age))) {
 			t.Errorf("no backup from %s ago", age)
 		}
 	}
@@ -49,7 +49,7 @@ func TestRetention_alwaysKeepsNewestBackup(t *testing.T) {
 		keep := Retention{random.IntN(5), random.IntN(5), random.IntN(5)}
 		var names []string
 		for range 1 + random.IntN(50) {
-			names = append(names, backupAt(start.Add(time.Duration(random.IntN(3000))*time.Hour)).Name)
+			names = append(names, newBackupAt(start.Add(time.Duration(random.IntN(3000))*time.Hour)).Name)
 		}
 		slices.Sort(names)
 		files := parseBackupNames(slices.Compact(names), "eu")

@@ -111,11 +111,11 @@ type roleProvider struct {
 	err    error // error from Role.URL
 }
 
-func (r Role) credentials() *credentials.Credentials {
+func (r Role) newCredentials() *credentials.Credentials {
 	u, err := r.URL()
 	p := &roleProvider{source: r.Source, err: err}
 	if err == nil {
-		p.Endpoint, p.Client = u.String(), egress.ForEndpoint(egress.ToCredentials, u)
+		p.Endpoint, p.Client = u.String(), egress.NewEndpointClient(egress.ToCredentials, u)
 	}
 	return credentials.New(p)
 }

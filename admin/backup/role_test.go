@@ -121,7 +121,7 @@ func TestRole_providesAndRenewsCredentials(t *testing.T) {
 	isCredentialCall := func(c api.Called) bool {
 		return c.Kind == string(egress.ToCredentials) && c.Address == i.Listener.Addr().String()
 	}
-	if !slices.ContainsFunc(egress.DefaultCounter.Rows(), isCredentialCall) {
+	if !slices.ContainsFunc(egress.DefaultCounter.Destinations(), isCredentialCall) {
 		t.Error("the residency report does not count the calls")
 	}
 }
@@ -158,7 +158,7 @@ func TestRole_errorsExplainCause(t *testing.T) {
 }
 
 // Role.URL only builds a string, so this test sends no requests.
-func TestRole_tokenServiceIsRegional(t *testing.T) {
+func TestRole_usesRegionalTokenService(t *testing.T) {
 	setEnv(t, map[string]string{envTokenFile: "token", envRoleARN: "role"})
 	for location, want := range map[string]string{
 		"eu-central-1": "sts.eu-central-1.amazonaws.com", "cn-north-1": "sts.cn-north-1.amazonaws.com.cn", "": "",

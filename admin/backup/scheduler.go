@@ -78,7 +78,7 @@ func (s *Scheduler) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	files := list.withoutKeepFile()
+	files := list.backupsWithoutKeepFile()
 	if !hasBackupAt(files, time.Unix(s.lastVerified.Load(), 0)) {
 		s.lastVerified.Store(0)
 	}
@@ -87,7 +87,7 @@ func (s *Scheduler) run(ctx context.Context) error {
 	}
 	if len(files) > 0 && files[0].At.Unix() > s.lastVerified.Load() {
 		// The newest backup was taken by a previous leader or by an operator.
-		s.adopt(ctx, files[0], lineage)
+		s.adoptExistingBackup(ctx, files[0], lineage)
 	}
 	if !s.hasRecentBackup() {
 		created, err := s.Add(ctx, s.Now(), s.Take)
@@ -99,7 +99,7 @@ func (s *Scheduler) run(ctx context.Context) error {
 	return s.prune(ctx, lineage)
 }
 
-// checkLocation calls checkMayWrite and records the result as the block reason. If the check hangs, backups are
+// checkLocation calls checkCanWrite and records the result as the block reason. If the check hangs, backups are
 // reported as blocked until the check returns.
 func (s *Scheduler) checkLocation(ctx context.Context) (listing, Lineage, error) {
 	marked := make(chan struct{})
@@ -109,7 +109,7 @@ func (s *Scheduler) checkLocation(ctx context.Context) (listing, Lineage, error)
 		}
 		close(marked)
 	})
-	list, lineage, err := s.checkMayWrite(ctx)
+	list, lineage, err := s.checkCanWrite(ctx)
 	if !slow.Stop() {
 		<-marked
 	}
@@ -123,9 +123,9 @@ func (s *Scheduler) checkLocation(ctx context.Context) (listing, Lineage, error)
 	return list, lineage, err
 }
 
-// adopt checks that an existing backup is complete and belongs to this ledger. If so, it records the backup as the
+// adoptExistingBackup checks that an existing backup is complete and belongs to this ledger. If so, it records the backup as the
 // newest verified one.
-func (s *Scheduler) adopt(ctx context.Context, b Backup, lineage Lineage) {
+func (s *Scheduler) adoptExistingBackup(ctx context.Context, b Backup, lineage Lineage) {
 	header, err := s.readHeader(ctx, b.Name)
 	if err == nil && !s.belongsToLedger(header, lineage) {
 		return
@@ -150,7 +150,7 @@ func (s *Scheduler) prune(ctx context.Context, lineage Lineage) error {
 	// Backups of other ledgers must not fill this ledger's daily and weekly retention slots.
 	var own []Backup
 	readErrs := make(map[Backup]error)
-	for _, b := range list.withoutKeepFile() {
+	for _, b := range list.backupsWithoutKeepFile() {
 		if b.At.Before(lineage.Since.Truncate(time.Second)) {
 			continue // The backup predates this ledger.
 		}
@@ -164,8 +164,8 @@ func (s *Scheduler) prune(ctx context.Context, lineage Lineage) error {
 			own, readErrs[b] = append(own, b), err
 		}
 	}
-	names, errs := s.expiredCopies(ctx, list, lineage)
-	names = append(names, findAbandoned(list.names, s.Identity.Region, s.Now())...)
+	names, errs := s.findExpiredCopies(ctx, list, lineage)
+	names = append(names, findAbandonedBackups(list.names, s.Identity.Region, s.Now())...)
 	for _, b := range s.Retention.selectExpired(own, s.Now()) {
 		if err := readErrs[b]; err != nil {
 			errs = append(errs, err)

@@ -83,7 +83,7 @@ func (f *fixture) run(t *testing.T) {
 	}
 }
 
-func (f *fixture) files(t *testing.T) []string {
+func (f *fixture) listFileNames(t *testing.T) []string {
 	t.Helper()
 	names, err := f.Location.List(t.Context())
 	if err != nil {
@@ -108,7 +108,7 @@ func TestScheduler_keepsScheduleAcrossLeaderChanges(t *testing.T) {
 		second.now = second.now.Add(time.Hour)
 		second.run(t)
 	}
-	if files := second.files(t); second.taken != 5 || len(files) != 3 {
+	if files := second.listFileNames(t); second.taken != 5 || len(files) != 3 {
 		t.Errorf("of %d backups %q are kept, want those of the last two hours", second.taken+1, files)
 	}
 	first.now = second.now.Add(time.Minute)
@@ -131,7 +131,7 @@ func TestScheduler_keepsScheduleAcrossLeaderChanges(t *testing.T) {
 		!strings.HasSuffix(left[0], ".2.partial") {
 		t.Errorf("remaining partial backups: %q, %v", left, err)
 	}
-	info, err := os.Stat(filepath.Join(location.Path, second.files(t)[0]))
+	info, err := os.Stat(filepath.Join(location.Path, second.listFileNames(t)[0]))
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the backup is readable by other users: %v, %v", info.Mode(), err)
 	}
@@ -140,12 +140,12 @@ func TestScheduler_keepsScheduleAcrossLeaderChanges(t *testing.T) {
 func TestScheduler_replacesLostBackup(t *testing.T) {
 	f := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	f.run(t)
-	if err := f.Location.Delete(t.Context(), f.files(t)[0]); err != nil {
+	if err := f.Location.Delete(t.Context(), f.listFileNames(t)[0]); err != nil {
 		t.Fatal(err)
 	}
 	f.now = f.now.Add(time.Minute)
-	if f.run(t); len(f.files(t)) != 1 {
-		t.Errorf("files one minute after the backup was lost: %q", f.files(t))
+	if f.run(t); len(f.listFileNames(t)) != 1 {
+		t.Errorf("files one minute after the backup was lost: %q", f.listFileNames(t))
 	}
 }
 
@@ -154,7 +154,7 @@ func TestScheduler_ignoresInvalidBackups(t *testing.T) {
 	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
 	f := newFixture(location)
 	f.run(t)
-	good := f.files(t)
+	good := f.listFileNames(t)
 	f.now = f.now.Add(3 * time.Hour)
 	f.takeErr = errors.New("the connection broke")
 	if err := f.Run(t.Context()); !errors.Is(err, f.takeErr) {
@@ -165,7 +165,7 @@ func TestScheduler_ignoresInvalidBackups(t *testing.T) {
 	if err := f.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "a bad disk") {
 		t.Errorf("backup that fails verification: %v", err)
 	}
-	if files := f.files(t); !slices.Equal(files, good) {
+	if files := f.listFileNames(t); !slices.Equal(files, good) {
 		t.Errorf("got files %q, want %q", files, good)
 	}
 	if got := f.lastVerified.Load(); got != start.Unix() {
@@ -268,14 +268,14 @@ func TestScheduler_continuesPruningAfterErrors(t *testing.T) {
 	f := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	f.Retention.Hours = 100
 	f.runHours(t, 5)
-	old := f.files(t)
+	old := f.listFileNames(t)
 	f.Retention.Hours, f.Location = 0, newFailingLocation(f.Location, "delete", old[1], old[3])
 	f.now = f.now.Add(time.Hour)
 	err := f.Run(t.Context())
 	if err == nil || !strings.Contains(err.Error(), old[1]) || !strings.Contains(err.Error(), old[3]) {
 		t.Errorf("the error does not name both backups: %v", err)
 	}
-	if got, want := f.files(t), []string{old[1], old[3], backupFileName("eu", f.now)}; !slices.Equal(got, want) {
+	if got, want := f.listFileNames(t), []string{old[1], old[3], backupFileName("eu", f.now)}; !slices.Equal(got, want) {
 		t.Errorf("left %q, want %q", got, want)
 	}
 }
@@ -290,7 +290,7 @@ func TestScheduler_prunesAfterManualBackups(t *testing.T) {
 		}
 		f.run(t)
 	}
-	if files := f.files(t); f.taken != 8 || len(files) != 3 {
+	if files := f.listFileNames(t); f.taken != 8 || len(files) != 3 {
 		t.Errorf("of %d backups %q are left", f.taken, files)
 	}
 }

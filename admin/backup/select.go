@@ -17,9 +17,9 @@ import (
 // Latest tells Store.Select to choose the newest backup.
 const Latest = "latest"
 
-// Index returns the index of the requested backup, or -1 if there is none. The wanted argument is either a file name or
+// FindIndex returns the index of the requested backup, or -1 if there is none. The wanted argument is either a file name or
 // a time. A time selects the last backup taken at or before that time. The backups must be sorted newest first.
-func Index(backups []Backup, wanted string) int {
+func FindIndex(backups []Backup, wanted string) int {
 	before, parseErr := text.ParseTime(wanted)
 	if strings.Count(wanted, ":") == 1 { // Backup lists omit seconds, so a time without seconds matches the whole minute.
 		before = before.Add(time.Minute - time.Second)
@@ -35,8 +35,8 @@ type Entry struct {
 	Err         error // error from reading the header
 }
 
-// Inventory returns the region's backups with their headers, newest first.
-func (s *Store) Inventory(ctx context.Context) ([]Entry, error) {
+// ListWithHeaders returns the region's backups with their headers, newest first.
+func (s *Store) ListWithHeaders(ctx context.Context) ([]Entry, error) {
 	list, err := s.listFilesWithTimeout(ctx)
 	if err != nil {
 		return nil, err
@@ -92,7 +92,7 @@ func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinui
 	}
 	i := 0
 	if wanted != Latest {
-		if i = Index(list.backups, wanted); i < 0 {
+		if i = FindIndex(list.backups, wanted); i < 0 {
 			return Backup{}, nil, fmt.Errorf("%s has no backup that matches %q; specify a file name, a time such as 2030-01-31T12:00:00Z, or %s",
 				s.Location, wanted, Latest)
 		}

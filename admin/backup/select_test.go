@@ -33,7 +33,7 @@ func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 			lost.lineage, lost.seq = test.lost, 1001
 			lost.runHours(t, 3)
 			last := backupFileName("eu", lost.now)
-			f := lost.newSuccessor()
+			f := lost.newEmptyReplacementRegion()
 			f.lineage = test.next
 			f.seq = test.seq
 			f.Retention.Hours = 100
@@ -67,7 +67,7 @@ func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 }
 
 func TestSelect_failsForMissingOrUnreadableBackups(t *testing.T) {
-	f, backups := newLostRegion(t)
+	f, backups := newRegionWithBackups(t)
 	for _, wanted := range []string{"", "../" + backups[0], ownerFileName, "2001-01-01T00:00:00Z"} {
 		if found, _, err := f.Select(t.Context(), wanted); err == nil {
 			t.Errorf("%q selects %s", wanted, found.Name)
@@ -84,13 +84,13 @@ func TestSelect_failsForMissingOrUnreadableBackups(t *testing.T) {
 }
 
 func FuzzIndex(f *testing.F) {
-	backups := []Backup{backupAt(start.Add(time.Hour)), backupAt(start)}
+	backups := []Backup{newBackupAt(start.Add(time.Hour)), newBackupAt(start)}
 	for _, seed := range []string{backups[1].Name, "2026-03-01 00:30", "2026-03-01T01:00:00Z", Latest} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, wanted string) {
 		// A time that selects the newer backup must select the older backup once the newer one is removed.
-		if Index(backups, wanted) == 0 && wanted != backups[0].Name && Index(backups[1:], wanted) != 0 {
+		if FindIndex(backups, wanted) == 0 && wanted != backups[0].Name && FindIndex(backups[1:], wanted) != 0 {
 			t.Errorf("%q selects only the newer backup", wanted)
 		}
 	})

@@ -22,7 +22,7 @@ func (s *Store) StartOver(ctx context.Context, confirm func([]Backup) error, pro
 	if err != nil {
 		return nil, err
 	}
-	backups := list.withoutKeepFile()
+	backups := list.backupsWithoutKeepFile()
 	if len(backups) == 0 {
 		return nil, nil
 	}

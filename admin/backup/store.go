@@ -117,7 +117,7 @@ func (s *Store) add(ctx context.Context, now time.Time, ahead time.Duration, tak
 		return Backup{}, ErrBusy
 	}
 	defer s.adding.Unlock()
-	list, _, err := s.checkMayWrite(ctx)
+	list, _, err := s.checkCanWrite(ctx)
 	if err != nil {
 		return Backup{}, err
 	}
@@ -132,11 +132,11 @@ func (s *Store) add(ctx context.Context, now time.Time, ahead time.Duration, tak
 		now = now.Add(time.Second)
 	}
 	b := Backup{backupFileName(s.Identity.Region, now), now}
-	return b, s.write(ctx, b, take)
+	return b, s.writeAndVerify(ctx, b, take)
 }
 
-// write creates a file and verifies it.
-func (s *Store) write(ctx context.Context, b Backup, take TakeFunc) error {
+// writeAndVerify creates a file and verifies it.
+func (s *Store) writeAndVerify(ctx context.Context, b Backup, take TakeFunc) error {
 	file, err := s.Location.Create(ctx, b.Name)
 	if err == nil {
 		defer file.Abort()

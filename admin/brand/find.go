@@ -16,9 +16,9 @@ type Finder struct {
 	Region func() *ui.Brand // returns the region's current brand
 }
 
-// Owner looks up an organization and returns it if it has a brand. The name can be an organization ID, a slug, a
+// FindBrandOwner looks up an organization and returns it if it has a brand. The name can be an organization ID, a slug, a
 // connection ID or a domain.
-func (f Finder) Owner(ctx context.Context, name string) (*directory.Organization, bool) {
+func (f Finder) FindBrandOwner(ctx context.Context, name string) (*directory.Organization, bool) {
 	if o := f.findBrandedOrganization(ctx, state.Local(), name); o != nil {
 		return o.Record(), true
 	}
@@ -31,9 +31,9 @@ func (f Finder) Find(ctx context.Context, name string) *ui.Brand {
 	return f.brandFor(f.findBrandedOrganization(ctx, state.Local(), name))
 }
 
-// Asset returns one of an organization's brand files. The page that links to the file may have come from a node with
+// FindAsset returns one of an organization's brand files. The page that links to the file may have come from a node with
 // newer data. If the file is not in the local view, Asset therefore tries a confirmed view.
-func (f Finder) Asset(ctx context.Context, id, file string) (ui.Asset, bool) {
+func (f Finder) FindAsset(ctx context.Context, id, file string) (ui.Asset, bool) {
 	if asset, ok := f.Find(ctx, id).Asset(file); ok {
 		return asset, true
 	}

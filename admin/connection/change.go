@@ -16,7 +16,7 @@ func diffRequest(request *directory.ConnectionRequest, active *directory.Connect
 	next.Enabled = true
 	if active == nil {
 		active = new(directory.Connection)
-	} else if active.SameCredentialType(next) && len(next.ClientSecret) == 0 && next.SecretExpires == 0 {
+	} else if active.HasSameCredentialType(next) && len(next.ClientSecret) == 0 && next.SecretExpires == 0 {
 		next.SecretExpires = active.SecretExpires
 	}
 	domains := slices.Clone(org.Domains)
@@ -29,8 +29,8 @@ func diffRequest(request *directory.ConnectionRequest, active *directory.Connect
 	before = append(before, organizationFields(org.Domains, org.BreakGlass, org.Phone)...)
 	after = append(after, organizationFields(domains, request.BreakGlass, request.Phone)...)
 	if request.DirectorySync && org.SCIM < directory.SCIMApproved {
-		before = append(before, field{"scim", org.SCIM.String()})
-		after = append(after, field{"scim", directory.SCIMApproved.String()})
+		before = append(before, displayField{"scim", org.SCIM.String()})
+		after = append(after, displayField{"scim", directory.SCIMApproved.String()})
 	}
 	var changes []api.Change
 	for i := range before {
@@ -44,16 +44,16 @@ func diffRequest(request *directory.ConnectionRequest, active *directory.Connect
 	return changes
 }
 
-// field holds a field's API name and the value to display in a list of changes. The value is a string, number, boolean
+// displayField holds a field's API name and the value to display in a list of changes. The value is a string, number, boolean
 // or list of strings, or nil if the field is unset. Secret values are never included; the list reports only that a
 // secret changed.
-type field struct {
+type displayField struct {
 	name  string
 	value any
 }
 
-func connectionFields(c *directory.Connection) []field {
-	return []field{
+func connectionFields(c *directory.Connection) []displayField {
+	return []displayField{
 		{"name", nilIfZero(c.Name)},
 		{"issuer", nilIfZero(c.Issuer)},
 		{"client_id", nilIfZero(c.ClientID)},
@@ -72,8 +72,8 @@ func connectionFields(c *directory.Connection) []field {
 	}
 }
 
-func organizationFields(domains, breakGlass []string, phone directory.PhonePolicy) []field {
-	return []field{
+func organizationFields(domains, breakGlass []string, phone directory.PhonePolicy) []displayField {
+	return []displayField{
 		{"organization.domains", nilIfEmpty(domains)},
 		{"break_glass", nilIfEmpty(breakGlass)},
 		{"phone.may_change", phone.MayChange},

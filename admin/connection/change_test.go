@@ -15,7 +15,7 @@ func TestDiffRequest_everyFieldHasLabel(t *testing.T) {
 		ConnectionRequestChoices: directory.ConnectionRequestChoices{DirectorySync: true, ClientSecret: []byte("x")},
 	}
 	for _, change := range diffRequest(request, nil, new(directory.Organization)) {
-		all = append(all, field{name: change.Field})
+		all = append(all, displayField{name: change.Field})
 	}
 	for _, f := range all {
 		if label := ui.New().LanguageFor("en", "").Label(f.name); label == f.name {

@@ -77,8 +77,8 @@ func toAPIRegistration(c *directory.Connection) api.Registration {
 	}
 }
 
-// toAPISetup returns the URLs that an administrator must register at the identity provider.
-func (s *Service) toAPISetup(c *directory.Connection) api.ConnectionSetup {
+// toAPIConnectionSetup returns the URLs that an administrator must register at the identity provider.
+func (s *Service) toAPIConnectionSetup(c *directory.Connection) api.ConnectionSetup {
 	region := &s.deps.Region
 	setup := api.ConnectionSetup{
 		RedirectURI:     region.RedirectURI(c),
@@ -103,7 +103,7 @@ func (s *Service) toAPISetup(c *directory.Connection) api.ConnectionSetup {
 func (s *Service) getConnectionSetup(
 	_ context.Context, _ api.Call, o *state.Organization, _ api.None,
 ) (api.ConnectionSetup, error) {
-	return s.toAPISetup(&directory.Connection{ID: nextConnectionID(o)}), nil
+	return s.toAPIConnectionSetup(&directory.Connection{ID: nextConnectionID(o)}), nil
 }
 
 // nextConnectionID returns the ID of the organization's next connection. It derives IDs from a counter and picks the
@@ -136,13 +136,13 @@ func (s *Service) toAPIConnection(o *state.Organization, c *directory.Connection
 		Enabled:          c.Enabled,
 		Algorithm:        c.Algorithm,
 		AlgorithmOffered: c.AlgorithmOffered,
-		ConnectionSetup:  s.toAPISetup(c),
+		ConnectionSetup:  s.toAPIConnectionSetup(c),
 		Created:          c.Created.UTC(),
 		Modified:         c.Modified.UTC(),
 	}
 }
 
-// Put creates a connection, or replaces one if the call has an ID. It fetches the discovery document immediately and
+// PutConnection creates a connection, or replaces one if the call has an ID. It fetches the discovery document immediately and
 // takes the issuer from it; see directory.ResolveIssuer.
 //
 // An existing client secret is kept only if the issuer and client ID stay the same, so that the secret is never sent to
@@ -154,7 +154,7 @@ func (s *Service) toAPIConnection(o *state.Organization, c *directory.Connection
 //   - Another connection in the region uses the same client.
 //   - Another enabled connection in the organization has one of the domains.
 //   - trust_shared_callback is required but not set.
-func (s *Service) Put(ctx context.Context, call api.Call, in api.NewConnection) (api.Connection, error) {
+func (s *Service) PutConnection(ctx context.Context, call api.Call, in api.NewConnection) (api.Connection, error) {
 	r := fromAPIRegistration(&in.Registration, in.ClientSecret)
 	if err := r.normalizeAndValidate(s.deps.Now()); err != nil {
 		return api.Connection{}, err
@@ -168,7 +168,7 @@ func (s *Service) Put(ctx context.Context, call api.Call, in api.NewConnection) 
 	if err := s.checkPutAllowed(ctx, call, requested.Enabled); err != nil {
 		return api.Connection{}, err // fail before making any network request
 	}
-	discovery, err := s.discover(ctx, &r)
+	discovery, err := s.fetchDiscoveryDocument(ctx, &r)
 	if err != nil {
 		return api.Connection{}, err
 	}
@@ -183,7 +183,7 @@ func (s *Service) Put(ctx context.Context, call api.Call, in api.NewConnection) 
 		if err := s.applyRegistration(next, &r); err != nil {
 			return err
 		}
-		return checkConflicts(o, next)
+		return checkNameAndDomainsUnused(o, next)
 	}
 	if call.ID != "" {
 		_, err = s.updateConnection(ctx, call, replace)
@@ -219,7 +219,7 @@ func (s *Service) createConnection(
 // the organization must be below its connection limit. If the connection is enabled, the plan must also include
 // sign-in.
 func (s *Service) checkPutAllowed(ctx context.Context, call api.Call, enabled bool) error {
-	view, o, err := s.Read(ctx, call)
+	view, o, err := s.ReadOrganization(ctx, call)
 	if err != nil {
 		return err
 	}
@@ -237,8 +237,8 @@ func (s *Service) checkPutAllowed(ctx context.Context, call api.Call, enabled bo
 
 // checkPlanAllowsSignIn returns an error if the organization's plan does not include sign-in.
 func checkPlanAllowsSignIn(view *state.View, o *state.Organization, field string) error {
-	if allowed := view.Settings().Allows(o.Record().Plan); !allowed.SignIn {
-		return input.NotInPlan(field, "sign-in", allowed.Name)
+	if allowed := view.Settings().EffectivePlan(o.Record().Plan); !allowed.SignIn {
+		return input.NotInPlanError(field, "sign-in", allowed.Name)
 	}
 	return nil
 }
@@ -287,7 +287,7 @@ func (s *Service) resolveSecret(
 	if !next.AuthMethod.NeedsSecret() && !next.UsesCertificate() {
 		return nil, 0, nil
 	}
-	if in.ClientSecret.IsZero() && old.SameCredentialType(next) {
+	if in.ClientSecret.IsZero() && old.HasSameCredentialType(next) {
 		secret, expires = old.ClientSecret, old.SecretExpires
 	}
 	if in.SecretExpires != nil {
@@ -299,7 +299,7 @@ func (s *Service) resolveSecret(
 	if in.ClientSecret.IsZero() {
 		return secret, expires, nil
 	}
-	secret, err = s.deps.Keyring.Seal(s.secretContext(old.Organization, old.ID), in.ClientSecret)
+	secret, err = s.deps.Keyring.Seal(s.secretSealScope(old.Organization, old.ID), in.ClientSecret)
 	if err != nil {
 		return nil, 0, &directory.Error{Kind: directory.KindInternal, Err: err}
 	}
@@ -311,7 +311,7 @@ func (s *Service) updateConnection(
 	ctx context.Context, call api.Call, change func(*state.Organization, *directory.Connection) error,
 ) (*directory.Connection, error) {
 	var next directory.Connection
-	err := s.Change(ctx, call, func(_ *state.View, o *state.Organization) error {
+	err := s.ReadAndChange(ctx, call, func(_ *state.View, o *state.Organization) error {
 		old, err := findConnection(o, call)
 		if err != nil {
 			return err
@@ -373,7 +373,7 @@ func (s *Service) addSecret(next *directory.Connection, secret seal.Secret, repl
 		return directory.Errorf(directory.KindConflict, "",
 			"the connection uses %s, which does not need a client secret", next.AuthMethod)
 	}
-	sealContext := s.secretContext(next.Organization, next.ID)
+	sealContext := s.secretSealScope(next.Organization, next.ID)
 	sealed, err := s.deps.Keyring.Seal(sealContext, secret)
 	if err != nil {
 		return &directory.Error{Kind: directory.KindInternal, Err: err}
@@ -425,9 +425,9 @@ func (s *Service) pinAlgorithm(ctx context.Context, call api.Call, in api.Algori
 	return s.getConnection(ctx, call, api.None{})
 }
 
-// secretContext returns the context used to seal a connection's client secret. Package oidc must use the same context
+// secretSealScope returns the context used to seal a connection's client secret. Package oidc must use the same context
 // to open the secret.
-func (s *Service) secretContext(org directory.OrganizationID, id directory.ConnectionID) seal.Scope {
+func (s *Service) secretSealScope(org directory.OrganizationID, id directory.ConnectionID) seal.Scope {
 	return id.SecretRow().SealContext(s.deps.Identity.Region, s.deps.Identity.Cluster, org)
 }
 
@@ -490,9 +490,9 @@ func connectionName(o *state.Organization, c *directory.Connection) string {
 	return directory.ConnectionNames(all)[c.ID]
 }
 
-// checkConflicts returns an error if another connection of the organization has the same name or one of the same
+// checkNameAndDomainsUnused returns an error if another connection of the organization has the same name or one of the same
 // domains.
-func checkConflicts(o *state.Organization, next *directory.Connection) error {
+func checkNameAndDomainsUnused(o *state.Organization, next *directory.Connection) error {
 	return directory.JoinErrors(checkNameUnused(o, next), checkDomainsUnused(o, next))
 }
 
@@ -512,7 +512,7 @@ func checkDomainsUnused(o *state.Organization, next *directory.Connection) error
 	var errs []error
 	names := directory.ConnectionNames(sortedConnections(o))
 	for _, domain := range next.Domains {
-		if other, ok := o.ConnectionListingDomain(domain); ok && next.Enabled && other.ID != next.ID {
+		if other, ok := o.ConnectionByListedDomain(domain); ok && next.Enabled && other.ID != next.ID {
 			errs = append(errs, directory.Errorf(directory.KindConflict, "domains",
 				"%s belongs to the connection %q; remove it from that connection first", domain, names[other.ID]))
 		}

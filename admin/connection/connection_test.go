@@ -177,26 +177,26 @@ func TestPutConnection_validatesDiscoveryDocument(t *testing.T) {
 		ok     bool
 	}{
 		"trailing slash in request":  {func(*admintest.Issuer) {}, "/", true},
-		"trailing slash in document": {func(i *admintest.Issuer) { i.Set("issuer", i.URL+"/") }, "", true},
-		"another issuer":             {func(i *admintest.Issuer) { i.Set("issuer", "https://evil.example") }, "", false},
-		"no issuer":                  {func(i *admintest.Issuer) { i.Set("issuer", nil) }, "", false},
-		"path differs":               {func(i *admintest.Issuer) { i.Set("issuer", i.URL+"/tenant") }, "", false},
+		"trailing slash in document": {func(i *admintest.Issuer) { i.SetField("issuer", i.URL+"/") }, "", true},
+		"another issuer":             {func(i *admintest.Issuer) { i.SetField("issuer", "https://evil.example") }, "", false},
+		"no issuer":                  {func(i *admintest.Issuer) { i.SetField("issuer", nil) }, "", false},
+		"path differs":               {func(i *admintest.Issuer) { i.SetField("issuer", i.URL+"/tenant") }, "", false},
 		"not found":                  {func(*admintest.Issuer) {}, "/tenant", false},
-		"issuer not a string":        {func(i *admintest.Issuer) { i.Set("issuer", 5) }, "", false},
-		"no token endpoint":          {func(i *admintest.Issuer) { i.Set("token_endpoint", nil) }, "", false},
+		"issuer not a string":        {func(i *admintest.Issuer) { i.SetField("issuer", 5) }, "", false},
+		"no token endpoint":          {func(i *admintest.Issuer) { i.SetField("token_endpoint", nil) }, "", false},
 		"script endpoint": {
-			func(i *admintest.Issuer) { i.Set("authorization_endpoint", "javascript:alert(1)") }, "", false,
+			func(i *admintest.Issuer) { i.SetField("authorization_endpoint", "javascript:alert(1)") }, "", false,
 		},
-		"relative keys": {func(i *admintest.Issuer) { i.Set("jwks_uri", "/keys") }, "", false},
+		"relative keys": {func(i *admintest.Issuer) { i.SetField("jwks_uri", "/keys") }, "", false},
 		"forbidden token endpoint": {
-			func(i *admintest.Issuer) { i.Set("token_endpoint", forbiddenURL(i)+"/token") }, "", false,
+			func(i *admintest.Issuer) { i.SetField("token_endpoint", forbiddenURL(i)+"/token") }, "", false,
 		},
-		"forbidden JWKS URI": {func(i *admintest.Issuer) { i.Set("jwks_uri", forbiddenURL(i)+"/keys") }, "", false},
+		"forbidden JWKS URI": {func(i *admintest.Issuer) { i.SetField("jwks_uri", forbiddenURL(i)+"/keys") }, "", false},
 		"forbidden userinfo endpoint": {
-			func(i *admintest.Issuer) { i.Set("userinfo_endpoint", forbiddenURL(i)+"/me") }, "", false,
+			func(i *admintest.Issuer) { i.SetField("userinfo_endpoint", forbiddenURL(i)+"/me") }, "", false,
 		},
-		"odd userinfo": {func(i *admintest.Issuer) { i.Set("userinfo_endpoint", "ftp://x/") }, "", false},
-		"too large":    {func(i *admintest.Issuer) { i.Set("padding", strings.Repeat("x", 70<<10)) }, "", false},
+		"odd userinfo": {func(i *admintest.Issuer) { i.SetField("userinfo_endpoint", "ftp://x/") }, "", false},
+		"too large":    {func(i *admintest.Issuer) { i.SetField("padding", strings.Repeat("x", 70<<10)) }, "", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			issuer := admintest.NewIssuer(t)
@@ -220,12 +220,12 @@ func TestPutConnection_validatesDiscoveryDocument(t *testing.T) {
 func TestPutConnection_parsesDiscoveryLists(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	issuer.Set("token_endpoint_auth_methods_supported", "client_secret_basic")
+	issuer.SetField("token_endpoint_auth_methods_supported", "client_secret_basic")
 	created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer))
 	if !slices.Equal(created.Discovery.AuthMethods, []string{"client_secret_basic"}) {
 		t.Fatalf("%+v", created.Discovery)
 	}
-	issuer.Set("token_endpoint_auth_methods_supported", 7)
+	issuer.SetField("token_endpoint_auth_methods_supported", 7)
 	msg := apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindInvalid, "issuer",
 		apitest.NewConnection(issuer))
 	if !strings.Contains(msg, "token_endpoint_auth_methods_supported has the wrong type") {
@@ -364,9 +364,9 @@ func TestDiscovery_warnsAboutUnsupportedSettings(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	setDefaults := func(i *admintest.Issuer) {
-		i.Set("code_challenge_methods_supported", []string{"plain", "S256"})
-		i.Set("authorization_response_iss_parameter_supported", true)
-		i.Set("token_endpoint_auth_methods_supported", []string{"client_secret_basic", "private_key_jwt"})
+		i.SetField("code_challenge_methods_supported", []string{"plain", "S256"})
+		i.SetField("authorization_response_iss_parameter_supported", true)
+		i.SetField("token_endpoint_auth_methods_supported", []string{"client_secret_basic", "private_key_jwt"})
 	}
 	for name, test := range map[string]struct {
 		issuer    func(*admintest.Issuer)
@@ -375,12 +375,12 @@ func TestDiscovery_warnsAboutUnsupportedSettings(t *testing.T) {
 	}{
 		"none": {func(*admintest.Issuer) {}, func(*api.NewConnection) {}, nil},
 		"no S256": {
-			func(i *admintest.Issuer) { i.Set("code_challenge_methods_supported", nil) }, func(*api.NewConnection) {},
+			func(i *admintest.Issuer) { i.SetField("code_challenge_methods_supported", nil) }, func(*api.NewConnection) {},
 			[]string{"no_s256"},
 		},
 		"shared, iss": {func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.SharedRedirect = true }, nil},
 		"shared, no iss": {
-			func(i *admintest.Issuer) { i.Set("authorization_response_iss_parameter_supported", nil) },
+			func(i *admintest.Issuer) { i.SetField("authorization_response_iss_parameter_supported", nil) },
 			func(f *api.NewConnection) { f.SharedRedirect, f.TrustSharedCallback = true, true },
 			[]string{"shared_redirect_without_iss"},
 		},
@@ -389,22 +389,24 @@ func TestDiscovery_warnsAboutUnsupportedSettings(t *testing.T) {
 			[]string{"auth_method_not_offered"},
 		},
 		"methods omitted": {
-			func(i *admintest.Issuer) { i.Set("token_endpoint_auth_methods_supported", nil) }, func(*api.NewConnection) {}, nil,
+			func(i *admintest.Issuer) { i.SetField("token_endpoint_auth_methods_supported", nil) }, func(*api.NewConnection) {}, nil,
 		},
 		"form_post": {
 			func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.ResponseMode = "form_post" },
 			[]string{"form_post_not_offered"},
 		},
 		"HS256 only": {
-			func(i *admintest.Issuer) { i.Set("id_token_signing_alg_values_supported", []string{"HS256", "none"}) },
+			func(i *admintest.Issuer) {
+				i.SetField("id_token_signing_alg_values_supported", []string{"HS256", "none"})
+			},
 			func(*api.NewConnection) {}, []string{"no_known_algorithm"},
 		},
 		"lists too long": {func(i *admintest.Issuer) {
-			i.Set("response_modes_supported", slices.Repeat([]string{strings.Repeat("x", 400)}, 99))
+			i.SetField("response_modes_supported", slices.Repeat([]string{strings.Repeat("x", 400)}, 99))
 		}, func(*api.NewConnection) {}, nil},
 		"everything else": {func(i *admintest.Issuer) {
-			i.Set("backchannel_logout_supported", true)
-			i.Set("end_session_endpoint", i.URL+"/out")
+			i.SetField("backchannel_logout_supported", true)
+			i.SetField("end_session_endpoint", i.URL+"/out")
 		}, func(*api.NewConnection) {}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -21,9 +21,9 @@ const (
 	maxListedLen = 100      // maximum length of each entry, in bytes
 )
 
-// metadata holds the discovery document fields (OpenID Connect Discovery 1.0 §3) that are shown during connection
+// discoveryDocument holds the discovery document fields (OpenID Connect Discovery 1.0 §3) that are shown during connection
 // setup. The list fields also accept a single string, because some identity providers send one.
-type metadata struct {
+type discoveryDocument struct {
 	api.Metadata
 	SigningAlgorithms directory.StringList `json:"id_token_signing_alg_values_supported"`
 	AuthMethods       directory.StringList `json:"token_endpoint_auth_methods_supported"`
@@ -40,10 +40,10 @@ func NormalizeAuthority(text string) string {
 	return strings.TrimSuffix(strings.TrimSuffix(text, "/"), wellKnown)
 }
 
-// discover fetches and validates the discovery document for a registration, and copies the document's issuer to the
+// fetchDiscoveryDocument fetches and validates the discovery document for a registration, and copies the document's issuer to the
 // registration. It returns the identity provider's metadata and any warnings.
-func (s *Service) discover(ctx context.Context, r *registration) (*api.Discovery, error) {
-	var m metadata
+func (s *Service) fetchDiscoveryDocument(ctx context.Context, r *registration) (*api.Discovery, error) {
+	var m discoveryDocument
 	if err := s.deps.Egress.GetJSON(ctx, directory.DiscoveryURL(r.Issuer), maxDiscovery, &m); err != nil {
 		invalid := directory.Errorf(directory.KindInvalid, "issuer", "cannot read the issuer's discovery document: %s", err)
 		invalid.Err = fmt.Errorf("discover: %w", err)
@@ -69,12 +69,12 @@ func (s *Service) discover(ctx context.Context, r *registration) (*api.Discovery
 	m.Metadata.AuthMethods = m.AuthMethods
 	m.Metadata.ResponseModes = m.ResponseModes
 	m.Metadata.ChallengeMethods = m.ChallengeMethods
-	return &api.Discovery{Metadata: m.Metadata, Warnings: m.warnings(authority, &r.ConnectionSettings)}, nil
+	return &api.Discovery{Metadata: m.Metadata, Warnings: m.collectWarnings(authority, &r.ConnectionSettings)}, nil
 }
 
 // checkEndpointsAllowed checks that the egress policy allows the endpoints that nodes will call. A host that cannot be
 // resolved is accepted, because it may be available by the time a user signs in.
-func (s *Service) checkEndpointsAllowed(ctx context.Context, m *metadata) error {
+func (s *Service) checkEndpointsAllowed(ctx context.Context, m *discoveryDocument) error {
 	for _, e := range []struct{ name, url string }{
 		{"token_endpoint", m.TokenEndpoint}, {"jwks_uri", m.JWKSURI}, {"userinfo_endpoint", m.UserinfoEndpoint},
 	} {
@@ -104,7 +104,7 @@ func truncateList(list []string) []string {
 // validate checks that the document has the three endpoints that sign-in needs, and that all endpoints use HTTPS. HTTP
 // is allowed only if allowHTTP is set, which means that the issuer itself uses HTTP. The egress policy permits such
 // issuers only in development.
-func (m *metadata) validate(allowHTTP bool) error {
+func (m *discoveryDocument) validate(allowHTTP bool) error {
 	endpoints := []struct {
 		name, url string
 		optional  bool
@@ -133,9 +133,9 @@ var signingAlgorithms = []string{
 	"RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA",
 }
 
-// warnings returns a warning for each connection setting that the identity provider does not support. Fields that the
+// collectWarnings returns a warning for each connection setting that the identity provider does not support. Fields that the
 // document omits take their standard defaults (Discovery 1.0 §3, RFC 8414 §2).
-func (m *metadata) warnings(authority string, settings *directory.ConnectionSettings) []api.Warning {
+func (m *discoveryDocument) collectWarnings(authority string, settings *directory.ConnectionSettings) []api.Warning {
 	methods, modes := m.AuthMethods, m.ResponseModes
 	if len(methods) == 0 {
 		methods = []string{string(directory.AuthBasic)}

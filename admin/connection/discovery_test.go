@@ -11,7 +11,7 @@ import (
 )
 
 // Choosing prompt=login causes a warning if the identity provider does not support it.
-func TestWarnings_reportsUnsupportedPromptLogin(t *testing.T) {
+func TestCollectWarnings_reportsUnsupportedPromptLogin(t *testing.T) {
 	for _, test := range []struct {
 		issuer, prompt string
 		want           bool
@@ -20,8 +20,8 @@ func TestWarnings_reportsUnsupportedPromptLogin(t *testing.T) {
 		{"https://accounts.google.com", "select_account", false},
 		{"https://acme.okta.com", "login", false},
 	} {
-		m := metadata{Metadata: api.Metadata{Issuer: test.issuer}}
-		warnings := m.warnings(test.issuer, &directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Prompt: test.prompt})
+		m := discoveryDocument{Metadata: api.Metadata{Issuer: test.issuer}}
+		warnings := m.collectWarnings(test.issuer, &directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Prompt: test.prompt})
 		warned := slices.ContainsFunc(warnings, func(w api.Warning) bool { return w.Code == "prompt_login_not_taken" })
 		if warned != test.want {
 			t.Errorf("%s with %q: %v", test.issuer, test.prompt, warnings)

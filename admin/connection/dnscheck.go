@@ -112,7 +112,7 @@ func (s *Service) findMisplacedRecord(ctx context.Context, domain *directory.Dom
 	}
 	wg.Wait()
 	if i := slices.Index(found, true); i >= 0 {
-		result.FoundAt, result.Enter = candidates[i].name, strings.TrimSuffix(correctName, "."+candidates[i].zone)
+		result.FoundAt, result.RelativeName = candidates[i].name, strings.TrimSuffix(correctName, "."+candidates[i].zone)
 	}
 }
 

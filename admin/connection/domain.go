@@ -60,7 +60,7 @@ func (c *domainClaim) toAPI() api.Domain {
 	}
 	resp.Record = &api.DomainRecord{Type: "TXT", Name: directory.ChallengeName(c.name), Value: challengePrefix + c.Challenge}
 	resp.Claimed, resp.Verified = c.Created.UTCOrNil(), c.Verified.UTCOrNil()
-	resp.Checked, resp.Missing = c.Checked.UTCOrNil(), c.Missing.UTCOrNil()
+	resp.Checked, resp.MissingSince = c.Checked.UTCOrNil(), c.Missing.UTCOrNil()
 	return resp
 }
 
@@ -214,7 +214,7 @@ func (s *Service) verifyDomain(ctx context.Context, call api.Call, o *state.Orga
 		s.findMisplacedRecord(ctx, domain, &result)
 	}
 	resp, err := s.getDomain(ctx, call, api.None{})
-	resp.Look = &result
+	resp.CheckResult = &result
 	return resp, err
 }
 
@@ -250,7 +250,7 @@ func (s *Service) RecheckDomains(ctx context.Context) error {
 				group.Go(func() error {
 					call := api.Call{Caller: api.Caller{Actor: recheckActor}, Organization: string(domain.Organization)}
 					_, err := s.checkDNS(ctx, call, domain)
-					return ignoreDomainError(err)
+					return ignorePerDomainError(err)
 				})
 			}
 		}
@@ -258,9 +258,9 @@ func (s *Service) RecheckDomains(ctx context.Context) error {
 	return group.Wait()
 }
 
-// ignoreDomainError drops errors that affect only one domain, such as a claim that was deleted in the meantime. It
+// ignorePerDomainError drops errors that affect only one domain, such as a claim that was deleted in the meantime. It
 // returns errors that would affect the other domains too.
-func ignoreDomainError(err error) error {
+func ignorePerDomainError(err error) error {
 	switch directory.KindOf(err) {
 	case directory.KindUnavailable, directory.KindExpired, directory.KindInternal:
 		return err

@@ -20,8 +20,8 @@ const day = 24 * time.Hour
 func (h *harness) verifyDomain(t *testing.T, org, name, want string) api.Domain {
 	t.Helper()
 	domain := apitest.Run(t, h, api.Do.VerifyDomain, apitest.AsOwner(org, name))
-	if domain.Look.Outcome != want {
-		t.Fatalf("%s: %+v, want %s", name, domain.Look, want)
+	if domain.CheckResult.Outcome != want {
+		t.Fatalf("%s: %+v, want %s", name, domain.CheckResult, want)
 	}
 	return domain
 }
@@ -39,12 +39,12 @@ func TestDomain_isVerifiedByTXTRecord(t *testing.T) {
 	if second := h.ClaimDomain(t, org, "acme.example"); *second.Record != record {
 		t.Fatal("claiming the domain again returned a different record")
 	}
-	seen := h.verifyDomain(t, org, "acme.example", "missing").Look.Resolvers
+	seen := h.verifyDomain(t, org, "acme.example", "missing").CheckResult.Resolvers
 	if len(seen) != 1 || len(seen[0].Records) != 0 || seen[0].Problem != "" {
 		t.Fatalf("without a record: %+v", seen)
 	}
 	h.DNS.SetTXT(record.Name, "v=spf1 -all", "domicile-verification=wrong\x07ä")
-	seen = h.verifyDomain(t, org, "acme.example", "missing").Look.Resolvers
+	seen = h.verifyDomain(t, org, "acme.example", "missing").CheckResult.Resolvers
 	if !slices.Equal(seen[0].Records, []string{"v=spf1 -all", "domicile-verification=wrong??"}) {
 		t.Fatalf("got records %q", seen[0].Records)
 	}
@@ -66,7 +66,7 @@ func TestDomain_isVerifiedByTXTRecord(t *testing.T) {
 }
 
 // The first organization to verify a domain gets it. Other organizations get an error that explains what to do.
-func TestDomain_belongsToFirstOrganizationThatVerifies(t *testing.T) {
+func TestDomain_belongsToFirstOrganizationToVerifyIt(t *testing.T) {
 	h := newHarness(t)
 	first := h.CreateOrganization(t, "first")
 	second := h.CreateOrganization(t, "second")
@@ -115,11 +115,11 @@ func TestClaimDomain_enforcesLimit(t *testing.T) {
 	h.ClaimDomain(t, org, "d7.example")
 }
 
-func TestDomain_assignedByOperatorNeedsNoVerification(t *testing.T) {
+func TestDomain_needsNoVerificationIfAssignedByOperator(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
-		apitest.OrganizationPatch(`{"domains": ["acme.example"]}`))
+		apitest.ParseOrganizationPatch(`{"domains": ["acme.example"]}`))
 	claims := apitest.Run(t, h, api.Do.ListDomains, apitest.AsOperator(org)).Domains
 	if len(claims) != 1 || claims[0].State != "accepted" || !claims[0].Belongs || claims[0].Record != nil {
 		t.Fatalf("claims %+v", claims)
@@ -163,9 +163,9 @@ func TestVerifyDomain_requiresResolversToAgree(t *testing.T) {
 			record := h.ClaimDomain(t, org, "acme.example").Record
 			test.set(record.Name, record.Value, h.DNS, other)
 			claim := h.verifyDomain(t, org, "acme.example", test.want)
-			if len(claim.Look.Resolvers) != 2 || claim.Belongs != (test.want == "found") ||
+			if len(claim.CheckResult.Resolvers) != 2 || claim.Belongs != (test.want == "found") ||
 				(claim.Checked == nil) != (test.want == "unclear") {
-				t.Fatalf("claim %+v after %+v", claim, claim.Look)
+				t.Fatalf("claim %+v after %+v", claim, claim.CheckResult)
 			}
 		})
 	}
@@ -259,7 +259,7 @@ func TestVerifyDomain_toleratesFormattingMistakes(t *testing.T) {
 		name := fmt.Sprintf("typed%d.example", i)
 		record := h.ClaimDomain(t, org, name).Record
 		h.DNS.SetTXT(record.Name, fmt.Sprintf(format, record.Value))
-		if result := h.verifyDomain(t, org, name, "found").Look; !result.Resolvers[0].Found {
+		if result := h.verifyDomain(t, org, name, "found").CheckResult; !result.Resolvers[0].Found {
 			t.Errorf("%q: %+v", format, result)
 		}
 	}
@@ -296,13 +296,13 @@ func TestVerifyDomain_findsMisplacedRecord(t *testing.T) {
 	} {
 		record := h.ClaimDomain(t, org, test.domain).Record
 		h.DNS.SetTXT(test.at, record.Value)
-		if result := h.verifyDomain(t, org, test.domain, "missing").Look; result.FoundAt != test.at ||
-			result.Enter != test.enter {
+		if result := h.verifyDomain(t, org, test.domain, "missing").CheckResult; result.FoundAt != test.at ||
+			result.RelativeName != test.enter {
 			t.Errorf("%s: %+v, want %s", test.at, result, test.enter)
 		}
 		h.DNS.SetTXT(test.at)
 	}
-	if result := h.verifyDomain(t, org, "acme.example", "missing").Look; result.FoundAt != "" || result.Enter != "" {
+	if result := h.verifyDomain(t, org, "acme.example", "missing").CheckResult; result.FoundAt != "" || result.RelativeName != "" {
 		t.Errorf("without a record: %+v", result)
 	}
 }

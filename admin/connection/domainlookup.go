@@ -25,8 +25,8 @@ func (s *Service) lookUpDomain(ctx context.Context, call api.Call, _ api.None) (
 	}
 	record := o.Record()
 	found.Known, found.Organization, found.Slug = true, string(record.ID), record.Slug
-	connection, ok := o.ConnectionFor(name)
-	if ok && view.Settings().Allows(record.Plan).SignIn && !record.Suspended {
+	connection, ok := o.ConnectionForDomain(name)
+	if ok && view.Settings().EffectivePlan(record.Plan).SignIn && !record.Suspended {
 		found.SignsIn, found.Connection = true, string(connection.ID)
 	}
 	return found, nil

@@ -9,14 +9,14 @@ import (
 	"domicile/internal/api"
 )
 
-// setConnectionEnabled returns the operation that enables or disables a connection without changing its other settings.
+// newSetEnabledHandler returns the operation that enables or disables a connection without changing its other settings.
 // The operation is idempotent. It also updates the state of the corresponding connection request.
 //
 // Enabling returns KindForbidden if the plan does not include sign-in, and KindConflict if one of the domains now
 // belongs to another connection.
-func (s *Service) setConnectionEnabled(enabled bool) api.Method[api.None, api.Connection] {
+func (s *Service) newSetEnabledHandler(enabled bool) api.Method[api.None, api.Connection] {
 	return func(ctx context.Context, call api.Call, _ api.None) (api.Connection, error) {
-		err := s.Change(ctx, call, func(view *state.View, o *state.Organization) error {
+		err := s.ReadAndChange(ctx, call, func(view *state.View, o *state.Organization) error {
 			old, err := findConnection(o, call)
 			if err != nil || old.Enabled == enabled {
 				return err
@@ -24,7 +24,7 @@ func (s *Service) setConnectionEnabled(enabled bool) api.Method[api.None, api.Co
 			next := *old
 			next.Enabled = enabled
 			if enabled {
-				if err := directory.JoinErrors(checkPlanAllowsSignIn(view, o, ""), checkConflicts(o, &next)); err != nil {
+				if err := directory.JoinErrors(checkPlanAllowsSignIn(view, o, ""), checkNameAndDomainsUnused(o, &next)); err != nil {
 					return err
 				}
 			}

@@ -18,7 +18,7 @@ func (f *connectionRequestFields) restrictToCaller(
 		return directory.Errorf(directory.KindForbidden, "directory_sync",
 			"this API key or setup link does not have permission to request SCIM")
 	}
-	if !call.Guest {
+	if !call.ViaSetupLink {
 		return nil
 	}
 	org := o.Record()
@@ -31,7 +31,7 @@ func (f *connectionRequestFields) restrictToCaller(
 			"only a signed-in owner of the organization can set break-glass addresses")
 	}
 	f.phone, f.breakGlass = phone, breakGlass
-	if choices := f.choices(); choices.ValidateBreakGlass(org) != nil {
+	if choices := f.toRequestChoices(); choices.ValidateBreakGlass(org) != nil {
 		// The request no longer includes the domains of the break-glass addresses that an owner chose earlier. Use the
 		// organization's current addresses instead.
 		f.breakGlass = org.BreakGlass

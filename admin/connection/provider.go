@@ -30,7 +30,7 @@ func (s *Service) listProviders(ctx context.Context, _ api.Call, in api.Provider
 		}
 		return api.Providers{}, nil
 	}
-	providers, next := paging.Take(view.ProvidersAfter(after), size, func(p *directory.Provider) string { return p.Issuer })
+	providers, next := paging.TakePage(view.ProvidersAfter(after), size, func(p *directory.Provider) string { return p.Issuer })
 	return api.Providers{
 		NextPage:  next,
 		Providers: collections.Map(providers, func(p *directory.Provider) api.Provider { return toAPIProvider(view, p) }),
@@ -41,7 +41,7 @@ func (s *Service) listProviders(ctx context.Context, _ api.Call, in api.Provider
 // provider, but omits the stored documents.
 func toAPIProvider(view *state.View, p *directory.Provider) api.Provider {
 	resp := api.Provider{Issuer: p.Issuer, Fetched: p.Metadata.Fetched.UTCOrNil(), KeysFetched: p.Keys.Fetched.UTCOrNil()}
-	for c := range view.ConnectionsTo(p.Issuer) {
+	for c := range view.ConnectionsByIssuer(p.Issuer) {
 		if resp.ConnectionCount++; resp.ConnectionCount <= maxListedConnections {
 			resp.Connections = append(resp.Connections, api.ProviderConnection{
 				Organization: string(c.Organization), ID: string(c.ID), Enabled: c.Enabled,

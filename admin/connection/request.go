@@ -38,8 +38,8 @@ func fromAPIRequestFields(in *api.RequestFields) connectionRequestFields {
 	return connectionRequestFields{
 		registration:         fromAPIRegistration(&in.Registration, in.ClientSecret),
 		domains:              collections.Map(in.Domains, input.FoldDomain),
-		breakGlass:           collections.Map(in.BreakGlass, input.FoldAddress),
-		phone:                input.PhonePolicy(in.Phone),
+		breakGlass:           collections.Map(in.BreakGlass, input.FoldEmail),
+		phone:                input.PhonePolicyFromAPI(in.Phone),
 		directorySync:        in.DirectorySync,
 		requireUnusedDomains: in.FreeDomains,
 	}
@@ -98,7 +98,7 @@ func (s *Service) toAPIConnectionRequest(o *state.Organization, r *directory.Con
 		BreakGlass:      r.BreakGlass,
 		Phone:           input.PhonePolicyToAPI(r.Phone),
 		DirectorySync:   r.DirectorySync,
-		ConnectionSetup: s.toAPISetup(wanted),
+		ConnectionSetup: s.toAPIConnectionSetup(wanted),
 		Note:            r.Note,
 		Author:          r.Author,
 		Reviewer:        r.Reviewer,
@@ -228,7 +228,7 @@ func (s *Service) prepareRequest(
 	ctx context.Context, call api.Call, applyPatch func(api.RequestFields) (api.RequestFields, error),
 	findTarget func(*state.Organization) (*directory.ConnectionRequest, error),
 ) (*connectionRequestFields, *api.Discovery, error) {
-	view, o, err := s.Read(ctx, call)
+	view, o, err := s.ReadOrganization(ctx, call)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -258,7 +258,7 @@ func (s *Service) prepareRequest(
 	if err := in.normalizeAndValidate(s.deps.Now(), view, o, old); err != nil {
 		return nil, nil, err
 	}
-	discovery, err := s.discover(ctx, &in.registration)
+	discovery, err := s.fetchDiscoveryDocument(ctx, &in.registration)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -289,7 +289,7 @@ func (f *connectionRequestFields) normalizeAndValidate(
 	now time.Time, view *state.View, o *state.Organization, old *directory.ConnectionRequest,
 ) error {
 	errs := []error{f.registration.normalizeAndValidate(now)}
-	choices := f.choices()
+	choices := f.toRequestChoices()
 	if err := directory.ValidateDomains(f.domains); err != nil {
 		errs = append(errs, err)
 	} else {
@@ -306,7 +306,7 @@ func (f *connectionRequestFields) normalizeAndValidate(
 	return directory.JoinErrors(errs...)
 }
 
-func (f *connectionRequestFields) choices() directory.ConnectionRequestChoices {
+func (f *connectionRequestFields) toRequestChoices() directory.ConnectionRequestChoices {
 	return directory.ConnectionRequestChoices{
 		Issuer: f.Issuer, ClientID: f.ClientID, ConnectionSettings: f.ConnectionSettings,
 		Domains: f.domains, BreakGlass: f.breakGlass, Phone: f.phone, DirectorySync: f.directorySync,
@@ -327,9 +327,9 @@ func (f *connectionRequestFields) checkDomainOwners(view *state.View, org direct
 // the request or its connection already has a secret. That secret is valid only for the old client. A user who changes
 // the client is expected to have the new client's secret.
 func (f *connectionRequestFields) checkSecretNotLost(o *state.Organization, old *directory.ConnectionRequest) error {
-	choices := f.choices()
+	choices := f.toRequestChoices()
 	if old.Version == 0 || !f.ClientSecret.IsZero() || !f.AuthMethod.NeedsSecret() ||
-		old.ToConnection().SameCredentialType(choices.ToConnection()) {
+		old.ToConnection().HasSameCredentialType(choices.ToConnection()) {
 		return nil
 	}
 	active, _ := o.Connection(old.Connection)
@@ -368,7 +368,7 @@ func checkClientUnused(
 func (s *Service) writeConnectionRequest(
 	ctx context.Context, call api.Call, old *directory.ConnectionRequest, in *connectionRequestFields,
 ) error {
-	choices := in.choices()
+	choices := in.toRequestChoices()
 	var err error
 	choices.ClientSecret, choices.SecretExpires, err = s.resolveSecret(&in.registration, &directory.Connection{
 		ID: old.Connection, Organization: old.Organization, Issuer: old.Issuer, ClientID: old.ClientID,
@@ -386,18 +386,18 @@ func (s *Service) writeConnectionRequest(
 	return err
 }
 
-// stepConnectionRequest returns the operation that runs the given step on a request.
+// newStepHandler returns the operation that runs the given step on a request.
 //
 // The operation returns KindInvalid if a required client secret is missing, KindForbidden if the plan does not include
 // sign-in, and KindStale if the version is outdated. It returns KindConflict in these cases:
 //   - The request's state does not allow the step.
 //   - Another connection in the region uses the same client.
 //   - trust_shared_callback is required but not set.
-func (s *Service) stepConnectionRequest(
+func (s *Service) newStepHandler(
 	step directory.ConnectionRequestStep,
 ) api.Method[api.ConnectionRequestStep, api.ConnectionRequest] {
 	return func(ctx context.Context, call api.Call, in api.ConnectionRequestStep) (api.ConnectionRequest, error) {
-		return s.runStep(ctx, call, step, api.ConnectionRequestApproval{ConnectionRequestStep: in})
+		return s.runRequestStep(ctx, call, step, api.ConnectionRequestApproval{ConnectionRequestStep: in})
 	}
 }
 
@@ -406,10 +406,10 @@ func (s *Service) stepConnectionRequest(
 func (s *Service) approveConnectionRequest(
 	ctx context.Context, call api.Call, in api.ConnectionRequestApproval,
 ) (api.ConnectionRequest, error) {
-	return s.runStep(ctx, call, directory.StepApprove, in)
+	return s.runRequestStep(ctx, call, directory.StepApprove, in)
 }
 
-func (s *Service) runStep(
+func (s *Service) runRequestStep(
 	ctx context.Context, call api.Call, step directory.ConnectionRequestStep, in api.ConnectionRequestApproval,
 ) (api.ConnectionRequest, error) {
 	in.Note = input.NormalizeNote(in.Note)
@@ -417,7 +417,7 @@ func (s *Service) runStep(
 		return api.ConnectionRequest{}, err
 	}
 	err := ledger.RetryIfUnversioned(in.Version, func() error {
-		view, o, err := s.Read(ctx, call)
+		view, o, err := s.ReadOrganization(ctx, call)
 		if err != nil {
 			return err
 		}
@@ -479,7 +479,7 @@ const trustedNote = "Trusted at the shared redirect address, although the provid
 func buildStepNote(
 	step directory.ConnectionRequestStep, request *directory.ConnectionRequest, in *api.ConnectionRequestApproval,
 ) (string, error) {
-	if step != directory.StepApprove || !request.SharesRedirectWithoutIssuer() {
+	if step != directory.StepApprove || !request.UsesSharedRedirectWithoutIssuer() {
 		return in.Note, nil
 	}
 	if err := checkSharedCallbackTrust(&request.ConnectionSettings, in.TrustSharedCallback); err != nil {
@@ -497,7 +497,7 @@ func buildStepNote(
 // done so. Trust is required if the provider uses the shared redirect address and does not identify itself in its
 // responses.
 func checkSharedCallbackTrust(s *directory.ConnectionSettings, trusted bool) error {
-	if trusted || !s.SharesRedirectWithoutIssuer() {
+	if trusted || !s.UsesSharedRedirectWithoutIssuer() {
 		return nil
 	}
 	return directory.Errorf(directory.KindConflict, "trust_shared_callback",
@@ -517,7 +517,7 @@ func checkStepAllowed(
 		wanted := request.ToConnection()
 		wanted.Enabled = true
 		if err := directory.JoinErrors(checkClientUnused(view, o, request, request.Issuer, request.ClientID),
-			checkConflicts(o, wanted)); err != nil {
+			checkNameAndDomainsUnused(o, wanted)); err != nil {
 			return err
 		}
 		if err := checkPlanAllowsSCIM(view, o, request.DirectorySync); err != nil {
@@ -564,7 +564,7 @@ func (s *Service) checkConnectionRequest(
 	if err != nil {
 		return api.Discovery{}, err
 	}
-	found, err := s.discover(ctx, &registration{Issuer: request.Issuer, ConnectionSettings: request.ConnectionSettings})
+	found, err := s.fetchDiscoveryDocument(ctx, &registration{Issuer: request.Issuer, ConnectionSettings: request.ConnectionSettings})
 	if err != nil {
 		return api.Discovery{}, err
 	}
@@ -585,8 +585,8 @@ func (s *Service) listConnectionRequests(
 	}, nil
 }
 
-// reviewConnectionRequests returns a page of connection requests from all organizations, sorted by organization and ID.
-func (s *Service) reviewConnectionRequests(
+// listAllConnectionRequests returns a page of connection requests from all organizations, sorted by organization and ID.
+func (s *Service) listAllConnectionRequests(
 	ctx context.Context, _ api.Call, in api.ConnectionRequestQuery,
 ) (api.ConnectionRequests, error) {
 	size, after, err := paging.Parse(in.Paging)
@@ -595,7 +595,7 @@ func (s *Service) reviewConnectionRequests(
 	}
 	org, id, ok := strings.Cut(after, "/")
 	if after != "" && !ok {
-		return api.ConnectionRequests{}, paging.InvalidToken()
+		return api.ConnectionRequests{}, paging.InvalidTokenError()
 	}
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -605,7 +605,7 @@ func (s *Service) reviewConnectionRequests(
 		afterCursor := string(r.Organization) > org || string(r.Organization) == org && string(r.ID) > id
 		return afterCursor && (in.State == "" || r.State.String() == in.State)
 	})
-	page, next := paging.Take(rest, size, func(r *directory.ConnectionRequest) string {
+	page, next := paging.TakePage(rest, size, func(r *directory.ConnectionRequest) string {
 		return string(r.Organization) + "/" + string(r.ID)
 	})
 	return api.ConnectionRequests{
@@ -658,7 +658,7 @@ func secretState(request *directory.ConnectionRequest, active *directory.Connect
 		return secretNotNeeded
 	case len(request.ClientSecret) > 0:
 		return secretGiven
-	case active != nil && active.SameCredentialType(request.ToConnection()) && len(active.ClientSecret) > 0:
+	case active != nil && active.HasSameCredentialType(request.ToConnection()) && len(active.ClientSecret) > 0:
 		return secretKept
 	default:
 		return secretMissing
@@ -667,8 +667,8 @@ func secretState(request *directory.ConnectionRequest, active *directory.Connect
 
 // checkPlanAllowsSCIM returns an error if SCIM is requested but the organization's plan does not include it.
 func checkPlanAllowsSCIM(view *state.View, o *state.Organization, requested bool) error {
-	if allowed := view.Settings().Allows(o.Record().Plan); requested && !allowed.SCIM {
-		return input.NotInPlan("directory_sync", "SCIM", allowed.Name)
+	if allowed := view.Settings().EffectivePlan(o.Record().Plan); requested && !allowed.SCIM {
+		return input.NotInPlanError("directory_sync", "SCIM", allowed.Name)
 	}
 	return nil
 }

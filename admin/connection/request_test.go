@@ -15,8 +15,8 @@ import (
 	"domicile/internal/api"
 )
 
-// toEdit converts the input for a new request to an edit of an existing request, without a version.
-func toEdit(in api.NewConnectionRequest) api.ConnectionRequestEdit {
+// toRequestEdit converts the input for a new request to an edit of an existing request, without a version.
+func toRequestEdit(in api.NewConnectionRequest) api.ConnectionRequestEdit {
 	return api.ConnectionRequestEdit{RequestFields: in.RequestFields}
 }
 
@@ -141,7 +141,7 @@ func TestEditConnectionRequest_resetsApproval(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps[:2]...)
-	in := toEdit(apitest.NewConnectionRequest(issuer))
+	in := toRequestEdit(apitest.NewConnectionRequest(issuer))
 	in.ClientID = "another"
 	edited := apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), apitest.FullPatch(in))
 	if edited.State != "draft" || edited.Connection != r.Connection {
@@ -161,7 +161,7 @@ func TestEditConnectionRequest_resetsApproval(t *testing.T) {
 func (h *harness) editAndCheckSecret(t *testing.T, org, id string, in api.NewConnectionRequest, secret string) {
 	t.Helper()
 	if r := apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, id),
-		apitest.FullPatch(toEdit(in))); r.ClientSecret != secret {
+		apitest.FullPatch(toRequestEdit(in))); r.ClientSecret != secret {
 		t.Fatalf("the client secret is %s, want %s", r.ClientSecret, secret)
 	}
 }
@@ -184,7 +184,7 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 			moved := keep
 			change(&moved)
 			apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindInvalid,
-				"client_secret", apitest.FullPatch(toEdit(moved)))
+				"client_secret", apitest.FullPatch(toRequestEdit(moved)))
 			if got := apitest.Run(t, h, api.Do.GetConnectionRequest,
 				apitest.AsOperator(org, r.ID)); got.ClientSecret != "given" || got.Issuer != r.Issuer ||
 				got.ClientID != r.ClientID {
@@ -214,7 +214,7 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 		same.ClientSecret = ""
 		h.editAndCheckSecret(t, org, next.ID, same, "kept") // same client as the active connection
 		apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, next.ID), directory.KindInvalid,
-			"client_secret", apitest.FullPatch(toEdit(change)))
+			"client_secret", apitest.FullPatch(toRequestEdit(change)))
 		h.editAndCheckSecret(t, org, next.ID, apitest.NewConnectionRequest(other), "given")
 		change.AuthMethod = "private_key_jwt"
 		h.editAndCheckSecret(t, org, next.ID, change, "not_needed")
@@ -227,7 +227,7 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 
 // If another connection in the region already uses the client, the request is rejected before review. The error does
 // not reveal which organization uses the client.
-func TestConnectionRequest_rejectsClientInUse(t *testing.T) {
+func TestConnectionRequest_rejectsClientUsedByAnotherConnection(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	other := h.CreateOrganization(t, "other")
@@ -248,7 +248,7 @@ func TestConnectionRequest_rejectsClientInUse(t *testing.T) {
 	wantNoLeak(apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict,
 		"client_id", apitest.FullPatch(in)))
 	wantNoLeak(apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID),
-		directory.KindConflict, "client_id", apitest.FullPatch(toEdit(in))))
+		directory.KindConflict, "client_id", apitest.FullPatch(toRequestEdit(in))))
 	for step, r := range map[string]api.ConnectionRequest{"submit": early, "approve": late, "activate": ready} {
 		_, err := apitest.Steps[step](t.Context(), h.Service, apitest.AsOperator(org, r.ID),
 			api.ConnectionRequestStep{Version: r.Version})
@@ -256,7 +256,7 @@ func TestConnectionRequest_rejectsClientInUse(t *testing.T) {
 		wantNoLeak(err.Error())
 	}
 	in.ClientID = "our own"
-	apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID), apitest.FullPatch(toEdit(in)))
+	apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID), apitest.FullPatch(toRequestEdit(in)))
 	// If the connection is in the same organization, the error names it. A request to change that connection is
 	// allowed.
 	if msg := apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(other), directory.KindConflict,
@@ -300,7 +300,7 @@ func TestConnectionRequest_requiresTrustForSharedCallback(t *testing.T) {
 
 	// If the identity provider identifies itself, the operator does not need to confirm trust, and the note does not
 	// mention trust.
-	issuer.Set("authorization_response_iss_parameter_supported", true)
+	issuer.SetField("authorization_response_iss_parameter_supported", true)
 	in.ClientID, in.Domains = "second", nil
 	if r := h.CreateRequest(t, org, in, "submit", "approve"); r.Note != "look again" {
 		t.Errorf("note %q", r.Note)
@@ -369,7 +369,7 @@ func TestConnectionRequest_updatesExistingConnection(t *testing.T) {
 }
 
 // Switching to private_key_jwt removes the client secret and its expiry, and the reviewer sees that change.
-func TestConnectionRequest_switchToPrivateKeyRemovesSecret(t *testing.T) {
+func TestConnectionRequest_switchingToPrivateKeyRemovesSecret(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	in := apitest.NewConnectionRequest(issuer)
@@ -398,7 +398,7 @@ func TestCreateConnectionRequest_rejectsInvalidInput(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	other := h.CreateOrganization(t, "other")
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(other),
-		apitest.OrganizationPatch(`{"domains": ["taken.example"]}`))
+		apitest.ParseOrganizationPatch(`{"domains": ["taken.example"]}`))
 	past := time.Now().Add(-time.Hour)
 	for name, test := range map[string]struct {
 		change func(*api.NewConnectionRequest)
@@ -517,7 +517,7 @@ func TestStepConnectionRequest_onlyOneConcurrentActivationSucceeds(t *testing.T)
 	})
 }
 
-func TestReviewConnectionRequests(t *testing.T) {
+func TestListAllConnectionRequests(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	for _, slug := range []string{"a", "b", "c"} {
 		org := h.CreateOrganization(t, slug)
@@ -528,7 +528,7 @@ func TestReviewConnectionRequests(t *testing.T) {
 		h.CreateRequest(t, org, in, "submit")
 	}
 	seen := map[string]bool{}
-	apitest.EachPage(2, func(p api.Paging) api.NextPage {
+	apitest.ForEachPage(2, func(p api.Paging) api.NextPage {
 		page := apitest.Run(t, h, api.Do.ReviewConnectionRequests, apitest.AsOperator(),
 			api.ConnectionRequestQuery{State: "submitted", Paging: p})
 		for _, r := range page.Requests {
@@ -568,7 +568,7 @@ func TestCheckConnectionRequest(t *testing.T) {
 		apitest.AsOperator(org, r.ID)); discovery.TokenEndpoint != issuer.URL+"/token" {
 		t.Fatalf("%+v", discovery)
 	}
-	issuer.Set("issuer", "https://evil.example")
+	issuer.SetField("issuer", "https://evil.example")
 	apitest.WantRejected(t, h, api.Do.CheckConnectionRequest, apitest.AsOperator(org, r.ID), directory.KindInvalid, "issuer")
 	apitest.WantRejected(t, h, api.Do.CheckConnectionRequest,
 		apitest.AsOperator(h.CreateOrganization(t, "other"), r.ID), directory.KindNotFound, "")

@@ -59,7 +59,7 @@ func (s *Service) PrepareTestSignIn(ctx context.Context, call api.Call) (*Sandbo
 	call.Authority = api.Operator // package admin has authorized the caller
 	request, err := svc.getConnectionRequest(ctx, call, api.None{})
 	if directory.KindOf(err) == directory.KindNotFound {
-		_, err := svc.setConnectionEnabled(true)(ctx, call, api.None{})
+		_, err := svc.newSetEnabledHandler(true)(ctx, call, api.None{})
 		return sandbox, err
 	}
 	for _, step := range []directory.ConnectionRequestStep{
@@ -69,7 +69,7 @@ func (s *Service) PrepareTestSignIn(ctx context.Context, call api.Call) (*Sandbo
 			return nil, err
 		}
 		if current, _ := directory.ParseConnectionRequestState(request.State); current.AllowsStep(step) {
-			request, err = svc.runStep(ctx, call, step, api.ConnectionRequestApproval{
+			request, err = svc.runRequestStep(ctx, call, step, api.ConnectionRequestApproval{
 				ConnectionRequestStep: api.ConnectionRequestStep{Version: request.Version}, TrustSharedCallback: true,
 			})
 		}
@@ -91,39 +91,39 @@ func (s *Service) previewSignIn(ctx context.Context, call api.Call, in api.SignI
 	call.Authority = api.Operator // the caller is already authorized, and some of these changes require operator authority
 	switch in {
 	case api.SignInTrial{}:
-		err = singleChangeError()
+		err = exactlyOneChangeError()
 	case api.SignInTrial{RequireSSO: true}:
 		_, err = s.deps.ChangeOrganization(ctx, svc.Ledger, call, `{"sign_in":{"require_sso":true}}`)
 	case api.SignInTrial{Suspended: true}:
 		_, err = s.deps.ChangeOrganization(ctx, svc.Ledger, call, `{"suspended":true}`)
 	case api.SignInTrial{Disable: in.Disable}:
 		call.ID = in.Disable
-		_, err = svc.runStep(ctx, call, directory.StepDisable, api.ConnectionRequestApproval{})
+		_, err = svc.runRequestStep(ctx, call, directory.StepDisable, api.ConnectionRequestApproval{})
 	case api.SignInTrial{Connection: in.Connection}:
 		call.ID = in.Connection
-		_, err = svc.setConnectionEnabled(false)(ctx, call, api.None{})
+		_, err = svc.newSetEnabledHandler(false)(ctx, call, api.None{})
 	case api.SignInTrial{Domain: in.Domain}:
 		call.ID = in.Domain
 		_, err = svc.deleteDomain(ctx, call, api.None{})
 	default:
-		err = singleChangeError()
+		err = exactlyOneChangeError()
 	}
 	if err != nil {
 		return api.SignInPreview{}, err
 	}
-	return s.compareSignIn(view, sandbox.view, directory.OrganizationID(call.Organization)), nil
+	return s.compareSignInAccess(view, sandbox.view, directory.OrganizationID(call.Organization)), nil
 }
 
-func singleChangeError() error {
+func exactlyOneChangeError() error {
 	return directory.Errorf(directory.KindInvalid, "",
 		"specify exactly one of require_sso, disable_request, disable_connection, delete_domain or suspended")
 }
 
-func (s *Service) compareSignIn(current, changed *state.View, id directory.OrganizationID) api.SignInPreview {
+func (s *Service) compareSignInAccess(current, changed *state.View, id directory.OrganizationID) api.SignInPreview {
 	before, _ := current.Organization(id)
 	after, _ := changed.Organization(id)
 	now := directory.Time(s.deps.Now().UnixMicro())
-	preview := api.SignInPreview{LastSignIn: LastSignIn(before).UTCOrNil()}
+	preview := api.SignInPreview{LastSignIn: LastSignInTime(before).UTCOrNil()}
 	for user := range before.AllUsers() {
 		person := api.LockedPerson{
 			ID: string(user.ID), UserName: user.UserName, Locked: s.deps.LocksOut(current, changed, id, user, now),
@@ -156,9 +156,9 @@ func hasSession(o *state.Organization, session *directory.Session) bool {
 	return false
 }
 
-// LastSignIn returns the time of the most recent sign-in through an enabled connection, or 0 if the sign-in log has
+// LastSignInTime returns the time of the most recent sign-in through an enabled connection, or 0 if the sign-in log has
 // none.
-func LastSignIn(o *state.Organization) directory.Time {
+func LastSignInTime(o *state.Organization) directory.Time {
 	for row := range o.SignIns() {
 		if connection, ok := o.Connection(row.Connection); ok && connection.Enabled && row.At >= connection.Created {
 			return row.At

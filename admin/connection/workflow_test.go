@@ -31,7 +31,7 @@ func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 	second := admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
-		apitest.OrganizationPatch(`{"domains":["acme.example"],"break_glass":["it@acme.example"],"phone":{"may_change":true,"must_confirm":true}}`))
+		apitest.ParseOrganizationPatch(`{"domains":["acme.example"],"break_glass":["it@acme.example"],"phone":{"may_change":true,"must_confirm":true}}`))
 	settings := func() (list []any) {
 		o := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org))
 		return []any{o.BreakGlass, o.Phone}
@@ -69,7 +69,7 @@ func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 		ClientSecret: "hush hush", Domains: []string{"acme.example"},
 	})
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
-		apitest.OrganizationPatch(`{"break_glass":["new@acme.example"],"phone":{"may_change":false}}`))
+		apitest.ParseOrganizationPatch(`{"break_glass":["new@acme.example"],"phone":{"may_change":false}}`))
 	between := settings()
 	want := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, r.Connection))
 	h.RunSteps(t, next, "activate")
@@ -90,7 +90,7 @@ func TestConnectionRequest_legacyRequestKeepsOrganizationSettings(t *testing.T) 
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
-		apitest.OrganizationPatch(`{"domains":["acme.example"],"break_glass":["it@acme.example"],"phone":{"may_change":true}}`))
+		apitest.ParseOrganizationPatch(`{"domains":["acme.example"],"break_glass":["it@acme.example"],"phone":{"may_change":true}}`))
 	_, err := h.Ledger.Propose(t.Context(), command.Command{
 		Organization: directory.OrganizationID(org),
 		Payload: &command.PutConnectionRequest{
@@ -115,7 +115,7 @@ func TestConnectionRequest_validatesBreakGlassDomains(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
-		apitest.OrganizationPatch(`{"domains":["acme.example"]}`))
+		apitest.ParseOrganizationPatch(`{"domains":["acme.example"]}`))
 	for name, test := range map[string]struct {
 		domains, addresses []string
 		rejected           bool
@@ -182,7 +182,7 @@ func TestConnectionRequest_rejectsDomainOfAnotherConnection(t *testing.T) {
 	second := h.CreateRequest(t, org, in)
 	in.Domains = []string{"acme.example"}
 	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, second.ID), directory.KindConflict,
-		"domains", apitest.FullPatch(toEdit(in)))
+		"domains", apitest.FullPatch(toRequestEdit(in)))
 	// A request for the connection that already has the domain may include that domain.
 	in.Connection, in.ClientID = first.Connection, "domicile"
 	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in))
@@ -215,7 +215,7 @@ func TestConnection_ownerCanDisableAndEnable(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
-		apitest.OrganizationPatch(`{"domains":["acme.example"]}`))
+		apitest.ParseOrganizationPatch(`{"domains":["acme.example"]}`))
 	byRequest := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps...)
 	f := apitest.NewConnection(issuer)
 	f.ClientID, f.Domains = "operator's", nil

@@ -37,7 +37,7 @@ func BenchmarkAttributes(b *testing.B) {
 	for _, list := range [][]string{nil, {"title", "department"}, directory.StandardAttributes()} {
 		b.Run(fmt.Sprint(len(list), " listed"), func(b *testing.B) {
 			for b.Loop() {
-				if err := s.Snapshot(b.Context(), api.Call{Caller: api.Caller{Attributes: list}},
+				if err := s.EmitSnapshot(b.Context(), api.Call{Caller: api.Caller{Attributes: list}},
 					func(e api.Event) error { return out.Encode(e) }); err != nil {
 					b.Fatal(err)
 				}

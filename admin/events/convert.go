@@ -14,9 +14,9 @@ var sourceNames = [...]string{
 	directory.SourceSCIM: "scim", directory.SourceInvited: "invited", directory.SourceRoot: "root", directory.SourceJIT: "jit",
 }
 
-// expandRows converts rows to events, starting after a position. A row that lists several users yields one event per
+// rowsToEvents converts rows to events, starting after a position. A row that lists several users yields one event per
 // user. The user data in the events includes only the given attributes.
-func expandRows(
+func rowsToEvents(
 	view *state.View, attributes []string, rows iter.Seq[*directory.EventRow], after directory.EventPosition,
 ) iter.Seq[PositionedEvent] {
 	return func(yield func(PositionedEvent) bool) {
@@ -30,7 +30,7 @@ func expandRows(
 				event := PositionedEvent{
 					Event: toAPIEvent(o, row, attributes), Position: row.PositionOf(int(i)), Kind: row.Kind,
 				}
-				event.ID = Cursor(event.Position)
+				event.ID = FormatCursor(event.Position)
 				if len(row.People) > 0 && o != nil {
 					id, reference, _ := o.IDsByNumber(row.People[i])
 					event.User = &api.EventUser{ID: string(id), ReferenceID: reference}
@@ -98,7 +98,7 @@ func toAPIEventUser(o *state.Organization, row *directory.EventRow, attributes [
 		if o != nil {
 			phone := directory.PhoneNumberOf(u, cmp.Or(row.Phone, new(directory.Phone)), o.Record().Phone)
 			user.Phone, user.Confirmed = phone.Number, phone.Confirmed
-			user.Verified, user.Attributes = new(o.Record().IsEmailVerified(u)), o.Record().Disclose(u, attributes)
+			user.Verified, user.Attributes = new(o.Record().IsEmailVerified(u)), o.Record().DisclosedAttributes(u, attributes)
 		}
 		user.Active, user.Source, user.Created, user.Modified = &u.Active, sourceNames[u.Source], &created, &modified
 	}

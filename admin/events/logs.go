@@ -28,16 +28,16 @@ const (
 	typeRefusal = "sign-in.refused"
 )
 
-// merger merges any number of sorted event sequences. It keeps only one page of events, starting after a given
+// eventMerger merges any number of sorted event sequences. It keeps only one page of events, starting after a given
 // position.
-type merger struct {
+type eventMerger struct {
 	after  directory.EventPosition
 	size   int
 	events []PositionedEvent
 }
 
 // add merges one sequence of events into the page. The sequence must be sorted by position.
-func (m *merger) add(log iter.Seq[PositionedEvent]) {
+func (m *eventMerger) add(log iter.Seq[PositionedEvent]) {
 	for row := range log {
 		i := sort.Search(len(m.events), func(i int) bool { return row.Position.Before(m.events[i].Position) })
 		if i == m.size {
@@ -50,31 +50,31 @@ func (m *merger) add(log iter.Seq[PositionedEvent]) {
 }
 
 // addLogs adds an organization's audit, sign-in and refusal logs, starting at the given seq.
-func (m *merger) addLogs(o *state.Organization, seq uint64) {
-	m.add(collections.MapSeq(o.AuditFrom(seq), func(row *directory.AuditRow) PositionedEvent {
-		return auditEvent(o.Record(), offsetAudit, row)
+func (m *eventMerger) addLogs(o *state.Organization, seq uint64) {
+	m.add(collections.MapSeq(o.AuditRowsFrom(seq), func(row *directory.AuditRow) PositionedEvent {
+		return newAuditEvent(o.Record(), offsetAudit, row)
 	}))
-	m.add(collections.MapSeq(o.SignInsFrom(seq), func(row *directory.SignIn) PositionedEvent { return signInEvent(o, row) }))
-	m.add(collections.MapSeq(o.RefusalsFrom(seq), func(row *directory.SignIn) PositionedEvent { return signInEvent(o, row) }))
+	m.add(collections.MapSeq(o.SignInsFrom(seq), func(row *directory.SignIn) PositionedEvent { return newSignInEvent(o, row) }))
+	m.add(collections.MapSeq(o.RefusalsFrom(seq), func(row *directory.SignIn) PositionedEvent { return newSignInEvent(o, row) }))
 }
 
 // addAllLogs adds the region's audit log and the logs of all organizations.
-func (m *merger) addAllLogs(view *state.View) {
-	m.add(collections.MapSeq(view.RegionAuditFrom(m.after.Seq), func(row *directory.AuditRow) PositionedEvent {
-		return auditEvent(new(directory.Organization), offsetRegion, row)
+func (m *eventMerger) addAllLogs(view *state.View) {
+	m.add(collections.MapSeq(view.RegionAuditRowsFrom(m.after.Seq), func(row *directory.AuditRow) PositionedEvent {
+		return newAuditEvent(new(directory.Organization), offsetRegion, row)
 	}))
 	for o := range view.Organizations() {
-		m.addLogs(o, clampToArrival(view, o, m.after.Seq))
+		m.addLogs(o, clampToArrivalSeq(view, o, m.after.Seq))
 	}
 }
 
-// clampToArrival returns the given seq or the seq at which the organization last moved to this cluster, whichever is
+// clampToArrivalSeq returns the given seq or the seq at which the organization last moved to this cluster, whichever is
 // higher. Rows from before the move must be skipped, because their positions belong to another cluster.
-func clampToArrival(view *state.View, o *state.Organization, seq uint64) uint64 {
+func clampToArrivalSeq(view *state.View, o *state.Organization, seq uint64) uint64 {
 	if view.Tombstone(o.Record().ID).Arrived == 0 {
 		return seq
 	}
-	for row := range o.AuditFrom(seq) {
+	for row := range o.AuditRowsFrom(seq) {
 		if row.Event == "organization.arrived" {
 			seq = row.Seq
 		}
@@ -82,7 +82,7 @@ func clampToArrival(view *state.View, o *state.Organization, seq uint64) uint64 
 	return seq
 }
 
-func auditEvent(org *directory.Organization, offset uint32, row *directory.AuditRow) PositionedEvent {
+func newAuditEvent(org *directory.Organization, offset uint32, row *directory.AuditRow) PositionedEvent {
 	return newPositionedEvent(org, directory.EventPosition{Seq: row.Seq, Ordinal: offset + row.Ordinal, At: row.At}, api.Event{
 		Type:  typeAudit + row.Event,
 		Cause: &api.EventCause{Actor: row.Actor},
@@ -90,7 +90,7 @@ func auditEvent(org *directory.Organization, offset uint32, row *directory.Audit
 	})
 }
 
-func signInEvent(o *state.Organization, row *directory.SignIn) PositionedEvent {
+func newSignInEvent(o *state.Organization, row *directory.SignIn) PositionedEvent {
 	event := api.Event{Type: typeSignIn, Log: &api.EventLog{
 		Subject: cmp.Or(string(row.User), row.Email),
 		Detail:  cmp.Or(row.GeneralReason(), row.Method.String()),
@@ -105,7 +105,7 @@ func signInEvent(o *state.Organization, row *directory.SignIn) PositionedEvent {
 }
 
 func newPositionedEvent(org *directory.Organization, pos directory.EventPosition, event api.Event) PositionedEvent {
-	event.ID, event.Time, event.Organization, event.ReferenceID = Cursor(pos), pos.At.UTC(), string(org.ID), org.ReferenceID
+	event.ID, event.Time, event.Organization, event.ReferenceID = FormatCursor(pos), pos.At.UTC(), string(org.ID), org.ReferenceID
 	return PositionedEvent{Event: event, Position: pos}
 }
 
@@ -118,13 +118,13 @@ func isLogPosition(view *state.View, o *state.Organization, pos directory.EventP
 	if view.Tombstone(o.Record().ID).Deleted != 0 {
 		// If the organization was restored after this row was written, the row exists again, but the events that
 		// followed it are lost.
-		for row := range o.AuditFrom(pos.Seq + 1) {
+		for row := range o.AuditRowsFrom(pos.Seq + 1) {
 			if row.Event == "organization.restored" {
 				return false
 			}
 		}
 	}
-	next := merger{after: directory.EventPosition{Seq: pos.Seq, Ordinal: pos.Ordinal - 1}, size: 1}
+	next := eventMerger{after: directory.EventPosition{Seq: pos.Seq, Ordinal: pos.Ordinal - 1}, size: 1}
 	next.addLogs(o, pos.Seq)
 	return len(next.events) > 0 && next.events[0].Position == pos
 }

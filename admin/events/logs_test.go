@@ -53,8 +53,8 @@ func TestList_includesLogRowsOnRequest(t *testing.T) {
 	}
 	for name, call := range map[string]api.Call{
 		"organization key without the permission": {
-			Organization: acme, Caller: api.Caller{Rights: []string{"events:read"}},
-		}, "region key without the permission": {Caller: api.Caller{Rights: []string{"events:read"}}},
+			Organization: acme, Caller: api.Caller{Permissions: []string{"events:read"}},
+		}, "region key without the permission": {Caller: api.Caller{Permissions: []string{"events:read"}}},
 	} {
 		if _, err := s.List(t.Context(), call, api.EventQuery{Logs: true}); directory.KindOf(err) != directory.KindForbidden {
 			t.Errorf("%s: %v", name, err)
@@ -102,7 +102,7 @@ func TestLogs_omitsRowsFromPreviousCluster(t *testing.T) {
 	from.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme}})
 	o, _ := from.FSM.View().Organization(acme)
 	var archive strings.Builder
-	if err := from.FSM.View().Archive(&archive, o, state.FullScope); err != nil {
+	if err := from.FSM.View().WriteArchive(&archive, o, state.FullScope); err != nil {
 		t.Fatal(err)
 	}
 	l.MustApply(acme, &command.StagePart{Content: archive.String()})

@@ -39,7 +39,7 @@ func (n *notifier) wait(ctx context.Context, seq uint64, timeout time.Duration) 
 		}
 		if !n.watching {
 			n.watching = true
-			go n.watch(max(seq, n.seq))
+			go n.watchLedger(max(seq, n.seq))
 		}
 		advanced := n.advanced
 		n.mu.Unlock()
@@ -64,7 +64,7 @@ func (n *notifier) wait(ctx context.Context, seq uint64, timeout time.Duration) 
 // readers are not woken for every command.
 const batchDelay = 20 * time.Millisecond
 
-func (n *notifier) watch(seq uint64) {
+func (n *notifier) watchLedger(seq uint64) {
 	for {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		view, err := n.viewer.View(ctx, state.AtLeast(seq+1))

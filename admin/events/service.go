@@ -47,8 +47,8 @@ func (s *Service) Operations() (all []api.Handler) {
 // Stop wakes all waiting readers, so that long polls do not delay the node's shutdown.
 func (s *Service) Stop() { s.stop() }
 
-// Stopped reports whether Stop was called.
-func (s *Service) Stopped() bool {
+// IsStopped reports whether Stop was called.
+func (s *Service) IsStopped() bool {
 	select {
 	case <-s.notifier.stopped:
 		return true
@@ -79,7 +79,7 @@ type Page struct {
 func (s *Service) List(ctx context.Context, call api.Call, in api.EventQuery) (api.Events, error) {
 	after, err := s.ResolveCursor(ctx, call, in.After)
 	if in.Last > 0 {
-		after, err = s.positionBeforeLast(ctx, call, in.Last)
+		after, err = s.positionBeforeLastN(ctx, call, in.Last)
 	}
 	if err != nil {
 		return api.Events{}, err
@@ -93,7 +93,7 @@ func (s *Service) List(ctx context.Context, call api.Call, in api.EventQuery) (a
 	})
 	return api.Events{
 		Events: collections.Map(page.Events, func(e PositionedEvent) api.Event { return e.Event }),
-		Next:   Cursor(page.Next),
+		Next:   FormatCursor(page.Next),
 		More:   page.More,
 	}, err
 }
@@ -110,15 +110,15 @@ const (
 func (s *Service) ResolveCursor(ctx context.Context, call api.Call, id string) (directory.EventPosition, error) {
 	switch id {
 	case cursorLatest:
-		return s.positionBeforeLast(ctx, call, 0)
+		return s.positionBeforeLastN(ctx, call, 0)
 	case cursorOldest:
-		return s.ExpiredPosition(ctx, call)
+		return s.LastExpiredPosition(ctx, call)
 	}
 	return ParseCursor(id)
 }
 
-// positionBeforeLast returns the position before the last n events.
-func (s *Service) positionBeforeLast(ctx context.Context, call api.Call, n int) (directory.EventPosition, error) {
+// positionBeforeLastN returns the position before the last n events.
+func (s *Service) positionBeforeLastN(ctx context.Context, call api.Call, n int) (directory.EventPosition, error) {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return directory.EventPosition{}, err
@@ -127,7 +127,7 @@ func (s *Service) positionBeforeLast(ctx context.Context, call api.Call, n int) 
 	if err != nil {
 		return directory.EventPosition{}, err
 	}
-	return feed.EventsBefore(n), nil
+	return feed.PositionBeforeLastEvents(n), nil
 }
 
 // ReadOptions controls which events are read and how long to wait for them.
@@ -155,13 +155,13 @@ func (s *Service) ReadAfter(ctx context.Context, call api.Call, after directory.
 func (s *Service) getSnapshot(_ context.Context, call api.Call, _ api.None) (api.Download, error) {
 	return api.Download{Write: func(ctx context.Context, to io.WriteCloser) error {
 		lines := json.NewEncoder(to)
-		return s.Snapshot(ctx, call, func(event api.Event) error { return lines.Encode(event) })
+		return s.EmitSnapshot(ctx, call, func(event api.Event) error { return lines.Encode(event) })
 	}}, nil
 }
 
-// Snapshot emits the events that would recreate the current state of an organization or of the whole region. The last
+// EmitSnapshot emits the events that would recreate the current state of an organization or of the whole region. The last
 // event has the type snapshot.end. The caller can use that event's ID as the cursor to continue reading the feed.
-func (s *Service) Snapshot(ctx context.Context, call api.Call, emit func(api.Event) error) error {
+func (s *Service) EmitSnapshot(ctx context.Context, call api.Call, emit func(api.Event) error) error {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return err
@@ -176,7 +176,7 @@ func (s *Service) Snapshot(ctx context.Context, call api.Call, emit func(api.Eve
 		organizations = slices.Values([]*state.Organization{o})
 	}
 	for o := range organizations {
-		for event := range expandRows(view, call.Attributes, slices.Values(feed.Snapshot(o, view.At())),
+		for event := range rowsToEvents(view, call.Attributes, slices.Values(feed.SnapshotEvents(o, view.Timestamp())),
 			directory.EventPosition{}) {
 			event.ID = ""
 			if err := cmp.Or(ctx.Err(), emit(event.Event)); err != nil {
@@ -185,11 +185,11 @@ func (s *Service) Snapshot(ctx context.Context, call api.Call, emit func(api.Eve
 		}
 	}
 	return emit(api.Event{
-		Type: "snapshot.end", ID: Cursor(rows.EventsBefore(0)), Time: view.At().UTC(), Organization: call.Organization,
+		Type: "snapshot.end", ID: FormatCursor(rows.PositionBeforeLastEvents(0)), Time: view.Timestamp().UTC(), Organization: call.Organization,
 	})
 }
 
-// ParseCursor parses an event ID, including one created by EarlyID. The empty string is the start of the feed.
+// ParseCursor parses an event ID, including one created by OutOfOrderEventID. The empty string is the start of the feed.
 func ParseCursor(text string) (directory.EventPosition, error) {
 	if text == "" {
 		return directory.EventPosition{}, nil
@@ -199,25 +199,25 @@ func ParseCursor(text string) (directory.EventPosition, error) {
 	seq, ordinal, ok := directory.ParsePair(text[:dot])
 	at, err := strconv.ParseInt(strings.TrimPrefix(text[dot:], "."), 36, 64)
 	if p := (directory.EventPosition{Seq: seq, Ordinal: ordinal, At: directory.Time(at)}); ok && err == nil &&
-		Cursor(p) == text {
+		FormatCursor(p) == text {
 		return p, nil
 	}
 	return directory.EventPosition{}, directory.Errorf(directory.KindInvalid, "after",
 		"the \"after\" parameter must be an event ID or the \"next\" value from an earlier response")
 }
 
-// Cursor formats a position as an event ID.
-func Cursor(p directory.EventPosition) string {
+// FormatCursor formats a position as an event ID.
+func FormatCursor(p directory.EventPosition) string {
 	return directory.FormatPair(p.Seq, p.Ordinal) + "." + strconv.FormatInt(int64(p.At), 36)
 }
 
-// EarlyID returns the ID for a copy of an event that is delivered out of order, ahead of earlier events. The upTo
+// OutOfOrderEventID returns the ID for a copy of an event that is delivered out of order, ahead of earlier events. The upTo
 // argument is the position that the receiver has reached.
 //
 // The copy needs its own ID, or the receiver would later drop the real event as a duplicate. Parsing the ID yields
 // upTo, so a reader that continues from this ID misses no events.
-func EarlyID(upTo, event directory.EventPosition) string {
-	return Cursor(upTo) + earlySeparator + Cursor(event)
+func OutOfOrderEventID(upTo, event directory.EventPosition) string {
+	return FormatCursor(upTo) + earlySeparator + FormatCursor(event)
 }
 
 const earlySeparator = "~"
@@ -226,7 +226,7 @@ const earlySeparator = "~"
 type eventFeed interface {
 	Events(after directory.EventPosition) iter.Seq[*directory.EventRow]
 	HasEvent(at directory.EventPosition) bool
-	EventsBefore(n int) directory.EventPosition
+	PositionBeforeLastEvents(n int) directory.EventPosition
 	EventsDroppedUpTo() directory.EventPosition
 }
 
@@ -241,9 +241,9 @@ func findFeed(view *state.View, call api.Call) (eventFeed, error) {
 func readPage(view *state.View, call api.Call, after directory.EventPosition, opts ReadOptions) (page Page, err error) {
 	if move := view.Move(directory.OrganizationID(call.Organization)); move.State == directory.MoveLeft &&
 		after.Seq < move.Version {
-		last := move.Event()
+		last := move.FinalEvent()
 		return Page{
-			Events: slices.Collect(expandRows(view, call.Attributes, slices.Values([]*directory.EventRow{last}),
+			Events: slices.Collect(rowsToEvents(view, call.Attributes, slices.Values([]*directory.EventRow{last}),
 				after)), Next: last.EventPosition, View: view,
 		}, nil
 	}
@@ -258,8 +258,8 @@ func readPage(view *state.View, call api.Call, after directory.EventPosition, op
 			"events after this cursor have expired, or the region was restored from a backup; read a snapshot and continue from its end")
 	}
 	page.Next, page.View = after, view
-	merged := merger{after: after, size: opts.Size + 1}
-	merged.add(expandRows(view, call.Attributes, feed.Events(after), after))
+	merged := eventMerger{after: after, size: opts.Size + 1}
+	merged.add(rowsToEvents(view, call.Attributes, feed.Events(after), after))
 	if opts.Logs && isOrganization {
 		merged.addLogs(o, after.Seq)
 	} else if opts.Logs {
@@ -277,8 +277,8 @@ func (s *Service) Wait(ctx context.Context, seq uint64, timeout time.Duration) {
 	s.notifier.wait(ctx, seq, timeout)
 }
 
-// ExpiredPosition returns the position up to which events have expired.
-func (s *Service) ExpiredPosition(ctx context.Context, call api.Call) (directory.EventPosition, error) {
+// LastExpiredPosition returns the position up to which events have expired.
+func (s *Service) LastExpiredPosition(ctx context.Context, call api.Call) (directory.EventPosition, error) {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return directory.EventPosition{}, err

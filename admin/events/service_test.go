@@ -89,7 +89,7 @@ func TestList_reportsDeletedOrganization(t *testing.T) {
 
 // The reader missed an organization's deletion, and that event has since expired, so the reader must fetch a snapshot.
 // The cursor points to another organization's last expired event, which by itself would not require a snapshot.
-func TestList_requiresSnapshotAfterMissedDeletionExpires(t *testing.T) {
+func TestList_requiresSnapshotIfDeletionEventExpired(t *testing.T) {
 	l := admintest.NewLedger(t)
 	for _, id := range []directory.OrganizationID{"other", acme} {
 		l.MustApply(id, &command.CreateOrganization{
@@ -120,7 +120,7 @@ func TestList_requiresSnapshotAfterMissedDeletionExpires(t *testing.T) {
 }
 
 // A feed that exceeds its size limit drops its oldest events. Readers that have not seen those events get KindGone.
-func TestList_dropsOldestEventsOverLimit(t *testing.T) {
+func TestList_dropsOldestEventsWhenFeedIsFull(t *testing.T) {
 	l := admintest.NewLedger(t)
 	l.MustApply("", &command.PutSettings{SettingsFields: command.SettingsFields{EventMegabytes: 1}})
 	l.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
@@ -158,8 +158,8 @@ func FuzzParseCursor(f *testing.F) {
 		pos, err := events.ParseCursor(text)
 		// An early ID parses as the cursor that precedes the tilde.
 		cursor, _, _ := strings.Cut(text, "~")
-		if err == nil && text != "" && events.Cursor(pos) != cursor {
-			t.Errorf("%q is read as %+v, which is %q", text, pos, events.Cursor(pos))
+		if err == nil && text != "" && events.FormatCursor(pos) != cursor {
+			t.Errorf("%q is read as %+v, which is %q", text, pos, events.FormatCursor(pos))
 		}
 	})
 }

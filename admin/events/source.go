@@ -33,9 +33,9 @@ func (s *Service) getSource(ctx context.Context, call api.Call, _ api.None) (api
 	}
 	id := directory.OrganizationID(call.Organization)
 	if _, ok := view.Organization(id); !ok && id != "" {
-		source.Gone = true
+		source.Missing = true
 		if move := view.Move(id); move.State == directory.MoveLeft {
-			source.MovedTo = move.Event().Name
+			source.MovedTo = move.FinalEvent().Name
 		}
 	}
 	return source, nil

@@ -18,7 +18,7 @@ func TestGetSource_isUnavailableDuringUpgrade(t *testing.T) {
 	}
 	l.MustApply("", &command.RaiseLevel{Level: command.EighthLevel})
 	if source, err := New(l).getSource(t.Context(), api.Call{}, api.None{}); err != nil || source.Region != "us" ||
-		source.Cluster != "one" || source.Gone {
+		source.Cluster != "one" || source.Missing {
 		t.Errorf("afterwards: %+v, %v", source, err)
 	}
 }

@@ -10,9 +10,9 @@ import (
 
 const trustHint = "if the source never verifies email addresses but you trust them, import with --trust-emails"
 
-// findByAddress returns the existing user with the row's user name or email address, or nil. It is used for rows whose
+// findUserByNameOrEmail returns the existing user with the row's user name or email address, or nil. It is used for rows whose
 // IDs match no user.
-func (p *Part) findByAddress(r *personRow) (*directory.User, error) {
+func (p *Part) findUserByNameOrEmail(r *personRow) (*directory.User, error) {
 	o := p.currentOrg()
 	if user, ok := o.UserByName(r.UserNameKey); ok {
 		// A user name that is not an email address identifies a user only within the identity provider.
@@ -84,7 +84,7 @@ func (p *Part) checkNotDeprovisioned(r *personRow) error {
 		for _, user := range users {
 			// Ignore imported users that have not changed since the import, because the files may contain both an
 			// inactive and an active user with the same address.
-			_, imported := o.Imported(user.ID)
+			_, imported := o.ImportRecord(user.ID)
 			if user.Source == directory.SourceSCIM && !user.Active && (!imported || user.Modified != user.Created) {
 				return rejectf("the identity provider deactivated %s, who has the same email address; reactivate that user at the identity provider", user.UserName)
 			}

@@ -15,7 +15,7 @@ import (
 // Draft stands in for the ledger during one request. It applies steps to a copy of a view and records them for Commit.
 // All steps must belong to the same organization.
 type Draft struct {
-	try          ledger.Try
+	try          ledger.DryRunFunc
 	baseSeq      uint64 // seq of the initial view
 	view         *state.View
 	organization directory.OrganizationID
@@ -23,7 +23,7 @@ type Draft struct {
 }
 
 // NewDraft returns an empty draft based on view.
-func NewDraft(view *state.View, try ledger.Try) *Draft {
+func NewDraft(view *state.View, try ledger.DryRunFunc) *Draft {
 	return &Draft{try: try, baseSeq: view.Seq(), view: view}
 }
 

@@ -17,8 +17,8 @@ func (p *Part) needsHandover(user *directory.User, r *personRow) bool {
 	return r.SCIMID != "" && user.Source != directory.SourceSCIM && p.currentOrg().SCIMID(user.ID) != r.SCIMID
 }
 
-// handOver transfers management of a user to the identity provider and records the provider's SCIM ID for the user.
-func (p *Part) handOver(user *directory.User, r *personRow) (*directory.User, error) {
+// handOverToIdP transfers management of a user to the identity provider and records the provider's SCIM ID for the user.
+func (p *Part) handOverToIdP(user *directory.User, r *personRow) (*directory.User, error) {
 	switch {
 	case !p.needsHandover(user, r):
 	case user.Source == directory.SourceRoot:
@@ -83,7 +83,7 @@ func (p *Part) fieldsAfterHandover(user *directory.User, r *personRow) (command.
 	if err != nil {
 		return command.UserFields{}, err
 	}
-	fields, _, err := p.Resources.ReadUser(p.currentOrg(), resource)
+	fields, _, err := p.Resources.ParseImportedUser(p.currentOrg(), resource)
 	return fields, err
 }
 

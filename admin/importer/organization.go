@@ -14,12 +14,12 @@ func FindOrganization(view *state.View, in *api.ImportOrganization) (found *dire
 		if matchingField(found, in) != "" || in.New != nil && in.New.Slug == found.Slug {
 			return found, "reference_id", nil
 		}
-		if others := matchingOrganizations(view, in, true); len(others) > 0 {
+		if others := findMatchingOrganizations(view, in, true); len(others) > 0 {
 			return nil, "", rejectf("the ID belongs to organization %s, but %q refers to organization %s; correct one of them", found.Slug, in.KnownAs, others[0].Slug)
 		}
 		return found, "reference_id", nil
 	}
-	switch all := matchingOrganizations(view, in, in.ReferenceID == ""); len(all) {
+	switch all := findMatchingOrganizations(view, in, in.ReferenceID == ""); len(all) {
 	case 0:
 		return nil, "", checkNotMoved(view, in)
 	case 1:
@@ -50,10 +50,10 @@ func checkNotMoved(view *state.View, in *api.ImportOrganization) error {
 		move.Other.Region.URL, move.Other.ID)
 }
 
-// matchingOrganizations returns the organizations that match the request's KnownAs field. Organizations that have a
+// findMatchingOrganizations returns the organizations that match the request's KnownAs field. Organizations that have a
 // reference ID are included only if includeReferenced is true. Matches by name are returned only if there are no other
 // matches.
-func matchingOrganizations(view *state.View, in *api.ImportOrganization, includeReferenced bool) []*directory.Organization {
+func findMatchingOrganizations(view *state.View, in *api.ImportOrganization, includeReferenced bool) []*directory.Organization {
 	var exact, named []*directory.Organization
 	for o := range view.Organizations() {
 		switch by := matchingField(o.Record(), in); {

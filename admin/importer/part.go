@@ -15,8 +15,8 @@ import (
 // Resources parses SCIM resources according to an organization's schemas. Its methods also return the attributes that
 // were ignored because no schema defines them.
 type Resources interface {
-	ReadUser(o *state.Organization, resource []byte) (fields command.UserFields, ignored []string, err error)
-	ReadGroup(o *state.Organization, resource []byte) (fields command.GroupFields, ignored []string, err error)
+	ParseImportedUser(o *state.Organization, resource []byte) (fields command.UserFields, ignored []string, err error)
+	ParseImportedGroup(o *state.Organization, resource []byte) (fields command.GroupFields, ignored []string, err error)
 }
 
 // Part imports the teams and users of one request into a draft.
@@ -28,7 +28,7 @@ type Part struct {
 
 	dryRun       bool
 	provisioning bool            // the identity provider has started provisioning, so the files may be out of date
-	teams        []team          // indexed by position in the request
+	teams        []teamIDs       // indexed by position in the request
 	deleted      map[string]bool // user names and email addresses of deleted users
 
 	deprovisioned map[string]bool // subset of deleted: users that the identity provider may have deleted
@@ -36,7 +36,7 @@ type Part struct {
 
 // Import imports the rows of a request and stores their outcomes in out.
 func (p *Part) Import(ctx context.Context, in *api.ImportPart, out *api.ImportOutcomes) (err error) {
-	p.dryRun, p.teams, p.deleted = in.DryRun, make([]team, len(in.Teams)), make(map[string]bool)
+	p.dryRun, p.teams, p.deleted = in.DryRun, make([]teamIDs, len(in.Teams)), make(map[string]bool)
 	for token := range p.currentOrg().Tokens() {
 		p.provisioning = p.provisioning || token.LastUsed != 0
 	}
@@ -60,7 +60,7 @@ func (p *Part) Import(ctx context.Context, in *api.ImportPart, out *api.ImportOu
 		}
 	}
 	for i := range in.Teams {
-		p.nestGroup(p.teams[i], in.Teams[i].In, &out.Teams[i])
+		p.addToParentGroups(p.teams[i], in.Teams[i].In, &out.Teams[i])
 	}
 	for i := range in.People {
 		out.People[i], err = p.Draft.ApplyRow(func(row *api.ImportOutcome) error { return p.importPerson(&in.People[i], row) })

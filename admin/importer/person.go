@@ -21,8 +21,8 @@ type personRow struct {
 // isUnverified reports whether the source marks the row's email address as unverified.
 func (r *personRow) isUnverified() bool { return r.EmailUnverified != nil && *r.EmailUnverified }
 
-// verifiesEmailOf reports whether the source states that it has verified the user's email address.
-func (r *personRow) verifiesEmailOf(user *directory.User) bool {
+// hasVerifiedEmailOf reports whether the source states that it has verified the user's email address.
+func (r *personRow) hasVerifiedEmailOf(user *directory.User) bool {
 	return r.EmailUnverified != nil && !*r.EmailUnverified && r.email() == user.Email() && r.UserName != ""
 }
 
@@ -38,7 +38,7 @@ func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error 
 	if len(in.Resource) > 0 {
 		var ignored []string
 		var err error
-		if r.UserFields, ignored, err = p.Resources.ReadUser(p.currentOrg(), in.Resource); err != nil {
+		if r.UserFields, ignored, err = p.Resources.ParseImportedUser(p.currentOrg(), in.Resource); err != nil {
 			return err
 		}
 		noteIgnoredAttributes(row, ignored)
@@ -48,11 +48,11 @@ func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error 
 		row.Outcome = api.ImportCreated
 		user, err = p.createUser(r)
 	}
-	if err == nil && user.EmailUnverified && r.verifiesEmailOf(user) && !p.needsHandover(user, r) {
-		user, err = p.replaceUser(user, &command.ReplaceUser{UserFields: command.FieldsOf(user), VerifyEmail: true})
+	if err == nil && user.EmailUnverified && r.hasVerifiedEmailOf(user) && !p.needsHandover(user, r) {
+		user, err = p.replaceUser(user, &command.ReplaceUser{UserFields: command.UserFieldsOf(user), VerifyEmail: true})
 	}
 	if err == nil && in.SCIMID != "" {
-		user, err = p.handOver(user, r)
+		user, err = p.handOverToIdP(user, r)
 	}
 	if err != nil {
 		return err
@@ -71,15 +71,15 @@ func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error 
 // findUser returns the existing user for a row, or nil. It matches by the row's IDs first and then by email address.
 func (p *Part) findUser(r *personRow) (*directory.User, error) {
 	o := p.currentOrg()
-	provisioned, _ := o.BySCIMID(false, r.SCIMID)
-	referred, _ := o.ByReferenceID(directory.ReferenceUser, r.ReferenceID)
+	provisioned, _ := o.ResolveSCIMID(false, r.SCIMID)
+	referred, _ := o.ResolveReferenceID(directory.ReferenceUser, r.ReferenceID)
 	for _, id := range []directory.ResourceID{
-		provisioned, directory.ResourceID(referred), directory.ResourceID(r.ID), p.derivedID(r),
+		provisioned, directory.ResourceID(referred), directory.ResourceID(r.ID), p.deriveUserID(r),
 	} {
 		if user, ok := o.User(id); ok {
 			return user, p.checkSameUser(user, r)
 		}
-		if o.IDInUse(id) || p.Draft.view.IsErased(p.Organization, id) {
+		if o.IsIDInUse(id) || p.Draft.view.IsErased(p.Organization, id) {
 			return nil, rejectf("the user was deleted from this organization")
 		}
 	}
@@ -89,7 +89,7 @@ func (p *Part) findUser(r *personRow) (*directory.User, error) {
 		append([]string{r.UserNameKey}, r.Emails[:min(1, len(r.Emails))]...)...) {
 		return nil, rejectf("a user with this ID or email address was erased; if this is a different person, invite them and set their reference ID to the row's ID")
 	}
-	user, err := p.findByAddress(r)
+	user, err := p.findUserByNameOrEmail(r)
 	if err != nil {
 		return nil, err
 	}
@@ -116,9 +116,9 @@ func (p *Part) checkSameUser(user *directory.User, r *personRow) error {
 	return nil
 }
 
-// derivedID derives a stable user ID from the row, so that later imports can recognize and skip an erased person. It
+// deriveUserID derives a stable user ID from the row, so that later imports can recognize and skip an erased person. It
 // returns "" if the row has no reference ID or SCIM ID.
-func (p *Part) derivedID(r *personRow) directory.ResourceID {
+func (p *Part) deriveUserID(r *personRow) directory.ResourceID {
 	switch {
 	case r.ReferenceID != "":
 		return directory.ResourceID(seal.DeriveID("imported", string(p.Organization), r.ReferenceID))
@@ -136,8 +136,8 @@ func (p *Part) newUserID(r *personRow) directory.ResourceID {
 	rowID := directory.ResourceID(r.ID)
 	free := uuidPattern.MatchString(r.ID)
 	for o := range p.Draft.view.Organizations() {
-		if free = free && !o.IDInUse(rowID); !free {
-			return cmp.Or(p.derivedID(r), directory.ResourceID(p.NewID()))
+		if free = free && !o.IsIDInUse(rowID); !free {
+			return cmp.Or(p.deriveUserID(r), directory.ResourceID(p.NewID()))
 		}
 	}
 	return rowID

@@ -9,19 +9,19 @@ import (
 	"domicile/internal/api"
 )
 
-// team holds the IDs of the team and group that a row maps to. Both are empty if the row was rejected.
-type team struct {
+// teamIDs holds the IDs of the team and group that a row maps to. Both are empty if the row was rejected.
+type teamIDs struct {
 	id    directory.TeamID
 	group directory.ResourceID // empty unless the team comes from an identity provider's group
 }
 
-func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (team, error) {
+func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (teamIDs, error) {
 	var fields command.GroupFields
 	if len(in.Resource) > 0 {
 		var ignored []string
 		var err error
-		if fields, ignored, err = p.Resources.ReadGroup(p.currentOrg(), in.Resource); err != nil {
-			return team{}, err
+		if fields, ignored, err = p.Resources.ParseImportedGroup(p.currentOrg(), in.Resource); err != nil {
+			return teamIDs{}, err
 		}
 		noteIgnoredAttributes(row, ignored)
 	}
@@ -43,7 +43,7 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (team, err
 		addNote(row, "skipped the reference ID: the organization's group mappings do not create a team for this group")
 	}
 	if err != nil {
-		return team{}, err
+		return teamIDs{}, err
 	}
 	return found, nil
 }
@@ -57,7 +57,7 @@ func (p *Part) noteDuplicateName(id directory.TeamID, row *api.ImportOutcome) bo
 	}
 	var manualTeam directory.TeamID
 	hasGroupTeam := false
-	for other := range access.Teams(p.currentOrg(), current.Key) {
+	for other := range access.IterateTeams(p.currentOrg(), current.Key) {
 		if other.Key != current.Key {
 			break
 		}
@@ -73,47 +73,47 @@ func (p *Part) noteDuplicateName(id directory.TeamID, row *api.ImportOutcome) bo
 	return duplicate
 }
 
-// existingTeam returns the IDs for an existing team. If the team comes from a SCIM group, provisioned users join the
+// existingTeamIDs returns the IDs for an existing team. If the team comes from a SCIM group, provisioned users join the
 // team through that group. A manual assignment would keep them in the team after they are removed from the group.
-func existingTeam(t access.Team) team {
+func existingTeamIDs(t access.Team) teamIDs {
 	if t.Group != nil && t.Group.Source == directory.SourceSCIM {
-		return team{id: t.ID, group: t.Group.ID}
+		return teamIDs{id: t.ID, group: t.Group.ID}
 	}
-	return team{id: t.ID}
+	return teamIDs{id: t.ID}
 }
 
 // findOrCreateTeam finds a team by its reference ID or name, or creates it.
-func (p *Part) findOrCreateTeam(in *api.ImportTeam, fields *command.GroupFields, row *api.ImportOutcome) (team, error) {
+func (p *Part) findOrCreateTeam(in *api.ImportTeam, fields *command.GroupFields, row *api.ImportOutcome) (teamIDs, error) {
 	o := p.currentOrg()
-	if id, known := o.ByReferenceID(directory.ReferenceTeam, in.ReferenceID); known {
+	if id, known := o.ResolveReferenceID(directory.ReferenceTeam, in.ReferenceID); known {
 		existing, ok := access.FindTeam(o, directory.TeamID(id))
 		if !ok {
-			return team{}, rejectf("the team was deleted from this organization")
+			return teamIDs{}, rejectf("the team was deleted from this organization")
 		}
-		for other := range access.Teams(o, fields.DisplayNameKey) {
+		for other := range access.IterateTeams(o, fields.DisplayNameKey) {
 			if other.Key == fields.DisplayNameKey && other.Key != existing.Key {
-				return team{}, rejectf("the ID belongs to team %q, but the name belongs to another team", existing.Name)
+				return teamIDs{}, rejectf("the ID belongs to team %q, but the name belongs to another team", existing.Name)
 			}
 			break
 		}
-		return existingTeam(existing), nil
+		return existingTeamIDs(existing), nil
 	}
 	if fields.DisplayName == "" {
-		return team{}, rejectf("the team has no name, and no existing team has its ID")
+		return teamIDs{}, rejectf("the team has no name, and no existing team has its ID")
 	}
-	for other := range access.Teams(o, fields.DisplayNameKey) {
+	for other := range access.IterateTeams(o, fields.DisplayNameKey) {
 		if other.Key != fields.DisplayNameKey {
 			break
 		}
 		if other.HasDuplicateName {
-			return team{}, rejectf("several existing teams have this name")
+			return teamIDs{}, rejectf("several existing teams have this name")
 		}
-		return existingTeam(other), nil
+		return existingTeamIDs(other), nil
 	}
 	if err := directory.ValidateText("name", fields.DisplayName); err != nil {
-		return team{}, err
+		return teamIDs{}, err
 	}
-	created := team{id: directory.TeamID(strings.ReplaceAll(p.NewID(), "-", ""))}
+	created := teamIDs{id: directory.TeamID(strings.ReplaceAll(p.NewID(), "-", ""))}
 	row.Outcome = api.ImportCreated
 	return created, p.apply(&command.PutTeam{
 		ID: created.id, TeamFields: directory.TeamFields{Name: fields.DisplayName}, NameKey: fields.DisplayNameKey,
@@ -121,9 +121,9 @@ func (p *Part) findOrCreateTeam(in *api.ImportTeam, fields *command.GroupFields,
 }
 
 // findOrCreateGroup finds an identity provider's group by its SCIM ID or name, or creates it.
-func (p *Part) findOrCreateGroup(in *api.ImportTeam, fields *command.GroupFields, row *api.ImportOutcome) (team, error) {
+func (p *Part) findOrCreateGroup(in *api.ImportTeam, fields *command.GroupFields, row *api.ImportOutcome) (teamIDs, error) {
 	o := p.currentOrg()
-	id, known := o.BySCIMID(true, in.SCIMID)
+	id, known := o.ResolveSCIMID(true, in.SCIMID)
 	for other := range o.GroupsByName(fields.DisplayNameKey) {
 		if !known && !other.HasDifferentExternalID(fields.ExternalID) {
 			id, known = other.ID, true
@@ -131,29 +131,29 @@ func (p *Part) findOrCreateGroup(in *api.ImportTeam, fields *command.GroupFields
 	}
 	if !known {
 		if fields.DisplayName == "" {
-			return team{}, rejectf("the group has no name, and no existing group has its SCIM ID")
+			return teamIDs{}, rejectf("the group has no name, and no existing group has its SCIM ID")
 		}
 		id, row.Outcome = directory.ResourceID(p.NewID()), api.ImportCreated
 		if err := p.apply(&command.CreateGroup{ID: id, Source: directory.SourceSCIM, GroupFields: *fields}); err != nil {
-			return team{}, err
+			return teamIDs{}, err
 		}
 	}
 	group, _ := p.currentOrg().Group(id)
-	return team{id: group.Team, group: id}, p.setSCIMID(id, in.SCIMID)
+	return teamIDs{id: group.Team, group: id}, p.setSCIMID(id, in.SCIMID)
 }
 
 // resolveTeam returns the team that a membership refers to. If that team was not imported, it adds a note and returns
 // false.
-func (p *Part) resolveTeam(membership api.ImportPlace, row *api.ImportOutcome) (team, bool) {
-	if membership.Team < 0 || membership.Team >= len(p.teams) || p.teams[membership.Team] == (team{}) {
+func (p *Part) resolveTeam(membership api.ImportPlace, row *api.ImportOutcome) (teamIDs, bool) {
+	if membership.Team < 0 || membership.Team >= len(p.teams) || p.teams[membership.Team] == (teamIDs{}) {
 		addNote(row, "skipped a membership: its team was not imported")
-		return team{}, false
+		return teamIDs{}, false
 	}
 	return p.teams[membership.Team], true
 }
 
-// nestGroup adds a group as a member of its parent groups.
-func (p *Part) nestGroup(member team, parents []api.ImportPlace, row *api.ImportOutcome) {
+// addToParentGroups adds a group as a member of its parent groups.
+func (p *Part) addToParentGroups(member teamIDs, parents []api.ImportPlace, row *api.ImportOutcome) {
 	for _, membership := range parents {
 		if parent, ok := p.resolveTeam(membership, row); ok && parent.group != "" && member.group != "" {
 			p.addMember(parent.group, member.group, row)

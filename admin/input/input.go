@@ -9,17 +9,17 @@ import (
 	"domicile/internal/api"
 )
 
-func FoldAddress(address string) string { return directory.Fold(strings.TrimSpace(address)) }
+func FoldEmail(address string) string { return directory.Fold(strings.TrimSpace(address)) }
 
 // FoldDomain normalizes a domain name. It lowercases only ASCII letters. Lowercasing could turn a non-ASCII look-alike
 // character into an ASCII letter, and such characters must be rejected later.
 func FoldDomain(domain string) string {
-	return asciiDomain(directory.LowerASCII(strings.TrimSpace(domain)))
+	return toASCIIDomain(directory.LowerASCII(strings.TrimSpace(domain)))
 }
 
-// asciiDomain returns the ASCII (IDNA) form of an internationalized domain name such as bücher.example. A name that
+// toASCIIDomain returns the ASCII (IDNA) form of an internationalized domain name such as bücher.example. A name that
 // uses look-alikes of ASCII characters is returned unchanged.
-func asciiDomain(name string) string {
+func toASCIIDomain(name string) string {
 	ascii, err := idna.Lookup.ToASCII(name)
 	labels := strings.Split(ascii, ".")
 	for i, label := range strings.Split(name, ".") {
@@ -30,7 +30,7 @@ func asciiDomain(name string) string {
 	return ascii
 }
 
-func PhonePolicy(p api.PhonePolicy) directory.PhonePolicy {
+func PhonePolicyFromAPI(p api.PhonePolicy) directory.PhonePolicy {
 	return directory.PhonePolicy{MayChange: p.MayChange, MustConfirm: p.MustConfirm}
 }
 
@@ -53,8 +53,8 @@ func ValidateNote(note string, required bool) error {
 	return directory.ValidateText("note", strings.NewReplacer("\n", " ", "\t", " ").Replace(note))
 }
 
-// NotInPlan returns the error for a feature that the organization's plan does not include.
-func NotInPlan(field, feature, plan string) error {
+// NotInPlanError returns the error for a feature that the organization's plan does not include.
+func NotInPlanError(field, feature, plan string) error {
 	if plan == "" {
 		return directory.Errorf(directory.KindForbidden, field,
 			"the organization cannot use %s because it has no plan and the region has no default plan", feature)

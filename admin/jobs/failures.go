@@ -55,7 +55,7 @@ func (f *failureNotifier) run(ctx context.Context) error {
 	}
 	var group errgroup.Group // sending one email can take ten minutes and must not delay the others
 	group.SetLimit(queueWorkers)
-	for _, o := range f.dueOrganizations(view, f.Now()) {
+	for _, o := range f.findDueOrganizations(view, f.Now()) {
 		p := f.pending[o.Record().ID]
 		group.Go(func() error {
 			if f.isPaused() || !f.IsLeader() {
@@ -86,9 +86,9 @@ func (f *failureNotifier) updateServerBackoff(failed bool) {
 	}
 }
 
-// dueOrganizations returns the organizations that are due for an email. It stops tracking organizations that have
+// findDueOrganizations returns the organizations that are due for an email. It stops tracking organizations that have
 // nothing to report.
-func (f *failureNotifier) dueOrganizations(view *state.View, now time.Time) []*state.Organization {
+func (f *failureNotifier) findDueOrganizations(view *state.View, now time.Time) []*state.Organization {
 	var due []*state.Organization
 	next := make(map[directory.OrganizationID]*pendingReport)
 	for o := range view.Organizations() {
@@ -130,7 +130,7 @@ func firstAttemptTime(counts directory.SyncCounts, now time.Time) time.Time {
 func (f *failureNotifier) notify(ctx context.Context, o *state.Organization, p *pendingReport) error {
 	org, counts := o.Record().ID, o.SyncCounts()
 	if p.emailed == 0 {
-		err := f.sendEmail(ctx, kindSyncFailures, f.composer().failureEmail(o))
+		err := f.sendEmail(ctx, kindSyncFailures, f.newComposer().composeFailureEmail(o))
 		serverFailed := err != nil && !isRecipientError(err)
 		f.updateServerBackoff(serverFailed)
 		switch {

@@ -94,7 +94,7 @@ func TestFailureNotifier_newLeaderResendsWithSameMessageID(t *testing.T) {
 	env.addFailures("acme", directory.SyncRow{})
 	env.runNotifier(old)
 	env.Advance(time.Minute)
-	env.BeforeApply(failUnavailable)
+	env.BeforeApply(failAsUnavailable)
 	for range 3 {
 		if err := old.run(t.Context()); directory.KindOf(err) != directory.KindUnavailable {
 			t.Errorf("with the ledger unavailable, run returned %v", err)
@@ -125,7 +125,7 @@ func TestFailureNotifier_retriesRecordingWithoutResending(t *testing.T) {
 	env.addFailures("acme", directory.SyncRow{})
 	env.runNotifier(f)
 	env.Advance(time.Minute)
-	env.BeforeApply(failUnavailable)
+	env.BeforeApply(failAsUnavailable)
 	_ = f.run(t.Context())
 	env.BeforeApply(nil)
 	env.addFailures("acme", directory.SyncRow{})
@@ -231,7 +231,7 @@ func TestFailureEmail_listsNewestFailures(t *testing.T) {
 	rows = append(rows, directory.SyncRow{Status: 500})
 	env.addFailures("acme", rows...)
 	o, _ := env.FSM.View().Organization("acme")
-	l := env.composer().failureEmail(o)
+	l := env.newComposer().composeFailureEmail(o)
 	if l.To != "rosa@acme.example" || l.Subject != "Directory sync of The acme: 14 requests failed" ||
 		l.ID != "sync-failures.acme.14" {
 		t.Errorf("unexpected email: %+v", l)
@@ -252,7 +252,7 @@ func TestFailureEmail_listsNewestFailures(t *testing.T) {
 	env.MustApply("acme", &command.MarkNotified{Failures: 14})
 	env.addFailures("acme", rows[0])
 	o, _ = env.FSM.View().Organization("acme")
-	l = env.composer().failureEmail(o)
+	l = env.newComposer().composeFailureEmail(o)
 	if text := l.String(); !strings.Contains(text, "Add ana@acme.example: userName") ||
 		!strings.Contains(text, "1 change from your identity provider was rejected") ||
 		strings.Contains(text, "latest") {
@@ -268,7 +268,7 @@ func TestFailureEmail_countsExpiredFailures(t *testing.T) {
 	env.Advance(31 * 24 * time.Hour)
 	env.MustApply("acme", &command.AppendSyncLog{Rows: make([]directory.SyncRow, 1)})
 	o, _ := env.FSM.View().Organization("acme")
-	if l := env.composer().failureEmail(o); !strings.Contains(l.String(),
+	if l := env.newComposer().composeFailureEmail(o); !strings.Contains(l.String(),
 		"1 change from your identity provider was rejected") || len(l.Text) != 1 {
 		t.Errorf("the text is\n%s", l.String())
 	}

@@ -15,11 +15,11 @@ import (
 // maxListedFailures limits the number of failures that an email lists. The total in the email includes all failures.
 const maxListedFailures = 10
 
-// failureEmail returns the email about the organization's unreported sync failures.
-func (c composer) failureEmail(o *state.Organization) mail.Message {
+// composeFailureEmail returns the email about the organization's unreported sync failures.
+func (c emailComposer) composeFailureEmail(o *state.Organization) mail.Message {
 	org, counts := o.Record(), o.SyncCounts()
 	unreported := counts.Failures - counts.Notified
-	rows, active := newestFailures(o, unreported)
+	rows, active := findNewestFailures(o, unreported)
 	email := mail.Message{
 		ID:           fmt.Sprintf("sync-failures.%s.%d", org.ID, counts.Failures),
 		To:           org.RootEmail,
@@ -35,8 +35,8 @@ func (c composer) failureEmail(o *state.Organization) mail.Message {
 			Title: c.Text(directorySyncPage.title),
 			URL:   pageOrigin(c.region) + strings.Replace(directorySyncPage.path, "{slug}", org.Slug, 1),
 		},
-		After: []string{c.Text("We send at most one email per hour about this.")},
-		Why:   strings.Replace(c.Text(reasonOwner), "{organization}", org.Name, 1),
+		TextAfterButton: []string{c.Text("We send at most one email per hour about this.")},
+		Reason:          strings.Replace(c.Text(reasonOwner), "{organization}", org.Name, 1),
 	}
 	if len(active) > 0 {
 		email.Subject = c.Text("Directory sync of %s: a deactivation failed", org.Name)
@@ -46,24 +46,24 @@ func (c composer) failureEmail(o *state.Organization) mail.Message {
 		email.Text = append(email.Text, c.Text("The latest %d:", len(rows)))
 	}
 	for _, row := range rows {
-		email.Text = append(email.Text, c.failureLine(row))
+		email.Text = append(email.Text, c.formatFailureLine(row))
 	}
 	return email
 }
 
-func (c composer) failureLine(row *directory.SyncRow) string {
+func (c emailComposer) formatFailureLine(row *directory.SyncRow) string {
 	detail := cmp.Or(row.Detail, c.Text("The request was refused"))
 	return c.FormatTime(fromLedgerTime(row.At)) + " · " + c.describeRequest(row) + ": " +
 		strings.TrimSuffix(detail, ".") + ". " + c.Text(adviceFor(row))
 }
 
 // failedDeactivationText returns the paragraphs that list failed deactivations.
-func (c composer) failedDeactivationText(rows []*directory.SyncRow) []string {
+func (c emailComposer) failedDeactivationText(rows []*directory.SyncRow) []string {
 	text := []string{
 		c.Text("Your identity provider could not deactivate these people, so they still have access. Fix the cause, then retry the deactivation:"),
 	}
 	for _, row := range rows[:min(len(rows), maxListedFailures)] {
-		text = append(text, c.failureLine(row))
+		text = append(text, c.formatFailureLine(row))
 	}
 	if len(rows) > maxListedFailures {
 		text = append(text, c.Text("The sync log lists more people who were not deactivated."))
@@ -71,10 +71,10 @@ func (c composer) failedDeactivationText(rows []*directory.SyncRow) []string {
 	return text
 }
 
-// newestFailures returns two lists. The first contains the most recent unreported failures, newest first. The second
+// findNewestFailures returns two lists. The first contains the most recent unreported failures, newest first. The second
 // contains one failed deactivation for each user who is still active, even if many other failures came later. The
 // search stops once the second list has more than maxListedFailures entries.
-func newestFailures(o *state.Organization, unreported uint64) (rows, active []*directory.SyncRow) {
+func findNewestFailures(o *state.Organization, unreported uint64) (rows, active []*directory.SyncRow) {
 	for row := range o.SyncLog() {
 		if unreported == 0 || len(active) > maxListedFailures {
 			break
@@ -87,7 +87,7 @@ func newestFailures(o *state.Organization, unreported uint64) (rows, active []*d
 			rows = append(rows, row)
 		}
 		listed := slices.ContainsFunc(active, func(other *directory.SyncRow) bool { return other.ID == row.ID })
-		if user, ok := o.User(row.ID); ok && user.Active && row.FailedDeactivation() && !listed {
+		if user, ok := o.User(row.ID); ok && user.Active && row.IsFailedDeactivation() && !listed {
 			active = append(active, row)
 		}
 	}
@@ -95,7 +95,7 @@ func newestFailures(o *state.Organization, unreported uint64) (rows, active []*d
 }
 
 // describeRequest returns a short description of the request in a sync log row.
-func (c composer) describeRequest(row *directory.SyncRow) string {
+func (c emailComposer) describeRequest(row *directory.SyncRow) string {
 	target := cmp.Or(row.Name, string(row.ID), row.Resource)
 	if target == "" {
 		return c.Text("Request")

@@ -55,8 +55,8 @@ func (env *testEnv) resetLedger(level uint64) {
 	})
 }
 
-// failUnavailable is a proposal hook that fails every command as if there were no leader.
-func failUnavailable(command.Command) error {
+// failAsUnavailable is a proposal hook that fails every command as if there were no leader.
+func failAsUnavailable(command.Command) error {
 	return directory.Unavailable(time.Second, nil, "no leader")
 }
 

@@ -54,8 +54,8 @@ func kindName(m *directory.Message) string {
 
 func messageKinds() []string { return append(kindNames[1:], kindDomainLost) }
 
-// composer builds the emails for outbox messages and sync failures.
-type composer struct {
+// emailComposer builds the emails for outbox messages and sync failures.
+type emailComposer struct {
 	region    directory.Region
 	operators []string
 	*ui.Language
@@ -70,10 +70,10 @@ func pageOrigin(region directory.Region) string {
 	return region.URL
 }
 
-// emails returns the emails for a message, one per recipient.
-func (c composer) emails(view *state.View, m *directory.Message) []mail.Message {
+// composeEmails returns the emails for a message, one per recipient.
+func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []mail.Message {
 	if m.Organization == "" {
-		return c.regionEmails(m)
+		return c.composeRegionEmails(m)
 	}
 	o, known := view.Organization(m.Organization)
 	i := slices.IndexFunc(notices[:], func(n notice) bool {
@@ -87,7 +87,7 @@ func (c composer) emails(view *state.View, m *directory.Message) []mail.Message 
 		"{issuer}", c.issuerOf(o, m)).Replace
 	render := func(text string) string { return fill(c.Text(text)) }
 	var emails []mail.Message
-	owners, to := ownerAddresses(o, m.At), slices.Clone(n.to(c, org, m))
+	owners, to := ownerEmails(o, m.At), slices.Clone(n.to(c, org, m))
 	if slices.Contains(to, "") { // an empty address stands for the owners of an organization that has no root user
 		to = append(to, owners...)
 	}
@@ -101,8 +101,8 @@ func (c composer) emails(view *state.View, m *directory.Message) []mail.Message 
 			Name:     o.NameByEmail(address),
 			Subject:  render(n.subject),
 			Text:     []string{render(n.summary), render(n.advice)},
-			Facts:    c.facts(o, m, n),
-			Why:      render(c.recipientReason(org, owners, address)),
+			Facts:    c.collectFacts(o, m, n),
+			Reason:   render(c.recipientReason(org, owners, address)),
 		}
 		if !slices.Contains(c.operators, address) {
 			email.Organization = org.ID
@@ -134,9 +134,9 @@ func (c composer) emails(view *state.View, m *directory.Message) []mail.Message 
 	return emails
 }
 
-// regionEmails returns one email per operator for a message about the region itself. An email is sent only when a
+// composeRegionEmails returns one email per operator for a message about the region itself. An email is sent only when a
 // region webhook is stopped. A webhook that is still being retried triggers an alert instead.
-func (c composer) regionEmails(m *directory.Message) (emails []mail.Message) {
+func (c emailComposer) composeRegionEmails(m *directory.Message) (emails []mail.Message) {
 	if m.Kind != directory.MessageWebhook || m.Detail != directory.DetailGone {
 		return nil
 	}
@@ -154,7 +154,7 @@ func (c composer) regionEmails(m *directory.Message) (emails []mail.Message) {
 			Button: mail.Button{
 				Title: c.Text(webhookPage.title), URL: pageOrigin(c.region) + "/region/webhooks/" + url.PathEscape(m.Subject),
 			},
-			Why: c.Text(reasonOperator),
+			Reason: c.Text(reasonOperator),
 		})
 	}
 	return emails
@@ -163,14 +163,14 @@ func (c composer) regionEmails(m *directory.Message) (emails []mail.Message) {
 // maxOwners limits the number of owners who receive an email.
 const maxOwners = 10
 
-// ownerAddresses returns the root user's email address. If the organization has no root user, it returns the addresses
+// ownerEmails returns the root user's email address. If the organization has no root user, it returns the addresses
 // of users with the owner role.
-func ownerAddresses(o *state.Organization, now directory.Time) (addresses []string) {
+func ownerEmails(o *state.Organization, now directory.Time) (addresses []string) {
 	if root := o.Record().RootEmail; root != "" {
 		return []string{root}
 	}
 	owners := access.Filter{Role: directory.RoleOwner}
-	for user := range owners.Candidates(o, 0, now) {
+	for user := range owners.CandidateUsers(o, 0, now) {
 		if len(addresses) == maxOwners {
 			break
 		}
@@ -190,7 +190,7 @@ func isCausedBy(o *state.Organization, m *directory.Message, address string) boo
 		// A sign-in triggered this message, but the user did not change anything.
 		return false
 	}
-	for row := range o.Audit() {
+	for row := range o.AuditRows() {
 		if row.Seq > m.Seq {
 			continue
 		}
@@ -202,7 +202,7 @@ func isCausedBy(o *state.Organization, m *directory.Message, address string) boo
 }
 
 // recipientReason returns the sentence that tells a recipient why they receive emails about an organization.
-func (c composer) recipientReason(org *directory.Organization, owners []string, address string) string {
+func (c emailComposer) recipientReason(org *directory.Organization, owners []string, address string) string {
 	switch {
 	case slices.Contains(owners, address):
 		return reasonOwner
@@ -214,13 +214,13 @@ func (c composer) recipientReason(org *directory.Organization, owners []string, 
 	return reasonOther
 }
 
-// facts returns the details that an email lists: the time, the changes, the cause of a loss, and the reviewer's note.
-func (c composer) facts(o *state.Organization, m *directory.Message, n *notice) []mail.Fact {
+// collectFacts returns the details that an email lists: the time, the changes, the cause of a loss, and the reviewer's note.
+func (c emailComposer) collectFacts(o *state.Organization, m *directory.Message, n *notice) []mail.Fact {
 	facts := []mail.Fact{{Title: c.Text("When"), Text: c.FormatTime(fromLedgerTime(m.At))}}
 	if n.listsChanges {
 		facts = append(facts, mail.Fact{Title: c.Text("Changed"), Text: c.formatDetail(m)})
 	}
-	if text, values := lossCause(o, m); text != "" {
+	if text, values := describeLossCause(o, m); text != "" {
 		facts = append(facts, mail.Fact{Title: c.Text("Cause"), Text: c.Text(text, values...)})
 	}
 	if note := reviewerNote(o, m); note != "" {
@@ -229,9 +229,9 @@ func (c composer) facts(o *state.Organization, m *directory.Message, n *notice) 
 	return facts
 }
 
-// lossCause returns the format string and arguments that describe the main cause of a loss. The text is empty for other
+// describeLossCause returns the format string and arguments that describe the main cause of a loss. The text is empty for other
 // kinds of messages.
-func lossCause(o *state.Organization, m *directory.Message) (text string, values []any) {
+func describeLossCause(o *state.Organization, m *directory.Message) (text string, values []any) {
 	seq, err := strconv.ParseUint(m.Subject, 10, 64)
 	loss, ok := o.Loss(seq)
 	if m.Kind != directory.MessageLoss || err != nil || !ok {
@@ -245,7 +245,7 @@ func lossCause(o *state.Organization, m *directory.Message) (text string, values
 
 // formatDetail formats a message's detail for display. The detail is a time, a count such as "3 of 10 people", or a
 // list of changes.
-func (c composer) formatDetail(m *directory.Message) string {
+func (c emailComposer) formatDetail(m *directory.Message) string {
 	if at, err := time.Parse(time.RFC3339, m.Detail); err == nil {
 		return c.FormatTime(at)
 	}
@@ -264,7 +264,7 @@ func (c composer) formatDetail(m *directory.Message) string {
 
 // issuerOf returns the issuer of a message's connection or connection request. If that record no longer exists, it
 // returns a generic phrase.
-func (c composer) issuerOf(o *state.Organization, m *directory.Message) string {
+func (c emailComposer) issuerOf(o *state.Organization, m *directory.Message) string {
 	if connection, ok := o.Connection(directory.ConnectionID(m.Subject)); ok {
 		return connection.Issuer
 	}

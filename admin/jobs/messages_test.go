@@ -14,8 +14,8 @@ import (
 	"domicile/oidc/local"
 )
 
-func (env *testEnv) composer(operators ...string) composer {
-	return composer{
+func (env *testEnv) newComposer(operators ...string) emailComposer {
+	return emailComposer{
 		directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"}, operators, ui.New().Languages()[0],
 	}
 }
@@ -24,13 +24,13 @@ func (env *testEnv) composer(operators ...string) composer {
 // operators receive.
 func (env *testEnv) render(m *directory.Message) (to []string, subject, text string) {
 	env.Helper()
-	for _, l := range env.composer("review@saas.example", "desk@saas.example").emails(env.FSM.View(), m) {
+	for _, l := range env.newComposer("review@saas.example", "desk@saas.example").composeEmails(env.FSM.View(), m) {
 		if subject != "" && l.Subject != subject {
 			env.Errorf("recipients got different subjects: %s, %s", subject, l.Subject)
 		}
 		to, subject = append(to, l.To), l.Subject
 		if l.To == "rosa@acme.example" || strings.HasSuffix(l.To, "@saas.example") {
-			text = l.String() + l.Why
+			text = l.String() + l.Reason
 		}
 	}
 	return to, subject, text
@@ -158,7 +158,7 @@ func TestEmails_includeReviewNoteOnlyForMatchingStep(t *testing.T) {
 func TestEmails_addressChangeNotifiesOnlyPreviousAddress(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
-	emails := env.composer().emails(env.FSM.View(), &directory.Message{
+	emails := env.newComposer().composeEmails(env.FSM.View(), &directory.Message{
 		Seq: 7, Kind: directory.MessageUserEmailChanged, Organization: "acme", Subject: "ann@else.example",
 	})
 	if len(emails) != 1 || emails[0].To != "ann@else.example" {
@@ -167,7 +167,7 @@ func TestEmails_addressChangeNotifiesOnlyPreviousAddress(t *testing.T) {
 	for _, want := range []string{
 		"no longer sign in with ann@else.example", "contact the owner of The acme", "used to sign in to The acme",
 	} {
-		if text := emails[0].String() + emails[0].Why; !strings.Contains(text, want) {
+		if text := emails[0].String() + emails[0].Reason; !strings.Contains(text, want) {
 			t.Errorf("the email does not contain %q:\n%s", want, text)
 		}
 	}
@@ -199,7 +199,7 @@ func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
 		},
 	} {
 		e := &directory.Message{Seq: 7, Kind: tc.kind, Organization: "acme", Subject: tc.subject, Detail: tc.detail}
-		emails := env.composer().emails(env.FSM.View(), e)
+		emails := env.newComposer().composeEmails(env.FSM.View(), e)
 		if len(emails) != len(tc.want) {
 			t.Errorf("%s: got %d emails", kindName(e), len(emails))
 		}
@@ -208,7 +208,7 @@ func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
 				t.Errorf("%s to %s links to %q", kindName(e), l.To, l.Button.URL)
 			}
 			if isOwner := l.To == "rosa@acme.example"; isOwner == strings.Contains(l.String(), "contact the owner") ||
-				strings.ContainsAny(l.String()+l.Why, "{}") {
+				strings.ContainsAny(l.String()+l.Reason, "{}") {
 				t.Errorf("%s to %s:\n%s", kindName(e), l.To, l.String())
 			}
 		}
@@ -216,7 +216,7 @@ func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
 }
 
 // The user who made a change gets either no email or a confirmation. Other recipients get a notice.
-func TestEmails_actorGetsConfirmationOrNothing(t *testing.T) {
+func TestEmails_actorGetsAtMostAConfirmation(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "")
 	env.MustApply("acme", &command.CreateUser{ID: "rosa", Source: directory.SourceSCIM, UserFields: command.UserFields{
@@ -258,7 +258,7 @@ func TestEmails_actorGetsConfirmationOrNothing(t *testing.T) {
 		for m := range env.FSM.View().Messages() {
 			last = m
 		}
-		emails := env.composer().emails(env.FSM.View(), last)
+		emails := env.newComposer().composeEmails(env.FSM.View(), last)
 		if len(emails) != len(tc.want) {
 			t.Errorf("%d: got %d emails about %s", i, len(emails), kindName(last))
 			continue
@@ -316,7 +316,7 @@ func TestEmails_haveStableIDs(t *testing.T) {
 			e := &directory.Message{
 				Seq: 7, Ordinal: ordinal, Kind: directory.MessageDomain, Organization: "acme", Detail: "lost",
 			}
-			for _, l := range env.composer().emails(env.FSM.View(), e) {
+			for _, l := range env.newComposer().composeEmails(env.FSM.View(), e) {
 				ids[l.ID] = true
 			}
 		}
@@ -360,7 +360,7 @@ func TestNotices_linkToAccessiblePages(t *testing.T) {
 		paths := []string{reviewsPage.path}
 		for _, page := range pages.OrganizationPages {
 			if page.Requires.Allows(caller) {
-				paths = append(paths, pages.Root("{slug}")+strings.Replace(page.Path, ":id", "{subject}", 1))
+				paths = append(paths, pages.RootURL("{slug}")+strings.Replace(page.Path, ":id", "{subject}", 1))
 			}
 		}
 		return paths

@@ -142,7 +142,7 @@ func (g *Gauges) Collect(metrics chan<- prometheus.Metric) {
 	for message := range view.Messages() {
 		kind := kindName(message)
 		waiting[kind]++
-		oldest[kind] = max(oldest[kind], seconds(now-message.At))
+		oldest[kind] = max(oldest[kind], toSeconds(now-message.At))
 	}
 	for _, kind := range messageKinds() {
 		gauge(g.waiting, waiting[kind], kind)
@@ -150,16 +150,16 @@ func (g *Gauges) Collect(metrics chan<- prometheus.Metric) {
 	}
 	for connection := range view.AllConnections() {
 		if connection.Enabled && connection.SecretExpires != 0 {
-			gauge(g.secrets, seconds(connection.SecretExpires-now), string(connection.ID))
+			gauge(g.secrets, toSeconds(connection.SecretExpires-now), string(connection.ID))
 		}
 	}
 	for webhook := range view.Webhooks() {
 		refused := 0.0
 		if webhook.Failing != 0 && (!webhook.Paused || webhook.Gone != 0) {
-			refused = seconds(now - webhook.Failing)
+			refused = toSeconds(now - webhook.Failing)
 		}
 		gauge(g.refused, refused, string(webhook.ID))
 	}
 }
 
-func seconds(t directory.Time) float64 { return float64(t) / 1e6 }
+func toSeconds(t directory.Time) float64 { return float64(t) / 1e6 }

@@ -7,10 +7,10 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestEmails_moveWithinRegionMentionsCluster(t *testing.T) {
+func TestEmails_mentionClusterForMoveWithinRegion(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
-	for region, want := range map[string]bool{env.composer().region.Name: true, "Elsewhere": false} {
+	for region, want := range map[string]bool{env.newComposer().region.Name: true, "Elsewhere": false} {
 		for _, detail := range []string{"", directory.DetailArrived} {
 			_, _, text := env.render(&directory.Message{
 				Organization: "acme", Kind: directory.MessageMove, Subject: region, Detail: detail,

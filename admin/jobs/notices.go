@@ -43,23 +43,23 @@ var (
 )
 
 // audience returns the recipients of a message, in order.
-type audience func(c composer, org *directory.Organization, e *directory.Message) []string
+type audience func(c emailComposer, org *directory.Organization, e *directory.Message) []string
 
-func toOperators(c composer, _ *directory.Organization, _ *directory.Message) []string {
+func operatorsAudience(c emailComposer, _ *directory.Organization, _ *directory.Message) []string {
 	return c.operators
 }
 
-func toOwner(_ composer, org *directory.Organization, _ *directory.Message) []string {
+func ownerAudience(_ emailComposer, org *directory.Organization, _ *directory.Message) []string {
 	return []string{org.RootEmail}
 }
 
-func toOwnerAndOperators(c composer, org *directory.Organization, _ *directory.Message) []string {
+func ownerAndOperatorsAudience(c emailComposer, org *directory.Organization, _ *directory.Message) []string {
 	return append([]string{org.RootEmail}, c.operators...)
 }
 
-// toOwnerAndBreakGlass returns the owner's address and the break-glass addresses. It includes break-glass addresses
+// ownerAndBreakGlassAudience returns the owner's address and the break-glass addresses. It includes break-glass addresses
 // that were just removed.
-func toOwnerAndBreakGlass(_ composer, org *directory.Organization, m *directory.Message) []string {
+func ownerAndBreakGlassAudience(_ emailComposer, org *directory.Organization, m *directory.Message) []string {
 	to := append([]string{org.RootEmail}, org.BreakGlass...)
 	if m.Kind == directory.MessageBreakGlassList {
 		to = append(to, strings.Split(m.Detail, ", ")...)
@@ -67,13 +67,13 @@ func toOwnerAndBreakGlass(_ composer, org *directory.Organization, m *directory.
 	return to
 }
 
-// toUserAndOwner returns the owner's address and the address of the user whose credentials changed.
-func toUserAndOwner(_ composer, org *directory.Organization, m *directory.Message) []string {
+// userAndOwnerAudience returns the owner's address and the address of the user whose credentials changed.
+func userAndOwnerAudience(_ emailComposer, org *directory.Organization, m *directory.Message) []string {
 	return []string{m.Subject, org.RootEmail}
 }
 
-// toPreviousAddress returns the address that the user had before the change.
-func toPreviousAddress(_ composer, _ *directory.Organization, m *directory.Message) []string {
+// previousEmailAudience returns the address that the user had before the change.
+func previousEmailAudience(_ emailComposer, _ *directory.Organization, m *directory.Message) []string {
 	return []string{m.Subject}
 }
 
@@ -91,160 +91,160 @@ const contactOwnerAdvice = "If you did not expect this, contact the owner of {or
 // notices is searched in order, and the first match is sent.
 var notices = [...]notice{
 	{
-		kind: directory.MessageConnectionRequest, detail: "submitted", to: toOperators, page: reviewsPage,
+		kind: directory.MessageConnectionRequest, detail: "submitted", to: operatorsAudience, page: reviewsPage,
 		subject: "{organization} wants to connect an identity provider",
 		summary: "An owner of {organization} has requested single sign-on through {issuer}.",
 		advice:  "Review the request, then approve it or return it with a note.",
 	}, {
-		kind: directory.MessageConnectionRequest, detail: "draft", to: toOwner, page: requestPage,
+		kind: directory.MessageConnectionRequest, detail: "draft", to: ownerAudience, page: requestPage,
 		subject: "Your request to connect {issuer} was returned to draft",
 		summary: "The request was withdrawn or edited. Your current settings remain active.",
 		advice:  "Submit the request again when it is ready.",
 	}, {
-		kind: directory.MessageConnectionRequest, detail: "changes_requested", to: toOwner, page: requestPage,
+		kind: directory.MessageConnectionRequest, detail: "changes_requested", to: ownerAudience, page: requestPage,
 		subject: "Your request to connect {issuer} needs changes",
 		summary: "The operator of the service has reviewed your request and asked for changes.",
 		advice:  "Edit the request, and submit it again.",
 	}, {
-		kind: directory.MessageConnectionRequest, detail: "approved", to: toOwner, page: requestPage,
+		kind: directory.MessageConnectionRequest, detail: "approved", to: ownerAudience, page: requestPage,
 		subject: "Your request to connect {issuer} is approved",
 		summary: "The connection is not active yet.",
 		advice:  "Enable the connection when you are ready.",
 	}, {
-		kind: directory.MessageConnectionRequest, detail: "active", to: toOwner, page: requestPage,
+		kind: directory.MessageConnectionRequest, detail: "active", to: ownerAudience, page: requestPage,
 		subject: "Single sign-on through {issuer} is enabled for {organization}",
 		summary: "People in {organization} now sign in through this identity provider.",
 		advice:  "Sign in to check that it works. If it does not, use a break-glass account to fix the connection, or ask the operator of the service to disable it.",
 	}, {
-		kind: directory.MessageConnectionRequest, detail: "disabled", to: toOwner, page: requestPage,
+		kind: directory.MessageConnectionRequest, detail: "disabled", to: ownerAudience, page: requestPage,
 		subject: "Single sign-on through {issuer} is disabled for {organization}",
 		summary: "The connection was disabled, and all of its sessions have ended.",
 		advice:  "If this was a mistake, ask the operator of the service to re-enable the connection.",
 	}, {
-		kind: directory.MessageDirectorySync, detail: "requested", to: toOperators, page: reviewsPage,
+		kind: directory.MessageDirectorySync, detail: "requested", to: operatorsAudience, page: reviewsPage,
 		subject: "{organization} wants to use directory sync",
 		summary: "An owner of {organization} has requested directory sync (SCIM).",
 		advice:  "Approve the request, or return it with a note.",
 	}, {
-		kind: directory.MessageDirectorySync, detail: directory.DetailReturned, to: toOwner, page: directorySyncPage,
+		kind: directory.MessageDirectorySync, detail: directory.DetailReturned, to: ownerAudience, page: directorySyncPage,
 		subject: "Your request for directory sync was returned",
 		summary: "The operator of the service reviewed the request for {organization} and did not approve it.",
 		advice:  "Complete any missing steps, then request directory sync again.",
 	}, {
-		kind: directory.MessageDirectorySync, detail: "approved", to: toOwner, page: directorySyncPage,
+		kind: directory.MessageDirectorySync, detail: "approved", to: ownerAudience, page: directorySyncPage,
 		subject: "Directory sync is approved for {organization}",
 		summary: "You can now enable it, so that your identity provider can send people and groups.",
 		advice:  "Enable directory sync, then create a token for your identity provider.",
 	}, {
-		kind: directory.MessageDirectorySync, detail: "active", to: toOwner, page: directorySyncPage,
+		kind: directory.MessageDirectorySync, detail: "active", to: ownerAudience, page: directorySyncPage,
 		subject: "Directory sync is enabled for {organization}",
 		summary: "Your identity provider can now send people and groups.",
 		advice:  "If you have not done so yet, enter the base URL and a token in your identity provider.",
 	}, {
-		kind: directory.MessageSecret, to: toOwner, page: signInPage,
+		kind: directory.MessageSecret, to: ownerAudience, page: signInPage,
 		subject: "Renew the client secret of {organization} before {detail}",
 		summary: "The client secret or certificate that connects {organization} with {issuer} expires on {detail}. After that, no one can sign in.",
 		advice:  "Create a new client secret at the identity provider and enter it in the console, or upload our latest certificate to the identity provider. The old secret or certificate keeps working in the meantime, so no one is locked out.",
 	}, {
-		kind: directory.MessageConnection, detail: directory.DetailAlgorithmOffered, to: toOwner, page: signInPage,
+		kind: directory.MessageConnection, detail: directory.DetailAlgorithmOffered, to: ownerAudience, page: signInPage,
 		subject: "{issuer} uses a new signing algorithm",
 		summary: "A sign-in to {organization} was refused because {issuer} used a new signing algorithm while still advertising the previous one.",
 		advice:  "Ask the administrator of the identity provider whether this change is intended. If it is, accept the new algorithm in the connection settings.",
 	}, {
-		kind: directory.MessageConnection, detail: directory.DetailAlgorithmChanged, to: toOwner, page: signInPage,
+		kind: directory.MessageConnection, detail: directory.DetailAlgorithmChanged, to: ownerAudience, page: signInPage,
 		subject: "{issuer} uses a new signing algorithm",
 		summary: "{issuer} now signs sign-ins to {organization} with a new algorithm, and no longer announces the previous one. People can still sign in.",
 		advice:  "If you did not expect this, contact the administrator of the identity provider.",
 	}, {
-		kind: directory.MessageConnection, to: toOwner, page: signInPage, listsChanges: true,
+		kind: directory.MessageConnection, to: ownerAudience, page: signInPage, listsChanges: true,
 		subject: "Single sign-on for {organization} was changed",
 		summary: "The connection between {organization} and {issuer} was changed.",
 		advice:  "If you did not expect this, check the audit log and contact the operator of the service.",
 	}, {
-		kind: directory.MessageLoss, to: toOwnerAndOperators, page: lossPage,
+		kind: directory.MessageLoss, to: ownerAndOperatorsAudience, page: lossPage,
 		subject: "Many people in {organization} have lost access",
 		summary: "So far, {detail} in {organization} have lost teams, roles, group memberships or their accounts.",
 		advice:  "If this was a mistake, undo the change that caused it, either at the identity provider or in the group mappings. Owners can restore some or all of the lost access within 30 days.",
 	}, {
-		kind: directory.MessageWebhook, detail: directory.DetailGone, to: toOwner, page: webhookPage,
+		kind: directory.MessageWebhook, detail: directory.DetailGone, to: ownerAudience, page: webhookPage,
 		subject: "A webhook for {organization} was stopped",
 		summary: "The application responded with 410 Gone, so we no longer send it events about {organization}.",
 		advice:  "If this is intended, delete the webhook. Otherwise, fix the application and restart the webhook. Delivery resumes where it left off.",
 	}, {
-		kind: directory.MessageWebhook, to: toOwner, page: webhookPage,
+		kind: directory.MessageWebhook, to: ownerAudience, page: webhookPage,
 		subject: "A webhook for {organization} is failing",
 		summary: "Delivery of an event has been failing for 15 minutes. Later events are on hold, except those that revoke a user’s access.",
 		advice:  "Check the responses and fix the application, or skip the event. We retry for two days.",
 	}, {
-		kind: directory.MessageSuspended, detail: directory.DetailResumed, to: toOwner, page: overviewPage,
+		kind: directory.MessageSuspended, detail: directory.DetailResumed, to: ownerAudience, page: overviewPage,
 		subject: "{organization} is no longer suspended",
 		summary: "The operator of the service has lifted the suspension. Users can sign in to {organization} again.",
 		advice:  "You don’t need to do anything.",
 	}, {
-		kind: directory.MessageSuspended, to: toOwner, page: overviewPage,
+		kind: directory.MessageSuspended, to: ownerAudience, page: overviewPage,
 		subject: "{organization} is suspended",
 		summary: "The operator of the service has suspended your organization. All users were signed out. Owners can still sign in to the console.",
 		advice:  "Contact the operator of the service.",
 	}, {
-		kind: directory.MessageMove, detail: directory.DetailArrived, inRegion: true, to: toOwner, page: movePage,
+		kind: directory.MessageMove, detail: directory.DetailArrived, inRegion: true, to: ownerAudience, page: movePage,
 		subject: "{organization} has moved",
 		summary: "{organization} has moved to another cluster in {subject}.",
 		advice:  "Complete the remaining tasks now. Until then, changes at your identity provider may not arrive.",
 	}, {
-		kind: directory.MessageMove, detail: directory.DetailArrived, to: toOwner, page: movePage,
+		kind: directory.MessageMove, detail: directory.DetailArrived, to: ownerAudience, page: movePage,
 		subject: "{organization} has moved",
 		summary: "{organization} has moved from {subject} to its new location.",
 		advice:  "Complete the remaining tasks now. Until then, changes at your identity provider may not arrive.",
 	}, {
-		kind: directory.MessageMove, inRegion: true, to: toOwner, page: movePage,
+		kind: directory.MessageMove, inRegion: true, to: ownerAudience, page: movePage,
 		subject: "Your consent is needed to move {organization}",
 		summary: "The operator of the service wants to move {organization} to another cluster in {subject}.",
 		advice:  "Review what the move means for you. No data is moved until an owner consents.",
 	}, {
-		kind: directory.MessageMove, to: toOwner, page: movePage,
+		kind: directory.MessageMove, to: ownerAudience, page: movePage,
 		subject: "Your consent is needed to move {organization}",
 		summary: "The operator of the service wants to move {organization} to {subject}.",
 		advice:  "Review what the move means for you. No data is moved until an owner consents.",
 	}, {
-		kind: directory.MessageBreakGlass, to: toOwnerAndBreakGlass, page: peoplePage,
+		kind: directory.MessageBreakGlass, to: ownerAndBreakGlassAudience, page: peoplePage,
 		subject:   "Break-glass access to {organization} was used",
 		summary:   "{subject} signed in with break-glass access. The session lasts an hour at most, and can only change the sign-in settings.",
 		advice:    "If you did not expect this, end the session, and replace the passkeys and recovery codes of that address.",
 		actorText: "You signed in with break-glass access. The owner and the other break-glass addresses of {organization} were notified. If this wasn’t you, contact the owner immediately.",
 	}, {
-		kind: directory.MessageBreakGlassList, to: toOwnerAndBreakGlass, page: signInPage,
+		kind: directory.MessageBreakGlassList, to: ownerAndBreakGlassAudience, page: signInPage,
 		subject:   "The break-glass addresses of {organization} were changed",
 		summary:   "The list of addresses that can sign in to {organization} during an identity provider outage was changed.",
 		advice:    "If you did not expect this, correct the list, and check the audit log.",
 		actorText: "You changed who can sign in to {organization} during an identity provider outage. Everyone on the old and new lists was notified.",
 	}, {
-		kind: directory.MessageDomain, detail: "verified", to: toOwner, page: domainsPage,
+		kind: directory.MessageDomain, detail: "verified", to: ownerAudience, page: domainsPage,
 		subject: "{subject} is verified for {organization}",
 		summary: "We found the DNS record. People with an address in this domain now sign in to {organization}.",
 		advice:  "Do not remove the record. We check it every week.",
 	}, {
-		kind: directory.MessageDomain, detail: "missed", to: toOwner, page: domainsPage,
+		kind: directory.MessageDomain, detail: "missed", to: ownerAudience, page: domainsPage,
 		subject: "The DNS record for {subject} is missing",
 		summary: "This record verifies that {subject} belongs to {organization}. If the record remains missing for a week, {organization} will lose the domain.",
 		advice:  "Restore the TXT record _domicile-challenge.{subject}.",
 	}, {
-		kind: directory.MessageDomain, detail: "lost", to: toOwner, page: domainsPage,
+		kind: directory.MessageDomain, detail: "lost", to: ownerAudience, page: domainsPage,
 		subject: "{organization} has lost the domain {subject}",
 		summary: "The DNS record has been missing for a week. People with an address in this domain are no longer sent to the identity provider of {organization}, and their accounts are no longer matched by that address.",
 		advice:  "Restore the TXT record _domicile-challenge.{subject}, then verify the domain again.",
 	}, {
-		kind: directory.MessageCredentials, to: toUserAndOwner, page: peoplePage, listsChanges: true,
+		kind: directory.MessageCredentials, to: userAndOwnerAudience, page: peoplePage, listsChanges: true,
 		subject:   "Passkeys or recovery codes for {subject} were changed",
 		summary:   "The passkeys or recovery codes that {subject} uses to sign in to {organization} were changed.",
 		advice:    "If this person did not make the change, remove their passkeys and end their sessions.",
 		actorText: "You changed how you sign in to {organization}. If this wasn’t you, contact an owner or the operator of the service immediately.",
 	}, {
-		kind: directory.MessageUserEmailChanged, to: toPreviousAddress,
+		kind: directory.MessageUserEmailChanged, to: previousEmailAudience,
 		subject: "Your email address at {organization} was changed",
 		summary: "An administrator of {organization} changed the email address of your account. You can no longer sign in with {subject}; use the new address instead.",
 		advice:  "If this was a mistake, change the address back on the People page.",
 	}, {
-		kind: directory.MessageRootEmailReverted, to: toOwnerAndOperators,
+		kind: directory.MessageRootEmailReverted, to: ownerAndOperatorsAudience,
 		subject: "Someone may have taken over the root account of {organization}",
 		summary: "The account’s address was changed to {detail}, and the previous address {subject} reported that the change was not authorized. The address has been reset to {subject}. The account’s passkeys and recovery codes were deleted, so no one can sign in to it.",
 		advice:  "The operator of the service should verify who owns {subject}, check the audit log for other changes, and send a new enrollment link to that address (domicile credentials mail).",

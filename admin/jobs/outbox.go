@@ -62,7 +62,7 @@ type queue struct {
 // delivery tracks the delivery state of one message.
 type delivery struct {
 	*directory.Message
-	phase phase
+	phase deliveryPhase
 	backoff
 	rejected  bool     // the last attempt failed because of this message, not because of the receiver
 	accepted  []string // addresses for which the mail server accepted the email
@@ -70,10 +70,10 @@ type delivery struct {
 	failedErr error    // error for one of the failed addresses
 }
 
-type phase uint8
+type deliveryPhase uint8
 
 const (
-	phaseWaiting phase = iota
+	phaseWaiting deliveryPhase = iota
 	phaseInFlight
 	phaseDone // ready to be acknowledged
 )
@@ -103,7 +103,7 @@ func (o *outbox) run(ctx context.Context) error {
 	if local.MessageCount() == 0 && o.isIdle() {
 		return nil
 	}
-	if err := o.acknowledge(ctx); err != nil {
+	if err := o.acknowledgeFinished(ctx); err != nil {
 		return err
 	}
 	view, err := o.Viewer.View(ctx, state.Confirmed()) // the view must include the deliveries that earlier leaders made
@@ -124,9 +124,9 @@ func (o *outbox) isIdle() bool {
 	return len(o.deliveries) == 0
 }
 
-// acknowledge removes delivered and abandoned messages from the ledger.
-func (o *outbox) acknowledge(ctx context.Context) error {
-	for ids := range slices.Chunk(o.doneIDs(), command.MaxMessageIDs) {
+// acknowledgeFinished removes delivered and abandoned messages from the ledger.
+func (o *outbox) acknowledgeFinished(ctx context.Context) error {
+	for ids := range slices.Chunk(o.finishedMessageIDs(), command.MaxMessageIDs) {
 		if err := o.propose(ctx, "", &command.AckMessages{IDs: ids}); err != nil {
 			return fmt.Errorf("acknowledge messages: %w", err)
 		}
@@ -134,7 +134,7 @@ func (o *outbox) acknowledge(ctx context.Context) error {
 	return nil
 }
 
-func (o *outbox) doneIDs() []directory.MessageID {
+func (o *outbox) finishedMessageIDs() []directory.MessageID {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	var ids []directory.MessageID
@@ -207,7 +207,7 @@ func (o *outbox) startWorkers(ctx context.Context) {
 // runWorker delivers messages from a queue until next returns nil.
 func (o *outbox) runWorker(ctx context.Context, q *queue) {
 	for {
-		d := o.next(ctx, q)
+		d := o.dequeue(ctx, q)
 		if d == nil {
 			return
 		}
@@ -220,9 +220,9 @@ func (o *outbox) runWorker(ctx context.Context, q *queue) {
 	}
 }
 
-// next removes the first delivery from a queue and returns it. It returns nil if the calling worker should exit. While
+// dequeue removes the first delivery from a queue and returns it. It returns nil if the calling worker should exit. While
 // the receiver is failing, only one worker may send to it.
-func (o *outbox) next(ctx context.Context, q *queue) *delivery {
+func (o *outbox) dequeue(ctx context.Context, q *queue) *delivery {
 	leading := ctx.Err() == nil && o.IsLeader() // otherwise the new leader takes over
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -288,7 +288,7 @@ func (o *outbox) deliverEmails(ctx context.Context, d *delivery) (outcome string
 	if err != nil {
 		return "", err
 	}
-	emails := o.composer().emails(view, d.Message)
+	emails := o.newComposer().composeEmails(view, d.Message)
 	if o.Mailer == nil || len(emails) == 0 {
 		return outcomeNotSent, nil
 	}
@@ -334,7 +334,7 @@ func (o *outbox) recordAttempt(ctx context.Context, q *queue, d *delivery, outco
 		return
 	}
 	if err == nil {
-		o.finish(q, d)
+		o.finishDelivery(q, d)
 		o.Metrics.recordMessage(kindName(d.Message), outcome)
 		return
 	}
@@ -350,7 +350,7 @@ func (o *outbox) recordAttempt(ctx context.Context, q *queue, d *delivery, outco
 		slog.Any("error", err))
 }
 
-func (o *outbox) finish(q *queue, d *delivery) {
+func (o *outbox) finishDelivery(q *queue, d *delivery) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	d.phase, q.backoff = phaseDone, backoff{}
@@ -370,9 +370,9 @@ func (o *outbox) scheduleRetry(q *queue, d *delivery, err error) (outcome string
 	}
 	switch {
 	case errors.Is(err, errRejected):
-		return d.retryRejected(now, minRetryDelay, maxRetryDelay)
+		return d.scheduleRetryAfterRejection(now, minRetryDelay, maxRetryDelay)
 	case errors.Is(err, mail.ErrRejected):
-		return d.retryRejected(now, minEmailInterval, maxRejectedBackoff)
+		return d.scheduleRetryAfterRejection(now, minEmailInterval, maxRejectedBackoff)
 	case errors.Is(err, mail.ErrUnconfirmed): // the email may have arrived, so do not resend it every few minutes
 		d.increase(now, minEmailInterval, maxRejectedBackoff)
 	default:
@@ -381,9 +381,9 @@ func (o *outbox) scheduleRetry(q *queue, d *delivery, err error) (outcome string
 	return outcomeFailed
 }
 
-// retryRejected schedules the next attempt for a rejected message, or gives up. The final attempt happens shortly
+// scheduleRetryAfterRejection schedules the next attempt for a rejected message, or gives up. The final attempt happens shortly
 // before the ledger would drop the message.
-func (d *delivery) retryRejected(now time.Time, minDelay, maxDelay time.Duration) (outcome string) {
+func (d *delivery) scheduleRetryAfterRejection(now time.Time, minDelay, maxDelay time.Duration) (outcome string) {
 	last := fromLedgerTime(d.At + directory.MessageTTL).Add(-finalAttemptMargin)
 	if !now.Before(last) {
 		d.phase = phaseDone

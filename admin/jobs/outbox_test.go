@@ -106,7 +106,7 @@ func (env *testEnv) runOutbox(o *outbox) {
 	o.wait()
 }
 
-func (env *testEnv) pendingMessages() int { return env.FSM.View().MessageCount() }
+func (env *testEnv) countPendingMessages() int { return env.FSM.View().MessageCount() }
 
 func (env *testEnv) setBreakGlass(org directory.OrganizationID, root string, addresses ...string) {
 	env.Helper()
@@ -140,8 +140,8 @@ func TestOutbox_emailsEachRecipientOnce(t *testing.T) {
 	// The first change is emailed to the current list. The second is emailed to the current list and the previous one.
 	env.checkRecipients("in the end", "ana@acme.example", "bo@acme.example", "bo@acme.example", "rosa@acme.example",
 		"rosa@acme.example")
-	if env.pendingMessages() != 0 || len(o.deliveries) != 0 || env.ackCommands.Load() != 1 {
-		t.Errorf("%d messages are pending, %d are tracked, %d commands acknowledged them", env.pendingMessages(),
+	if env.countPendingMessages() != 0 || len(o.deliveries) != 0 || env.ackCommands.Load() != 1 {
+		t.Errorf("%d messages are pending, %d are tracked, %d commands acknowledged them", env.countPendingMessages(),
 			len(o.deliveries), env.ackCommands.Load())
 	}
 	if n := counterValue(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeDelivered)); n != 2 {
@@ -170,7 +170,7 @@ func TestOutbox_retriesEnrollmentEmailWhileEligible(t *testing.T) {
 	eventually(t, "it is acknowledged", func() bool {
 		env.runOutbox(o)
 		env.Advance(time.Second)
-		return env.pendingMessages() == 0
+		return env.countPendingMessages() == 0
 	})
 	env.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")
 	eventually(t, "the second address is processed", func() bool {
@@ -207,7 +207,7 @@ func TestOutbox_notifiesPreviousRootAddress(t *testing.T) {
 	eventually(t, "it is acknowledged", func() bool {
 		env.runOutbox(jobs)
 		env.Advance(time.Second)
-		return env.pendingMessages() == 0
+		return env.countPendingMessages() == 0
 	})
 	if want := o.Record().RootMoves[0].Seq; len(seqs) != 1 || seqs[0] != want {
 		t.Errorf("Moved was called with %v, want %d", seqs, want)
@@ -228,7 +228,7 @@ func TestOutbox_acknowledgesUndeliverableMessages(t *testing.T) {
 	o := env.newOutbox(func(d *Deps) { d.Mailer = nil })
 	eventually(t, "all are acknowledged", func() bool {
 		env.runOutbox(o)
-		return env.pendingMessages() == 0
+		return env.countPendingMessages() == 0
 	})
 	if env.ackCommands.Load() != 3 { // each list change also queues an email to the new address
 		t.Errorf("%d commands acknowledged %d messages", env.ackCommands.Load(), 2*(command.MaxMessageIDs+1)+1)
@@ -260,12 +260,12 @@ func TestOutbox_newLeaderRedeliversUnacknowledgedMessages(t *testing.T) {
 	for number := range int64(2) {
 		running.Go(func() { node(number + 1).Run(ctx) })
 	}
-	env.BeforeApply(failUnavailable)
+	env.BeforeApply(failAsUnavailable)
 	leader.Store(1)
 	eventually(t, "the first leader delivers", func() bool { return len(shop.receivedSIDs()) == 20 })
 	leader.Store(2)
 	env.BeforeApply(nil)
-	eventually(t, "the second leader acknowledges it", func() bool { return env.pendingMessages() == 0 })
+	eventually(t, "the second leader acknowledges it", func() bool { return env.countPendingMessages() == 0 })
 	twice := shop.receivedSIDs()
 	if got := slices.Compact(slices.Clone(twice)); !slices.Equal(got, slices.Sorted(slices.Values(sids))) || len(twice) != 40 {
 		t.Errorf("%d deliveries of %v", len(twice), got)
@@ -273,7 +273,7 @@ func TestOutbox_newLeaderRedeliversUnacknowledgedMessages(t *testing.T) {
 	leader.Store(1)
 	env.createApplications("wiki")
 	env.queueLogouts("wiki", 1)
-	eventually(t, "the first leader takes over again", func() bool { return env.pendingMessages() == 0 })
+	eventually(t, "the first leader takes over again", func() bool { return env.countPendingMessages() == 0 })
 	if n := len(shop.receivedSIDs()); n != 41 {
 		t.Errorf("%d deliveries in the end", n)
 	}
@@ -301,7 +301,7 @@ func TestOutbox_slowReceiverDoesNotBlockOthers(t *testing.T) {
 		close(done)
 	}()
 	eventually(t, "the other messages are delivered, and the slow receiver gets requests", func() bool {
-		return len(quick.receivedSIDs()) == len(sids) && len(env.sink.Messages()) == 1 && env.pendingMessages() == 50 &&
+		return len(quick.receivedSIDs()) == len(sids) && len(env.sink.Messages()) == 1 && env.countPendingMessages() == 50 &&
 			slow.requests.Load() >= queueWorkers
 	})
 	if n := slow.requests.Load(); n != queueWorkers || len(slow.receivedSIDs()) != 0 {
@@ -344,8 +344,8 @@ func TestOutbox_backsOffFromFailingReceiver(t *testing.T) {
 		env.runOutbox(o)
 		env.Advance(time.Second)
 	}
-	if got := shop.receivedSIDs(); !slices.Equal(got, slices.Sorted(slices.Values(sids))) || env.pendingMessages() != 0 {
-		t.Errorf("%d of %d arrived, %d are pending", len(got), len(sids), env.pendingMessages())
+	if got := shop.receivedSIDs(); !slices.Equal(got, slices.Sorted(slices.Values(sids))) || env.countPendingMessages() != 0 {
+		t.Errorf("%d of %d arrived, %d are pending", len(got), len(sids), env.countPendingMessages())
 	}
 	if !strings.Contains(log.String(), "application=shop") || !strings.Contains(log.String(), "kind=logout") {
 		t.Errorf("unexpected log output:\n%.1000s", log.String())
@@ -370,8 +370,8 @@ func TestOutbox_deliversAfterMailServerOutage(t *testing.T) {
 	env.runOutbox(o)
 	env.runOutbox(o)
 	env.checkRecipients("when the server is back", "ana@acme.example", "rosa@acme.example")
-	if env.pendingMessages() != 0 {
-		t.Errorf("%d messages are still pending", env.pendingMessages())
+	if env.countPendingMessages() != 0 {
+		t.Errorf("%d messages are still pending", env.countPendingMessages())
 	}
 	if text := log.String(); strings.Contains(text, "@") || strings.Contains(text, "The acme") ||
 		!strings.Contains(text, "organization=acme") {
@@ -399,17 +399,17 @@ func TestOutbox_givesUpOnRejectedAddressAfterTwoDays(t *testing.T) {
 		env.runOutbox(o)
 		env.Advance(5 * time.Minute)
 	}
-	if env.pendingMessages() != 1 {
-		t.Errorf("%d messages are pending after 47 hours", env.pendingMessages())
+	if env.countPendingMessages() != 1 {
+		t.Errorf("%d messages are pending after 47 hours", env.countPendingMessages())
 	}
 	for range 12 {
 		env.runOutbox(o)
 		env.Advance(5 * time.Minute)
 	}
 	env.checkRecipients("with one rejected address", "rosa@acme.example")
-	if refused != 7 || env.pendingMessages() != 0 {
+	if refused != 7 || env.countPendingMessages() != 0 {
 		// immediately, after delays of 1, 2, 4, 8 and 16 hours, and just before expiry
-		t.Errorf("tried %d times, %d messages are pending", refused, env.pendingMessages())
+		t.Errorf("tried %d times, %d messages are pending", refused, env.countPendingMessages())
 	}
 	if n := counterValue(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeGivenUp)); n != 1 {
 		t.Errorf("%v counted as given up", n)
@@ -439,7 +439,7 @@ func TestOutbox_retriesAfterPanic(t *testing.T) {
 	env.Advance(2 * time.Second)
 	env.runOutbox(o)
 	env.runOutbox(o)
-	if env.pendingMessages() != 0 {
+	if env.countPendingMessages() != 0 {
 		t.Error("the message was not delivered after a panic")
 	}
 }

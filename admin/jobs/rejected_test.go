@@ -47,14 +47,14 @@ func TestOutbox_rejectedLogoutIsRetriedForTwoDays(t *testing.T) {
 		t.Error("a later logout was not delivered at once")
 	}
 	runForMinutes(1)
-	if n := rejected.Load() / 2; env.pendingMessages() != 2 || n < 47*5 || n > 47*7 {
+	if n := rejected.Load() / 2; env.countPendingMessages() != 2 || n < 47*5 || n > 47*7 {
 		t.Errorf("%d messages are pending, each was tried %d times; want an attempt about every ten minutes",
-			env.pendingMessages(), n)
+			env.countPendingMessages(), n)
 	}
 	runForMinutes(58)
 	if n := counterValue(t, o.Metrics.messages.WithLabelValues("logout", outcomeGivenUp)); n != 2 ||
-		env.pendingMessages() != 0 {
-		t.Errorf("after two days, %v messages were abandoned and %d are pending", n, env.pendingMessages())
+		env.countPendingMessages() != 0 {
+		t.Errorf("after two days, %v messages were abandoned and %d are pending", n, env.countPendingMessages())
 	}
 }
 

@@ -10,11 +10,11 @@ import (
 	"domicile/fsm/state"
 )
 
-// reminders is the job that warns owners about expiring client secrets. It records a reminder in the ledger, which
+// reminderJob is the job that warns owners about expiring client secrets. It records a reminder in the ledger, which
 // queues a message to the owners. If several reminders have become due since the last run, only one is sent.
-type reminders struct{ Deps }
+type reminderJob struct{ Deps }
 
-func (r reminders) run(ctx context.Context) error {
+func (r reminderJob) run(ctx context.Context) error {
 	view, err := r.Viewer.View(ctx, state.Local()) // the ledger ignores a repeated reminder
 	if err != nil {
 		return fmt.Errorf("cannot check for expiring secrets: %w", err)
@@ -22,7 +22,7 @@ func (r reminders) run(ctx context.Context) error {
 	now := toLedgerTime(r.Now())
 	var errs []error
 	for connection := range view.AllConnections() {
-		due := connection.RemindersDue(now)
+		due := connection.DueReminderCount(now)
 		if !connection.Enabled || due <= connection.Reminded {
 			continue
 		}

@@ -12,7 +12,7 @@ import (
 const fullDay = 24 * time.Hour
 
 // runReminders runs the reminder job once and delivers the resulting messages.
-func (env *testEnv) runReminders(r reminders, o *outbox) {
+func (env *testEnv) runReminders(r reminderJob, o *outbox) {
 	env.Helper()
 	if err := r.run(env.Context()); err != nil {
 		env.Errorf("the job failed: %v", err)
@@ -33,7 +33,7 @@ func TestReminders_areSentOncePerStage(t *testing.T) {
 	reminded := map[int]bool{}
 	for hour := range 45 * 24 {
 		before := len(env.sink.Messages())
-		env.runReminders(reminders{env.deps()}, o)
+		env.runReminders(reminderJob{env.deps()}, o)
 		if now := len(env.sink.Messages()); now != before {
 			reminded[40-hour/24] = now == before+1
 		}
@@ -60,7 +60,7 @@ func TestReminders_combinesOverdueStages(t *testing.T) {
 	defer env.startMailServer()()
 	env.createOrganization("acme", "rosa@acme.example")
 	env.createConnection("acme", "idp", toLedgerTime(env.Now().Add(5*fullDay)))
-	r, o := reminders{env.deps()}, env.newOutbox(nil)
+	r, o := reminderJob{env.deps()}, env.newOutbox(nil)
 	env.runReminders(r, o)
 	env.runReminders(r, o)
 	env.checkRecipients("at five days", "rosa@acme.example")
@@ -79,15 +79,15 @@ func TestReminders_requireLedgerAndLeadership(t *testing.T) {
 	env.address = "127.0.0.1:1"
 	env.createOrganization("acme", "rosa@acme.example")
 	env.createConnection("acme", "idp", toLedgerTime(env.Now().Add(fullDay)))
-	r := reminders{env.deps()}
-	env.BeforeApply(failUnavailable)
+	r := reminderJob{env.deps()}
+	env.BeforeApply(failAsUnavailable)
 	if err := r.run(t.Context()); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("with the ledger unavailable, run returned %v", err)
 	}
 	env.BeforeApply(nil)
 	env.isLeader.Store(false)
-	before := env.pendingMessages()
-	if err := r.run(t.Context()); err != nil || env.pendingMessages() != before {
-		t.Errorf("on a follower, %d messages are pending, want %d (error: %v)", env.pendingMessages(), before, err)
+	before := env.countPendingMessages()
+	if err := r.run(t.Context()); err != nil || env.countPendingMessages() != before {
+		t.Errorf("on a follower, %d messages are pending, want %d (error: %v)", env.countPendingMessages(), before, err)
 	}
 }

@@ -20,7 +20,7 @@ func TestEmails_reportStoppedWebhook(t *testing.T) {
 	for organization, want := range map[directory.OrganizationID]struct{ to, link string }{
 		"acme": {"rosa@acme.example", "/console/acme/webhooks/hook-1"}, "": {"review@saas.example", "/region/webhooks/hook-1"},
 	} {
-		emails := env.composer("review@saas.example").emails(env.FSM.View(), &directory.Message{
+		emails := env.newComposer("review@saas.example").composeEmails(env.FSM.View(), &directory.Message{
 			Seq: 7, Organization: organization, Kind: directory.MessageWebhook, Subject: "hook-1", Detail: directory.DetailGone,
 		})
 		if len(emails) != 1 || emails[0].To != want.to || !strings.HasSuffix(emails[0].Button.URL, want.link) ||
@@ -64,7 +64,7 @@ func TestOutbox_retriesUntilMailQuotaResets(t *testing.T) {
 		env.runOutbox(o)
 	}
 	env.checkRecipients("the next day", "ana@acme.example", "ana@acme.example", "rosa@acme.example", "rosa@acme.example")
-	if env.pendingMessages() != 0 {
-		t.Errorf("%d messages are still pending", env.pendingMessages())
+	if env.countPendingMessages() != 0 {
+		t.Errorf("%d messages are still pending", env.countPendingMessages())
 	}
 }

@@ -49,8 +49,8 @@ func TestOutbox_retriesGreylistedAddress(t *testing.T) {
 		env.runOutbox(o)
 	}
 	env.checkRecipients("after the greylisting", "ana@acme.example", "bea@beta.example", "bo@beta.example", "rosa@acme.example")
-	if env.pendingMessages() != 1 || unknown.Load() != 1 {
-		t.Errorf("%d messages are pending, and the unknown address was tried %d times", env.pendingMessages(), unknown.Load())
+	if env.countPendingMessages() != 1 || unknown.Load() != 1 {
+		t.Errorf("%d messages are pending, and the unknown address was tried %d times", env.countPendingMessages(), unknown.Load())
 	}
 }
 
@@ -114,7 +114,7 @@ func startDisconnectingServer(t *testing.T) (address string, received *atomic.In
 }
 
 // If the mail server does not confirm an email, the email is resent only a few times a day, not every few minutes.
-func TestEmails_limitResendsIfUnconfirmed(t *testing.T) {
+func TestEmails_areRarelyResentIfDeliveryIsUnconfirmed(t *testing.T) {
 	env := newTestEnv(t)
 	address, received := startDisconnectingServer(t)
 	env.address = address
@@ -144,7 +144,7 @@ func TestOutbox_delaysRateLimitedEnrollmentEmail(t *testing.T) {
 		d.Setup = func(_ context.Context, _ directory.OrganizationID, _ string) error { return err }
 	})
 	env.runOutbox(o)
-	if env.pendingMessages() != 1 || o.queues[""].wait != 0 {
-		t.Errorf("%d messages are pending, and the mail server backoff is %v", env.pendingMessages(), o.queues[""].wait)
+	if env.countPendingMessages() != 1 || o.queues[""].wait != 0 {
+		t.Errorf("%d messages are pending, and the mail server backoff is %v", env.countPendingMessages(), o.queues[""].wait)
 	}
 }

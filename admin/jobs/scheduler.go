@@ -83,13 +83,13 @@ func New(deps Deps) *Scheduler {
 	}{
 		{true, job{"errands", outboxPollInterval, deps.skipIfQuiet(outbox.run), outbox.wait}},
 		{deps.Mailer != nil, job{"failure mails", jobPollInterval, deps.skipIfQuiet(failures.run), nil}},
-		{true, job{"secret reminders", time.Hour, reminders{deps}.run, nil}},
+		{true, job{"secret reminders", time.Hour, reminderJob{deps}.run, nil}},
 		{true, job{"ends", jobPollInterval, expirySweeper{deps}.run, nil}},
-		{deps.Webhooks != nil, webhooksJob(deps)},
+		{deps.Webhooks != nil, newWebhooksJob(deps)},
 		{deps.Recheck != nil, job{"domain recheck", 10 * time.Minute, deps.Recheck, nil}},
 		{deps.Refresh != nil, job{"provider refresh", 15 * time.Minute, deps.Refresh, nil}},
 		{deps.Backup != nil, job{"backup", time.Minute, deps.skipIfQuiet(deps.Backup), nil}},
-		{deps.NewKey != nil, job{"signing keys", time.Minute, signingKeys{deps}.run, nil}},
+		{deps.NewKey != nil, job{"signing keys", time.Minute, signingKeyJob{deps}.run, nil}},
 	} {
 		if row.enabled {
 			s.jobs = append(s.jobs, row.job)
@@ -107,7 +107,7 @@ type Webhooks interface {
 	Wait()
 }
 
-func webhooksJob(deps Deps) job {
+func newWebhooksJob(deps Deps) job {
 	if deps.Webhooks == nil {
 		return job{}
 	}
@@ -155,7 +155,7 @@ func (s *Scheduler) runLoop(ctx context.Context, j job) {
 		remaining -= slept
 		if !s.IsLeader() {
 			remaining = 0
-		} else if level := s.level(ctx); level > 0 && (remaining <= 0 || level > lastLevel) {
+		} else if level := s.regionLevel(ctx); level > 0 && (remaining <= 0 || level > lastLevel) {
 			lastLevel = max(lastLevel, level)
 			s.runOnce(ctx, j)
 			remaining = seal.Jitter(j.interval) - pause/2 // rounds to the nearest poll
@@ -165,9 +165,9 @@ func (s *Scheduler) runLoop(ctx context.Context, j job) {
 	}
 }
 
-// level returns the region's level from this node's local view, or 0 if it is unknown. When the level increases, as it
+// regionLevel returns the region's level from this node's local view, or 0 if it is unknown. When the level increases, as it
 // does in a new region, jobs run again to do any work that needed the higher level.
-func (s *Scheduler) level(ctx context.Context) uint64 {
+func (s *Scheduler) regionLevel(ctx context.Context) uint64 {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return 0
@@ -205,7 +205,7 @@ func (d *Deps) propose(ctx context.Context, org directory.OrganizationID, p comm
 	return err
 }
 
-func (d *Deps) composer() composer { return composer{d.Region, d.Operators, d.Language} }
+func (d *Deps) newComposer() emailComposer { return emailComposer{d.Region, d.Operators, d.Language} }
 
 // sendEmail submits one email to the mail server and records the outcome in the metrics. It returns the error from
 // mail.Sender.Send.

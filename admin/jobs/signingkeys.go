@@ -11,19 +11,19 @@ import (
 	"domicile/fsm/state"
 )
 
-// signingKeys is the job that creates a signing key if none exists or if the newest key is due for rotation. If several
+// signingKeyJob is the job that creates a signing key if none exists or if the newest key is due for rotation. If several
 // leaders create a key for the same rotation, the ledger accepts only one of the keys.
-type signingKeys struct{ Deps }
+type signingKeyJob struct{ Deps }
 
-func (k signingKeys) run(ctx context.Context) error {
+func (k signingKeyJob) run(ctx context.Context) error {
 	view, err := k.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return fmt.Errorf("cannot read signing keys: %w", err)
 	}
 	var errs []error
 	for _, use := range directory.KeyUses() {
-		newest, due := rotationDue(view.SigningKeys(use), k.Now())
-		if !due || view.Level() < command.KeyUseLevel(use) { // nodes on an older release could not apply the command
+		newest, due := checkRotationDue(view.SigningKeys(use), k.Now())
+		if !due || view.Level() < command.MinLevelForKeyUse(use) { // nodes on an older release could not apply the command
 			continue
 		}
 		if err := k.createKey(ctx, use, newest); err != nil {
@@ -33,9 +33,9 @@ func (k signingKeys) run(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// rotationDue returns the ID of the newest key and reports whether a new key is needed. The keys must be sorted oldest
+// checkRotationDue returns the ID of the newest key and reports whether a new key is needed. The keys must be sorted oldest
 // first.
-func rotationDue(keys []*directory.SigningKey, now time.Time) (newest string, due bool) {
+func checkRotationDue(keys []*directory.SigningKey, now time.Time) (newest string, due bool) {
 	if len(keys) == 0 {
 		return "", true
 	}
@@ -43,7 +43,7 @@ func rotationDue(keys []*directory.SigningKey, now time.Time) (newest string, du
 	return last.ID, toLedgerTime(now) >= last.Created+last.Use.RotationInterval()
 }
 
-func (k signingKeys) createKey(ctx context.Context, use directory.KeyUse, newest string) error {
+func (k signingKeyJob) createKey(ctx context.Context, use directory.KeyUse, newest string) error {
 	key, err := k.NewKey(use, newest)
 	if err != nil {
 		return err

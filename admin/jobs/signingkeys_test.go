@@ -13,7 +13,7 @@ import (
 )
 
 // newSigningKeysJob returns a signing key job that increments *created for each key that it creates.
-func (env *testEnv) newSigningKeysJob(created *int) signingKeys {
+func (env *testEnv) newSigningKeysJob(created *int) signingKeyJob {
 	env.Helper()
 	env.address = "127.0.0.1:1"
 	deps := env.deps()
@@ -23,7 +23,7 @@ func (env *testEnv) newSigningKeysJob(created *int) signingKeys {
 			ID: fmt.Sprintf("%s-%d", use, *created), Use: use, Expect: expect, Private: seal.Sealed("sealed"), Public: "{}",
 		}, nil
 	}
-	return signingKeys{deps}
+	return signingKeyJob{deps}
 }
 
 func (env *testEnv) keyCount(use directory.KeyUse) int { return len(env.FSM.View().SigningKeys(use)) }
@@ -108,7 +108,7 @@ func TestSigningKeys_waitForRequiredLevel(t *testing.T) {
 }
 
 // A new region gets its keys as soon as its level allows, without waiting for the next scheduled run.
-func TestSigningKeys_areCreatedWhenLevelRises(t *testing.T) {
+func TestSigningKeys_areCreatedWhenLevelIncreases(t *testing.T) {
 	env := newTestEnv(t)
 	env.resetLedger(1)
 	created := 0

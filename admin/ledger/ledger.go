@@ -15,11 +15,11 @@ import (
 type Ledger struct {
 	Proposer command.Proposer
 	Viewer   state.Viewer
-	Try      Try // required for previews, and for callers who may not change owners
+	Try      DryRunFunc // required for previews, and for callers who may not change owners
 }
 
-// Try applies a command to a temporary copy of a view. See fsm.DryRun.
-type Try = func(*state.View, command.Command) (command.Result, *state.View)
+// DryRunFunc applies a command to a temporary copy of a view. See fsm.DryRun.
+type DryRunFunc = func(*state.View, command.Command) (command.Result, *state.View)
 
 // maxAttempts limits how many times a change is attempted if it conflicts with concurrent changes.
 const maxAttempts = 5
@@ -27,12 +27,12 @@ const maxAttempts = 5
 // Organization returns the operation's organization. The data includes every write that was acknowledged before the
 // call.
 func (l Ledger) Organization(ctx context.Context, call api.Call) (*state.Organization, error) {
-	_, o, err := l.Read(ctx, call)
+	_, o, err := l.ReadOrganization(ctx, call)
 	return o, err
 }
 
-// Read is like Organization, but also returns the view that contains the organization.
-func (l Ledger) Read(ctx context.Context, call api.Call) (*state.View, *state.Organization, error) {
+// ReadOrganization is like Organization, but also returns the view that contains the organization.
+func (l Ledger) ReadOrganization(ctx context.Context, call api.Call) (*state.View, *state.Organization, error) {
 	view, err := l.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return nil, nil, err
@@ -64,12 +64,12 @@ func FindOrganization(view *state.View, call api.Call) (*state.Organization, err
 	if moved := view.Move(id).CheckWritable(); moved != nil {
 		return nil, moved
 	}
-	return nil, OrganizationNotFound(id)
+	return nil, OrganizationNotFoundError(id)
 }
 
-// FindMoved returns the move record of an organization that has left this cluster. It reads this node's local view. See
+// FindCompletedMove returns the move record of an organization that has left this cluster. It reads this node's local view. See
 // state.View.Left.
-func (l Ledger) FindMoved(ctx context.Context, name string) (*directory.Move, bool) {
+func (l Ledger) FindCompletedMove(ctx context.Context, name string) (*directory.Move, bool) {
 	if name == "" {
 		return nil, false
 	}
@@ -152,10 +152,10 @@ func RetryIfStale(change func() error) error {
 	return directory.Unavailable(time.Second, err, "the resource is being modified by other requests; try again")
 }
 
-// Change calls Read and passes the result to the given function. It retries both steps in the same way as RetryIfStale.
-func (l Ledger) Change(ctx context.Context, call api.Call, change func(*state.View, *state.Organization) error) error {
+// ReadAndChange calls Read and passes the result to the given function. It retries both steps in the same way as RetryIfStale.
+func (l Ledger) ReadAndChange(ctx context.Context, call api.Call, change func(*state.View, *state.Organization) error) error {
 	return RetryIfStale(func() error {
-		view, o, err := l.Read(ctx, call)
+		view, o, err := l.ReadOrganization(ctx, call)
 		if err != nil {
 			return err
 		}
@@ -174,13 +174,13 @@ func ApplyPatch[T any](patch api.Patch[T], current T) (T, error) {
 	return next, nil
 }
 
-// OrganizationNotFound returns the error for an organization that does not exist or is not visible to the caller.
-func OrganizationNotFound(id directory.OrganizationID) error {
-	return NotFound("organization", string(id))
+// OrganizationNotFoundError returns the error for an organization that does not exist or is not visible to the caller.
+func OrganizationNotFoundError(id directory.OrganizationID) error {
+	return NotFoundError("organization", string(id))
 }
 
-// NotFound returns the error for a missing resource of the given kind.
-func NotFound(kind, id string) error {
+// NotFoundError returns the error for a missing resource of the given kind.
+func NotFoundError(kind, id string) error {
 	const maxIDLen = 128 // maximum length of the ID in the error, in bytes
 	return directory.Errorf(directory.KindNotFound, "", "%s %q not found", kind, directory.Truncate(id, maxIDLen))
 }

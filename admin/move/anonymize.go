@@ -76,7 +76,7 @@ func anonymize(fork *state.State, o *state.Organization) {
 		rules.Auto.Filter[i] = redactIfEmail(name, cmp.Or(renamed[name], fmt.Sprint("filter ", i+1)))
 	}
 	o.ResetAccess(&rules)
-	for i, old := range slices.Collect(o.StoredTeamsFromName("")) {
+	for i, old := range slices.Collect(o.StoredTeamsStartingAt("")) {
 		name := redactIfEmail(old.Name, fmt.Sprint("Team ", i+1))
 		o.PutTeam(&directory.Team{
 			ID: old.ID, Created: old.Created, Modified: old.Modified, Version: old.Version,

@@ -17,8 +17,8 @@ import (
 type outgoingArchive struct {
 	view  *state.View
 	o     *state.Organization
-	scope state.Scope
-	index index
+	scope state.ArchiveScope
+	index archiveIndex
 }
 
 // createArchive returns a download of the organization's archive. It records the export in the audit logs before any
@@ -41,7 +41,7 @@ func (s *Service) createArchive(ctx context.Context, call api.Call, in api.Archi
 	if err != nil {
 		return api.Download{}, err
 	}
-	send, err := s.newSender(call.Organization, a.index.From.Key, &note.Destination)
+	send, err := s.newEnvelopeSealer(call.Organization, a.index.From.Key, &note.Destination)
 	return api.Download{Name: a.o.Record().Slug + ".archive", Write: func(_ context.Context, to io.WriteCloser) error {
 		return a.write(json.NewEncoder(to), send, in.Have)
 	}}, err
@@ -59,7 +59,7 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 	}
 	fork, o := view.ForkOrganization(live)
 	a := &outgoingArchive{
-		o: o, index: index{
+		o: o, index: archiveIndex{
 			From: toAPIDestination(s.localCluster()), Created: s.Now().UTC(), Level: view.Level(), Copy: note.Copy,
 		},
 	}
@@ -69,7 +69,7 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 	} else {
 		move, to := view.Move(o.Record().ID), &note.Destination.Region
 		if move.CheckConsent() != nil || move.Other != note.Destination {
-			return nil, conflict("the move was canceled")
+			return nil, conflictError("the move was canceled")
 		}
 		if view.QuietSince() != 0 {
 			return nil, errQuiet
@@ -77,7 +77,7 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 		if move.State == directory.MoveFrozen { // the data is the same no matter when the archive is written
 			a.index.Created = move.Modified.UTC()
 		}
-		a.scope, a.index.Frozen, a.index.Tasks = archiveScope(&s.Region, to), move.Frozen, manualTasks(view, live,
+		a.scope, a.index.Frozen, a.index.Tasks = archiveScope(&s.Region, to), move.Frozen, listManualTasks(view, live,
 			&s.Region, to)
 		prepareWebhooks(fork, o, to.ID != s.Region.ID)
 		if a.index.Secrets, err = s.decryptSecrets(view, live); err != nil {
@@ -88,13 +88,13 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 	if a.index.Frozen == 0 {
 		// Check the size now, while it is still possible to respond with an error. Skip the check for a frozen
 		// organization to keep the downtime short.
-		_, err = Parts(a.view, o, a.scope, func(directory.PartID, []byte) error { return ctx.Err() })
+		_, err = SplitArchive(a.view, o, a.scope, func(directory.PartID, []byte) error { return ctx.Err() })
 	}
 	return a, err
 }
 
 // archiveScope returns the kinds of data that remain valid after a move between the given regions.
-func archiveScope(from, to *directory.Region) state.Scope {
+func archiveScope(from, to *directory.Region) state.ArchiveScope {
 	switch {
 	case from.ID != to.ID:
 		return state.WithRecords
@@ -114,7 +114,7 @@ func prepareWebhooks(fork *state.State, o *state.Organization, pause bool) {
 	for _, webhook := range slices.Collect(fork.WebhooksOf(o.Record().ID)) {
 		next := *webhook
 		next.Paused = next.Paused || pause
-		if next.Cursor = (directory.EventPosition{}); webhook.WantsLogs() || webhook.Cursor.Before(o.EventsBefore(0)) {
+		if next.Cursor = (directory.EventPosition{}); webhook.SubscribesToLogs() || webhook.Cursor.Before(o.PositionBeforeLastEvents(0)) {
 			next.Cursor = StaleCursor
 		}
 		state.Webhooks.Put(fork, &next)
@@ -126,7 +126,7 @@ func (s *Service) decryptSecrets(view *state.View, o *state.Organization) (all [
 		text, err := s.Keyring.Open(stored.Row.SealContext(s.Identity.Region, s.Identity.Cluster, o.Record().ID),
 			*stored.Sealed)
 		if err != nil {
-			return nil, conflict("cannot decrypt the secret of %s with the key ring; replace the secret first", stored.Row.ID)
+			return nil, conflictError("cannot decrypt the secret of %s with the key ring; replace the secret first", stored.Row.ID)
 		}
 		all = append(all, secret{Row: stored.Row.ID, Field: stored.Row.Field, Sealed: *stored.Sealed, Text: text.Reveal()})
 	}
@@ -134,9 +134,9 @@ func (s *Service) decryptSecrets(view *state.View, o *state.Organization) (all [
 }
 
 // write writes the parts that the destination does not have yet, followed by the index.
-func (a *outgoingArchive) write(lines *json.Encoder, send sender, have []string) error {
+func (a *outgoingArchive) write(lines *json.Encoder, send envelopeSealer, have []string) error {
 	slices.Sort(have)
-	_, err := Parts(a.view, a.o, a.scope, func(id directory.PartID, content []byte) error {
+	_, err := SplitArchive(a.view, a.o, a.scope, func(id directory.PartID, content []byte) error {
 		a.index.Parts = append(a.index.Parts, id[:]...)
 		name := encoding.EncodeToString(id[:])
 		if _, has := slices.BinarySearch(have, name); has {

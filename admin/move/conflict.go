@@ -23,7 +23,7 @@ func explainIDConflict(view *state.View, c command.Command, refusal error) error
 	}
 	var parts []io.Reader
 	for _, id := range cmd.Parts {
-		if part, ok := view.Part(c.Organization, id); ok {
+		if part, ok := view.ArchivePart(c.Organization, id); ok {
 			parts = append(parts, strings.NewReader(part.Content))
 		}
 	}
@@ -32,8 +32,8 @@ func explainIDConflict(view *state.View, c command.Command, refusal error) error
 		return refusal
 	}
 	var conflicts []string
-	for imported := range a.AllImported() {
-		if other, ok := view.ImportedInto(imported.ID); ok && other.Record().ID != c.Organization {
+	for imported := range a.ImportRecords() {
+		if other, ok := view.OrganizationByImportedID(imported.ID); ok && other.Record().ID != c.Organization {
 			conflicts = append(conflicts, fmt.Sprintf("%s (in %s)", imported.ID, other.Record().Slug))
 		}
 	}
@@ -44,5 +44,5 @@ func explainIDConflict(view *state.View, c command.Command, refusal error) error
 	if more := len(conflicts) - maxListedConflicts; more > 0 {
 		list += fmt.Sprintf(" and %d more", more)
 	}
-	return conflict("users with the same IDs were already imported into another organization in this cluster, and IDs must be unique: %s. Erase each of these users in one of the two organizations (domicile user delete --erase), complete the move, and invite them again", list)
+	return conflictError("users with the same IDs were already imported into another organization in this cluster, and IDs must be unique: %s. Erase each of these users in one of the two organizations (domicile user delete --erase), complete the move, and invite them again", list)
 }

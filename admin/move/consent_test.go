@@ -32,10 +32,10 @@ func TestConsent_acceptsExistingKeysCreatedByOwner(t *testing.T) {
 			}}))
 		}
 		us.log.MustApply("", &command.RaiseLevel{Level: level})
-		must(us.request(t.Context(), operator, toAPIDestination(eu.localCluster())))
+		must(us.requestMove(t.Context(), operator, toAPIDestination(eu.localCluster())))
 		consent := func(key string) (api.MoveStatus, error) {
-			caller := api.Caller{Actor: "key:" + key, Authority: api.Owner, Rights: []string{"organizations:write"}}
-			return us.consent(t.Context(), api.Call{Caller: caller, Organization: acme}, api.MoveConsent{Region: "eu"})
+			caller := api.Caller{Actor: "key:" + key, Authority: api.Owner, Permissions: []string{"organizations:write"}}
+			return us.giveConsent(t.Context(), api.Call{Caller: caller, Organization: acme}, api.MoveConsent{Region: "eu"})
 		}
 		for _, key := range []string{"c", "d", "e"} {
 			wantError(t, "an API key created by an owner")(consent(key))

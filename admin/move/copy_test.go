@@ -24,7 +24,7 @@ func TestCopy_doesNotReplaceItsDeletedOriginal(t *testing.T) {
 	}
 }
 
-func TestCopy_secondGenerationCopyDoesNotReplaceDeletedOriginal(t *testing.T) {
+func TestCopy_copyOfCopyDoesNotReplaceDeletedOriginal(t *testing.T) {
 	home := newSourceCluster(t, 0)
 	staging := newCluster(t, "us", "two")
 	development := newCluster(t, "us", "three")
@@ -64,7 +64,7 @@ func TestMove_movedCopyDoesNotReplaceDeletedOriginal(t *testing.T) {
 	home.log.MustApply(acme, &command.EraseUser{ID: "bob"})
 	home.log.MustApply(acme, &command.DeleteOrganization{})
 	development.log.Advance(time.Minute)
-	wantError(t, "would prevent restoring it")(home.importArchive(development.finalArchive(home)))
+	wantError(t, "would prevent restoring it")(home.importArchive(development.createFinalArchive(home)))
 	if !home.view().IsErased(acme, "bob") {
 		t.Error("the erasure record was lost")
 	}

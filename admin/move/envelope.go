@@ -16,8 +16,8 @@ import (
 // TestArchive_golden).
 const formatVersion = 1
 
-// index is the content of the last envelope in an archive.
-type index struct {
+// archiveIndex is the content of the last envelope in an archive.
+type archiveIndex struct {
 	From    api.Destination `json:"from"`
 	Created time.Time       `json:"made"`
 	Level   uint64          `json:"level"`  // ledger level, which determines the record formats
@@ -53,47 +53,47 @@ func associatedData(e *api.Envelope) []byte {
 	return fmt.Appendf(nil, "%d %q %q %q %q %q %q", e.Format, e.Kind, e.Organization, e.For, e.FromKey, e.ToKey, e.Part)
 }
 
-// sender encrypts the envelopes of one organization for one destination cluster.
-type sender struct {
+// envelopeSealer encrypts the envelopes of one organization for one destination cluster.
+type envelopeSealer struct {
 	template api.Envelope
 	box      *seal.Box
 }
 
-func (s *Service) newSender(organization, ownKey string, to *directory.Cluster) (sender, error) {
+func (s *Service) newEnvelopeSealer(organization, ownKey string, to *directory.Cluster) (envelopeSealer, error) {
 	box, err := s.Keyring.SharedBox(s.Identity, ownKey, to.Key)
-	return sender{
+	return envelopeSealer{
 		api.Envelope{
 			Format: formatVersion, Organization: organization, For: clusterName(to), FromKey: ownKey, ToKey: to.Key,
 		}, box,
 	}, err
 }
 
-func (s sender) seal(kind, part string, content []byte) *api.Envelope {
+func (s envelopeSealer) seal(kind, part string, content []byte) *api.Envelope {
 	e := s.template
 	e.Kind, e.Part = kind, part
 	e.Data = encoding.EncodeToString(s.box.Seal(nil, content, associatedData(&e)))
 	return &e
 }
 
-func (s sender) sealJSON(kind string, value any) (*api.Envelope, error) {
+func (s envelopeSealer) sealJSON(kind string, value any) (*api.Envelope, error) {
 	content, err := json.Marshal(value)
 	return s.seal(kind, "", content), err
 }
 
-// open decrypts an envelope of the given kind. If this cluster cannot read the envelope, the error explains why.
-func (s *Service) open(e *api.Envelope, kind string) ([]byte, error) {
+// openEnvelope decrypts an envelope of the given kind. If this cluster cannot read the envelope, the error explains why.
+func (s *Service) openEnvelope(e *api.Envelope, kind string) ([]byte, error) {
 	local := s.localCluster()
 	switch {
 	case e.Format > formatVersion:
-		return nil, conflict("the archive is from a newer release; upgrade this cluster first")
+		return nil, conflictError("the archive is from a newer release; upgrade this cluster first")
 	case e.Format < 1 || e.Kind != kind:
 		return nil, directory.Errorf(directory.KindInvalid, "", "the input is not the %s of an archive", kind)
 	case e.For != clusterName(&local):
-		return nil, conflict("the file was created for %s, but this cluster is %s", e.For, clusterName(&local))
+		return nil, conflictError("the file was created for %s, but this cluster is %s", e.For, clusterName(&local))
 	}
 	box, err := s.Keyring.SharedBox(s.Identity, e.ToKey, e.FromKey)
 	if errors.Is(err, seal.ErrUnknownKey) {
-		return nil, conflict("the file was encrypted with a key that is not in the key ring; request the move again")
+		return nil, conflictError("the file was encrypted with a key that is not in the key ring; request the move again")
 	}
 	sealed, decodeErr := encoding.DecodeString(e.Data)
 	if err != nil || decodeErr != nil {
@@ -106,8 +106,8 @@ func (s *Service) open(e *api.Envelope, kind string) ([]byte, error) {
 	return content, nil
 }
 
-func (s *Service) openJSON(e *api.Envelope, kind string, value any) error {
-	content, err := s.open(e, kind)
+func (s *Service) openJSONEnvelope(e *api.Envelope, kind string, value any) error {
+	content, err := s.openEnvelope(e, kind)
 	if err == nil && json.Unmarshal(content, value) != nil {
 		return damagedFileError()
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 func (s *Service) addPart(ctx context.Context, call api.Call, in api.Envelope) (api.None, error) {
-	content, err := s.open(&in, api.EnvelopePart)
+	content, err := s.openEnvelope(&in, api.EnvelopePart)
 	if err == nil {
 		call.Organization = in.Organization
 		_, err = s.Propose(ctx, call, &command.StagePart{ID: directory.PartIDOf(content), Content: string(content)})
@@ -26,7 +26,7 @@ func (s *Service) listParts(ctx context.Context, call api.Call, _ api.None) (lis
 	if err != nil {
 		return list, err
 	}
-	for part := range view.PartsOf(directory.OrganizationID(call.ID)) {
+	for part := range view.ArchivePartsOf(directory.OrganizationID(call.ID)) {
 		list.Parts = append(list.Parts, encoding.EncodeToString(part.ID[:]))
 	}
 	return list, nil
@@ -39,8 +39,8 @@ func (s *Service) deleteParts(ctx context.Context, call api.Call, _ api.None) (a
 }
 
 func (s *Service) receiveArchive(ctx context.Context, call api.Call, in api.Import) (api.Arrival, error) {
-	var x index
-	if err := s.openJSON(&in.Index, api.EnvelopeIndex, &x); err != nil {
+	var x archiveIndex
+	if err := s.openJSONEnvelope(&in.Index, api.EnvelopeIndex, &x); err != nil {
 		return api.Arrival{}, err
 	}
 	id := directory.OrganizationID(in.Index.Organization)
@@ -79,7 +79,7 @@ func (s *Service) receiveArchive(ctx context.Context, call api.Call, in api.Impo
 }
 
 // newArriveCommand builds the Arrive command for an archive index and encrypts the archive's secrets for this cluster.
-func (s *Service) newArriveCommand(id directory.OrganizationID, x *index, slug string) (*command.Arrive, error) {
+func (s *Service) newArriveCommand(id directory.OrganizationID, x *archiveIndex, slug string) (*command.Arrive, error) {
 	from, err := s.parseDestination(x.From)
 	if err != nil || len(x.Parts)%len(directory.PartID{}) != 0 {
 		return nil, damagedFileError()
@@ -97,7 +97,7 @@ func (s *Service) newArriveCommand(id directory.OrganizationID, x *index, slug s
 		if err != nil {
 			return nil, damagedFileError()
 		}
-		cmd.Secrets = append(cmd.Secrets, directory.Resealed{Old: old.Sealed, New: sealed})
+		cmd.Secrets = append(cmd.Secrets, directory.ResealedSecret{Old: old.Sealed, New: sealed})
 	}
 	return cmd, nil
 }
@@ -106,28 +106,28 @@ const startOverHint = "to start over, unfreeze the organization in the source cl
 
 // checkImportable rejects an archive that this cluster cannot read yet. It also rejects an outdated archive that would
 // bring back erased or revoked data.
-func (s *Service) checkImportable(view *state.View, id directory.OrganizationID, x *index) error {
+func (s *Service) checkImportable(view *state.View, id directory.OrganizationID, x *archiveIndex) error {
 	created := directory.Time(x.Created.UnixMicro())
 	o, exists := view.Organization(id)
 	switch move, tombstone := view.Move(id), view.Tombstone(id); {
 	case x.Level > view.Level():
-		return conflict("the archive is from a newer release; upgrade this cluster first")
+		return conflictError("the archive is from a newer release; upgrade this cluster first")
 	case exists:
-		return conflict("the organization already exists in this cluster as %s; if that is a test copy, delete it first", o.Record().Slug)
+		return conflictError("the organization already exists in this cluster as %s; if that is a test copy, delete it first", o.Record().Slug)
 	case x.Copy && tombstone.Arrived != 0 && created <= tombstone.Deleted:
 		// The copy would overwrite the record that is needed to restore the original.
-		return conflict("the original organization was deleted in this cluster after this copy was made; create a new copy")
+		return conflictError("the original organization was deleted in this cluster after this copy was made; create a new copy")
 	case x.OfCopy && tombstone.Original && move.State != directory.MoveLeft:
-		return conflict("the original organization was deleted in this cluster, and its test copy would prevent restoring it; use another cluster")
+		return conflictError("the original organization was deleted in this cluster, and its test copy would prevent restoring it; use another cluster")
 	case x.Copy:
 	case view.QuietSince() != 0:
 		return errQuiet
 	case created+directory.ArchiveTTL < directory.Time(s.Now().UnixMicro()):
-		return conflict("the archive's data is more than a week old; " + startOverHint)
+		return conflictError("the archive's data is more than a week old; " + startOverHint)
 	case move.State == directory.MoveLeft && created <= move.Modified:
-		return conflict("the organization has moved from this cluster to %s, and its data there is newer than the archive", clusterName(&move.Other))
+		return conflictError("the organization has moved from this cluster to %s, and its data there is newer than the archive", clusterName(&move.Other))
 	case created <= tombstone.Deleted, x.Frozen != 0 && created <= tombstone.Discarded:
-		return conflict("the organization was deleted in this cluster, or its move was discarded, after the archive was last changed; " + startOverHint)
+		return conflictError("the organization was deleted in this cluster, or its move was discarded, after the archive was last changed; " + startOverHint)
 	}
 	return nil
 }
@@ -147,7 +147,7 @@ func (s *Service) previewImport(view *state.View, c command.Command) (*state.Org
 }
 
 func (s *Service) newReceipt(index *api.Envelope, cmd *command.Arrive, slug string) (*api.Envelope, error) {
-	send, err := s.newSender(index.Organization, index.ToKey, &cmd.From)
+	send, err := s.newEnvelopeSealer(index.Organization, index.ToKey, &cmd.From)
 	if err != nil {
 		return nil, err
 	}

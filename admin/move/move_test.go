@@ -129,8 +129,8 @@ func newSourceCluster(t *testing.T, extraUsers int) *cluster {
 func (c *cluster) view() *state.View { return c.log.FSM.View() }
 
 func (c *cluster) approveMove(to *cluster) {
-	must(c.request(c.t.Context(), operator, toAPIDestination(to.localCluster())))
-	must(c.consent(c.t.Context(), owner, api.MoveConsent{Region: to.Region.ID}))
+	must(c.requestMove(c.t.Context(), operator, toAPIDestination(to.localCluster())))
+	must(c.giveConsent(c.t.Context(), owner, api.MoveConsent{Region: to.Region.ID}))
 }
 
 type buffer struct {
@@ -144,8 +144,8 @@ func (c *cluster) writeArchive(order api.ArchiveOrder) []byte {
 	return out.Bytes()
 }
 
-// finalArchive approves a move to another cluster, freezes the organization, and returns its final archive.
-func (c *cluster) finalArchive(to *cluster) []api.Envelope {
+// createFinalArchive approves a move to another cluster, freezes the organization, and returns its final archive.
+func (c *cluster) createFinalArchive(to *cluster) []api.Envelope {
 	c.approveMove(to)
 	must(c.freeze(c.t.Context(), operator, none))
 	return parseEnvelopes(c.writeArchive(api.ArchiveOrder{}))
@@ -172,8 +172,8 @@ func (c *cluster) importArchive(archive []api.Envelope) (api.Arrival, error) {
 }
 
 func (c *cluster) moveTo(to *cluster) api.Arrival {
-	arrival := must(to.importArchive(c.finalArchive(to)))
-	must(c.finish(c.t.Context(), operator, *arrival.Receipt))
+	arrival := must(to.importArchive(c.createFinalArchive(to)))
+	must(c.finishMove(c.t.Context(), operator, *arrival.Receipt))
 	must(0, c.view().Check())
 	return arrival
 }
@@ -189,7 +189,7 @@ func (c *cluster) describe() string {
 	_, token := view.TokenByHash(directory.Hash{1})
 	_, client := view.SCIMClient("client")
 	_, key := view.KeyByHash(directory.Hash{3})
-	_, code := view.CredentialsByRecovery(directory.Hash{4})
+	_, code := view.CredentialsByRecoveryCode(directory.Hash{4})
 	all := fmt.Sprint(ann.UserName, " in ", o.Access(ann, 0).Teams[0].Name, "; credentials ", token, client, key, code)
 	for _, s := range must(c.decryptSecrets(view, o)) {
 		all += "; " + s.Text
@@ -206,11 +206,11 @@ func TestMove_canMoveWithinRegionAndBack(t *testing.T) {
 		t.Errorf("left: %s; arrived: %s", one.describe(), two.describe())
 	}
 	o, _ := two.view().Organization(acme)
-	if hook, _ := two.view().Webhook(acme, "hook"); hook.Paused || hook.Cursor != o.EventsBefore(0) {
+	if hook, _ := two.view().Webhook(acme, "hook"); hook.Paused || hook.Cursor != o.PositionBeforeLastEvents(0) {
 		t.Errorf("a webhook that was up to date did not resume after the move: %+v", hook)
 	}
 	for c, want := range map[*cluster]string{one: "organization.moved us/two", two: "organization.arrived us/one"} {
-		if last := slices.Collect(c.view().RegionAudit())[0]; last.Event+" "+last.Detail != want {
+		if last := slices.Collect(c.view().RegionAuditRows())[0]; last.Event+" "+last.Detail != want {
 			t.Errorf("last audit entry = %+v, want %s", last, want)
 		}
 	}
@@ -241,14 +241,14 @@ func TestMove_toAnotherRegion(t *testing.T) {
 			t.Errorf("no task about %s in %+v", want, tasks)
 		}
 	}
-	after := must(eu.get(t.Context(), owner, none)).Tasks
-	if tasks = append(tasks, after...); !tasks[0].Before || !strings.Contains(fmt.Sprint(after), "Replace SCIM tokens") {
+	after := must(eu.getStatus(t.Context(), owner, none)).Tasks
+	if tasks = append(tasks, after...); !tasks[0].BeforeMove || !strings.Contains(fmt.Sprint(after), "Replace SCIM tokens") {
 		t.Errorf("the tasks before and after: %+v", tasks)
 	}
 	for _, language := range ui.New().Languages()[1:] {
 		for _, task := range tasks {
-			if !language.Has(task.What) {
-				t.Errorf("translations/%s has no %q", language.Code, task.What)
+			if !language.Has(task.Description) {
+				t.Errorf("translations/%s has no %q", language.Code, task.Description)
 			}
 		}
 	}
@@ -301,23 +301,23 @@ func TestMove_requiresOwnerConsent(t *testing.T) {
 	ctx := t.Context()
 	us := newSourceCluster(t, 0)
 	eu := newCluster(t, "eu", "two")
-	wantError(t, "is this cluster")(us.request(ctx, operator, toAPIDestination(us.localCluster())))
+	wantError(t, "is this cluster")(us.requestMove(ctx, operator, toAPIDestination(us.localCluster())))
 	script := toAPIDestination(eu.localCluster())
 	script.LoginURL = "javascript://x/%0aalert(1)"
-	wantError(t, "invalid destination")(us.request(ctx, operator, script))
-	must(us.request(ctx, operator, toAPIDestination(eu.localCluster())))
+	wantError(t, "invalid destination")(us.requestMove(ctx, operator, script))
+	must(us.requestMove(ctx, operator, toAPIDestination(eu.localCluster())))
 	wantError(t, "must consent to the move first")(us.createArchive(ctx, operator, api.ArchiveOrder{}))
 	wantError(t, "must consent to the move first")(us.freeze(ctx, operator, none))
 	wantError(t, "must consent to the move first")(us.unfreeze(ctx, operator, none))
-	wantError(t, "the operator's API keys cannot")(us.consent(ctx, operator, api.MoveConsent{Region: "eu"}))
-	wantError(t, "no move to")(us.consent(ctx, owner, api.MoveConsent{Region: "ch"}))
+	wantError(t, "the operator's API keys cannot")(us.giveConsent(ctx, operator, api.MoveConsent{Region: "eu"}))
+	wantError(t, "no move to")(us.giveConsent(ctx, owner, api.MoveConsent{Region: "ch"}))
 	us.approveMove(eu)
-	wantError(t, "cancel it first")(us.request(ctx, operator, toAPIDestination(newCluster(t, "ch", "three").localCluster())))
-	must(us.cancel(ctx, owner, none))
+	wantError(t, "cancel it first")(us.requestMove(ctx, operator, toAPIDestination(newCluster(t, "ch", "three").localCluster())))
+	must(us.cancelMove(ctx, owner, none))
 	wantError(t, "must consent to the move first")(us.createArchive(ctx, operator, api.ArchiveOrder{}))
-	us.finalArchive(eu)
-	wantError(t, "frozen")(us.cancel(ctx, owner, none))
-	wantError(t, "no move to")(us.consent(ctx, owner, api.MoveConsent{Region: "eu"}))
+	us.createFinalArchive(eu)
+	wantError(t, "frozen")(us.cancelMove(ctx, owner, none))
+	wantError(t, "no move to")(us.giveConsent(ctx, owner, api.MoveConsent{Region: "eu"}))
 }
 
 // A move never loses writes. Writes are rejected once the final archive has been created. Unfreezing the organization
@@ -326,7 +326,7 @@ func TestMove_freezePreventsLostWrites(t *testing.T) {
 	ctx := t.Context()
 	one := newSourceCluster(t, 0)
 	two := newCluster(t, "us", "two")
-	archive := one.finalArchive(two)
+	archive := one.createFinalArchive(two)
 	wantError(t, "is being moved")(one.Propose(ctx, operator, createUserCommand("late")))
 	var imports sync.WaitGroup
 	for range 4 {
@@ -336,9 +336,9 @@ func TestMove_freezePreventsLostWrites(t *testing.T) {
 	receipt := *must(two.importArchive(archive)).Receipt
 	must(one.unfreeze(ctx, operator, none))
 	one.log.MustApply(acme, createUserCommand("late"))
-	wantError(t, "was unfrozen")(one.finish(ctx, operator, receipt))
+	wantError(t, "was unfrozen")(one.finishMove(ctx, operator, receipt))
 	must(one.freeze(ctx, operator, none))
-	wantError(t, "was unfrozen")(one.finish(ctx, operator, receipt))
+	wantError(t, "was unfrozen")(one.finishMove(ctx, operator, receipt))
 	wantError(t, "exists")(two.importArchive(parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))))
 	two.log.MustApply(acme, &command.DeleteOrganization{})
 	wantError(t, "was deleted in this cluster")(two.importArchive(parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))))
@@ -350,7 +350,7 @@ func TestMove_freezePreventsLostWrites(t *testing.T) {
 	must(one.freeze(ctx, operator, none))
 	arrival := must(two.importArchive(parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))))
 	for range 2 {
-		if move := must(one.finish(ctx, operator, *arrival.Receipt)); move.State != "left" || arrival.Users != 2 {
+		if move := must(one.finishMove(ctx, operator, *arrival.Receipt)); move.State != "left" || arrival.Users != 2 {
 			t.Errorf("%+v after %+v", move, arrival)
 		}
 	}
@@ -362,7 +362,7 @@ func TestMove_rejectsStaleArchiveAfterSecondMove(t *testing.T) {
 	one := newSourceCluster(t, 0)
 	two := newCluster(t, "us", "two")
 	three := newCluster(t, "us", "three")
-	must(two.importArchive(one.finalArchive(two)))
+	must(two.importArchive(one.createFinalArchive(two)))
 	two.moveTo(three)
 	wantError(t, "has moved from this cluster")(two.importArchive(parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))))
 	three.approveMove(one)
@@ -375,12 +375,12 @@ func TestMove_rejectsStaleArchiveAfterSecondMove(t *testing.T) {
 type quietLedger struct{ *fsmtest.Ledger }
 
 func (q quietLedger) View(context.Context, state.Freshness) (*state.View, error) {
-	return q.FSM.View().WithQuiet(1), nil
+	return q.FSM.View().WithQuietSince(1), nil
 }
 
 func TestMove_isRejectedInQuietMode(t *testing.T) {
 	one, two := newSourceCluster(t, 0), newCluster(t, "us", "two")
-	archive := one.finalArchive(two)
+	archive := one.createFinalArchive(two)
 	one.Viewer, two.Viewer = quietLedger{one.log}, quietLedger{two.log}
 	wantError(t, "quiet mode")(one.createArchive(t.Context(), operator, api.ArchiveOrder{}))
 	wantError(t, "quiet mode")(two.importArchive(archive))
@@ -445,7 +445,7 @@ func TestArchive_rejectsInvalidOrConflictingImports(t *testing.T) {
 			c.log.MustApply("", &command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing"}})
 		}
 		one.log.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: "billing"}}})
-		archive := one.finalArchive(two)
+		archive := one.createFinalArchive(two)
 		change(two, &archive[0])
 		if wantError(t, want)(two.importArchive(archive)); two.describe() != "nothing" {
 			t.Errorf("%s: the organization was imported", want)
@@ -490,7 +490,7 @@ func TestArchive_golden(t *testing.T) {
 	newest := fmt.Sprintf("testdata/format-%d-level-%d.archive", formatVersion, command.MaxLevel)
 	if _, err := os.Stat(newest); err != nil && *update {
 		one := newSourceCluster(t, 0)
-		one.finalArchive(destination())
+		one.createFinalArchive(destination())
 		must(0, os.WriteFile(newest, one.writeArchive(api.ArchiveOrder{}), 0o644))
 	}
 	files := must(filepath.Glob("testdata/*.archive"))
@@ -513,12 +513,12 @@ func FuzzEnvelope(f *testing.F) {
 		Keyring:  must(seal.ParseKeyring(must(os.ReadFile("testdata/keyring.json")))),
 		Identity: seal.Identity{Region: "us", Cluster: "two"}, Region: directory.Region{ID: "us"},
 	}
-	good := must(s.newSender(acme, s.localCluster().Key, new(s.localCluster()))).seal(api.EnvelopePart, "id", []byte("content"))
+	good := must(s.newEnvelopeSealer(acme, s.localCluster().Key, new(s.localCluster()))).seal(api.EnvelopePart, "id", []byte("content"))
 	f.Add(must(json.Marshal(good)))
 	f.Fuzz(func(t *testing.T, line []byte) {
 		var e api.Envelope
 		_ = json.Unmarshal(line, &e) // a partly decoded envelope is tested too
-		if content, err := s.open(&e, e.Kind); err == nil &&
+		if content, err := s.openEnvelope(&e, e.Kind); err == nil &&
 			(string(content) != "content" || !bytes.Equal(associatedData(&e), associatedData(good))) {
 			t.Errorf("a modified envelope was opened: %+v", e)
 		}

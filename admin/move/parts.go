@@ -26,13 +26,13 @@ var gear = func() (table [256]uint64) {
 	return table
 }()
 
-// Parts splits an organization's archive into parts and returns the part IDs in order. It passes each part to the emit
+// SplitArchive splits an organization's archive into parts and returns the part IDs in order. It passes each part to the emit
 // function, which must not retain the bytes.
-func Parts(
-	view *state.View, o *state.Organization, scope state.Scope, emit func(directory.PartID, []byte) error,
+func SplitArchive(
+	view *state.View, o *state.Organization, scope state.ArchiveScope, emit func(directory.PartID, []byte) error,
 ) ([]directory.PartID, error) {
 	c := chunker{emit: emit}
-	if err := view.Archive(&c, o, scope); err != nil {
+	if err := view.WriteArchive(&c, o, scope); err != nil {
 		return nil, err
 	}
 	err := c.flush()

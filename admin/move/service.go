@@ -25,15 +25,15 @@ type Service struct {
 func (s *Service) Operations() []api.Handler {
 	do := api.Do
 	return []api.Handler{
-		api.Bind(do.GetMove, s.get),
-		api.Bind(do.RequestMove, s.request),
-		api.Bind(do.ConsentToMove, s.consent),
-		api.Bind(do.CancelMove, s.cancel),
+		api.Bind(do.GetMove, s.getStatus),
+		api.Bind(do.RequestMove, s.requestMove),
+		api.Bind(do.ConsentToMove, s.giveConsent),
+		api.Bind(do.CancelMove, s.cancelMove),
 		api.Bind(do.FreezeMove, s.freeze),
 		api.Bind(do.UnfreezeMove, s.unfreeze),
 		api.Bind(do.CreateArchive, s.createArchive),
-		api.Bind(do.FinishMove, s.finish),
-		api.Bind(do.GetDestination, s.destination),
+		api.Bind(do.FinishMove, s.finishMove),
+		api.Bind(do.GetDestination, s.getDestination),
 		api.Bind(do.AddArchivePart, s.addPart),
 		api.Bind(do.ListArchiveParts, s.listParts),
 		api.Bind(do.DeleteArchiveParts, s.deleteParts),
@@ -45,7 +45,7 @@ func (s *Service) localCluster() directory.Cluster {
 	return directory.Cluster{Region: s.Region, ID: s.Identity.Cluster, Key: s.Keyring.PublicKey(s.Identity)}
 }
 
-func (s *Service) destination(context.Context, api.Call, api.None) (api.Destination, error) {
+func (s *Service) getDestination(context.Context, api.Call, api.None) (api.Destination, error) {
 	return toAPIDestination(s.localCluster()), nil
 }
 
@@ -66,7 +66,7 @@ func (s *Service) parseDestination(d api.Destination) (directory.Cluster, error)
 		return c, directory.Errorf(directory.KindInvalid, "",
 			"invalid destination; use the description exactly as the destination cluster returns it")
 	case d.Cluster == s.Identity.Cluster:
-		return c, conflict("the destination is this cluster")
+		return c, conflictError("the destination is this cluster")
 	}
 	return c, nil
 }
@@ -79,8 +79,8 @@ func hostOf(address string) string {
 	return ""
 }
 
-var errQuiet = conflict("moves are disabled while the region is in quiet mode, because this region may be only a test restore")
+var errQuiet = conflictError("moves are disabled while the region is in quiet mode, because this region may be only a test restore")
 
-func conflict(format string, args ...any) error {
+func conflictError(format string, args ...any) error {
 	return directory.Errorf(directory.KindConflict, "", format, args...)
 }

@@ -26,7 +26,7 @@ func (s *Service) findMove(
 	return view, o, view.Move(directory.OrganizationID(call.Organization)), err
 }
 
-func (s *Service) get(ctx context.Context, call api.Call, _ api.None) (api.MoveStatus, error) {
+func (s *Service) getStatus(ctx context.Context, call api.Call, _ api.None) (api.MoveStatus, error) {
 	view, o, move, err := s.findMove(ctx, call)
 	if err != nil {
 		return api.MoveStatus{}, err
@@ -36,16 +36,16 @@ func (s *Service) get(ctx context.Context, call api.Call, _ api.None) (api.MoveS
 		status.Other, status.WithinRegion = new(toAPIDestination(move.Other)), move.Other.Region.ID == s.Region.ID
 	}
 	if move.State == directory.MoveArrived {
-		status.Tasks = manualTasks(view, o, &move.Other.Region, &s.Region)
+		status.Tasks = listManualTasks(view, o, &move.Other.Region, &s.Region)
 	} else if move.State != directory.MoveNone && move.State < directory.MoveLeft {
-		status.Tasks = manualTasks(view, o, &s.Region, &move.Other.Region)
+		status.Tasks = listManualTasks(view, o, &s.Region, &move.Other.Region)
 	}
 	return status, nil
 }
 
-// transition advances a move to the command's target state. It does nothing if the move is already in that state, so
+// advanceMove advances a move to the command's target state. It does nothing if the move is already in that state, so
 // every request is idempotent. The check callback may reject the transition based on the current state.
-func (s *Service) transition(
+func (s *Service) advanceMove(
 	ctx context.Context, call api.Call, m command.StepMove, check func(*directory.Move) error,
 ) (api.MoveStatus, error) {
 	err := ledger.RetryIfStale(func() error {
@@ -63,49 +63,49 @@ func (s *Service) transition(
 	if err != nil {
 		return api.MoveStatus{}, err
 	}
-	return s.get(ctx, call, api.None{})
+	return s.getStatus(ctx, call, api.None{})
 }
 
-func (s *Service) request(ctx context.Context, call api.Call, in api.Destination) (api.MoveStatus, error) {
+func (s *Service) requestMove(ctx context.Context, call api.Call, in api.Destination) (api.MoveStatus, error) {
 	to, err := s.parseDestination(in)
 	if err != nil {
 		return api.MoveStatus{}, err
 	}
-	return s.transition(ctx, call, command.StepMove{To: directory.MoveRequested, Destination: to},
+	return s.advanceMove(ctx, call, command.StepMove{To: directory.MoveRequested, Destination: to},
 		func(move *directory.Move) error {
 			if move.State != directory.MoveNone && move.State != directory.MoveArrived && move.Other != to {
-				return conflict("a move to %s is in progress; cancel it first", clusterName(&move.Other))
+				return conflictError("a move to %s is in progress; cancel it first", clusterName(&move.Other))
 			}
 			return nil
 		})
 }
 
-func (s *Service) consent(ctx context.Context, call api.Call, in api.MoveConsent) (api.MoveStatus, error) {
+func (s *Service) giveConsent(ctx context.Context, call api.Call, in api.MoveConsent) (api.MoveStatus, error) {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.MoveStatus{}, err
 	}
 	// The operator can create API keys that act as owners, so trace the key back to its original creator.
 	origin := call.Actor
-	if key, ok := view.KeyOfActor(directory.OrganizationID(call.Organization), call.Actor); ok {
+	if key, ok := view.KeyByActor(directory.OrganizationID(call.Organization), call.Actor); ok {
 		origin = view.CreatorsOf(key)[0]
 	}
 	if call.Authority != api.Owner || !strings.HasPrefix(origin, directory.ActorUserPrefix) {
 		return api.MoveStatus{}, directory.Errorf(directory.KindForbidden, "",
 			"only an owner of the organization, or an API key created by an owner, can give consent; the operator and the operator's API keys cannot")
 	}
-	return s.transition(ctx, call, command.StepMove{To: directory.MoveConsented}, func(move *directory.Move) error {
+	return s.advanceMove(ctx, call, command.StepMove{To: directory.MoveConsented}, func(move *directory.Move) error {
 		if move.State > directory.MoveConsented || move.Other.Region.ID != in.Region {
-			return conflict("no move to region %q is awaiting consent", in.Region)
+			return conflictError("no move to region %q is awaiting consent", in.Region)
 		}
 		return nil
 	})
 }
 
-func (s *Service) cancel(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
-	_, err := s.transition(ctx, call, command.StepMove{To: directory.MoveNone}, func(move *directory.Move) error {
+func (s *Service) cancelMove(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	_, err := s.advanceMove(ctx, call, command.StepMove{To: directory.MoveNone}, func(move *directory.Move) error {
 		if move.State == directory.MoveFrozen {
-			return conflict("the organization is frozen and may already have been imported at the destination; only the operator can unfreeze it")
+			return conflictError("the organization is frozen and may already have been imported at the destination; only the operator can unfreeze it")
 		}
 		return nil
 	})
@@ -113,11 +113,11 @@ func (s *Service) cancel(ctx context.Context, call api.Call, _ api.None) (api.No
 }
 
 func (s *Service) freeze(ctx context.Context, call api.Call, _ api.None) (api.MoveStatus, error) {
-	return s.transition(ctx, call, command.StepMove{To: directory.MoveFrozen}, checkConsent)
+	return s.advanceMove(ctx, call, command.StepMove{To: directory.MoveFrozen}, checkConsent)
 }
 
 func (s *Service) unfreeze(ctx context.Context, call api.Call, _ api.None) (api.MoveStatus, error) {
-	return s.transition(ctx, call, command.StepMove{To: directory.MoveConsented}, checkConsent)
+	return s.advanceMove(ctx, call, command.StepMove{To: directory.MoveConsented}, checkConsent)
 }
 
 func checkConsent(move *directory.Move) error {
@@ -127,17 +127,17 @@ func checkConsent(move *directory.Move) error {
 	return nil
 }
 
-func (s *Service) finish(ctx context.Context, call api.Call, in api.Envelope) (api.MoveStatus, error) {
+func (s *Service) finishMove(ctx context.Context, call api.Call, in api.Envelope) (api.MoveStatus, error) {
 	var got receipt
-	if err := s.openJSON(&in, api.EnvelopeReceipt, &got); err != nil {
+	if err := s.openJSONEnvelope(&in, api.EnvelopeReceipt, &got); err != nil {
 		return api.MoveStatus{}, err
 	}
-	return s.transition(ctx, call, command.StepMove{To: directory.MoveLeft, Slug: got.Slug}, func(move *directory.Move) error {
+	return s.advanceMove(ctx, call, command.StepMove{To: directory.MoveLeft, Slug: got.Slug}, func(move *directory.Move) error {
 		switch {
 		case in.Organization != call.Organization:
-			return conflict("the receipt belongs to another organization")
+			return conflictError("the receipt belongs to another organization")
 		case in.FromKey != move.Other.Key || got.Frozen != move.Frozen:
-			return conflict("the organization was unfrozen after this archive was created and may now exist in both clusters; delete the organization in the destination cluster and move it again")
+			return conflictError("the organization was unfrozen after this archive was created and may now exist in both clusters; delete the organization in the destination cluster and move it again")
 		}
 		return nil
 	})

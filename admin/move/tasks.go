@@ -8,13 +8,13 @@ import (
 	"domicile/internal/api"
 )
 
-// manualTasks returns the tasks that must be done manually for a move between clusters. Both the source and the
+// listManualTasks returns the tasks that must be done manually for a move between clusters. Both the source and the
 // destination can compute the list. The descriptions keep their released wording, because they are the only way for a
 // client to tell the tasks apart.
-func manualTasks(view *state.View, o *state.Organization, from, to *directory.Region) (all []api.MoveTask) {
+func listManualTasks(view *state.View, o *state.Organization, from, to *directory.Region) (all []api.MoveTask) {
 	add := func(needed bool, assignee, description, value string) {
 		if needed {
-			all = append(all, api.MoveTask{Who: assignee, What: description, Value: value})
+			all = append(all, api.MoveTask{Assignee: assignee, Description: description, Value: value})
 		}
 	}
 	id, scope := o.Record().ID, archiveScope(from, to)
@@ -26,7 +26,7 @@ func manualTasks(view *state.View, o *state.Organization, from, to *directory.Re
 			"Add this redirect URI at the identity provider. Without it, nobody can sign in.", to.RedirectURI(c))
 	}
 	for i := range all {
-		all[i].Before = true
+		all[i].BeforeMove = true
 	}
 	add(from.URL == to.URL, "operator", "Route this address to the new cluster.", to.SCIMBase(id))
 	add(true, "operator", "Let applications sign people in at the new cluster, and read its events.",

@@ -24,7 +24,7 @@ func Parse(p api.Paging) (size int, after string, err error) {
 	}
 	position, err := base64.RawURLEncoding.Strict().DecodeString(p.PageToken)
 	if err != nil {
-		return 0, "", InvalidToken()
+		return 0, "", InvalidTokenError()
 	}
 	return cmp.Or(p.PageSize, defaultPageSize), string(position), nil
 }
@@ -37,7 +37,7 @@ func ParseNumber(p api.Paging) (size int, after uint32, err error) {
 	}
 	_, after, ok := directory.ParsePair(position)
 	if !ok {
-		return 0, 0, InvalidToken()
+		return 0, 0, InvalidTokenError()
 	}
 	return size, after, nil
 }
@@ -55,22 +55,22 @@ func ParseNewestFirst(p api.Paging) (size int, older func(seq uint64, ordinal ui
 	}
 	last, ordinal, ok := directory.ParsePair(after)
 	if !ok {
-		return 0, nil, InvalidToken()
+		return 0, nil, InvalidTokenError()
 	}
 	return size, func(s uint64, o uint32) bool { return s < last || s == last && o < ordinal }, nil
 }
 
-func InvalidToken() error {
+func InvalidTokenError() error {
 	return directory.Errorf(directory.KindInvalid, "page_token",
 		"page_token must be the next_page_token of a previous response")
 }
 
-// Take returns one page of rows of the given size. If more rows follow, it also returns the token for the next page.
+// TakePage returns one page of rows of the given size. If more rows follow, it also returns the token for the next page.
 // The token encodes the position of the last returned row.
-func Take[T any](rows iter.Seq[T], size int, position func(T) string) (page []T, next api.NextPage) {
+func TakePage[T any](rows iter.Seq[T], size int, position func(T) string) (page []T, next api.NextPage) {
 	for row := range rows {
 		if len(page) == size {
-			next = NextAfter(position(page[size-1]))
+			next = NextPageAfter(position(page[size-1]))
 			break
 		}
 		page = append(page, row)
@@ -78,7 +78,7 @@ func Take[T any](rows iter.Seq[T], size int, position func(T) string) (page []T,
 	return page, next
 }
 
-// NextAfter returns the token for the page that starts after the given position.
-func NextAfter(position string) api.NextPage {
+// NextPageAfter returns the token for the page that starts after the given position.
+func NextPageAfter(position string) api.NextPage {
 	return api.NextPage{NextPageToken: base64.RawURLEncoding.EncodeToString([]byte(position))}
 }

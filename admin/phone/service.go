@@ -95,19 +95,19 @@ func (s *Service) lookupNumber(ctx context.Context, call api.Call) (directory.Ph
 	}
 	user, ok := o.User(directory.ResourceID(call.User))
 	if !ok {
-		return directory.PhoneNumber{}, ledger.NotFound("user", call.User)
+		return directory.PhoneNumber{}, ledger.NotFoundError("user", call.User)
 	}
 	return o.PhoneNumber(user), nil
 }
 
 func toAPIPhone(n *directory.PhoneNumber) api.OwnPhone {
 	return api.OwnPhone{
-		Number:      n.Number,
-		Confirmed:   n.Confirmed,
-		Own:         n.Own,
-		Provided:    n.Provided,
-		MayChange:   n.MayChange,
-		MustConfirm: n.MustConfirm,
+		Number:        n.Number,
+		Confirmed:     n.Confirmed,
+		EnteredNumber: n.Own,
+		Provided:      n.Provided,
+		MayChange:     n.MayChange,
+		MustConfirm:   n.MustConfirm,
 	}
 }
 

@@ -129,7 +129,7 @@ func TestService_newNumberRequiresConfirmation(t *testing.T) {
 	_, _, err := h.SendCode(t.Context(), callAs("ada"))
 	wantError(t, "a second code", err, directory.KindConflict, "already confirmed")
 	n, err := h.SetNumber(t.Context(), callAs("ada"), api.PhoneChoice{Number: "+44 (0)20 7946 0958"})
-	if err != nil || n.Number != provided || n.Own != own {
+	if err != nil || n.Number != provided || n.EnteredNumber != own {
 		t.Fatalf("%+v, %v", n, err)
 	}
 	challenge, code = h.requestCode("ada", own)
@@ -138,7 +138,7 @@ func TestService_newNumberRequiresConfirmation(t *testing.T) {
 	}
 	_, err = h.confirm("ada", challenge, code)
 	wantError(t, "reused code", err, directory.KindReplayed, "already been used")
-	if n, err := h.ResetNumber(t.Context(), callAs("ada")); err != nil || n.Number != provided || !n.Confirmed || n.Own != "" {
+	if n, err := h.ResetNumber(t.Context(), callAs("ada")); err != nil || n.Number != provided || !n.Confirmed || n.EnteredNumber != "" {
 		t.Errorf("after resetting the number: %+v, %v", n, err)
 	}
 }
@@ -260,7 +260,7 @@ func TestSendCode_reportsFailingOrMissingSender(t *testing.T) {
 	wantError(t, "no sender", err, directory.KindConflict, "has not configured text messages")
 	_, err = h.SetNumber(t.Context(), callAs("ada"), api.PhoneChoice{Number: own})
 	wantError(t, "new number that cannot be confirmed", err, directory.KindConflict, "has not configured text messages")
-	if n, err := h.Get(t.Context(), callAs("ada")); err != nil || n.Own != "" {
+	if n, err := h.Get(t.Context(), callAs("ada")); err != nil || n.EnteredNumber != "" {
 		t.Errorf("%+v, %v", n, err)
 	}
 }

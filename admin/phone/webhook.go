@@ -28,7 +28,7 @@ func NewWebhook(address string, secret seal.Secret, client *egress.Client, now f
 	if err != nil {
 		return nil, fmt.Errorf("invalid phone webhook secret: %w", err)
 	}
-	return &Webhook{url: address, key: key, client: client.HTTP(), now: now}, nil
+	return &Webhook{url: address, key: key, client: client.HTTPClient(), now: now}, nil
 }
 
 // retryDelay is the time between two attempts.

@@ -21,7 +21,7 @@ import (
 func newWebhook(t *testing.T, address, secret string) *phone.Webhook {
 	t.Helper()
 	client := egress.New(egress.Config{
-		AllowLoopback: true, AllowHTTP: true, TotalTimeout: 200 * time.Millisecond, BeforeConnect: egresstest.LoopbackOnly(t),
+		AllowLoopback: true, AllowHTTP: true, TotalTimeout: 200 * time.Millisecond, BeforeConnect: egresstest.AllowLoopbackOnly(t),
 	})
 	hook, err := phone.NewWebhook(address, seal.NewSecret(secret), client, time.Now)
 	if err != nil {
@@ -34,7 +34,7 @@ func newWebhook(t *testing.T, address, secret string) *phone.Webhook {
 func TestWebhook_signsAndRetries(t *testing.T) {
 	secret := seal.RandomText(32)
 	var got []phone.Message
-	receiver := phonetest.Receiver(secret, func(m phone.Message) { got = append(got, m) })
+	receiver := phonetest.NewReceiver(secret, func(m phone.Message) { got = append(got, m) })
 	var requests atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if requests.Add(1) == 1 {

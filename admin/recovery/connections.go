@@ -17,16 +17,16 @@ func (p *planner) restoreConnections() {
 		current, exists := p.now.Connection(old.ID)
 		switch {
 		case !exists:
-			s := connectionStep(changeRestore, old, new(connectionFields(old)))
-			s.Widens = old.Enabled
-			if row, ok := p.unchangedUntilDeleted("connection", string(old.ID)); !ok || old.Enabled && !wasSet(row, "enabled") {
+			s := newConnectionStep(changeRestore, old, new(connectionFields(old)))
+			s.WidensAccess = old.Enabled
+			if row, ok := p.findDeletionIfUnchanged("connection", string(old.ID)); !ok || old.Enabled && !wasTrueBeforeChange(row, "enabled") {
 				s = s.requireOptIn(reasonMayBeOutdated)
 			}
 			p.applyStep(s)
-		case !old.SameClient(current):
+		case !old.HasSameClient(current):
 			put := connectionFields(old)
 			put.ExpectVersion = current.Version
-			p.applyStep(connectionStep(changeRevert, old, &put).requireOptIn("this connection now uses a different client"))
+			p.applyStep(newConnectionStep(changeRevert, old, &put).requireOptIn("this connection now uses a different client"))
 		default:
 			p.restoreConnection(old, current)
 		}
@@ -39,13 +39,13 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 	secret := safeguard[fields]{
 		id: id + "client_secret", reason: "this secret was replaced",
 		weakens: func(now, then *fields) bool {
-			return !old.SameCredentialType(current) || !bytes.Equal(now.ClientSecret, then.ClientSecret)
+			return !old.HasSameCredentialType(current) || !bytes.Equal(now.ClientSecret, then.ClientSecret)
 		},
 		copy: func(to, from *fields) {
 			to.ClientSecret = from.ClientSecret
 			to.PreviousSecret = from.PreviousSecret
 			to.SecretExpires = from.SecretExpires
-			if !old.SameCredentialType(current) {
+			if !old.HasSameCredentialType(current) {
 				to.AuthMethod = from.AuthMethod
 			}
 		},
@@ -57,16 +57,16 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 	}
 	guards := []safeguard[fields]{
 		secret,
-		newSafeguard(id+"domains", reasonStricter, func(c *fields) *[]string { return &c.Domains }, allowsMore),
-		newSafeguard(id+"acr_values", reasonStricter, func(c *fields) *[]string { return &c.ACRValues }, allowsMore),
-		newSafeguard(id+"max_age", reasonStricter, func(c *fields) *int64 { return &c.MaxAge }, raisesLimit[int64]),
+		newSafeguard(id+"domains", reasonStricter, func(c *fields) *[]string { return &c.Domains }, wouldAllowMore),
+		newSafeguard(id+"acr_values", reasonStricter, func(c *fields) *[]string { return &c.ACRValues }, wouldAllowMore),
+		newSafeguard(id+"max_age", reasonStricter, func(c *fields) *int64 { return &c.MaxAge }, wouldRaiseLimit[int64]),
 		newSafeguard(id+"prompt", reasonStricter, func(c *fields) *string { return &c.Prompt },
 			func(now, then string) bool { return now == "login" && then != now }),
-		newSafeguard(id+"shared_redirect", reasonStricter, func(c *fields) *bool { return &c.SharedRedirect }, turnsOn),
-		newSafeguard(id+"names_issuer", reasonStricter, func(c *fields) *bool { return &c.NamesIssuer }, turnsOff),
-		newSafeguard(id+"just_in_time", reasonStricter, func(c *fields) *bool { return &c.JustInTime }, turnsOn),
-		newSafeguard(id+"vouches_for_domains", reasonStricter, func(c *fields) *bool { return &c.Authoritative }, turnsOn),
-		newSafeguard(string(old.ID), "this connection is disabled", func(c *fields) *bool { return &c.Enabled }, turnsOn),
+		newSafeguard(id+"shared_redirect", reasonStricter, func(c *fields) *bool { return &c.SharedRedirect }, wouldTurnOn),
+		newSafeguard(id+"names_issuer", reasonStricter, func(c *fields) *bool { return &c.NamesIssuer }, wouldTurnOff),
+		newSafeguard(id+"just_in_time", reasonStricter, func(c *fields) *bool { return &c.JustInTime }, wouldTurnOn),
+		newSafeguard(id+"vouches_for_domains", reasonStricter, func(c *fields) *bool { return &c.Authoritative }, wouldTurnOn),
+		newSafeguard(string(old.ID), "this connection is disabled", func(c *fields) *bool { return &c.Enabled }, wouldTurnOn),
 	}
 	latest := func() *directory.Connection {
 		// If the connection was deleted in the meantime, keep its last known version. The ledger then rejects the step.
@@ -75,7 +75,7 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 		}
 		return current
 	}
-	restoreFields(p, connectionStep(changeRevert, old, nil), wanted, guards, func() fields {
+	restoreFields(p, newConnectionStep(changeRevert, old, nil), wanted, guards, func() fields {
 		return connectionFields(latest())
 	}, func(next fields) command.Payload {
 		next.ExpectVersion = latest().Version
@@ -86,7 +86,7 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 func (p *planner) removeConnections() {
 	for current := range p.now.Connections() {
 		if _, existed := p.then.Connection(current.ID); !existed {
-			p.applyStep(connectionStep(changeRemove, current, &command.DeleteConnection{ID: current.ID}))
+			p.applyStep(newConnectionStep(changeRemove, current, &command.DeleteConnection{ID: current.ID}))
 		}
 	}
 }
@@ -107,7 +107,7 @@ func connectionFields(c *directory.Connection) command.PutConnection {
 
 func connectionName(c *directory.Connection) string { return cmp.Or(c.Name, c.Issuer) }
 
-func connectionStep(change string, c *directory.Connection, payload command.Payload) step {
+func newConnectionStep(change string, c *directory.Connection, payload command.Payload) step {
 	return newStep(change, c.ID, connectionName(c), payload).withFields(func(org orgView) []fieldValue {
 		found := orZero(org.Connection(c.ID))
 		return []fieldValue{

@@ -12,13 +12,13 @@ import (
 // restored only if it is explicitly selected.
 func (p *planner) restoreCredentials() {
 	const reason = "this credential was revoked or replaced"
-	id, at := p.now.Record().ID, p.now.region.At()
+	id, at := p.now.Record().ID, p.now.region.Timestamp()
 	for old := range p.then.SCIMClients() {
 		if _, exists := p.now.SCIMClient(old.ID); !exists {
 			create := &command.CreateSCIMClient{
 				ID: old.ID, Name: old.Name, SecretHash: old.SecretHash, RedirectURIs: old.RedirectURIs,
 			}
-			p.applyStep(clientStep(changeRestore, old, create).requireOptIn(reason))
+			p.applyStep(newClientStep(changeRestore, old, create).requireOptIn(reason))
 		}
 	}
 	for old := range p.then.TokensOf(directory.TokenBearer, "") {
@@ -26,13 +26,13 @@ func (p *planner) restoreCredentials() {
 			create := &command.CreateToken{Tokens: []command.NewToken{{
 				ID: old.ID, Hash: old.Hash, Name: old.Name, Hint: old.Hint, Expires: old.Expires, Kind: old.Kind,
 			}}}
-			p.applyStep(p.tokenStep(changeRestore, old, create).requireOptIn(reason))
+			p.applyStep(p.newTokenStep(changeRestore, old, create).requireOptIn(reason))
 		}
 	}
 	for old := range p.then.region.KeysOf(id) {
 		if _, exists := p.now.region.Key(id, old.ID); !exists && old.Kind == directory.KeyAPI && !old.Expired(at) {
 			p.applyStep(newStep(changeRestore, old.ID, old.Name, &command.CreateKey{
-				ID: old.ID, Hash: old.Hash, KeyFields: p.then.region.KeyToRestore(old, p.now.region.Level()),
+				ID: old.ID, Hash: old.Hash, KeyFields: p.then.region.KeyFieldsForRestore(old, p.now.region.Level()),
 			}).requireOptIn(reason))
 		}
 	}
@@ -47,26 +47,26 @@ func (p *planner) removeCredentials() {
 	}
 	for current := range p.now.TokensOf(directory.TokenBearer, "") {
 		if _, existed := p.then.Token(current.ID); !existed {
-			p.applyStep(p.tokenStep(changeRemove, current, &command.RevokeToken{ID: current.ID}))
+			p.applyStep(p.newTokenStep(changeRemove, current, &command.RevokeToken{ID: current.ID}))
 		}
 	}
 	for current := range p.now.SCIMClients() {
 		if _, existed := p.then.SCIMClient(current.ID); !existed {
-			p.applyStep(clientStep(changeRemove, current, &command.DeleteSCIMClient{ID: current.ID}))
+			p.applyStep(newClientStep(changeRemove, current, &command.DeleteSCIMClient{ID: current.ID}))
 		}
 	}
 }
 
-func clientStep(change string, client *directory.SCIMClient, payload command.Payload) step {
+func newClientStep(change string, client *directory.SCIMClient, payload command.Payload) step {
 	return newStep(change, client.ID, client.Name, payload).withFields(func(org orgView) []fieldValue {
 		found := orZero(org.SCIMClient(client.ID))
 		return []fieldValue{visibleField("name", found.Name), visibleField("redirect_uris", found.RedirectURIs...)}
 	})
 }
 
-// tokenStep returns a step for a SCIM token. The step lists all tokens, because restoring one token replaces the others
+// newTokenStep returns a step for a SCIM token. The step lists all tokens, because restoring one token replaces the others
 // if the organization allows only a single token.
-func (p *planner) tokenStep(change string, token *directory.Token, payload command.Payload) step {
+func (p *planner) newTokenStep(change string, token *directory.Token, payload command.Payload) step {
 	s := newStep(change, token.ID, token.Name, payload)
 	if p.now.Record().SingleToken {
 		s.item = "token"
@@ -80,12 +80,12 @@ func (p *planner) tokenStep(change string, token *directory.Token, payload comma
 	})
 }
 
-// keysOfRevokedCreators returns the API keys and setup links that descend from a revoked region-level API key. The
+// findKeysWithRevokedCreator returns the API keys and setup links that descend from a revoked region-level API key. The
 // cascading revocation missed them because their organization had already been deleted.
-func keysOfRevokedCreators(fork *state.State, id directory.OrganizationID, now *state.View) (keys []*directory.Key) {
+func findKeysWithRevokedCreator(fork *state.State, id directory.OrganizationID, now *state.View) (keys []*directory.Key) {
 	deleted := now.Tombstone(id).Deleted
 	revoked := make(map[string]bool)
-	for row := range now.RegionAudit() {
+	for row := range now.RegionAuditRows() {
 		if row.Event == "key.deleted" && row.At >= deleted {
 			revoked[directory.ActorKeyPrefix+row.Subject] = true
 		}

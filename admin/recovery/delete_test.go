@@ -21,7 +21,7 @@ import (
 	"domicile/internal/api"
 )
 
-func (w *world) copyFiles() []string {
+func (w *world) savedCopyPaths() []string {
 	files, _ := filepath.Glob(filepath.Join(w.backupDir.Path, "*.deleted*"))
 	return files
 }
@@ -37,16 +37,16 @@ func TestDelete_canBeUndoneWithoutDataLoss(t *testing.T) {
 		w.MustApply(acme, &command.DeleteUser{ID: "bob"})
 		w.MustApply(acme, &command.PutSetupLink{
 			Email: "ann@acme.example", Handle: "ann", Hash: directory.Hash{8},
-			Expires: w.view().At() + directory.MaxEnrollmentLinkTTL,
+			Expires: w.view().Timestamp() + directory.MaxEnrollmentLinkTTL,
 		})
-		before := w.describe()
-		audit := slices.Collect(w.organization().AuditFrom(0))
-		w.delete()
+		before := w.describeState()
+		audit := slices.Collect(w.organization().AuditRowsFrom(0))
+		w.deleteOrganization()
 		if done := w.restore(in); len(done.Doubts) != 0 {
 			t.Errorf("unexpected warnings: %q", done.Doubts)
 		}
 		w.wantState(before)
-		after := slices.Collect(w.organization().AuditFrom(0))
+		after := slices.Collect(w.organization().AuditRowsFrom(0))
 		if len(after) != len(audit)+1 || after[len(audit)-1].Hash() != audit[len(audit)-1].Hash() {
 			t.Errorf("the audit log has %d rows, and had %d before the deletion", len(after), len(audit))
 		}
@@ -57,13 +57,13 @@ func TestDelete_canBeUndoneWithoutDataLoss(t *testing.T) {
 	}
 }
 
-func TestRecover_restoreOfDeletedOrganizationFromOlderBackupCanBeUndone(t *testing.T) {
+func TestRecover_canUndoRestoringDeletedOrganizationFromOlderBackup(t *testing.T) {
 	w := newWorld(t)
-	before, name := w.describe(), w.backup()
-	w.damage()
-	ruined := w.describe()
-	w.delete()
-	done := w.restore(api.Recovery{Backup: name, Also: []string{"token", "client"}})
+	before, name := w.describeState(), w.backup()
+	w.changeEveryResource()
+	ruined := w.describeState()
+	w.deleteOrganization()
+	done := w.restore(api.Recovery{Backup: name, ExtraIDs: []string{"token", "client"}})
 	w.wantState(before)
 	w.undo(done)
 	w.wantState(ruined)
@@ -73,18 +73,18 @@ func TestRecover_findsADeletedOrganizationBySlug(t *testing.T) {
 	w := newWorld(t)
 	w.changeSettings(func(s *settings) { s.Slug = "harbour" })
 	call := api.Call{Organization: "harbour", Caller: asOperator.Caller}
-	if _, err := w.recover(t.Context(), call, api.Recovery{}); directory.KindOf(err) != directory.KindInvalid {
+	if _, err := w.runRecovery(t.Context(), call, api.Recovery{}); directory.KindOf(err) != directory.KindInvalid {
 		t.Errorf("before the deletion: %v", err)
 	}
-	before := w.describe()
-	w.delete()
-	if _, err := w.recover(t.Context(), call, api.Recovery{}); err != nil {
+	before := w.describeState()
+	w.deleteOrganization()
+	if _, err := w.runRecovery(t.Context(), call, api.Recovery{}); err != nil {
 		t.Fatal(err)
 	}
 	w.wantState(before)
 }
 
-func TestRecover_expiresFeedCursorAtLogEntry(t *testing.T) {
+func TestRecover_invalidatesFeedCursorThatPointsToALogEntry(t *testing.T) {
 	w := newWorld(t)
 	feed := events.New(w.Ledger)
 	want := events.ReadOptions{Size: 1000, Logs: true}
@@ -93,7 +93,7 @@ func TestRecover_expiresFeedCursorAtLogEntry(t *testing.T) {
 		t.Fatalf("the feed does not end with a log entry: %v", err)
 	}
 	w.applyAsIdP(&command.DeleteUser{ID: "bob"})
-	w.delete()
+	w.deleteOrganization()
 	w.restore(api.Recovery{})
 	if _, err := feed.ReadAfter(t.Context(), asOperator, page.Next, want); directory.KindOf(err) != directory.KindGone {
 		t.Errorf("continuing the feed returned %v", err)
@@ -108,12 +108,12 @@ func TestDelete_copyContainsOnlyTheDeletedOrganization(t *testing.T) {
 	w.MustApply("other", &command.PutWebhook{
 		ID: "theirs", WebhookFields: directory.WebhookFields{Name: "marker", URL: "https://app.example"},
 	})
-	w.delete()
-	content, err := os.ReadFile(w.copyFiles()[0])
+	w.deleteOrganization()
+	content, err := os.ReadFile(w.savedCopyPaths()[0])
 	if err != nil || bytes.Contains(content, []byte("marker")) || !bytes.Contains(content, []byte("ann@acme.example")) {
 		t.Errorf("the copy contains %q, %v", content, err)
 	}
-	if backups, err := w.list(t.Context(), asOperator, api.None{}); err != nil || len(backups.Backups) != 0 {
+	if backups, err := w.handleListBackups(t.Context(), asOperator, api.None{}); err != nil || len(backups.Backups) != 0 {
 		t.Errorf("the backups are %v, %v", backups, err)
 	}
 }
@@ -125,7 +125,7 @@ func TestDelete_rejectsWritesWhileTheCopyIsSaved(t *testing.T) {
 		_, refusal = w.Service.Propose(context.Background(), asOperator, createUserCommand("late", directory.SourceSCIM))
 		return view.Snapshot(to)
 	}
-	if w.delete(); directory.KindOf(refusal) != directory.KindUnavailable {
+	if w.deleteOrganization(); directory.KindOf(refusal) != directory.KindUnavailable {
 		t.Errorf("a write returned %v", refusal)
 	}
 }
@@ -140,7 +140,7 @@ func TestDelete_savesAgainIfTheFreezeExpired(t *testing.T) {
 		}
 		return errors.Join(err, view.Snapshot(to))
 	}
-	w.delete()
+	w.deleteOrganization()
 	if w.restore(api.Recovery{}); !w.user("late").Active {
 		t.Error("an acknowledged write is lost")
 	}
@@ -164,7 +164,7 @@ func TestDelete_crashLeavesTheOrganizationUsable(t *testing.T) {
 	w.Advance(time.Minute)
 	w.MustApply(acme, createUserCommand("late", directory.SourceSCIM))
 	crash()
-	w.delete()
+	w.deleteOrganization()
 	if w.restore(api.Recovery{}); !w.user("late").Active {
 		t.Error("an acknowledged write is lost")
 	}
@@ -178,36 +178,36 @@ func (q quietViewer) View(ctx context.Context, f state.Freshness) (*state.View, 
 	if err != nil {
 		return nil, err
 	}
-	return view.WithQuiet(1), nil
+	return view.WithQuietSince(1), nil
 }
 
-func TestDelete_withoutACopyKeepsSecurityChanges(t *testing.T) {
+func TestDelete_keepsSecurityChangesWithoutASavedCopy(t *testing.T) {
 	for name, remove := range map[string]func(w *world){
 		"the copy fails": func(w *world) {
 			w.Write = func(io.Writer, *state.View) error { return errors.New("no space left") }
-			w.delete()
+			w.deleteOrganization()
 		},
 		"quiet mode": func(w *world) {
 			w.Viewer = quietViewer{w.Ledger}
-			w.delete()
+			w.deleteOrganization()
 			w.Viewer = w.Ledger
 		},
 		"the copy has expired": func(w *world) {
-			w.delete()
-			if err := os.Remove(w.copyFiles()[0]); err != nil {
+			w.deleteOrganization()
+			if err := os.Remove(w.savedCopyPaths()[0]); err != nil {
 				w.t.Fatal(err)
 			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			before, backup := w.describe(), w.backup()
+			before, backup := w.describeState(), w.backup()
 			w.tightenSecurity()
 			w.MustApply(acme, createUserCommand("late", directory.SourceSCIM))
-			if remove(w); len(w.copyFiles()) != 0 {
-				t.Errorf("unexpected copies: %q", w.copyFiles())
+			if remove(w); len(w.savedCopyPaths()) != 0 {
+				t.Errorf("unexpected copies: %q", w.savedCopyPaths())
 			}
-			if _, err := w.recover(t.Context(), asOperator, api.Recovery{}); err == nil {
+			if _, err := w.runRecovery(t.Context(), asOperator, api.Recovery{}); err == nil {
 				t.Error("the organization was restored without a backup")
 			}
 			done := w.restore(api.Recovery{Backup: backup})
@@ -220,33 +220,33 @@ func TestDelete_withoutACopyKeepsSecurityChanges(t *testing.T) {
 					t.Errorf("no warning about %q in %q", want, done.Doubts)
 				}
 			}
-			w.restore(api.Recovery{Backup: backup, Also: heldBackIDs(done)})
+			w.restore(api.Recovery{Backup: backup, ExtraIDs: heldBackIDs(done)})
 			w.wantState(before)
 		})
 	}
 }
 
-func TestDelete_atLevelNineHoldsBackUncertainItems(t *testing.T) {
+func TestDelete_holdsBackUncertainItemsAtLevelNine(t *testing.T) {
 	w := newWorldAtLevel(t, command.NinthLevel)
 	w.changeWebhook(func(h *command.PutWebhook) { h.Attributes = []string{"title"} })
-	before, name := w.describe(), w.backup()
-	if w.delete(); len(w.copyFiles()) != 0 {
-		t.Errorf("unexpected copies: %q", w.copyFiles())
+	before, name := w.describeState(), w.backup()
+	if w.deleteOrganization(); len(w.savedCopyPaths()) != 0 {
+		t.Errorf("unexpected copies: %q", w.savedCopyPaths())
 	}
 	done := w.restore(api.Recovery{Backup: name})
 	w.wantHeldBack(done, "cat", "entra", "hook", "sign_in.require_sso", "withheld_attributes:title")
-	w.restore(api.Recovery{Backup: name, Also: heldBackIDs(done)})
+	w.restore(api.Recovery{Backup: name, ExtraIDs: heldBackIDs(done)})
 	w.wantState(before)
 }
 
 func TestRecover_failsIfTheCopyIsUnreadable(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
-	w.delete()
-	if err := os.Truncate(w.copyFiles()[0], 100); err != nil {
+	w.deleteOrganization()
+	if err := os.Truncate(w.savedCopyPaths()[0], 100); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.recover(t.Context(), asOperator,
+	if _, err := w.runRecovery(t.Context(), asOperator,
 		api.Recovery{Backup: name}); directory.KindOf(err) != directory.KindConflict || w.organization() != nil {
 		t.Errorf("recover returned %v", err)
 	}
@@ -255,9 +255,9 @@ func TestRecover_failsIfTheCopyIsUnreadable(t *testing.T) {
 func TestRecover_rejectsTheBackupOfATestCopy(t *testing.T) {
 	w := newWorld(t)
 	original, o := w.view(), w.organization()
-	arrive := func(scope state.Scope, kind directory.ArrivalKind) {
+	arrive := func(scope state.ArchiveScope, kind directory.ArrivalKind) {
 		w.MustApply(acme, &command.DeleteOrganization{})
-		parts, err := move.Parts(original, o, scope, func(id directory.PartID, content []byte) error {
+		parts, err := move.SplitArchive(original, o, scope, func(id directory.PartID, content []byte) error {
 			w.MustApply(acme, &command.StagePart{ID: id, Content: string(content)})
 			return nil
 		})
@@ -271,13 +271,13 @@ func TestRecover_rejectsTheBackupOfATestCopy(t *testing.T) {
 	w.restore(api.Recovery{Backup: name})
 	arrive(state.FullScope, directory.ArrivalMoved)
 	wantConflict := func(when string) {
-		if _, err := w.recover(t.Context(), asOperator,
-			api.Recovery{Backup: name, Exactly: true}); directory.KindOf(err) != directory.KindConflict {
+		if _, err := w.runRecovery(t.Context(), asOperator,
+			api.Recovery{Backup: name, RemoveNewer: true}); directory.KindOf(err) != directory.KindConflict {
 			t.Errorf("%s: %v", when, err)
 		}
 	}
 	wantConflict("live")
-	w.delete()
+	w.deleteOrganization()
 	wantConflict("deleted")
 	w.restore(api.Recovery{})
 	w.MustApply(acme, &command.DeleteOrganization{})
@@ -289,18 +289,18 @@ func TestDelete_warningExplainsWhyNoCopyWasSaved(t *testing.T) {
 	var log strings.Builder
 	w.Logger = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	w.Write = func(io.Writer, *state.View) error { return errors.New("no space left") }
-	if w.delete(); !strings.Contains(log.String(), "organization=acme") || !strings.Contains(log.String(), "no space left") {
+	if w.deleteOrganization(); !strings.Contains(log.String(), "organization=acme") || !strings.Contains(log.String(), "no space left") {
 		t.Errorf("unexpected log output: %q", log.String())
 	}
 }
 
 func TestRecover_requiresABackupIfTheCopyExpired(t *testing.T) {
 	w := newWorld(t)
-	w.delete()
-	if err := os.Remove(w.copyFiles()[0]); err != nil {
+	w.deleteOrganization()
+	if err := os.Remove(w.savedCopyPaths()[0]); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.recover(t.Context(), asOperator, api.Recovery{}); err == nil ||
+	if _, err := w.runRecovery(t.Context(), asOperator, api.Recovery{}); err == nil ||
 		!strings.Contains(err.Error(), "specify a backup") {
 		t.Errorf("recover returned %v", err)
 	}
@@ -312,7 +312,7 @@ func TestRecover_reportsARoleThatWasDeletedAfterTheOrganization(t *testing.T) {
 	w.MustApply(acme, &command.ChangeGrants{
 		Put: []command.Grant{{User: "ann", Role: "auditor"}, {User: "cat", Role: "auditor"}},
 	})
-	w.delete()
+	w.deleteOrganization()
 	w.MustApply("", &command.DeleteRole{ID: "auditor"})
 	if steps := w.restore(api.Recovery{}).Steps; len(steps) != 2 || steps[1].ID != "auditor" ||
 		steps[1].Outcome != outcomeSkipped {
@@ -323,7 +323,7 @@ func TestRecover_reportsARoleThatWasDeletedAfterTheOrganization(t *testing.T) {
 func TestRecover_earlierCopyDoesNotRestoreAnErasedPerson(t *testing.T) {
 	for _, withCopy := range []bool{false, true} {
 		w := newWorld(t)
-		w.delete()
+		w.deleteOrganization()
 		earlier := w.restore(api.Recovery{}).Backup.Name
 		w.MustApply(acme, &command.MoveUser{
 			ID: "ann", UserFields: createUserCommand("annie", directory.SourceInvited).UserFields,
@@ -331,13 +331,13 @@ func TestRecover_earlierCopyDoesNotRestoreAnErasedPerson(t *testing.T) {
 		w.MustApply(acme, &command.DeleteUser{ID: "ann"})
 		w.MustApply(acme, &command.EraseUser{ID: "ann"})
 		if withCopy {
-			w.delete()
+			w.deleteOrganization()
 		} else {
 			w.MustApply(acme, &command.DeleteOrganization{})
 		}
-		w.restore(api.Recovery{Backup: earlier, Also: []string{"ann"}})
+		w.restore(api.Recovery{Backup: earlier, ExtraIDs: []string{"ann"}})
 		var archive bytes.Buffer
-		if err := w.view().Archive(&archive, w.organization(), state.FullScope); err != nil {
+		if err := w.view().WriteArchive(&archive, w.organization(), state.FullScope); err != nil {
 			t.Fatal(err)
 		}
 		for _, address := range []string{"ann@acme.example", "annie@acme.example"} {

@@ -14,15 +14,15 @@ import (
 	"domicile/internal/api"
 )
 
-// findDeleted returns the tombstone of a deleted organization that has a saved copy. The organization can be specified
+// findTombstone returns the tombstone of a deleted organization that has a saved copy. The organization can be specified
 // by ID or by slug. If several deleted organizations had the same slug, the most recently deleted one is used.
-func findDeleted(view *state.View, name string) (*directory.Tombstone, error) {
+func findTombstone(view *state.View, name string) (*directory.Tombstone, error) {
 	exists := func(id directory.OrganizationID) bool {
 		_, ok := view.Organization(id)
 		return ok
 	}
 	id := directory.OrganizationID(name)
-	for row := range view.RegionAudit() {
+	for row := range view.RegionAuditRows() {
 		if exists(id) || view.Tombstone(id).Deleted != 0 {
 			break
 		}
@@ -36,7 +36,7 @@ func findDeleted(view *state.View, name string) (*directory.Tombstone, error) {
 		return nil, directory.Errorf(directory.KindInvalid, "backup",
 			"the organization is not deleted; specify a backup to restore it from")
 	case tombstone.Deleted == 0:
-		return nil, ledger.OrganizationNotFound(id)
+		return nil, ledger.OrganizationNotFoundError(id)
 	case tombstone.Copy == "":
 		return nil, directory.Errorf(directory.KindConflict, "backup",
 			"no copy was saved when the organization was deleted; specify a backup to restore it from")
@@ -87,7 +87,7 @@ func (r *recovery) openCopy(ctx context.Context, then orgView, t *directory.Tomb
 		return orgView{}, false, nil
 	}
 	if saved = then; file.Name != r.result.Backup.Name {
-		saved, err = r.service.open(ctx, file, string(t.Organization))
+		saved, err = r.service.readOrganization(ctx, file, string(t.Organization))
 	}
 	switch kind := directory.KindOf(err); {
 	case kind == directory.KindNotFound:
@@ -104,11 +104,11 @@ func (r *recovery) recreate(
 	ctx context.Context, fork *state.State, o *state.Organization, now *state.View,
 ) (*state.View, error) {
 	id := o.Record().ID
-	lost := dropConflicts(fork, o, now)
+	lost := dropConflictingResources(fork, o, now)
 	missing := dropMissingRolesAndPlan(fork, o, now)
-	orphans := keysOfRevokedCreators(fork, id, now)
+	orphans := findKeysWithRevokedCreator(fork, id, now)
 	for _, key := range orphans {
-		if !slices.Contains(r.Also, string(key.ID)) {
+		if !slices.Contains(r.ExtraIDs, string(key.ID)) {
 			state.Keys.Delete(fork, key)
 		}
 	}
@@ -121,24 +121,24 @@ func (r *recovery) recreate(
 	if err := draftView.CheckOrganization(o); err != nil {
 		return nil, err
 	}
-	parts, err := move.Parts(draftView, o, state.FullScope, func(part directory.PartID, content []byte) (err error) {
-		switch _, staged := now.Part(id, part); {
+	parts, err := move.SplitArchive(draftView, o, state.FullScope, func(part directory.PartID, content []byte) (err error) {
+		switch _, staged := now.ArchivePart(id, part); {
 		case staged:
 		case !r.preview && r.isPastDeadline():
-			r.result.Left++
+			r.result.Remaining++
 		default:
 			now, err = r.commit(ctx, now, &command.StagePart{ID: part, Content: string(content)})
 		}
 		return err
 	})
-	if err != nil || r.result.Left > 0 {
+	if err != nil || r.result.Remaining > 0 {
 		return now, err
 	}
 	here := directory.Cluster{Region: directory.Region{ID: now.Identity().Region}, ID: now.Identity().Cluster}
 	if now, err = r.commit(ctx, now, &command.Arrive{Reason: directory.ArrivalRestored, From: here, Parts: parts}); err != nil {
 		return nil, err
 	}
-	r.result.Done++
+	r.result.Applied++
 	for user := range o.AllUsers() {
 		if user.Active {
 			r.result.Gain++
@@ -146,7 +146,7 @@ func (r *recovery) recreate(
 	}
 	r.recordStep(api.RecoveryStep{
 		Part: "settings", Change: changeRestore, ID: string(id), Name: o.Record().Slug,
-		Widens: true, Fields: []api.RecoveryField{
+		WidensAccess: true, Fields: []api.RecoveryField{
 			{Field: "deleted", Current: "true", New: "false"},
 			{Field: "active_users", Current: "0", New: strconv.Itoa(r.result.Gain)},
 		},
@@ -158,11 +158,11 @@ func (r *recovery) recreate(
 	for _, key := range orphans {
 		step := api.RecoveryStep{
 			Part: "credentials", Change: changeRestore, ID: string(key.ID), Name: key.Name,
-			Widens: true, Fields: []api.RecoveryField{
+			WidensAccess: true, Fields: []api.RecoveryField{
 				{Field: "rights", New: strings.Join(key.Rights, ", ")},
 			},
 		}
-		if slices.Contains(r.Also, step.ID) {
+		if slices.Contains(r.ExtraIDs, step.ID) {
 			r.recordStep(step, outcomeDone, "")
 		} else {
 			r.recordStep(step, outcomeHeldBack, "the API key that created this item was revoked after the organization was deleted")
@@ -190,10 +190,10 @@ const (
 	restoredSlug = "-restored"
 )
 
-// dropConflicts removes the domains, reference ID and connections of a draft if other organizations now use them. If
-// the slug is taken, a suffix is added. dropConflicts returns the conflicting values. Connections are identified by
+// dropConflictingResources removes the domains, reference ID and connections of a draft if other organizations now use them. If
+// the slug is taken, a suffix is added. dropConflictingResources returns the conflicting values. Connections are identified by
 // their client IDs.
-func dropConflicts(fork *state.State, o *state.Organization, now *state.View) (lost []string) {
+func dropConflictingResources(fork *state.State, o *state.Organization, now *state.View) (lost []string) {
 	record := *o.Record()
 	if _, taken := now.OrganizationBySlug(record.Slug); taken {
 		lost, record.Slug = append(lost, record.Slug), directory.Truncate(record.Slug, maxSlug-len(restoredSlug))+restoredSlug

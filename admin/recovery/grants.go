@@ -14,7 +14,7 @@ func (p *planner) restoreGrants() {
 	for old := range p.then.AllUsers() {
 		for grant := range p.then.GrantsOf(old.Number) {
 			user, exists := p.now.User(old.ID)
-			if !exists || grant.Converted || grant.Expired(p.now.region.At()) {
+			if !exists || grant.Converted || grant.Expired(p.now.region.Timestamp()) {
 				continue
 			}
 			// A converted grant preserves the access that the user once had through groups. The restored grant would
@@ -40,9 +40,9 @@ func (p *planner) removeGrants() {
 			if !ok || grant.Converted {
 				continue
 			}
-			if old, ok := p.grantInBackup(user, current); !ok {
-				drop := &command.ChangeGrants{Drop: []command.Grant{grantCommand(user, current)}}
-				p.applyStep(grantStep(changeRemove, p.now, user, current, drop))
+			if old, ok := p.findGrantInBackup(user, current); !ok {
+				drop := &command.ChangeGrants{Drop: []command.Grant{toCommandGrant(user, current)}}
+				p.applyStep(newGrantStep(changeRemove, p.now, user, current, drop))
 			} else if old.Role != current.Role || old.Expires != current.Expires {
 				p.putGrant(changeRevert, user, old, grantExceeds(old, current))
 			}
@@ -50,8 +50,8 @@ func (p *planner) removeGrants() {
 	}
 }
 
-// grantInBackup returns the grant in the backup that corresponds to a user's current grant.
-func (p *planner) grantInBackup(user *directory.User, current *directory.Grant) (*directory.Grant, bool) {
+// findGrantInBackup returns the grant in the backup that corresponds to a user's current grant.
+func (p *planner) findGrantInBackup(user *directory.User, current *directory.Grant) (*directory.Grant, bool) {
 	old, _ := p.userInBackup(user.ID)
 	if old == nil {
 		return nil, false
@@ -71,7 +71,7 @@ func (p *planner) findGrant(org orgView, user *directory.User, like *directory.G
 	grant, ok := org.Grant(&directory.Grant{
 		User: user.Number, Team: like.Team, Override: like.Override, Role: like.Role, Converted: converted,
 	})
-	return grant, ok && !grant.Expired(p.now.region.At())
+	return grant, ok && !grant.Expired(p.now.region.Timestamp())
 }
 
 // grantExceeds reports whether a gives a higher role than b, or the same role for longer. Both grants must have the
@@ -84,17 +84,17 @@ func grantExceeds(a, b *directory.Grant) bool {
 }
 
 func (p *planner) putGrant(change string, user *directory.User, grant *directory.Grant, widens bool) {
-	s := grantStep(change, p.then, user, grant, &command.ChangeGrants{Put: []command.Grant{grantCommand(user, grant)}})
-	s.Widens = widens
+	s := newGrantStep(change, p.then, user, grant, &command.ChangeGrants{Put: []command.Grant{toCommandGrant(user, grant)}})
+	s.WidensAccess = widens
 	p.applyStep(s)
 }
 
-func grantCommand(user *directory.User, g *directory.Grant) command.Grant {
+func toCommandGrant(user *directory.User, g *directory.Grant) command.Grant {
 	return command.Grant{User: user.ID, Team: g.Team, Override: g.Override, Role: g.Role, Expires: g.Expires}
 }
 
-// grantStep returns a step for a grant. The team in the step's name is looked up in the source organization.
-func grantStep(change string, source orgView, user *directory.User, grant *directory.Grant, payload command.Payload) step {
+// newGrantStep returns a step for a grant. The team in the step's name is looked up in the source organization.
+func newGrantStep(change string, source orgView, user *directory.User, grant *directory.Grant, payload command.Payload) step {
 	name, field := user.UserName+": "+string(grant.Role), "role"
 	if grant.Team != "" {
 		name, field = name+" of "+source.TeamName(grant.Team), "team_role"

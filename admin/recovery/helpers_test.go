@@ -18,12 +18,12 @@ var asOperator = api.Call{Organization: string(acme), Caller: api.Caller{Actor: 
 func (w *world) restore(in api.Recovery) api.Recovered {
 	w.t.Helper()
 	seq := w.view().Seq()
-	preview := w.run(w.preview, in)
+	preview := w.run(w.previewRecovery, in)
 	if w.view().Seq() != seq {
 		w.t.Error("the preview wrote to the ledger")
 	}
-	done := w.run(w.recover, in)
-	if preview.Undo = done.Undo; !reflect.DeepEqual(preview, done) {
+	done := w.run(w.runRecovery, in)
+	if preview.UndoBackup = done.UndoBackup; !reflect.DeepEqual(preview, done) {
 		w.t.Errorf("the preview was\n%+v\nand the recovery\n%+v", preview, done)
 	}
 	for _, step := range done.Steps {
@@ -39,7 +39,7 @@ func (w *world) restore(in api.Recovery) api.Recovered {
 
 func (w *world) undo(done api.Recovered) api.Recovered {
 	w.t.Helper()
-	return w.restore(api.Recovery{Backup: done.Undo, Exactly: true, Also: done.UndoAlso})
+	return w.restore(api.Recovery{Backup: done.UndoBackup, RemoveNewer: true, ExtraIDs: done.UndoAlso})
 }
 
 // heldBackIDs returns the sorted IDs of the steps that were held back because they were not selected.
@@ -70,7 +70,7 @@ func describeFields(done api.Recovered, id string) string {
 		for _, f := range step.Fields {
 			fields = append(fields, fmt.Sprintf("%s %s>%s", f.Field, f.Current, f.New))
 		}
-		if step.Widens {
+		if step.WidensAccess {
 			fields = append(fields, "widens")
 		}
 	}
@@ -85,7 +85,7 @@ func (w *world) applyAsIdP(p command.Payload) {
 	}
 }
 
-func (w *world) delete() {
+func (w *world) deleteOrganization() {
 	w.t.Helper()
 	if err := w.Delete(w.t.Context(), asOperator); err != nil {
 		w.t.Fatal(err)

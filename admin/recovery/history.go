@@ -12,13 +12,13 @@ import (
 // functions in this file consult the audit log and the event feed.
 
 func (p *planner) auditSinceBackup() iter.Seq[*directory.AuditRow] {
-	return p.now.AuditFrom(p.then.region.Seq() + 1)
+	return p.now.AuditRowsFrom(p.then.region.Seq() + 1)
 }
 
-// auditReachesBackup reports whether the audit log goes back as far as the backup. If so, the log contains every later
+// isAuditCompleteSinceBackup reports whether the audit log goes back as far as the backup. If so, the log contains every later
 // change to settings and resources.
-func (p *planner) auditReachesBackup() bool {
-	for row := range p.now.AuditFrom(0) {
+func (p *planner) isAuditCompleteSinceBackup() bool {
+	for row := range p.now.AuditRowsFrom(0) {
 		if row.Chain() == directory.ChainOther {
 			return row.Seq <= p.then.region.Seq()
 		}
@@ -26,10 +26,10 @@ func (p *planner) auditReachesBackup() bool {
 	return false
 }
 
-// unchangedUntilDeleted returns the audit row for the deletion of a resource. The kind must be "connection" or
+// findDeletionIfUnchanged returns the audit row for the deletion of a resource. The kind must be "connection" or
 // "webhook". ok is true only if the log proves that the resource did not change between the backup and the deletion.
 // Without that proof, the resource's secret may have been replaced.
-func (p *planner) unchangedUntilDeleted(kind, id string) (deletion *directory.AuditRow, ok bool) {
+func (p *planner) findDeletionIfUnchanged(kind, id string) (deletion *directory.AuditRow, ok bool) {
 	for row := range p.auditSinceBackup() {
 		switch {
 		case row.Subject == id && row.Event == kind+".changed":
@@ -41,11 +41,11 @@ func (p *planner) unchangedUntilDeleted(kind, id string) (deletion *directory.Au
 			deletion = row
 		}
 	}
-	return deletion, deletion != nil && p.auditReachesBackup()
+	return deletion, deletion != nil && p.isAuditCompleteSinceBackup()
 }
 
-// wasSet reports whether a boolean field was true before the change in the given audit row.
-func wasSet(row *directory.AuditRow, field string) bool {
+// wasTrueBeforeChange reports whether a boolean field was true before the change in the given audit row.
+func wasTrueBeforeChange(row *directory.AuditRow, field string) bool {
 	return slices.ContainsFunc(row.Changes, func(c directory.AuditChange) bool { return c.Field == field && c.Old == "true" })
 }
 
@@ -107,7 +107,7 @@ func (p *planner) deprovisionedAddresses() map[string]bool {
 	return addresses
 }
 
-// erasedSinceBackup reports whether a user with the given address was erased after the backup.
-func (p *planner) erasedSinceBackup(address string) bool {
-	return p.now.region.NameErasedSince(p.now.Organization, address, p.then.region.At())
+// wasErasedSinceBackup reports whether a user with the given address was erased after the backup.
+func (p *planner) wasErasedSinceBackup(address string) bool {
+	return p.now.region.IsNameErasedSince(p.now.Organization, address, p.then.region.Timestamp())
 }

@@ -11,10 +11,10 @@ import (
 	"domicile/internal/api"
 )
 
-// annResource parses every SCIM resource as the user "ann".
-type annResource struct{ importer.Resources }
+// stubUserParser parses every SCIM resource as the user "ann".
+type stubUserParser struct{ importer.Resources }
 
-func (annResource) ReadUser(*state.Organization, []byte) (command.UserFields, []string, error) {
+func (stubUserParser) ParseImportedUser(*state.Organization, []byte) (command.UserFields, []string, error) {
 	return createUserCommand("ann", directory.SourceSCIM).UserFields, nil, nil
 }
 
@@ -28,7 +28,7 @@ func TestImport_rejectsUserWhoWasDeletedBeforeRestoreWithoutCopy(t *testing.T) {
 	w.MustApply(acme, &command.DeleteOrganization{})
 	w.restore(api.Recovery{Backup: name})
 
-	part := importer.Part{Draft: importer.NewDraft(w.view(), fsm.DryRun), Organization: acme, Resources: annResource{}}
+	part := importer.Part{Draft: importer.NewDraft(w.view(), fsm.DryRun), Organization: acme, Resources: stubUserParser{}}
 	in := api.ImportPart{People: []api.ImportPerson{{SCIMID: "scim-ann", Resource: []byte("{}")}}}
 	var out api.ImportOutcomes
 	if err := part.Import(t.Context(), &in, &out); err != nil || out.People[0].Outcome != api.ImportRefused {

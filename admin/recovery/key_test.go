@@ -28,7 +28,7 @@ func TestRecover_apiKeyKeepsItsPermissionsAndCreator(t *testing.T) {
 	name := w.backup()
 	w.MustApply(acme, &command.DeleteKey{ID: "existing"})
 	w.MustApply(acme, &command.DeleteKey{ID: "new"})
-	w.run(w.recover, api.Recovery{Backup: name, Also: []string{"existing", "new"}})
+	w.run(w.runRecovery, api.Recovery{Backup: name, ExtraIDs: []string{"existing", "new"}})
 	for id, changesOwners := range map[directory.KeyID]bool{"existing": true, "new": false} {
 		key, ok := w.view().Key(acme, id)
 		if !ok || slices.Contains(key.EffectivePermissions(), "owners:write") != changesOwners ||

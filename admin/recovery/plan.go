@@ -53,20 +53,22 @@ var parts = []struct {
 // removed only after the resources that depend on it.
 func (p *planner) run() {
 	for _, part := range parts {
-		if p.part = part.name; p.wants(part.name) {
+		if p.part = part.name; p.includesPart(part.name) {
 			part.restore(p)
 		}
 	}
 	for _, part := range slices.Backward(parts) {
-		if p.part = part.name; p.exactly && p.wants(part.name) && part.remove != nil {
+		if p.part = part.name; p.exactly && p.includesPart(part.name) && part.remove != nil {
 			part.remove(p)
 		}
 	}
 }
 
-func (p *planner) wants(part string) bool { return len(p.parts) == 0 || slices.Contains(p.parts, part) }
+func (p *planner) includesPart(part string) bool {
+	return len(p.parts) == 0 || slices.Contains(p.parts, part)
+}
 
-func (p *planner) hasTenthLevel() bool { return p.now.region.Level() >= command.TenthLevel }
+func (p *planner) isAtLeastLevelTen() bool { return p.now.region.Level() >= command.TenthLevel }
 
 func (p *planner) applyStep(s step) {
 	s.Part = p.part
@@ -120,9 +122,9 @@ func (p *planner) restoreSchemas() {
 		// Starting at level 10, the ledger rejects a change that shrinks a schema. The current schema is larger than
 		// the one in the backup, so skip the step instead of failing.
 		if refusal := directory.ValidateSchemaChange(current.Document, old.Document); refusal != nil {
-			s.payload, s.Why = nil, refusal.Detail
+			s.payload, s.Reason = nil, refusal.Detail
 		}
-		p.applyStep(s.withFields(schemaValues(old.URN)))
+		p.applyStep(s.withFields(newSchemaFieldReader(old.URN)))
 	}
 }
 
@@ -130,12 +132,12 @@ func (p *planner) removeSchemas() {
 	for current := range p.now.Schemas() {
 		if _, existed := p.then.Schema(current.URN); !existed {
 			p.applyStep(newStep(changeRemove, current.URN, current.URN,
-				&command.DeleteSchema{URN: current.URN}).withFields(schemaValues(current.URN)))
+				&command.DeleteSchema{URN: current.URN}).withFields(newSchemaFieldReader(current.URN)))
 		}
 	}
 }
 
-func schemaValues(urn string) func(orgView) []fieldValue {
+func newSchemaFieldReader(urn string) func(orgView) []fieldValue {
 	return func(org orgView) []fieldValue {
 		document := orZero(org.Schema(urn)).Document
 		var names []string
@@ -150,7 +152,7 @@ func schemaValues(urn string) func(orgView) []fieldValue {
 
 // restoreTeams restores manually created teams. All other teams are derived from their groups.
 func (p *planner) restoreTeams() {
-	for old := range p.then.StoredTeamsFromName("") {
+	for old := range p.then.StoredTeamsStartingAt("") {
 		current, exists := p.now.StoredTeam(old.ID)
 		if isDerivedFromGroup(p.then, old.ID) || isDerivedFromGroup(p.now, old.ID) ||
 			exists && current.TeamFields == old.TeamFields {
@@ -158,20 +160,20 @@ func (p *planner) restoreTeams() {
 		}
 		s := newStep(changeRevert, old.ID, old.Name, &command.PutTeam{
 			ID: old.ID, ExpectVersion: orZero(current, exists).Version, TeamFields: old.TeamFields, NameKey: old.NameKey,
-			ShareName: p.hasTenthLevel() && !p.nameTakenSinceBackup(old),
+			ShareName: p.isAtLeastLevelTen() && !p.wasNameTakenSinceBackup(old),
 		})
 		if !exists {
 			s.Change = changeRestore
 		}
-		if !exists && !p.wants("roles") && len(slices.Collect(p.then.GrantsIn(old.ID))) > 0 {
+		if !exists && !p.includesPart("roles") && len(slices.Collect(p.then.TeamGrants(old.ID))) > 0 {
 			s.remark = "the team's members are not restored, because they belong to the part \"roles\""
 		}
-		p.applyStep(s.withFields(teamValues(old.ID)))
+		p.applyStep(s.withFields(newTeamFieldReader(old.ID)))
 	}
 }
 
-// nameTakenSinceBackup reports whether the team's name was given to another team since the backup.
-func (p *planner) nameTakenSinceBackup(team *directory.Team) bool {
+// wasNameTakenSinceBackup reports whether the team's name was given to another team since the backup.
+func (p *planner) wasNameTakenSinceBackup(team *directory.Team) bool {
 	for other := range p.now.StoredTeamsByName(team.NameKey) {
 		if !isDerivedFromGroup(p.now, other.ID) && directory.Fold(p.then.TeamName(other.ID)) != team.NameKey {
 			return true
@@ -181,23 +183,23 @@ func (p *planner) nameTakenSinceBackup(team *directory.Team) bool {
 }
 
 func (p *planner) removeTeams() {
-	for current := range p.now.StoredTeamsFromName("") {
+	for current := range p.now.StoredTeamsStartingAt("") {
 		if _, existed := p.then.StoredTeam(current.ID); !existed && !isDerivedFromGroup(p.then, current.ID) &&
 			!isDerivedFromGroup(p.now, current.ID) {
 			p.applyStep(newStep(changeRemove, current.ID, current.Name,
-				&command.DeleteTeam{ID: current.ID}).withFields(teamValues(current.ID)))
+				&command.DeleteTeam{ID: current.ID}).withFields(newTeamFieldReader(current.ID)))
 		}
 	}
 }
 
-func teamValues(id directory.TeamID) func(orgView) []fieldValue {
+func newTeamFieldReader(id directory.TeamID) func(orgView) []fieldValue {
 	return func(org orgView) []fieldValue {
 		return []fieldValue{visibleField("name", orZero(org.StoredTeam(id)).Name)}
 	}
 }
 
 func isDerivedFromGroup(org orgView, team directory.TeamID) bool {
-	group, ok := org.GroupOfTeam(team)
+	group, ok := org.GroupByAutoTeamID(team)
 	return ok && org.Rules().HasAutoTeam(group)
 }
 
@@ -208,9 +210,9 @@ func (p *planner) restoreMappings() {
 		return
 	}
 	s := newStep(changeRevert, "rules", "group mappings", &command.PutAccess{ExpectVersion: current.Version, Settings: old})
-	s.Widens = old.OwnerByGroup && !current.OwnerByGroup
+	s.WidensAccess = old.OwnerByGroup && !current.OwnerByGroup
 	s.widens = func(before, after orgView) bool {
-		return access.Compare(before.Organization, after.Organization, access.CompareOptions{Now: after.region.At()}).Gain > 0
+		return access.Compare(before.Organization, after.Organization, access.CompareOptions{Now: after.region.Timestamp()}).Gain > 0
 	}
 	p.applyStep(s.withFields(func(org orgView) []fieldValue { // The audit log records only the mappings of the active mode.
 		settings := org.Rules().Settings()

@@ -134,8 +134,8 @@ func (w *world) view() *state.View {
 	return view
 }
 
-// describe returns a sorted description of the organization's state, without versions and timestamps.
-func (w *world) describe() (all []string) {
+// describeState returns a sorted description of the organization's state, without versions and timestamps.
+func (w *world) describeState() (all []string) {
 	view := w.view()
 	o, _ := view.Organization(acme)
 	add := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
@@ -148,7 +148,7 @@ func (w *world) describe() (all []string) {
 	}
 	for u := range o.AllUsers() {
 		add("user %s %t %s %s", u.ID, u.Active, u.UserName, u.Attributes.Text())
-		access := o.Access(u, view.At())
+		access := o.Access(u, view.Timestamp())
 		add("access of %s: %s", u.ID, access.Role)
 		for _, team := range access.Teams {
 			add("%s is %s of %s", u.ID, team.Role, team.Name)
@@ -191,13 +191,13 @@ func (w *world) wantState(want []string) {
 	if err := w.view().Check(); err != nil {
 		w.t.Error(err)
 	}
-	if got := w.describe(); !slices.Equal(got, want) {
+	if got := w.describeState(); !slices.Equal(got, want) {
 		w.t.Errorf("the organization has\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }
 
-// damage deletes or changes everything that can be edited manually.
-func (w *world) damage() {
+// changeEveryResource deletes or changes everything that can be edited manually.
+func (w *world) changeEveryResource() {
 	for _, p := range []command.Payload{
 		&command.PutAccess{ExpectVersion: w.mappingsVersion(), Settings: directory.AccessSettings{}},
 		&command.ChangeGrants{Drop: []command.Grant{{User: "cat", Role: directory.RoleOwner}}},
@@ -220,17 +220,17 @@ func (w *world) mappingsVersion() uint64 { return w.organization().Rules().Setti
 // Manual deletions and changes are undone. Revoked credentials are restored only if they are selected.
 func TestRecover_revertsManualChanges(t *testing.T) {
 	w := newWorld(t)
-	before, name := w.describe(), w.backup()
-	w.damage()
-	ruined := w.describe()
-	preview := w.run(w.preview, api.Recovery{Backup: name})
+	before, name := w.describeState(), w.backup()
+	w.changeEveryResource()
+	ruined := w.describeState()
+	preview := w.run(w.previewRecovery, api.Recovery{Backup: name})
 	w.wantState(ruined)
-	done := w.run(w.recover, api.Recovery{Backup: name, Also: []string{"token", "client"}})
+	done := w.run(w.runRecovery, api.Recovery{Backup: name, ExtraIDs: []string{"token", "client"}})
 	w.wantState(before)
-	if preview.Done != done.Done-2 || preview.Gain != done.Gain || done.Gain != 3 || done.Left != 0 {
+	if preview.Applied != done.Applied-2 || preview.Gain != done.Gain || done.Gain != 3 || done.Remaining != 0 {
 		t.Errorf("preview = %+v, result = %+v", preview, done)
 	}
-	if second := w.run(w.recover, api.Recovery{Backup: name}); second.Done != 0 || len(second.Steps) != 0 {
+	if second := w.run(w.runRecovery, api.Recovery{Backup: name}); second.Applied != 0 || len(second.Steps) != 0 {
 		t.Errorf("a second recovery was not a no-op: %+v", second)
 	}
 }
@@ -239,28 +239,28 @@ func TestRecover_revertsManualChanges(t *testing.T) {
 func TestRecover_canBeUndone(t *testing.T) {
 	w := newWorld(t)
 	first := w.backup()
-	w.damage()
-	ruined := w.describe()
-	done := w.run(w.recover, api.Recovery{Backup: first})
-	restored := w.describe()
-	undone := w.run(w.recover, api.Recovery{Backup: done.Undo, Exactly: true})
+	w.changeEveryResource()
+	ruined := w.describeState()
+	done := w.run(w.runRecovery, api.Recovery{Backup: first})
+	restored := w.describeState()
+	undone := w.run(w.runRecovery, api.Recovery{Backup: done.UndoBackup, RemoveNewer: true})
 	w.wantState(ruined)
-	w.run(w.recover, api.Recovery{Backup: undone.Undo, Exactly: true})
+	w.run(w.runRecovery, api.Recovery{Backup: undone.UndoBackup, RemoveNewer: true})
 	w.wantState(restored)
 }
 
 func TestRecover_failsIfTheUndoBackupFails(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
-	w.damage()
-	ruined := w.describe()
+	w.changeEveryResource()
+	ruined := w.describeState()
 	w.Take = func(context.Context, io.WriteCloser) error { return errors.New("no space left") }
-	if _, err := w.recover(t.Context(), api.Call{Organization: string(acme)},
+	if _, err := w.runRecovery(t.Context(), api.Call{Organization: string(acme)},
 		api.Recovery{Backup: name}); directory.KindOf(err) != directory.KindConflict {
 		t.Errorf("without room for a backup: %v", err)
 	}
 	w.wantState(ruined)
-	if done := w.run(w.recover, api.Recovery{Backup: name, WithoutUndo: true}); done.Done == 0 || done.Undo != "" {
+	if done := w.run(w.runRecovery, api.Recovery{Backup: name, WithoutUndo: true}); done.Applied == 0 || done.UndoBackup != "" {
 		t.Errorf("without undo: %+v", done)
 	}
 }
@@ -269,20 +269,20 @@ func TestRecover_failsIfTheUndoBackupFails(t *testing.T) {
 // caller selects them.
 func TestRecover_deletedOrganizationKeepsRevocations(t *testing.T) {
 	w := newWorld(t)
-	before, name := w.describe(), w.backup()
+	before, name := w.describeState(), w.backup()
 	ann, _ := w.organization().User("ann")
 	for _, p := range []command.Payload{
-		&command.ReplaceUser{ID: "ann", UserFields: command.FieldsOf(ann).WithActive(false)}, &command.DeleteUser{ID: "bob"},
+		&command.ReplaceUser{ID: "ann", UserFields: command.UserFieldsOf(ann).WithActive(false)}, &command.DeleteUser{ID: "bob"},
 		&command.RevokeToken{ID: "token"}, &command.DeleteSCIMClient{ID: "client"},
 	} {
 		w.MustApply(acme, p)
 	}
 	w.MustApply(acme, &command.DeleteUser{ID: "cat"}) // Without a copy, there is no record that this deletion was manual.
-	revoked := w.describe()
+	revoked := w.describeState()
 	w.MustApply(acme, &command.DeleteOrganization{})
-	w.run(w.recover, api.Recovery{Backup: name})
+	w.run(w.runRecovery, api.Recovery{Backup: name})
 	w.wantState(revoked)
-	w.run(w.recover, api.Recovery{Backup: name, Also: []string{"ann", "bob", "cat", "token", "client"}})
+	w.run(w.runRecovery, api.Recovery{Backup: name, ExtraIDs: []string{"ann", "bob", "cat", "token", "client"}})
 	w.wantState(before)
 }
 
@@ -299,7 +299,7 @@ func TestRecover_deletedOrganizationDropsFormerRootAndBreakGlassAccounts(t *test
 	w.MustApply(acme, createUserCommand("late", directory.SourceSCIM))
 	late, _ := w.organization().User("late")
 	w.MustApply(acme, &command.DeleteOrganization{})
-	warnings := fmt.Sprint(w.run(w.recover, api.Recovery{Backup: name}).Doubts)
+	warnings := fmt.Sprint(w.run(w.runRecovery, api.Recovery{Backup: name}).Doubts)
 	if org := w.organization().Record(); org.RootEmail != "" || !slices.Equal(org.BreakGlass, fields.BreakGlass) ||
 		!org.Suspended {
 		t.Errorf("the organization was restored as %+v", org)
@@ -320,7 +320,7 @@ func TestRecover_largeDeletedOrganizationTakesSeveralRequests(t *testing.T) {
 	for i := range 3000 {
 		w.MustApply(acme, createUserCommand(directory.ResourceID(fmt.Sprint("user-", i)), directory.SourceSCIM))
 	}
-	before := w.describe()
+	before := w.describeState()
 	name := w.backup()
 	now := w.Clock.Now()
 	w.MustApply(acme, &command.DeleteOrganization{})
@@ -329,7 +329,7 @@ func TestRecover_largeDeletedOrganizationTakesSeveralRequests(t *testing.T) {
 		return now
 	}
 	requests := 1
-	for ; w.run(w.recover, api.Recovery{Backup: name}).Left > 0; requests++ {
+	for ; w.run(w.runRecovery, api.Recovery{Backup: name}).Remaining > 0; requests++ {
 		if w.organization() != nil || requests > 50 {
 			t.Fatalf("after %d requests, the organization is partly visible or the recovery makes no progress", requests)
 		}
@@ -353,15 +353,15 @@ func TestRecover_preservesProvisionedChangesAndOtherOrganizations(t *testing.T) 
 	w.MustApply("other", &command.PutConnection{
 		ID: "theirs", Issuer: "https://login.example/1", ClientID: "client", Enabled: true,
 	})
-	done := w.run(w.recover, api.Recovery{Backup: name})
+	done := w.run(w.runRecovery, api.Recovery{Backup: name})
 	outcomes := map[string]string{}
 	for _, step := range done.Steps {
 		outcomes[step.ID] = step.Outcome
 	}
-	if done.Done != 0 || len(outcomes) != 2 || outcomes["bob"] != "chosen" || outcomes["entra"] != "refused" {
+	if done.Applied != 0 || len(outcomes) != 2 || outcomes["bob"] != "chosen" || outcomes["entra"] != "refused" {
 		t.Errorf("unexpected result %+v", done)
 	}
-	if done := w.run(w.recover, api.Recovery{Backup: name, Also: []string{"bob", "cat"}}); done.Done != 1 {
+	if done := w.run(w.runRecovery, api.Recovery{Backup: name, ExtraIDs: []string{"bob", "cat"}}); done.Applied != 1 {
 		t.Errorf("unexpected result with two selected IDs: %+v", done)
 	}
 }
@@ -371,19 +371,19 @@ func TestRecover_restoresDeletedOrganization(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
 	w.MustApply(acme, &command.DeleteUser{ID: "cat", Erase: true})
-	before := w.describe()
+	before := w.describeState()
 	w.MustApply(acme, &command.DeleteOrganization{})
 	w.MustApply("thief", &command.CreateOrganization{
 		OrganizationFields: command.OrganizationFields{Slug: "thief", Name: "Thief", Domains: []string{"acme.example"}},
 	})
 	in := api.Recovery{Backup: name}
 	call := api.Call{Organization: "acme", Caller: api.Caller{Actor: "operator"}}
-	preview, err := w.preview(t.Context(), call, in)
+	preview, err := w.previewRecovery(t.Context(), call, in)
 	if _, exists := w.view().Organization(acme); err != nil || exists {
 		t.Fatalf("the preview created the organization or failed: %v", err)
 	}
-	done, err := w.recover(t.Context(), call, in)
-	if err != nil || done.Done != preview.Done || done.Done == 0 {
+	done, err := w.runRecovery(t.Context(), call, in)
+	if err != nil || done.Applied != preview.Applied || done.Applied == 0 {
 		t.Fatalf("%+v and %v, after a preview of %+v", done, err, preview)
 	}
 	for i, line := range before { // the domain now belongs to another organization
@@ -409,7 +409,7 @@ func TestRecover_secondRestoreKeepsLaterRevocations(t *testing.T) {
 	name := w.backup()
 	w.MustApply(acme, &command.DeleteOrganization{})
 	w.MustApply("", &command.DeleteRole{ID: "billing"})
-	w.run(w.recover, api.Recovery{Backup: name})
+	w.run(w.runRecovery, api.Recovery{Backup: name})
 	if restored, open := w.organization().Invitation("guest"); !open || restored.Expires != invitation.Expires {
 		t.Errorf("the invitation is %+v", restored)
 	}
@@ -419,7 +419,7 @@ func TestRecover_secondRestoreKeepsLaterRevocations(t *testing.T) {
 	}
 	w.MustApply(acme, &command.RevokeToken{ID: "token"})
 	w.MustApply(acme, &command.DeleteUser{ID: "bob"})
-	w.run(w.recover, api.Recovery{Backup: name})
+	w.run(w.runRecovery, api.Recovery{Backup: name})
 	if _, ok := w.organization().Token("token"); ok {
 		t.Error("a revoked token was restored")
 	}
@@ -450,13 +450,13 @@ func TestRecover_rejectsUnknownBackupOrOrganization(t *testing.T) {
 		"organization newer than the backup": {api.Call{Organization: "new"}, name, directory.KindNotFound},
 		"last backup before a time":          {call, "2026-12-24T00:00:00Z", 0},
 	} {
-		if _, err := w.recover(t.Context(), test.call,
+		if _, err := w.runRecovery(t.Context(), test.call,
 			api.Recovery{Backup: test.backup}); directory.KindOf(err) != test.want && (err != nil || test.want != 0) {
 			t.Errorf("%s: %v", caseName, err)
 		}
 	}
 	none := new(Service)
-	if _, err := none.list(t.Context(), call, api.None{}); directory.KindOf(err) != directory.KindConflict {
+	if _, err := none.handleListBackups(t.Context(), call, api.None{}); directory.KindOf(err) != directory.KindConflict {
 		t.Errorf("a region without backups: %v", err)
 	}
 }

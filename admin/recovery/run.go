@@ -43,13 +43,13 @@ type recovery struct {
 	err     error           // aborts the recovery; not set when a single step is rejected
 }
 
-func (s *Service) preview(ctx context.Context, call api.Call, in api.Recovery) (api.Recovered, error) {
+func (s *Service) previewRecovery(ctx context.Context, call api.Call, in api.Recovery) (api.Recovered, error) {
 	r := &recovery{Recovery: in, service: s, call: call, preview: true}
 	err := r.run(ctx)
 	return r.result, err
 }
 
-func (s *Service) recover(ctx context.Context, call api.Call, in api.Recovery) (api.Recovered, error) {
+func (s *Service) runRecovery(ctx context.Context, call api.Call, in api.Recovery) (api.Recovered, error) {
 	r := &recovery{Recovery: in, service: s, call: call}
 	err := r.run(ctx)
 	return r.result, err
@@ -79,7 +79,7 @@ func (r *recovery) run(ctx context.Context) error {
 	} else {
 		view, err = r.undelete(ctx, readCtx, then, view)
 	}
-	if err != nil || r.result.Left > 0 || r.copy == r.result.Backup.Name {
+	if err != nil || r.result.Remaining > 0 || r.copy == r.result.Backup.Name {
 		return err
 	}
 	r.extendDeadline()
@@ -89,10 +89,10 @@ func (r *recovery) run(ctx context.Context) error {
 	}
 	after := r.runSteps(ctx, then, before)
 	if r.err == nil && after.Organization != before.Organization {
-		difference := access.Compare(before.Organization, after.Organization, access.CompareOptions{Now: after.region.At()})
+		difference := access.Compare(before.Organization, after.Organization, access.CompareOptions{Now: after.region.Timestamp()})
 		r.result.Gain = r.result.Gain + difference.Gain
 		r.result.Lose = difference.Lose
-		r.result.UndoAlso = r.undoSelections(before, after)
+		r.result.UndoAlso = r.idsNeededForUndo(before, after)
 	}
 	return r.err
 }
@@ -106,7 +106,7 @@ func (r *recovery) openBackup(ctx, readCtx context.Context) (orgView, error) {
 		if err != nil {
 			return orgView{}, err
 		}
-		tombstone, err := findDeleted(view, r.call.Organization)
+		tombstone, err := findTombstone(view, r.call.Organization)
 		if err != nil {
 			return orgView{}, err
 		}
@@ -117,7 +117,7 @@ func (r *recovery) openBackup(ctx, readCtx context.Context) (orgView, error) {
 		return orgView{}, err
 	}
 	r.result.Backup = api.Backup(from)
-	then, err := r.service.open(readCtx, from, r.call.Organization)
+	then, err := r.service.readOrganization(readCtx, from, r.call.Organization)
 	if err == nil {
 		r.call.Organization = string(then.Record().ID) // The request may have used the slug instead of the ID.
 	}
@@ -159,23 +159,23 @@ func (r *recovery) runSteps(ctx context.Context, then, now orgView) orgView {
 		then:    then,
 		now:     now,
 		parts:   r.Parts,
-		exactly: r.Exactly,
+		exactly: r.RemoveNewer,
 		apply:   func(now orgView, s step) orgView { return r.runStep(ctx, now, s) },
 	}
 	first := len(r.result.Steps)
 	for pass := 1; ; pass++ {
-		doneBefore := r.result.Done
-		r.retry, r.result.Left = false, 0
+		doneBefore := r.result.Applied
+		r.retry, r.result.Remaining = false, 0
 		p.run()
-		repeat := r.result.Left > 0 || r.result.Done > doneBefore && (r.retry || r.Exactly)
+		repeat := r.result.Remaining > 0 || r.result.Applied > doneBefore && (r.retry || r.RemoveNewer)
 		if !repeat || pass == maxPasses || r.err != nil || r.isPastDeadline() {
 			break
 		}
 		applied := slices.DeleteFunc(r.result.Steps[first:], func(s api.RecoveryStep) bool { return s.Outcome != outcomeDone })
 		r.result.Steps = r.result.Steps[:first+len(applied)]
 	}
-	for _, id := range r.Also {
-		if r.result.Left == 0 && !slices.ContainsFunc(r.result.Steps, func(s api.RecoveryStep) bool { return s.ID == id }) {
+	for _, id := range r.ExtraIDs {
+		if r.result.Remaining == 0 && !slices.ContainsFunc(r.result.Steps, func(s api.RecoveryStep) bool { return s.ID == id }) {
 			r.recordStep(api.RecoveryStep{ID: id, Name: id, Change: changeRestore}, outcomeSkipped,
 				"no restorable item has this ID")
 		}
@@ -186,19 +186,19 @@ func (r *recovery) runSteps(ctx context.Context, then, now orgView) orgView {
 // runStep performs a dry run of a step to find out what it changes. It then commits the step, unless the step is held
 // back. It returns the resulting state of the organization.
 func (r *recovery) runStep(ctx context.Context, now orgView, s step) orgView {
-	heldBack := s.optIn && !slices.Contains(r.Also, s.ID)
+	heldBack := s.optIn && !slices.Contains(r.ExtraIDs, s.ID)
 	switch {
 	case r.err != nil:
 		return now
 	case s.payload == nil:
-		r.recordStep(s.RecoveryStep, outcomeSkipped, s.Why)
+		r.recordStep(s.RecoveryStep, outcomeSkipped, s.Reason)
 		return now
 	case heldBack && r.service.Now().After(r.heldBackDeadline):
-		r.recordStep(s.RecoveryStep, outcomeHeldBack, s.Why)
+		r.recordStep(s.RecoveryStep, outcomeHeldBack, s.Reason)
 		return now
 	case !heldBack && r.isPastDeadline() && (r.preview || len(r.touched) > 0):
 		// Except in a preview, each request applies at least one step.
-		r.postpone(s)
+		r.postponeStep(s)
 		return now
 	}
 	result, view := r.dryRun(now.region, s.payload)
@@ -208,14 +208,14 @@ func (r *recovery) runStep(ctx context.Context, now orgView, s step) orgView {
 			return now
 		}
 		after, _ := r.findOrg(view)
-		s.describe(now, after)
+		s.setChangedFields(now, after)
 	}
 	if heldBack && directory.KindOf(err) != directory.KindUnavailable {
-		r.recordStep(s.RecoveryStep, outcomeHeldBack, s.Why)
+		r.recordStep(s.RecoveryStep, outcomeHeldBack, s.Reason)
 		return now
 	}
 	if err == nil && !r.preview {
-		if r.err = r.prepareUndo(ctx, now.region); r.err != nil {
+		if r.err = r.takeUndoBackup(ctx, now.region); r.err != nil {
 			return now
 		}
 		view, err = r.commit(ctx, now.region, s.payload)
@@ -223,17 +223,17 @@ func (r *recovery) runStep(ctx context.Context, now orgView, s step) orgView {
 	if err != nil {
 		return r.handleStepError(ctx, now, s, err)
 	}
-	r.result.Done++
+	r.result.Applied++
 	r.touched[s.key()] = true
 	r.recordStep(s.RecoveryStep, outcomeDone, s.remark)
-	now, r.err = r.findOrgOr(view, now)
+	now, r.err = r.findOrgOrFallback(view, now)
 	return now
 }
 
-// postpone counts a step that cannot run before the deadline. Only a preview lists such a step, because a real recovery
+// postponeStep counts a step that cannot run before the deadline. Only a preview lists such a step, because a real recovery
 // runs it in the next request.
-func (r *recovery) postpone(s step) {
-	if r.result.Left++; r.preview {
+func (r *recovery) postponeStep(s step) {
+	if r.result.Remaining++; r.preview {
 		r.recordStep(s.RecoveryStep, outcomeUntried, "")
 	}
 }
@@ -245,10 +245,10 @@ func (r *recovery) handleStepError(ctx context.Context, now orgView, s step, err
 	case !ok || refusal.Kind == directory.KindUnavailable:
 		r.err = err
 	case refusal.Kind == directory.KindStale: // The item was changed concurrently, so the next pass plans it again.
-		r.result.Left++
+		r.result.Remaining++
 		var view *state.View
 		if view, r.err = r.service.latestView(ctx); r.err == nil {
-			now, r.err = r.findOrgOr(view, now)
+			now, r.err = r.findOrgOrFallback(view, now)
 		}
 	default:
 		r.retry = true
@@ -281,28 +281,28 @@ func (r *recovery) commit(ctx context.Context, view *state.View, p command.Paylo
 	return r.service.Viewer.View(ctx, state.AtLeast(result.Seq))
 }
 
-// prepareUndo takes a backup before the first step, so that the recovery can be undone. If the organization was just
+// takeUndoBackup takes a backup before the first step, so that the recovery can be undone. If the organization was just
 // recreated from a copy, that copy serves as the backup. No backup is taken in quiet mode.
-func (r *recovery) prepareUndo(ctx context.Context, now *state.View) error {
+func (r *recovery) takeUndoBackup(ctx context.Context, now *state.View) error {
 	switch {
 	case r.WithoutUndo:
 	case r.copy != "":
-		r.result.Undo = r.copy
+		r.result.UndoBackup = r.copy
 	case now.QuietSince() == 0:
 		saved, err := r.service.Backups.AddWithoutWaiting(ctx, r.service.Now(), r.service.Take)
 		if err != nil {
 			return directory.Errorf(directory.KindConflict, "without_undo",
 				"nothing was changed: cannot take the backup that is needed to undo this restore: %v", err)
 		}
-		r.result.Undo = saved.Name
+		r.result.UndoBackup = saved.Name
 	}
 	r.WithoutUndo = true
 	return nil
 }
 
-// undoSelections returns the IDs that a later request must list in "also" to undo this recovery. Items that this
+// idsNeededForUndo returns the IDs that a later request must list in "also" to undo this recovery. Items that this
 // request did not change are omitted, because they were revoked by another caller.
-func (r *recovery) undoSelections(before, after orgView) (ids []string) {
+func (r *recovery) idsNeededForUndo(before, after orgView) (ids []string) {
 	p := planner{then: before, now: after, exactly: true, apply: func(now orgView, s step) orgView {
 		if s.optIn && r.touched[s.key()] {
 			ids = append(ids, s.ID)
@@ -314,10 +314,12 @@ func (r *recovery) undoSelections(before, after orgView) (ids []string) {
 	return slices.Compact(ids)
 }
 
-func (r *recovery) findOrg(view *state.View) (orgView, error) { return r.findOrgOr(view, orgView{}) }
+func (r *recovery) findOrg(view *state.View) (orgView, error) {
+	return r.findOrgOrFallback(view, orgView{})
+}
 
-// findOrgOr returns the organization in a view. If the organization no longer exists, it returns fallback and an error.
-func (r *recovery) findOrgOr(view *state.View, fallback orgView) (orgView, error) {
+// findOrgOrFallback returns the organization in a view. If the organization no longer exists, it returns fallback and an error.
+func (r *recovery) findOrgOrFallback(view *state.View, fallback orgView) (orgView, error) {
 	o, err := ledger.FindOrganization(view, r.call)
 	if err != nil {
 		return fallback, err
@@ -326,6 +328,6 @@ func (r *recovery) findOrgOr(view *state.View, fallback orgView) (orgView, error
 }
 
 func (r *recovery) recordStep(step api.RecoveryStep, outcome, reason string) {
-	step.Outcome, step.Why = outcome, reason
+	step.Outcome, step.Reason = outcome, reason
 	r.result.Steps = append(r.result.Steps, step)
 }

@@ -50,19 +50,21 @@ func restoreFields[T any](p *planner, base step, old T, guards []safeguard[T], c
 	}
 }
 
-func turnsOn(current, old bool) bool  { return old && !current }
-func turnsOff(current, old bool) bool { return current && !old }
+func wouldTurnOn(current, old bool) bool  { return old && !current }
+func wouldTurnOff(current, old bool) bool { return current && !old }
 
-// raisesLimit reports whether restoring the old value would raise the limit. Zero means no limit.
-func raisesLimit[N ~int64](current, old N) bool { return current != 0 && (old == 0 || old > current) }
+// wouldRaiseLimit reports whether restoring the old value would raise the limit. Zero means no limit.
+func wouldRaiseLimit[N ~int64](current, old N) bool {
+	return current != 0 && (old == 0 || old > current)
+}
 
-// addsItems reports whether the old list contains an item that is not in the current list.
-func addsItems(current, old []string) bool {
+// wouldAddItems reports whether the old list contains an item that is not in the current list.
+func wouldAddItems(current, old []string) bool {
 	return slices.ContainsFunc(old, func(item string) bool { return !slices.Contains(current, item) })
 }
 
-// allowsMore reports whether the old allowlist permits anything that the current one does not. An empty list permits
+// wouldAllowMore reports whether the old allowlist permits anything that the current one does not. An empty list permits
 // everything.
-func allowsMore(current, old []string) bool {
-	return len(current) > 0 && (len(old) == 0 || addsItems(current, old))
+func wouldAllowMore(current, old []string) bool {
+	return len(current) > 0 && (len(old) == 0 || wouldAddItems(current, old))
 }

@@ -16,11 +16,11 @@ import (
 func TestRecover_revertsSecurityChangesOnlyIfSelected(t *testing.T) {
 	for _, deleted := range []bool{false, true} {
 		w := newWorld(t)
-		before, name := w.describe(), w.backup()
+		before, name := w.describeState(), w.backup()
 		w.tightenSecurity()
-		secured := w.describe()
+		secured := w.describeState()
 		if deleted {
-			w.delete()
+			w.deleteOrganization()
 		}
 		done := w.restore(api.Recovery{Backup: name})
 		w.wantHeldBack(done, "cat", "entra", "hook:secret", "sign_in.require_sso", "token", "withheld_attributes:title")
@@ -33,7 +33,7 @@ func TestRecover_revertsSecurityChangesOnlyIfSelected(t *testing.T) {
 				t.Errorf("%s shows %q", id, got)
 			}
 		}
-		done = w.restore(api.Recovery{Backup: name, Also: heldBackIDs(done)})
+		done = w.restore(api.Recovery{Backup: name, ExtraIDs: heldBackIDs(done)})
 		w.wantState(before)
 		w.undo(done)
 		w.wantState(secured)
@@ -47,7 +47,7 @@ func TestRecover_enablingAConnectionIsSelectedSeparately(t *testing.T) {
 		c.Enabled, c.MaxAge, c.Prompt, c.Scopes, c.ClientSecret = false, 300, "consent", []string{"groups"}, seal.Sealed(
 			"rotated")
 	})
-	done := w.restore(api.Recovery{Backup: name, Also: []string{"entra:max_age"}})
+	done := w.restore(api.Recovery{Backup: name, ExtraIDs: []string{"entra:max_age"}})
 	for id, want := range map[string]string{
 		"entra":               "scopes groups>; prompt consent>; enabled false>true; widens",
 		"entra:max_age":       "max_age 300>0; widens",
@@ -68,7 +68,7 @@ func TestRecover_ignoresReencryptedSecret(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
 	w.MustApply(acme, &command.Reseal{
-		Secrets: []directory.Resealed{{Old: seal.Sealed("sealed"), New: seal.Sealed("resealed")}},
+		Secrets: []directory.ResealedSecret{{Old: seal.Sealed("sealed"), New: seal.Sealed("resealed")}},
 	})
 	if done := w.restore(api.Recovery{Backup: name}); len(done.Steps) != 0 || string(w.webhook().Secret) != "resealed" {
 		t.Errorf("unexpected result %+v", done)
@@ -82,7 +82,7 @@ func TestRecover_holdsBackDeletedResourceWithAReplacedSecret(t *testing.T) {
 	w.changeWebhook(func(h *command.PutWebhook) { h.Secret = []byte("rotated") })
 	w.MustApply(acme, &command.DeleteConnection{ID: "entra"})
 	w.MustApply(acme, &command.DeleteWebhook{ID: "hook"})
-	deleted := w.describe()
+	deleted := w.describeState()
 	w.wantHeldBack(w.restore(api.Recovery{Backup: name}), "entra", "hook")
 	w.wantState(deleted)
 }
@@ -98,8 +98,8 @@ func TestRecover_undoRestoresWhatTheRecoveryRevoked(t *testing.T) {
 	name := w.backup()
 	w.changeSettings(func(s *settings) { s.SignIn.RequireSSO, s.Withheld = false, []string{"manager"} })
 	w.MustApply(acme, &command.CreateToken{Tokens: []command.NewToken{{ID: "newer", Hash: directory.Hash{7}, Name: "Okta"}}})
-	before := w.describe()
-	done := w.restore(api.Recovery{Backup: name, Also: []string{"token"}})
+	before := w.describeState()
+	done := w.restore(api.Recovery{Backup: name, ExtraIDs: []string{"token"}})
 	if got, want := describeFields(done, "token"), "tokens Okta (newer)>Entra (token); widens"; got != want {
 		t.Errorf("the step shows %q, want %q", got, want)
 	}
@@ -122,11 +122,11 @@ func TestRecover_restoredWebhookRequiresASnapshot(t *testing.T) {
 
 func TestRecover_restoresRemovedDomainOnlyIfSelected(t *testing.T) {
 	w := newWorld(t)
-	before, name := w.describe(), w.backup()
+	before, name := w.describeState(), w.backup()
 	w.changeSettings(func(s *settings) { s.Domains = nil })
-	removed := w.describe()
+	removed := w.describeState()
 	w.wantHeldBack(w.restore(api.Recovery{Backup: name}), "acme.example")
-	done := w.restore(api.Recovery{Backup: name, Also: []string{"acme.example"}})
+	done := w.restore(api.Recovery{Backup: name, ExtraIDs: []string{"acme.example"}})
 	w.wantState(before)
 	w.undo(done)
 	w.wantState(removed)
@@ -141,30 +141,30 @@ func TestRecover_schemaDoesNotShrink(t *testing.T) {
 			URN: old.URN, ExpectVersion: old.Version, Resource: "User",
 			Document: `{"id":"urn:acme:badge","attributes":[{"name":"floor","type":"string"}]}`,
 		})
-		grown := w.describe()
-		done := w.restore(api.Recovery{Backup: name, Exactly: true})
+		grown := w.describeState()
+		done := w.restore(api.Recovery{Backup: name, RemoveNewer: true})
 		if w.wantState(grown); len(done.Steps) != 1 || done.Steps[0].Outcome != outcomeSkipped {
 			t.Errorf("level %d: %+v", level, done)
 		}
 	}
 }
 
-func TestPreview_listsStepsPastTheDeadline(t *testing.T) {
+func TestPreview_listsAllStepsEvenAfterTheDeadline(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
-	w.damage()
+	w.changeEveryResource()
 	now := w.Clock.Now()
 	w.Service.Now = func() time.Time {
 		now = now.Add(requestTimeout / 8)
 		return now
 	}
-	preview, untried := w.run(w.preview, api.Recovery{Backup: name}), 0
+	preview, untried := w.run(w.previewRecovery, api.Recovery{Backup: name}), 0
 	for _, step := range preview.Steps {
 		if step.Outcome == outcomeUntried {
 			untried++
 		}
 	}
-	if untried == 0 || untried != preview.Left || preview.Done == 0 {
+	if untried == 0 || untried != preview.Remaining || preview.Applied == 0 {
 		t.Errorf("%d steps are untried in %+v", untried, preview)
 	}
 }

@@ -56,11 +56,11 @@ const (
 func (s *Service) Operations() []api.Handler {
 	do := api.Do
 	return []api.Handler{
-		api.Bind(do.ListBackups, s.list), api.Bind(do.PreviewRecovery, s.preview), api.Bind(do.RecoverOrganization, s.recover),
+		api.Bind(do.ListBackups, s.handleListBackups), api.Bind(do.PreviewRecovery, s.previewRecovery), api.Bind(do.RecoverOrganization, s.runRecovery),
 	}
 }
 
-func (s *Service) list(ctx context.Context, _ api.Call, _ api.None) (api.Backups, error) {
+func (s *Service) handleListBackups(ctx context.Context, _ api.Call, _ api.None) (api.Backups, error) {
 	found, err := s.listBackups(ctx)
 	if err != nil {
 		return api.Backups{}, err
@@ -84,14 +84,14 @@ func List(ctx context.Context, store *backup.Store) ([]backup.Backup, error) {
 	}
 	found, err := store.List(ctx)
 	if err != nil {
-		return nil, Unavailable(err)
+		return nil, NewUnavailableError(err)
 	}
 	return found, nil
 }
 
-// Unavailable returns the API error for a failure of the backup location. The message includes the cause, because only
+// NewUnavailableError returns the API error for a failure of the backup location. The message includes the cause, because only
 // operators see it.
-func Unavailable(cause error) error {
+func NewUnavailableError(cause error) error {
 	return directory.Unavailable(api.BackupLocationRetry, nil, "the backup location is not available: %s", cause)
 }
 
@@ -105,7 +105,7 @@ func (s *Service) findBackup(ctx context.Context, wanted string) (backup.Backup,
 	if saved, ok := s.Backups.ParseCopyName(wanted); ok {
 		return saved, nil
 	}
-	i := backup.Index(found, wanted)
+	i := backup.FindIndex(found, wanted)
 	if i < 0 {
 		return backup.Backup{}, directory.Errorf(directory.KindNotFound, "backup",
 			"no backup matches %q; list the backups, then specify a name or a time such as 2030-01-31T12:00:00Z",
@@ -114,8 +114,8 @@ func (s *Service) findBackup(ctx context.Context, wanted string) (backup.Backup,
 	return found[i], nil
 }
 
-// open reads an organization from a backup. If ctx is done first, it returns an error that asks the caller to retry.
-func (s *Service) open(ctx context.Context, from backup.Backup, name string) (orgView, error) {
+// readOrganization reads an organization from a backup. If ctx is done first, it returns an error that asks the caller to retry.
+func (s *Service) readOrganization(ctx context.Context, from backup.Backup, name string) (orgView, error) {
 	read := s.startRead(from, name)
 	select {
 	case <-read.done:
@@ -130,7 +130,7 @@ func (s *Service) open(ctx context.Context, from backup.Backup, name string) (or
 		return orgView{}, directory.Errorf(directory.KindNotFound, "backup",
 			"the copy %s has expired or was removed; specify a backup to restore the organization from", from.Name)
 	case errors.Is(read.err, fs.ErrNotExist):
-		return orgView{}, ledger.NotFound("backup", from.Name)
+		return orgView{}, ledger.NotFoundError("backup", from.Name)
 	case read.err != nil:
 		return orgView{}, directory.Errorf(directory.KindConflict, "backup",
 			"cannot read %s: %s; specify an older backup", from.Name, read.err)

@@ -51,16 +51,16 @@ func settingsGuards() []safeguard[settings] {
 		}.Lifetime() > directory.SignInPolicy{SessionLifetime: current}.Lifetime()
 	}
 	return []safeguard[settings]{
-		newSafeguard("sign_in.require_sso", reasonStricter, func(s *settings) *bool { return &s.SignIn.RequireSSO }, turnsOff),
+		newSafeguard("sign_in.require_sso", reasonStricter, func(s *settings) *bool { return &s.SignIn.RequireSSO }, wouldTurnOff),
 		newSafeguard("sign_in.session_lifetime", reasonStricter, func(s *settings) *directory.Time {
 			return &s.SignIn.SessionLifetime
 		}, longer),
 		newSafeguard("sign_in.session_idle", reasonStricter, func(s *settings) *directory.Time {
 			return &s.SignIn.SessionIdle
-		}, raisesLimit[directory.Time]),
-		newSafeguard("single_token", reasonStricter, func(s *settings) *bool { return &s.SingleToken }, turnsOff),
-		newSafeguard("phone.may_change", reasonStricter, func(s *settings) *bool { return &s.Phone.MayChange }, turnsOn),
-		newSafeguard("phone.must_confirm", reasonStricter, func(s *settings) *bool { return &s.Phone.MustConfirm }, turnsOff),
+		}, wouldRaiseLimit[directory.Time]),
+		newSafeguard("single_token", reasonStricter, func(s *settings) *bool { return &s.SingleToken }, wouldTurnOff),
+		newSafeguard("phone.may_change", reasonStricter, func(s *settings) *bool { return &s.Phone.MayChange }, wouldTurnOn),
+		newSafeguard("phone.must_confirm", reasonStricter, func(s *settings) *bool { return &s.Phone.MustConfirm }, wouldTurnOff),
 	}
 }
 
@@ -79,7 +79,7 @@ func removeString(list []string, item string) []string {
 func (p *planner) restoreDomains() {
 	for old := range p.then.Domains() {
 		if _, exists := p.now.Domain(old.Name); !exists {
-			p.applyStep(claimStep(changeRestore, old.Name, &command.PutDomain{Name: old.Name, Challenge: old.Challenge}))
+			p.applyStep(newDomainClaimStep(changeRestore, old.Name, &command.PutDomain{Name: old.Name, Challenge: old.Challenge}))
 		}
 	}
 	for _, name := range p.then.Record().Domains {
@@ -97,7 +97,7 @@ func (p *planner) removeDomains() {
 	for claim := range p.now.Domains() {
 		// Deleting a verified claim also removes its domain.
 		if _, existed := p.then.Domain(claim.Name); !existed && (claim.State != directory.DomainVerified || !had(claim.Name)) {
-			p.applyStep(claimStep(changeRemove, claim.Name, &command.DeleteDomain{Name: claim.Name}))
+			p.applyStep(newDomainClaimStep(changeRemove, claim.Name, &command.DeleteDomain{Name: claim.Name}))
 		}
 	}
 	for _, name := range p.now.Record().Domains {
@@ -109,7 +109,7 @@ func (p *planner) removeDomains() {
 	}
 }
 
-func claimStep(change, name string, payload command.Payload) step {
+func newDomainClaimStep(change, name string, payload command.Payload) step {
 	return newStep(change, name, name, payload).withFields(func(org orgView) []fieldValue {
 		if claim, ok := org.Domain(name); ok {
 			return []fieldValue{visibleField("state", claim.State.String())}

@@ -36,8 +36,8 @@ func newStep[ID ~string](change string, id ID, name string, payload command.Payl
 // requireOptIn makes the step run only if the caller selects it. It is used for steps that would undo a change by the
 // identity provider or a change that tightened security.
 func (s step) requireOptIn(reason string) step {
-	s.Why, s.optIn = reason, true
-	s.Widens = s.Widens || s.Change != changeRemove
+	s.Reason, s.optIn = reason, true
+	s.WidensAccess = s.WidensAccess || s.Change != changeRemove
 	return s
 }
 
@@ -66,10 +66,10 @@ func hiddenField(field, text string) fieldValue { return fieldValue{field, text,
 // maxValueLen is the maximum length of a reported value, in bytes.
 const maxValueLen = 2000
 
-// describe fills in the fields that the step changes, given the organization before and after its command. Most fields
+// setChangedFields fills in the fields that the step changes, given the organization before and after its command. Most fields
 // come from the command's audit row, which contains no secrets.
-func (s *step) describe(before, after orgView) {
-	for row := range after.AuditFrom(after.region.Seq()) {
+func (s *step) setChangedFields(before, after orgView) {
+	for row := range after.AuditRowsFrom(after.region.Seq()) {
 		for _, c := range row.Changes {
 			s.Fields = append(s.Fields, api.RecoveryField{
 				Field: c.Field, Current: c.Old, New: c.New, Hidden: c.Old == "" && c.New == "",
@@ -92,7 +92,7 @@ func (s *step) describe(before, after orgView) {
 		}
 	}
 	if s.widens != nil && s.widens(before, after) {
-		s.Widens = true
+		s.WidensAccess = true
 	}
 }
 

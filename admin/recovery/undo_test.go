@@ -42,14 +42,14 @@ func TestDelete_keyWithRevokedCreatorIsRestoredOnlyIfSelected(t *testing.T) {
 	for _, selected := range [][]string{nil, {"child"}} {
 		w := newWorld(t)
 		fields := directory.KeyFields{
-			Name: "Key", Rights: []string{"keys:write"}, Expires: w.view().At() + directory.DeletedRetention,
+			Name: "Key", Rights: []string{"keys:write"}, Expires: w.view().Timestamp() + directory.DeletedRetention,
 		}
 		w.MustApply("", &command.CreateKey{ID: "parent", Hash: directory.Hash{8}, KeyFields: fields})
 		fields.Creators = []string{"operator", "key:parent"}
 		w.MustApply(acme, &command.CreateKey{ID: "child", Hash: directory.Hash{9}, KeyFields: fields})
-		w.delete()
+		w.deleteOrganization()
 		w.MustApply("", &command.DeleteKey{ID: "parent"})
-		done := w.restore(api.Recovery{Also: selected})
+		done := w.restore(api.Recovery{ExtraIDs: selected})
 		if _, restored := w.view().Key(acme, "child"); restored != (selected != nil) ||
 			len(heldBackIDs(done)) != 1-len(selected) {
 			t.Errorf("with also %q, API key restored: %t; steps: %+v", selected, restored, done.Steps)
@@ -77,13 +77,13 @@ func TestRecover_exactModeKeepsATeamWhoseGroupWasDeleted(t *testing.T) {
 	name := w.backup()
 	w.MustApply(acme, &command.ConvertUsers{IDs: []directory.ResourceID{"bob"}, To: directory.SourceInvited})
 	w.applyAsIdP(&command.DeleteGroup{ID: "devs"})
-	w.restore(api.Recovery{Backup: name, Exactly: true})
-	if teams := orZero(w.view().Organization(acme)).Access(w.user("bob"), w.view().At()).Teams; len(teams) != 1 {
+	w.restore(api.Recovery{Backup: name, RemoveNewer: true})
+	if teams := orZero(w.view().Organization(acme)).Access(w.user("bob"), w.view().Timestamp()).Teams; len(teams) != 1 {
 		t.Errorf("bob is in the teams %+v", teams)
 	}
 }
 
-func TestRecover_deletingProvisionedUserKeepsInvitation(t *testing.T) {
+func TestRecover_keepsInvitationWhenProvisionedUserIsDeleted(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply(acme, createUserCommand("dan", directory.SourceInvited))
 	name := w.backup()
@@ -91,7 +91,7 @@ func TestRecover_deletingProvisionedUserKeepsInvitation(t *testing.T) {
 	provisioned := createUserCommand("login", directory.SourceSCIM)
 	provisioned.Emails = []string{"dan@acme.example"}
 	w.applyAsIdP(provisioned)
-	w.restore(api.Recovery{Backup: name, Exactly: true, Also: []string{"login"}})
+	w.restore(api.Recovery{Backup: name, RemoveNewer: true, ExtraIDs: []string{"login"}})
 	if _, invited := w.organization().Invitation("dan"); !invited || w.user("login").Active {
 		t.Errorf("dan is invited: %t; the provisioned user is %+v", invited, w.user("login"))
 	}
@@ -135,14 +135,14 @@ func TestRecover_errorForFrozenOrganizationMentionsTheMove(t *testing.T) {
 	for _, state := range []directory.MoveState{directory.MoveRequested, directory.MoveConsented, directory.MoveFrozen} {
 		w.MustApply(acme, &command.StepMove{To: state, Destination: destination})
 	}
-	_, err := w.preview(t.Context(), asOperator, api.Recovery{Backup: name})
+	_, err := w.previewRecovery(t.Context(), asOperator, api.Recovery{Backup: name})
 	if refusal, ok := errors.AsType[*directory.Error](err); !ok || refusal.RetryAfter < api.BackupLocationRetry ||
 		!strings.Contains(refusal.Detail, "move") {
 		t.Errorf("the preview returned %v", err)
 	}
 }
 
-func TestDelete_withoutACopyForgetsPersonAddedAndErasedAfterBackup(t *testing.T) {
+func TestDelete_doesNotRestoreErasedPersonWithoutASavedCopy(t *testing.T) {
 	w := newWorld(t)
 	const address = "late@acme.example"
 	w.MustApply(acme, &command.RecordRefusals{Rows: []directory.SignIn{

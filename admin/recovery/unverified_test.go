@@ -11,7 +11,7 @@ import (
 func TestRecover_unverifiedAddressStaysUnverified(t *testing.T) {
 	for name, change := range map[string]func(*world){
 		"the user is deleted":         func(w *world) { w.MustApply(acme, &command.DeleteUser{ID: "kim"}) },
-		"the organization is deleted": (*world).delete,
+		"the organization is deleted": (*world).deleteOrganization,
 		"there is no copy":            func(w *world) { w.MustApply(acme, &command.DeleteOrganization{}) },
 		"the address is changed": func(w *world) {
 			w.MustApply(acme, &command.MoveUser{
@@ -27,7 +27,7 @@ func TestRecover_unverifiedAddressStaysUnverified(t *testing.T) {
 			in := api.Recovery{Backup: w.backup()}
 			change(w)
 			if name == "the address is changed" {
-				in.Also = []string{"kim"}
+				in.ExtraIDs = []string{"kim"}
 			}
 			w.restore(in)
 			if user := w.user("kim"); user.Email() != "kim@acme.example" || !user.EmailUnverified {

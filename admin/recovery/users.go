@@ -14,11 +14,11 @@ func (p *planner) restoreUsers() {
 	deprovisioned := p.deprovisionedAddresses()
 	restoredBefore := p.usersRestoredAfterIdPDeletion()
 	for old := range p.then.AllUsers() {
-		if deleted, ok := p.now.DeletedUser(old.ID); ok && !deleted.Expired(p.now.region.At()) {
+		if deleted, ok := p.now.DeletedUser(old.ID); ok && !deleted.Expired(p.now.region.Timestamp()) {
 			p.restoreDeletedUser(deleted, deprovisioned, restoredBefore[old.ID])
 		}
 		if current, ok := p.now.User(old.ID); ok && old.Active && !current.Active {
-			p.applyStep(userStep(changeRevert, current,
+			p.applyStep(newUserStep(changeRevert, current,
 				replaceUserCommand(current, current, true)).requireOptIn("this user was deactivated"))
 		}
 		if current, ok := p.now.User(old.ID); ok && current.Source == directory.SourceInvited {
@@ -31,7 +31,7 @@ func (p *planner) restoreUsers() {
 // because the backup does not show who managed the user at the time of the deletion.
 func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, deprovisioned map[string]bool, restoredBefore bool) {
 	user := deleted.User
-	s := userStep(changeRestore, user, &command.RestoreUser{ID: user.ID})
+	s := newUserStep(changeRestore, user, &command.RestoreUser{ID: user.ID})
 	switch {
 	case user.Source == directory.SourceSCIM || directory.IsProviderActor(deleted.Actor):
 		s = s.requireOptIn("the identity provider deleted this user")
@@ -39,7 +39,7 @@ func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, deprovision
 		s = s.requireOptIn("the identity provider may have deleted this user")
 	case slices.ContainsFunc(addressesOf(user), func(address string) bool { return deprovisioned[address] }):
 		s = s.requireOptIn("the identity provider deactivated or deleted a user with this address")
-	case slices.ContainsFunc(addressesOf(user), p.erasedSinceBackup):
+	case slices.ContainsFunc(addressesOf(user), p.wasErasedSinceBackup):
 		// An erasure also removes the record of who deleted the erased user.
 		s = s.requireOptIn("a user with this address was erased")
 	}
@@ -51,17 +51,17 @@ func (p *planner) restoreInvitedUser(old, current *directory.User) {
 	switch {
 	case old.UserNameKey != current.UserNameKey:
 		move := &command.MoveUser{
-			ID: old.ID, ExpectVersion: current.Version, UserFields: command.FieldsOf(old).WithActive(current.Active),
+			ID: old.ID, ExpectVersion: current.Version, UserFields: command.UserFieldsOf(old).WithActive(current.Active),
 		}
-		p.applyStep(userStep(changeRevert, old, move).requireOptIn(reasonAddressChanged))
+		p.applyStep(newUserStep(changeRevert, old, move).requireOptIn(reasonAddressChanged))
 	case old.Source != directory.SourceInvited:
 		// The user was converted to an invited user after the backup. Keep the data, because the identity provider may
 		// have changed it before the conversion.
 	case !slices.Equal(old.Emails, current.Emails):
-		p.applyStep(userStep(changeRevert, old,
+		p.applyStep(newUserStep(changeRevert, old,
 			replaceUserCommand(current, old, current.Active)).requireOptIn(reasonAddressChanged))
 	case directory.WithActive(old.Attributes.Text(), current.Active) != current.Attributes.Text():
-		p.applyStep(userStep(changeRevert, old, replaceUserCommand(current, old, current.Active)))
+		p.applyStep(newUserStep(changeRevert, old, replaceUserCommand(current, old, current.Active)))
 	}
 }
 
@@ -71,7 +71,7 @@ func (p *planner) removeUsers() {
 	for user := range p.now.AllUsers() {
 		old, deleted := p.userInBackup(user.ID)
 		if old != nil && !old.Active && user.Active && (activated[user.ID] || user.Source != directory.SourceSCIM) {
-			p.applyStep(userStep(changeRevert, user, replaceUserCommand(user, user, false)))
+			p.applyStep(newUserStep(changeRevert, user, replaceUserCommand(user, user, false)))
 		}
 		current, ok := p.now.User(user.ID)
 		if !ok || old != nil && !deleted || current.Source == directory.SourceRoot {
@@ -85,8 +85,8 @@ func (p *planner) removeUsers() {
 				continue
 			}
 		}
-		s := userStep(changeRemove, current, &command.DeleteUser{
-			ID: current.ID, ExpectVersion: current.Version, KeepInvitations: p.hasTenthLevel(),
+		s := newUserStep(changeRemove, current, &command.DeleteUser{
+			ID: current.ID, ExpectVersion: current.Version, KeepInvitations: p.isAtLeastLevelTen(),
 		})
 		if !deleted && current.Source != directory.SourceInvited { // An identity provider cannot restore a deleted user.
 			s = s.requireOptIn("this user came from the identity provider")
@@ -110,9 +110,9 @@ func addressesOf(user *directory.User) []string {
 	return append([]string{user.UserNameKey}, user.Emails...)
 }
 
-// userStep returns a step that reports the user's access before and after the change. It never includes attribute
+// newUserStep returns a step that reports the user's access before and after the change. It never includes attribute
 // values, because the organization may withhold them.
-func userStep(change string, user *directory.User, payload command.Payload) step {
+func newUserStep(change string, user *directory.User, payload command.Payload) step {
 	s := newStep(change, user.ID, user.UserName, payload)
 	s.widens = gainsAccess(user.ID)
 	_, replaces := payload.(*command.ReplaceUser)
@@ -141,7 +141,7 @@ func accessOf(org orgView, id directory.ResourceID) directory.Access {
 	if !ok {
 		return directory.Access{}
 	}
-	return org.Access(user, org.region.At())
+	return org.Access(user, org.region.Timestamp())
 }
 
 // gainsAccess returns a function that reports whether a step gives the user a role or team that the user did not have
@@ -164,6 +164,6 @@ func gainsAccess(id directory.ResourceID) func(before, after orgView) bool {
 // the user is active.
 func replaceUserCommand(current, data *directory.User, active bool) command.Payload {
 	return &command.ReplaceUser{
-		ID: current.ID, ExpectVersion: current.Version, UserFields: command.FieldsOf(data).WithActive(active),
+		ID: current.ID, ExpectVersion: current.Version, UserFields: command.UserFieldsOf(data).WithActive(active),
 	}
 }

@@ -21,19 +21,19 @@ func TestRecover_adoptedUserStaysDeletedAfterDeprovisioning(t *testing.T) {
 			w.applyAsIdP(&command.DeleteUser{ID: "ann"})
 			switch deletion {
 			case "with a copy":
-				w.delete()
+				w.deleteOrganization()
 			case "without a copy":
 				w.MustApply(acme, &command.DeleteOrganization{})
 			}
 			if w.wantHeldBack(w.restore(api.Recovery{Backup: name}), "ann"); w.user("ann").Active {
 				t.Error("the user was restored without being selected")
 			}
-			deleted := w.describe()
-			done := w.restore(api.Recovery{Backup: name, Also: []string{"ann"}})
+			deleted := w.describeState()
+			done := w.restore(api.Recovery{Backup: name, ExtraIDs: []string{"ann"}})
 			if !w.user("ann").Active {
 				t.Error("the user was selected, but not restored")
 			}
-			w.restore(api.Recovery{Backup: done.Undo, Exactly: true})
+			w.restore(api.Recovery{Backup: done.UndoBackup, RemoveNewer: true})
 			w.wantState(deleted)
 			w.wantHeldBack(w.restore(api.Recovery{Backup: name}), "ann")
 		})
@@ -57,8 +57,8 @@ func TestRecover_reactivationKeepsAttributesAndCanBeUndone(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
 	w.applyAsIdP(&command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("bob", "Chef", false)})
-	before := w.describe()
-	done := w.restore(api.Recovery{Backup: name, Also: []string{"bob"}})
+	before := w.describeState()
+	done := w.restore(api.Recovery{Backup: name, ExtraIDs: []string{"bob"}})
 	if got := w.user("bob").Attributes.Text(); got != fieldsWithTitle("bob", "Chef", true).Attributes {
 		t.Errorf("unexpected attributes %s", got)
 	}
@@ -66,18 +66,18 @@ func TestRecover_reactivationKeepsAttributesAndCanBeUndone(t *testing.T) {
 		"bob"), "active false>true; role >member; teams >Support (member); widens"; got != want {
 		t.Errorf("the step shows %q, want %q", got, want)
 	}
-	w.restore(api.Recovery{Backup: done.Undo, Exactly: true})
+	w.restore(api.Recovery{Backup: done.UndoBackup, RemoveNewer: true})
 	w.wantState(before)
 }
 
-func TestRecover_exactModeKeepsIdentityProviderActivation(t *testing.T) {
+func TestRecover_exactModeKeepsUsersActivatedByIdP(t *testing.T) {
 	w := newWorld(t)
 	w.applyAsIdP(&command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("bob", "Chef", false)})
 	name := w.backup()
 	w.MustApply(acme, &command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("bob", "Chef", true)})
 	w.applyAsIdP(&command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("bob", "Chef", false)})
 	w.applyAsIdP(&command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("bob", "Chef", true)})
-	if w.restore(api.Recovery{Backup: name, Exactly: true}); !w.user("bob").Active {
+	if w.restore(api.Recovery{Backup: name, RemoveNewer: true}); !w.user("bob").Active {
 		t.Error("the user was deactivated")
 	}
 }
@@ -91,8 +91,8 @@ func TestRecover_keepsConcurrentIdentityProviderWrite(t *testing.T) {
 		w.applyAsIdP(&command.ReplaceUser{ID: "ann", UserFields: fieldsWithTitle("ann", "Chef", false), Adopt: true})
 		return nil
 	})
-	done := w.run(w.recover, api.Recovery{Backup: name})
-	if got := w.user("ann").Attributes.Text(); got != fieldsWithTitle("ann", "Chef", false).Attributes || done.Left != 0 {
+	done := w.run(w.runRecovery, api.Recovery{Backup: name})
+	if got := w.user("ann").Attributes.Text(); got != fieldsWithTitle("ann", "Chef", false).Attributes || done.Remaining != 0 {
 		t.Errorf("attributes are %s after %+v", got, done)
 	}
 	w.wantHeldBack(done, "ann")
@@ -107,7 +107,7 @@ func TestRecover_expiredMembershipDoesNotBlockARole(t *testing.T) {
 	name := w.backup()
 	w.MustApply(acme, &command.ChangeGrants{Drop: []command.Grant{{User: "cat", Role: directory.RoleOwner}}})
 	w.Advance(2 * time.Hour) // No command follows, so the ledger's time lags behind the clock.
-	if done := w.restore(api.Recovery{Backup: name}); done.Done != 1 || w.role("cat") != directory.RoleOwner {
+	if done := w.restore(api.Recovery{Backup: name}); done.Applied != 1 || w.role("cat") != directory.RoleOwner {
 		t.Errorf("role is %s after %+v", w.role("cat"), done)
 	}
 }
@@ -120,7 +120,7 @@ func TestRecover_lowersARoleOnlyInExactMode(t *testing.T) {
 	if done := w.restore(api.Recovery{Backup: name}); len(done.Steps) != 0 || w.role("ann") != directory.RoleOwner {
 		t.Errorf("role is %s after %+v", w.role("ann"), done)
 	}
-	done := w.restore(api.Recovery{Backup: name, Exactly: true})
+	done := w.restore(api.Recovery{Backup: name, RemoveNewer: true})
 	if got := describeFields(done, "ann"); got != "role owner>administrator" || w.role("ann") != directory.RoleAdministrator {
 		t.Errorf("role is %s after %s", w.role("ann"), got)
 	}
@@ -135,7 +135,7 @@ func TestRecover_doesNotReviveTemporaryAccessAfterLoss(t *testing.T) {
 		w.MustApply(acme, &command.PutAccess{
 			ExpectVersion: w.mappingsVersion(), Settings: directory.AccessSettings{Mode: directory.AccessManual},
 		})
-		without := w.describe()
+		without := w.describeState()
 		var loss uint64
 		for l := range w.organization().Losses() {
 			loss = max(loss, l.Seq)
@@ -148,17 +148,17 @@ func TestRecover_doesNotReviveTemporaryAccessAfterLoss(t *testing.T) {
 		if deleted {
 			w.MustApply(acme, &command.DeleteOrganization{})
 		}
-		w.restore(api.Recovery{Backup: name, Exactly: true})
+		w.restore(api.Recovery{Backup: name, RemoveNewer: true})
 		w.wantState(without)
 	}
 }
 
-func TestRecover_reportsThatTeamMembersNeedTheRolesPart(t *testing.T) {
+func TestRecover_reportsThatTeamMembersRequireRestoringRoles(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
-	w.damage()
+	w.changeEveryResource()
 	for _, step := range w.restore(api.Recovery{Backup: name, Parts: []string{"people", "teams"}}).Steps {
-		if step.ID == "support" && strings.Contains(step.Why, `part "roles"`) {
+		if step.ID == "support" && strings.Contains(step.Reason, `part "roles"`) {
 			return
 		}
 	}
@@ -167,11 +167,11 @@ func TestRecover_reportsThatTeamMembersNeedTheRolesPart(t *testing.T) {
 
 func TestRecover_exactModeRestoresATeamWhoseNameWasReused(t *testing.T) {
 	w := newWorld(t)
-	before, name := w.describe(), w.backup()
-	w.damage()
+	before, name := w.describeState(), w.backup()
+	w.changeEveryResource()
 	w.MustApply(acme, &command.PutTeam{ID: "new", TeamFields: directory.TeamFields{Name: "Support"}, NameKey: "support"})
-	ruined := w.describe()
-	done := w.restore(api.Recovery{Backup: name, Exactly: true, Also: []string{"token", "client"}})
+	ruined := w.describeState()
+	done := w.restore(api.Recovery{Backup: name, RemoveNewer: true, ExtraIDs: []string{"token", "client"}})
 	w.wantState(before)
 	w.undo(done)
 	w.wantState(ruined)
@@ -196,7 +196,7 @@ func TestRecover_heldBackStepsLeaveTimeForOtherSteps(t *testing.T) {
 		w.Advance(requestTimeout / 20)
 		return try(view, c)
 	}
-	if done := w.restore(api.Recovery{Backup: name}); done.Done != 2 || done.Left != 0 || len(heldBackIDs(done)) != leavers {
-		t.Errorf("%d steps are done, %d are left and %d are held back", done.Done, done.Left, len(heldBackIDs(done)))
+	if done := w.restore(api.Recovery{Backup: name}); done.Applied != 2 || done.Remaining != 0 || len(heldBackIDs(done)) != leavers {
+		t.Errorf("%d steps are done, %d are left and %d are held back", done.Applied, done.Remaining, len(heldBackIDs(done)))
 	}
 }

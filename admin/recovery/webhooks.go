@@ -19,9 +19,9 @@ func (p *planner) restoreWebhooks() {
 		}
 		put := webhookFields(old)
 		put.SetCursor, put.From = true, move.StaleCursor
-		s := webhookStep(changeRestore, old, &put)
-		s.Widens = !old.Paused
-		if row, ok := p.unchangedUntilDeleted("webhook", string(old.ID)); !ok || !old.Paused && wasSet(row, "paused") {
+		s := newWebhookStep(changeRestore, old, &put)
+		s.WidensAccess = !old.Paused
+		if row, ok := p.findDeletionIfUnchanged("webhook", string(old.ID)); !ok || !old.Paused && wasTrueBeforeChange(row, "paused") {
 			s = s.requireOptIn(reasonMayBeOutdated)
 		}
 		p.applyStep(s)
@@ -45,9 +45,9 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 		secret,
 		newSafeguard(id+"url", "this webhook now has a different URL", func(w *fields) *string { return &w.URL },
 			func(now, then string) bool { return now != then }),
-		newSafeguard(id+"types", reasonStricter, func(w *fields) *[]string { return &w.Types }, sendsMore),
-		newSafeguard(id+"attributes", reasonStricter, func(w *fields) *[]string { return &w.Attributes }, addsItems),
-		newSafeguard(string(old.ID), "this webhook is paused", func(w *fields) *bool { return &w.Paused }, turnsOff),
+		newSafeguard(id+"types", reasonStricter, func(w *fields) *[]string { return &w.Types }, hasExtraEventTypes),
+		newSafeguard(id+"attributes", reasonStricter, func(w *fields) *[]string { return &w.Attributes }, wouldAddItems),
+		newSafeguard(string(old.ID), "this webhook is paused", func(w *fields) *bool { return &w.Paused }, wouldTurnOff),
 	}
 	latest := func() *directory.Webhook {
 		// If the webhook was just deleted, use its last version, so that the ledger rejects the step.
@@ -56,7 +56,7 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 		}
 		return current
 	}
-	restoreFields(p, webhookStep(changeRevert, old, nil), wanted, guards, func() fields {
+	restoreFields(p, newWebhookStep(changeRevert, old, nil), wanted, guards, func() fields {
 		return webhookFields(latest())
 	}, func(next fields) command.Payload {
 		if next.ExpectVersion = latest().Version; next.URL != latest().URL {
@@ -66,18 +66,18 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 	})
 }
 
-// sendsMore reports whether the old list includes event types that the current list does not. An empty list means all
+// hasExtraEventTypes reports whether the old list includes event types that the current list does not. An empty list means all
 // types except log events.
-func sendsMore(current, old []string) bool {
+func hasExtraEventTypes(current, old []string) bool {
 	now := directory.Webhook{WebhookFields: directory.WebhookFields{Types: current}}
 	return len(old) == 0 && len(current) > 0 ||
-		slices.ContainsFunc(old, func(eventType string) bool { return !now.Wants(eventType) })
+		slices.ContainsFunc(old, func(eventType string) bool { return !now.SubscribesTo(eventType) })
 }
 
 func (p *planner) removeWebhooks() {
 	for current := range p.now.region.WebhooksOf(p.now.Record().ID) {
 		if _, existed := p.then.region.Webhook(current.Organization, current.ID); !existed {
-			p.applyStep(webhookStep(changeRemove, current, &command.DeleteWebhook{ID: current.ID}))
+			p.applyStep(newWebhookStep(changeRemove, current, &command.DeleteWebhook{ID: current.ID}))
 		}
 	}
 }
@@ -86,9 +86,9 @@ func webhookFields(w *directory.Webhook) command.PutWebhook {
 	return command.PutWebhook{ID: w.ID, WebhookFields: w.WebhookFields, Secret: w.Secret, Previous: w.Previous}
 }
 
-// webhookStep returns a step for a webhook. The step reports a URL change even if only the path differs. The audit log
+// newWebhookStep returns a step for a webhook. The step reports a URL change even if only the path differs. The audit log
 // would not show such a change: it omits paths, because they may contain secrets.
-func webhookStep(change string, w *directory.Webhook, payload command.Payload) step {
+func newWebhookStep(change string, w *directory.Webhook, payload command.Payload) step {
 	return newStep(change, w.ID, w.Name, payload).withFields(func(org orgView) []fieldValue {
 		return []fieldValue{hiddenField("url", orZero(org.region.Webhook(w.Organization, w.ID)).URL)}
 	})

@@ -24,7 +24,7 @@ type draft struct {
 
 // checkBackupUsable returns an error unless the tombstone records all erasures since the backup.
 func checkBackupUsable(then orgView, t *directory.Tombstone) error {
-	beforeArrival := then.region.At() < t.Arrived || then.region.At() == t.Arrived && then.IsTestCopy()
+	beforeArrival := then.region.Timestamp() < t.Arrived || then.region.Timestamp() == t.Arrived && then.IsTestCopy()
 	if t.Deleted == 0 || then.region.Level() < command.SeventhLevel || beforeArrival {
 		return directory.Errorf(directory.KindConflict, "backup",
 			"cannot restore a deleted organization from this backup, because the record of erasures since the backup is incomplete; specify a newer backup")
@@ -46,7 +46,7 @@ func applyTombstone(fork *state.State, o *state.Organization, t *directory.Tombs
 		d.warnf("the root user was replaced after the backup; set the new root user again")
 	}
 	d.reconcileUsers()
-	o.ForgetErasedSince(now)
+	o.ScrubErasedUsersFromLogs(now)
 	d.reconcileConnections()
 	d.reconcileSettings()
 	d.reconcileWebhooks()
@@ -79,7 +79,7 @@ func (d *draft) reconcileUsers() {
 			groups := slices.Collect(o.GroupsOf(user.Number))
 			fork.DeleteUser(o, user)
 			fork.DeleteStaleCredentials(o, user.UserNameKey)
-			fork.PutDeleted(o, &directory.DeletedUser{
+			fork.PutDeletedUser(o, &directory.DeletedUser{
 				Organization: t.Organization,
 				User:         user,
 				Groups:       groups,
@@ -99,7 +99,7 @@ func (d *draft) reconcileUsers() {
 	}
 	for _, deleted := range slices.Collect(o.DeletedUsers()) {
 		if d.isErased(deleted.User) {
-			fork.EraseDeleted(o, deleted)
+			fork.EraseDeletedUser(o, deleted)
 		}
 	}
 	if added > 0 {
@@ -120,13 +120,13 @@ func (d *draft) isAddressUncertain(user *directory.User) bool {
 	if d.tombstone.Detailed {
 		return !d.unchanged[d.o.UserFingerprint(user)]
 	}
-	return d.o.Access(user, d.now.At()).Role.Rank() > directory.RoleMember.Rank()
+	return d.o.Access(user, d.now.Timestamp()).Role.Rank() > directory.RoleMember.Rank()
 }
 
 // endRestoredAccess revokes any access that was given back to a user after a loss. Such access is temporary and may
 // have ended since the backup.
 func (d *draft) endRestoredAccess(user *directory.User) {
-	ended := d.o.RemoveRestoredFromLoss(0, user.Number)
+	ended := d.o.RemoveMembershipsRestoredFrom(0, user.Number)
 	if d.fork.DropRestoredGrants(d.o, 0, user.Number, func(*directory.Grant) bool { return true }) || ended {
 		d.fork.DropStaleOverrides(d.o, user.Number)
 		d.warnf("temporary access that was restored after a loss has ended")
@@ -185,7 +185,7 @@ func withholdAll(withheld []string, recipients []state.Recipient) []string {
 			if strings.Contains(name, ":") {
 				name = directory.CustomAttributes
 			}
-			if !directory.ListsAttribute(withheld, name) {
+			if !directory.ContainsAttribute(withheld, name) {
 				withheld = append(withheld, name)
 			}
 		}

@@ -16,7 +16,7 @@ import (
 )
 
 func (s *Service) downloadReport(ctx context.Context, call api.Call, none api.None) (api.Download, error) {
-	report, err := s.report(ctx, call, none)
+	report, err := s.buildReport(ctx, call, none)
 	if err != nil {
 		return api.Download{}, err
 	}
@@ -47,7 +47,7 @@ func formatReport(r *api.Residency) []byte {
 	w.writeTable("Region administrators, in addition to holders of the operator token",
 		collections.Map(r.Administrators, func(a api.RegionAdmin) []any {
 			return []any{
-				a.ID, a.Name, cmp.Or(strings.Join(a.Rights, ", "), "all"),
+				a.ID, a.Name, cmp.Or(strings.Join(a.Permissions, ", "), "all"),
 				cmp.Or(strings.Join(a.Organizations, ", "), "all"), a.LastUsed, a.LastIP,
 			}
 		}), "KEY", "NAME", "RIGHTS", "ORGANIZATIONS", "LAST USED", "FROM")

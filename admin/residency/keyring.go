@@ -12,7 +12,7 @@ import (
 )
 
 func (s *Service) getKeyring(ctx context.Context, call api.Call, none api.None) (api.Keyring, error) {
-	report, err := s.report(ctx, call, none)
+	report, err := s.buildReport(ctx, call, none)
 	return report.Keyring, err
 }
 
@@ -35,7 +35,7 @@ func (s *Service) inspectBackups(ctx context.Context) backupInventory {
 	go func() {
 		var k backupInventory
 		files, err := s.Backups.List(ctx)
-		copies, copiesErr := s.Backups.Copies(ctx)
+		copies, copiesErr := s.Backups.ListCopies(ctx)
 		if err != nil || copiesErr != nil {
 			k = unreachable
 		}
@@ -57,7 +57,7 @@ func (s *Service) inspectBackups(ctx context.Context) backupInventory {
 	}
 }
 
-func keyUsage(view *state.View, nodes []api.NodeReport, backups backupInventory) api.Keyring {
+func summarizeKeyUsage(view *state.View, nodes []api.NodeReport, backups backupInventory) api.Keyring {
 	ring, keys := api.Keyring{Unknown: backups.unknown}, make(map[string]*api.SealingKey)
 	key := func(id string) *api.SealingKey {
 		if keys[id] == nil {
@@ -83,7 +83,7 @@ func keyUsage(view *state.View, nodes []api.NodeReport, backups backupInventory)
 	for _, id := range view.SecretKeyIDs() {
 		key(id).Secrets++
 	}
-	if view.FrozenCount() > 0 {
+	if view.FrozenOrganizationCount() > 0 {
 		ring.Unknown = append(ring.Unknown, "a move whose receipt is still pending")
 	}
 	for _, id := range backups.keys {
@@ -130,7 +130,7 @@ func (s *Service) buildReseal(view *state.View, owner directory.OrganizationID) 
 			continue
 		}
 		if sealed, err := s.Keyring.Seal(location, plaintext); err == nil {
-			r.Secrets = append(r.Secrets, directory.Resealed{Old: *old.Sealed, New: sealed})
+			r.Secrets = append(r.Secrets, directory.ResealedSecret{Old: *old.Sealed, New: sealed})
 		}
 	}
 	return r

@@ -18,8 +18,8 @@ import (
 
 // Nodes gives access to the nodes of the region.
 type Nodes interface {
-	// Survey returns the nodes of the region and their states, as seen by the local node.
-	Survey(ctx context.Context) []directory.Member
+	// SurveyMembers returns the nodes of the region and their states, as seen by the local node.
+	SurveyMembers(ctx context.Context) []directory.Member
 	// Describe returns a node's api.NodeReport as JSON. The report contains one page of the node's outbound
 	// destinations, starting at the given index. An empty page means that there are no more destinations.
 	Describe(ctx context.Context, member directory.Member, from int) ([]byte, error)
@@ -41,7 +41,7 @@ type Service struct {
 func (s *Service) Operations() []api.Handler {
 	do := api.Do
 	return []api.Handler{
-		api.Bind(do.GetResidency, s.report),
+		api.Bind(do.GetResidency, s.buildReport),
 		api.Bind(do.SaveResidency, s.downloadReport),
 		api.Bind(do.GetKeyring, s.getKeyring),
 		api.Bind(do.Reseal, s.reseal),
@@ -58,7 +58,7 @@ var transferEvents = []string{
 // length.
 const reportTimeout = 8 * time.Second
 
-func (s *Service) report(ctx context.Context, _ api.Call, _ api.None) (api.Residency, error) {
+func (s *Service) buildReport(ctx context.Context, _ api.Call, _ api.None) (api.Residency, error) {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.Residency{}, err
@@ -71,21 +71,21 @@ func (s *Service) report(ctx context.Context, _ api.Call, _ api.None) (api.Resid
 		Nodes:         s.collectNodeReports(ctx),
 	}
 	inventory := s.inspectBackups(ctx)
-	r.At, r.Backups, r.Keyring = time.Now().UTC(), inventory.list, keyUsage(view, r.Nodes, inventory)
+	r.At, r.Backups, r.Keyring = time.Now().UTC(), inventory.list, summarizeKeyUsage(view, r.Nodes, inventory)
 	for key := range view.KeysOf("") {
-		if !key.Expired(view.At()) {
+		if !key.Expired(view.Timestamp()) {
 			r.Administrators = append(r.Administrators, api.RegionAdmin{
-				ID:       string(key.ID),
-				Name:     key.Name,
-				Rights:   key.EffectivePermissions(),
-				LastUsed: key.LastUsed.UTCOrNil(),
-				LastIP:   key.LastIP,
+				ID:          string(key.ID),
+				Name:        key.Name,
+				Permissions: key.EffectivePermissions(),
+				LastUsed:    key.LastUsed.UTCOrNil(),
+				LastIP:      key.LastIP,
 				Organizations: collections.Map(key.Organizations,
 					func(id directory.OrganizationID) string { return string(id) }),
 			})
 		}
 	}
-	for row := range view.RegionAudit() {
+	for row := range view.RegionAuditRows() {
 		if slices.Contains(transferEvents, row.Event) && row.Actor != "jobs" {
 			r.Transfers = append(r.Transfers, api.Transfer{
 				At: row.At.UTC(), Actor: row.Actor, Event: row.Event, Subject: row.Subject, Cluster: row.Detail,
@@ -98,7 +98,7 @@ func (s *Service) report(ctx context.Context, _ api.Call, _ api.None) (api.Resid
 func (s *Service) collectNodeReports(ctx context.Context) []api.NodeReport {
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
-	members := s.Nodes.Survey(ctx)
+	members := s.Nodes.SurveyMembers(ctx)
 	reports := make([]api.NodeReport, len(members))
 	var wg sync.WaitGroup
 	for i, member := range members {

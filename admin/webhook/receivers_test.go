@@ -88,7 +88,7 @@ func (w *world) replaceUser(name, title string, active bool) {
 
 // A deactivated user stays deactivated even if the receiver drops duplicates. This works because the early copy of the
 // event has its own ID, and the event is later sent again in order.
-func TestWebhook_deactivationWinsAtDeduplicatingReceiver(t *testing.T) {
+func TestWebhook_userStaysDeactivatedIfReceiverDropsDuplicates(t *testing.T) {
 	w := newWorld(t)
 	d, r := newDedupReceiver(t)
 	poison := map[string]bool{"poison": true, "venom": true}
@@ -146,10 +146,10 @@ func TestWebhook_expeditedEventIDIsAValidCursor(t *testing.T) {
 	}
 }
 
-// newFixedReceiver returns a receiver that always responds with the given status and headers. The returned channel
+// newFixedResponseReceiver returns a receiver that always responds with the given status and headers. The returned channel
 // receives the time of each request. If a header value is a duration, it is added to the current time and sent as a
 // date.
-func newFixedReceiver(t *testing.T, status int, header ...string) (*receiver, chan time.Time) {
+func newFixedResponseReceiver(t *testing.T, status int, header ...string) (*receiver, chan time.Time) {
 	requests := make(chan time.Time, 100)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		requests <- time.Now()
@@ -167,9 +167,9 @@ func newFixedReceiver(t *testing.T, status int, header ...string) (*receiver, ch
 }
 
 // After a 410 response, the webhook is paused and its owner is notified. A single update resumes it.
-func TestWebhook_pausesAfterStatusGone(t *testing.T) {
+func TestWebhook_pausesAfter410Response(t *testing.T) {
 	w := newWorld(t)
-	r, requests := newFixedReceiver(t, http.StatusGone)
+	r, requests := newFixedResponseReceiver(t, http.StatusGone)
 	created := w.create(t, r, "user.")
 	call := api.Call{Organization: acme, ID: created.ID}
 	w.createUser("ada")
@@ -177,12 +177,12 @@ func TestWebhook_pausesAfterStatusGone(t *testing.T) {
 	<-requests
 	var hook api.Webhook
 	for range 500 {
-		if hook, _ = w.Get(t.Context(), call, api.None{}); hook.Gone != nil {
+		if hook, _ = w.Get(t.Context(), call, api.None{}); hook.GoneSince != nil {
 			break
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
-	if hook.Gone == nil || !hook.Paused {
+	if hook.GoneSince == nil || !hook.Paused {
 		t.Fatalf("after 410: %+v", hook)
 	}
 	notifications := 0
@@ -204,7 +204,7 @@ func TestWebhook_pausesAfterStatusGone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if hook, err = w.Update(t.Context(), call, resume); err != nil || hook.Gone != nil || hook.Failing != nil ||
+	if hook, err = w.Update(t.Context(), call, resume); err != nil || hook.GoneSince != nil || hook.FailingSince != nil ||
 		hook.Paused || hook.Cursor != created.Cursor {
 		t.Errorf("after resuming: %+v, %v", hook, err)
 	}
@@ -227,7 +227,7 @@ func TestWebhook_honorsRetryAfter(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
-			r, requests := newFixedReceiver(t, c.status, "Retry-After", c.after)
+			r, requests := newFixedResponseReceiver(t, c.status, "Retry-After", c.after)
 			w.createUser("ada")
 			created := w.create(t, r, "user.")
 			call := api.Call{Organization: acme, ID: created.ID}
@@ -236,13 +236,13 @@ func TestWebhook_honorsRetryAfter(t *testing.T) {
 			first := <-requests
 			var hook api.Webhook
 			for range 500 {
-				if hook, _ = w.Get(t.Context(), call, api.None{}); hook.Resume != nil {
+				if hook, _ = w.Get(t.Context(), call, api.None{}); hook.ResumeAt != nil {
 					break
 				}
 				time.Sleep(10 * time.Millisecond)
 			}
-			if hook.Resume == nil || hook.Resume.Sub(w.Now()) > c.minDelay+time.Second {
-				t.Fatalf("resumes at %v, want a delay of %s", hook.Resume, c.minDelay)
+			if hook.ResumeAt == nil || hook.ResumeAt.Sub(w.Now()) > c.minDelay+time.Second {
+				t.Fatalf("resumes at %v, want a delay of %s", hook.ResumeAt, c.minDelay)
 			}
 			stop()
 			w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"}) // would normally be expedited
@@ -272,10 +272,10 @@ func TestWebhook_reportsRedirectTargetWithoutSecrets(t *testing.T) {
 	// Do not follow redirects, just like the egress client.
 	w.HTTP = &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	target := newReceiver(t)
-	r, _ := newFixedReceiver(t, http.StatusMovedPermanently, "Location",
+	r, _ := newFixedResponseReceiver(t, http.StatusMovedPermanently, "Location",
 		strings.Replace(target.URL, "//", "//us:er@", 1)+"/events?key=1")
 	created := w.create(t, r)
-	delivery, err := w.Test(t.Context(), api.Call{Organization: acme, ID: created.ID}, api.None{})
+	delivery, err := w.SendTestEvent(t.Context(), api.Call{Organization: acme, ID: created.ID}, api.None{})
 	if err != nil || delivery.Status != http.StatusMovedPermanently ||
 		delivery.Problem != "the answer leads to "+target.URL+"/events" {
 		t.Errorf("%+v, %v", delivery, err)

@@ -34,16 +34,16 @@ const typeSnapshot = "snapshot.needed"
 // receiver does not delay the others.
 type senders struct {
 	mu      sync.Mutex
-	running map[hookKey]bool
+	running map[webhookKey]bool
 	wg      sync.WaitGroup
 }
 
-type hookKey struct {
+type webhookKey struct {
 	organization directory.OrganizationID
 	id           directory.WebhookID
 }
 
-func newSenders() *senders { return &senders{running: make(map[hookKey]bool)} }
+func newSenders() *senders { return &senders{running: make(map[webhookKey]bool)} }
 
 // Run starts a sender goroutine for each unpaused webhook that does not have one. The senders stop when isLeader
 // returns false or ctx is done.
@@ -53,7 +53,7 @@ func (s *Service) Run(ctx context.Context, isLeader func() bool) error {
 		return err
 	}
 	for w := range view.Webhooks() {
-		key := hookKey{w.Organization, w.ID}
+		key := webhookKey{w.Organization, w.ID}
 		s.mu.Lock()
 		if !s.running[key] && !w.Paused {
 			s.running[key] = true
@@ -67,7 +67,7 @@ func (s *Service) Run(ctx context.Context, isLeader func() bool) error {
 // Wait blocks until all senders started by Run have stopped.
 func (s *Service) Wait() { s.wg.Wait() }
 
-func (s *Service) runSender(ctx context.Context, key hookKey, isLeader func() bool) {
+func (s *Service) runSender(ctx context.Context, key webhookKey, isLeader func() bool) {
 	defer func() {
 		s.mu.Lock()
 		delete(s.running, key)
@@ -142,7 +142,7 @@ func (s *Service) sendBatch(ctx context.Context, w *directory.Webhook, expedited
 	began := s.Now()
 	for i := range page.Events {
 		event := &page.Events[i]
-		if w.Wants(event.Type) || event.Type == typeSnapshot ||
+		if w.SubscribesTo(event.Type) || event.Type == typeSnapshot ||
 			event.Kind == directory.OrganizationMoved && w.Organization != "" {
 			attempt := s.deliver(ctx, w, event, expedited)
 			if ctx.Err() != nil {
@@ -175,18 +175,18 @@ func (s *Service) sendBatch(ctx context.Context, w *directory.Webhook, expedited
 // nextEvents returns the webhook's next events. If there are none, it waits up to idleTimeout and returns an empty
 // page. If the webhook's position has expired from the feed, it returns a snapshot.needed event instead.
 func (s *Service) nextEvents(ctx context.Context, w *directory.Webhook) (events.Page, error) {
-	call := readerFor(w)
-	page, err := s.Events.ReadAfter(ctx, call, w.Cursor, events.ReadOptions{Size: batchSize, Logs: w.WantsLogs()})
+	call := newFeedCall(w)
+	page, err := s.Events.ReadAfter(ctx, call, w.Cursor, events.ReadOptions{Size: batchSize, Logs: w.SubscribesToLogs()})
 	if err == nil && len(page.Events) == 0 {
 		s.Events.Wait(ctx, page.View.Seq(), idleTimeout) // wakes on a new event or a change to the webhook
 	}
 	if directory.KindOf(err) != directory.KindGone {
 		return page, err
 	}
-	lost, err := s.Events.ExpiredPosition(ctx, call)
+	lost, err := s.Events.LastExpiredPosition(ctx, call)
 	needed := events.PositionedEvent{
 		Position: lost,
-		Event:    api.Event{ID: events.Cursor(lost), Type: typeSnapshot, Time: s.Now().UTC(), Organization: call.Organization},
+		Event:    api.Event{ID: events.FormatCursor(lost), Type: typeSnapshot, Time: s.Now().UTC(), Organization: call.Organization},
 	}
 	return events.Page{Events: []events.PositionedEvent{needed}}, err
 }
@@ -213,8 +213,8 @@ func (s *expediteState) prepareScan(rejected directory.EventPosition) {
 	}
 }
 
-// visit advances the scan to the given event. It returns true if the event is new to the scan or must be sent again.
-func (s *expediteState) visit(event *events.PositionedEvent) bool {
+// advanceScan advances the scan to the given event. It returns true if the event is new to the scan or must be sent again.
+func (s *expediteState) advanceScan(event *events.PositionedEvent) bool {
 	s.upTo = event.Position
 	if s.rescanEnd.Before(event.Position) {
 		clear(s.outdated)
@@ -255,7 +255,7 @@ func (s *Service) expedite(
 	var attempts []directory.Delivery
 	send := func(event events.PositionedEvent) bool {
 		early := event
-		early.ID = events.EarlyID(w.Cursor, event.Position)
+		early.ID = events.OutOfOrderEventID(w.Cursor, event.Position)
 		attempt := s.deliver(ctx, w, &early, expedited)
 		attempts = append(attempts, attempt)
 		if !isAccepted(attempt) {
@@ -281,12 +281,12 @@ func (s *Service) expedite(
 		}
 	}
 	for more := true; more && len(expedited.rejected) < maxExpeditedRetries; {
-		page, err := s.Events.ReadAfter(ctx, readerFor(w), expedited.upTo, events.ReadOptions{Size: batchSize})
+		page, err := s.Events.ReadAfter(ctx, newFeedCall(w), expedited.upTo, events.ReadOptions{Size: batchSize})
 		if err != nil {
 			return false
 		}
 		for i := range page.Events {
-			if event := &page.Events[i]; expedited.visit(event) && w.Wants(event.Type) &&
+			if event := &page.Events[i]; expedited.advanceScan(event) && w.SubscribesTo(event.Type) &&
 				endsAccess(page.View, event) && !send(*event) {
 				return false
 			}
@@ -341,7 +341,7 @@ func (s *Service) signingKeys(w *directory.Webhook) (keys []Key, err error) {
 		if len(sealed) == 0 {
 			continue
 		}
-		secret, err := s.Keyring.Open(s.secretLocation(w), sealed)
+		secret, err := s.Keyring.Open(s.secretScope(w), sealed)
 		if err != nil {
 			return nil, err
 		}
@@ -354,7 +354,7 @@ func (s *Service) signingKeys(w *directory.Webhook) (keys []Key, err error) {
 	return keys, nil
 }
 
-// readerFor returns the caller on whose behalf a webhook's feed is read.
-func readerFor(w *directory.Webhook) api.Call {
+// newFeedCall returns the caller on whose behalf a webhook's feed is read.
+func newFeedCall(w *directory.Webhook) api.Call {
 	return api.Call{Caller: api.Caller{Attributes: w.Attributes}, Organization: string(w.Organization)}
 }

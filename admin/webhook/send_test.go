@@ -182,8 +182,8 @@ func TestWebhook_deliversInOrder(t *testing.T) {
 	w.ledger.MustApply(acme, &command.DeleteUser{ID: "ada"})
 	r.await(t, "user.created ada", "user.created alan", "user.deleted ada")
 	hook, err := w.Get(t.Context(), api.Call{Organization: acme, ID: created.ID}, api.None{})
-	if err != nil || hook.Failing == nil ||
-		!slices.ContainsFunc(hook.Tries, func(d api.Delivery) bool { return d.Status == http.StatusInternalServerError }) {
+	if err != nil || hook.FailingSince == nil ||
+		!slices.ContainsFunc(hook.Deliveries, func(d api.Delivery) bool { return d.Status == http.StatusInternalServerError }) {
 		t.Errorf("while an event is being rejected: %+v, %v", hook, err)
 	}
 	r.withLock(func() { r.reject = nil })
@@ -285,7 +285,7 @@ func TestWebhook_rejectedExpeditedEventDoesNotBlockOthers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if slices.ContainsFunc(hook.Tries, func(d api.Delivery) bool { return d.Status == http.StatusOK }) {
+		if slices.ContainsFunc(hook.Deliveries, func(d api.Delivery) bool { return d.Status == http.StatusOK }) {
 			return
 		}
 		time.Sleep(10 * time.Millisecond)
@@ -368,7 +368,7 @@ func TestWebhook_rotatesSecretAndReplays(t *testing.T) {
 	}
 	w.createUser("grace")
 	r.await(t, "user.created ada", "user.created alan", "user.created ada", "user.created alan", "user.created grace")
-	if delivery, err := w.Test(t.Context(), call, api.None{}); err != nil || delivery.Status != http.StatusOK ||
+	if delivery, err := w.SendTestEvent(t.Context(), call, api.None{}); err != nil || delivery.Status != http.StatusOK ||
 		delivery.Type != "webhook.test" {
 		t.Errorf("a test event: %+v, %v", delivery, err)
 	}

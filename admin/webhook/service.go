@@ -51,7 +51,7 @@ func (s *Service) Operations() (all []api.Handler) {
 			api.Bind(do.UpdateWebhook, s.Update),
 			api.Bind(do.DeleteWebhook, s.Delete), api.Bind(do.RotateWebhookSecret, s.RotateSecret),
 			api.Bind(do.FinishWebhookRotation, s.FinishRotation),
-			api.Bind(do.ReplayWebhook, s.Replay), api.Bind(do.TestWebhook, s.Test))
+			api.Bind(do.ReplayWebhook, s.Replay), api.Bind(do.TestWebhook, s.SendTestEvent))
 	}
 	return all
 }
@@ -61,23 +61,23 @@ func toAPIWebhook(w *directory.Webhook) api.Webhook {
 		ID:            string(w.ID),
 		WebhookFields: api.WebhookFields(w.WebhookFields),
 		Rotating:      len(w.Previous) > 0,
-		Cursor:        events.Cursor(w.Cursor),
-		Failing:       w.Failing.UTCOrNil(),
-		Gone:          w.Gone.UTCOrNil(),
-		Resume:        w.Resume.UTCOrNil(),
+		Cursor:        events.FormatCursor(w.Cursor),
+		FailingSince:  w.Failing.UTCOrNil(),
+		GoneSince:     w.Gone.UTCOrNil(),
+		ResumeAt:      w.Resume.UTCOrNil(),
 		Created:       w.Created.UTC(),
 		Modified:      w.Modified.UTC(),
 	}
 	for _, d := range slices.Backward(w.Deliveries) {
-		out.Tries = append(out.Tries, toAPIDelivery(d))
+		out.Deliveries = append(out.Deliveries, toAPIDelivery(d))
 	}
 	return out
 }
 
 func toAPIDelivery(d directory.Delivery) api.Delivery {
-	out := api.Delivery{Type: d.Type, Time: d.At.UTC(), Status: d.Status, Took: d.DurationMillis, Problem: d.Problem}
+	out := api.Delivery{Type: d.Type, Time: d.At.UTC(), Status: d.Status, DurationMillis: d.DurationMillis, Problem: d.Problem}
 	if d.Type != typeTest {
-		out.Event = events.Cursor(d.Event)
+		out.Event = events.FormatCursor(d.Event)
 	}
 	return out
 }
@@ -113,7 +113,7 @@ func (s *Service) find(ctx context.Context, call api.Call) (*directory.Webhook, 
 	}
 	w, ok := view.Webhook(directory.OrganizationID(call.Organization), directory.WebhookID(call.ID))
 	if !ok {
-		return nil, ledger.NotFound("webhook", call.ID)
+		return nil, ledger.NotFoundError("webhook", call.ID)
 	}
 	return w, nil
 }
@@ -148,10 +148,10 @@ func (s *Service) applyFields(call api.Call, w *directory.Webhook, in *api.Webho
 	if w.URL != oldURL { // a new receiver has not been granted any attributes yet
 		oldAttributes = nil
 	}
-	if err := disclosure.CheckList(call, w.Attributes, oldAttributes); err != nil {
+	if err := disclosure.CheckAttributeList(call, w.Attributes, oldAttributes); err != nil {
 		return err
 	}
-	if w.WantsLogs() && !call.HasScope("logs:read") {
+	if w.SubscribesToLogs() && !call.HasScope("logs:read") {
 		return directory.Errorf(directory.KindForbidden, "types",
 			"subscribing to log events requires permission to read the logs")
 	}
@@ -175,12 +175,12 @@ func (s *Service) generateSecret(w *directory.Webhook) (seal.Secret, error) {
 	}
 	// some libraries accept only standard base64
 	secret := seal.NewSecret(prefixSecret + base64.StdEncoding.EncodeToString(key))
-	sealed, err := s.Keyring.Seal(s.secretLocation(w), secret)
+	sealed, err := s.Keyring.Seal(s.secretScope(w), secret)
 	w.Secret = sealed
 	return secret, err
 }
 
-func (s *Service) secretLocation(w *directory.Webhook) seal.Scope {
+func (s *Service) secretScope(w *directory.Webhook) seal.Scope {
 	return w.ID.SecretRow().SealContext(s.Identity.Region, s.Identity.Cluster, w.Organization)
 }
 
@@ -273,11 +273,11 @@ func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookRepla
 			return nil, directory.Errorf(directory.KindConflict, "skip", "there is no rejected event to skip")
 		}
 		scope := api.Call{Organization: call.Organization}
-		from, err := s.Events.ResolveCursor(ctx, scope, cmp.Or(in.After, events.Cursor(w.Cursor)))
+		from, err := s.Events.ResolveCursor(ctx, scope, cmp.Or(in.After, events.FormatCursor(w.Cursor)))
 		if err != nil {
 			return nil, err
 		}
-		page, err := s.Events.ReadAfter(ctx, scope, from, events.ReadOptions{Size: 1, Logs: w.WantsLogs()})
+		page, err := s.Events.ReadAfter(ctx, scope, from, events.ReadOptions{Size: 1, Logs: w.SubscribesToLogs()})
 		if err == nil && in.Skip && len(page.Events) > 0 {
 			from = page.Events[0].Position
 		}
@@ -294,9 +294,9 @@ func (s *Service) Delete(ctx context.Context, call api.Call, _ api.None) (api.No
 // typeTest is the type of a test event.
 const typeTest = "webhook.test"
 
-// Test sends a test event and returns the result of the attempt. It fails with KindNotFound if the webhook does not
+// SendTestEvent sends a test event and returns the result of the attempt. It fails with KindNotFound if the webhook does not
 // exist.
-func (s *Service) Test(ctx context.Context, call api.Call, _ api.None) (api.Delivery, error) {
+func (s *Service) SendTestEvent(ctx context.Context, call api.Call, _ api.None) (api.Delivery, error) {
 	w, err := s.find(ctx, call)
 	if err != nil {
 		return api.Delivery{}, err

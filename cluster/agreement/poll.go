@@ -65,8 +65,8 @@ func (p Poll) DifferingVoters() (voters []string) {
 	return voters
 }
 
-// SilentVoters returns the voters whose checksum is unknown.
-func (p Poll) SilentVoters() (voters []string) {
+// UnresponsiveVoters returns the voters whose checksum is unknown.
+func (p Poll) UnresponsiveVoters() (voters []string) {
 	for _, v := range p.Votes {
 		if !v.Known {
 			voters = append(voters, v.Voter)
@@ -77,7 +77,9 @@ func (p Poll) SilentVoters() (voters []string) {
 
 // CanDemote reports whether an unresponsive voter can be demoted. Enough voters must be responding to commit the
 // demotion.
-func (p Poll) CanDemote() bool { return len(p.Votes)-len(p.SilentVoters()) >= majority(len(p.Votes)-1) }
+func (p Poll) CanDemote() bool {
+	return len(p.Votes)-len(p.UnresponsiveVoters()) >= majority(len(p.Votes)-1)
+}
 
 // NextDemotion returns the next voter to demote so that this node's checksum gains a majority. The verdict must be
 // Split or Inconclusive, and this node must be a voter.
@@ -86,7 +88,7 @@ func (p Poll) CanDemote() bool { return len(p.Votes)-len(p.SilentVoters()) >= ma
 // commit the change. A silent voter is demoted only as a last resort, because its demotion could give the majority to
 // another checksum. Among silent voters, one that is down is preferred over one that is merely slow.
 func (p Poll) NextDemotion(down []string) string {
-	silent := p.SilentVoters()
+	silent := p.UnresponsiveVoters()
 	differing := slices.DeleteFunc(slices.Clone(p.Votes), func(v Vote) bool { return !p.differs(v) })
 	responding := len(p.Votes) - len(silent)
 	if len(differing) == 0 || responding-1 < majority(len(p.Votes)-1) {

@@ -97,7 +97,7 @@ func (c *Cluster) addSlot(address string) {
 	s := &slot{name: fmt.Sprintf("node-%d", i), dir: c.t.TempDir(), dataDir: c.t.TempDir(), exits: make(chan int, 16)}
 	c.nodes = append(c.nodes, s)
 	c.setAddress(i, address)
-	cert, key, err := seal.IssueNode(c.caPEM, c.caKey, s.name, nil, time.Now(), time.Hour)
+	cert, key, err := seal.IssueNodeCertificate(c.caPEM, c.caKey, s.name, nil, time.Now(), time.Hour)
 	if err != nil {
 		c.t.Fatalf("cannot issue a certificate: %v", err)
 	}
@@ -135,7 +135,7 @@ func (c *Cluster) Addresses() []string {
 func (c *Cluster) Config(i int) cluster.Config {
 	c.t.Helper()
 	s := c.nodes[i]
-	credentials, err := seal.PeerTLS(filepath.Join(s.dir, "node.crt"), filepath.Join(s.dir, "node.key"),
+	credentials, err := seal.LoadPeerCredentials(filepath.Join(s.dir, "node.crt"), filepath.Join(s.dir, "node.key"),
 		filepath.Join(s.dir, "ca.crt"))
 	if err != nil {
 		c.t.Fatalf("read credentials: %v", err)
@@ -219,8 +219,8 @@ func (c *Cluster) Name(i int) string { return c.nodes[i].name }
 // DataDir returns a node's data directory.
 func (c *Cluster) DataDir(i int) string { return c.nodes[i].dataDir }
 
-// Exits returns a channel that receives the exit code whenever node i tries to exit the process.
-func (c *Cluster) Exits(i int) <-chan int { return c.nodes[i].exits }
+// ExitCodes returns a channel that receives the exit code whenever node i tries to exit the process.
+func (c *Cluster) ExitCodes(i int) <-chan int { return c.nodes[i].exits }
 
 // Running returns the indexes of the running nodes.
 func (c *Cluster) Running() []int {
@@ -237,8 +237,8 @@ func (c *Cluster) Running() []int {
 func (c *Cluster) WaitReady() {
 	c.t.Helper()
 	for _, i := range c.Running() {
-		Eventually(c.t, c.nodes[i].name+" is ready", func() bool { return c.Node(i).Ready() == nil }, func() any {
-			return c.Node(i).Ready()
+		Eventually(c.t, c.nodes[i].name+" is ready", func() bool { return c.Node(i).CheckReady() == nil }, func() any {
+			return c.Node(i).CheckReady()
 		})
 	}
 }
@@ -258,15 +258,15 @@ func (c *Cluster) WaitIdle() {
 	}
 }
 
-// Leader returns the index of the leader. It waits until a running node is the leader and is recognized by a majority
+// WaitForLeader returns the index of the leader. It waits until a running node is the leader and is recognized by a majority
 // of the cluster.
-func (c *Cluster) Leader() int {
+func (c *Cluster) WaitForLeader() int {
 	c.t.Helper()
 	leader := -1
 	Eventually(c.t, "there is a leader", func() bool {
 		for _, i := range c.Running() {
 			status := c.Node(i).Status()
-			if status.Role == "leader" && c.majorityFollows(status) {
+			if status.Role == "leader" && c.isFollowedByMajority(status) {
 				leader = i
 				return true
 			}
@@ -276,7 +276,7 @@ func (c *Cluster) Leader() int {
 	return leader
 }
 
-func (c *Cluster) majorityFollows(leader cluster.Status) bool {
+func (c *Cluster) isFollowedByMajority(leader cluster.Status) bool {
 	votes := 0
 	for _, i := range c.Running() {
 		if status := c.Node(i).Status(); status.Leader == leader.Node && status.Term == leader.Term {
@@ -288,12 +288,12 @@ func (c *Cluster) majorityFollows(leader cluster.Status) bool {
 
 // Followers returns the indexes of all running nodes except the leader.
 func (c *Cluster) Followers() []int {
-	leader := c.Leader()
+	leader := c.WaitForLeader()
 	return slices.DeleteFunc(c.Running(), func(i int) bool { return i == leader })
 }
 
-// WaitSameDigests waits until all running nodes have the same digest. The test must not write while it waits.
-func (c *Cluster) WaitSameDigests() {
+// WaitForEqualDigests waits until all running nodes have the same digest. The test must not write while it waits.
+func (c *Cluster) WaitForEqualDigests() {
 	c.t.Helper()
 	digests := func() map[string][]string {
 		found := map[string][]string{}
@@ -333,7 +333,7 @@ func Eventually(t testing.TB, what string, cond func() bool, state func() any) {
 
 func freeAddresses(t testing.TB, n int) []string {
 	t.Helper()
-	addresses, err := port.Free(n)
+	addresses, err := port.FreeAddresses(n)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,9 +7,9 @@ import (
 	"domicile/fsm/directory"
 )
 
-// CreateOrganization returns a command that creates an organization. The ID and slug are derived from the given number.
+// CreateOrganizationCommand returns a command that creates an organization. The ID and slug are derived from the given number.
 // Both must be unique, so the command succeeds only once.
-func CreateOrganization(number int) command.Command {
+func CreateOrganizationCommand(number int) command.Command {
 	return command.Command{
 		Organization: directory.OrganizationID(fmt.Sprintf("organization-%d", number)),
 		Actor:        "operator",
@@ -21,9 +21,9 @@ func CreateOrganization(number int) command.Command {
 	}
 }
 
-// RenameOrganization returns a command that renames an organization. The command can be applied any number of times.
-func RenameOrganization(number int, name string) command.Command {
-	c := CreateOrganization(number)
+// RenameOrganizationCommand returns a command that renames an organization. The command can be applied any number of times.
+func RenameOrganizationCommand(number int, name string) command.Command {
+	c := CreateOrganizationCommand(number)
 	fields := c.Payload.(*command.CreateOrganization).OrganizationFields
 	fields.Name = name
 	c.Payload = &command.UpdateOrganization{OrganizationFields: fields}

@@ -69,8 +69,8 @@ func (n *MemoryNetwork) Dial(ctx context.Context, from, to string) (net.Conn, er
 	return near, nil
 }
 
-// Refuse makes an address refuse new connections for the given duration.
-func (n *MemoryNetwork) Refuse(address string, d time.Duration) {
+// RefuseConnections makes an address refuse new connections for the given duration.
+func (n *MemoryNetwork) RefuseConnections(address string, d time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.refused[address] = time.Now().Add(d)

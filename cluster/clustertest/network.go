@@ -31,8 +31,8 @@ func newNetwork() *Network {
 // Block creates a one-way partition. Data sent in the given direction is held back, and neither node sees an error.
 func (n *Network) Block(from, to int) { n.block([2]int{from, to}) }
 
-// Cut blocks both directions between two nodes.
-func (n *Network) Cut(a, b int) { n.block([2]int{a, b}, [2]int{b, a}) }
+// Partition blocks both directions between two nodes.
+func (n *Network) Partition(a, b int) { n.block([2]int{a, b}, [2]int{b, a}) }
 
 // Isolate cuts a node off from all others.
 func (n *Network) Isolate(node int) {
@@ -45,7 +45,7 @@ func (n *Network) Isolate(node int) {
 	}
 	n.mu.Unlock()
 	for _, other := range others {
-		n.Cut(node, other)
+		n.Partition(node, other)
 	}
 }
 
@@ -54,7 +54,7 @@ func (n *Network) Heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	clear(n.blocked)
-	n.broadcast()
+	n.notifyChange()
 }
 
 // Reset closes the connections between two nodes. Data that was held back is lost.
@@ -78,16 +78,16 @@ func (n *Network) block(links ...[2]int) {
 	for _, link := range links {
 		n.blocked[link] = true
 	}
-	n.broadcast()
+	n.notifyChange()
 }
 
-func (n *Network) broadcast() {
+func (n *Network) notifyChange() {
 	close(n.changed)
 	n.changed = make(chan struct{})
 }
 
-// state reports whether a direction is blocked, and returns a channel that is closed when that may have changed.
-func (n *Network) state(from, to int) (bool, <-chan struct{}) {
+// isBlocked reports whether a direction is blocked, and returns a channel that is closed when that may have changed.
+func (n *Network) isBlocked(from, to int) (bool, <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.blocked[[2]int{from, to}], n.changed
@@ -104,7 +104,7 @@ func (n *Network) dialer(from int) func(context.Context, string) (net.Conn, erro
 		}
 		for _, link := range [][2]int{{from, to}, {to, from}} {
 			for {
-				blocked, changed := n.state(link[0], link[1])
+				blocked, changed := n.isBlocked(link[0], link[1])
 				if !blocked {
 					break
 				}
@@ -150,7 +150,7 @@ func (c *faultyConn) Read(p []byte) (int, error) {
 	c.mu.Lock()
 	deadline := c.readDeadline
 	c.mu.Unlock()
-	return n, c.waitUnblocked(c.to, c.from, deadline)
+	return n, c.waitUntilUnblocked(c.to, c.from, deadline)
 }
 
 // Write implements net.Conn.
@@ -158,17 +158,17 @@ func (c *faultyConn) Write(p []byte) (int, error) {
 	c.mu.Lock()
 	deadline := c.writeDeadline
 	c.mu.Unlock()
-	if err := c.waitUnblocked(c.from, c.to, deadline); err != nil {
+	if err := c.waitUntilUnblocked(c.from, c.to, deadline); err != nil {
 		return 0, err
 	}
 	return c.Conn.Write(p)
 }
 
-// waitUnblocked waits until the direction is unblocked, the deadline passes, or the connection is closed.
-func (c *faultyConn) waitUnblocked(from, to int, deadline time.Time) error {
+// waitUntilUnblocked waits until the direction is unblocked, the deadline passes, or the connection is closed.
+func (c *faultyConn) waitUntilUnblocked(from, to int, deadline time.Time) error {
 	var timeout <-chan time.Time
 	for {
-		blocked, changed := c.network.state(from, to)
+		blocked, changed := c.network.isBlocked(from, to)
 		if !blocked {
 			return nil
 		}

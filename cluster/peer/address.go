@@ -37,9 +37,11 @@ func ParseAddress(server raft.ServerAddress) Address {
 	return Address{ID: raft.ServerID(id), Host: host}
 }
 
-// Server returns the address in the form used in the raft configuration.
-func (a Address) Server() raft.ServerAddress { return raft.ServerAddress(string(a.ID) + "@" + a.Host) }
+// ServerAddress returns the address in the form used in the raft configuration.
+func (a Address) ServerAddress() raft.ServerAddress {
+	return raft.ServerAddress(string(a.ID) + "@" + a.Host)
+}
 
 // Network and String implement net.Addr, because raft uses the listener's address as the node's own address.
 func (a Address) Network() string { return "tcp" }
-func (a Address) String() string  { return string(a.Server()) }
+func (a Address) String() string  { return string(a.ServerAddress()) }

@@ -135,7 +135,7 @@ func TestLink_doesNotCountCallsToOldIncarnationAsRejected(t *testing.T) {
 	b := eu.listen("b", "2", calls)
 	outsider := us.listen("a", "1", calls)
 	oldAddress := Address{ID: NewServerID("b", "1"), Host: b.config.Self.Host}
-	if conn, err := a.Dial(t.Context(), ProtocolCall, oldAddress); err == nil && !closedByPeer(t, conn) {
+	if conn, err := a.Dial(t.Context(), ProtocolCall, oldAddress); err == nil && !isClosedByPeer(t, conn) {
 		t.Error("the new incarnation accepted a call for the old one")
 	}
 	if n := eu.rejected.Load(); n != 0 {

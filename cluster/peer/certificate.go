@@ -112,9 +112,9 @@ func (l *Link) checkCredentials() {
 	}
 }
 
-// Issuer returns the ID of the CA that signed a node's current certificate. It opens a new connection, because an
+// FetchIssuer returns the ID of the CA that signed a node's current certificate. It opens a new connection, because an
 // existing one may predate a certificate renewal. This works with peers of any release.
-func (l *Link) Issuer(ctx context.Context, node Address) (string, error) {
+func (l *Link) FetchIssuer(ctx context.Context, node Address) (string, error) {
 	credentials := l.config.Credentials
 	if node.ID == l.config.Self.ID {
 		return credentials.Authorities().IssuerID(credentials.Certificate()), nil

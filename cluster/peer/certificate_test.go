@@ -14,7 +14,7 @@ import (
 
 func TestThrottle_allowsEachWarningOncePerMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var warnings throttle
+		var warnings logThrottle
 		if !warnings.allow("a") || warnings.allow("a") || !warnings.allow("b") {
 			t.Error("each warning should be allowed exactly once")
 		}

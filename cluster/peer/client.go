@@ -36,7 +36,7 @@ func NewClient(link *Link) *Client { return &Client{link: link, conns: make(map[
 // closed. The channel may be nil. The request body is the concatenation of the parts, which are copied before Call
 // waits for the response.
 func (c *Client) Call(ctx context.Context, to Address, stop <-chan struct{}, kind Kind, parts ...[]byte) ([]byte, error) {
-	conn := c.conn(to)
+	conn := c.getOrDial(to)
 	select {
 	case <-conn.ready:
 	case <-stop:
@@ -50,8 +50,8 @@ func (c *Client) Call(ctx context.Context, to Address, stop <-chan struct{}, kin
 	return conn.call(ctx, stop, kind, parts...)
 }
 
-// conn returns the open connection to a peer, or one that is being opened.
-func (c *Client) conn(to Address) *callConn {
+// getOrDial returns the open connection to a peer, or one that is being opened.
+func (c *Client) getOrDial(to Address) *callConn {
 	key := to.String()
 	c.mu.Lock()
 	defer c.mu.Unlock()

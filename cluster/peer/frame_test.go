@@ -14,7 +14,7 @@ const testKind Kind = 4
 
 func TestAddress_roundTrip(t *testing.T) {
 	a := Address{ID: NewServerID("eu-1.example", "6f1c2a3b-0000-4000-8000-000000000000"), Host: "10.0.0.1:7000"}
-	if got := ParseAddress(a.Server()); got != a {
+	if got := ParseAddress(a.ServerAddress()); got != a {
 		t.Errorf("ParseAddress() = %v, want %v", got, a)
 	}
 	if got := NodeName(a.ID); got != "eu-1.example" {

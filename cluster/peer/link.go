@@ -76,7 +76,7 @@ type Link struct {
 	book   *addressBook
 
 	certificates certificateState
-	warnings     throttle
+	warnings     logThrottle
 
 	streams chan net.Conn // raft connections for the transport
 	onCall  func(Conn)
@@ -115,11 +115,11 @@ func (l *Link) LastAddress(id raft.ServerID) string { return l.book.lastAddress(
 // that they receive, and must not return until they are done with it.
 func (l *Link) Serve(onCall, onWatch func(Conn)) {
 	l.onCall, l.onWatch = onCall, onWatch
-	l.done.Go(l.accept)
+	l.done.Go(l.acceptLoop)
 	l.done.Go(l.recheckCertificates)
 }
 
-func (l *Link) accept() {
+func (l *Link) acceptLoop() {
 	slots := make(chan struct{}, maxHandshakes)
 	for {
 		conn, err := l.config.Listener.Accept()
@@ -161,7 +161,7 @@ func (l *Link) handleConn(conn net.Conn, handshakeDone func()) {
 	}
 	if l.config.CheckBlocked != nil {
 		if response := l.config.CheckBlocked(from); response != nil {
-			rejectBlocked(secure, response)
+			rejectBlockedPeer(secure, response)
 			return
 		}
 	}
@@ -187,9 +187,9 @@ func (l *Link) handleConn(conn net.Conn, handshakeDone func()) {
 	}
 }
 
-// rejectBlocked responds to the first call from a blocked node and then closes the connection. The response explains to
+// rejectBlockedPeer responds to the first call from a blocked node and then closes the connection. The response explains to
 // the node's operator why the node is blocked.
-func rejectBlocked(conn *tls.Conn, response []byte) {
+func rejectBlockedPeer(conn *tls.Conn, response []byte) {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(time.Second))
 	if conn.ConnectionState().NegotiatedProtocol != ProtocolCall {
@@ -388,7 +388,7 @@ func readHello(r io.Reader) (target, caller Address, err error) {
 	fields := wire.NewReader(string(text))
 	target.ID = raft.ServerID(fields.Text())
 	caller = Address{ID: raft.ServerID(fields.Text()), Host: fields.Text()}
-	return target, caller, fields.Done()
+	return target, caller, fields.Finish()
 }
 
 // Fence closes the listener and all connections, and prevents new connections. The node then appears to be down. If the

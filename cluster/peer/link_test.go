@@ -40,7 +40,7 @@ func newTestCA(t *testing.T, region string) *testCA {
 // listen starts a Link for a node. The Link sends each incoming call connection to the given channel.
 func (c *testCA) listen(node, incarnation string, calls chan<- Conn) *Link {
 	c.t.Helper()
-	cert, key, err := seal.IssueNode(c.cert, c.key, node, nil, time.Now(), time.Hour)
+	cert, key, err := seal.IssueNodeCertificate(c.cert, c.key, node, nil, time.Now(), time.Hour)
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func (c *testCA) listen(node, incarnation string, calls chan<- Conn) *Link {
 			c.t.Fatal(err)
 		}
 	}
-	creds, err := seal.PeerTLS(filepath.Join(dir, "crt"), filepath.Join(dir, "key"), filepath.Join(dir, "ca"))
+	creds, err := seal.LoadPeerCredentials(filepath.Join(dir, "crt"), filepath.Join(dir, "key"), filepath.Join(dir, "ca"))
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -80,8 +80,8 @@ func (c *testCA) listen(node, incarnation string, calls chan<- Conn) *Link {
 	return l
 }
 
-// closedByPeer reports whether the peer closes the connection within ten seconds.
-func closedByPeer(t *testing.T, conn net.Conn) bool {
+// isClosedByPeer reports whether the peer closes the connection within ten seconds.
+func isClosedByPeer(t *testing.T, conn net.Conn) bool {
 	t.Helper()
 	if err := conn.SetReadDeadline(time.Now().Add(10 * time.Second)); err != nil {
 		return true
@@ -135,7 +135,7 @@ func TestLink_rejectsCallToOldIncarnation(t *testing.T) {
 	if err != nil {
 		return
 	}
-	if !closedByPeer(t, conn) {
+	if !isClosedByPeer(t, conn) {
 		t.Error("the new incarnation accepted a call for the old one")
 	}
 }
@@ -160,7 +160,7 @@ func TestLink_rejectsNameThatDiffersFromCertificate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !closedByPeer(t, conn) {
+	if !isClosedByPeer(t, conn) {
 		t.Error("accepted a caller whose name differs from its certificate")
 	}
 }
@@ -185,7 +185,7 @@ func TestLink_fenceClosesAndPreventsConnections(t *testing.T) {
 	}
 	<-calls
 	b.Fence()
-	if !closedByPeer(t, conn) {
+	if !isClosedByPeer(t, conn) {
 		t.Error("connection is still open after Fence")
 	}
 	if _, err := a.Dial(t.Context(), ProtocolCall, b.config.Self); !errors.Is(err, syscall.ECONNREFUSED) {

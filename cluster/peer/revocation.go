@@ -30,7 +30,7 @@ func (l *Link) recheckCertificates() {
 		}
 		l.checkCredentials()
 		authorities := l.config.Credentials.Authorities()
-		for _, conn := range l.openConns() {
+		for _, conn := range l.activeConns() {
 			tracked := conn.(*trackedConn)
 			certificate := tracked.certificate.Load()
 			if certificate == nil || tracked.checked == authorities {
@@ -45,7 +45,7 @@ func (l *Link) recheckCertificates() {
 	}
 }
 
-func (l *Link) openConns() []net.Conn {
+func (l *Link) activeConns() []net.Conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Collect(maps.Keys(l.conns))

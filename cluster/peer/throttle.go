@@ -11,15 +11,15 @@ const (
 	maxThrottled     = 256 // maximum number of distinct warnings per interval
 )
 
-// throttle limits each distinct warning to once a minute. Peers retry several times a second and would otherwise flood
+// logThrottle limits each distinct warning to once a minute. Peers retry several times a second and would otherwise flood
 // the log.
-type throttle struct {
+type logThrottle struct {
 	mu     sync.Mutex
 	logged map[string]time.Time // guarded by mu
 }
 
 // allow reports whether the warning with this key should be logged now.
-func (t *throttle) allow(key string) bool {
+func (t *logThrottle) allow(key string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	maps.DeleteFunc(t.logged, func(_ string, at time.Time) bool { return time.Since(at) >= throttleInterval })

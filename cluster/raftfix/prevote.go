@@ -25,16 +25,16 @@ func (t *Transport) handlePreVote(rpc raft.RPC) {
 
 // ObserveVotes returns a store that tells the transport when this node votes.
 func (t *Transport) ObserveVotes(store raft.StableStore) raft.StableStore {
-	return observedVotes{StableStore: store, transport: t}
+	return voteObservingStore{StableStore: store, transport: t}
 }
 
-type observedVotes struct {
+type voteObservingStore struct {
 	raft.StableStore
 	transport *Transport
 }
 
 // Set implements raft.StableStore.
-func (v observedVotes) Set(key, value []byte) error {
+func (v voteObservingStore) Set(key, value []byte) error {
 	err := v.StableStore.Set(key, value)
 	if string(key) == keyVoteCandidate {
 		v.transport.voted.Store(new(time.Now()))

@@ -23,7 +23,7 @@ func (t *Transport) RequestVote(
 	if err := t.checkVoter(args.RPCHeader); err != nil {
 		return err
 	}
-	return redial(func() error { return t.Network.RequestVote(id, to, args, resp) })
+	return retryOnBrokenConn(func() error { return t.Network.RequestVote(id, to, args, resp) })
 }
 
 // RequestPreVote implements raft.WithPreVote.
@@ -33,15 +33,15 @@ func (t *Transport) RequestPreVote(
 	if err := t.checkVoter(args.RPCHeader); err != nil {
 		return err
 	}
-	return redial(func() error { return t.Network.RequestPreVote(id, to, args, resp) })
+	return retryOnBrokenConn(func() error { return t.Network.RequestPreVote(id, to, args, resp) })
 }
 
-// redial retries a request that failed because a pooled connection was broken, which happens after the peer's process
+// retryOnBrokenConn retries a request that failed because a pooled connection was broken, which happens after the peer's process
 // has exited. There is no upstream issue.
 //
 // Raft sends each vote request only once, so a lost request costs an election timeout. Each failed attempt removes one
 // connection from the pool.
-func redial(request func() error) error {
+func retryOnBrokenConn(request func() error) error {
 	start := time.Now()
 	err := request()
 	for try := 0; try < MaxPool && isBrokenConn(err) && time.Since(start) < redialWindow; try++ {

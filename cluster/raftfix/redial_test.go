@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 )
 
-func TestRedial_retriesOnlyBrokenConnections(t *testing.T) {
+func TestRetryOnBrokenConn_doesNotRetryOtherErrors(t *testing.T) {
 	tests := map[string]struct {
 		results  []error
 		attempts int
@@ -20,7 +20,7 @@ func TestRedial_retriesOnlyBrokenConnections(t *testing.T) {
 	for name, test := range tests {
 		synctest.Test(t, func(t *testing.T) {
 			attempts := 0
-			_ = redial(func() error {
+			_ = retryOnBrokenConn(func() error {
 				attempts++
 				return test.results[attempts-1]
 			})

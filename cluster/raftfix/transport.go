@@ -37,7 +37,7 @@ func NewTransport(network Network, logs raft.LogStore, onStaleLog func()) *Trans
 	t := &Transport{
 		Network: network, logs: logs, onStaleLog: onStaleLog, requests: make(chan raft.RPC, 1), closed: make(chan struct{}),
 	}
-	go t.receive()
+	go t.receiveLoop()
 	return t
 }
 
@@ -55,8 +55,8 @@ func (t *Transport) currentTerm() uint64 {
 // Consumer implements raft.Transport.
 func (t *Transport) Consumer() <-chan raft.RPC { return t.requests }
 
-// receive passes incoming requests to raft's main loop until the transport is closed.
-func (t *Transport) receive() {
+// receiveLoop passes incoming requests to raft's main loop until the transport is closed.
+func (t *Transport) receiveLoop() {
 	incoming := t.Network.Consumer()
 	for {
 		select {
@@ -64,7 +64,7 @@ func (t *Transport) receive() {
 			t.admitCandidate(rpc)
 			switch args := rpc.Command.(type) {
 			case *raft.AppendEntriesRequest:
-				t.skipApplied(args)
+				t.skipAppliedEntries(args)
 				t.deliver(rpc)
 			case *raft.RequestPreVoteRequest:
 				t.handlePreVote(rpc)

@@ -9,23 +9,25 @@ const (
 	keyVoteCandidate = "LastVoteCand"
 )
 
-// OrderVotes returns a store that saves a vote in a safe order: first the candidate, then the term (raft issues 746 and
+// NewOrderedVoteStore returns a store that saves a vote in a safe order: first the candidate, then the term (raft issues 746 and
 // 661).
 //
 // Raft writes the term first. A crash between the two writes then leaves a vote for the previous candidate in the new
 // term, and Raft later grants that vote without comparing logs. In the reverse order, a crash only leaves a vote in a
 // past term, which is harmless.
-func OrderVotes(store raft.StableStore) raft.StableStore { return &orderedVotes{StableStore: store} }
+func NewOrderedVoteStore(store raft.StableStore) raft.StableStore {
+	return &orderedVoteStore{StableStore: store}
+}
 
-// orderedVotes needs no lock, because only raft's main loop writes votes, and it always writes both the term and the
+// orderedVoteStore needs no lock, because only raft's main loop writes votes, and it always writes both the term and the
 // candidate.
-type orderedVotes struct {
+type orderedVoteStore struct {
 	raft.StableStore
 	pendingTerm uint64
 }
 
 // SetUint64 implements raft.StableStore.
-func (v *orderedVotes) SetUint64(key []byte, value uint64) error {
+func (v *orderedVoteStore) SetUint64(key []byte, value uint64) error {
 	if string(key) == keyVoteTerm {
 		v.pendingTerm = value
 		return nil
@@ -34,7 +36,7 @@ func (v *orderedVotes) SetUint64(key []byte, value uint64) error {
 }
 
 // Set implements raft.StableStore.
-func (v *orderedVotes) Set(key, value []byte) error {
+func (v *orderedVoteStore) Set(key, value []byte) error {
 	if err := v.StableStore.Set(key, value); err != nil || string(key) != keyVoteCandidate {
 		return err
 	}

@@ -88,7 +88,7 @@ func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.I
 		Region:    id.Region,
 		Cluster:   id.Cluster,
 		Seq:       view.Seq(),
-		Time:      time.UnixMicro(int64(view.At())).UTC().Format(time.RFC3339Nano),
+		Time:      time.UnixMicro(int64(view.Timestamp())).UTC().Format(time.RFC3339Nano),
 		Key:       keyring.ActiveID(),
 		OtherKeys: strings.Join(older[:min(len(older), maxLabelKeys)], " "),
 	}, Founded: view.BootstrappedAt().UTCOrNil()}.encode()
@@ -100,7 +100,7 @@ func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.I
 		return fmt.Errorf("write backup: %w", err)
 	}
 	digest := sha256.New()
-	if err := view.WithQuiet(0).Snapshot(io.MultiWriter(stream, digest)); err != nil {
+	if err := view.WithQuietSince(0).Snapshot(io.MultiWriter(stream, digest)); err != nil {
 		return fmt.Errorf("write backup: %w", err)
 	}
 	if _, err := stream.Write(digest.Sum(nil)); err != nil {
@@ -117,8 +117,8 @@ func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.I
 // ID.
 //
 // The reader returns only authenticated bytes, but the backup is not known to be complete until the reader returns
-// io.EOF. Before restoring into a running cluster, call VerifyBackupOf, because Raft panics if a snapshot fails to
-// restore. VerifyBackupOf also returns the size that Raft needs.
+// io.EOF. Before restoring into a running cluster, call VerifyBackupForCluster, because Raft panics if a snapshot fails to
+// restore. VerifyBackupForCluster also returns the size that Raft needs.
 func ReadBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (io.Reader, error) {
 	reader, _, err := openBackup(r, keyring, id)
 	if err != nil {
@@ -127,8 +127,8 @@ func ReadBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (io.Reader
 	return reader, nil
 }
 
-// BackupKeys returns the IDs of the keys that are needed to restore a backup, according to its label.
-func BackupKeys(r io.Reader) ([]string, error) {
+// ReadBackupKeyIDs returns the IDs of the keys that are needed to restore a backup, according to its label.
+func ReadBackupKeyIDs(r io.Reader) ([]string, error) {
 	found, _, err := readLabel(r, labelBackup)
 	return append(strings.Fields(found.OtherKeys), found.Key), err
 }
@@ -142,12 +142,12 @@ func VerifyBackup(r io.Reader, keyring *seal.Keyring) (BackupSummary, error) {
 		return BackupSummary{}, fmt.Errorf("read backup: %w", err)
 	}
 	whole := io.MultiReader(bytes.NewReader(line), r)
-	return VerifyBackupOf(whole, keyring, seal.Identity{Region: found.Region, Cluster: found.Cluster})
+	return VerifyBackupForCluster(whole, keyring, seal.Identity{Region: found.Region, Cluster: found.Cluster})
 }
 
-// VerifyBackupOf is like VerifyBackup, but requires the backup to belong to the given region and cluster. It checks
+// VerifyBackupForCluster is like VerifyBackup, but requires the backup to belong to the given region and cluster. It checks
 // this before decrypting anything.
-func VerifyBackupOf(r io.Reader, keyring *seal.Keyring, id seal.Identity) (BackupSummary, error) {
+func VerifyBackupForCluster(r io.Reader, keyring *seal.Keyring, id seal.Identity) (BackupSummary, error) {
 	reader, found, err := openBackup(r, keyring, id)
 	if err != nil {
 		return BackupSummary{}, err
@@ -172,7 +172,7 @@ func VerifyBackupOf(r io.Reader, keyring *seal.Keyring, id seal.Identity) (Backu
 func Summarize(view *state.View) BackupSummary {
 	id := view.Identity()
 	s := BackupSummary{
-		Region: id.Region, Cluster: id.Cluster, Seq: view.Seq(), Time: time.UnixMicro(int64(view.At())).UTC(),
+		Region: id.Region, Cluster: id.Cluster, Seq: view.Seq(), Time: time.UnixMicro(int64(view.Timestamp())).UTC(),
 		Digest: view.Digest(), Organizations: view.OrganizationCount(), Sessions: view.SessionCount(),
 	}
 	for o := range view.Organizations() {

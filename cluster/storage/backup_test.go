@@ -42,7 +42,7 @@ func mustWriteBackup(t *testing.T, view *state.View, ring *seal.Keyring) []byte 
 	return out.Bytes()
 }
 
-func TestBackupKeys_includesKeysOfSecrets(t *testing.T) {
+func TestReadBackupKeyIDs_includesKeysThatEncryptSecrets(t *testing.T) {
 	old := seal.GenerateKeyring()
 	s := state.New(state.Identity{Region: testIdentity.Region, Cluster: testIdentity.Cluster})
 	secret, err := old.Seal(directory.WebhookID("hook").SecretRow().SealContext(testIdentity.Region,
@@ -52,7 +52,7 @@ func TestBackupKeys_includesKeysOfSecrets(t *testing.T) {
 	}
 	state.Webhooks.Put(s, &directory.Webhook{ID: "hook", Secret: secret})
 	ring := old.Rotate()
-	if keys, err := BackupKeys(bytes.NewReader(mustWriteBackup(t, s.Publish(), ring))); err != nil ||
+	if keys, err := ReadBackupKeyIDs(bytes.NewReader(mustWriteBackup(t, s.Publish(), ring))); err != nil ||
 		!slices.Equal(keys, []string{old.ActiveID(), ring.ActiveID()}) {
 		t.Errorf("BackupKeys() = %q, %v; want the old and the active key", keys, err)
 	}
@@ -78,12 +78,12 @@ func TestBackup_roundTrip(t *testing.T) {
 			if err := iotest.TestReader(plain, want.Bytes()); err != nil {
 				t.Fatal(err)
 			}
-			summary, err := VerifyBackupOf(iotest.HalfReader(bytes.NewReader(backup)), ring, testIdentity)
+			summary, err := VerifyBackupForCluster(iotest.HalfReader(bytes.NewReader(backup)), ring, testIdentity)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if summary.Seq != view.Seq() || summary.Size != int64(want.Len()) || summary.Digest != view.Digest() ||
-				summary.Key != ring.ActiveID() || summary.Time.UnixMicro() != int64(view.At()) {
+				summary.Key != ring.ActiveID() || summary.Time.UnixMicro() != int64(view.Timestamp()) {
 				t.Errorf("summary %+v", summary)
 			}
 		})
@@ -103,12 +103,12 @@ func TestBackup_startsWithPlaintextLabel(t *testing.T) {
 func TestBackup_verifiesAfterKeyRotation(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	backup := mustWriteBackup(t, newBackupView(t, testIdentity, 10), ring)
-	if _, err := VerifyBackupOf(bytes.NewReader(backup), ring.Rotate(), testIdentity); err != nil {
+	if _, err := VerifyBackupForCluster(bytes.NewReader(backup), ring.Rotate(), testIdentity); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestVerifyBackupOf_rejectsInvalidBackups(t *testing.T) {
+func TestVerifyBackupForCluster_rejectsInvalidBackups(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	backup := mustWriteBackup(t, newBackupView(t, testIdentity, 10), ring)
 	us := seal.Identity{Region: "us", Cluster: testIdentity.Cluster}
@@ -144,7 +144,7 @@ func TestVerifyBackupOf_rejectsInvalidBackups(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			_, err := VerifyBackupOf(bytes.NewReader(test.backup), test.ring, test.id)
+			_, err := VerifyBackupForCluster(bytes.NewReader(test.backup), test.ring, test.id)
 			assertErrorContains(t, err, test.wantText)
 			if test.wantErr != nil && !errors.Is(err, test.wantErr) {
 				t.Errorf("got error %v, want %v", err, test.wantErr)
@@ -169,7 +169,7 @@ func TestBackup_detectsCorruption(t *testing.T) {
 	for _, at := range []int{line, line + 10, line + 40, len(backup) / 2, len(backup) - 1} {
 		altered := bytes.Clone(backup)
 		altered[at] ^= 1
-		if _, err := VerifyBackupOf(bytes.NewReader(altered), ring, testIdentity); err == nil {
+		if _, err := VerifyBackupForCluster(bytes.NewReader(altered), ring, testIdentity); err == nil {
 			t.Errorf("no error after altering byte %d of %d", at, len(backup))
 		}
 	}
@@ -182,7 +182,7 @@ func TestBackup_detectsCorruption(t *testing.T) {
 			t.Errorf("no error after truncating to %d of %d bytes", size, len(backup))
 		}
 	}
-	if _, err := VerifyBackupOf(bytes.NewReader(append(bytes.Clone(backup), 'x')), ring, testIdentity); err == nil {
+	if _, err := VerifyBackupForCluster(bytes.NewReader(append(bytes.Clone(backup), 'x')), ring, testIdentity); err == nil {
 		t.Error("no error after appending a byte")
 	}
 }
@@ -288,11 +288,11 @@ func TestBackup_supportsSingleOrganization(t *testing.T) {
 		t.Fatal(err)
 	}
 	state.Webhooks.Put(s, &directory.Webhook{ID: "hook", Organization: id, Secret: secret})
-	s.SetBootstrappedAt(s.At())
+	s.SetBootstrappedAt(s.Timestamp())
 	view, ring := s.Publish(), old.Rotate()
 	o, _ := view.Organization(id)
-	file := mustWriteBackup(t, view.Extract(o), ring)
-	if keys, err := BackupKeys(bytes.NewReader(file)); err != nil ||
+	file := mustWriteBackup(t, view.ExtractOrganization(o), ring)
+	if keys, err := ReadBackupKeyIDs(bytes.NewReader(file)); err != nil ||
 		!slices.Equal(keys, []string{old.ActiveID(), ring.ActiveID()}) {
 		t.Errorf("keys %q, %v", keys, err)
 	}

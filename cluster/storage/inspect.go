@@ -16,10 +16,10 @@ import (
 	"domicile/internal/seal"
 )
 
-// Inspect checks whether Open would reject a data directory. It returns an error if the directory belongs to another
+// CheckDataDir checks whether Open would reject a data directory. It returns an error if the directory belongs to another
 // node or needs a key that is not in the key ring. It does not modify the directory, so it is safe to use while the
 // node is running. A missing or empty directory is not an error.
-func Inspect(dir string, keyring *seal.Keyring, id seal.Identity) error {
+func CheckDataDir(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	path := filepath.Join(dir, nodeFile)
 	raw, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -25,7 +25,7 @@ const maxScratch = 10 << 20
 type sealedLog struct {
 	raft.LogStore
 	box     *seal.Box
-	tally   *logTally
+	tally   *logByteCounter
 	metrics *metrics
 
 	mu      sync.Mutex // serializes StoreLogs, as bbolt does anyway
@@ -34,7 +34,7 @@ type sealedLog struct {
 	refs    []*raft.Log
 }
 
-func newSealedLog(inner raft.LogStore, keyring *seal.Keyring, id seal.Identity, tally *logTally, metrics *metrics) *sealedLog {
+func newSealedLog(inner raft.LogStore, keyring *seal.Keyring, id seal.Identity, tally *logByteCounter, metrics *metrics) *sealedLog {
 	return &sealedLog{
 		LogStore: inner,
 		box:      keyring.Box("raft-log", id.Region, id.Cluster),

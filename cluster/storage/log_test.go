@@ -16,7 +16,7 @@ import (
 // newTestSealedLog returns a sealedLog that wraps bolt directly, without the cache and the watchdog.
 func newTestSealedLog(t testing.TB, bolt raft.LogStore, ring *seal.Keyring, id seal.Identity) *sealedLog {
 	t.Helper()
-	return newSealedLog(bolt, ring, id, new(logTally), newMetrics())
+	return newSealedLog(bolt, ring, id, new(logByteCounter), newMetrics())
 }
 
 func openTestBolt(t testing.TB) *raftboltdb.BoltStore {

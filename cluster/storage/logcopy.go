@@ -28,11 +28,11 @@ const progressInterval = 10 * time.Second
 type journal struct {
 	mu      sync.Mutex
 	keys    map[string]bool // all keys of the stable store; guarded by mu
-	pending *changes        // nil unless a copy is running; guarded by mu
+	pending *changeSet      // nil unless a copy is running; guarded by mu
 }
 
-// changes holds the writes made since the last step of a copy.
-type changes struct {
+// changeSet holds the writes made since the last step of a copy.
+type changeSet struct {
 	lowest    uint64      // the lowest index that was stored
 	deletions [][2]uint64 // first and last index
 	keys      map[string]bool
@@ -43,15 +43,15 @@ type changes struct {
 func (j *journal) begin() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.pending = &changes{lowest: math.MaxUint64, keys: maps.Clone(j.keys)}
+	j.pending = &changeSet{lowest: math.MaxUint64, keys: maps.Clone(j.keys)}
 }
 
-// take returns the changes since the last call.
-func (j *journal) take() *changes {
+// takeChanges returns the changes since the last call.
+func (j *journal) takeChanges() *changeSet {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	taken := j.pending
-	j.pending = &changes{lowest: math.MaxUint64, keys: make(map[string]bool)}
+	j.pending = &changeSet{lowest: math.MaxUint64, keys: make(map[string]bool)}
 	return taken
 }
 
@@ -109,7 +109,7 @@ func rewriteLog(ctx context.Context, file *logFile, config Config) error {
 	}
 	lastLogged := time.Now()
 	for done := false; !done && err == nil; {
-		if done, err = c.step(); err == nil {
+		if done, err = c.copyNextBatch(); err == nil {
 			err = ctx.Err()
 		}
 		if time.Since(lastLogged) > progressInterval {
@@ -119,7 +119,7 @@ func rewriteLog(ctx context.Context, file *logFile, config Config) error {
 		}
 	}
 	if err == nil {
-		err = c.replace()
+		err = c.replaceOriginal()
 	}
 	return errors.Join(err, c.close())
 }
@@ -133,18 +133,18 @@ func beginLogCopy(file *logFile, config Config) (*logCopy, error) {
 	if err != nil {
 		return nil, err
 	}
-	from, _ := file.current()
+	from, _ := file.currentStore()
 	sealed := func(store raft.LogStore) *sealedLog {
-		return newSealedLog(store, config.Keyring, config.Identity, new(logTally), newMetrics())
+		return newSealedLog(store, config.Keyring, config.Identity, new(logByteCounter), newMetrics())
 	}
 	file.journal.begin()
 	return &logCopy{config: config, file: file, from: from, to: to, source: sealed(from), sink: sealed(to)}, nil
 }
 
-// step replays the recorded changes, copies one batch of entries, and reports whether it reached the end of the log.
+// copyNextBatch replays the recorded changes, copies one batch of entries, and reports whether it reached the end of the log.
 // Concurrent writes are recorded in the journal for the next step.
-func (c *logCopy) step() (done bool, err error) {
-	if err := c.replay(c.file.journal.take()); err != nil {
+func (c *logCopy) copyNextBatch() (done bool, err error) {
+	if err := c.replay(c.file.journal.takeChanges()); err != nil {
 		return false, err
 	}
 	first, err := c.from.FirstIndex()
@@ -174,7 +174,7 @@ func (c *logCopy) step() (done bool, err error) {
 	return c.next > last, err
 }
 
-func (c *logCopy) replay(changed *changes) error {
+func (c *logCopy) replay(changed *changeSet) error {
 	if changed.err != nil {
 		return fmt.Errorf("a write to the log failed during the copy: %w", changed.err)
 	}
@@ -196,12 +196,12 @@ func (c *logCopy) replay(changed *changes) error {
 	return nil
 }
 
-// replace blocks all access to the log, copies the remaining entries, and renames the copy to raft.db.
-func (c *logCopy) replace() (err error) {
+// replaceOriginal blocks all access to the log, copies the remaining entries, and renames the copy to raft.db.
+func (c *logCopy) replaceOriginal() (err error) {
 	c.file.mu.Lock()
 	defer c.file.mu.Unlock()
 	for done := false; !done; {
-		if done, err = c.step(); err != nil {
+		if done, err = c.copyNextBatch(); err != nil {
 			return err
 		}
 	}
@@ -221,7 +221,7 @@ func (c *logCopy) replace() (err error) {
 // close closes the old file if it was replaced. Otherwise it closes and removes the unfinished copy.
 func (c *logCopy) close() error {
 	c.file.journal.end()
-	if store, _ := c.file.current(); store == c.to {
+	if store, _ := c.file.currentStore(); store == c.to {
 		return c.from.Close()
 	}
 	return errors.Join(c.to.Close(), os.Remove(filepath.Join(c.config.Dir, compactFile)))

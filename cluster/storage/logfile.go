@@ -141,8 +141,8 @@ func (f *logFile) SetUint64(key []byte, value uint64) error {
 	return err
 }
 
-// current returns the open store and a channel that is closed when the store is replaced.
-func (f *logFile) current() (*raftboltdb.BoltStore, <-chan struct{}) {
+// currentStore returns the open store and a channel that is closed when the store is replaced.
+func (f *logFile) currentStore() (*raftboltdb.BoltStore, <-chan struct{}) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	return f.store, f.replaced
@@ -150,15 +150,15 @@ func (f *logFile) current() (*raftboltdb.BoltStore, <-chan struct{}) {
 
 // Stats returns bbolt's statistics.
 func (f *logFile) Stats() bbolt.Stats {
-	store, _ := f.current()
+	store, _ := f.currentStore()
 	return store.Stats()
 }
 
-// RunMetrics exports the statistics of the current file until ctx is done. It switches to the new file when the file is
+// ExportMetrics exports the statistics of the current file until ctx is done. It switches to the new file when the file is
 // replaced.
-func (f *logFile) RunMetrics(ctx context.Context, interval time.Duration) {
+func (f *logFile) ExportMetrics(ctx context.Context, interval time.Duration) {
 	for ctx.Err() == nil {
-		store, replaced := f.current()
+		store, replaced := f.currentStore()
 		open, cancel := context.WithCancel(ctx)
 		go func() {
 			defer cancel()
@@ -173,6 +173,6 @@ func (f *logFile) RunMetrics(ctx context.Context, interval time.Duration) {
 
 // Close closes the file. It must not be called while a log copy is running.
 func (f *logFile) Close() error {
-	store, _ := f.current()
+	store, _ := f.currentStore()
 	return store.Close()
 }

@@ -62,18 +62,18 @@ func (m *metrics) collectors() []prometheus.Collector {
 	}
 }
 
-// logTally counts the bytes appended to the log, and tracks how many of those bytes are covered by the newest snapshot.
-type logTally struct{ appended, covered atomic.Int64 }
+// logByteCounter counts the bytes appended to the log, and tracks how many of those bytes are covered by the newest snapshot.
+type logByteCounter struct{ appended, covered atomic.Int64 }
 
-func (t *logTally) add(n int64) { t.appended.Add(n) }
+func (t *logByteCounter) add(n int64) { t.appended.Add(n) }
 
-// mark returns the current count. Call it when a snapshot starts, and pass the result to markCovered when the snapshot
+// total returns the current count. Call it when a snapshot starts, and pass the result to markCovered when the snapshot
 // is complete.
-func (t *logTally) mark() int64 { return t.appended.Load() }
+func (t *logByteCounter) total() int64 { return t.appended.Load() }
 
-func (t *logTally) markCovered(mark int64) { t.covered.Store(mark) }
+func (t *logByteCounter) markCovered(mark int64) { t.covered.Store(mark) }
 
-func (t *logTally) sinceSnapshot() int64 {
+func (t *logByteCounter) sinceSnapshot() int64 {
 	covered := t.covered.Load() // loaded first, so that the result is never negative
 	return t.appended.Load() - covered
 }

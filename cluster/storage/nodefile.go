@@ -114,9 +114,9 @@ func ReadNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 	return record, nil
 }
 
-// SuspendNodeFile renames node.json. This prevents any node from starting with the data directory until NodeFile.Write
+// DisableNodeFile renames node.json. This prevents any node from starting with the data directory until NodeFile.Write
 // stores a new incarnation.
-func SuspendNodeFile(dir string) error {
+func DisableNodeFile(dir string) error {
 	err := os.Rename(filepath.Join(dir, nodeFile), filepath.Join(dir, restoringFile))
 	if err != nil && !errors.Is(err, os.ErrNotExist) { // an interrupted restore may have renamed it already
 		return err

@@ -189,7 +189,7 @@ func (r *resealer) resealSnapshots(ctx context.Context) error {
 			if err := r.config.Settings.checkFreeSpace(r.config.Dir, metas[0].Size); err != nil {
 				return err
 			}
-			if err := s.copy(ctx, metas[0].ID); err != nil {
+			if err := s.copyWithActiveKey(ctx, metas[0].ID); err != nil {
 				return err
 			}
 		}
@@ -228,11 +228,11 @@ func (s *sealedSnapshots) keyID(id string) string {
 	if _, _, err := readLabel(file, labelSnapshot); err != nil {
 		return ""
 	}
-	return seal.StreamKeyID(file)
+	return seal.ReadStreamKeyID(file)
 }
 
-// copy copies a snapshot and seals the copy with the active key.
-func (s *sealedSnapshots) copy(ctx context.Context, id string) error {
+// copyWithActiveKey copies a snapshot and seals the copy with the active key.
+func (s *sealedSnapshots) copyWithActiveKey(ctx context.Context, id string) error {
 	meta, plain, err := s.Open(id)
 	if err != nil {
 		return err
@@ -240,7 +240,7 @@ func (s *sealedSnapshots) copy(ctx context.Context, id string) error {
 	defer plain.Close()
 	defer context.AfterFunc(ctx, func() { _ = plain.Close() })()
 	target := *s
-	target.tally = new(logTally)               // the copy must not count newer log entries as covered
+	target.tally = new(logByteCounter)         // the copy must not count newer log entries as covered
 	_, addresses := raft.NewInmemTransport("") // encodes peer addresses unchanged, like the real transport
 	sink, err := target.Create(meta.Version, meta.Index, meta.Term, meta.Configuration, meta.ConfigurationIndex, addresses)
 	if err != nil {

@@ -185,10 +185,10 @@ func TestLogCopy_replaysConcurrentWrites(t *testing.T) {
 			requireNoError(t, disk.StoreLogs(newLogEntries(1, 20, 1)), model.StoreLogs(newLogEntries(1, 20, 1)))
 			c, err := beginLogCopy(s.bolt, s.resealer.config)
 			requireNoError(t, err)
-			if done, err := c.step(); !done || err != nil {
+			if done, err := c.copyNextBatch(); !done || err != nil {
 				t.Fatalf("step: %t, %v", done, err)
 			}
-			requireNoError(t, write(disk), write(model), c.replace(), c.close())
+			requireNoError(t, write(disk), write(model), c.replaceOriginal(), c.close())
 			assertLogsEqual(t, disk, model, 2*copyEntries+2)
 			got, _ := disk.GetUint64([]byte(CurrentTerm))
 			if want, _ := model.GetUint64([]byte(CurrentTerm)); got != want {

@@ -31,7 +31,7 @@ type sealedSnapshots struct {
 	dir     string // snapshot directory
 	id      seal.Identity
 	box     *seal.Box
-	tally   *logTally
+	tally   *logByteCounter
 	metrics *metrics
 	logger  *slog.Logger
 
@@ -39,7 +39,7 @@ type sealedSnapshots struct {
 }
 
 // openSnapshots opens the snapshot store in the data directory and removes unfinished snapshots.
-func openSnapshots(config Config, tally *logTally, metrics *metrics) (*sealedSnapshots, error) {
+func openSnapshots(config Config, tally *logByteCounter, metrics *metrics) (*sealedSnapshots, error) {
 	dir := filepath.Join(config.Dir, snapshotDirectory)
 	id := config.Identity
 	logger := config.Logger
@@ -86,7 +86,7 @@ func (s *sealedSnapshots) Create(
 	version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration, configurationIndex uint64,
 	trans raft.Transport,
 ) (raft.SnapshotSink, error) {
-	start, mark := time.Now(), s.tally.mark()
+	start, mark := time.Now(), s.tally.total()
 	inner, err := s.inner.Create(version, index, term, configuration, configurationIndex, trans)
 	if err != nil {
 		return nil, fmt.Errorf("create snapshot: %w", err)
@@ -237,7 +237,7 @@ type sealedSink struct {
 	inner  raft.SnapshotSink
 	stream io.WriteCloser
 	start  time.Time
-	mark   int64 // logTally count when the snapshot started
+	mark   int64 // logByteCounter count when the snapshot started
 
 	file          *os.File // the inner sink's file, opened separately for fsync
 	plain, sealed int64

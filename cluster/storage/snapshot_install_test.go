@@ -52,9 +52,9 @@ func (f *concatFSM) content() []byte {
 	return slices.Clone(f.state)
 }
 
-// restoresWithoutProgress returns the number of restored snapshots, or 0 if an entry has been applied since the last
+// countRestoresWithoutProgress returns the number of restored snapshots, or 0 if an entry has been applied since the last
 // restore.
-func (f *concatFSM) restoresWithoutProgress() int {
+func (f *concatFSM) countRestoresWithoutProgress() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.applied > 0 {
@@ -224,7 +224,7 @@ func TestRepair_endsSnapshotInstallLoop(t *testing.T) {
 
 	follower := startRaft(t, bench, "b", 10240)
 	leader.join(t, follower)
-	pollUntil(t, "repeated snapshot installs", func() bool { return follower.machine.restoresWithoutProgress() >= 3 })
+	pollUntil(t, "repeated snapshot installs", func() bool { return follower.machine.countRestoresWithoutProgress() >= 3 })
 	follower.stop(t)
 
 	follower = startRaft(t, bench, "b", 10240)
@@ -245,7 +245,7 @@ func TestBackup_restoresThroughRaft(t *testing.T) {
 	leader := startLeader(t, bench)
 	view := newBackupView(t, testIdentity, 2000)
 	backup := mustWriteBackup(t, view, ring)
-	summary, err := VerifyBackupOf(bytes.NewReader(backup), ring, testIdentity)
+	summary, err := VerifyBackupForCluster(bytes.NewReader(backup), ring, testIdentity)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,12 +26,12 @@ type spaceMonitor struct {
 	metrics  *metrics
 	logger   *slog.Logger
 
-	low  atomic.Pointer[lowSpace] // nil if there is enough free space
+	low  atomic.Pointer[lowSpaceReading] // nil if there is enough free space
 	stop context.CancelFunc
 	done sync.WaitGroup
 }
 
-type lowSpace struct{ free, limit uint64 }
+type lowSpaceReading struct{ free, limit uint64 }
 
 // startSpaceMonitor measures the disk once, and then periodically in the background until Close is called.
 func startSpaceMonitor(config Config, bolt *logFile, metrics *metrics) *spaceMonitor {
@@ -42,7 +42,7 @@ func startSpaceMonitor(config Config, bolt *logFile, metrics *metrics) *spaceMon
 	s.measure()
 	s.done.Go(func() { s.run(ctx) })
 	// exports the freelist gauges; see telemetry.RaftSink
-	s.done.Go(func() { bolt.RunMetrics(ctx, s.settings.SpaceCheckInterval) })
+	s.done.Go(func() { bolt.ExportMetrics(ctx, s.settings.SpaceCheckInterval) })
 	return s
 }
 
@@ -52,8 +52,8 @@ func (s *spaceMonitor) Close() {
 	s.done.Wait()
 }
 
-// Healthy returns ErrLowSpace if the disk is nearly full.
-func (s *spaceMonitor) Healthy() error {
+// CheckHealth returns ErrLowSpace if the disk is nearly full.
+func (s *spaceMonitor) CheckHealth() error {
 	low := s.low.Load()
 	if low == nil {
 		return nil
@@ -96,7 +96,7 @@ func (s *spaceMonitor) measure() {
 		}
 		return
 	}
-	s.low.Store(&lowSpace{free: free, limit: limit})
+	s.low.Store(&lowSpaceReading{free: free, limit: limit})
 	if !wasLow {
 		s.logger.Error("the disk is nearly full; rejecting writes", "free_bytes", free, "limit_bytes", limit)
 	}

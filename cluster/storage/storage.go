@@ -42,7 +42,7 @@ type Storage struct {
 	resealer *resealer
 	watchdog *watchdog
 	space    *spaceMonitor
-	tally    *logTally
+	tally    *logByteCounter
 	metrics  *metrics
 }
 
@@ -132,7 +132,7 @@ func Open(config Config) (*Storage, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open storage: %w", err)
 	}
-	s := &Storage{lock: lock, tally: new(logTally), metrics: newMetrics()}
+	s := &Storage{lock: lock, tally: new(logByteCounter), metrics: newMetrics()}
 	nodeRing := config.Keyring
 	config.Keyring = nodeRing.Clone() // see resealer
 	snapshots, err := s.open(config)
@@ -203,13 +203,13 @@ func (s *Storage) closeFiles() error {
 	return errors.Join(err, s.lock.Close())
 }
 
-// Healthy returns an error if this node should not accept writes: ErrStalled while a disk operation is slow, or
+// CheckHealth returns an error if this node should not accept writes: ErrStalled while a disk operation is slow, or
 // ErrLowSpace while the disk is nearly full. It uses the latest measurements and never blocks.
-func (s *Storage) Healthy() error {
-	if err := s.watchdog.Healthy(); err != nil {
+func (s *Storage) CheckHealth() error {
+	if err := s.watchdog.CheckHealth(); err != nil {
 		return err
 	}
-	return s.space.Healthy()
+	return s.space.CheckHealth()
 }
 
 // IsResealed reports whether the log and the snapshots are sealed entirely with the active key. It never blocks.
@@ -217,7 +217,7 @@ func (s *Storage) IsResealed() bool { return s.resealer.isResealed() }
 
 // IsLowOnSpace reports whether the disk is nearly full. Unlike Healthy, it reports this even while the disk is stalled.
 // It never blocks.
-func (s *Storage) IsLowOnSpace() bool { return s.space.Healthy() != nil }
+func (s *Storage) IsLowOnSpace() bool { return s.space.CheckHealth() != nil }
 
 // NextIndexAndTerm returns an index and a term that this node has never used. The index is beyond both the last log
 // entry and the newest snapshot. The term is higher than any that this node has seen. In an empty directory, both are

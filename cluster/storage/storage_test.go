@@ -261,7 +261,7 @@ func TestStorage_persistsAcrossRestarts(t *testing.T) {
 	if err != nil || len(metas) != 1 || metas[0].Size != int64(len(content)) {
 		t.Fatalf("snapshots %+v, %v", metas, err)
 	}
-	if err := s.Healthy(); err != nil {
+	if err := s.CheckHealth(); err != nil {
 		t.Error(err)
 	}
 }

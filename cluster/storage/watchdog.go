@@ -76,8 +76,8 @@ func (w *watchdog) Close() {
 	w.done.Wait()
 }
 
-// Healthy returns ErrStalled while a slow call is in progress.
-func (w *watchdog) Healthy() error {
+// CheckHealth returns ErrStalled while a slow call is in progress.
+func (w *watchdog) CheckHealth() error {
 	call := w.slowest.Load()
 	if call == nil {
 		return nil
@@ -114,7 +114,7 @@ func (w *watchdog) run() {
 		}
 		now := time.Now()
 		if pause := now.Sub(lastTick) - w.tick; pause > w.slow {
-			w.discountPause(pause)
+			w.subtractPause(pause)
 		}
 		lastTick = now
 		op, d := w.checkCalls(now)
@@ -128,9 +128,9 @@ func (w *watchdog) run() {
 	}
 }
 
-// discountPause is called after the whole process was paused. It subtracts the length of the pause from each running
+// subtractPause is called after the whole process was paused. It subtracts the length of the pause from each running
 // call's elapsed time, because the disk did not cause that delay.
-func (w *watchdog) discountPause(pause time.Duration) {
+func (w *watchdog) subtractPause(pause time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, call := range w.calls {

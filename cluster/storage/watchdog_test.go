@@ -73,13 +73,13 @@ func TestWatchdog_detectsHangingCalls(t *testing.T) {
 			bench, stalls := newWatchdogFixture(t, disk)
 			s := bench.open(t)
 			defer closeStorage(t, s)
-			if err := s.Healthy(); err != nil {
+			if err := s.CheckHealth(); err != nil {
 				t.Fatal(err)
 			}
 			done := make(chan error)
 			go func() { done <- call(s) }()
-			pollUntil(t, "unhealthy storage", func() bool { return errors.Is(s.Healthy(), ErrStalled) })
-			assertErrorContains(t, s.Healthy(), "storage_stalled", op)
+			pollUntil(t, "unhealthy storage", func() bool { return errors.Is(s.CheckHealth(), ErrStalled) })
+			assertErrorContains(t, s.CheckHealth(), "storage_stalled", op)
 			if got := <-stalls; got != op {
 				t.Errorf("unexpected stall reported for %s", got)
 			}
@@ -90,7 +90,7 @@ func TestWatchdog_detectsHangingCalls(t *testing.T) {
 			}
 			disk.release <- struct{}{}
 			assertErrorContains(t, <-done, disk.fail.Error()) // compare the text, because raft's cache does not wrap errors
-			pollUntil(t, "healthy storage", func() bool { return s.Healthy() == nil })
+			pollUntil(t, "healthy storage", func() bool { return s.CheckHealth() == nil })
 			if got := metricValue(t, s.metrics.slowCalls.WithLabelValues(op)); got != 1 {
 				t.Errorf("%v slow calls counted", got)
 			}
@@ -137,12 +137,12 @@ func TestWatchdog_doesNotReportSlowCallAsStall(t *testing.T) {
 	defer closeStorage(t, s)
 	done := make(chan error)
 	go func() { done <- s.Logs.StoreLog(newLogEntries(1, 1, 1)[0]) }()
-	pollUntil(t, "a slow call", func() bool { return s.Healthy() != nil })
+	pollUntil(t, "a slow call", func() bool { return s.CheckHealth() != nil })
 	disk.release <- struct{}{}
 	if err := <-done; err != nil {
 		t.Fatal(err)
 	}
-	pollUntil(t, "healthy storage", func() bool { return s.Healthy() == nil })
+	pollUntil(t, "healthy storage", func() bool { return s.CheckHealth() == nil })
 	if len(stalls) != 0 {
 		t.Errorf("unexpected stall reported for %s", <-stalls)
 	}
@@ -156,7 +156,7 @@ func TestWatchdog_ignoresProcessPause(t *testing.T) {
 	}
 	id := w.begin(OpStoreLogs)
 	resumed := time.Now().Add(12 * time.Second)
-	w.discountPause(12*time.Second - time.Millisecond)
+	w.subtractPause(12*time.Second - time.Millisecond)
 	if op, d := w.checkCalls(resumed); op != OpStoreLogs || d > w.slow {
 		t.Errorf("%s has been running for %s", op, d)
 	}
@@ -178,7 +178,7 @@ func TestStorage_doesNotCacheFailedWrite(t *testing.T) {
 	}
 }
 
-func TestHealthy_reportsLowSpace(t *testing.T) {
+func TestCheckHealth_reportsLowSpace(t *testing.T) {
 	const gib = 1 << 30
 	bench := newFixture(t)
 	bench.settings.SpaceCheckInterval = time.Millisecond
@@ -197,7 +197,7 @@ func TestHealthy_reportsLowSpace(t *testing.T) {
 	}
 	s := bench.open(t)
 	defer closeStorage(t, s)
-	if err := s.Healthy(); err != nil {
+	if err := s.CheckHealth(); err != nil {
 		t.Fatal(err)
 	}
 	steps := []struct {
@@ -214,31 +214,31 @@ func TestHealthy_reportsLowSpace(t *testing.T) {
 		total.Store(step.total)
 		free.Store(step.free)
 		pollUntil(t, "the new free space to be measured", func() bool {
-			return errors.Is(s.Healthy(), ErrLowSpace) == step.low
+			return errors.Is(s.CheckHealth(), ErrLowSpace) == step.low
 		})
 	}
 	free.Store(0)
-	pollUntil(t, "low storage", func() bool { return s.Healthy() != nil })
-	assertErrorContains(t, s.Healthy(), "storage_low", bench.dir, "make room")
+	pollUntil(t, "low storage", func() bool { return s.CheckHealth() != nil })
+	assertErrorContains(t, s.CheckHealth(), "storage_low", bench.dir, "make room")
 	broken.Store(true)
 	pollUntil(t, "a failed measurement", func() bool {
 		return strings.Contains(bench.log.String(), "cannot measure free disk space")
 	})
-	if !errors.Is(s.Healthy(), ErrLowSpace) {
+	if !errors.Is(s.CheckHealth(), ErrLowSpace) {
 		t.Error("a failed measurement cleared the low space error")
 	}
 }
 
 // This test measures the real disk twice: first with a threshold that no disk can meet, and then with a threshold that
 // every disk meets.
-func TestHealthy_measuresRealDisk(t *testing.T) {
+func TestCheckHealth_measuresRealDisk(t *testing.T) {
 	bench := newFixture(t)
 	bench.settings.DiskSpace = diskSpace
 	bench.settings.minFreePercent = 100
 	bench.settings.minFree = 1 << 62
 	s := bench.open(t)
 	defer closeStorage(t, s)
-	if err := s.Healthy(); !errors.Is(err, ErrLowSpace) {
+	if err := s.CheckHealth(); !errors.Is(err, ErrLowSpace) {
 		t.Errorf("got error %v, want ErrLowSpace", err)
 	}
 	bench = newFixture(t)
@@ -246,7 +246,7 @@ func TestHealthy_measuresRealDisk(t *testing.T) {
 	bench.settings.minFree = 0
 	s = bench.open(t)
 	defer closeStorage(t, s)
-	if err := s.Healthy(); err != nil {
+	if err := s.CheckHealth(); err != nil {
 		t.Error(err)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 // lowercaseHeaders returns the identity header names in lower case, as HTTP/2 requires.
 func lowercaseHeaders() []string {
-	names := apps.Headers()
+	names := apps.IdentityHeaderNames()
 	for i, name := range names {
 		names[i] = strings.ToLower(name)
 	}
@@ -36,7 +36,7 @@ func TestDeployExamples_nginxReplacesIdentityHeaders(t *testing.T) {
 	for _, match := range regexp.MustCompile(`auth_request_set\s+(\$\w+)\s+\$upstream_http_(\w+);`).FindAllStringSubmatch(text, -1) {
 		variables[strings.ReplaceAll(match[2], "_", "-")] = match[1]
 	}
-	for _, name := range apps.Headers() {
+	for _, name := range apps.IdentityHeaderNames() {
 		variable := variables[strings.ToLower(name)]
 		if set := regexp.MustCompile(`proxy_set_header ` + name + `\s+\` + variable + `;`); variable == "" ||
 			!set.MatchString(text) {
@@ -97,7 +97,7 @@ func TestDeployExamples_traefikReplacesIdentityHeaders(t *testing.T) {
 		t.Errorf("the middlewares run in the order %v", order)
 	}
 	removed := file.HTTP.Middlewares["no-identity"].Headers.Request
-	for _, name := range apps.Headers() {
+	for _, name := range apps.IdentityHeaderNames() {
 		for _, spelling := range []string{name, strings.ReplaceAll(name, "-", "_")} {
 			if value, ok := removed[spelling]; !ok || value != "" {
 				t.Errorf("header %s from the client is not removed", spelling)
@@ -105,7 +105,7 @@ func TestDeployExamples_traefikReplacesIdentityHeaders(t *testing.T) {
 		}
 	}
 	verify := file.HTTP.Middlewares["verify"].ForwardAuth
-	if !slices.Equal(verify.Response, apps.Headers()) || !strings.HasSuffix(verify.Address, apps.PathVerify) || verify.Trust {
+	if !slices.Equal(verify.Response, apps.IdentityHeaderNames()) || !strings.HasSuffix(verify.Address, apps.PathVerify) || verify.Trust {
 		t.Errorf("unexpected forwardAuth settings: %+v", verify)
 	}
 	if signIn := file.HTTP.Middlewares["sign-in"].Errors; signIn.Query != apps.PathStart+"?rd={url}" ||

@@ -50,7 +50,7 @@ func newDevCommand() *cobra.Command {
 		cmd.AddCommand(&cobra.Command{
 			Use: action.name + " NODE", Short: action.short, Args: cli.ValidateArgs(cobra.ExactArgs(1)),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				if err := dev.Control(cmd.Context(), o.Dir, action.name, args[0]); err != nil {
+				if err := dev.ControlNode(cmd.Context(), o.Dir, action.name, args[0]); err != nil {
 					return err
 				}
 				return out.PrintResult(cmd.OutOrStdout(), "Node %s %s.", args[0], action.result)
@@ -63,7 +63,7 @@ func newDevCommand() *cobra.Command {
 		Args:    cli.ValidateArgs(cobra.ExactArgs(2)),
 		Example: "domicile dev dns _domicile-challenge.hopper.example domicile-verification=…",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := dev.Publish(cmd.Context(), o.Dir, args[0], args[1]); err != nil {
+			if err := dev.SetTXTRecord(cmd.Context(), o.Dir, args[0], args[1]); err != nil {
 				return err
 			}
 			return out.PrintResult(cmd.OutOrStdout(), "Set the TXT record of %s to %q.", args[0], args[1])

@@ -19,7 +19,7 @@ const nodeValidity = 2 * 365 * 24 * time.Hour
 func newPKICommand() *cobra.Command {
 	out := new(cli.Output)
 	cmd := cli.NewParentCommand("pki", "Manage a region's CA, node certificates and keyring",
-		newPKIInitCommand(out), newPKINodeCommand(out), newPKIAuthorityCommand(), newPKIRevokeCommand(out),
+		newPKIInitCommand(out), newPKINodeCommand(out), newPKIRotateCACommand(), newPKIRevokeCommand(out),
 		cli.NewKeyringCommand())
 	out.AddFlag(cmd)
 	return cmd
@@ -58,7 +58,7 @@ func newPKINodeCommand(out *cli.Output) *cobra.Command {
 			if replace {
 				write = func(path string, content []byte) error { return cli.WriteBytes(cmd.Context(), path, content) }
 			}
-			if err := issueNode(dir, node, hosts, write); err != nil {
+			if err := issueNodeCertificate(dir, node, hosts, write); err != nil {
 				return err
 			}
 			return out.PrintResult(cmd.OutOrStdout(), "node %s: wrote %s.pem and %s.key to %s", node, node, node, dir)
@@ -95,8 +95,8 @@ func initRegion(dir, region string) error {
 	return nil
 }
 
-// issueNode issues a node certificate signed by the CA in dir, and writes NODE.pem and NODE.key to dir.
-func issueNode(dir, node string, hosts []string, write func(string, []byte) error) error {
+// issueNodeCertificate issues a node certificate signed by the CA in dir, and writes NODE.pem and NODE.key to dir.
+func issueNodeCertificate(dir, node string, hosts []string, write func(string, []byte) error) error {
 	if node == "ca" {
 		return cli.Usagef("a node cannot be named ca, because ca.pem and ca.key are the CA's files; choose another name")
 	}
@@ -108,7 +108,7 @@ func issueNode(dir, node string, hosts []string, write func(string, []byte) erro
 	if err != nil {
 		return fmt.Errorf("read the CA key: %w", err)
 	}
-	cert, key, err := seal.IssueNode(caCert, caKey, node, hosts, time.Now(), nodeValidity)
+	cert, key, err := seal.IssueNodeCertificate(caCert, caKey, node, hosts, time.Now(), nodeValidity)
 	if err != nil {
 		return fmt.Errorf("cannot issue a certificate for %s: %w", node, err)
 	}

@@ -19,7 +19,7 @@ import (
 	"domicile/internal/textfile"
 )
 
-func newPKIAuthorityCommand() *cobra.Command {
+func newPKIRotateCACommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rotate-ca", Short: "Rotate a region's CA without downtime", Args: cli.ValidateArgs(cobra.NoArgs),
 		Long: "Adds a new CA for the same cluster to ca.pem and replaces ca.key. Copy ca.pem to every node, then give each node a\nnew certificate (pki node --replace). Finally, run this command with --finish --check-nodes to remove the old CA,\nand distribute ca.pem again.",
@@ -28,7 +28,7 @@ func newPKIAuthorityCommand() *cobra.Command {
 	finish := cmd.Flags().Bool("finish", false, "remove all CAs except the newest")
 	nodes := cli.NewIssuerCheck(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if nodes.Requested() && !*finish {
+		if nodes.IsRequested() && !*finish {
 			return cli.Usagef("checking running nodes requires --finish")
 		}
 		file := filepath.Join(*dir, "ca.pem")
@@ -40,7 +40,7 @@ func newPKIAuthorityCommand() *cobra.Command {
 		if *finish {
 			result, err = removeOldCAs(cmd, *dir, authorities, nodes)
 		} else {
-			result, err = addAuthority(cmd.Context(), *dir, authorities.Encode())
+			result, err = addCA(cmd.Context(), *dir, authorities.Encode())
 		}
 		if err != nil {
 			return err
@@ -54,7 +54,7 @@ func newPKIAuthorityCommand() *cobra.Command {
 // in dir or by a running node.
 func removeOldCAs(cmd *cobra.Command, dir string, authorities *seal.Authorities, nodes *cli.IssuerCheck) (string, error) {
 	before := listValidCertificates(dir, authorities)
-	dropped := authorities.DropOlder()
+	dropped := authorities.RemoveOldCAs()
 	after := listValidCertificates(dir, authorities)
 	if old := slices.DeleteFunc(before, func(name string) bool { return slices.Contains(after, name) }); len(old) > 0 {
 		return "", fmt.Errorf("these certificates depend on the old CA: %s; renew them, or delete them if no node uses them", strings.Join(old, ", "))
@@ -81,9 +81,9 @@ func listValidCertificates(dir string, authorities *seal.Authorities) (names []s
 	return names
 }
 
-// addAuthority adds a new CA to ca.pem and replaces ca.key. The old key is not needed, so this also works if that key
+// addCA adds a new CA to ca.pem and replaces ca.key. The old key is not needed, so this also works if that key
 // was lost. It is safe to run again after an interruption.
-func addAuthority(ctx context.Context, dir string, current []byte) (string, error) {
+func addCA(ctx context.Context, dir string, current []byte) (string, error) {
 	certificate, key, err := seal.RenewAuthority(current, time.Now())
 	if err != nil {
 		return "", err

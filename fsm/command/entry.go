@@ -64,7 +64,7 @@ func DecodeEntry(data []byte) (DecodedEntry, error) {
 	}
 	r := wire.NewReader(unsafe.String(unsafe.SliceData(data), len(data))[1:]) // safe because the result does not reference data
 	e := DecodedEntry{Region: strings.Clone(r.Text()), Cluster: strings.Clone(r.Text()), At: directory.Time(r.Int())}
-	n := r.Count()
+	n := r.ListLen()
 	e.Commands = make([]Command, 0, n)
 	for i := range n {
 		text := r.Text()
@@ -77,7 +77,7 @@ func DecodeEntry(data []byte) (DecodedEntry, error) {
 		}
 		e.Commands = append(e.Commands, c)
 	}
-	if err := r.Done(); err != nil {
+	if err := r.Finish(); err != nil {
 		return DecodedEntry{}, fmt.Errorf("entry: %w", err)
 	}
 	return e, nil

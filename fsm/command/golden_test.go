@@ -148,7 +148,7 @@ func TestResult_golden(t *testing.T) {
 		result.Encode(&w)
 		checkGolden(t, name, w.Bytes())
 		r := wire.NewReader(string(w.Bytes()))
-		if decoded := command.DecodeResult(r); r.Done() != nil || !reflect.DeepEqual(decoded, result) {
+		if decoded := command.DecodeResult(r); r.Finish() != nil || !reflect.DeepEqual(decoded, result) {
 			t.Errorf("decoded %+v %v, want %+v", decoded, r.Err(), result)
 		}
 		if (result.Err() == nil) != (result.Error == nil) {
@@ -231,13 +231,13 @@ func FuzzDecodeResult(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data string) {
 		r := wire.NewReader(data)
 		result := command.DecodeResult(r)
-		if r.Done() != nil {
+		if r.Finish() != nil {
 			return
 		}
 		var w wire.Writer
 		result.Encode(&w)
 		r = wire.NewReader(string(w.Bytes()))
-		if redecoded := command.DecodeResult(r); r.Done() != nil || !reflect.DeepEqual(redecoded, result) {
+		if redecoded := command.DecodeResult(r); r.Finish() != nil || !reflect.DeepEqual(redecoded, result) {
 			t.Errorf("decoded %+v, then %+v (%v)", result, redecoded, r.Err())
 		}
 	})

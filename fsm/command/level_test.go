@@ -125,7 +125,7 @@ func findLaterCalls(t *testing.T) []string {
 					continue
 				}
 				ast.Inspect(function, func(n ast.Node) bool {
-					if level := laterLevel(n); level != "" {
+					if level := levelOfLaterCall(n); level != "" {
 						found = append(found, fmt.Sprintf("%s.%s %s", file.Name, receiverOrFuncName(function), level))
 					}
 					return true
@@ -137,8 +137,8 @@ func findLaterCalls(t *testing.T) []string {
 	return found
 }
 
-// laterLevel returns the name of the level if n is a call to the Later method. Otherwise it returns "".
-func laterLevel(n ast.Node) string {
+// levelOfLaterCall returns the name of the level if n is a call to the Later method. Otherwise it returns "".
+func levelOfLaterCall(n ast.Node) string {
 	call, ok := n.(*ast.CallExpr)
 	if !ok {
 		return ""

@@ -34,7 +34,7 @@ func readNote(r *wire.Reader) (*directory.SyncNote, error) {
 	}
 	part := wire.NewReader(strings.Clone(body))
 	note := wire.Read(part, noteFields)
-	return note, part.Done()
+	return note, part.Finish()
 }
 
 // AppendSyncLog adds rows to the organization's sync log. It is for requests that were not already logged through

@@ -62,7 +62,7 @@ type Arrive struct {
 	Frozen  uint64 // see directory.Move
 	Slug    string // empty to keep the archive's slug
 	Parts   []directory.PartID
-	Secrets []directory.Resealed
+	Secrets []directory.ResealedSecret
 }
 
 func (*Arrive) Kind() Kind { return KindArrive }

@@ -7,7 +7,7 @@ import (
 	"domicile/fsm/command"
 )
 
-func TestCommand_protectOwnersNeedsLevelTen(t *testing.T) {
+func TestProtectOwners_requiresLevelTen(t *testing.T) {
 	for _, p := range samples() {
 		c := sampleCommand(p)
 		c.ProtectOwners = true

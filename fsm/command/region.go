@@ -112,12 +112,12 @@ func (m *AckMessages) fields(f wire.Fields) {
 
 // Reseal replaces sealed secrets with re-encrypted ones, either for an organization or for the region. It skips any
 // secret that changed after the proposer read it.
-type Reseal struct{ Secrets []directory.Resealed }
+type Reseal struct{ Secrets []directory.ResealedSecret }
 
 func (*Reseal) Kind() Kind             { return KindReseal }
 func (r *Reseal) fields(f wire.Fields) { wire.List(f, &r.Secrets, resealedFields) }
 
-func resealedFields(f wire.Fields, s *directory.Resealed) {
+func resealedFields(f wire.Fields, s *directory.ResealedSecret) {
 	wire.Blob(f, &s.Old)
 	wire.Blob(f, &s.New)
 }

@@ -7,8 +7,8 @@ import "domicile/fsm/directory"
 // are acknowledged without waiting.
 func (c *Command) RevokesAccess() bool { return table[c.Payload.Kind()].revokes(c.Payload) }
 
-func always(Payload) bool { return true }
-func never(Payload) bool  { return false }
+func alwaysRevokes(Payload) bool { return true }
+func neverRevokes(Payload) bool  { return false }
 
 // deactivatesOrAdopts reports whether a ReplaceUser deactivates the user or hands the user over to the identity
 // provider. A handover may remove identity links and end the sessions that were opened through them.

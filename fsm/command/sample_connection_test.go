@@ -12,8 +12,8 @@ var connectionSamples = []command.Payload{
 	&command.CreateOrganization{OrganizationFields: secondAcme},
 	&command.PutApplication{
 		ID:           "application-2",
-		SecretHash:   hash(20),
-		PreviousHash: hash(21),
+		SecretHash:   sampleHash(20),
+		PreviousHash: sampleHash(21),
 		ApplicationFields: directory.ApplicationFields{
 			Name: "Portal", RedirectURIs: []string{"https://portal.example/callback"},
 			LogoutURIs: []string{"https://portal.example/bye"}, BackChannelURI: "https://portal.example/logout",
@@ -57,9 +57,9 @@ var connectionSamples = []command.Payload{
 	&command.DeleteDomain{Name: "new.example"},
 	&command.DeleteApplication{ID: "application-2"},
 	&command.PutProvider{
-		Issuer: "https://idp.example", Document: directory.ProviderMetadata, Seen: hashOf(sampleMetadata),
+		Issuer: "https://idp.example", Document: directory.ProviderMetadata, Seen: providerCopyHash(sampleMetadata),
 		Text: sampleMetadata + " ", Fetched: start,
-		Moves: []directory.ProviderMove{
+		Moves: []directory.EndpointMove{
 			{Endpoint: "token_endpoint", From: "idp.example", To: "new.example"},
 			{Endpoint: "userinfo_endpoint", From: "idp.example"},
 		},
@@ -71,7 +71,9 @@ var connectionSamples = []command.Payload{
 
 const sampleMetadata = `{"issuer":"https://idp.example"}`
 
-func hashOf(text string) directory.Hash { return (&directory.ProviderCopy{Text: text}).Hash() }
+func providerCopyHash(text string) directory.Hash {
+	return (&directory.ProviderCopy{Text: text}).Hash()
+}
 
 var secondAcme = command.OrganizationFields{
 	Slug: "acme-two", Name: "Acme", Domains: []string{"acme.example", "new.example"}, RootEmail: "root@acme.example",

@@ -20,10 +20,10 @@ var eighthLevelSamples = []command.Payload{
 		Attributes: []string{"title"},
 	}},
 	&command.JoinSession{
-		Session: hash(12), Application: "application-1", Code: hash(14), CodeExpiry: start + 60_000_000, Chain: true,
+		Session: sampleHash(12), Application: "application-1", Code: sampleHash(14), CodeExpiry: start + 60_000_000, Chain: true,
 	},
-	&command.RotateRefresh{Session: hash(12), Application: "application-1", Chain: 8},
-	&command.RotateRefresh{Session: hash(12), Application: "application-1", Chain: 8, TokenIndex: 5},
+	&command.RotateRefresh{Session: sampleHash(12), Application: "application-1", Chain: 8},
+	&command.RotateRefresh{Session: sampleHash(12), Application: "application-1", Chain: 8, TokenIndex: 5},
 	&command.PutSigningKey{ID: "key-3", Use: directory.KeyIDTokenRSA, Private: seal.Sealed("k3"), Public: `{"kty":"RSA"}`},
 	&command.UpdateOrganization{
 		OrganizationFields: command.OrganizationFields{
@@ -31,7 +31,7 @@ var eighthLevelSamples = []command.Payload{
 		},
 	},
 	&command.CreateKey{
-		ID: "key-8", Hash: hash(88),
+		ID: "key-8", Hash: sampleHash(88),
 		KeyFields: directory.KeyFields{
 			Name: "Mirror", Rights: []string{"events:read"}, Expires: start, Attributes: []string{"title"},
 		},

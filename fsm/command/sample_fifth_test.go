@@ -8,10 +8,10 @@ import (
 // fifthLevelSamples contains the command that raises the level to 5, and the samples that require that level.
 var fifthLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: command.FifthLevel},
-	&command.CreateKey{ID: "key-1", Hash: hash(50), KeyFields: directory.KeyFields{
+	&command.CreateKey{ID: "key-1", Hash: sampleHash(50), KeyFields: directory.KeyFields{
 		Name: "Payroll", Hint: "x7Qz", Rights: []string{"people:read", "teams:write"}, Expires: start + 3_600_000_000,
 	}},
-	&command.CreateKey{ID: "key-2", Hash: hash(51), KeyKind: directory.KeySetupLink, KeyFields: directory.KeyFields{
+	&command.CreateKey{ID: "key-2", Hash: sampleHash(51), KeyKind: directory.KeySetupLink, KeyFields: directory.KeyFields{
 		Name: "it@acme.example", Hint: "p3Aa", Rights: []string{"sign-in:set-up"},
 		ReturnURL: "https://product.example/settings",
 		Expires:   start + 3_600_000_000,

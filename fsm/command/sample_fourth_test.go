@@ -50,7 +50,7 @@ var fourthLevelSamples = []command.Payload{
 		User: "user-1", Number: "+15550100199", Challenge: directory.Hash{1, 2, 3}, ChallengeExpiry: start + 900_000_000,
 	},
 	&command.MoveRoot{
-		From: "root@acme.example", To: "it@acme.example", Challenge: hash(25), ChallengeExpiry: start + 300_000_000,
+		From: "root@acme.example", To: "it@acme.example", Challenge: sampleHash(25), ChallengeExpiry: start + 300_000_000,
 	},
 	&command.MoveRoot{RevertSeq: 8},
 	&command.StepProvisioning{From: directory.SCIMOff, To: directory.SCIMRequested},

@@ -21,44 +21,44 @@ var sessionSamples = []command.Payload{
 	},
 	&command.PutApplication{
 		ID:         "application-1",
-		SecretHash: hash(20),
+		SecretHash: sampleHash(20),
 		ApplicationFields: directory.ApplicationFields{
 			Name: "Product", RedirectURIs: []string{"https://app.example/callback"},
 			LogoutURIs: []string{"https://app.example/"}, BackChannelURI: "https://app.example/logout",
 		},
 	},
 	&command.OpenSession{
-		ID: "session-2", Hash: hash(12), User: "user-1", Connection: "connection-1", ConnectionVersion: 5,
-		Transaction: hash(13), TransactionExpiry: start + 600_000_000, Lifetime: 43_200_000_000,
+		ID: "session-2", Hash: sampleHash(12), User: "user-1", Connection: "connection-1", ConnectionVersion: 5,
+		Transaction: sampleHash(13), TransactionExpiry: start + 600_000_000, Lifetime: 43_200_000_000,
 		Issuer: "https://idp.example", Subject: "subject-1", SessionDetails: command.SessionDetails{
 			Idle: 1800_000_000, Methods: []string{"pwd", "mfa"}, Agent: "Firefox on Linux", Address: "192.0.2.7",
 		},
 		ProviderSID: "sid-1", Context: "urn:mfa", AuthTime: start - 1_000_000, Algorithm: "RS256",
 	},
-	&command.JoinSession{Session: hash(12), Application: "application-1", Code: hash(14), CodeExpiry: start + 60_000_000},
-	&command.TouchSessions{Uses: []command.SessionUse{{Hash: hash(12), At: start + 1_000_000}, {Hash: hash(99), At: start}}},
-	&command.PutSetupLink{Email: "root@acme.example", Handle: "handle-1", Hash: hash(23), Expires: start + 86_400_000_000},
+	&command.JoinSession{Session: sampleHash(12), Application: "application-1", Code: sampleHash(14), CodeExpiry: start + 60_000_000},
+	&command.TouchSessions{Uses: []command.SessionUse{{Hash: sampleHash(12), At: start + 1_000_000}, {Hash: sampleHash(99), At: start}}},
+	&command.PutSetupLink{Email: "root@acme.example", Handle: "handle-1", Hash: sampleHash(23), Expires: start + 86_400_000_000},
 	&command.PutPasskey{
-		Setup: command.Setup{Link: hash(23), Next: hash(24)}, Email: "root@acme.example", Handle: "handle-1",
+		Setup: command.Setup{Link: sampleHash(23), Next: sampleHash(24)}, Email: "root@acme.example", Handle: "handle-1",
 		Passkey: directory.Passkey{
 			ID: "raw\x00id", PublicKey: "cose", SignCount: 7, Flags: 0x45, AAGUID: "0123456789abcdef", Name: "Ann's laptop",
 		},
 	},
 	&command.PutRecovery{
-		Setup: command.Setup{Link: hash(24)}, Email: "root@acme.example", Handle: "handle-1",
-		Hashes: []directory.Hash{hash(15), hash(16)},
+		Setup: command.Setup{Link: sampleHash(24)}, Email: "root@acme.example", Handle: "handle-1",
+		Hashes: []directory.Hash{sampleHash(15), sampleHash(16)},
 	},
 	&command.OpenLocalSession{
-		ID: "session-3", Hash: hash(17), Email: "root@acme.example", User: "root-1", Challenge: hash(18),
-		ChallengeExpiry: start + 300_000_000, Recovery: hash(15), Passkey: "raw\x00id", SignCount: 8, Lifetime: 3600_000_000,
+		ID: "session-3", Hash: sampleHash(17), Email: "root@acme.example", User: "root-1", Challenge: sampleHash(18),
+		ChallengeExpiry: start + 300_000_000, Recovery: sampleHash(15), Passkey: "raw\x00id", SignCount: 8, Lifetime: 3600_000_000,
 		SessionDetails: command.SessionDetails{Methods: []string{"hwk"}, Agent: "Safari on iOS", Address: "2001:db8::7"},
 	},
 	&command.DeletePasskey{Email: "root@acme.example", ID: "raw\x00id"},
 	&command.DeleteCredentials{Email: "root@acme.example"},
 	&command.CountAttempt{
-		Counts: []command.AttemptCount{{Key: hash(19), Limit: 5}, {Key: hash(20), Limit: 20}}, Expires: start + 900_000_000,
+		Counts: []command.AttemptCount{{Key: sampleHash(19), Limit: 5}, {Key: sampleHash(20), Limit: 20}}, Expires: start + 900_000_000,
 	},
-	&command.CountAttempt{Counts: []command.AttemptCount{{Key: hash(22), Limit: 5}}, Expires: start + 900_000_000, Void: true},
+	&command.CountAttempt{Counts: []command.AttemptCount{{Key: sampleHash(22), Limit: 5}}, Expires: start + 900_000_000, Void: true},
 	&command.RemindSecret{Connection: "connection-1", Stage: 2},
 	&command.RecordRefusals{Rows: []directory.SignIn{
 		{
@@ -70,7 +70,7 @@ var sessionSamples = []command.Payload{
 	}},
 	&command.EndSessions{
 		ID: "session-2", User: "user-1", Connection: "connection-1", Subject: "subject-1", ProviderSID: "sid-1",
-		Cause: "back-channel logout", Once: hash(21), OnceExpiry: start + 120_000_000,
+		Cause: "back-channel logout", Once: sampleHash(21), OnceExpiry: start + 120_000_000,
 	},
 	&command.EndSessions{All: true, Cause: "owner"},
 	&command.DeleteLink{Connection: "connection-1", Issuer: "https://idp.example", Subject: "subject-1"},

@@ -30,7 +30,7 @@ var seventhLevelSamples = []command.Payload{
 	&command.StagePart{ID: directory.PartID{1, 2}, Content: smallestArchive},
 	&command.Arrive{
 		Reason: directory.ArrivalMoved, From: otherCluster, Frozen: 1, Slug: "acme-eu", Parts: []directory.PartID{{1, 2}},
-		Secrets: []directory.Resealed{{Old: seal.Sealed("old"), New: seal.Sealed("new")}},
+		Secrets: []directory.ResealedSecret{{Old: seal.Sealed("old"), New: seal.Sealed("new")}},
 	},
-	&command.Reseal{Secrets: []directory.Resealed{{Old: seal.Sealed("sealed\x00bytes"), New: seal.Sealed("new")}}},
+	&command.Reseal{Secrets: []directory.ResealedSecret{{Old: seal.Sealed("sealed\x00bytes"), New: seal.Sealed("new")}}},
 }

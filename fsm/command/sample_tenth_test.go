@@ -19,7 +19,7 @@ var tenthLevelSamples = []command.Payload{
 	&command.DeleteUser{ID: "user-7", KeepInvitations: true},
 	&command.FreezeOrganization{},
 	&command.DeleteOrganization{Copy: "eu-20261222T200000Z-3.deleted", Frozen: 3},
-	&command.CreateKey{ID: "key-10", Hash: hash(110), KeyFields: directory.KeyFields{
+	&command.CreateKey{ID: "key-10", Hash: sampleHash(110), KeyFields: directory.KeyFields{
 		Name: "HR", Rights: []string{"people:write"}, Expires: start + 3_600_000_000,
 		Creators: []string{"user:user-1", "key:key-1"}, SeparateOwners: true,
 	}},

@@ -24,18 +24,18 @@ var firstLevelSamples = []command.Payload{
 		SingleToken: true, Plan: "enterprise",
 	}},
 	&command.CreateSCIMClient{
-		ID: "client-1", Name: "Okta", SecretHash: hash(7),
+		ID: "client-1", Name: "Okta", SecretHash: sampleHash(7),
 		RedirectURIs: []string{"https://okta.example/callback", "http://[::1]/"},
 	},
 	&command.CreateToken{
 		Tokens: []command.NewToken{
 			{
-				ID: "token-1", Hash: hash(1), Name: "Okta", Hint: "x7Qz", Expires: start + 3600_000_000,
+				ID: "token-1", Hash: sampleHash(1), Name: "Okta", Hint: "x7Qz", Expires: start + 3600_000_000,
 				Kind: directory.TokenAccess, Client: "client-1",
 			},
-			{ID: "token-2", Hash: hash(4), Name: "Okta", Hint: "p3Aa", Kind: directory.TokenRefresh, Client: "client-1"},
+			{ID: "token-2", Hash: sampleHash(4), Name: "Okta", Hint: "p3Aa", Kind: directory.TokenRefresh, Client: "client-1"},
 		},
-		Consume: hash(5), ConsumeExpiry: start + 600_000_000,
+		Consume: sampleHash(5), ConsumeExpiry: start + 600_000_000,
 	},
 	&command.PutConnection{
 		ID: "connection-1", Issuer: "https://idp.example", ClientID: "client", ClientSecret: seal.Sealed("sealed\x00bytes"),
@@ -65,11 +65,11 @@ var firstLevelSamples = []command.Payload{
 		Add: []directory.ResourceID{"user-1"}, Remove: []directory.ResourceID{"user-2", "user-3"},
 	},
 	&command.OpenSession{
-		ID: "session-1", Hash: hash(2), User: "user-1", Connection: "connection-1", ConnectionVersion: 6,
-		Transaction: hash(3), TransactionExpiry: start + 600_000_000, Lifetime: 43_200_000_000,
+		ID: "session-1", Hash: sampleHash(2), User: "user-1", Connection: "connection-1", ConnectionVersion: 6,
+		Transaction: sampleHash(3), TransactionExpiry: start + 600_000_000, Lifetime: 43_200_000_000,
 		Issuer: "https://idp.example", Subject: "subject-1",
 	},
-	&command.CloseSession{Hash: hash(2)},
+	&command.CloseSession{Hash: sampleHash(2)},
 	&command.DeleteGroup{ID: "group-1", ExpectVersion: 10},
 	&command.DeleteUser{ID: "user-1", ExpectVersion: 8},
 	&command.RestoreUser{ID: "user-1"},
@@ -115,7 +115,7 @@ var firstLevelSamples = []command.Payload{
 // start is the leader's timestamp at the beginning of each scenario.
 const start = directory.Time(1_700_000_000_000_000)
 
-func hash(seed byte) directory.Hash { return directory.Hash(bytes.Repeat([]byte{seed}, 32)) }
+func sampleHash(seed byte) directory.Hash { return directory.Hash(bytes.Repeat([]byte{seed}, 32)) }
 
 func sampleNote() *directory.SyncNote {
 	return &directory.SyncNote{

@@ -28,8 +28,8 @@ var thirdLevelSamples = []command.Payload{
 	},
 	&command.PutSettings{SettingsFields: command.SettingsFields{ProviderPorts: []uint16{8443, 9443}}},
 	&command.OpenSession{
-		ID: "session-1", Hash: hash(30), User: "user-3", Connection: "connection-1", ConnectionVersion: 5,
-		Transaction: hash(31), TransactionExpiry: start + 600_000_000, Lifetime: 43_200_000_000,
+		ID: "session-1", Hash: sampleHash(30), User: "user-3", Connection: "connection-1", ConnectionVersion: 5,
+		Transaction: sampleHash(31), TransactionExpiry: start + 600_000_000, Lifetime: 43_200_000_000,
 		Issuer: "https://idp.example", Subject: "subject-3", Measures: "iat_from_now=183",
 	},
 	&command.AppendSyncLog{Rows: []directory.SyncRow{{

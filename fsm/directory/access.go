@@ -53,7 +53,7 @@ type Facts interface {
 	MembershipsOf(user Number) iter.Seq[Membership]
 	GrantsOf(user Number) iter.Seq[*Grant]
 	StoredTeam(id TeamID) (*Team, bool)
-	GroupOfTeam(id TeamID) (*Group, bool)
+	GroupByAutoTeamID(id TeamID) (*Group, bool)
 }
 
 // Derive computes a user's roles and teams. It is the only implementation of this logic, and is used for tokens, lists,
@@ -133,7 +133,7 @@ func (a *accessBuilder) addStoredTeam(id TeamID, reason Reason) {
 		return
 	}
 	name := team.Name
-	if group, ok := a.facts.GroupOfTeam(id); ok && a.rules.HasAutoTeam(group) {
+	if group, ok := a.facts.GroupByAutoTeamID(id); ok && a.rules.HasAutoTeam(group) {
 		name = group.DisplayName
 	}
 	a.addTeam(id, name, reason)

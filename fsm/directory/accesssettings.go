@@ -23,7 +23,7 @@ var accessModeNames = [...]string{"auto", "manual"}
 func (m AccessMode) Valid() bool { return int(m) < len(accessModeNames) }
 
 // String returns the mode's name in the API.
-func (m AccessMode) String() string { return nameOf(m, accessModeNames[:]) }
+func (m AccessMode) String() string { return enumName(m, accessModeNames[:]) }
 
 // ParseAccessMode is the inverse of AccessMode.String.
 func ParseAccessMode(name string) (AccessMode, error) {

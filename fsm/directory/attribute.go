@@ -58,7 +58,7 @@ func ValidateAttributes(field string, names []string) error {
 	}
 	for _, name := range names {
 		urn := name[:max(0, strings.LastIndexByte(name, ':'))]
-		if name != CustomAttributes && !ListsAttribute(StandardAttributes(), name) &&
+		if name != CustomAttributes && !ContainsAttribute(StandardAttributes(), name) &&
 			(!IsURN(urn) || isStandardURN(urn) || strings.HasSuffix(name, ":")) {
 			return Errorf(KindInvalid, field,
 				"unknown attribute %q; the standard attributes are %s; for attributes from extension schemas, use %s or URN:name",
@@ -68,8 +68,8 @@ func ValidateAttributes(field string, names []string) error {
 	return nil
 }
 
-// ListsAttribute reports whether list includes the named attribute. Names are case-insensitive, as in SCIM.
-func ListsAttribute(list []string, name string) bool {
+// ContainsAttribute reports whether list includes the named attribute. Names are case-insensitive, as in SCIM.
+func ContainsAttribute(list []string, name string) bool {
 	return slices.ContainsFunc(list, func(listed string) bool {
 		return len(listed) == len(name) && strings.EqualFold(listed, name) ||
 			listed == CustomAttributes && strings.Contains(name, ":")
@@ -79,21 +79,21 @@ func ListsAttribute(list []string, name string) bool {
 // AttributesOverlap reports whether an attribute list and a single entry from another list have any attribute in
 // common.
 func AttributesOverlap(list []string, item string) bool {
-	return ListsAttribute(list, item) ||
-		slices.ContainsFunc(list, func(listed string) bool { return ListsAttribute([]string{item}, listed) })
+	return ContainsAttribute(list, item) ||
+		slices.ContainsFunc(list, func(listed string) bool { return ContainsAttribute([]string{item}, listed) })
 }
 
 // Attributes maps the names of a user's attributes to their JSON values.
 type Attributes map[string]json.RawMessage
 
-// Disclose returns the user's values for the listed attributes, omitting any attributes that the organization
+// DisclosedAttributes returns the user's values for the listed attributes, omitting any attributes that the organization
 // withholds. It returns nil if no values remain.
-func (o *Organization) Disclose(user *User, list []string) (disclosed Attributes) {
+func (o *Organization) DisclosedAttributes(user *User, list []string) (disclosed Attributes) {
 	if len(list) == 0 {
 		return nil
 	}
 	for name, value := range user.AllAttributes() {
-		if ListsAttribute(list, name) && !ListsAttribute(o.Withheld, name) {
+		if ContainsAttribute(list, name) && !ContainsAttribute(o.Withheld, name) {
 			if disclosed == nil {
 				disclosed = make(Attributes)
 			}
@@ -112,7 +112,7 @@ func (u *User) AllAttributes() iter.Seq2[string, string] {
 				if a.path[0] != name {
 					continue
 				}
-				found := valueAt(value, a.path[1:])
+				found := jsonValueAt(value, a.path[1:])
 				if a.name == "locale" {
 					found, hasLocale = languageTag(found), true
 				}
@@ -150,14 +150,14 @@ func languageTag(value string) string {
 	return `"` + strings.ReplaceAll(tag, "_", "-") + `"`
 }
 
-// valueAt returns the JSON value at the given path, or "" if the path does not exist.
-func valueAt(value string, path []string) string {
+// jsonValueAt returns the JSON value at the given path, or "" if the path does not exist.
+func jsonValueAt(value string, path []string) string {
 	if len(path) == 0 {
 		return value
 	}
 	for name, inner := range jsonMembers(value) {
 		if name == path[0] {
-			return valueAt(inner, path[1:])
+			return jsonValueAt(inner, path[1:])
 		}
 	}
 	return ""
@@ -171,8 +171,8 @@ func jsonMembers(object string) iter.Seq2[string, string] {
 			return
 		}
 		for pos := 1; pos < len(object) && object[pos] == '"'; {
-			colon := stringEnd(object, pos)
-			end := valueEnd(object, colon+1)
+			colon := findStringEnd(object, pos)
+			end := findJSONValueEnd(object, colon+1)
 			if end >= len(object) || !yield(object[pos+1:colon-1], object[colon+1:end]) {
 				return
 			}
@@ -181,13 +181,13 @@ func jsonMembers(object string) iter.Seq2[string, string] {
 	}
 }
 
-// valueEnd scans the JSON value at the given start position. It returns the position of the comma or bracket that
+// findJSONValueEnd scans the JSON value at the given start position. It returns the position of the comma or bracket that
 // follows the value.
-func valueEnd(s string, start int) int {
+func findJSONValueEnd(s string, start int) int {
 	for depth, i := 0, start; i < len(s); i++ {
 		switch c := s[i]; {
 		case c == '"':
-			i = stringEnd(s, i) - 1
+			i = findStringEnd(s, i) - 1
 		case c == '{' || c == '[':
 			depth++
 		case depth == 0 && (c == ',' || c == '}'):

@@ -18,7 +18,7 @@ const (
 )
 
 func newUserWithDocument(document string) *directory.User {
-	return &directory.User{Attributes: directory.Pack(document)}
+	return &directory.User{Attributes: directory.PackDocument(document)}
 }
 
 func TestAllAttributes(t *testing.T) {
@@ -39,7 +39,7 @@ func TestAllAttributes(t *testing.T) {
 	}
 }
 
-func TestDisclose(t *testing.T) {
+func TestDisclosedAttributes(t *testing.T) {
 	for _, c := range []struct {
 		listed, withheld []string
 		want             string
@@ -50,7 +50,7 @@ func TestDisclose(t *testing.T) {
 		{[]string{"urn:acme:hr:level"}, []string{"custom"}, `null`},
 	} {
 		org := directory.Organization{OrganizationFields: directory.OrganizationFields{Withheld: c.withheld}}
-		if got, _ := json.Marshal(org.Disclose(newUserWithDocument(ada), c.listed)); string(got) != c.want {
+		if got, _ := json.Marshal(org.DisclosedAttributes(newUserWithDocument(ada), c.listed)); string(got) != c.want {
 			t.Errorf("list %q, withheld %q: got %s, want %s", c.listed, c.withheld, got, c.want)
 		}
 	}

@@ -110,9 +110,9 @@ func (r *AuditRow) preserveHash(before *AuditRow) {
 	}
 }
 
-// EqualExceptErased reports whether the two rows have the same content, apart from the values that were erased from r.
+// EqualIgnoringErasures reports whether the two rows have the same content, apart from the values that were erased from r.
 // Comparing hashes is not enough, because the hash does not cover the text that remains in a field after an erasure.
-func (r *AuditRow) EqualExceptErased(before *AuditRow) bool {
+func (r *AuditRow) EqualIgnoringErasures(before *AuditRow) bool {
 	return r.At == before.At && r.Actor == before.Actor && r.Event == before.Event && r.Organization == before.Organization &&
 		slices.EqualFunc(r.Changes, before.Changes, func(a, b AuditChange) bool { return a.Field == b.Field }) &&
 		slices.EqualFunc(r.erasableFields(), before.erasableFields(), func(current, old *string) bool {

@@ -54,10 +54,10 @@ type ConnectionSettings struct {
 	Name          string // display name of the connection; defaults to the name of the IdP
 }
 
-// SharesRedirectWithoutIssuer reports whether the identity provider uses the shared redirect URI and is not required to
+// UsesSharedRedirectWithoutIssuer reports whether the identity provider uses the shared redirect URI and is not required to
 // identify itself in its responses. Such a provider must be trusted, because nothing else protects against mix-up
 // attacks (RFC 9700 §4.4).
-func (s *ConnectionSettings) SharesRedirectWithoutIssuer() bool {
+func (s *ConnectionSettings) UsesSharedRedirectWithoutIssuer() bool {
 	return s.SharedRedirect && !s.NamesIssuer
 }
 
@@ -98,17 +98,17 @@ func (c *Connection) TrustFingerprint() string {
 	return hex.EncodeToString(sum[:])
 }
 
-// SameClient reports whether the two connections have the same issuer and client ID. If they do not, the stored
+// HasSameClient reports whether the two connections have the same issuer and client ID. If they do not, the stored
 // subjects and the signing algorithm are no longer valid.
-func (c *Connection) SameClient(next *Connection) bool {
+func (c *Connection) HasSameClient(next *Connection) bool {
 	return c.Issuer == next.Issuer && c.ClientID == next.ClientID
 }
 
-// SameCredentialType reports whether the two connections have the same client and the same type of credential. The
+// HasSameCredentialType reports whether the two connections have the same client and the same type of credential. The
 // credential is either a client secret or one of the region's signing keys. An update keeps the existing secret and
 // expiry time only if the result is true.
-func (c *Connection) SameCredentialType(next *Connection) bool {
-	return c.SameClient(next) && c.AuthMethod.NeedsSecret() == next.AuthMethod.NeedsSecret()
+func (c *Connection) HasSameCredentialType(next *Connection) bool {
+	return c.HasSameClient(next) && c.AuthMethod.NeedsSecret() == next.AuthMethod.NeedsSecret()
 }
 
 // UsesCertificate reports whether the connection authenticates with a certificate. An owner must upload that
@@ -120,8 +120,8 @@ func (c *Connection) UsesCertificate() bool {
 // secretReminders lists when owners are reminded that a client secret will expire, in days before the expiry.
 var secretReminders = [...]Time{30, 14, 7, 1}
 
-// RemindersDue returns the number of client secret expiry reminders that should have been sent by the given time.
-func (c *Connection) RemindersDue(now Time) uint8 {
+// DueReminderCount returns the number of client secret expiry reminders that should have been sent by the given time.
+func (c *Connection) DueReminderCount(now Time) uint8 {
 	if c.SecretExpires == 0 {
 		return 0
 	}

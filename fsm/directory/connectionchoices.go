@@ -38,15 +38,15 @@ type UnchangedChoices uint32
 // setting.
 const tracksUnchanged UnchangedChoices = 1
 
-// choice holds the functions that compare and copy one setting of a connection request.
-type choice struct {
+// choiceOps holds the functions that compare and copy one setting of a connection request.
+type choiceOps struct {
 	equal  func(a, b *ConnectionRequestChoices) bool
 	assign func(c, current *ConnectionRequestChoices)
 }
 
 // choices lists all settings that a request can leave unchanged. The ledger stores their positions, so only append to
 // this list.
-var choices = [...]choice{
+var choices = [...]choiceOps{
 	{sameClient, copyClient},
 	listChoice(func(c *ConnectionRequestChoices) *[]string { return &c.Scopes }),
 	scalarChoice(func(c *ConnectionRequestChoices) *ResponseMode { return &c.ResponseMode }),
@@ -62,15 +62,15 @@ var choices = [...]choice{
 	scalarChoice(func(c *ConnectionRequestChoices) *bool { return &c.Phone.MustConfirm }),
 }
 
-func scalarChoice[T comparable](field func(*ConnectionRequestChoices) *T) choice {
-	return choice{
+func scalarChoice[T comparable](field func(*ConnectionRequestChoices) *T) choiceOps {
+	return choiceOps{
 		func(a, b *ConnectionRequestChoices) bool { return *field(a) == *field(b) },
 		func(c, current *ConnectionRequestChoices) { *field(c) = *field(current) },
 	}
 }
 
-func listChoice(field func(*ConnectionRequestChoices) *[]string) choice {
-	return choice{
+func listChoice(field func(*ConnectionRequestChoices) *[]string) choiceOps {
+	return choiceOps{
 		func(a, b *ConnectionRequestChoices) bool { return slices.Equal(*field(a), *field(b)) },
 		func(c, current *ConnectionRequestChoices) { *field(c) = *field(current) },
 	}

@@ -28,7 +28,7 @@ var connectionRequestStateNames = [...]string{"draft", "submitted", "changes_req
 func (s ConnectionRequestState) Valid() bool { return int(s) < len(connectionRequestStateNames) }
 
 // String returns the state's name in the API.
-func (s ConnectionRequestState) String() string { return nameOf(s, connectionRequestStateNames[:]) }
+func (s ConnectionRequestState) String() string { return enumName(s, connectionRequestStateNames[:]) }
 
 // ParseConnectionRequestState is the inverse of ConnectionRequestState.String. ok is false if the name is unknown.
 func ParseConnectionRequestState(name string) (s ConnectionRequestState, ok bool) {

@@ -111,7 +111,7 @@ func TestValidateBreakGlass(t *testing.T) {
 	}
 }
 
-func TestOrganization_signInPolicyAndAccountKinds(t *testing.T) {
+func TestOrganization_validatesPolicyAndClassifiesAccounts(t *testing.T) {
 	const minute = directory.Time(60_000_000)
 	for _, c := range []struct {
 		policy directory.SignInPolicy

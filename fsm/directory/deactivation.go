@@ -5,7 +5,7 @@ import "strings"
 // NotDeactivated is the prefix of SyncRow.Detail when a request to deactivate or delete an active user has failed.
 const NotDeactivated = "the user was not deactivated: "
 
-// FailedDeactivation reports whether the row records a failed request to deactivate or delete an active user.
-func (r *SyncRow) FailedDeactivation() bool {
+// IsFailedDeactivation reports whether the row records a failed request to deactivate or delete an active user.
+func (r *SyncRow) IsFailedDeactivation() bool {
 	return r.Failed() && strings.HasPrefix(r.Detail, NotDeactivated)
 }

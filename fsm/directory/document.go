@@ -50,8 +50,8 @@ var fragments = func() (list []string) {
 	return list
 }()
 
-// codeOf returns the code of the fragment with the given index. For a one-byte code, the second byte is 0.
-func codeOf(fragment int) (first, second byte) {
+// fragmentCode returns the code of the fragment with the given index. For a one-byte code, the second byte is 0.
+func fragmentCode(fragment int) (first, second byte) {
 	switch low := fragment + 1; {
 	case low <= lastControl:
 		return byte(low), 0
@@ -65,17 +65,17 @@ func codeOf(fragment int) (first, second byte) {
 // fragmentByCode maps each one-byte code to its fragment.
 var fragmentByCode = func() (table [256]string) {
 	for i, fragment := range fragments {
-		if first, _ := codeOf(i); first != twoBytes {
+		if first, _ := fragmentCode(i); first != twoBytes {
 			table[first] = fragment
 		}
 	}
 	return table
 }()
 
-// fragmentBuckets holds the indexes of the fragments, grouped by bucketOf, with the longest fragment first.
+// fragmentBuckets holds the indexes of the fragments, grouped by hashToBucket, with the longest fragment first.
 var fragmentBuckets = func() (table [256][]int) {
 	for i, fragment := range fragments {
-		bucket := &table[bucketOf(fragment)]
+		bucket := &table[hashToBucket(fragment)]
 		pos := 0
 		for pos < len(*bucket) && len(fragments[(*bucket)[pos]]) >= len(fragment) {
 			pos++
@@ -85,8 +85,8 @@ var fragmentBuckets = func() (table [256][]int) {
 	return table
 }()
 
-// bucketOf hashes the bytes after the opening quote. text must be at least six bytes long.
-func bucketOf(text string) byte { return text[1] ^ text[3]<<1 ^ text[4]<<2 ^ text[5]<<3 }
+// hashToBucket hashes the bytes after the opening quote. text must be at least six bytes long.
+func hashToBucket(text string) byte { return text[1] ^ text[3]<<1 ^ text[4]<<2 ^ text[5]<<3 }
 
 func isCode(c byte) bool { return c <= lastControl || c >= firstHigh }
 
@@ -116,7 +116,7 @@ func appendPacked(out []byte, text string) []byte {
 		}
 		out, text = append(out, text[:quote]...), text[quote:]
 		found := -1
-		for _, i := range fragmentBuckets[bucketOf(text)] {
+		for _, i := range fragmentBuckets[hashToBucket(text)] {
 			if strings.HasPrefix(text, fragments[i]) {
 				found = i
 				break
@@ -126,7 +126,7 @@ func appendPacked(out []byte, text string) []byte {
 			out, text = append(out, '"'), text[1:]
 			continue
 		}
-		first, second := codeOf(found)
+		first, second := fragmentCode(found)
 		if out = append(out, first); first == twoBytes {
 			out = append(out, second)
 		}
@@ -134,8 +134,8 @@ func appendPacked(out []byte, text string) []byte {
 	}
 }
 
-// Pack compresses JSON text into a Document.
-func Pack(text string) Document { return Document{string(appendDocument(nil, text))} }
+// PackDocument compresses JSON text into a Document.
+func PackDocument(text string) Document { return Document{string(appendDocument(nil, text))} }
 
 func appendDocument(out []byte, text string) []byte {
 	if !canPack(text) {
@@ -274,8 +274,8 @@ var codesByName = func() map[string][2]byte {
 	table := make(map[string][2]byte)
 	for i, fragment := range fragments {
 		name, isString := strings.CutSuffix(fragment, `":"`)
-		first, _ := codeOf(i)
-		next, _ := codeOf(i + 1)
+		first, _ := fragmentCode(i)
+		next, _ := fragmentCode(i + 1)
 		if name = name[1:]; isString && !strings.Contains(name, `"`) && first != twoBytes && next != twoBytes {
 			table[name] = [2]byte{first, next}
 		}

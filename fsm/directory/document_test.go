@@ -20,7 +20,7 @@ func FuzzDocument(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		if d := Pack(text); d.Text() != text || d.Len() != len(text) || d != Pack(text) {
+		if d := PackDocument(text); d.Text() != text || d.Len() != len(text) || d != PackDocument(text) {
 			t.Errorf("%q is unpacked as %q of %d bytes", text, d.Text(), d.Len())
 		}
 	})
@@ -30,7 +30,7 @@ func FuzzDocument(f *testing.F) {
 func TestDocument_fragmentsHaveUniqueCodes(t *testing.T) {
 	seen := make(map[string]string)
 	for _, fragment := range fragments {
-		d := Pack(fragment)
+		d := PackDocument(fragment)
 		if d.Text() != fragment || len(d.packed) > 3 || seen[d.packed] != "" {
 			t.Errorf("%s is packed into %d bytes; fragment with the same code: %q", fragment, len(d.packed), seen[d.packed])
 		}
@@ -81,7 +81,7 @@ func TestDocument_LookupString(t *testing.T) {
 		"empty document":        {"", "userName", "", false, false},
 		"truncated document":    {`{"userName":"a`, "userName", "", false, false},
 	} {
-		if text, ok, certain := Pack(c.document).LookupString(c.member); text != c.want || ok != c.ok || certain != c.certain {
+		if text, ok, certain := PackDocument(c.document).LookupString(c.member); text != c.want || ok != c.ok || certain != c.certain {
 			t.Errorf("%s: %q, %v, %v", name, text, ok, certain)
 		}
 	}
@@ -99,14 +99,14 @@ func BenchmarkDocument(b *testing.B) {
 		}
 	})
 	b.Run("member", func(b *testing.B) {
-		d := Pack(sampleDocument)
+		d := PackDocument(sampleDocument)
 		b.ReportAllocs()
 		for b.Loop() {
 			d.LookupString("displayName")
 		}
 	})
 	b.Run("unpack", func(b *testing.B) {
-		d, out := Pack(sampleDocument), make([]byte, 0, len(sampleDocument))
+		d, out := PackDocument(sampleDocument), make([]byte, 0, len(sampleDocument))
 		b.ReportAllocs()
 		for b.Loop() {
 			d.Append(out)

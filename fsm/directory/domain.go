@@ -29,7 +29,7 @@ const (
 )
 
 // String returns the state's name in the API.
-func (s DomainState) String() string { return nameOf(s, []string{"pending", "verified", "lost"}) }
+func (s DomainState) String() string { return enumName(s, []string{"pending", "verified", "lost"}) }
 
 const (
 	// DomainRecheckInterval is how often a verified domain is checked again.
@@ -60,8 +60,8 @@ func (d *Domain) IsCheckDue(now Time) bool {
 	return now >= d.Checked+DomainRecheckInterval
 }
 
-// AfterCheck returns a copy of the domain, updated with the result of a check of its TXT record.
-func (d Domain) AfterCheck(found bool, now Time) Domain {
+// WithCheckResult returns a copy of the domain, updated with the result of a check of its TXT record.
+func (d Domain) WithCheckResult(found bool, now Time) Domain {
 	d.Checked = now
 	if found {
 		if d.State != DomainVerified {

@@ -6,7 +6,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestDomain_AfterCheck(t *testing.T) {
+func TestDomain_WithCheckResult(t *testing.T) {
 	type check struct {
 		day   directory.Time
 		found bool
@@ -40,7 +40,7 @@ func TestDomain_AfterCheck(t *testing.T) {
 	} {
 		var d directory.Domain
 		for _, check := range c.checks {
-			d = d.AfterCheck(check.found, check.day*oneDay)
+			d = d.WithCheckResult(check.found, check.day*oneDay)
 		}
 		if d.State != c.state || d.Misses != c.misses {
 			t.Errorf("%s: %s after %d misses, want %s after %d", name, d.State, d.Misses, c.state, c.misses)

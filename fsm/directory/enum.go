@@ -1,7 +1,7 @@
 package directory
 
-// nameOf returns names[value], or "unknown" if value has no name.
-func nameOf[T ~uint8](value T, names []string) string {
+// enumName returns names[value], or "unknown" if value has no name.
+func enumName[T ~uint8](value T, names []string) string {
 	if int(value) < len(names) && names[value] != "" {
 		return names[value]
 	}

@@ -114,7 +114,7 @@ func (r *SyncRow) DropMention(key string) {
 	r.DropRequest()
 	switch {
 	case !slices.Contains(appendSearchKeys(nil, r.Detail), key):
-	case r.FailedDeactivation():
+	case r.IsFailedDeactivation():
 		r.Detail = NotDeactivated + Erased
 	default:
 		r.Detail = Erased

@@ -52,7 +52,7 @@ var kindNames = [...]string{
 }
 
 // String returns the kind's name for logs and metric labels.
-func (k Kind) String() string { return nameOf(k, kindNames[:]) }
+func (k Kind) String() string { return enumName(k, kindNames[:]) }
 
 // Error is the error type that is passed between packages. The Detail field tells the caller what is wrong with the
 // request, and contains no secrets. The Err field is the underlying cause, which appears only in logs.
@@ -85,7 +85,7 @@ func Unavailable(retry time.Duration, cause error, format string, args ...any) *
 // message.Field. The argument can match either all of e.Field or its last component.
 func (e *Error) Message() message.Message {
 	if e.Format == "" {
-		return message.Text(e.Detail)
+		return message.FromText(e.Detail)
 	}
 	m := message.Message{Format: e.Format, Args: slices.Clone(e.Args)}
 	for i, arg := range m.Args {

@@ -13,7 +13,7 @@ type Rules struct {
 	byTeam    map[TeamID][]GroupTeam     // by team; Manual mode only
 	names     map[string]bool            // filter names without a wildcard; Auto mode only
 	patterns  []string
-	converted bool // see WithConverted
+	converted bool // see IncludingConvertedUsers
 }
 
 // NewRules compiles an organization's access settings.
@@ -47,9 +47,9 @@ func NewRules(settings *AccessSettings) *Rules {
 	return r
 }
 
-// WithConverted returns a copy of r in which groups also apply to users who were detached from the identity provider.
+// IncludingConvertedUsers returns a copy of r in which groups also apply to users who were detached from the identity provider.
 // This was the behavior up to v0.3.
-func (r *Rules) WithConverted() *Rules {
+func (r *Rules) IncludingConvertedUsers() *Rules {
 	all := *r
 	all.converted = true
 	return &all
@@ -68,8 +68,8 @@ func (r *Rules) HasAutoTeam(group *Group) bool {
 		r.MatchesFilter(group.DisplayNameKey)
 }
 
-// TeamOf returns the group's automatic team, if it has one.
-func (r *Rules) TeamOf(group *Group) (TeamID, bool) {
+// AutoTeamOf returns the group's automatic team, if it has one.
+func (r *Rules) AutoTeamOf(group *Group) (TeamID, bool) {
 	if !r.HasAutoTeam(group) {
 		return "", false
 	}
@@ -91,7 +91,7 @@ func (r *Rules) TargetsOf(group *Group) (targets struct {
 		return targets
 	}
 	targets.Roles, targets.Teams = r.roles[group.Origin()], r.teams[group.Origin()]
-	if team, ok := r.TeamOf(group); ok {
+	if team, ok := r.AutoTeamOf(group); ok {
 		targets.Teams = []GroupTeam{{Group: group.Origin(), Team: team, Role: r.teamRole()}}
 	}
 	return targets

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Imported holds additional data about a user or group that was imported from another service.
-type Imported struct {
+// ImportRecord holds additional data about a user or group that was imported from another service.
+type ImportRecord struct {
 	Organization OrganizationID
 	ID           ResourceID
 	Group        bool

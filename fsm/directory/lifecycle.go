@@ -36,16 +36,16 @@ func ReplaceUserName(attributes, name string) (string, bool) {
 	if !ok {
 		return attributes, false
 	}
-	return attributes[:from] + quote(name) + attributes[to:], true
+	return attributes[:from] + quoteJSON(name) + attributes[to:], true
 }
 
 // WithDisplayName returns a user's canonical SCIM document with displayName set to name.
 func WithDisplayName(attributes, name string) string {
 	if from, to, ok := findTopLevelString(attributes, "displayName"); ok {
-		return attributes[:from] + quote(name) + attributes[to:]
+		return attributes[:from] + quoteJSON(name) + attributes[to:]
 	}
 	if _, to, ok := findTopLevelString(attributes, "userName"); ok {
-		return attributes[:to] + `,"displayName":` + quote(name) + attributes[to:]
+		return attributes[:to] + `,"displayName":` + quoteJSON(name) + attributes[to:]
 	}
 	return attributes
 }
@@ -66,10 +66,10 @@ func WithActive(attributes string, active bool) string {
 
 // WithEmail returns a user's canonical SCIM document with all email addresses replaced by the given one.
 func WithEmail(attributes, address string) string {
-	emails := `"emails":[{"value":` + quote(address) + `,"type":"work","primary":true}]`
+	emails := `"emails":[{"value":` + quoteJSON(address) + `,"type":"work","primary":true}]`
 	for text, end := range topLevelStrings(attributes) {
 		if text == `"emails"` && strings.HasPrefix(attributes[end:], ":[") {
-			return attributes[:end-len(text)] + emails + attributes[arrayEnd(attributes, end+1):]
+			return attributes[:end-len(text)] + emails + attributes[findArrayEnd(attributes, end+1):]
 		}
 	}
 	if _, to, ok := findTopLevelString(attributes, "userName"); ok {
@@ -78,12 +78,12 @@ func WithEmail(attributes, address string) string {
 	return attributes
 }
 
-// arrayEnd returns the position just past the JSON array that starts at index i.
-func arrayEnd(s string, i int) int {
+// findArrayEnd returns the position just past the JSON array that starts at index i.
+func findArrayEnd(s string, i int) int {
 	for depth := 0; i < len(s); i++ {
 		switch s[i] {
 		case '"':
-			i = stringEnd(s, i) - 1
+			i = findStringEnd(s, i) - 1
 		case '[', '{':
 			depth++
 		case ']', '}':
@@ -121,7 +121,7 @@ func topLevelStrings(s string) iter.Seq2[string, int] {
 			case '}', ']':
 				depth--
 			case '"':
-				end := stringEnd(s, i)
+				end := findStringEnd(s, i)
 				if depth == 1 && !yield(s[i:end], end) {
 					return
 				}
@@ -133,8 +133,8 @@ func topLevelStrings(s string) iter.Seq2[string, int] {
 	}
 }
 
-// stringEnd returns the position just past the JSON string at the given start index.
-func stringEnd(s string, start int) int {
+// findStringEnd returns the position just past the JSON string at the given start index.
+func findStringEnd(s string, start int) int {
 	for i := start + 1; i < len(s); i++ {
 		switch s[i] {
 		case '\\':
@@ -158,11 +158,11 @@ func findStringValue(s string, i int) (from, to int, ok bool) {
 	if !strings.HasPrefix(rest, `"`) {
 		return 0, 0, false
 	}
-	return from, stringEnd(s, from), true
+	return from, findStringEnd(s, from), true
 }
 
-// quote encodes s as a JSON string in canonical form, which escapes only the characters that JSON requires.
-func quote(s string) string {
+// quoteJSON encodes s as a JSON string in canonical form, which escapes only the characters that JSON requires.
+func quoteJSON(s string) string {
 	const hex = "0123456789abcdef"
 	var b strings.Builder
 	b.WriteByte('"')

@@ -29,7 +29,7 @@ const (
 var moveNames = [...]string{"none", "requested", "consented", "frozen", "left", "arrived"}
 
 // String returns the state's name in the API.
-func (s MoveState) String() string { return nameOf(s, moveNames[:]) }
+func (s MoveState) String() string { return enumName(s, moveNames[:]) }
 
 // Move describes an organization's most recent move. After the organization has left, the record remains as its
 // forwarding address.
@@ -71,8 +71,8 @@ func (m *Move) CheckConsent() *Error {
 	return nil
 }
 
-// Event returns the final feed event for an organization that has moved to another cluster.
-func (m *Move) Event() *EventRow {
+// FinalEvent returns the final feed event for an organization that has moved to another cluster.
+func (m *Move) FinalEvent() *EventRow {
 	return &EventRow{
 		EventPosition: EventPosition{Seq: m.Version, At: m.Modified}, Organization: m.Organization, Kind: OrganizationMoved,
 		ID: ResourceID(m.Organization), Name: m.Other.Region.URL, Reference: m.ReferenceID,

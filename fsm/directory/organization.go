@@ -6,21 +6,21 @@ import (
 	"strings"
 )
 
-// Profile determines how strictly the SCIM service interprets requests from an organization's IdP. See
+// SCIMProfile determines how strictly the SCIM service interprets requests from an organization's IdP. See
 // scim/schema.Dialect.
-type Profile string
+type SCIMProfile string
 
 const (
 	// ProfileInterop tolerates the known deviations of common IdPs. It is the default.
-	ProfileInterop Profile = "interop"
+	ProfileInterop SCIMProfile = "interop"
 	// ProfileStrict follows the RFCs exactly.
-	ProfileStrict Profile = "strict"
+	ProfileStrict SCIMProfile = "strict"
 	// ProfileEntra is the variant of ProfileInterop for Microsoft Entra ID.
-	ProfileEntra Profile = "entra"
+	ProfileEntra SCIMProfile = "entra"
 )
 
 // Valid reports whether p is a known profile.
-func (p Profile) Valid() bool {
+func (p SCIMProfile) Valid() bool {
 	return p == ProfileInterop || p == ProfileStrict || p == ProfileEntra
 }
 
@@ -40,11 +40,11 @@ type Organization struct {
 // OrganizationFields holds the configurable fields of an organization. Audit rows list the fields in this order, and
 // use the names in the audit tags. Released names and their order must not change.
 type OrganizationFields struct {
-	Slug      string   `audit:"slug"`       // unique in the region, see ValidateSlug
-	Name      string   `audit:"name"`       // display name
-	Domains   []string `audit:"domains"`    // lowercase email domains; each belongs to only one organization in the region
-	RootEmail string   `audit:"root.email"` // folded email address of the root user; may be empty
-	Profile   Profile  `audit:"scim_profile"`
+	Slug      string      `audit:"slug"`       // unique in the region, see ValidateSlug
+	Name      string      `audit:"name"`       // display name
+	Domains   []string    `audit:"domains"`    // lowercase email domains; each belongs to only one organization in the region
+	RootEmail string      `audit:"root.email"` // folded email address of the root user; may be empty
+	Profile   SCIMProfile `audit:"scim_profile"`
 
 	SCIM       ProvisioningState `audit:"scim"`
 	SCIMPaused bool              `audit:"scim_paused"` // the IdP is told to retry later; provisioned data is not affected
@@ -53,7 +53,7 @@ type OrganizationFields struct {
 	Principal    string       `audit:"scim_principal"`
 	DeletePolicy DeletePolicy `audit:"delete_policy"` // what happens when the IdP deletes a user
 	SingleToken  bool         `audit:"single_token"`  // creating a bearer token immediately revokes all others
-	Plan         string       `audit:"plan"`          // see Settings.Allows; empty for the region's default plan
+	Plan         string       `audit:"plan"`          // see Settings.EffectivePlan; empty for the region's default plan
 
 	// Suspended means that only owners can sign in, and they can use only the console. SCIM keeps running. Otherwise,
 	// users who left during the suspension would regain access when the suspension is lifted.

@@ -117,8 +117,8 @@ func ParsePhone(input string) (string, error) {
 	return "+" + digits, nil
 }
 
-// IsPhone reports whether number is in the format that ParsePhone returns. The ledger also calls it.
-func IsPhone(number string) bool {
+// IsValidPhoneNumber reports whether number is in the format that ParsePhone returns. The ledger also calls it.
+func IsValidPhoneNumber(number string) bool {
 	digits, international := strings.CutPrefix(number, "+")
 	return international && len(digits) >= minPhoneDigits && len(digits) <= maxPhoneDigits && digits[0] != '0' &&
 		strings.Trim(digits, "0123456789") == ""

@@ -44,7 +44,7 @@ func TestParsePhone(t *testing.T) {
 		if got != want && (err == nil || !strings.Contains(got, want)) {
 			t.Errorf("%.40q: %s, want %s", input, got, want)
 		}
-		if IsPhone(got) != (err == nil) {
+		if IsValidPhoneNumber(got) != (err == nil) {
 			t.Errorf("%q: IsPhone disagrees with ParsePhone", got)
 		}
 	}
@@ -54,10 +54,10 @@ func FuzzParsePhone(f *testing.F) {
 	f.Add("+1 (555) 010-0199")
 	f.Fuzz(func(t *testing.T, input string) {
 		number, err := ParsePhone(input)
-		if err == nil && !IsPhone(number) {
+		if err == nil && !IsValidPhoneNumber(number) {
 			t.Errorf("%q is parsed as %q", input, number)
 		}
-		if reparsed, err := ParsePhone(number); IsPhone(number) && (err != nil || reparsed != number) {
+		if reparsed, err := ParsePhone(number); IsValidPhoneNumber(number) && (err != nil || reparsed != number) {
 			t.Errorf("%q is parsed as %q, %v", number, reparsed, err)
 		}
 	})
@@ -115,7 +115,7 @@ func TestPhoneNumberOf(t *testing.T) {
 		"just-in-time user":                    {SourceJIT, PhonePolicy{}, own, onlyOwn, own, true, ""},
 		"user detached from the IdP":           {SourceInvited, PhonePolicy{}, "", nil, provided, false, provided},
 	} {
-		user := &User{Source: test.source, Attributes: Pack(`{"phoneNumbers":[{"value":"` + provided + `"}]}`)}
+		user := &User{Source: test.source, Attributes: PackDocument(`{"phoneNumbers":[{"value":"` + provided + `"}]}`)}
 		n := PhoneNumberOf(user, &Phone{Own: test.own, Confirmed: test.confirmed}, test.policy)
 		if n.Number != test.want || n.Confirmed != test.verified || n.NumberToConfirm() != test.unconfirmed {
 			t.Errorf("%s: %+v, to confirm %q", name, n, n.NumberToConfirm())
@@ -141,7 +141,7 @@ func TestPhone_WithConfirmed(t *testing.T) {
 func BenchmarkPhoneNumberOf(b *testing.B) {
 	user := &User{
 		Source: SourceSCIM,
-		Attributes: Pack(`{"userName":"ada@acme.example","name":{"familyName":"Byron","givenName":"Ada"},"displayName":"Ada Byron",` +
+		Attributes: PackDocument(`{"userName":"ada@acme.example","name":{"familyName":"Byron","givenName":"Ada"},"displayName":"Ada Byron",` +
 			`"emails":[{"value":"ada@acme.example","type":"work","primary":true}],"phoneNumbers":[{"value":"+1 555 010 0199","type":"work"}],` +
 			`"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{"employeeNumber":"701984","department":"Tour Operations"}}`),
 	}

@@ -12,7 +12,7 @@ type Provider struct {
 	Issuer   string
 	Metadata ProviderCopy
 	Keys     ProviderCopy
-	Moves    []ProviderMove // oldest first
+	Moves    []EndpointMove // oldest first
 	Version  uint64
 }
 
@@ -33,8 +33,8 @@ type ProviderCopy struct {
 	TTL     Time // cache lifetime that the issuer specified, in microseconds; 0 if unspecified
 }
 
-// ProviderMove records that one of an identity provider's endpoints moved to another host.
-type ProviderMove struct {
+// EndpointMove records that one of an identity provider's endpoints moved to another host.
+type EndpointMove struct {
 	Endpoint string // name of the endpoint in the discovery document
 	From, To string // hosts; To is empty if the endpoint was removed from the document
 	At       Time   // when the changed document was fetched
@@ -91,7 +91,7 @@ func (c *ProviderCopy) Hash() Hash {
 }
 
 // Valid reports whether m names an endpoint and its fields are within their length limits.
-func (m *ProviderMove) Valid() bool {
+func (m *EndpointMove) Valid() bool {
 	return m.Endpoint != "" && len(m.Endpoint) <= maxEndpoint && max(len(m.From), len(m.To)) <= MaxProviderHost
 }
 

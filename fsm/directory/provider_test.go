@@ -31,7 +31,7 @@ func TestProviderDocument_ShouldTouch(t *testing.T) {
 	}
 }
 
-func TestProvider_cachedCopiesAndEndpointMoves(t *testing.T) {
+func TestProvider_selectsCachedCopiesAndValidatesMoves(t *testing.T) {
 	p := &directory.Provider{Metadata: directory.ProviderCopy{Text: "m"}, Keys: directory.ProviderCopy{Text: "k"}}
 	if p.CachedCopy(directory.ProviderMetadata).Text != "m" || p.CachedCopy(directory.ProviderKeys).Text != "k" ||
 		p.CachedCopy(0) != nil || p.CachedCopy(3) != nil {
@@ -41,7 +41,7 @@ func TestProvider_cachedCopiesAndEndpointMoves(t *testing.T) {
 		new(directory.ProviderCopy).Hash() != (directory.Hash{}) {
 		t.Error("Hash must differ between documents, and be zero only for an empty copy")
 	}
-	for name, m := range map[string]directory.ProviderMove{
+	for name, m := range map[string]directory.EndpointMove{
 		"no endpoint":   {From: "a", To: "b"},
 		"long endpoint": {Endpoint: strings.Repeat("x", 65)},
 		"long host":     {Endpoint: "jwks_uri", To: strings.Repeat("x", directory.MaxProviderHost+1)},
@@ -50,7 +50,7 @@ func TestProvider_cachedCopiesAndEndpointMoves(t *testing.T) {
 			t.Errorf("%s: Valid = true, want false", name)
 		}
 	}
-	if m := (directory.ProviderMove{Endpoint: "jwks_uri", From: "idp.example"}); !m.Valid() {
+	if m := (directory.EndpointMove{Endpoint: "jwks_uri", From: "idp.example"}); !m.Valid() {
 		t.Error("a removed endpoint is not valid")
 	}
 }

@@ -31,7 +31,7 @@ var provisioningTransitions = [...][]ProvisioningState{
 func (s ProvisioningState) Valid() bool { return int(s) < len(provisioningNames) }
 
 // String returns the state's name in the API.
-func (s ProvisioningState) String() string { return nameOf(s, provisioningNames[:]) }
+func (s ProvisioningState) String() string { return enumName(s, provisioningNames[:]) }
 
 // ParseProvisioningState is the inverse of ProvisioningState.String. It returns a KindInvalid error for an unknown
 // name.
@@ -58,12 +58,12 @@ func (s ProvisioningState) CanTransitionTo(next ProvisioningState) bool {
 	return false
 }
 
-// SCIMBlock is the reason why SCIM requests from an organization's IdP are currently rejected.
-type SCIMBlock uint8
+// SCIMBlockReason is the reason why SCIM requests from an organization's IdP are currently rejected.
+type SCIMBlockReason uint8
 
 const (
 	// SCIMNotBlocked means that requests are served.
-	SCIMNotBlocked SCIMBlock = iota
+	SCIMNotBlocked SCIMBlockReason = iota
 	// SCIMBlockedByState means that the provisioning state is not SCIMActive.
 	SCIMBlockedByState
 	// SCIMBlockedByPlan means that the organization's plan does not include SCIM.
@@ -72,13 +72,13 @@ const (
 	SCIMBlockedByPause
 )
 
-// SCIMBlockOf returns the reason why the organization's SCIM requests are rejected. Permanent reasons take precedence
+// SCIMBlockReasonFor returns the reason why the organization's SCIM requests are rejected. Permanent reasons take precedence
 // over a pause.
-func (s *Settings) SCIMBlockOf(o *Organization) SCIMBlock {
+func (s *Settings) SCIMBlockReasonFor(o *Organization) SCIMBlockReason {
 	switch {
 	case o.SCIM != SCIMActive:
 		return SCIMBlockedByState
-	case !s.Allows(o.Plan).SCIM:
+	case !s.EffectivePlan(o.Plan).SCIM:
 		return SCIMBlockedByPlan
 	case o.SCIMPaused:
 		return SCIMBlockedByPause
@@ -102,7 +102,7 @@ var policyNames = [...]string{PolicyDelete: "delete", PolicyDeactivate: "deactiv
 func (p DeletePolicy) Valid() bool { return int(p) < len(policyNames) }
 
 // String returns the policy's name in the API.
-func (p DeletePolicy) String() string { return nameOf(p, policyNames[:]) }
+func (p DeletePolicy) String() string { return enumName(p, policyNames[:]) }
 
 // ParseDeletePolicy is the inverse of DeletePolicy.String. It returns a KindInvalid error for an unknown name.
 func ParseDeletePolicy(name string) (DeletePolicy, error) {

@@ -45,11 +45,11 @@ func (r *Region) RedirectURI(c *Connection) string {
 	if c.SharedRedirect {
 		return r.SharedRedirectURI()
 	}
-	return r.OwnRedirectURI(c.ID)
+	return r.DedicatedRedirectURI(c.ID)
 }
 
-// OwnRedirectURI returns the redirect URI that is specific to the connection.
-func (r *Region) OwnRedirectURI(id ConnectionID) string {
+// DedicatedRedirectURI returns the redirect URI that is specific to the connection.
+func (r *Region) DedicatedRedirectURI(id ConnectionID) string {
 	return r.SharedRedirectURI() + "/" + url.PathEscape(string(id))
 }
 

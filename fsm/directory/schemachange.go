@@ -23,15 +23,15 @@ func ValidateSchemaChange(old, next string) *Error {
 // or whose facets changed. The list argument is the name of the JSON array that holds the attributes.
 func findIncompatibleAttribute(old, next, list string) (name string, found bool) {
 	nextByName := make(map[string]string)
-	for attribute := range jsonObjects(valueAt(next, []string{list})) {
-		nextByName[valueAt(attribute, []string{"name"})] = attribute
+	for attribute := range jsonObjects(jsonValueAt(next, []string{list})) {
+		nextByName[jsonValueAt(attribute, []string{"name"})] = attribute
 	}
-	for oldAttr := range jsonObjects(valueAt(old, []string{list})) {
-		quoted := valueAt(oldAttr, []string{"name"})
+	for oldAttr := range jsonObjects(jsonValueAt(old, []string{list})) {
+		quoted := jsonValueAt(oldAttr, []string{"name"})
 		name = strings.Trim(quoted, `"`)
 		nextAttr, ok := nextByName[quoted]
 		for _, facet := range schemaFacets {
-			ok = ok && valueAt(oldAttr, []string{facet}) == valueAt(nextAttr, []string{facet})
+			ok = ok && jsonValueAt(oldAttr, []string{facet}) == jsonValueAt(nextAttr, []string{facet})
 		}
 		if !ok {
 			return name, true
@@ -48,7 +48,7 @@ func jsonObjects(array string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		rest, ok := strings.CutPrefix(strings.TrimSuffix(array, "]"), "[")
 		for ok && strings.HasPrefix(rest, "{") {
-			end := valueEnd(rest, 0)
+			end := findJSONValueEnd(rest, 0)
 			if !yield(rest[:end]) {
 				return
 			}

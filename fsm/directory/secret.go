@@ -27,7 +27,7 @@ type Secret struct {
 	Sealed *seal.Sealed
 }
 
-func (r SecretRow) secretsIn(fields ...*seal.Sealed) (all []Secret) {
+func (r SecretRow) toSecrets(fields ...*seal.Sealed) (all []Secret) {
 	for _, field := range fields {
 		all = append(all, Secret{r, field})
 	}
@@ -36,14 +36,14 @@ func (r SecretRow) secretsIn(fields ...*seal.Sealed) (all []Secret) {
 
 // Secrets returns the record's secret fields.
 func (c *Connection) Secrets() []Secret {
-	return c.ID.SecretRow().secretsIn(&c.ClientSecret, &c.PreviousSecret)
+	return c.ID.SecretRow().toSecrets(&c.ClientSecret, &c.PreviousSecret)
 }
 func (cr *ConnectionRequest) Secrets() []Secret {
-	return cr.Connection.SecretRow().secretsIn(&cr.ClientSecret)
+	return cr.Connection.SecretRow().toSecrets(&cr.ClientSecret)
 }
-func (w *Webhook) Secrets() []Secret    { return w.ID.SecretRow().secretsIn(&w.Secret, &w.Previous) }
-func (k *SigningKey) Secrets() []Secret { return SigningKeyRow(k.ID).secretsIn(&k.Private) }
+func (w *Webhook) Secrets() []Secret    { return w.ID.SecretRow().toSecrets(&w.Secret, &w.Previous) }
+func (k *SigningKey) Secrets() []Secret { return SigningKeyRow(k.ID).toSecrets(&k.Private) }
 
-// Resealed holds the old and new ciphertext of a secret that was re-encrypted, either with another key or for another
+// ResealedSecret holds the old and new ciphertext of a secret that was re-encrypted, either with another key or for another
 // cluster.
-type Resealed struct{ Old, New seal.Sealed }
+type ResealedSecret struct{ Old, New seal.Sealed }

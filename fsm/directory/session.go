@@ -20,7 +20,7 @@ const (
 )
 
 // String returns the kind's name in the API.
-func (k SessionKind) String() string { return nameOf(k, []string{"sso", "local", "break_glass"}) }
+func (k SessionKind) String() string { return enumName(k, []string{"sso", "local", "break_glass"}) }
 
 // Session is a user's browser session. The ledger stores only the hash of the session cookie.
 type Session struct {

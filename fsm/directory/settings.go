@@ -94,9 +94,9 @@ func (s *Settings) EventLimits() (retention Time, size int) {
 	return Time(cmp.Or(s.EventDays, defaultEventDays)) * day, cmp.Or(s.EventMegabytes, defaultEventMegabytes) << 20
 }
 
-// Allows returns the features of the named plan. An empty name selects the default plan. If the plan does not exist or
+// EffectivePlan returns the features of the named plan. An empty name selects the default plan. If the plan does not exist or
 // there is no default, no features are allowed. However, if the region has no plans at all, every feature is allowed.
-func (s *Settings) Allows(plan string) Plan {
+func (s *Settings) EffectivePlan(plan string) Plan {
 	if plan == "" {
 		plan = s.DefaultPlan
 	}
@@ -117,9 +117,9 @@ func (s *Settings) HasPlan(name string) bool {
 	return name == "" || slices.ContainsFunc(s.Plans, func(p Plan) bool { return p.Name == name })
 }
 
-// Rate returns the SCIM rate limit in requests per second, or 0 if there is no limit. The limit applies to each
+// SCIMRateLimit returns the SCIM rate limit in requests per second, or 0 if there is no limit. The limit applies to each
 // organization on each node.
-func (s *Settings) Rate() int {
+func (s *Settings) SCIMRateLimit() int {
 	switch {
 	case s.RequestRate == 0:
 		return DefaultRequestRate

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestSettings_Allows(t *testing.T) {
+func TestSettings_EffectivePlan(t *testing.T) {
 	basic := directory.Plan{Name: "basic", SignIn: true}
 	full := directory.Plan{Name: "full", SignIn: true, SCIM: true}
 	for name, c := range map[string]struct {
@@ -39,15 +39,15 @@ func TestSettings_Allows(t *testing.T) {
 			directory.Plan{},
 		},
 	} {
-		if got := c.settings.Allows(c.plan); got != c.want {
+		if got := c.settings.EffectivePlan(c.plan); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
 	}
 }
 
-func TestSettings_Rate(t *testing.T) {
+func TestSettings_SCIMRateLimit(t *testing.T) {
 	for rate, want := range map[int]int{0: 100, 1: 1, 5000: 5000, -1: 0, -9: 0} {
-		if got := (&directory.Settings{SettingsFields: directory.SettingsFields{RequestRate: rate}}).Rate(); got != want {
+		if got := (&directory.Settings{SettingsFields: directory.SettingsFields{RequestRate: rate}}).SCIMRateLimit(); got != want {
 			t.Errorf("rate %d gives %d, want %d", rate, got, want)
 		}
 	}

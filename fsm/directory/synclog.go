@@ -25,8 +25,8 @@ const day = Time(24 * 3600 * 1_000_000)
 // Day returns the number of whole days from the Unix epoch to t, in UTC.
 func (t Time) Day() int64 { return int64(t / day) }
 
-// DayTime returns the time at which day n starts. Days are numbered as in Time.Day.
-func DayTime(n int64) Time { return Time(n) * day }
+// StartOfDay returns the time at which day n starts. Days are numbered as in Time.Day.
+func StartOfDay(n int64) Time { return Time(n) * day }
 
 // Limits on a row's fields. String limits are in bytes, and list limits are in elements.
 const (
@@ -200,8 +200,8 @@ const (
 	NumSyncOutcomes
 )
 
-// SyncCommon holds the fields that are usually identical in all rows of one sync run.
-type SyncCommon struct {
+// SyncCommonFields holds the fields that are usually identical in all rows of one sync run.
+type SyncCommonFields struct {
 	Actor    string
 	Resource string
 	Status   int
@@ -214,13 +214,13 @@ type SyncCommon struct {
 	Ignored  []string
 }
 
-// Common returns the fields that the row can share with other rows.
-func (r *SyncRow) Common() SyncCommon {
-	return SyncCommon{r.Actor, r.Resource, r.Status, r.Changed, r.ScimType, r.Method, r.Client, r.Changes, r.Quirks, r.Ignored}
+// CommonFields returns the fields that the row can share with other rows.
+func (r *SyncRow) CommonFields() SyncCommonFields {
+	return SyncCommonFields{r.Actor, r.Resource, r.Status, r.Changed, r.ScimType, r.Method, r.Client, r.Changes, r.Quirks, r.Ignored}
 }
 
 // Outcome returns the result of the request.
-func (c *SyncCommon) Outcome() SyncOutcome {
+func (c *SyncCommonFields) Outcome() SyncOutcome {
 	switch {
 	case c.Status >= 400:
 		return SyncFailed
@@ -231,7 +231,7 @@ func (c *SyncCommon) Outcome() SyncOutcome {
 }
 
 // Equal reports whether all fields of c and d are equal.
-func (c *SyncCommon) Equal(d *SyncCommon) bool {
+func (c *SyncCommonFields) Equal(d *SyncCommonFields) bool {
 	return c.Actor == d.Actor && c.Resource == d.Resource && c.Status == d.Status && c.Changed == d.Changed &&
 		c.ScimType == d.ScimType &&
 		c.Method == d.Method && c.Client == d.Client && slices.Equal(c.Changes, d.Changes) &&
@@ -240,7 +240,7 @@ func (c *SyncCommon) Equal(d *SyncCommon) bool {
 }
 
 // Clone returns a deep copy of c. The copy does not keep the buffers of the original strings alive.
-func (c SyncCommon) Clone() *SyncCommon {
+func (c SyncCommonFields) Clone() *SyncCommonFields {
 	for _, text := range []*string{&c.Actor, &c.Resource, &c.ScimType, &c.Client} {
 		*text = strings.Clone(*text)
 	}

@@ -37,9 +37,9 @@ func (t *Team) Validate() error {
 	return nil
 }
 
-// AutomaticTeam returns the ID of a group's automatic team. The ID depends only on the organization ID and the group
+// AutomaticTeamID returns the ID of a group's automatic team. The ID depends only on the organization ID and the group
 // ID. It is therefore the same on every node, and does not change if the group is renamed or the mode is switched.
-func AutomaticTeam(org OrganizationID, group ResourceID) TeamID {
+func AutomaticTeamID(org OrganizationID, group ResourceID) TeamID {
 	sum := sha256.Sum256([]byte("automatic team\x00" + string(org) + "\x00" + string(group)))
 	return TeamID(hex.EncodeToString(sum[:16]))
 }

@@ -83,7 +83,7 @@ type Group struct {
 	ExternalID     string
 	Attributes     string     // canonical SCIM document without id, meta and members
 	Former         ResourceID // if this group replaced a deleted group, that group's origin ID
-	Team           TeamID     // AutomaticTeam of a provisioned group; derived from the IDs and not stored in snapshots
+	Team           TeamID     // AutomaticTeamID of a provisioned group; derived from the IDs and not stored in snapshots
 	Created        Time
 	Modified       Time
 	Version        uint64

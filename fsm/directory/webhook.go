@@ -77,11 +77,11 @@ func isLogType(eventType string) bool {
 	return slices.ContainsFunc(logTypes, func(log string) bool { return strings.HasPrefix(eventType, log) })
 }
 
-// WantsLogs reports whether the webhook subscribes to any log events.
-func (w *Webhook) WantsLogs() bool { return slices.ContainsFunc(w.Types, isLogType) }
+// SubscribesToLogs reports whether the webhook subscribes to any log events.
+func (w *Webhook) SubscribesToLogs() bool { return slices.ContainsFunc(w.Types, isLogType) }
 
-// Wants reports whether the webhook subscribes to events of the given type.
-func (w *Webhook) Wants(eventType string) bool {
+// SubscribesTo reports whether the webhook subscribes to events of the given type.
+func (w *Webhook) SubscribesTo(eventType string) bool {
 	if len(w.Types) == 0 {
 		return !isLogType(eventType)
 	}

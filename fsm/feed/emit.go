@@ -42,7 +42,7 @@ func Emit(s *state.State, cause Cause) (reductions []AccessReduction) {
 	}
 	for _, removed := range s.TakeDeletedOrganizations() {
 		if move := s.Move(removed.ID); move.State == directory.MoveLeft {
-			s.AddEvents(nil, []*directory.EventRow{move.Event()})
+			s.AddEvents(nil, []*directory.EventRow{move.FinalEvent()})
 			continue
 		}
 		s.AddEvents(nil, []*directory.EventRow{{
@@ -63,7 +63,7 @@ func Emit(s *state.State, cause Cause) (reductions []AccessReduction) {
 // command had caused them.
 func EmitExpired(s *state.State) {
 	if len(s.ChangedOrganizations()) > 0 {
-		Emit(s, Cause{Seq: s.NextSeq(), At: s.At(), Actor: "region"})
+		Emit(s, Cause{Seq: s.NextSeq(), At: s.Timestamp(), Actor: "region"})
 	}
 }
 
@@ -92,8 +92,8 @@ func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 	s.AddEvents(o, e.rows)
 }
 
-// Snapshot returns the events that would be emitted if everything in the organization were created at the given time.
-func Snapshot(o *state.Organization, at directory.Time) []*directory.EventRow {
+// SnapshotEvents returns the events that would be emitted if everything in the organization were created at the given time.
+func SnapshotEvents(o *state.Organization, at directory.Time) []*directory.EventRow {
 	e := emitter{organization: o, changes: changesFromEmpty(o)}
 	e.emitAll()
 	for _, row := range e.rows {
@@ -124,10 +124,10 @@ func changesFromEmpty(o *state.Organization) *state.Changes {
 	for connection := range o.Connections() {
 		all.Connections[connection.ID] = nil
 	}
-	for group := range o.EffectiveGroupsFromName("") {
+	for group := range o.EffectiveGroupsStartingAt("") {
 		all.Teams[group.Team] = state.TeamInfo{}
 	}
-	for team := range o.StoredTeamsFromName("") {
+	for team := range o.StoredTeamsStartingAt("") {
 		all.Teams[team.ID] = state.TeamInfo{}
 	}
 	return all
@@ -292,7 +292,7 @@ func (e *emitter) emitUser(before, after *state.Person) {
 	switch {
 	case after.User == nil ||
 		before.User == after.User && before.Reference == after.Reference && before.Phone == after.Phone &&
-			(after.Phone == nil || e.phonePolicyUnchanged()):
+			(after.Phone == nil || e.isPhonePolicyUnchanged()):
 		return
 	case before.User == nil && after.User.Created < e.cause.At:
 		kind = directory.UserRestored
@@ -306,9 +306,9 @@ func (e *emitter) emitUser(before, after *state.Person) {
 	e.add(e.userRow(kind, after))
 }
 
-// phonePolicyUnchanged reports whether the command left the organization's phone policy unchanged. The policy
+// isPhonePolicyUnchanged reports whether the command left the organization's phone policy unchanged. The policy
 // determines the effective phone numbers.
-func (e *emitter) phonePolicyUnchanged() bool {
+func (e *emitter) isPhonePolicyUnchanged() bool {
 	return e.changes.Record == nil || e.changes.Record.Phone == e.organization.Record().Phone
 }
 
@@ -341,7 +341,7 @@ func (e *emitter) emitTeam(id directory.TeamID, before state.TeamInfo) {
 func (e *emitter) emitGroupMembers() {
 	if joined := e.changes.Joined; len(joined.Members) > 0 && len(e.changes.Members) == 0 {
 		// fast path: the list can be long and is already sorted
-		row := e.membersRow(directory.GroupMemberAdded, joined.Group)
+		row := e.membershipEventRow(directory.GroupMemberAdded, joined.Group)
 		row.People = slices.Clone(joined.Members)
 		e.add(row)
 		return
@@ -375,7 +375,7 @@ func (e *emitter) emitMemberRows(kind directory.EventKind, members []state.Membe
 			if row != nil {
 				e.add(row)
 			}
-			row = e.membersRow(kind, member.Group)
+			row = e.membershipEventRow(kind, member.Group)
 		}
 		row.People = append(row.People, member.Member)
 	}
@@ -384,8 +384,8 @@ func (e *emitter) emitMemberRows(kind directory.EventKind, members []state.Membe
 	}
 }
 
-// membersRow returns a membership event row for the group, which may have been deleted.
-func (e *emitter) membersRow(kind directory.EventKind, n directory.Number) *directory.EventRow {
+// membershipEventRow returns a membership event row for the group, which may have been deleted.
+func (e *emitter) membershipEventRow(kind directory.EventKind, n directory.Number) *directory.EventRow {
 	group, ok := e.organization.GroupByNumber(n)
 	if !ok {
 		group = e.changes.Groups[n]
@@ -419,7 +419,7 @@ func (e *emitter) emitAccess(numbers []directory.Number, after []*state.Person) 
 				kind: directory.RoleChanged, role: after.Role, roles: after.Roles, person: n,
 			})
 		}
-		compareTeams(before.Teams, after.Teams, func(kind directory.EventKind, team state.TeamRole) {
+		diffTeams(before.Teams, after.Teams, func(kind directory.EventKind, team state.TeamRole) {
 			changes = append(changes, accessChange{kind: kind, team: team.Team, role: team.Role, person: n})
 		})
 		if len(changes) > prevLen {
@@ -495,8 +495,8 @@ func (e *emitter) teamInfo(id directory.TeamID) state.TeamInfo {
 	return e.changes.Teams[id]
 }
 
-// compareTeams calls the emit function for each difference between the two lists. Both lists must be sorted by team.
-func compareTeams(before, after []state.TeamRole, emit func(directory.EventKind, state.TeamRole)) {
+// diffTeams calls the emit function for each difference between the two lists. Both lists must be sorted by team.
+func diffTeams(before, after []state.TeamRole, emit func(directory.EventKind, state.TeamRole)) {
 	for len(before) > 0 || len(after) > 0 {
 		switch {
 		case len(after) == 0 || len(before) > 0 && before[0].Team < after[0].Team:

@@ -138,7 +138,7 @@ func (l *Ledger) apply(c command.Command) (command.Result, error) {
 		Commands: [][]byte{encoded},
 	}
 	l.index++
-	applied := l.FSM.Apply(&raft.Log{Index: l.index, Type: raft.LogCommand, Data: entry.Encode()}).(fsm.Applied)
+	applied := l.FSM.Apply(&raft.Log{Index: l.index, Type: raft.LogCommand, Data: entry.Encode()}).(fsm.ApplyResult)
 	if applied.Err != nil {
 		return command.Result{}, applied.Err
 	}

@@ -36,8 +36,8 @@ func accessRules(f wire.Fields, r *directory.AccessRules) {
 	})
 }
 
-// AccessVersion reads or writes a complete directory.AccessSettings, including Actor, Modified and Version.
-func AccessVersion(f wire.Fields, s *directory.AccessSettings) {
+// VersionedAccessSettings reads or writes a complete directory.AccessSettings, including Actor, Modified and Version.
+func VersionedAccessSettings(f wire.Fields, s *directory.AccessSettings) {
 	AccessSettings(f, s)
 	wire.Text(f, &s.Actor)
 	wire.Int(f, &s.Modified)

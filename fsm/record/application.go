@@ -40,7 +40,7 @@ func Provider(f wire.Fields, p *directory.Provider) {
 	wire.Text(f, &p.Issuer)
 	providerCopy(f, &p.Metadata)
 	providerCopy(f, &p.Keys)
-	wire.List(f, &p.Moves, func(f wire.Fields, m *directory.ProviderMove) {
+	wire.List(f, &p.Moves, func(f wire.Fields, m *directory.EndpointMove) {
 		wire.Text(f, &m.Endpoint)
 		wire.Text(f, &m.From)
 		wire.Text(f, &m.To)

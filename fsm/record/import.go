@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-func Imported(f wire.Fields, i *directory.Imported) {
+func Imported(f wire.Fields, i *directory.ImportRecord) {
 	wire.Text(f, &i.Organization)
 	wire.Text(f, &i.ID)
 	f.Bool(&i.Group)

@@ -25,8 +25,8 @@ var (
 	}}
 )
 
-// access holds the group mappings of an organization.
-type access struct {
+// accessState holds the group mappings of an organization.
+type accessState struct {
 	rules   *directory.Rules            // built from the current settings; never nil
 	history []*directory.AccessSettings // earlier settings that can be restored, oldest first
 	groups  tree.Of[teamRow]            // provisioned groups, indexed by the ID of their automatic team
@@ -37,12 +37,12 @@ type teamRow struct {
 	group directory.Number
 }
 
-func newAccess(level uint64) access {
+func newAccessState(level uint64) accessState {
 	rules := directory.NewRules(new(directory.AccessSettings))
 	if level < wire.FourthLevel {
-		rules = rules.WithConverted()
+		rules = rules.IncludingConvertedUsers()
 	}
-	return access{rules: rules, groups: tree.New(func(a, b teamRow) bool { return a.team < b.team })}
+	return accessState{rules: rules, groups: tree.New(func(a, b teamRow) bool { return a.team < b.team })}
 }
 
 // Rules returns the organization's access settings in the form that directory.Derive needs.
@@ -70,21 +70,21 @@ func (o *Organization) StoredTeam(id directory.TeamID) (*directory.Team, bool) {
 
 // StoredTeamsByName iterates over the stored teams with the given case-folded name.
 func (o *Organization) StoredTeamsByName(key string) iter.Seq[*directory.Team] {
-	return tree.While(tree.From(teams.byIndex(o, teamsByName), &directory.Team{NameKey: key}),
+	return tree.TakeWhile(tree.From(teams.indexTree(o, teamsByName), &directory.Team{NameKey: key}),
 		func(t *directory.Team) bool { return t.NameKey == key })
 }
 
-// StoredTeamsFromName iterates over the stored teams in name order, starting at the given case-folded name.
-func (o *Organization) StoredTeamsFromName(key string) iter.Seq[*directory.Team] {
-	return tree.From(teams.byIndex(o, teamsByName), &directory.Team{NameKey: key})
+// StoredTeamsStartingAt iterates over the stored teams in name order, starting at the given case-folded name.
+func (o *Organization) StoredTeamsStartingAt(key string) iter.Seq[*directory.Team] {
+	return tree.From(teams.indexTree(o, teamsByName), &directory.Team{NameKey: key})
 }
 
 // StoredTeamCount returns the number of stored teams.
 func (o *Organization) StoredTeamCount() int { return teams.Count(o) }
 
-// GroupOfTeam returns the group whose automatic team has the given ID, even if auto mode is not active. The result may
+// GroupByAutoTeamID returns the group whose automatic team has the given ID, even if auto mode is not active. The result may
 // be a deleted group that has restored members.
-func (o *Organization) GroupOfTeam(id directory.TeamID) (*directory.Group, bool) {
+func (o *Organization) GroupByAutoTeamID(id directory.TeamID) (*directory.Group, bool) {
 	row, ok := o.access.groups.Get(teamRow{team: id})
 	if !ok {
 		return nil, false
@@ -95,7 +95,7 @@ func (o *Organization) GroupOfTeam(id directory.TeamID) (*directory.Group, bool)
 // GroupByOrigin returns the group with the given origin ID. Group mappings refer to groups by this ID (see
 // directory.Group.Origin).
 func (o *Organization) GroupByOrigin(origin directory.ResourceID) (*directory.Group, bool) {
-	return o.GroupOfTeam(directory.AutomaticTeam(o.record.ID, origin))
+	return o.GroupByAutoTeamID(directory.AutomaticTeamID(o.record.ID, origin))
 }
 
 // PutAccess activates new access settings and adds the previous settings to the history.
@@ -113,7 +113,7 @@ func (o *Organization) ResetAccess(settings *directory.AccessSettings) {
 }
 
 // UpgradeAccess switches the organization to the behavior of level 4. From that level on, groups apply only to users
-// that the identity provider still manages. See directory.Rules.WithConverted.
+// that the identity provider still manages. See directory.Rules.IncludingConvertedUsers.
 func (o *Organization) UpgradeAccess() {
 	o.access.rules = directory.NewRules(o.access.rules.Settings())
 }
@@ -126,7 +126,7 @@ func (o *Organization) PutTeam(team *directory.Team) {
 
 // DeleteTeam removes a stored team and all of the team's grants.
 func (s *State) DeleteTeam(o *Organization, team *directory.Team) {
-	for _, grant := range slices.Collect(o.GrantsIn(team.ID)) {
+	for _, grant := range slices.Collect(o.TeamGrants(team.ID)) {
 		s.dropGrant(o, grant)
 	}
 	o.removeTeam(team)
@@ -137,16 +137,16 @@ func (o *Organization) removeTeam(team *directory.Team) {
 	teams.Delete(o, team)
 }
 
-// ReleaseTeam deletes the stored record of a team that is derived from a group. The record is kept if members were
+// DeleteTeamIfUnused deletes the stored record of a team that is derived from a group. The record is kept if members were
 // added manually, or if a manual-mode mapping refers to the team. Overrides are not deleted, because they still apply
 // to the group's members.
-func (o *Organization) ReleaseTeam(id directory.TeamID) {
+func (o *Organization) DeleteTeamIfUnused(id directory.TeamID) {
 	team, stored := o.StoredTeam(id)
-	group, ok := o.GroupOfTeam(id)
+	group, ok := o.GroupByAutoTeamID(id)
 	if !stored || !ok || !o.access.rules.HasAutoTeam(group) || o.access.rules.Settings().MapsToTeam(id) {
 		return
 	}
-	for grant := range o.GrantsIn(id) {
+	for grant := range o.TeamGrants(id) {
 		if !grant.Override {
 			return
 		}
@@ -185,5 +185,5 @@ func (c *checker) checkAccess(v *View, o *Organization) {
 			c.assert(ok && found == group, "group %s cannot be found by the ID of its team", group.ID)
 		}
 	}
-	c.assertCount("groups by team", o.access.groups.Len(), groups+formerGroups.byIndex(o, formerByName).Len())
+	c.assertCount("groups by team", o.access.groups.Len(), groups+formerGroups.indexTree(o, formerByName).Len())
 }

@@ -13,27 +13,27 @@ import (
 // An archive is a snapshot of a single organization, including its API keys and webhooks. It contains no region data,
 // sessions or events.
 
-// Scope selects what an archive contains in addition to users, groups, teams and roles.
-type Scope uint8
+// ArchiveScope selects what an archive contains in addition to users, groups, teams and roles.
+type ArchiveScope uint8
 
 // Archive scopes.
 const (
-	WithRecords  Scope = 1 << iota // all data that has no scope of its own, such as connections, webhooks and logs
-	WithTokens                     // tokens, which are tied to their region
-	WithPasskeys                   // passkeys, which are tied to one host name
+	WithRecords  ArchiveScope = 1 << iota // all data that has no scope of its own, such as connections, webhooks and logs
+	WithTokens                            // tokens, which are tied to their region
+	WithPasskeys                          // passkeys, which are tied to one host name
 
 	FullScope = WithRecords | WithTokens | WithPasskeys
 )
 
 // frameScopes maps frames to their scopes. Frames that are not listed belong to WithRecords. As a result, new tables
 // are included in moves and omitted from test copies by default.
-var frameScopes = map[byte]Scope{
+var frameScopes = map[byte]ArchiveScope{
 	frameOrganization: 0, frameUser: 0, frameGroup: 0, frameTeam: 0, frameGrant: 0, frameAccess: 0,
 	frameToken: WithTokens, frameSCIMClient: WithTokens, frameKey: WithTokens,
 	frameCredentials: WithPasskeys,
 }
 
-func (s Scope) includes(frame byte) bool {
+func (s ArchiveScope) includes(frame byte) bool {
 	required, listed := frameScopes[frame]
 	if !listed {
 		required = WithRecords
@@ -41,8 +41,8 @@ func (s Scope) includes(frame byte) bool {
 	return s&required == required
 }
 
-// Archive writes an archive of the given organization to w.
-func (v *View) Archive(w io.Writer, o *Organization, scope Scope) error {
+// WriteArchive writes an archive of the given organization to w.
+func (v *View) WriteArchive(w io.Writer, o *Organization, scope ArchiveScope) error {
 	return v.writeFrames(w, func(f frameWriter) {
 		for _, p := range organizationParts {
 			if scope.includes(p.tag()) {
@@ -51,7 +51,7 @@ func (v *View) Archive(w io.Writer, o *Organization, scope Scope) error {
 		}
 		for t := range tablesIn(regionParts) {
 			if scope.includes(t.tag()) {
-				t.archive(f, v, o.record.ID)
+				t.writeArchive(f, v, o.record.ID)
 			}
 		}
 	})
@@ -106,16 +106,16 @@ func (a *Arrival) tables(yield func(anyTable, store) bool) {
 	}
 }
 
-// Adopt adds an arriving organization to the ledger and returns the new seq of the current command. The organization
+// AddArrival adds an arriving organization to the ledger and returns the new seq of the current command. The organization
 // keeps its versions and log positions. If any of them is higher than the ledger's seq, the seq is advanced past it.
-func (s *State) Adopt(a *Arrival) (seq uint64) {
+func (s *State) AddArrival(a *Arrival) (seq uint64) {
 	o, id := a.Organization, a.record.ID
 	s.seq = max(s.seq, a.archiveState.seq+1)
 	s.deleteFromRegionTables(id)
-	s.DropParts(id)
+	s.DropArchiveParts(id)
 	o.parentSets, o.feed = &s.sets, newFeed()
 	for t, st := range a.tables {
-		t.adopt(s, st, id)
+		t.addArrivalRecords(s, st, id)
 	}
 	s.touched[id] = o
 	s.PutOrganization(o.record)
@@ -130,8 +130,8 @@ func (v *View) CheckOrganization(o *Organization) error {
 	return c.err
 }
 
-// ofOrganization iterates over the records in st that belong to the given organization.
-func (t *table[P]) ofOrganization(st store, id directory.OrganizationID) iter.Seq[P] {
+// organizationRecords iterates over the records in st that belong to the given organization.
+func (t *table[P]) organizationRecords(st store, id directory.OrganizationID) iter.Seq[P] {
 	_, all := st.(*Organization)
 	return func(yield func(P) bool) {
 		if !all && t.organization == nil {
@@ -145,8 +145,8 @@ func (t *table[P]) ofOrganization(st store, id directory.OrganizationID) iter.Se
 	}
 }
 
-func (t *table[P]) archive(f frameWriter, st store, id directory.OrganizationID) {
-	t.writeFrames(f, t.ofOrganization(st, id))
+func (t *table[P]) writeArchive(f frameWriter, st store, id directory.OrganizationID) {
+	t.writeFrames(f, t.organizationRecords(st, id))
 }
 
 // hasConflict reports whether any of the organization's records in st conflicts with a record of another organization.
@@ -156,9 +156,9 @@ func (t *table[P]) hasConflict(s *State, st store, id directory.OrganizationID) 
 		return false
 	}
 	isForeign := func(found P, ok bool) bool { return ok && t.organization(found) != id }
-	for record := range t.ofOrganization(st, id) {
+	for record := range t.organizationRecords(st, id) {
 		if slices.ContainsFunc(t.indexes, func(idx *index[P]) bool {
-			return idx.regionWide && isForeign(t.byIndex(s, idx).Get(record))
+			return idx.regionWide && isForeign(t.indexTree(s, idx).Get(record))
 		}) ||
 			t.hashes != nil &&
 				slices.ContainsFunc(t.hashes(record), func(hash directory.Hash) bool {
@@ -170,16 +170,16 @@ func (t *table[P]) hasConflict(s *State, st store, id directory.OrganizationID) 
 	return false
 }
 
-// adopt adds an organization's records to the region's tables and region-wide indexes. It ignores any other records in
+// addArrivalRecords adds an organization's records to the region's tables and region-wide indexes. It ignores any other records in
 // the archive.
-func (t *table[P]) adopt(s *State, from store, id directory.OrganizationID) {
+func (t *table[P]) addArrivalRecords(s *State, from store, id directory.OrganizationID) {
 	to := writableStore(s)
 	if o, isOrganization := from.(*Organization); isOrganization {
 		if to = o; !t.hasRegionWideIndex() {
 			return
 		}
 	}
-	for _, record := range slices.Collect(t.ofOrganization(from, id)) {
+	for _, record := range slices.Collect(t.organizationRecords(from, id)) {
 		t.Put(to, record)
 	}
 }

@@ -18,7 +18,7 @@ func TestAppendRegionAudit_deletionsDoNotEvictOtherRows(t *testing.T) {
 	}
 	s.AppendRegionAudit(&directory.AuditRow{Seq: 1 << 20, Event: "role.changed"})
 	var remaining []string
-	for row := range s.Publish().RegionAuditFrom(0) {
+	for row := range s.Publish().RegionAuditRowsFrom(0) {
 		if row.Organization == "" {
 			remaining = append(remaining, row.Event)
 		}

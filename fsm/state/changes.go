@@ -137,7 +137,7 @@ func (c *Changes) CurrentPerson(o *Organization, n directory.Number) *Person {
 // CurrentTeam returns the current name and reference ID of a team.
 func (o *Organization) CurrentTeam(id directory.TeamID) TeamInfo {
 	team, stored := o.StoredTeam(id)
-	if group, ok := o.GroupOfTeam(id); ok && o.access.rules.HasAutoTeam(group) {
+	if group, ok := o.GroupByAutoTeamID(id); ok && o.access.rules.HasAutoTeam(group) {
 		return TeamInfo{group.DisplayName, group.DisplayNameKey, o.ReferenceID(directory.ReferenceTeam, string(id)), true}
 	}
 	if !stored {
@@ -236,7 +236,7 @@ func (o *Organization) grantsOnlyOwnTeam(n directory.Number) bool {
 	if !ok || o.losses.restored.Len() > 0 {
 		return false
 	}
-	for range o.GrantsIn(group.Team) {
+	for range o.TeamGrants(group.Team) {
 		return false
 	}
 	granted := o.access.rules.TargetsOf(group)

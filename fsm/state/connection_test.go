@@ -51,7 +51,7 @@ func addConnectionData(s *State, o *Organization) {
 	Providers.Put(s, &directory.Provider{
 		Issuer: "https://idp", Metadata: directory.ProviderCopy{Text: "{}", Fetched: 800, TTL: 3600},
 		Keys:  directory.ProviderCopy{Text: "[]", Fetched: 850, TTL: 1800},
-		Moves: []directory.ProviderMove{{Endpoint: "jwks_uri", From: "old.example", To: "idp", At: 800}}, Version: 1,
+		Moves: []directory.EndpointMove{{Endpoint: "jwks_uri", From: "old.example", To: "idp", At: 800}}, Version: 1,
 	})
 	Providers.Put(s, &directory.Provider{Issuer: "https://unused"})
 	Applications.Put(s, &directory.Application{
@@ -105,7 +105,7 @@ func TestConnection_queries(t *testing.T) {
 		},
 		"domain": {fmt.Sprint(domain.State, Domains.Count(o)), "verified 2"},
 		"audit": {
-			fmt.Sprint(mapToStrings(slices.Collect(o.Audit()), func(r *directory.AuditRow) string { return r.Event })),
+			fmt.Sprint(mapToStrings(slices.Collect(o.AuditRows()), func(r *directory.AuditRow) string { return r.Event })),
 			"[domain.verified domain.claimed]",
 		},
 		"providers": {
@@ -120,9 +120,9 @@ func TestConnection_queries(t *testing.T) {
 			fmt.Sprint(mapToStrings(slices.Collect(s.ProvidersAfter("https://idp")),
 				func(p *directory.Provider) string { return p.Issuer })), "[https://unused]",
 		},
-		"connections to": {fmt.Sprint(mapToStrings(slices.Collect(s.ConnectionsTo("https://idp")),
+		"connections to": {fmt.Sprint(mapToStrings(slices.Collect(s.ConnectionsByIssuer("https://idp")),
 			func(c *directory.Connection) string { return string(c.ID) }),
-			len(slices.Collect(s.ConnectionsTo("https://id")))), "[connection second] 0"},
+			len(slices.Collect(s.ConnectionsByIssuer("https://id")))), "[connection second] 0"},
 		"applications": {
 			fmt.Sprint(application.Name, Applications.Count(s), len(slices.Collect(s.Applications()))), "Portal1 1",
 		},
@@ -142,7 +142,7 @@ func TestConnection_queries(t *testing.T) {
 
 // For each domain, this test checks which connection is selected and which connections are authoritative. The
 // organization owns the domains a.example through d.example.
-func TestConnectionFor_selectsConnectionByDomain(t *testing.T) {
+func TestConnectionForDomain(t *testing.T) {
 	s := New(testIdentity)
 	s.Begin(1000)
 	s.PutOrganization(&directory.Organization{
@@ -150,7 +150,7 @@ func TestConnectionFor_selectsConnectionByDomain(t *testing.T) {
 			Slug: "acme", Domains: []string{"a.example", "b.example", "c.example", "d.example"},
 		},
 	})
-	o, _ := s.Write("acme")
+	o, _ := s.WritableOrganization("acme")
 	put := func(id directory.ConnectionID, created directory.Time, enabled bool, domains ...string) {
 		s.PutConnection(o, &directory.Connection{
 			ID: id, Organization: "acme", ClientID: string(id), Created: created, Enabled: enabled, Domains: domains,
@@ -160,7 +160,7 @@ func TestConnectionFor_selectsConnectionByDomain(t *testing.T) {
 		t.Helper()
 		for domain, want := range want {
 			got := "nothing"
-			if c, ok := o.ConnectionFor(domain); ok {
+			if c, ok := o.ConnectionForDomain(domain); ok {
 				got = string(c.ID)
 			}
 			var authoritative string
@@ -248,7 +248,7 @@ func TestCheck_detectsInconsistentConnections(t *testing.T) {
 			Providers.Put(s, &directory.Provider{Keys: directory.ProviderCopy{Text: string(make([]byte, 65<<10))}})
 		},
 		"many moves": func(s *State, _ *Organization) {
-			Providers.Put(s, &directory.Provider{Moves: make([]directory.ProviderMove, 11)})
+			Providers.Put(s, &directory.Provider{Moves: make([]directory.EndpointMove, 11)})
 		},
 		"application with a future version": func(s *State, _ *Organization) {
 			Applications.Put(s, &directory.Application{Version: 9})
@@ -267,7 +267,7 @@ func TestCheck_detectsInconsistentConnections(t *testing.T) {
 		if err := s.Publish().Check(); err != nil {
 			t.Fatal(err)
 		}
-		o, _ := s.Write("acme")
+		o, _ := s.WritableOrganization("acme")
 		corrupt(s, o)
 		if s.Publish().Check() == nil {
 			t.Errorf("%s: Check did not detect the inconsistency", name)
@@ -298,7 +298,7 @@ func TestRestore_preservesConnectionData(t *testing.T) {
 		for domain := range o.Domains() {
 			text += fmt.Sprintf("\n%+v", *domain)
 		}
-		for row := range o.Audit() {
+		for row := range o.AuditRows() {
 			text += fmt.Sprintf("\n%+v", *row)
 		}
 		for p := range v.Providers() {
@@ -330,7 +330,7 @@ func TestSigningKeysAndAuditLog_dropOldestAtLimit(t *testing.T) {
 	for i := range directory.MaxAuditRows + 5 {
 		o.AppendAudit(&directory.AuditRow{Seq: uint64(2 + i)})
 	}
-	rows := slices.Collect(o.Audit())
+	rows := slices.Collect(o.AuditRows())
 	if len(rows) != directory.MaxAuditRows || rows[len(rows)-1].Seq != 7 {
 		t.Errorf("got %d audit rows, starting at seq %d", len(rows), rows[len(rows)-1].Seq)
 	}

@@ -36,8 +36,8 @@ const (
 	erasedSCIMID    = "SCIM id"
 )
 
-// erasedKey hashes an identifier and returns its key in erasedUsers.
-func erasedKey(org directory.OrganizationID, kind, value string) *directory.ErasedUser {
+// erasedUserKey hashes an identifier and returns its key in erasedUsers.
+func erasedUserKey(org directory.OrganizationID, kind, value string) *directory.ErasedUser {
 	if kind == erasedName {
 		value = directory.SearchKey(value)
 	}
@@ -65,13 +65,13 @@ func (e *erasure) recordIdentifiers() {
 	o := e.organization
 	put := func(kind, value string) {
 		if value != "" {
-			row := erasedKey(o.record.ID, kind, value)
+			row := erasedUserKey(o.record.ID, kind, value)
 			row.At = e.state.at
 			erasedUsers.Put(e.state, row)
 		}
 	}
 	put(erasedReference, o.ReferenceID(directory.ReferenceUser, string(e.user.ID)))
-	if imported, ok := o.Imported(e.user.ID); ok {
+	if imported, ok := o.ImportRecord(e.user.ID); ok {
 		put(erasedSCIMID, imported.SCIMID)
 	}
 	for _, name := range e.names {
@@ -91,24 +91,24 @@ func (t *tables) IsErased(org directory.OrganizationID, id directory.ResourceID)
 // IsErasedIdentity reports whether any of the given identifiers belonged to a user who was erased from the
 // organization. The names are case-folded user names or email addresses. Empty values never match.
 func (t *tables) IsErasedIdentity(org directory.OrganizationID, referenceID, scimID string, names ...string) bool {
-	return t.erasedSince(org, erasedReference, referenceID, 0) || t.erasedSince(org, erasedSCIMID, scimID, 0) ||
-		slices.ContainsFunc(names, func(name string) bool { return t.erasedSince(org, erasedName, name, 0) })
+	return t.isErasedSince(org, erasedReference, referenceID, 0) || t.isErasedSince(org, erasedSCIMID, scimID, 0) ||
+		slices.ContainsFunc(names, func(name string) bool { return t.isErasedSince(org, erasedName, name, 0) })
 }
 
-// NameErasedSince reports whether a name belonged to a user who was erased at or after the given time. The name is a
+// IsNameErasedSince reports whether a name belonged to a user who was erased at or after the given time. The name is a
 // case-folded user name or email address. The result is false if the name is in use again.
 //
 // Nodes write failures and refusals in batches, so a log row about a user can reach the ledger after that user was
 // erased. Use this method to detect such rows.
-func (t *tables) NameErasedSince(o *Organization, name string, since directory.Time) bool {
-	return t.erasedSince(o.record.ID, erasedName, name, since) && o.addressTakenSince(name) == notShared
+func (t *tables) IsNameErasedSince(o *Organization, name string, since directory.Time) bool {
+	return t.isErasedSince(o.record.ID, erasedName, name, since) && o.earliestEmailUse(name) == notShared
 }
 
-func (t *tables) erasedSince(org directory.OrganizationID, kind, value string, since directory.Time) bool {
+func (t *tables) isErasedSince(org directory.OrganizationID, kind, value string, since directory.Time) bool {
 	if value == "" || erasedUsers.Count(t) == 0 {
 		return false
 	}
-	row, ok := erasedUsers.get(t, erasedKey(org, kind, value))
+	row, ok := erasedUsers.get(t, erasedUserKey(org, kind, value))
 	return ok && row.At >= since
 }
 
@@ -117,13 +117,13 @@ func (t *tables) hasErasures(org directory.OrganizationID) bool {
 	if erasedUsers.Count(t) == 0 {
 		return false
 	}
-	first, ok := erasedUsers.readSet(&t.sets).rows.First(&directory.ErasedUser{Organization: org})
+	first, ok := erasedUsers.readOnlySet(&t.sets).rows.First(&directory.ErasedUser{Organization: org})
 	return ok && first.Organization == org
 }
 
 func (t *tables) erasuresOf(org directory.OrganizationID) iter.Seq[*directory.ErasedUser] {
 	rows := erasedUsers.from(t, &directory.ErasedUser{Organization: org})
-	return tree.While(rows, func(e *directory.ErasedUser) bool { return e.Organization == org })
+	return tree.TakeWhile(rows, func(e *directory.ErasedUser) bool { return e.Organization == org })
 }
 
 // DropErasures deletes the erasure records of an organization. It is called when the organization leaves the cluster.
@@ -153,20 +153,20 @@ func (s *State) DropErasuresOfExistingUsers(o *Organization) {
 	}
 }
 
-// ForgetErasedSince scrubs the logs of an organization that was loaded from a backup. It removes everyone who was
+// ScrubErasedUsersFromLogs scrubs the logs of an organization that was loaded from a backup. It removes everyone who was
 // erased after the backup was made, according to the given newer view. An erased person can appear in the logs without
 // being a user in the backup, for example in a refused sign-in or a failed request.
-func (o *Organization) ForgetErasedSince(now *View) {
+func (o *Organization) ScrubErasedUsersFromLogs(now *View) {
 	if !now.hasErasures(o.record.ID) {
 		return
 	}
 	signIns.deleteFunc(o, func(row *directory.SignIn) bool {
-		return row.User == "" && now.NameErasedSince(o, row.Email, row.At)
+		return row.User == "" && now.IsNameErasedSince(o, row.Email, row.At)
 	})
 	for _, stored := range slices.Collect(o.sync.rows.All()) {
 		row := o.sync.expand(stored)
 		mentions := len(row.SearchKeys())
-		if now.RedactErased(o, row); len(row.SearchKeys()) != mentions {
+		if now.RedactErasedUsers(o, row); len(row.SearchKeys()) != mentions {
 			o.sync.drop(stored)
 			o.sync.put(row)
 		}

@@ -85,7 +85,7 @@ func (e *erasure) addName(name personName, successor *directory.User) {
 		return
 	}
 	if !e.isFullErasure() {
-		if o.addressTakenSince(text) == notShared {
+		if o.earliestEmailUse(text) == notShared {
 			name.sharedSince = notShared
 			e.names = append(e.names, name)
 		}
@@ -96,7 +96,7 @@ func (e *erasure) addName(name personName, successor *directory.User) {
 	if text == directory.Erased || wasRoot || successor != nil && o.hasName(successor, text) {
 		return
 	}
-	name.sharedSince = o.addressTakenSince(key)
+	name.sharedSince = o.earliestEmailUse(key)
 	for other := range o.UsersByExternalID(text) {
 		name.sharedSince = min(name.sharedSince, other.Created)
 		break // The first user is the oldest.
@@ -104,9 +104,9 @@ func (e *erasure) addName(name personName, successor *directory.User) {
 	e.names = append(e.names, name)
 }
 
-// addressTakenSince returns the earliest time at which an existing user could have had the given address. The address
+// earliestEmailUse returns the earliest time at which an existing user could have had the given address. The address
 // is a case-folded email address or user name. If it is not in use, the result is notShared.
-func (o *Organization) addressTakenSince(address string) directory.Time {
+func (o *Organization) earliestEmailUse(address string) directory.Time {
 	if o.record.AccountKind(address) != directory.AccountNone {
 		return 0
 	}

@@ -49,13 +49,13 @@ func (e *events) HasEvent(at directory.EventPosition) bool {
 	return ok && row.Seq == at.Seq && row.At == at.At
 }
 
-// EventsBefore returns the position just before the organization's last n events.
-func (o *Organization) EventsBefore(n int) directory.EventPosition {
+// PositionBeforeLastEvents returns the position just before the organization's last n events.
+func (o *Organization) PositionBeforeLastEvents(n int) directory.EventPosition {
 	return o.positionBeforeLast(n, o.feed.droppedUpTo)
 }
 
-// EventsBefore returns the position just before the region's last n events.
-func (t *tables) EventsBefore(n int) directory.EventPosition {
+// PositionBeforeLastEvents returns the position just before the region's last n events.
+func (t *tables) PositionBeforeLastEvents(n int) directory.EventPosition {
 	return t.positionBeforeLast(n, t.EventsDroppedUpTo())
 }
 
@@ -91,7 +91,7 @@ func (o *Organization) MarkEventsDropped(upTo directory.EventPosition) { o.feed.
 // BeginFeed starts the feed after the command with the given seq. There are no events for earlier changes.
 func (s *State) BeginFeed(seq uint64) {
 	for _, found := range slices.Collect(s.Organizations()) {
-		o, _ := s.Write(found.record.ID)
+		o, _ := s.WritableOrganization(found.record.ID)
 		o.feed.droppedUpTo = directory.EventPosition{Seq: seq, At: s.at}
 		o.changes = s.changesOf(o.record.ID)
 	}
@@ -192,8 +192,8 @@ func (s *State) trimEvents(o *Organization) {
 // trimInterval is how often the combined size of all feeds is checked, measured in commands.
 const trimInterval = 256
 
-// trimAllEvents drops the oldest events in the region if the total size of all feeds exceeds the limit.
-func (s *State) trimAllEvents() {
+// trimRegionEvents drops the oldest events in the region if the total size of all feeds exceeds the limit.
+func (s *State) trimRegionEvents() {
 	if s.seq%trimInterval != 0 || s.level < wire.SeventhLevel {
 		return
 	}
@@ -212,7 +212,7 @@ func (s *State) trimAllEvents() {
 		}
 	}
 	for _, row := range oldest {
-		if o, ok := s.Write(row.Organization); ok {
+		if o, ok := s.WritableOrganization(row.Organization); ok {
 			s.dropEvent(o, row)
 			o.feed.droppedUpTo = row.LastPosition()
 		}

@@ -17,7 +17,7 @@ func TestRegionEvents_stayWithinSizeLimit(t *testing.T) {
 	for i := range trimInterval {
 		id := directory.OrganizationID(fmt.Sprint(i))
 		s.PutOrganization(&directory.Organization{ID: id})
-		o, _ := s.Write(id)
+		o, _ := s.WritableOrganization(id)
 		s.AddEvents(o, []*directory.EventRow{
 			{
 				EventPosition: directory.EventPosition{Seq: s.NextSeq()}, Organization: id, Kind: directory.TeamCreated,

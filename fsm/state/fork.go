@@ -17,7 +17,7 @@ func (v *View) Fork() *State {
 // events. It is used, for example, to modify an organization before archiving it.
 func (v *View) ForkOrganization(org *Organization) (*State, *Organization) {
 	s := v.Fork()
-	o, _ := s.Write(org.record.ID)
+	o, _ := s.WritableOrganization(org.record.ID)
 	o.changes = nil
 	return s, o
 }

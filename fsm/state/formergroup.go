@@ -46,7 +46,7 @@ var (
 // replaced or have expired.
 func (o *Organization) FormerGroup(externalID string, now directory.Time) (found *directory.FormerGroup, ok bool) {
 	pivot := &directory.FormerGroup{Group: directory.Group{ExternalID: externalID}}
-	for former := range tree.While(tree.From(formerGroups.byIndex(o, formerByExternalID), pivot),
+	for former := range tree.TakeWhile(tree.From(formerGroups.indexTree(o, formerByExternalID), pivot),
 		func(f *directory.FormerGroup) bool { return f.Group.ExternalID == externalID }) {
 		if !former.Expired(now) && (found == nil || former.Deleted >= found.Deleted) {
 			found = former
@@ -63,7 +63,7 @@ func (o *Organization) PutFormerGroup(
 ) {
 	o.putFormerGroup(former)
 	for {
-		byExpiry := formerGroups.byIndex(o, formerByExpiry)
+		byExpiry := formerGroups.indexTree(o, formerByExpiry)
 		oldest, ok := byExpiry.Min()
 		overLimit := byExpiry.Len() > directory.MaxFormerGroups
 		if !ok || !oldest.Expired(now) && !overLimit {
@@ -96,7 +96,7 @@ func (o *Organization) SetSuccessor(former *directory.FormerGroup, group directo
 	next := *former
 	next.Successor, next.InUse = group, false
 	o.putFormerGroup(&next)
-	o.moveRestored(former.Group.Number, group)
+	o.moveRestoredMemberships(former.Group.Number, group)
 }
 
 func (o *Organization) dropFormerGroup(former *directory.FormerGroup) {
@@ -111,7 +111,7 @@ func (o *Organization) dropFormerGroup(former *directory.FormerGroup) {
 // them. It must be called before the group mappings change. A deleted group still has a team if the group has restored
 // members. Without this call, no event would be emitted when that team appears or disappears.
 func (o *Organization) TouchTeamsOfFormerGroups() {
-	for former := range formerGroups.byIndex(o, formerByName).All() {
+	for former := range formerGroups.indexTree(o, formerByName).All() {
 		o.touchTeam(former.Group.Team)
 	}
 }
@@ -145,10 +145,10 @@ func (o *Organization) ResolveGroup(n directory.Number) (*directory.Group, bool)
 	}
 }
 
-// EffectiveGroupsFromName is like GroupsFromName but also includes deleted groups that have restored members.
-func (o *Organization) EffectiveGroupsFromName(key string) iter.Seq[*directory.Group] {
-	existing := o.GroupsFromName(key)
-	withRestored := formerGroups.byIndex(o, formerByName)
+// EffectiveGroupsStartingAt is like GroupsStartingAt but also includes deleted groups that have restored members.
+func (o *Organization) EffectiveGroupsStartingAt(key string) iter.Seq[*directory.Group] {
+	existing := o.GroupsStartingAt(key)
+	withRestored := formerGroups.indexTree(o, formerByName)
 	if withRestored.Len() == 0 {
 		return existing
 	}

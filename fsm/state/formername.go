@@ -24,7 +24,7 @@ var formerNames = declareTable(table[*directory.FormerName]{
 func formerNamesIn(
 	t *table[*directory.FormerName], o *Organization, user directory.ResourceID,
 ) iter.Seq[*directory.FormerName] {
-	return tree.While(t.from(o, &directory.FormerName{User: user}),
+	return tree.TakeWhile(t.from(o, &directory.FormerName{User: user}),
 		func(n *directory.FormerName) bool { return n.User == user })
 }
 
@@ -68,6 +68,6 @@ func (s *State) putFormerName(o *Organization, user directory.ResourceID, name s
 
 func (c *checker) checkFormerNames(o *Organization) {
 	for former := range formerNames.all(o) {
-		c.assert(o.IDInUse(former.User), "user %s has a former name but does not exist", former.User)
+		c.assert(o.IsIDInUse(former.User), "user %s has a former name but does not exist", former.User)
 	}
 }

@@ -26,9 +26,9 @@ func (t *tables) Freeze(id directory.OrganizationID) (*directory.Freeze, bool) {
 	return freeze, ok && t.at < freeze.Expires
 }
 
-// Extract returns a view that contains only one organization, its API keys and webhooks, and the region's roles. The
+// ExtractOrganization returns a view that contains only one organization, its API keys and webhooks, and the region's roles. The
 // view has no sessions and no region-wide events. The organization's data is shared with v, not copied.
-func (v *View) Extract(o *Organization) *View {
+func (v *View) ExtractOrganization(o *Organization) *View {
 	s := New(v.identity)
 	s.seq = v.seq
 	s.at = v.at
@@ -36,7 +36,7 @@ func (v *View) Extract(o *Organization) *View {
 	s.founded = v.founded
 	tree.Set(&s.organizations, organizationRow{o.record.ID, o})
 	for t := range tablesIn(regionParts) {
-		t.adopt(s, v, o.record.ID)
+		t.addArrivalRecords(s, v, o.record.ID)
 	}
 	for role := range Roles.all(v) {
 		Roles.Put(s, role)

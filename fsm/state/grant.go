@@ -31,17 +31,17 @@ func (o *Organization) GrantsOf(user directory.Number) iter.Seq[*directory.Grant
 	if grants.Count(o) == 0 { // fast path, because this runs on every user write and most organizations have no grants
 		return func(func(*directory.Grant) bool) {}
 	}
-	return tree.While(grants.from(o, &directory.Grant{User: user}), func(g *directory.Grant) bool { return g.User == user })
+	return tree.TakeWhile(grants.from(o, &directory.Grant{User: user}), func(g *directory.Grant) bool { return g.User == user })
 }
 
-// GrantsIn iterates over the manual grants in a team, in user number order.
-func (o *Organization) GrantsIn(team directory.TeamID) iter.Seq[*directory.Grant] {
-	return o.GrantsInAfter(team, 0)
+// TeamGrants iterates over the manual grants in a team, in user number order.
+func (o *Organization) TeamGrants(team directory.TeamID) iter.Seq[*directory.Grant] {
+	return o.TeamGrantsAfter(team, 0)
 }
 
-// GrantsInAfter is like GrantsIn but starts at the first user whose number is greater than n.
-func (o *Organization) GrantsInAfter(team directory.TeamID, n directory.Number) iter.Seq[*directory.Grant] {
-	return tree.While(tree.From(grants.byIndex(o, grantsByTeam), &directory.Grant{Team: team, User: n + 1}),
+// TeamGrantsAfter is like TeamGrants but starts at the first user whose number is greater than n.
+func (o *Organization) TeamGrantsAfter(team directory.TeamID, n directory.Number) iter.Seq[*directory.Grant] {
+	return tree.TakeWhile(tree.From(grants.indexTree(o, grantsByTeam), &directory.Grant{Team: team, User: n + 1}),
 		func(g *directory.Grant) bool { return g.Team == team })
 }
 
@@ -57,7 +57,7 @@ func (o *Organization) GrantsAfter(n directory.Number) iter.Seq[*directory.Grant
 func (o *Organization) GrantCount() int { return grants.Count(o) }
 
 // HasOverrides reports whether any user's role in a team is overridden.
-func (o *Organization) HasOverrides() bool { return grants.byIndex(o, overrides).Len() > 0 }
+func (o *Organization) HasOverrides() bool { return grants.indexTree(o, overrides).Len() > 0 }
 
 // Grant returns the stored grant that directory.CompareGrants considers equal to key.
 func (o *Organization) Grant(key *directory.Grant) (*directory.Grant, bool) {
@@ -80,13 +80,13 @@ func (s *State) PutGrant(o *Organization, grant *directory.Grant) {
 	}
 	grant.Organization = o.record.ID
 	grants.Put(o, grant)
-	o.countRestoredGrant(grant, 1)
+	o.updateRestoredGrantCounts(grant, 1)
 }
 
 func (s *State) dropGrant(o *Organization, grant *directory.Grant) {
 	o.touchPerson(grant.User)
 	if old, had := grants.Delete(o, grant); had {
-		o.countRestoredGrant(old, -1)
+		o.updateRestoredGrantCounts(old, -1)
 	}
 }
 
@@ -95,7 +95,7 @@ func (s *State) dropGrant(o *Organization, grant *directory.Grant) {
 func (s *State) DropGrant(o *Organization, grant *directory.Grant) {
 	s.dropGrant(o, grant)
 	if !grant.Override {
-		o.ReleaseTeam(grant.Team)
+		o.DeleteTeamIfUnused(grant.Team)
 	}
 }
 
@@ -104,7 +104,7 @@ func (s *State) EraseGrants(o *Organization, user directory.Number) {
 	for _, grant := range slices.Collect(o.GrantsOf(user)) {
 		s.DropGrant(o, grant)
 	}
-	o.RemoveRestoredFromLoss(0, user)
+	o.RemoveMembershipsRestoredFrom(0, user)
 }
 
 // DropStaleOverrides removes a user's role overrides for teams that the user has left.
@@ -116,7 +116,7 @@ func (s *State) DropStaleOverrides(o *Organization, number directory.Number) {
 	if !ok {
 		return
 	}
-	userOverrides := tree.While(tree.From(grants.byIndex(o, overrides), &directory.Grant{User: number}),
+	userOverrides := tree.TakeWhile(tree.From(grants.indexTree(o, overrides), &directory.Grant{User: number}),
 		func(g *directory.Grant) bool { return g.User == number })
 	for _, override := range slices.Collect(userOverrides) {
 		if !o.IsInTeam(user, override.Team, s.at) {
@@ -131,7 +131,7 @@ func (s *State) expireGrant(o *Organization, grant *directory.Grant) {
 }
 
 func (c *checker) checkGrants(v *View, o *Organization) {
-	deleted := deletedNumbers(o)
+	deleted := deletedUserNumbers(o)
 	for grant := range o.AllGrants() {
 		_, stored := o.StoredTeam(grant.Team)
 		c.assert(stored || grant.Override || grant.Team == "", "a manual grant refers to team %s, which is not stored",

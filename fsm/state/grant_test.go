@@ -52,7 +52,7 @@ func TestCheck_detectsInconsistentAccess(t *testing.T) {
 		},
 	} {
 		s, _ := newSampleState(t)
-		o, _ := s.Write("acme")
+		o, _ := s.WritableOrganization("acme")
 		corrupt(s, o)
 		if s.Publish().Check() == nil {
 			t.Errorf("%s: Check did not detect the inconsistency", name)

@@ -8,7 +8,7 @@ import (
 // This file counts the users who lost access within a sliding window, for directory.Guard. The count includes all
 // losses in the window, so that a mass removal is detected even if it is split across two losses.
 
-type guard struct {
+type lossGuard struct {
 	recent       tree.Of[recentLoss] // by user
 	recentByTime tree.Of[recentLoss] // by (at, user)
 	deletedCount int                 // number of users in recent whose accounts were deleted
@@ -21,8 +21,8 @@ type recentLoss struct {
 	deleted bool
 }
 
-func newGuard() guard {
-	return guard{
+func newLossGuard() lossGuard {
+	return lossGuard{
 		recent:       tree.New(func(a, b recentLoss) bool { return a.user < b.user }),
 		recentByTime: tree.New(func(a, b recentLoss) bool { return a.at < b.at || a.at == b.at && a.user < b.user }),
 	}
@@ -40,7 +40,7 @@ func (o *Organization) AddRecentLoss(user directory.Number, deleted bool, now di
 	}
 }
 
-func (g *guard) unindex(row recentLoss) {
+func (g *lossGuard) unindex(row recentLoss) {
 	tree.Delete(&g.recentByTime, row)
 	if row.deleted {
 		g.deletedCount--
@@ -61,9 +61,9 @@ func (o *Organization) CountRecentLosses(after directory.Time) (users, deleted i
 }
 
 // ResetRecentLosses restarts the count. It is called after the owner and the operator have been notified.
-func (o *Organization) ResetRecentLosses() { o.losses.guard = newGuard() }
+func (o *Organization) ResetRecentLosses() { o.losses.lossGuard = newLossGuard() }
 
-func (c *checker) checkGuard(g *guard) {
+func (c *checker) checkGuard(g *lossGuard) {
 	c.assertCount("users with recent losses", g.recentByTime.Len(), g.recent.Len())
 	c.assertCount("deleted users with recent losses", g.deletedCount,
 		countIf(g.recent.All(), func(row recentLoss) bool { return row.deleted }))

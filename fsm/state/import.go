@@ -11,19 +11,19 @@ import (
 var (
 	// Imports holds the users and groups that were imported from another service. A deleted user's record is kept for
 	// as long as the user can be restored.
-	Imports = declareTable(table[*directory.Imported]{
+	Imports = declareTable(table[*directory.ImportRecord]{
 		frame: frameImported, fields: record.Imported,
 		order:        lessImported,
-		indexes:      []*index[*directory.Imported]{importsByID, importsBySCIMID},
-		organization: func(i *directory.Imported) directory.OrganizationID { return i.Organization },
-		onErase: func(t *table[*directory.Imported], e *erasure) {
-			t.Delete(e.organization, &directory.Imported{ID: e.user.ID})
+		indexes:      []*index[*directory.ImportRecord]{importsByID, importsBySCIMID},
+		organization: func(i *directory.ImportRecord) directory.OrganizationID { return i.Organization },
+		onErase: func(t *table[*directory.ImportRecord], e *erasure) {
+			t.Delete(e.organization, &directory.ImportRecord{ID: e.user.ID})
 		},
 	})
-	importsByID     = &index[*directory.Imported]{regionWide: true, less: lessImported}
-	importsBySCIMID = &index[*directory.Imported]{
-		filter: func(i *directory.Imported) bool { return i.SCIMID != "" },
-		less: func(a, b *directory.Imported) bool {
+	importsByID     = &index[*directory.ImportRecord]{regionWide: true, less: lessImported}
+	importsBySCIMID = &index[*directory.ImportRecord]{
+		filter: func(i *directory.ImportRecord) bool { return i.SCIMID != "" },
+		less: func(a, b *directory.ImportRecord) bool {
 			return a.SCIMID < b.SCIMID || a.SCIMID == b.SCIMID && !a.Group && b.Group
 		},
 	}
@@ -37,49 +37,49 @@ var (
 	})
 )
 
-func lessImported(a, b *directory.Imported) bool { return a.ID < b.ID }
+func lessImported(a, b *directory.ImportRecord) bool { return a.ID < b.ID }
 
-// ImportedAnywhere reports whether a user or group with this ID was imported into any organization.
-func (t *tables) ImportedAnywhere(id directory.ResourceID) bool {
-	_, ok := Imports.byIndex(t, importsByID).Get(&directory.Imported{ID: id})
+// IsImportedAnywhere reports whether a user or group with this ID was imported into any organization.
+func (t *tables) IsImportedAnywhere(id directory.ResourceID) bool {
+	_, ok := Imports.indexTree(t, importsByID).Get(&directory.ImportRecord{ID: id})
 	return ok
 }
 
-// ImportedInto returns the organization that imported the user or group with this ID.
-func (v *View) ImportedInto(id directory.ResourceID) (*Organization, bool) {
-	imported, ok := Imports.byIndex(v, importsByID).Get(&directory.Imported{ID: id})
+// OrganizationByImportedID returns the organization that imported the user or group with this ID.
+func (v *View) OrganizationByImportedID(id directory.ResourceID) (*Organization, bool) {
+	imported, ok := Imports.indexTree(v, importsByID).Get(&directory.ImportRecord{ID: id})
 	if !ok {
 		return nil, false
 	}
 	return v.Organization(imported.Organization)
 }
 
-// AllImported iterates over the records of the organization's imported users and groups.
-func (o *Organization) AllImported() iter.Seq[*directory.Imported] { return Imports.all(o) }
+// ImportRecords iterates over the records of the organization's imported users and groups.
+func (o *Organization) ImportRecords() iter.Seq[*directory.ImportRecord] { return Imports.all(o) }
 
-// Imported returns the import record of a user or group.
-func (o *Organization) Imported(id directory.ResourceID) (*directory.Imported, bool) {
+// ImportRecord returns the import record of a user or group.
+func (o *Organization) ImportRecord(id directory.ResourceID) (*directory.ImportRecord, bool) {
 	if Imports.Count(o) == 0 {
 		return nil, false
 	}
-	return Imports.get(o, &directory.Imported{ID: id})
+	return Imports.get(o, &directory.ImportRecord{ID: id})
 }
 
 // SCIMID returns the ID by which the identity provider knows a user or group.
 func (o *Organization) SCIMID(id directory.ResourceID) string {
-	if Imports.byIndex(o, importsBySCIMID).Len() > 0 {
-		if imported, ok := o.Imported(id); ok && imported.SCIMID != "" {
+	if Imports.indexTree(o, importsBySCIMID).Len() > 0 {
+		if imported, ok := o.ImportRecord(id); ok && imported.SCIMID != "" {
 			return imported.SCIMID
 		}
 	}
 	return string(id)
 }
 
-// BySCIMID returns the ID of the user or group that had the given SCIM ID in the previous service. The user may have
+// ResolveSCIMID returns the ID of the user or group that had the given SCIM ID in the previous service. The user may have
 // been deleted.
-func (o *Organization) BySCIMID(group bool, scimID string) (directory.ResourceID, bool) {
-	if ids := Imports.byIndex(o, importsBySCIMID); ids.Len() > 0 {
-		if imported, ok := ids.Get(&directory.Imported{Group: group, SCIMID: scimID}); ok {
+func (o *Organization) ResolveSCIMID(group bool, scimID string) (directory.ResourceID, bool) {
+	if ids := Imports.indexTree(o, importsBySCIMID); ids.Len() > 0 {
+		if imported, ok := ids.Get(&directory.ImportRecord{Group: group, SCIMID: scimID}); ok {
 			return imported.ID, true
 		}
 	}
@@ -111,7 +111,7 @@ func (o *Organization) UserAwaitingSCIM(name string, addresses []string) (*direc
 	}
 	for _, user := range users {
 		isOwnDomain := user.Email() == "" || slices.Contains(o.record.Domains, directory.EmailDomain(user.Email()))
-		if imported, ok := o.Imported(user.ID); ok && imported.AwaitsProvisioning && isOwnDomain {
+		if imported, ok := o.ImportRecord(user.ID); ok && imported.AwaitsProvisioning && isOwnDomain {
 			return user, true
 		}
 	}
@@ -120,13 +120,13 @@ func (o *Organization) UserAwaitingSCIM(name string, addresses []string) (*direc
 
 // deleteImport removes the import record of a deleted group.
 func (o *Organization) deleteImport(id directory.ResourceID) {
-	if imported, ok := o.Imported(id); ok {
+	if imported, ok := o.ImportRecord(id); ok {
 		Imports.Delete(o, imported)
 	}
 }
 
 func (c *checker) checkImports(o *Organization) {
 	for imported := range Imports.all(o) {
-		c.assert(o.IDInUse(imported.ID), "imported user or group %s does not exist", imported.ID)
+		c.assert(o.IsIDInUse(imported.ID), "imported user or group %s does not exist", imported.ID)
 	}
 }

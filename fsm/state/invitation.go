@@ -45,9 +45,9 @@ func (s *State) DropInvitation(o *Organization, user directory.ResourceID) {
 	Invitations.Delete(o, &directory.Invitation{User: user})
 }
 
-// RemoveInvited erases an invited user who never signed in. The person did not request the erasure, so an import may
+// RemoveInvitedUser erases an invited user who never signed in. The person did not request the erasure, so an import may
 // still add the person later. If another user is about to replace the invited user, pass that user as the successor.
-func (s *State) RemoveInvited(o *Organization, user, successor *directory.User) {
+func (s *State) RemoveInvitedUser(o *Organization, user, successor *directory.User) {
 	s.DeleteUser(o, user)
 	s.DeleteStaleCredentials(o, user.UserNameKey)
 	s.newErasure(o, user, successor).run()
@@ -56,9 +56,9 @@ func (s *State) RemoveInvited(o *Organization, user, successor *directory.User) 
 // expireInvitation erases a user whose invitation has expired, even if that user has already been deleted.
 func (s *State) expireInvitation(o *Organization, invitation *directory.Invitation) {
 	if user, ok := o.User(invitation.User); ok {
-		s.RemoveInvited(o, user, nil)
+		s.RemoveInvitedUser(o, user, nil)
 	} else if deleted, ok := o.DeletedUser(invitation.User); ok {
-		s.EraseDeleted(o, deleted)
+		s.EraseDeletedUser(o, deleted)
 	}
 }
 

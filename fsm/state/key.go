@@ -37,16 +37,16 @@ func (t *tables) Key(organization directory.OrganizationID, id directory.KeyID) 
 
 // KeysOf iterates over an organization's keys in ID order. An empty organization ID selects the region-level keys.
 func (t *tables) KeysOf(organization directory.OrganizationID) iter.Seq[*directory.Key] {
-	return tree.While(Keys.from(t, &directory.Key{Organization: organization}),
+	return tree.TakeWhile(Keys.from(t, &directory.Key{Organization: organization}),
 		func(k *directory.Key) bool { return k.Organization == organization })
 }
 
 // AllKeys iterates over the keys of the region and of all organizations.
 func (t *tables) AllKeys() iter.Seq[*directory.Key] { return Keys.all(t) }
 
-// KeyOfActor returns the key identified by an actor string. It looks for the key in the organization first, and then in
+// KeyByActor returns the key identified by an actor string. It looks for the key in the organization first, and then in
 // the region.
-func (t *tables) KeyOfActor(organization directory.OrganizationID, actor string) (*directory.Key, bool) {
+func (t *tables) KeyByActor(organization directory.OrganizationID, actor string) (*directory.Key, bool) {
 	id, ok := strings.CutPrefix(actor, directory.ActorKeyPrefix)
 	if !ok {
 		return nil, false
@@ -63,7 +63,7 @@ func (t *tables) KeyOfActor(organization directory.OrganizationID, actor string)
 func (t *tables) CreatorsOf(key *directory.Key) []string {
 	var chain []string
 	for len(key.Creators) == 0 {
-		creator, exists := t.KeyOfActor(key.Organization, key.Actor)
+		creator, exists := t.KeyByActor(key.Organization, key.Actor)
 		cycle := slices.Contains(chain, key.Actor)
 		if chain = slices.Insert(chain, 0, key.Actor); !exists || cycle {
 			return chain
@@ -73,10 +73,10 @@ func (t *tables) CreatorsOf(key *directory.Key) []string {
 	return slices.Concat(key.Creators, chain)
 }
 
-// KeyToRestore returns the fields needed to recreate a key in a ledger at the given level. The key must come from this
+// KeyFieldsForRestore returns the fields needed to recreate a key in a ledger at the given level. The key must come from this
 // view. The fields include the key's original creators, so that the caller who restores the key does not become its
 // creator.
-func (t *tables) KeyToRestore(key *directory.Key, level uint64) directory.KeyFields {
+func (t *tables) KeyFieldsForRestore(key *directory.Key, level uint64) directory.KeyFields {
 	fields := key.KeyFields
 	if level >= wire.TenthLevel {
 		fields.Creators = t.CreatorsOf(key)

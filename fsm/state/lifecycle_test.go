@@ -18,18 +18,18 @@ func addLifecycleData(s *State, o *Organization) {
 			{Add: []directory.Number{1, 2}, Remove: []directory.Number{3}}, {Remove: []directory.Number{4}},
 		},
 	})
-	o.AppendSync(&directory.SyncRow{
+	o.AppendSyncRow(&directory.SyncRow{
 		Seq: 1, At: 800, Actor: "token:1", Resource: "User", ID: "user-1", Name: "user-1", Changed: true, Document: "{}",
 		SyncNote: directory.SyncNote{
 			Method: directory.SyncPatch, Request: "request", Client: "Okta", Operations: "add",
 			Changes: []string{"active"}, Quirks: []string{"case"},
 		},
 	}, 1000, 1)
-	o.AppendSync(&directory.SyncRow{Seq: 1, Ordinal: 1, At: 900, Status: 409, Detail: "taken", ScimType: "uniqueness"}, 1000, 1)
-	o.SetNotified(1, 950)
+	o.AppendSyncRow(&directory.SyncRow{Seq: 1, Ordinal: 1, At: 900, Status: 409, Detail: "taken", ScimType: "uniqueness"}, 1000, 1)
+	o.RecordSyncNotification(1, 950)
 	for i, expires := range []directory.Time{8000, 0} {
 		id := directory.ResourceID(fmt.Sprintf("gone-%d", i))
-		s.PutDeleted(o, &directory.DeletedUser{
+		s.PutDeletedUser(o, &directory.DeletedUser{
 			Organization: "acme", User: &directory.User{ID: id, Number: o.NextNumber(), Source: directory.SourceSCIM},
 			Groups: []directory.Number{6, 7}, Seq: uint64(i), Deleted: 800, Expires: expires, Actor: "token:1",
 		})
@@ -53,7 +53,7 @@ func TestLifecycle_queries(t *testing.T) {
 	for name, c := range map[string]struct{ got, want string }{
 		"deleted users": {fmt.Sprint(deleted, DeletedUsers.Count(o), deletedUser.Expires), "[gone-1 gone-0] 2 8000"},
 		"taken ids": {
-			fmt.Sprint(o.IDInUse("gone-0"), o.IDInUse("user-0"), o.IDInUse("group-0"), o.IDInUse("new")),
+			fmt.Sprint(o.IsIDInUse("gone-0"), o.IsIDInUse("user-0"), o.IsIDInUse("group-0"), o.IsIDInUse("new")),
 			"true true true false",
 		},
 		"numbers":  {fmt.Sprint(o.FilterExisting([]directory.Number{1, 6, 9, 900})), "[1 6]"},
@@ -85,7 +85,7 @@ func TestCheck_detectsInconsistentLifecycleData(t *testing.T) {
 			}
 		},
 		"sync log payload bytes": func(_ *State, o *Organization) { o.sync.payloadBytes++ },
-		"row with a future seq":  func(_ *State, o *Organization) { o.AppendSync(&directory.SyncRow{Seq: 2}, 1000, 1) },
+		"row with a future seq":  func(_ *State, o *Organization) { o.AppendSyncRow(&directory.SyncRow{Seq: 2}, 1000, 1) },
 		"payload without a row": func(_ *State, o *Organization) {
 			tree.Set(&o.sync.payloads, &syncPayload{seq: 1, ordinal: 9})
 		},
@@ -98,12 +98,12 @@ func TestCheck_detectsInconsistentLifecycleData(t *testing.T) {
 			o.PutUser(nil, &directory.User{ID: "new", Number: deletedUser(o).User.Number, Source: directory.SourceSCIM})
 		},
 		"deleted in the future": func(s *State, o *Organization) {
-			s.PutDeleted(o, &directory.DeletedUser{
+			s.PutDeletedUser(o, &directory.DeletedUser{
 				Organization: "acme", User: &directory.User{ID: "x", Number: o.NextNumber()}, Seq: 9,
 			})
 		},
 		"deleted user in the wrong organization": func(s *State, o *Organization) {
-			s.PutDeleted(o, &directory.DeletedUser{
+			s.PutDeletedUser(o, &directory.DeletedUser{
 				Organization: "other", User: &directory.User{ID: "x", Number: o.NextNumber()}, Seq: 1,
 			})
 		},
@@ -112,7 +112,7 @@ func TestCheck_detectsInconsistentLifecycleData(t *testing.T) {
 		if err := s.Publish().Check(); err != nil {
 			t.Fatal(err)
 		}
-		o, _ := s.Write("acme")
+		o, _ := s.WritableOrganization("acme")
 		corrupt(s, o)
 		if s.Publish().Check() == nil {
 			t.Errorf("%s: Check did not detect the inconsistency", name)
@@ -146,7 +146,7 @@ func TestSyncLog_staysWithinLimits(t *testing.T) {
 	s := New(testIdentity)
 	s.PutOrganization(&directory.Organization{ID: "acme"})
 	for i := range 3 * directory.MaxSyncRows {
-		o, _ := s.Write("acme")
+		o, _ := s.WritableOrganization("acme")
 		row := &directory.SyncRow{
 			Seq: s.NextSeq(), At: directory.Time(i), Name: "name", Document: string(make([]byte, i*37%2000)),
 		}
@@ -156,7 +156,7 @@ func TestSyncLog_staysWithinLimits(t *testing.T) {
 		if row.Operations = "add"; i%3 == 0 {
 			row.Operations, row.Document = "", ""
 		}
-		o.AppendSync(row, row.At, 1)
+		o.AppendSyncRow(row, row.At, 1)
 		if i%100 > 0 {
 			continue
 		}
@@ -194,19 +194,19 @@ func TestSyncLog_staysWithinLimits(t *testing.T) {
 		payloadBytes > directory.MaxSyncText {
 		t.Errorf("got %d rows with %d payload bytes", len(rows), payloadBytes)
 	}
-	o, _ = s.Write("acme")
-	o.AppendSync(&directory.SyncRow{Seq: s.NextSeq(), At: 2900 + directory.SyncLogRetention},
+	o, _ = s.WritableOrganization("acme")
+	o.AppendSyncRow(&directory.SyncRow{Seq: s.NextSeq(), At: 2900 + directory.SyncLogRetention},
 		2900+directory.SyncLogRetention, 1)
 	if got := o.SyncCounts().Rows; got != 100 {
 		t.Errorf("got %d unexpired rows, want 100", got)
 	}
 }
 
-func TestPutDeleted_erasesOldestUsersAtLimit(t *testing.T) {
+func TestPutDeletedUser_erasesOldestUsersAtLimit(t *testing.T) {
 	s, o := newSampleState(t)
 	for i := range directory.MaxDeletedUsers {
 		id := directory.ResourceID(fmt.Sprint(i))
-		s.PutDeleted(o, &directory.DeletedUser{
+		s.PutDeletedUser(o, &directory.DeletedUser{
 			Organization: "acme", User: &directory.User{ID: id, Number: o.NextNumber()}, Seq: s.NextSeq(), Expires: 9000,
 		})
 	}
@@ -239,7 +239,7 @@ func newOrganizationWithUsers(list ...[2]string) *Organization {
 	return o
 }
 
-func TestRenamePlan(t *testing.T) {
+func TestPlanRenames(t *testing.T) {
 	for name, c := range map[string]struct {
 		users               []([2]string)
 		renames, collisions string
@@ -261,7 +261,7 @@ func TestRenamePlan(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			renames, collisions := newOrganizationWithUsers(c.users...).RenamePlan()
+			renames, collisions := newOrganizationWithUsers(c.users...).PlanRenames()
 			var gotRenames, gotCollisions string
 			for _, r := range renames {
 				gotRenames += fmt.Sprintf("%s:%s ", r.User.ID, r.To)

@@ -21,7 +21,7 @@ type losses struct {
 	restoredByGroup tree.Of[groupMember]        // by (group, user)
 	restoredGrants  int                         // number of team and role grants that were restored from a loss
 
-	guard
+	lossGuard
 }
 
 // lossFact is a directory.LossFact together with the seq of its loss. It contains no pointers, because there may be very
@@ -36,9 +36,9 @@ func newLosses() losses {
 		all:             tree.New(func(a, b *directory.Loss) bool { return a.Seq < b.Seq }),
 		steps:           tree.New(lessLossStep),
 		facts:           tree.New(lessLossFact),
-		restored:        tree.New(lessRestored),
+		restored:        tree.New(lessRestoredMembership),
 		restoredByGroup: tree.New(lessGroupMember),
-		guard:           newGuard(),
+		lossGuard:       newLossGuard(),
 	}
 }
 
@@ -64,8 +64,8 @@ func (o *Organization) Loss(seq uint64) (*directory.Loss, bool) {
 	return o.losses.all.Get(&directory.Loss{Seq: seq})
 }
 
-// OpenLoss returns the ongoing loss, if any, for a new revocation with the given time and actor.
-func (o *Organization) OpenLoss(now directory.Time, actor string) (*directory.Loss, bool) {
+// OngoingLoss returns the ongoing loss, if any, for a new revocation with the given time and actor.
+func (o *Organization) OngoingLoss(now directory.Time, actor string) (*directory.Loss, bool) {
 	for loss := range o.Losses() {
 		if loss.IsContinuedBy(now, actor) {
 			return loss, true
@@ -79,7 +79,7 @@ func (o *Organization) OpenLoss(now directory.Time, actor string) (*directory.Lo
 
 // LossSteps iterates over the steps of a loss, oldest first.
 func (o *Organization) LossSteps(loss uint64) iter.Seq[*directory.LossStep] {
-	return tree.While(tree.From(o.losses.steps, &directory.LossStep{Loss: loss}),
+	return tree.TakeWhile(tree.From(o.losses.steps, &directory.LossStep{Loss: loss}),
 		func(s *directory.LossStep) bool { return s.Loss == loss })
 }
 
@@ -96,7 +96,7 @@ func (o *Organization) LossFacts(loss uint64, n directory.Number) iter.Seq[direc
 
 // LossFactsOf iterates over one user's facts in the given loss.
 func (o *Organization) LossFactsOf(loss uint64, user directory.Number) iter.Seq[directory.LossFact] {
-	return tree.While(o.LossFacts(loss, user-1), func(fact directory.LossFact) bool { return fact.User == user })
+	return tree.TakeWhile(o.LossFacts(loss, user-1), func(fact directory.LossFact) bool { return fact.User == user })
 }
 
 // PutLoss adds or replaces a loss. Use AddLossFact to add its facts.
@@ -189,8 +189,8 @@ func (l *losses) dropFact(fact lossFact) {
 
 func (c *checker) checkLosses(v *View, o *Organization) {
 	c.checkLossSteps(o)
-	c.checkRestored(o)
-	c.checkGuard(&o.losses.guard)
+	c.checkRestoredAccess(o)
+	c.checkGuard(&o.losses.lossGuard)
 	people, memberships := make(map[uint64]int), make(map[uint64]int)
 	var last lossFact
 	for row := range o.losses.facts.All() {

@@ -31,8 +31,8 @@ func (o *Organization) MembersOf(group directory.Number) iter.Seq[directory.Numb
 	return o.MembersAfter(group, 0)
 }
 
-// Members is like MembersOf but returns a slice, which is faster for large groups.
-func (o *Organization) Members(group directory.Number) (members []directory.Number) {
+// CollectMembers is like MembersOf but returns a slice, which is faster for large groups.
+func (o *Organization) CollectMembers(group directory.Number) (members []directory.Number) {
 	for p := range tree.From(o.members, groupMember{group, 1}) {
 		if p.group != group {
 			break
@@ -77,7 +77,7 @@ func (o *Organization) MembershipsOf(member directory.Number) iter.Seq[directory
 			}
 		}
 		if o.losses.restored.Len() > 0 {
-			o.yieldRestored(member, yield)
+			o.yieldRestoredMemberships(member, yield)
 		}
 	}
 }
@@ -115,7 +115,7 @@ func (o *Organization) AddMember(group, member directory.Number, since uint32) b
 	}
 	tree.Set(&o.memberGroups, memberGroup{member, group, since})
 	if o.losses.restored.Len() > 0 {
-		o.RemoveRestored(member, group)
+		o.RemoveRestoredMembership(member, group)
 	}
 	return true
 }

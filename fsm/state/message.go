@@ -44,8 +44,8 @@ func eraseMessages(t *table[*directory.Message], e *erasure) {
 	}
 	org := e.organization.record.ID
 	for _, name := range e.names {
-		rows := tree.From(t.byIndex(e.state, messagesByRecipient), &directory.Message{Organization: org, Subject: name.value})
-		t.deleteAll(e.state, tree.While(rows, func(m *directory.Message) bool {
+		rows := tree.From(t.indexTree(e.state, messagesByRecipient), &directory.Message{Organization: org, Subject: name.value})
+		t.deleteAll(e.state, tree.TakeWhile(rows, func(m *directory.Message) bool {
 			return m.Organization == org && m.Subject == name.value && e.refersToPerson(name, m.At, "")
 		}))
 	}

@@ -51,8 +51,8 @@ func (t *tables) Move(id directory.OrganizationID) *directory.Move {
 	return noMove
 }
 
-// FrozenCount returns the number of organizations that are read-only because they are being moved.
-func (t *tables) FrozenCount() int {
+// FrozenOrganizationCount returns the number of organizations that are read-only because they are being moved.
+func (t *tables) FrozenOrganizationCount() int {
 	return countIf(Moves.all(t), func(m *directory.Move) bool { return m.State == directory.MoveFrozen })
 }
 
@@ -115,14 +115,14 @@ func (s *State) deleteFromRegionTables(id directory.OrganizationID) {
 	Moves.Delete(s, &directory.Move{Organization: id})
 }
 
-// Part returns an uploaded part of an organization's archive.
-func (t *tables) Part(organization directory.OrganizationID, id directory.PartID) (*directory.ArchivePart, bool) {
+// ArchivePart returns an uploaded part of an organization's archive.
+func (t *tables) ArchivePart(organization directory.OrganizationID, id directory.PartID) (*directory.ArchivePart, bool) {
 	return ArchiveParts.get(t, &directory.ArchivePart{Organization: organization, ID: id})
 }
 
-// PartsOf iterates over the uploaded parts of an organization's archive.
-func (t *tables) PartsOf(id directory.OrganizationID) iter.Seq[*directory.ArchivePart] {
-	return tree.While(ArchiveParts.from(t, &directory.ArchivePart{Organization: id}),
+// ArchivePartsOf iterates over the uploaded parts of an organization's archive.
+func (t *tables) ArchivePartsOf(id directory.OrganizationID) iter.Seq[*directory.ArchivePart] {
+	return tree.TakeWhile(ArchiveParts.from(t, &directory.ArchivePart{Organization: id}),
 		func(p *directory.ArchivePart) bool { return p.Organization == id })
 }
 
@@ -134,7 +134,7 @@ func (t *tables) PendingArchiveBytes() (size int) {
 	return size
 }
 
-// DropParts discards the uploaded parts of an organization's archive.
-func (s *State) DropParts(id directory.OrganizationID) {
-	ArchiveParts.deleteAll(s, s.PartsOf(id))
+// DropArchiveParts discards the uploaded parts of an organization's archive.
+func (s *State) DropArchiveParts(id directory.OrganizationID) {
+	ArchiveParts.deleteAll(s, s.ArchivePartsOf(id))
 }

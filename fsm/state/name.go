@@ -32,7 +32,7 @@ func (o *Organization) TeamName(id directory.TeamID) string {
 	if team, ok := o.StoredTeam(id); ok {
 		return team.Name
 	}
-	if group, ok := o.GroupOfTeam(id); ok {
+	if group, ok := o.GroupByAutoTeamID(id); ok {
 		return group.DisplayName
 	}
 	return ""

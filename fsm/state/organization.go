@@ -31,7 +31,7 @@ type Organization struct {
 
 	audit  auditLog
 	sync   syncLog
-	access access
+	access accessState
 	names  tree.SearchIndex    // searchable names of users, by number
 	sorted tree.Of[sortedName] // users in name order
 	losses losses
@@ -71,7 +71,7 @@ func (s *State) newOrganization(org *directory.Organization) *Organization {
 		memberGroups: tree.New(lessMemberGroup),
 		audit:        newAuditLog(),
 		sync:         newSyncLog(),
-		access:       newAccess(s.level),
+		access:       newAccessState(s.level),
 		names:        tree.NewSearchIndex(),
 		sorted:       tree.New(lessSortedName),
 		losses:       newLosses(),
@@ -88,7 +88,7 @@ func (o *Organization) Size() int { return o.users.Len() + o.groups.Len() + o.me
 
 // RootUser returns the organization's root user. The record does not exist until the root user first signs in.
 func (o *Organization) RootUser() (*directory.User, bool) {
-	for user := range o.users.At(directory.SourceRoot, 0) {
+	for user := range o.users.FromIndex(directory.SourceRoot, 0) {
 		return user, true
 	}
 	return nil, false
@@ -111,13 +111,13 @@ func (o *Organization) UserByName(key string) (*directory.User, bool) {
 
 // UsersByNamePrefix iterates over the users whose case-folded userName starts with prefix, in byte order of the names.
 func (o *Organization) UsersByNamePrefix(prefix string) iter.Seq[*directory.User] {
-	return tree.While(tree.From(o.usersByName, &directory.User{UserNameKey: prefix}),
+	return tree.TakeWhile(tree.From(o.usersByName, &directory.User{UserNameKey: prefix}),
 		func(u *directory.User) bool { return strings.HasPrefix(u.UserNameKey, prefix) })
 }
 
 // UsersByExternalID iterates over the users with exactly this externalId, in creation order.
 func (o *Organization) UsersByExternalID(id string) iter.Seq[*directory.User] {
-	return tree.While(tree.From(o.usersByExternalID, &directory.User{ExternalID: id}),
+	return tree.TakeWhile(tree.From(o.usersByExternalID, &directory.User{ExternalID: id}),
 		func(u *directory.User) bool { return u.ExternalID == id })
 }
 
@@ -129,7 +129,7 @@ func (o *Organization) UsersByEmail(email string) iter.Seq[*directory.User] {
 
 // Users iterates over the users with the given source in creation order, starting at the given zero-based index.
 func (o *Organization) Users(source directory.Source, index int) iter.Seq[*directory.User] {
-	return o.users.At(source, index)
+	return o.users.FromIndex(source, index)
 }
 
 // UsersAfter iterates over the users with the given source in creation order, starting after user number n.
@@ -155,31 +155,31 @@ func (o *Organization) GroupByNumber(n directory.Number) (*directory.Group, bool
 
 // GroupsByName iterates over the groups with the given case-folded displayName, in creation order.
 func (o *Organization) GroupsByName(key string) iter.Seq[*directory.Group] {
-	return tree.While(tree.From(o.groupsByName, &directory.Group{DisplayNameKey: key}),
+	return tree.TakeWhile(tree.From(o.groupsByName, &directory.Group{DisplayNameKey: key}),
 		func(g *directory.Group) bool { return g.DisplayNameKey == key })
 }
 
-// GroupsFromName iterates over the groups in name order, starting at the given case-folded displayName.
-func (o *Organization) GroupsFromName(key string) iter.Seq[*directory.Group] {
+// GroupsStartingAt iterates over the groups in name order, starting at the given case-folded displayName.
+func (o *Organization) GroupsStartingAt(key string) iter.Seq[*directory.Group] {
 	return tree.From(o.groupsByName, &directory.Group{DisplayNameKey: key})
 }
 
 // GroupsByNamePrefix iterates over the groups whose case-folded displayName starts with prefix, in byte order of the
 // names.
 func (o *Organization) GroupsByNamePrefix(prefix string) iter.Seq[*directory.Group] {
-	return tree.While(tree.From(o.groupsByName, &directory.Group{DisplayNameKey: prefix}),
+	return tree.TakeWhile(tree.From(o.groupsByName, &directory.Group{DisplayNameKey: prefix}),
 		func(g *directory.Group) bool { return strings.HasPrefix(g.DisplayNameKey, prefix) })
 }
 
 // GroupsByExternalID iterates over the groups with exactly this externalId, in creation order.
 func (o *Organization) GroupsByExternalID(id string) iter.Seq[*directory.Group] {
-	return tree.While(tree.From(o.groupsByExternalID, &directory.Group{ExternalID: id}),
+	return tree.TakeWhile(tree.From(o.groupsByExternalID, &directory.Group{ExternalID: id}),
 		func(g *directory.Group) bool { return g.ExternalID == id })
 }
 
 // Groups iterates over the groups with the given source in creation order, starting at the given zero-based index.
 func (o *Organization) Groups(source directory.Source, index int) iter.Seq[*directory.Group] {
-	return o.groups.At(source, index)
+	return o.groups.FromIndex(source, index)
 }
 
 // GroupsAfter iterates over the groups with the given source in creation order, starting after group number n.
@@ -204,13 +204,13 @@ func (o *Organization) Number(id directory.ResourceID) (directory.Number, bool) 
 	return 0, false
 }
 
-// Numbers converts user and group IDs to their numbers, preserving the order. It also returns the IDs that were not
+// ResolveNumbers converts user and group IDs to their numbers, preserving the order. It also returns the IDs that were not
 // found.
-func (o *Organization) Numbers(ids []directory.ResourceID) (numbers []directory.Number, unknown []directory.ResourceID) {
+func (o *Organization) ResolveNumbers(ids []directory.ResourceID) (numbers []directory.Number, unknown []directory.ResourceID) {
 	for len(ids) > 0 {
-		found := tree.LookupRun(&o.users, ids)
+		found := tree.LookupNearbyIDs(&o.users, ids)
 		if len(found) == 0 {
-			found = tree.LookupRun(&o.groups, ids[:1])
+			found = tree.LookupNearbyIDs(&o.groups, ids[:1])
 		}
 		if len(found) == 0 {
 			unknown = append(unknown, ids[0])

@@ -98,7 +98,7 @@ func TestCheck_detectsInconsistentProvisioningData(t *testing.T) {
 		"no settings":                    func(s *State, _ *Organization) { s.settings = nil },
 	} {
 		s, _ := newSampleState(t)
-		o, _ := s.Write("acme")
+		o, _ := s.WritableOrganization("acme")
 		corrupt(s, o)
 		if s.Publish().Check() == nil {
 			t.Errorf("%s: Check did not detect the inconsistency", name)

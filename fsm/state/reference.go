@@ -38,9 +38,9 @@ func (o *Organization) ReferenceID(kind directory.ReferenceKind, id string) stri
 	return ""
 }
 
-// ByReferenceID returns the ID of the user or team with the given reference ID. The user or team may have been deleted.
-func (o *Organization) ByReferenceID(kind directory.ReferenceKind, value string) (id string, ok bool) {
-	found, ok := references.byIndex(o, referencesByValue).Get(&directory.Reference{Kind: kind, Value: value})
+// ResolveReferenceID returns the ID of the user or team with the given reference ID. The user or team may have been deleted.
+func (o *Organization) ResolveReferenceID(kind directory.ReferenceKind, value string) (id string, ok bool) {
+	found, ok := references.indexTree(o, referencesByValue).Get(&directory.Reference{Kind: kind, Value: value})
 	if !ok {
 		return "", false
 	}
@@ -59,7 +59,7 @@ func (o *Organization) HasUserOrTeam(kind directory.ReferenceKind, id string) bo
 // PutReference sets a reference ID, or removes it if r.Value is empty. If the reference ID is already assigned to
 // another user or team, it is reassigned.
 func (o *Organization) PutReference(r directory.Reference) {
-	if holder, held := o.ByReferenceID(r.Kind, r.Value); held && holder != r.ID {
+	if holder, held := o.ResolveReferenceID(r.Kind, r.Value); held && holder != r.ID {
 		o.PutReference(directory.Reference{Kind: r.Kind, ID: holder})
 	}
 	if r.Kind == directory.ReferenceTeam {

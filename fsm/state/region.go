@@ -13,11 +13,11 @@ func (t *tables) Settings() *directory.Settings { return t.settings }
 // PutSettings replaces the region's settings.
 func (s *State) PutSettings(settings *directory.Settings) { s.settings = settings }
 
-// Backup returns the record of the region's latest backup. The result is never nil.
-func (t *tables) Backup() *directory.Backup { return t.backup }
+// LatestBackup returns the record of the region's latest backup. The result is never nil.
+func (t *tables) LatestBackup() *directory.Backup { return t.backup }
 
-// PutBackup replaces the record of the region's latest backup.
-func (s *State) PutBackup(backup *directory.Backup) { s.backup = backup }
+// PutLatestBackup replaces the record of the region's latest backup.
+func (s *State) PutLatestBackup(backup *directory.Backup) { s.backup = backup }
 
 // BootstrappedAt returns the time when the ledger was bootstrapped, or 0 if that was before level 9. The time never
 // changes, even across a restore. It therefore distinguishes two ledgers with the same cluster ID. For example, nodes
@@ -31,16 +31,16 @@ func (s *State) SetBootstrappedAt(at directory.Time) { s.founded = at }
 // stays in quiet mode and sends nothing until an operator confirms that it is the live region.
 func (t *tables) QuietSince() directory.Time { return t.quiet }
 
-// WithQuiet returns a copy of the view whose QuietSince is the given time. If the time is 0, the copy is not in quiet
-// mode. Backups and digests use WithQuiet(0), so that a fully restored region has the same digest as the original.
-func (v *View) WithQuiet(since directory.Time) *View {
+// WithQuietSince returns a copy of the view whose QuietSince is the given time. If the time is 0, the copy is not in quiet
+// mode. Backups and digests use WithQuietSince(0), so that a fully restored region has the same digest as the original.
+func (v *View) WithQuietSince(since directory.Time) *View {
 	clone := *v
 	clone.quiet = since
 	return &clone
 }
 
-// EndQuiet ends quiet mode, so that the region resumes sending emails, logout messages and webhooks.
-func (s *State) EndQuiet() { s.quiet = 0 }
+// EndQuietMode ends quiet mode, so that the region resumes sending emails, logout messages and webhooks.
+func (s *State) EndQuietMode() { s.quiet = 0 }
 
 // DropMessages empties the outbox and returns the number of dropped messages.
 func (s *State) DropMessages() int {

@@ -5,11 +5,11 @@ import (
 	"domicile/fsm/tree"
 )
 
-// RenamePlan computes the effect of changing every user name to the user's primary email address. It returns the
+// PlanRenames computes the effect of changing every user name to the user's primary email address. It returns the
 // renames and the collisions, in the order of AllUsers. A collision occurs if the new name belongs to a user who is not
 // being renamed, or if an earlier rename already claims it. The RenameUsers command applies the plan only if there are
 // no collisions.
-func (o *Organization) RenamePlan() (renames []directory.Rename, collisions []directory.RenameCollision) {
+func (o *Organization) PlanRenames() (renames []directory.Rename, collisions []directory.RenameCollision) {
 	claims := make(map[string]*directory.User)
 	for user := range o.AllUsers() {
 		to, needsRename := user.RenameTarget()

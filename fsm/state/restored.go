@@ -20,15 +20,15 @@ type restoredMembership struct {
 	since       uint32 // Unix seconds
 }
 
-func lessRestored(a, b restoredMembership) bool {
+func lessRestoredMembership(a, b restoredMembership) bool {
 	return a.user < b.user || a.user == b.user && a.group < b.group
 }
 
-// RestoredCount returns the number of restored memberships.
-func (o *Organization) RestoredCount() int { return o.losses.restored.Len() }
+// RestoredMembershipCount returns the number of restored memberships.
+func (o *Organization) RestoredMembershipCount() int { return o.losses.restored.Len() }
 
-// yieldRestored yields a user's restored memberships.
-func (o *Organization) yieldRestored(user directory.Number, yield func(directory.Membership) bool) {
+// yieldRestoredMemberships yields a user's restored memberships.
+func (o *Organization) yieldRestoredMemberships(user directory.Number, yield func(directory.Membership) bool) {
 	for row := range tree.From(o.losses.restored, restoredMembership{user: user}) {
 		if row.user != user {
 			return
@@ -40,9 +40,9 @@ func (o *Organization) yieldRestored(user directory.Number, yield func(directory
 	}
 }
 
-// RestoredFromLoss iterates over the memberships that were restored from a loss, ordered by user number. It starts
+// MembershipsRestoredFrom iterates over the memberships that were restored from a loss, ordered by user number. It starts
 // after user number n.
-func (o *Organization) RestoredFromLoss(loss uint64, n directory.Number) iter.Seq[directory.LossFact] {
+func (o *Organization) MembershipsRestoredFrom(loss uint64, n directory.Number) iter.Seq[directory.LossFact] {
 	return func(yield func(directory.LossFact) bool) {
 		for row := range tree.From(o.losses.restored, restoredMembership{user: n + 1}) {
 			if row.loss == loss && !yield(directory.LossFact{User: row.user, Group: row.group}) {
@@ -67,13 +67,13 @@ func (o *Organization) HasRestoredMembers(group directory.Number) bool {
 	return false
 }
 
-// RestoreTarget returns the group in which a lost membership can be restored. It returns false in these cases:
+// TargetGroupForRestore returns the group in which a lost membership can be restored. It returns false in these cases:
 //
 //   - The user is a member again.
 //   - The membership has already been restored.
 //   - The group is no longer known.
 //   - The mappings now refer to a different group instead.
-func (o *Organization) RestoreTarget(fact directory.LossFact) (directory.Number, bool) {
+func (o *Organization) TargetGroupForRestore(fact directory.LossFact) (directory.Number, bool) {
 	group, known := o.ResolveGroup(fact.Group)
 	if !fact.IsMembership() || !known || o.IsMember(group.Number, fact.User) {
 		return 0, false
@@ -85,11 +85,11 @@ func (o *Organization) RestoreTarget(fact directory.LossFact) (directory.Number,
 
 // RestoreMembership restores a group membership from a loss. It takes the start time of the membership in Unix seconds.
 func (o *Organization) RestoreMembership(loss uint64, user, group directory.Number, since uint32) {
-	o.addRestored(restoredMembership{user, group, loss, since})
+	o.addRestoredMembership(restoredMembership{user, group, loss, since})
 	o.setHasRestoredMembers(group, true)
 }
 
-func (o *Organization) addRestored(row restoredMembership) {
+func (o *Organization) addRestoredMembership(row restoredMembership) {
 	o.touchPerson(row.user)
 	if _, had := tree.Set(&o.losses.restored, row); had {
 		return // This happens if one loss included both a group and its successor.
@@ -98,8 +98,8 @@ func (o *Organization) addRestored(row restoredMembership) {
 	o.UpdateLoss(row.loss, func(l *directory.Loss) { l.Restored++ })
 }
 
-// RemoveRestored removes a restored membership and reports whether it existed.
-func (o *Organization) RemoveRestored(user, group directory.Number) bool {
+// RemoveRestoredMembership removes a restored membership and reports whether it existed.
+func (o *Organization) RemoveRestoredMembership(user, group directory.Number) bool {
 	o.touchPerson(user)
 	row, ok := tree.Delete(&o.losses.restored, restoredMembership{user: user, group: group})
 	if !ok {
@@ -113,22 +113,22 @@ func (o *Organization) RemoveRestored(user, group directory.Number) bool {
 	return true
 }
 
-// RemoveRestoredFromLoss removes the user's memberships that were restored from the given loss. Pass 0 to match any
+// RemoveMembershipsRestoredFrom removes the user's memberships that were restored from the given loss. Pass 0 to match any
 // loss. It reports whether any membership was removed.
-func (o *Organization) RemoveRestoredFromLoss(loss uint64, user directory.Number) (removed bool) {
-	rows := tree.While(tree.From(o.losses.restored, restoredMembership{user: user}), func(row restoredMembership) bool {
+func (o *Organization) RemoveMembershipsRestoredFrom(loss uint64, user directory.Number) (removed bool) {
+	rows := tree.TakeWhile(tree.From(o.losses.restored, restoredMembership{user: user}), func(row restoredMembership) bool {
 		return row.user == user
 	})
 	for _, row := range slices.Collect(rows) {
 		if loss == 0 || row.loss == loss {
-			removed = o.RemoveRestored(user, row.group) || removed
+			removed = o.RemoveRestoredMembership(user, row.group) || removed
 		}
 	}
 	return removed
 }
 
-// moveRestored moves the restored memberships of a deleted group to its successor.
-func (o *Organization) moveRestored(from, to directory.Number) {
+// moveRestoredMemberships moves the restored memberships of a deleted group to its successor.
+func (o *Organization) moveRestoredMemberships(from, to directory.Number) {
 	for _, user := range slices.Collect(o.RestoredMembers(from, 0)) {
 		row, _ := tree.Delete(&o.losses.restored, restoredMembership{user: user, group: from})
 		tree.Delete(&o.losses.restoredByGroup, groupMember{row.group, user})
@@ -138,9 +138,9 @@ func (o *Organization) moveRestored(from, to directory.Number) {
 	}
 }
 
-// countRestoredGrant updates the counters of restored grants. The delta is 1 when a grant is added, and -1 when it is
+// updateRestoredGrantCounts updates the counters of restored grants. The delta is 1 when a grant is added, and -1 when it is
 // removed. Grants that were not restored from a loss are ignored.
-func (o *Organization) countRestoredGrant(grant *directory.Grant, delta int) {
+func (o *Organization) updateRestoredGrantCounts(grant *directory.Grant, delta int) {
 	if grant.Loss == 0 {
 		return
 	}
@@ -176,16 +176,16 @@ func (s *State) DropRestoredGrants(
 // if anything else needs it.
 func (o *Organization) releaseRestoredTeam(id directory.TeamID) {
 	team, stored := o.StoredTeam(id)
-	if _, hasGroup := o.GroupOfTeam(id); !stored || !hasGroup || o.access.rules.Settings().MapsToTeam(id) {
+	if _, hasGroup := o.GroupByAutoTeamID(id); !stored || !hasGroup || o.access.rules.Settings().MapsToTeam(id) {
 		return
 	}
-	for range o.GrantsIn(id) {
+	for range o.TeamGrants(id) {
 		return
 	}
 	o.removeTeam(team)
 }
 
-func (c *checker) checkRestored(o *Organization) {
+func (c *checker) checkRestoredAccess(o *Organization) {
 	l := &o.losses
 	memberships := make(map[uint64]int)
 	grantsByLoss := make(map[uint64]int)

@@ -24,7 +24,7 @@ func lessSCIMClient(a, b *directory.SCIMClient) bool { return a.ID < b.ID }
 
 // SCIMClient returns the OAuth 2.0 client with the given ID. It searches all organizations.
 func (t *tables) SCIMClient(id directory.SCIMClientID) (*directory.SCIMClient, bool) {
-	return SCIMClients.byIndex(t, scimClientsByID).Get(&directory.SCIMClient{ID: id})
+	return SCIMClients.indexTree(t, scimClientsByID).Get(&directory.SCIMClient{ID: id})
 }
 
 // SCIMClients iterates over the organization's OAuth 2.0 clients in ID order.

@@ -10,10 +10,10 @@ import (
 	"domicile/fsm/tree"
 )
 
-// searchLine returns the searchable text for a user: all spellings of the user's case-folded names and email addresses.
+// searchableText returns the searchable text for a user: all spellings of the user's case-folded names and email addresses.
 // It omits values that are substrings of earlier ones. The text is never written to the log or to snapshots, because
 // nodes with different Unicode tables may fold it differently.
-func searchLine(user *directory.User) string {
+func searchableText(user *directory.User) string {
 	line := directory.Spellings(user.UserNameKey)
 	for _, text := range append([]string{directory.Fold(user.DisplayName)}, user.Emails...) {
 		if text = directory.Spellings(text); !strings.Contains(line, text) {
@@ -67,9 +67,9 @@ func (o *Organization) CandidateUsers(source directory.Source, query string) ite
 	}
 }
 
-// InAnyGroup reports whether a user or group is a member of any group. It is called on every read, so it performs only
+// IsInAnyGroup reports whether a user or group is a member of any group. It is called on every read, so it performs only
 // a single lookup.
-func (o *Organization) InAnyGroup(member directory.Number) bool {
+func (o *Organization) IsInAnyGroup(member directory.Number) bool {
 	row, ok := o.memberGroups.First(memberGroup{member: member})
 	return ok && row.member == member
 }
@@ -84,16 +84,16 @@ func lessSortedName(a, b sortedName) bool {
 	return a.name < b.name || a.name == b.name && a.number < b.number
 }
 
-func sortedNameOf(user *directory.User) sortedName { return sortedName{SortName(user), user.Number} }
+func sortedNameOf(user *directory.User) sortedName { return sortedName{UserSortKey(user), user.Number} }
 
-// SortName returns the sort key of a user. It is the name that appears in lists, case-folded and without diacritics.
-func SortName(user *directory.User) string {
+// UserSortKey returns the sort key of a user. It is the name that appears in lists, case-folded and without diacritics.
+func UserSortKey(user *directory.User) string {
 	return directory.StripDiacritics(directory.Fold(cmp.Or(user.DisplayName, user.UserName)))
 }
 
-// UsersSorted iterates over the users from all sources in SortName order, starting after the given name and number.
+// SortedUsersAfter iterates over the users from all sources in UserSortKey order, starting after the given name and number.
 // Pass "" and 0 to start at the beginning.
-func (o *Organization) UsersSorted(name string, number directory.Number) iter.Seq[*directory.User] {
+func (o *Organization) SortedUsersAfter(name string, number directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for row := range tree.From(o.sorted, sortedName{name, number + 1}) {
 			if user, ok := o.UserByNumber(row.number); ok && !yield(user) {
@@ -114,9 +114,9 @@ func (c *checker) checkNameIndexes(o *Organization) {
 	for number, line := range o.names.Lines() {
 		lines++
 		user, ok := o.UserByNumber(number)
-		c.assert(ok && line == searchLine(user), "user number %d has a stale entry in the search index", number)
+		c.assert(ok && line == searchableText(user), "user number %d has a stale entry in the search index", number)
 	}
 	c.assertCount("users in the search index", lines, countIf(o.AllUsers(), func(u *directory.User) bool {
-		return searchLine(u) != ""
+		return searchableText(u) != ""
 	}))
 }

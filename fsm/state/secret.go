@@ -49,11 +49,11 @@ func (t *tables) SecretKeyIDs() (ids []string) {
 
 // Reseal replaces sealed secrets with re-encrypted ones, either for an organization or for the region. The plaintexts
 // are the same, so record versions do not change.
-func (s *State) Reseal(owner directory.OrganizationID, replacements []directory.Resealed) {
+func (s *State) Reseal(owner directory.OrganizationID, replacements []directory.ResealedSecret) {
 	for table := range tablesIn(regionParts) {
 		table.reseal(s, owner, replacements)
 	}
-	if o, ok := s.Write(owner); ok {
+	if o, ok := s.WritableOrganization(owner); ok {
 		for table := range tablesIn(organizationParts) {
 			table.reseal(o, owner, replacements)
 		}
@@ -69,7 +69,7 @@ func (t *table[P]) recordsWithSecrets(st store, owner directory.OrganizationID) 
 	case t.organization == nil && owner == "":
 		return t.all(st)
 	}
-	return t.ofOrganization(st, owner)
+	return t.organizationRecords(st, owner)
 }
 
 func (t *table[P]) listSecrets(st store, owner directory.OrganizationID) (all []directory.Secret) {
@@ -79,11 +79,11 @@ func (t *table[P]) listSecrets(st store, owner directory.OrganizationID) (all []
 	return all
 }
 
-func (t *table[P]) reseal(st writableStore, owner directory.OrganizationID, replacements []directory.Resealed) {
+func (t *table[P]) reseal(st writableStore, owner directory.OrganizationID, replacements []directory.ResealedSecret) {
 	for _, record := range slices.Collect(t.recordsWithSecrets(st, owner)) {
 		next := t.clone(record)
 		for _, secret := range t.secrets(next) {
-			if i := slices.IndexFunc(replacements, func(r directory.Resealed) bool {
+			if i := slices.IndexFunc(replacements, func(r directory.ResealedSecret) bool {
 				return bytes.Equal(r.Old, *secret.Sealed)
 			}); i >= 0 {
 				*secret.Sealed = replacements[i].New

@@ -56,7 +56,7 @@ func TestSession_queries(t *testing.T) {
 	byID, _ := s.SessionByID("named")
 	handle, _ := s.CredentialsByHandle("handle")
 	key, _ := s.CredentialsByPasskey("second")
-	code, _ := s.CredentialsByRecovery(directory.Hash{23})
+	code, _ := s.CredentialsByRecoveryCode(directory.Hash{23})
 	creds, _ := o.Credentials("glass@acme.example")
 	attempt, _ := s.Attempt(directory.Hash{24})
 	root, _ := o.RootUser()
@@ -135,7 +135,7 @@ func TestCheck_detectsInconsistentSessions(t *testing.T) {
 		if err := s.Publish().Check(); err != nil {
 			t.Fatal(err)
 		}
-		o, _ := s.Write("acme")
+		o, _ := s.WritableOrganization("acme")
 		corrupt(s, o)
 		if s.Publish().Check() == nil {
 			t.Errorf("%s: Check did not detect the inconsistency", name)
@@ -151,7 +151,7 @@ func TestSnapshot_levelOneFormatIsUnchanged(t *testing.T) {
 		ID: "s", Hash: directory.Hash{2}, Organization: "acme", User: "u", UserNumber: 1, Connection: "c", Created: 5,
 		Expires: 9,
 	}
-	o, _ := s.Write("acme")
+	o, _ := s.WritableOrganization("acme")
 	Sessions.Put(o, &session)
 	want := append([]byte{frameSession, 51, 1, 's'}, session.Hash[:]...)
 	want = append(want, 4, 'a', 'c', 'm', 'e', 1, 'u', 1, 1, 'c', 10, 18)

@@ -58,7 +58,7 @@ func TestSignIns_queries(t *testing.T) {
 		t.Fatal(err)
 	}
 	view := s.Publish()
-	o, _ = s.Write("acme")
+	o, _ = s.WritableOrganization("acme")
 	signIns.erase(s.newErasure(o, &directory.User{ID: "user-1"}, nil))
 	signIns.erase(s.newErasure(o, &directory.User{ID: "nobody"}, nil))
 	if got, want := formatSignInLogs(o), "[] [] []"; got != want {
@@ -85,19 +85,19 @@ func TestSignIns_stayWithinSeparateLimits(t *testing.T) {
 	}
 	succeeded, refused := o.SignInCounts()
 	oldest, _ := signIns.first(o)
-	first, _ := signIns.byIndex(o, refusals).Min()
+	first, _ := signIns.indexTree(o, refusals).Min()
 	if succeeded != directory.BaseSignInLimit || oldest.Seq != 2*(total-directory.BaseSignInLimit)+2 {
 		t.Errorf("got %d sign-ins, starting at seq %d", succeeded, oldest.Seq)
 	}
 	if refused != directory.LegacyMaxRefusals || first.Seq != 2*(total-directory.LegacyMaxRefusals)+1 ||
-		signIns.byIndex(o, signInsByUser).Len() != succeeded {
+		signIns.indexTree(o, signInsByUser).Len() != succeeded {
 		t.Errorf("got %d refusals, starting at seq %d, and %d rows in the index by user", refused, first.Seq,
-			signIns.byIndex(o, signInsByUser).Len())
+			signIns.indexTree(o, signInsByUser).Len())
 	}
 	if err := s.Publish().Check(); err != nil {
 		t.Error(err)
 	}
-	o, _ = s.Write("acme")
+	o, _ = s.WritableOrganization("acme")
 	o.AppendSignIn(newSignIn(90_000, "user-1", ""), directory.SignInRetention+90_000-1, 1)
 	if got, want := formatSignInLogs(o), "[90000] [] [90000]"; got != want {
 		t.Errorf("logs after a year = %s, want %s", got, want)
@@ -111,7 +111,7 @@ func TestSignIns_areErasedWithTheUser(t *testing.T) {
 	deleted := &directory.DeletedUser{Organization: "acme", User: user, Seq: s.NextSeq(), Expires: 2000}
 	o.AppendSignIn(newSignIn(1, "user-1", ""), 1000, 1)
 	s.DeleteUser(o, user)
-	s.PutDeleted(o, deleted)
+	s.PutDeletedUser(o, deleted)
 	if err := s.Publish().Check(); err != nil || formatSignInLogs(o) != "[1] [] [1]" {
 		t.Errorf("logs = %s while the user can be restored; Check: %v", formatSignInLogs(o), err)
 	}
@@ -161,11 +161,11 @@ func TestCheck_detectsInconsistentSignIns(t *testing.T) {
 		"missing user":   func(o *Organization) { o.AppendSignIn(newSignIn(1, "gone", ""), 1000, 1) },
 		"empty index by user": func(o *Organization) {
 			o.AppendSignIn(newSignIn(1, "user-1", ""), 1000, 1)
-			clearTree(&signIns.setForIndex(o, signInsByUser).indexes[signInsByUser.position])
+			clearTree(&signIns.writableSetForIndex(o, signInsByUser).indexes[signInsByUser.position])
 		},
 		"stale record in the index by user": func(o *Organization) {
 			o.AppendSignIn(newSignIn(1, "user-1", ""), 1000, 1)
-			tree.Set(&signIns.setForIndex(o, signInsByUser).indexes[signInsByUser.position], newSignIn(1, "user-1", ""))
+			tree.Set(&signIns.writableSetForIndex(o, signInsByUser).indexes[signInsByUser.position], newSignIn(1, "user-1", ""))
 		},
 		"too many refusals": func(o *Organization) { addSignIns(o, directory.LegacyMaxRefusals+1, "reason") },
 		"too many sign-ins": func(o *Organization) { addSignIns(o, directory.BaseSignInLimit+1, "") },
@@ -174,7 +174,7 @@ func TestCheck_detectsInconsistentSignIns(t *testing.T) {
 		if err := s.Publish().Check(); err != nil {
 			t.Fatal(err)
 		}
-		o, _ = s.Write(o.record.ID)
+		o, _ = s.WritableOrganization(o.record.ID)
 		corrupt(o)
 		if s.Publish().Check() == nil {
 			t.Errorf("%s: Check did not detect the inconsistency", name)

@@ -33,7 +33,7 @@ func (s *State) Publish() *View {
 	s.recycleChanges()
 	view := &View{s.tables}
 	view.results = s.results.Freeze()
-	tree.Publish()
+	tree.RecordPublish()
 	return view
 }
 
@@ -49,7 +49,7 @@ func (s *State) Begin(at directory.Time) {
 	sweep(s, Attempts, nil)
 	s.sweepMessages()
 	sweep(s, StagedChanges, nil)
-	sweep(s, DeletedUsers, s.EraseDeleted)
+	sweep(s, DeletedUsers, s.EraseDeletedUser)
 	sweep(s, erasedUsers, nil)
 	sweep(s, tombstones, nil)
 	sweep(s, Freezes, nil)
@@ -58,7 +58,7 @@ func (s *State) Begin(at directory.Time) {
 	sweep(s, grants, s.expireGrant)
 	sweep(s, Invitations, s.expireInvitation)
 	s.sweepEvents()
-	s.trimAllEvents()
+	s.trimRegionEvents()
 }
 
 // HasExpiredRecords reports whether a grant, invitation, deleted user or session has expired but has not been swept
@@ -83,11 +83,11 @@ func (s *State) SetLevel(level uint64) { s.level = level }
 // RememberedResult returns the stored result of a request that has already been applied.
 func (s *State) RememberedResult(id [16]byte) (dedup.Result, bool) { return s.results.Find(id) }
 
-// Remember stores the result of a request until the request's deadline.
-func (s *State) Remember(row dedup.Result) { s.results.Add(row) }
+// RememberResult stores the result of a request until the request's deadline.
+func (s *State) RememberResult(row dedup.Result) { s.results.Add(row) }
 
-// Write returns a writable copy of an organization. Changes to the copy do not affect published views.
-func (s *State) Write(id directory.OrganizationID) (*Organization, bool) {
+// WritableOrganization returns a writable copy of an organization. Changes to the copy do not affect published views.
+func (s *State) WritableOrganization(id directory.OrganizationID) (*Organization, bool) {
 	if o, ok := s.touched[id]; ok {
 		return o, true
 	}
@@ -105,7 +105,7 @@ func (s *State) Write(id directory.OrganizationID) (*Organization, bool) {
 
 // PutOrganization adds or replaces the record that describes an organization.
 func (s *State) PutOrganization(org *directory.Organization) {
-	o, ok := s.Write(org.ID)
+	o, ok := s.WritableOrganization(org.ID)
 	if !ok {
 		o = s.newOrganization(org)
 		o.changes = s.changesOf(org.ID)
@@ -174,7 +174,7 @@ func (o *Organization) addUser(old, user *directory.User) {
 	o.touchPerson(user.Number)
 	o.users.Set(user, old)
 	if old == nil || !hasSameNames(old, user) {
-		o.names.Put(user.Number, searchLine(user))
+		o.names.Put(user.Number, searchableText(user))
 		if old != nil {
 			tree.Delete(&o.sorted, sortedNameOf(old))
 		}
@@ -200,7 +200,7 @@ func (o *Organization) loadUsers(users []*directory.User) {
 		})
 		o.names.Fill(func(yield func(directory.Number, string) bool) {
 			for _, user := range byNumber {
-				if !yield(user.Number, searchLine(user)) {
+				if !yield(user.Number, searchableText(user)) {
 					return
 				}
 			}
@@ -267,7 +267,7 @@ func (o *Organization) PutGroup(old, group *directory.Group) {
 	case old != nil:
 		group.Team = old.Team
 	case group.Source == directory.SourceSCIM:
-		group.Team = directory.AutomaticTeam(o.record.ID, group.Origin())
+		group.Team = directory.AutomaticTeamID(o.record.ID, group.Origin())
 		tree.Set(&o.access.groups, teamRow{group.Team, group.Number})
 	}
 	o.touchGroup(old, group)

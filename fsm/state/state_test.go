@@ -29,7 +29,7 @@ func newSampleState(t testing.TB) (*State, *Organization) {
 			Slug: "acme", Domains: []string{"acme.example"}, BreakGlass: []string{"glass@acme.example"},
 		}, Version: 1,
 	})
-	o, ok := s.Write("acme")
+	o, ok := s.WritableOrganization("acme")
 	if !ok {
 		t.Fatal("no organization")
 	}
@@ -71,10 +71,10 @@ func newSampleState(t testing.TB) (*State, *Organization) {
 	}, 1000, 1)
 	addAccessData(s, o)
 	o.PutReference(directory.Reference{Kind: directory.ReferenceUser, ID: "user-3", Value: "42"})
-	Imports.Put(o, &directory.Imported{Organization: o.record.ID, ID: "user-3", SCIMID: "4711"})
+	Imports.Put(o, &directory.ImportRecord{Organization: o.record.ID, ID: "user-3", SCIMID: "4711"})
 	SCIMPaths.Put(o, &directory.SCIMPath{Path: "/scim/v2"})
-	s.UseTransaction(directory.Hash{3}, 5000)
-	s.Remember(dedup.Result{ID: [16]byte{4}, Deadline: 6000, Result: "result"})
+	s.MarkTransactionUsed(directory.Hash{3}, 5000)
+	s.RememberResult(dedup.Result{ID: [16]byte{4}, Deadline: 6000, Result: "result"})
 	return s, o
 }
 
@@ -185,7 +185,7 @@ func TestCheck_detectsInconsistentIndexes(t *testing.T) {
 		if err := s.Publish().Check(); err != nil {
 			t.Fatal(err)
 		}
-		o, _ := s.Write("acme")
+		o, _ := s.WritableOrganization("acme")
 		corrupt(s, o)
 		if s.Publish().Check() == nil {
 			t.Errorf("%s: Check did not detect the inconsistency", name)
@@ -197,7 +197,7 @@ func TestPublish_viewsAreImmutable(t *testing.T) {
 	s, _ := newSampleState(t)
 	view := s.Publish()
 	digest := view.Digest()
-	o, _ := s.Write("acme")
+	o, _ := s.WritableOrganization("acme")
 	u, _ := o.User("user-0")
 	s.DeleteUser(o, u)
 	o.NextNumber()
@@ -211,7 +211,7 @@ func TestPublish_viewsAreImmutable(t *testing.T) {
 	if err := view.Check(); err != nil || view.Digest() != digest {
 		t.Errorf("a published view changed (%v)", err)
 	}
-	if _, ok := view.Session(directory.Hash{2}); !ok || view.Level() != 1 || !view.TransactionUsed(directory.Hash{3}) {
+	if _, ok := view.Session(directory.Hash{2}); !ok || view.Level() != 1 || !view.IsTransactionUsed(directory.Hash{3}) {
 		t.Error("a published view lost data")
 	}
 	s.DeleteOrganization(o)
@@ -243,13 +243,13 @@ func TestRestore_roundTrip(t *testing.T) {
 	if !bytes.Equal(takeSnapshot(t, restored), data) {
 		t.Error("the snapshot of the restored state differs")
 	}
-	if view.Seq() != 1 || view.At() != 1000 || view.Level() != 1 || view.Identity() != testIdentity {
-		t.Errorf("header: seq %d at %d level %d of %v", view.Seq(), view.At(), view.Level(), view.Identity())
+	if view.Seq() != 1 || view.Timestamp() != 1000 || view.Level() != 1 || view.Identity() != testIdentity {
+		t.Errorf("header: seq %d at %d level %d of %v", view.Seq(), view.Timestamp(), view.Level(), view.Identity())
 	}
 	if row, ok := restored.RememberedResult([16]byte{4}); !ok || row.Result != "result" {
 		t.Error("a remembered result was not restored")
 	}
-	o, _ := restored.Write("acme")
+	o, _ := restored.WritableOrganization("acme")
 	if n := o.NextNumber(); n != 12 {
 		t.Errorf("the next number is %d, want 12", n)
 	}
@@ -260,13 +260,13 @@ func TestRestore_rejectsInvalidSnapshots(t *testing.T) {
 	data := takeSnapshot(t, s)
 	for _, identity := range []Identity{{"us", testIdentity.Cluster}, {testIdentity.Region, "cluster-2"}} {
 		_, err := Restore(bytes.NewReader(data), identity, 1)
-		if got, ok := errors.AsType[ErrForeign](err); !ok || got.Got != testIdentity || got.Have != identity {
+		if got, ok := errors.AsType[ForeignSnapshotError](err); !ok || got.Got != testIdentity || got.Have != identity {
 			t.Errorf("restoring with identity %v: got %v, want ErrForeign", identity, err)
 		}
 	}
 	s.SetLevel(3)
 	_, err := Restore(bytes.NewReader(takeSnapshot(t, s)), testIdentity, 2)
-	if got, ok := errors.AsType[ErrLevel](err); !ok || got.Got != 3 || got.Have != 2 {
+	if got, ok := errors.AsType[UnsupportedLevelError](err); !ok || got.Got != 3 || got.Have != 2 {
 		t.Errorf("restoring level 3 with maximum level 2: got %v, want ErrLevel", err)
 	}
 	header := data[:2+int(data[1])]
@@ -303,7 +303,7 @@ func FuzzRestore(f *testing.F) {
 		_ = view.Check() // it may return an error, but must not panic or hang
 		restored.Begin(math.MaxInt64)
 		for o := range view.Organizations() {
-			if touched, ok := restored.Write(o.Record().ID); ok {
+			if touched, ok := restored.WritableOrganization(o.Record().ID); ok {
 				restored.DeleteOrganization(touched)
 			}
 		}
@@ -326,7 +326,7 @@ func TestRememberedResults(t *testing.T) {
 	s := New(testIdentity)
 	id := func(i int) [16]byte { return [16]byte{byte(i), byte(i >> 8)} }
 	for i := range 40_000 {
-		s.Remember(dedup.Result{ID: id(i), Deadline: directory.Time(i), Result: fmt.Sprint(i)})
+		s.RememberResult(dedup.Result{ID: id(i), Deadline: directory.Time(i), Result: fmt.Sprint(i)})
 	}
 	view := s.Publish()
 	s.Begin(300)
@@ -352,7 +352,7 @@ func TestRememberedResults(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, s := range []*State{s, restored} {
-		s.Remember(dedup.Result{ID: id(50_000), Deadline: 90_000, Result: "late"})
+		s.RememberResult(dedup.Result{ID: id(50_000), Deadline: 90_000, Result: "late"})
 		s.Begin(60_000)
 		if row, ok := s.RememberedResult(id(50_000)); !ok || row.Result != "late" || len(s.results.All()) != 1 {
 			t.Errorf("the late request: %v %q, %d rows", ok, row.Result, len(s.results.All()))

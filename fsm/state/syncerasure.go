@@ -104,7 +104,7 @@ func eraseFromSyncLog(e *erasure) {
 		key := directory.SearchKey(name.value)
 		for _, stored := range l.rowsMentioning(name.value) {
 			row := l.expand(stored)
-			switch subject := e.syncUser(row); {
+			switch subject := e.syncRowUserID(row); {
 			case subject == e.user.ID:
 				row.ID = subject
 				row.Anonymize()
@@ -128,14 +128,14 @@ func eraseFromSyncLog(e *erasure) {
 	}
 }
 
-// syncUser returns the ID of the user that a row is about, or "" if the user is unknown. The result is not necessarily
+// syncRowUserID returns the ID of the user that a row is about, or "" if the user is unknown. The result is not necessarily
 // the erased user.
-func (e *erasure) syncUser(row *directory.SyncRow) directory.ResourceID {
+func (e *erasure) syncRowUserID(row *directory.SyncRow) directory.ResourceID {
 	if row.Resource != "User" {
 		return ""
 	}
 	id := row.ID
-	if internalID, ok := e.organization.BySCIMID(false, string(id)); ok {
+	if internalID, ok := e.organization.ResolveSCIMID(false, string(id)); ok {
 		id = internalID
 	}
 	if _, ok := e.otherUser(id); ok || id == e.user.ID {
@@ -147,16 +147,16 @@ func (e *erasure) syncUser(row *directory.SyncRow) directory.ResourceID {
 	return ""
 }
 
-// RedactErased removes data about erased users from a new sync log row. Such data can appear in:
+// RedactErasedUsers removes data about erased users from a new sync log row. Such data can appear in:
 //   - the row that records the erasure
 //   - requests that still use an erased user's ID
 //   - failed requests that are recorded after the erasure
-func (t *tables) RedactErased(o *Organization, row *directory.SyncRow) {
+func (t *tables) RedactErasedUsers(o *Organization, row *directory.SyncRow) {
 	org := o.record.ID
 	if !t.hasErasures(org) {
 		return
 	}
-	isErased := func(id directory.ResourceID) bool { return !o.IDInUse(id) && t.IsErased(org, id) }
+	isErased := func(id directory.ResourceID) bool { return !o.IsIDInUse(id) && t.IsErased(org, id) }
 	if row.Resource == "User" {
 		switch {
 		case isErased(row.ID):
@@ -164,7 +164,7 @@ func (t *tables) RedactErased(o *Organization, row *directory.SyncRow) {
 			return
 		case row.Changed:
 			return
-		case !o.IDInUse(row.ID) && t.erasedSince(org, erasedSCIMID, string(row.ID), 0):
+		case !o.IsIDInUse(row.ID) && t.isErasedSince(org, erasedSCIMID, string(row.ID), 0):
 			row.Anonymize()
 			row.ID = directory.Erased
 			return
@@ -174,8 +174,8 @@ func (t *tables) RedactErased(o *Organization, row *directory.SyncRow) {
 		switch {
 		case isErased(directory.ResourceID(key)): // The ID may be kept, but the request may also contain the person's name.
 			row.DropRequest()
-		case row.Changed || !t.NameErasedSince(o, key, row.At):
-		case row.Resource == "Group" || o.IDInUse(row.ID) && directory.SearchKey(row.Name) != key:
+		case row.Changed || !t.IsNameErasedSince(o, key, row.At):
+		case row.Resource == "Group" || o.IsIDInUse(row.ID) && directory.SearchKey(row.Name) != key:
 			row.DropMention(key)
 		default:
 			row.Anonymize()

@@ -18,16 +18,16 @@ type fakeProvider struct {
 }
 
 func newFakeProvider(t testing.TB) *fakeProvider {
-	p := &fakeProvider{New(testIdentity), t, directory.DayTime(20_000)}
+	p := &fakeProvider{New(testIdentity), t, directory.StartOfDay(20_000)}
 	p.SetLevel(wire.SixthLevel)
 	p.PutOrganization(&directory.Organization{ID: "acme"})
 	return p
 }
 
-// send appends n copies of row, one millisecond apart. Each copy refers to a different user or group, whose name starts
+// appendRows appends n copies of row, one millisecond apart. Each copy refers to a different user or group, whose name starts
 // with the given prefix.
-func (p *fakeProvider) send(n int, name string, row directory.SyncRow) {
-	o, _ := p.Write("acme")
+func (p *fakeProvider) appendRows(n int, name string, row directory.SyncRow) {
+	o, _ := p.WritableOrganization("acme")
 	for i := range n {
 		p.now += 1000
 		row.Seq, row.At = p.NextSeq(), p.now
@@ -37,14 +37,14 @@ func (p *fakeProvider) send(n int, name string, row directory.SyncRow) {
 		if row.Changed && row.Method == directory.SyncPost {
 			o.NextNumber()
 		}
-		o.AppendSync(&row, p.now, p.Level())
+		o.AppendSyncRow(&row, p.now, p.Level())
 	}
 }
 
-func (p *fakeProvider) advanceDays(days int64) { p.now += directory.DayTime(days) }
+func (p *fakeProvider) advanceDays(days int64) { p.now += directory.StartOfDay(days) }
 
-// count checks the state for consistency and returns the number of rows whose name has the given prefix.
-func (p *fakeProvider) count(name string) (n int) {
+// countRows checks the state for consistency and returns the number of rows whose name has the given prefix.
+func (p *fakeProvider) countRows(name string) (n int) {
 	p.t.Helper()
 	view := p.Publish()
 	if err := view.Check(); err != nil {
@@ -81,21 +81,21 @@ var (
 // record a change.
 func TestSyncLog_largeSyncKeepsEarlierDays(t *testing.T) {
 	p := newFakeProvider(t)
-	p.send(300, "monday", changedRow)
-	p.send(50, "refused", failedRow)
+	p.appendRows(300, "monday", changedRow)
+	p.appendRows(50, "refused", failedRow)
 	p.advanceDays(1)
-	p.send(100_000, "person", createdRow)
-	if n := p.count("person"); n != 100_000 {
+	p.appendRows(100_000, "person", createdRow)
+	if n := p.countRows("person"); n != 100_000 {
 		t.Errorf("got rows for %d of 100,000 created users", n)
 	}
 	p.advanceDays(1)
-	p.send(20_000, "again", changedRow)
-	p.send(3*directory.MaxSyncIdle, "idle", idleRow)
-	p.send(3*directory.MaxSyncFailures, "loop", failedRow)
+	p.appendRows(20_000, "again", changedRow)
+	p.appendRows(3*directory.MaxSyncIdle, "idle", idleRow)
+	p.appendRows(3*directory.MaxSyncFailures, "loop", failedRow)
 	for name, want := range map[string]int{
 		"monday": 300, "refused": 50, "idle": directory.MaxSyncIdle, "loop": directory.MaxSyncFailures - 50,
 	} {
-		if n := p.count(name); n != want {
+		if n := p.countRows(name); n != want {
 			t.Errorf("%d rows of %s, want %d", n, name, want)
 		}
 	}
@@ -104,8 +104,8 @@ func TestSyncLog_largeSyncKeepsEarlierDays(t *testing.T) {
 		t.Error("SyncCounts does not report that rows were dropped")
 	}
 	p.advanceDays(29)
-	p.send(100, "later", changedRow)
-	if n := p.count("monday"); n != 0 {
+	p.appendRows(100, "later", changedRow)
+	if n := p.countRows("monday"); n != 0 {
 		t.Errorf("%d rows were kept beyond the retention period", n)
 	}
 }
@@ -114,9 +114,9 @@ func TestSyncLog_largeSyncKeepsEarlierDays(t *testing.T) {
 func TestSyncLog_isUnchangedByRestore(t *testing.T) {
 	p := newFakeProvider(t)
 	for day := range 40 {
-		p.send(directory.BaseSyncChangeLimit/10+day, "change", changedRow)
-		p.send(directory.MaxSyncIdle/7, "idle", idleRow)
-		p.send(directory.MaxSyncFailures/9, "failure", failedRow)
+		p.appendRows(directory.BaseSyncChangeLimit/10+day, "change", changedRow)
+		p.appendRows(directory.MaxSyncIdle/7, "idle", idleRow)
+		p.appendRows(directory.MaxSyncFailures/9, "failure", failedRow)
 		p.advanceDays(1)
 		view := p.Publish()
 		restored, err := Restore(bytes.NewReader(takeSnapshot(t, p.State)), testIdentity, wire.SixthLevel)
@@ -127,7 +127,7 @@ func TestSyncLog_isUnchangedByRestore(t *testing.T) {
 			p.State = restored
 		}
 	}
-	if n := p.count("change"); n > directory.BaseSyncChangeLimit+1 || n < directory.BaseSyncChangeLimit-50 {
+	if n := p.countRows("change"); n > directory.BaseSyncChangeLimit+1 || n < directory.BaseSyncChangeLimit-50 {
 		t.Errorf("%d changes", n)
 	}
 }
@@ -142,21 +142,21 @@ func BenchmarkSyncLog_heap(b *testing.B) {
 	}
 	for b.Loop() {
 		before, p := heap(), newFakeProvider(b)
-		p.send(100_000, "firstname.lastname", createdRow)
+		p.appendRows(100_000, "firstname.lastname", createdRow)
 		b.ReportMetric(float64(heap()-before)/100_000, "B/row")
 		runtime.KeepAlive(p)
 	}
 }
 
-// SyncChange must find the same row as a full scan of the log, even if many changes occur within one second and the log
+// FindSyncChange must find the same row as a full scan of the log, even if many changes occur within one second and the log
 // also contains failures.
-func TestSyncChange(t *testing.T) {
+func TestFindSyncChange(t *testing.T) {
 	p := newFakeProvider(t)
 	patched := directory.SyncNote{Method: directory.SyncPatch}
 	for day := range int64(3) {
-		p.send(1500, "changed", directory.SyncRow{Resource: "Group", Changed: true, SyncNote: patched})
-		p.send(700, "failed", directory.SyncRow{Resource: "Group", Status: 400})
-		p.send(5, "changed-again", directory.SyncRow{Resource: "Group", Changed: true, SyncNote: patched})
+		p.appendRows(1500, "changed", directory.SyncRow{Resource: "Group", Changed: true, SyncNote: patched})
+		p.appendRows(700, "failed", directory.SyncRow{Resource: "Group", Status: 400})
+		p.appendRows(5, "changed-again", directory.SyncRow{Resource: "Group", Changed: true, SyncNote: patched})
 		p.advanceDays(day)
 	}
 	view := p.Publish()
@@ -175,11 +175,11 @@ func TestSyncChange(t *testing.T) {
 		t.Fatalf("%d changes", len(last))
 	}
 	for c, seq := range last {
-		if row, ok := o.SyncChange(c.id, c.second); !ok || row.Seq != seq {
+		if row, ok := o.FindSyncChange(c.id, c.second); !ok || row.Seq != seq {
 			t.Fatalf("the change of %s in %d is %v, want %d", c.id, c.second, row, seq)
 		}
 	}
-	if row, ok := o.SyncChange("2819c223-7f76-453a-919d-000000000001", 1); ok {
+	if row, ok := o.FindSyncChange("2819c223-7f76-453a-919d-000000000001", 1); ok {
 		t.Errorf("found %v", row)
 	}
 }

@@ -93,7 +93,7 @@ type recordSet[P any] struct {
 	rows    tree.Of[P]
 	indexes []tree.Of[P] // parallel to table.indexes
 	hashes  tree.Of[hashRow]
-	written uint64 // result of tree.Published at the time this copy was created
+	written uint64 // result of tree.PublishCount at the time this copy was created
 }
 
 // hashRow is an entry in a hash index. It stores the hash next to the record, so that a lookup needs only the hash.
@@ -134,8 +134,8 @@ func newRecordSet[P any](t *table[P]) *recordSet[P] {
 	return s
 }
 
-// readSet returns the table's record set in r. The caller must not modify the set.
-func (t *table[P]) readSet(r *recordSets) *recordSet[P] {
+// readOnlySet returns the table's record set in r. The caller must not modify the set.
+func (t *table[P]) readOnlySet(r *recordSets) *recordSet[P] {
 	if s, ok := r[t.frame].(*recordSet[P]); ok {
 		return s
 	}
@@ -149,7 +149,7 @@ func (t *table[P]) readSet(r *recordSets) *recordSet[P] {
 // next call would then replace the set with a copy.
 func (t *table[P]) writableSet(r *recordSets) *recordSet[P] {
 	s, ok := r[t.frame].(*recordSet[P])
-	switch now := tree.Published(); {
+	switch now := tree.PublishCount(); {
 	case !ok:
 		s = t.newSet()
 		s.written = now
@@ -172,7 +172,7 @@ func (t *table[P]) Put(st writableStore, record P) {
 	}
 	for i, idx := range t.indexes {
 		if idx.includes(record) {
-			tree.Set(&t.setForIndex(st, idx).indexes[i], record)
+			tree.Set(&t.writableSetForIndex(st, idx).indexes[i], record)
 		}
 	}
 	if t.hashes != nil {
@@ -198,7 +198,7 @@ func (t *table[P]) Delete(st writableStore, key P) (old P, had bool) {
 func (t *table[P]) removeFromIndexes(st writableStore, old P, willOverwrite func(*index[P]) bool) {
 	for i, idx := range t.indexes {
 		if idx.includes(old) && (willOverwrite == nil || !willOverwrite(idx)) {
-			tree.Delete(&t.setForIndex(st, idx).indexes[i], old)
+			tree.Delete(&t.writableSetForIndex(st, idx).indexes[i], old)
 		}
 	}
 	if t.hashes != nil {
@@ -211,9 +211,9 @@ func (t *table[P]) removeFromIndexes(st writableStore, old P, willOverwrite func
 
 func (idx *index[P]) includes(record P) bool { return idx.filter == nil || idx.filter(record) }
 
-// setForIndex returns the writable set that holds the given index for the records in st. A region-wide index is held by
+// writableSetForIndex returns the writable set that holds the given index for the records in st. A region-wide index is held by
 // the region's set.
-func (t *table[P]) setForIndex(st writableStore, idx *index[P]) *recordSet[P] {
+func (t *table[P]) writableSetForIndex(st writableStore, idx *index[P]) *recordSet[P] {
 	if idx.regionWide {
 		return t.writableSet(st.regionSets())
 	}
@@ -228,7 +228,7 @@ func (t *table[P]) hasRegionWideIndex() bool {
 // clear removes all records of an organization. It discards the organization's trees, which is much cheaper than
 // emptying them.
 func (t *table[P]) clear(o *Organization) {
-	rows := t.readSet(&o.sets).rows
+	rows := t.readOnlySet(&o.sets).rows
 	o.sets[t.frame] = nil
 	if !t.hasRegionWideIndex() {
 		return
@@ -241,7 +241,7 @@ func (t *table[P]) clear(o *Organization) {
 // deleteOrganization removes an organization's records from a region table, unless they must outlive the organization.
 func (t *table[P]) deleteOrganization(s *State, id directory.OrganizationID) {
 	if !t.outlivesOrganization {
-		t.deleteAll(s, t.ofOrganization(s, id))
+		t.deleteAll(s, t.organizationRecords(s, id))
 	}
 }
 
@@ -261,37 +261,37 @@ func (t *table[P]) deleteFunc(st writableStore, match func(P) bool) {
 	}
 }
 
-func (t *table[P]) get(st store, key P) (P, bool) { return t.readSet(st.ownSets()).rows.Get(key) }
+func (t *table[P]) get(st store, key P) (P, bool) { return t.readOnlySet(st.ownSets()).rows.Get(key) }
 
 // first and last return the first and last record in primary key order.
-func (t *table[P]) first(st store) (P, bool) { return t.readSet(st.ownSets()).rows.Min() }
-func (t *table[P]) last(st store) (P, bool)  { return t.readSet(st.ownSets()).rows.Max() }
+func (t *table[P]) first(st store) (P, bool) { return t.readOnlySet(st.ownSets()).rows.Min() }
+func (t *table[P]) last(st store) (P, bool)  { return t.readOnlySet(st.ownSets()).rows.Max() }
 
 // Count returns the number of records in st.
-func (t *table[P]) Count(st store) int { return t.readSet(st.ownSets()).rows.Len() }
+func (t *table[P]) Count(st store) int { return t.readOnlySet(st.ownSets()).rows.Len() }
 
 // getByHash returns the record with the given hash. st must be the region.
 func (t *table[P]) getByHash(st store, hash directory.Hash) (P, bool) {
-	row, _ := t.readSet(st.ownSets()).hashes.Get(hashRow{hash: hash})
+	row, _ := t.readOnlySet(st.ownSets()).hashes.Get(hashRow{hash: hash})
 	record, ok := row.record.(P)
 	return record, ok
 }
 
 // all iterates over the records in primary key order. The from method does the same, but skips the records that sort
 // before the given key.
-func (t *table[P]) all(st store) iter.Seq[P] { return t.readSet(st.ownSets()).rows.All() }
+func (t *table[P]) all(st store) iter.Seq[P] { return t.readOnlySet(st.ownSets()).rows.All() }
 func (t *table[P]) from(st store, key P) iter.Seq[P] {
-	return tree.From(t.readSet(st.ownSets()).rows, key)
+	return tree.From(t.readOnlySet(st.ownSets()).rows, key)
 }
 
-// byIndex returns the tree for the given index. If the index is region-wide, st must be the region.
-func (t *table[P]) byIndex(st store, idx *index[P]) tree.Of[P] {
-	return t.readSet(st.ownSets()).indexes[idx.position]
+// indexTree returns the tree for the given index. If the index is region-wide, st must be the region.
+func (t *table[P]) indexTree(st store, idx *index[P]) tree.Of[P] {
+	return t.readOnlySet(st.ownSets()).indexes[idx.position]
 }
 
 // firstExpired returns the record that expires first, and reports whether it has expired by now.
 func (t *table[P]) firstExpired(region *tables, now directory.Time) (P, bool) {
-	first, ok := t.byIndex(region, t.byExpiry).Min()
+	first, ok := t.indexTree(region, t.byExpiry).Min()
 	return first, ok && now >= t.expiry(first)
 }
 
@@ -309,7 +309,7 @@ func sweep[P any](s *State, t *table[P], expire func(o *Organization, record P))
 		var o *Organization
 		st := writableStore(s)
 		if t.organization != nil && !t.outlivesOrganization {
-			o, _ = s.Write(t.organization(record))
+			o, _ = s.WritableOrganization(t.organization(record))
 			st = o
 		}
 		if expire == nil {
@@ -325,11 +325,11 @@ type anyTable interface {
 	snapshotPart
 	clear(o *Organization)
 	deleteOrganization(s *State, id directory.OrganizationID)
-	archive(f frameWriter, st store, id directory.OrganizationID)
+	writeArchive(f frameWriter, st store, id directory.OrganizationID)
 	hasConflict(s *State, st store, id directory.OrganizationID) bool
-	adopt(s *State, from store, id directory.OrganizationID)
+	addArrivalRecords(s *State, from store, id directory.OrganizationID)
 	listSecrets(st store, owner directory.OrganizationID) []directory.Secret
-	reseal(st writableStore, owner directory.OrganizationID, replacements []directory.Resealed)
+	reseal(st writableStore, owner directory.OrganizationID, replacements []directory.ResealedSecret)
 	check(c *checker, v *View, st store)
 	checkRegionWide(c *checker, v *View)
 }
@@ -363,7 +363,7 @@ func (t *table[P]) restore(_ *loader, st writableStore, r *wire.Reader) error {
 // check compares the indexes with a scan of the records in st. For region-wide indexes, it also counts the records, so
 // that checkRegionWide can verify the totals.
 func (t *table[P]) check(c *checker, v *View, st store) {
-	own, region := t.readSet(st.ownSets()), t.readSet(&v.sets)
+	own, region := t.readOnlySet(st.ownSets()), t.readOnlySet(&v.sets)
 	counts := make([]int, len(t.indexes))
 	for row := range own.rows.All() {
 		for i, idx := range t.indexes {
@@ -402,7 +402,7 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 
 // checkRegionWide compares the size of each region-wide index with the total that the check method counted.
 func (t *table[P]) checkRegionWide(c *checker, v *View) {
-	region := t.readSet(&v.sets)
+	region := t.readOnlySet(&v.sets)
 	for i, idx := range t.indexes {
 		if idx.regionWide {
 			c.assertCount(fmt.Sprintf("index %d of frame %d", i, t.frame), region.indexes[i].Len(), c.regionWideCounts[idx])

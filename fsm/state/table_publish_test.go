@@ -14,7 +14,7 @@ func TestPut_survivesConcurrentPublish(t *testing.T) {
 	roles := declareTable(table[*directory.Role]{
 		frame: frameRole, indexes: []*index[*directory.Role]{byName},
 		order: func(a, b *directory.Role) bool {
-			tree.Publish()
+			tree.RecordPublish()
 			return a.ID < b.ID
 		},
 	})
@@ -22,7 +22,7 @@ func TestPut_survivesConcurrentPublish(t *testing.T) {
 	for _, name := range []string{"before", "after"} {
 		roles.Put(s, &directory.Role{ID: "billing", RoleFields: directory.RoleFields{Name: name}})
 	}
-	if found, ok := roles.byIndex(s, byName).Min(); !ok || found.Name != "after" || roles.byIndex(s, byName).Len() != 1 {
+	if found, ok := roles.indexTree(s, byName).Min(); !ok || found.Name != "after" || roles.indexTree(s, byName).Len() != 1 {
 		t.Errorf("the index has %+v", found)
 	}
 }

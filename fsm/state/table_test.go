@@ -21,9 +21,9 @@ type corruption struct {
 	apply func(s *State, o *Organization)
 }
 
-// corruptions returns the ways to corrupt the table. View.Check must detect each of them. Set local to true for an
+// listCorruptions returns the ways to corrupt the table. View.Check must detect each of them. Set local to true for an
 // organization table.
-func (t *table[P]) corruptions(local bool) (all []corruption) {
+func (t *table[P]) listCorruptions(local bool) (all []corruption) {
 	storeOf := func(s *State, o *Organization) writableStore {
 		if local {
 			return o
@@ -34,7 +34,7 @@ func (t *table[P]) corruptions(local bool) (all []corruption) {
 	for i, idx := range t.indexes {
 		trees[fmt.Sprintf("index %d", i)] = func(s *State, o *Organization) *tree.Of[P] {
 			st := storeOf(s, o)
-			return &t.setForIndex(st, idx).indexes[i]
+			return &t.writableSetForIndex(st, idx).indexes[i]
 		}
 	}
 	for name, treeOf := range trees {
@@ -77,9 +77,9 @@ func TestCheck_detectsCorruptTables(t *testing.T) {
 			if outer, ok := table.(customTable); ok {
 				table = outer.anyTable
 			}
-			for _, c := range table.(interface{ corruptions(local bool) []corruption }).corruptions(local) {
+			for _, c := range table.(interface{ listCorruptions(local bool) []corruption }).listCorruptions(local) {
 				s, _ := newSampleState(t)
-				o, _ := s.Write("acme")
+				o, _ := s.WritableOrganization("acme")
 				c.apply(s, o)
 				if s.Publish().Check() == nil {
 					t.Errorf("frame %d: Check did not detect that %s", table.tag(), c.name)

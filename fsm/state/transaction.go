@@ -23,13 +23,13 @@ var transactions = declareTable(table[*transaction]{
 	nothingToErase: "It contains only hashes of random values.",
 })
 
-// TransactionUsed reports whether a sign-in transaction was consumed.
-func (t *tables) TransactionUsed(hash directory.Hash) bool {
+// IsTransactionUsed reports whether a sign-in transaction was consumed.
+func (t *tables) IsTransactionUsed(hash directory.Hash) bool {
 	_, used := transactions.get(t, &transaction{hash: hash})
 	return used
 }
 
-// UseTransaction marks a sign-in transaction as consumed. The mark is kept until the transaction expires.
-func (s *State) UseTransaction(hash directory.Hash, expires directory.Time) {
+// MarkTransactionUsed marks a sign-in transaction as consumed. The mark is kept until the transaction expires.
+func (s *State) MarkTransactionUsed(hash directory.Hash, expires directory.Time) {
 	transactions.Put(s, &transaction{hash, expires})
 }

@@ -79,8 +79,8 @@ func (t *tables) Identity() Identity { return t.identity }
 // Seq returns the seq of the latest command in the view.
 func (t *tables) Seq() uint64 { return t.seq }
 
-// At returns the latest leader timestamp in the view.
-func (t *tables) At() directory.Time { return t.at }
+// Timestamp returns the latest leader timestamp in the view.
+func (t *tables) Timestamp() directory.Time { return t.at }
 
 // Level returns the ledger's current level.
 func (t *tables) Level() uint64 { return t.level }

@@ -30,6 +30,6 @@ func (t *tables) Webhooks() iter.Seq[*directory.Webhook] { return Webhooks.all(t
 
 // WebhooksOf iterates over an organization's webhooks. An empty organization ID selects the region-level webhooks.
 func (t *tables) WebhooksOf(organization directory.OrganizationID) iter.Seq[*directory.Webhook] {
-	return tree.While(Webhooks.from(t, &directory.Webhook{Organization: organization}),
+	return tree.TakeWhile(Webhooks.from(t, &directory.Webhook{Organization: organization}),
 		func(w *directory.Webhook) bool { return w.Organization == organization })
 }

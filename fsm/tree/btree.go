@@ -71,7 +71,7 @@ func (t *bTree[T]) All() iter.Seq[T] {
 	return func(yield func(T) bool) { t.items.Scan(yield) }
 }
 
-func (t *bTree[T]) At(index int) iter.Seq[T] {
+func (t *bTree[T]) FromIndex(index int) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		if first, ok := t.items.GetAt(index); ok {
 			t.items.Ascend(first, yield)
@@ -83,7 +83,7 @@ func (t *bTree[T]) Backwards() iter.Seq[T] {
 	return func(yield func(T) bool) { t.items.Reverse(yield) }
 }
 
-func (t *bTree[T]) Before(pivot T) iter.Seq[T] {
+func (t *bTree[T]) BackwardsFrom(pivot T) iter.Seq[T] {
 	return func(yield func(T) bool) { t.items.Descend(pivot, yield) }
 }
 
@@ -96,7 +96,7 @@ func (t *bTree[T]) firstBatch(pivot T) (items [batchSize]T, n int) {
 	return items, n
 }
 
-func (t *bTree[T]) after(item T) func() (T, bool) {
+func (t *bTree[T]) cursorAfter(item T) func() (T, bool) {
 	cursor := t.items.Iter()
 	cursor.Seek(item)
 	return func() (T, bool) {

@@ -136,10 +136,10 @@ func (r *Records[T]) findAmongCollisions(id directory.ResourceID) (*T, bool) {
 	return nil, false
 }
 
-// LookupRun returns the record numbers for the leading elements of ids. It stops when the records are no longer in
+// LookupNearbyIDs returns the record numbers for the leading elements of ids. It stops when the records are no longer in
 // creation order or are too far apart. The members of a large group are typically in creation order, and advancing to
 // the next record is much faster than a lookup.
-func LookupRun[T any](r *Records[T], ids []directory.ResourceID) (numbers []directory.Number) {
+func LookupNearbyIDs[T any](r *Records[T], ids []directory.ResourceID) (numbers []directory.Number) {
 	const maxGap = 3
 	first, ok := r.ByID(ids[0])
 	if !ok {
@@ -229,15 +229,15 @@ func CheckRecords[T any](r *Records[T]) error {
 // All iterates over all records, ordered by source and then by creation.
 func (r *Records[T]) All() iter.Seq[*T] { return recordsOf(r.order.All()) }
 
-// At iterates over the records from one source in creation order, starting at the given zero-based index.
-func (r *Records[T]) At(source directory.Source, index int) iter.Seq[*T] {
+// FromIndex iterates over the records from one source in creation order, starting at the given zero-based index.
+func (r *Records[T]) FromIndex(source directory.Source, index int) iter.Seq[*T] {
 	if index < 0 || index >= r.counts[source] {
 		return func(func(*T) bool) {}
 	}
 	for before := directory.SourceSCIM; before < source; before++ {
 		index += r.counts[before]
 	}
-	return recordsOf(While(r.order.At(index), func(row orderRow[T]) bool { return row.source == source }))
+	return recordsOf(TakeWhile(r.order.FromIndex(index), func(row orderRow[T]) bool { return row.source == source }))
 }
 
 // After iterates over the records from one source in creation order, starting at the first number greater than n.
@@ -245,7 +245,7 @@ func (r *Records[T]) After(source directory.Source, n directory.Number) iter.Seq
 	if n == math.MaxUint32 {
 		return func(func(*T) bool) {}
 	}
-	return recordsOf(While(From(r.order, orderRow[T]{source: source, number: n + 1}),
+	return recordsOf(TakeWhile(From(r.order, orderRow[T]{source: source, number: n + 1}),
 		func(row orderRow[T]) bool { return row.source == source }))
 }
 

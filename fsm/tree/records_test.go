@@ -76,7 +76,7 @@ func TestRecords_ByID_handlesHashCollisions(t *testing.T) {
 	}
 }
 
-func TestLookupRun_resolvesNearbyIDs(t *testing.T) {
+func TestLookupNearbyIDs(t *testing.T) {
 	users := NewRecords(func(u *directory.User) RecordKeys { return RecordKeys{u.ID, u.Number, u.Source, u.Active} })
 	for i, id := range "abcdefghij" {
 		users.Set(&directory.User{
@@ -91,7 +91,7 @@ func TestLookupRun_resolvesNearbyIDs(t *testing.T) {
 		for _, id := range ids {
 			list = append(list, directory.ResourceID(id))
 		}
-		if got := fmt.Sprint(LookupRun(&users, list)); got != want {
+		if got := fmt.Sprint(LookupNearbyIDs(&users, list)); got != want {
 			t.Errorf("%s: %s, want %s", ids, got, want)
 		}
 	}

@@ -14,8 +14,8 @@ func MapWhile[T, U any](seq iter.Seq[T], convert func(T) (U, bool)) iter.Seq[U] 
 	}
 }
 
-// While yields the items of seq until keep returns false.
-func While[T any](seq iter.Seq[T], keep func(T) bool) iter.Seq[T] {
+// TakeWhile yields the items of seq until keep returns false.
+func TakeWhile[T any](seq iter.Seq[T], keep func(T) bool) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		for item := range seq {
 			if !keep(item) || !yield(item) {

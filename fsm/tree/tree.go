@@ -23,10 +23,10 @@ type Of[T any] interface {
 	First(pivot T) (T, bool) // the first item at or after pivot
 	Last(pivot T) (T, bool)  // the last item at or before pivot
 
-	All() iter.Seq[T]           // all items in order
-	At(index int) iter.Seq[T]   // items in order, starting at a zero-based index
-	Backwards() iter.Seq[T]     // all items in reverse order
-	Before(pivot T) iter.Seq[T] // items in reverse order, starting at Last(pivot)
+	All() iter.Seq[T]                  // all items in order
+	FromIndex(index int) iter.Seq[T]   // items in order, starting at a zero-based index
+	Backwards() iter.Seq[T]            // all items in reverse order
+	BackwardsFrom(pivot T) iter.Seq[T] // items in reverse order, starting at Last(pivot)
 
 	writable() Of[T] // returns the tree itself, or a copy if a view may share the tree
 	set(item T) (T, bool)
@@ -34,19 +34,19 @@ type Of[T any] interface {
 	load(item T) // like set, but faster for items that arrive in order
 	less(a, b T) bool
 	firstBatch(pivot T) (items [batchSize]T, n int) // the first few items at or after pivot
-	after(item T) func() (T, bool)                  // a cursor that starts after the given item, which must be in the tree
+	cursorAfter(item T) func() (T, bool)            // a cursor that starts after the given item, which must be in the tree
 }
 
 // publications counts the published views of all ledgers in this process. If the count has increased since a tree was
 // last written, a view may share that tree.
 var publications atomic.Uint64
 
-// Publish records that a view was published.
-func Publish() { publications.Add(1) }
+// RecordPublish records that a view was published.
+func RecordPublish() { publications.Add(1) }
 
-// Published returns the number of views published so far. If the number has increased since some data was written, a
+// PublishCount returns the number of views published so far. If the number has increased since some data was written, a
 // view may share that data.
-func Published() uint64 { return publications.Load() }
+func PublishCount() uint64 { return publications.Load() }
 
 // Set adds or replaces an item, and returns the replaced one.
 func Set[T any](t *Of[T], item T) (T, bool) {
@@ -83,7 +83,7 @@ func From[T any](t Of[T], pivot T) iter.Seq[T] {
 		if n < batchSize {
 			return
 		}
-		for next := t.after(items[batchSize-1]); ; {
+		for next := t.cursorAfter(items[batchSize-1]); ; {
 			if item, ok := next(); !ok || !yield(item) {
 				return
 			}

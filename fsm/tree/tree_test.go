@@ -25,7 +25,7 @@ func TestFrom(t *testing.T) {
 			}
 		}
 		for end := range min(n, 2*batchSize) {
-			if got := slices.Collect(While(From(set, 0),
+			if got := slices.Collect(TakeWhile(From(set, 0),
 				func(item int) bool { return item < 2*end })); !slices.Equal(got, all[:end]) {
 				t.Fatalf("%d items, the first %d: %v", n, end, got)
 			}

@@ -57,7 +57,7 @@ func TestWriter_roundTrip(t *testing.T) {
 	if got := readTexts(r); got != nil {
 		t.Errorf("an empty list is %q, want nil", got)
 	}
-	if err := r.Done(); err != nil {
+	if err := r.Finish(); err != nil {
 		t.Error(err)
 	}
 }
@@ -68,14 +68,14 @@ func TestReader_readsMissingFieldsAsZero(t *testing.T) {
 	w.Uint(7)
 	r := wire.NewReader(string(w.Bytes()))
 	fixed := [2]byte{8, 9}
-	if r.Uint() != 7 || r.Uint() != 0 || r.Int() != 0 || r.Bool() || r.Text() != "" || r.Count() != 0 ||
+	if r.Uint() != 7 || r.Uint() != 0 || r.Int() != 0 || r.Bool() || r.Text() != "" || r.ListLen() != 0 ||
 		readTexts(r) != nil {
 		t.Error("a missing field is not zero")
 	}
 	if r.Fixed(fixed[:]); fixed != [2]byte{8, 9} {
 		t.Error("a missing fixed field was overwritten")
 	}
-	if err := r.Done(); err != nil {
+	if err := r.Finish(); err != nil {
 		t.Error(err)
 	}
 }
@@ -93,7 +93,7 @@ func TestReader_rejectsMalformedInput(t *testing.T) {
 		"text too long":             {"\x05abc", func(r *wire.Reader) { r.Text() }},
 		"text of 2^64-1":            {string(bytes.Repeat([]byte{0xff}, 9)) + "\x01", func(r *wire.Reader) { r.Text() }},
 		"truncated fixed field":     {"abc", func(r *wire.Reader) { r.Fixed(make([]byte, 4)) }},
-		"count exceeds input":       {"\x7fabc", func(r *wire.Reader) { r.Count() }},
+		"count exceeds input":       {"\x7fabc", func(r *wire.Reader) { r.ListLen() }},
 		"truncated list":            {"\x02\x05ab", func(r *wire.Reader) { readTexts(r) }},
 		"trailing bytes":            {"\x01\x01", func(r *wire.Reader) { r.Uint() }},
 		"truncated record":          {"\x01\x01\x80", func(r *wire.Reader) { readPoints(r) }},
@@ -104,7 +104,7 @@ func TestReader_rejectsMalformedInput(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := wire.NewReader(c.input)
 			c.read(r)
-			if err := r.Done(); !errors.Is(err, wire.ErrMalformed) {
+			if err := r.Finish(); !errors.Is(err, wire.ErrMalformed) {
 				t.Errorf("error is %v, want ErrMalformed", err)
 			}
 			if r.Uint() != 0 || r.Text() != "" || r.Len() != 0 {
@@ -149,7 +149,7 @@ func TestList(t *testing.T) {
 	if got := readPoints(r); !slices.Equal(got, []point{{1, 0}, {0, 0}, {7, 0}}) {
 		t.Errorf("a list of older records is %v", got)
 	}
-	if err := r.Done(); err != nil {
+	if err := r.Finish(); err != nil {
 		t.Error(err)
 	}
 }

@@ -26,16 +26,16 @@ func (r *Route) Invoke(
 	if err != nil {
 		return nil, err
 	}
-	out, err := run(c.Request.Context(), call, func(in any) error { return r.Read(c, in) })
+	out, err := run(c.Request.Context(), call, func(in any) error { return r.DecodeInput(c, in) })
 	if r.LongRunning && err == nil {
 		err = Reauthorize(c)
 	}
 	return out, err
 }
 
-// Read decodes the operation's input from the request body or the query string. The last argument is a pointer to the
+// DecodeInput decodes the operation's input from the request body or the query string. The last argument is a pointer to the
 // destination.
-func (r *Route) Read(c *gin.Context, in any) error {
+func (r *Route) DecodeInput(c *gin.Context, in any) error {
 	switch {
 	case r.Request != nil:
 		return ReadBody(c, r.Request, in)
@@ -135,10 +135,10 @@ func ParseCall(c *gin.Context) (api.Call, error) {
 		var err error
 		switch parameter.Key {
 		case "urn":
-			*targets[i], err = pathName(parameter.Value, directory.IsURN(parameter.Value))
+			*targets[i], err = checkPathName(parameter.Value, directory.IsURN(parameter.Value))
 		case "name":
 			name, parseErr := text.ParseDomain(parameter.Value)
-			*targets[i], err = pathName(name, parseErr == nil && name != "")
+			*targets[i], err = checkPathName(name, parseErr == nil && name != "")
 		default:
 			*targets[i], err = PathID(c, parameter.Key)
 		}

@@ -17,9 +17,9 @@ import (
 // object is a JSON object in the document. encoding/json sorts map keys, so the output is deterministic.
 type object map[string]any
 
-// Document generates the OpenAPI 3.1 document for the routes of a region. It returns an error if two operations have
+// GenerateDocument generates the OpenAPI 3.1 document for the routes of a region. It returns an error if two operations have
 // the same ID.
-func Document(routes []*Route, region directory.Region) ([]byte, error) {
+func GenerateDocument(routes []*Route, region directory.Region) ([]byte, error) {
 	paths := make(map[string]map[string]any)
 	tags := make(map[string]bool)
 	components := make(map[string]*Schema)
@@ -30,11 +30,11 @@ func Document(routes []*Route, region directory.Region) ([]byte, error) {
 			return nil, fmt.Errorf("openapi: duplicate operation ID %q", r.ID)
 		}
 		ids[r.ID], tags[r.Chapter] = true, true
-		path, parameters := templatePath(r.Path)
+		path, parameters := toOpenAPIPath(r.Path)
 		if paths[path] == nil {
 			paths[path] = make(map[string]any)
 		}
-		paths[path][strings.ToLower(r.Method)] = r.describe(parameters)
+		paths[path][strings.ToLower(r.Method)] = r.operationObject(parameters)
 		r.Request.collectComponents(components)
 		r.Response.collectComponents(components)
 	}
@@ -80,8 +80,8 @@ func tagObjects(names []string) []object {
 	return objects
 }
 
-// templatePath converts gin's ":id" syntax to OpenAPI's "{id}", and also returns the path parameters.
-func templatePath(path string) (string, []object) {
+// toOpenAPIPath converts gin's ":id" syntax to OpenAPI's "{id}", and also returns the path parameters.
+func toOpenAPIPath(path string) (string, []object) {
 	var parameters []object
 	parts := strings.Split(path, "/")
 	for i, part := range parts {
@@ -97,14 +97,14 @@ func templatePath(path string) (string, []object) {
 	return strings.Join(parts, "/"), parameters
 }
 
-func (r *Route) describe(parameters []object) object {
+func (r *Route) operationObject(parameters []object) object {
 	for _, q := range r.Query {
 		parameters = append(parameters, object{
 			"name": q.Name, "in": "query", "description": q.Description, "schema": q.Schema,
 		})
 	}
 	doc := object{
-		"operationId": r.ID, "tags": []string{r.Chapter}, "summary": r.Summary, "responses": r.responses(len(parameters) > 0),
+		"operationId": r.ID, "tags": []string{r.Chapter}, "summary": r.Summary, "responses": r.responseObjects(len(parameters) > 0),
 	}
 	if r.Description != "" {
 		doc["description"] = r.Description
@@ -115,13 +115,13 @@ func (r *Route) describe(parameters []object) object {
 	if r.Request != nil {
 		doc["requestBody"] = object{"required": true, "content": object{"application/json": object{"schema": r.Request}}}
 	}
-	doc["security"] = r.security()
+	doc["security"] = r.securityRequirements()
 	return doc
 }
 
-// security returns the route's security requirements. A request must satisfy any one of them. An empty list means that
+// securityRequirements returns the route's security requirements. A request must satisfy any one of them. An empty list means that
 // no authentication is required.
-func (r *Route) security() []object {
+func (r *Route) securityRequirements() []object {
 	security := []object{}
 	if !r.IsPublic() {
 		security = append(security, object{"operatorToken": []string{}}, object{"key": []string{r.Scope}})
@@ -132,7 +132,7 @@ func (r *Route) security() []object {
 	return security
 }
 
-func (r *Route) responses(hasParameters bool) object {
+func (r *Route) responseObjects(hasParameters bool) object {
 	success := object{"description": http.StatusText(r.Status)}
 	if r.Response != nil {
 		success["content"] = object{cmp.Or(r.MediaType, "application/json"): object{"schema": r.Response}}

@@ -16,20 +16,20 @@ import (
 // hidden field supply the value for an unchecked checkbox.
 func ReadForm[In any](form url.Values) (in In, err error) {
 	s := RequestSchema[In]()
-	text, err := json.Marshal(s.fromForm(form, ""))
+	text, err := json.Marshal(s.parseFormFields(form, ""))
 	if err != nil {
 		return in, err
 	}
 	return in, s.Decode(text, &in)
 }
 
-func (s *Schema) fromForm(form url.Values, prefix string) map[string]any {
+func (s *Schema) parseFormFields(form url.Values, prefix string) map[string]any {
 	fields := make(map[string]any)
 	for name, property := range s.Properties {
 		values := form[prefix+name]
 		switch {
 		case len(property.Properties) > 0:
-			if object := property.fromForm(form, prefix+name+"."); len(object) > 0 {
+			if object := property.parseFormFields(form, prefix+name+"."); len(object) > 0 {
 				fields[name] = object
 			}
 		case property.Items != nil && len(property.Items.Properties) > 0:
@@ -63,7 +63,7 @@ func (s *Schema) parseRows(form url.Values, prefix string) (rows []map[string]an
 			}
 		}
 		if slices.ContainsFunc(s.Required, func(name string) bool { return strings.TrimSpace(row.Get(name)) != "" }) {
-			rows = append(rows, s.fromForm(row, ""))
+			rows = append(rows, s.parseFormFields(row, ""))
 		}
 	}
 	return rows

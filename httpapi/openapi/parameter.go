@@ -24,9 +24,9 @@ func PathID(c *gin.Context, name string) (string, error) {
 	return id, nil
 }
 
-// pathName is like PathID, but for resources that are identified by name. It returns a KindNotFound error if the name
+// checkPathName is like PathID, but for resources that are identified by name. It returns a KindNotFound error if the name
 // is not valid.
-func pathName(name string, valid bool) (string, error) {
+func checkPathName(name string, valid bool) (string, error) {
 	if !valid {
 		return "", directory.Errorf(directory.KindNotFound, "", "no resource found with this name")
 	}
@@ -90,7 +90,7 @@ func (r *Route) suggestRoute(all []*Route, name string) string {
 	end := r.Path[strings.LastIndexByte(r.Path, '/'):]
 	for _, other := range all {
 		if other.Method == r.Method && strings.HasSuffix(other.Path, "/:"+name+end) {
-			path, _ := templatePath(other.Path)
+			path, _ := toOpenAPIPath(other.Path)
 			return "; for a single resource, use " + r.Method + " " + path
 		}
 	}

@@ -15,10 +15,10 @@ import (
 
 // WriteJSON writes v as a JSON response. It ignores write errors, which mean that the client has disconnected.
 func WriteJSON(c *gin.Context, status int, contentType string, v any) {
-	write(c, status, contentType, mustMarshal(v))
+	writeBody(c, status, contentType, mustMarshal(v))
 }
 
-func write(c *gin.Context, status int, contentType string, body []byte) {
+func writeBody(c *gin.Context, status int, contentType string, body []byte) {
 	c.Writer.Header()["Content-Type"] = []string{contentType}
 	c.Writer.WriteHeader(status)
 	_, _ = c.Writer.Write(body)
@@ -51,7 +51,7 @@ func RespondWithETag(c *gin.Context, v any) error {
 		c.Writer.WriteHeader(http.StatusNotModified)
 		return nil
 	}
-	write(c, http.StatusOK, "application/json", body)
+	writeBody(c, http.StatusOK, "application/json", body)
 	return nil
 }
 

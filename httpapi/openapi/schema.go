@@ -172,7 +172,7 @@ func (checker *validator) validateValue(s *Schema, field string) error {
 		if token == '{' {
 			return checker.validateObject(s, field)
 		}
-		if s.Items.allowsMultiple() {
+		if s.Items.allowsMultipleValues() {
 			return checker.validateStringList(s, field)
 		}
 		return checker.validateArray(s, field)
@@ -331,8 +331,8 @@ func (checker *validator) validateString(s *Schema, input, field string, multipl
 	return nil
 }
 
-// allowsMultiple reports whether one string in a list may contain several values.
-func (s *Schema) allowsMultiple() bool {
+// allowsMultipleValues reports whether one string in a list may contain several values.
+func (s *Schema) allowsMultipleValues() bool {
 	kind, _ := text.KindOf(s.Text)
 	return kind.AllowsList() || len(s.Enum) > 0
 }

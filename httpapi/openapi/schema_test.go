@@ -11,7 +11,7 @@ import (
 )
 
 // The schema must catch invalid values before they are unmarshaled, because unmarshaling errors do not name the field.
-func TestDecode_namesInvalidField(t *testing.T) {
+func TestDecode_reportsNameOfInvalidField(t *testing.T) {
 	schema := openapi.RequestSchema[api.NewConnection]()
 	for text, field := range map[string]string{
 		`{"issuer":"x","client_id":"x","max_age":1.0}`:                  "max_age",

@@ -15,7 +15,7 @@ var applicationPages = []Page{
 		Path: "/applications/:id", Title: "Application", File: "application", Group: noMenu,
 		Requires: api.Do.GetApplication, Show: showApplication, Actions: map[string]Action{
 			"save":   formAction(api.Do.UpdateApplication, Result{Text: "The application was updated."}),
-			"rotate": rotateApplication,
+			"rotate": rotateApplicationSecret,
 			"finish": buttonAction(api.Do.FinishApplicationRotation, Result{Text: "The previous secret is no longer valid."}),
 			"delete": withConfirmation(deleteApplicationPrompt, buttonAction(api.Do.DeleteApplication, Result{
 				Text: "The application was deleted.", Redirect: "/applications",
@@ -56,7 +56,7 @@ func showApplication(req *Request) (any, error) {
 	return runOp(req, api.Do.GetApplication, api.None{}, req.ID)
 }
 
-func rotateApplication(req *Request) (Result, error) {
+func rotateApplicationSecret(req *Request) (Result, error) {
 	return showApplicationSecret(runOp(req, api.Do.RotateApplicationSecret, api.None{}, req.ID))
 }
 

@@ -12,8 +12,8 @@ var attributePages = []Page{
 	{
 		Path: "/attributes", Title: "Attributes", File: "attributes", Group: "Settings", Requires: api.Do.ListAttributes,
 		Show: showAttributes, Actions: map[string]Action{
-			"withhold": setWithheld(true, "This attribute is now withheld.", "All custom attributes are now withheld."),
-			"release": setWithheld(false, "This attribute is no longer withheld.",
+			"withhold": withholdAttributeAction(true, "This attribute is now withheld.", "All custom attributes are now withheld."),
+			"release": withholdAttributeAction(false, "This attribute is no longer withheld.",
 				"Custom attributes are no longer withheld by default. You can still withhold them individually."),
 		},
 	},
@@ -26,8 +26,8 @@ type attributesPage struct {
 
 type attributeRow struct {
 	api.Attribute
-	Schema, Member string // the two parts of a custom attribute's name
-	AsCustom       bool   // withheld by the "all custom attributes" setting, so it cannot be released individually
+	Schema, ShortName string // the two parts of a custom attribute's name
+	WithheldAsCustom  bool   // withheld by the "all custom attributes" setting, so it cannot be released individually
 }
 
 func showAttributes(req *Request) (any, error) {
@@ -36,7 +36,7 @@ func showAttributes(req *Request) (any, error) {
 	for _, a := range all.Attributes {
 		if i := strings.LastIndexByte(a.Name, ':'); i >= 0 {
 			page.Custom = append(page.Custom, attributeRow{
-				Attribute: a, Schema: a.Name[:i], Member: a.Name[i+1:], AsCustom: page.CustomWithheld,
+				Attribute: a, Schema: a.Name[:i], ShortName: a.Name[i+1:], WithheldAsCustom: page.CustomWithheld,
 			})
 		} else {
 			page.Standard = append(page.Standard, attributeRow{Attribute: a})
@@ -45,9 +45,9 @@ func showAttributes(req *Request) (any, error) {
 	return page, err
 }
 
-// setWithheld returns an action that withholds or releases one of the organization's attributes. Other attributes are
+// withholdAttributeAction returns an action that withholds or releases one of the organization's attributes. Other attributes are
 // not affected.
-func setWithheld(add bool, attributeMessage, customMessage string) Action {
+func withholdAttributeAction(add bool, attributeMessage, customMessage string) Action {
 	return func(req *Request) (Result, error) {
 		all, err := runOp(req, api.Do.ListAttributes, api.None{})
 		if err != nil {
@@ -59,7 +59,7 @@ func setWithheld(add bool, attributeMessage, customMessage string) Action {
 		})
 		if add {
 			withheld = append(withheld, name)
-		} else if directory.ListsAttribute(withheld, name) {
+		} else if directory.ContainsAttribute(withheld, name) {
 			return Result{Text: "This attribute is still withheld because all custom attributes are withheld."}, nil
 		}
 		patch, err := api.NewPatch[api.OrganizationChange](map[string][]string{"withheld_attributes": withheld})
@@ -77,7 +77,7 @@ func setWithheld(add bool, attributeMessage, customMessage string) Action {
 type attributeView struct {
 	Name, Value string
 	Withheld    bool
-	Person      actorView // the user's manager, if known; set only for the manager attribute
+	Manager     actorView // the user's manager, if known; set only for the manager attribute
 }
 
 func (req *Request) loadUserAttributes(user string) ([]attributeView, error) {
@@ -86,7 +86,7 @@ func (req *Request) loadUserAttributes(user string) ([]attributeView, error) {
 	for i, a := range list.Attributes {
 		views[i] = attributeView{Name: a.Name, Value: a.Text(), Withheld: a.Withheld}
 		if a.Name == "manager" {
-			views[i].Person = req.lookupActor("user:"+views[i].Value, map[string]actorView{})
+			views[i].Manager = req.lookupActor("user:"+views[i].Value, map[string]actorView{})
 		}
 	}
 	return views, err

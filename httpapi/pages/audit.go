@@ -12,15 +12,15 @@ import (
 // auditRow is an audit log entry, prepared for display.
 type auditRow struct {
 	api.AuditRow
-	Who   actorView
-	What  string
-	About []phrase
+	By      actorView
+	Title   string
+	Phrases []phrase
 }
 
 // phrase is one part of an audit log entry's description.
 type phrase struct {
 	Sign, Role string // a role that was assigned (+) or removed (−)
-	Words      string // a term from the ledger; see ui.Language.Label
+	Label      string // a term from the ledger; see ui.Language.Label
 	Name, URL  string // a resource's name and, if it has a page, the page's URL
 
 	Change *api.AuditChange // old and new value; the Words field holds the name of the changed field
@@ -42,17 +42,17 @@ func showAuditLog(req *Request) (any, error) {
 }
 
 func (req *Request) newAuditRow(row *api.AuditRow) auditRow {
-	view := auditRow{AuditRow: *row, Who: newActorView(row.Actor), What: cmp.Or(auditEvents[row.Event], row.Event)}
+	view := auditRow{AuditRow: *row, By: newActorView(row.Actor), Title: cmp.Or(auditEvents[row.Event], row.Event)}
 	known := make(map[string]phrase, len(row.Mentions))
 	for _, m := range row.Mentions {
 		known[m.ID] = req.mentionPhrase(m)
 	}
-	if _, id, _ := strings.Cut(row.Actor, ":"); view.Who.Kind != "provider" && known[id].URL != "" {
-		view.Who = actorView{Name: known[id].Name, URL: known[id].URL}
+	if _, id, _ := strings.Cut(row.Actor, ":"); view.By.Kind != "provider" && known[id].URL != "" {
+		view.By = actorView{Name: known[id].Name, URL: known[id].URL}
 	}
 	subject, isKnown := known[row.Subject]
 	if row.Subject == "all" { // all sessions were ended
-		subject.Words = row.Subject
+		subject.Label = row.Subject
 	} else if !isKnown {
 		subject.Name = row.Subject
 	}
@@ -60,31 +60,31 @@ func (req *Request) newAuditRow(row *api.AuditRow) auditRow {
 	switch {
 	case row.Detail == "" || row.Detail == "suspended" || kind == "session":
 		// omit the detail, because it is empty, repeats the event, or is a session ID
-		view.About = []phrase{subject}
+		view.Phrases = []phrase{subject}
 	case slices.Contains(eventsWithGeneratedDetail, row.Event) && len(row.Changes) > 0:
 		// the changes are more informative than the detail
-		view.About = []phrase{subject}
+		view.Phrases = []phrase{subject}
 	case slices.Contains(eventsWithGeneratedDetail, row.Event):
-		view.About = []phrase{subject}
+		view.Phrases = []phrase{subject}
 		for detail := range strings.SplitSeq(row.Detail, ", ") {
-			view.About = append(view.About, parseAuditDetail(detail, known))
+			view.Phrases = append(view.Phrases, parseAuditDetail(detail, known))
 		}
 	case !isKnown && slices.Contains([]string{"key", "token", "webhook"}, kind) || subject.Name == row.Detail:
 		// the detail is the name that the subject had when the entry was written
-		view.About = []phrase{{Name: row.Detail, URL: subject.URL}}
+		view.Phrases = []phrase{{Name: row.Detail, URL: subject.URL}}
 	default:
-		view.About = []phrase{subject, {Name: row.Detail}}
+		view.Phrases = []phrase{subject, {Name: row.Detail}}
 	}
 	for _, change := range row.Changes {
 		if _, id, _ := strings.Cut(change.New, ":"); change.Field == "key_created_by" {
 			change.New = cmp.Or(known[id].Name, id)
 		}
 		isMentioned := func(p phrase) bool { return p.Name != "" && p.Name == change.Old+change.New }
-		if !slices.ContainsFunc(view.About, isMentioned) { // do not repeat the name of a created or deleted resource
-			view.About = append(view.About, req.changePhrase(change))
+		if !slices.ContainsFunc(view.Phrases, isMentioned) { // do not repeat the name of a created or deleted resource
+			view.Phrases = append(view.Phrases, req.changePhrase(change))
 		}
 	}
-	view.About = slices.DeleteFunc(view.About, func(p phrase) bool { return p == phrase{} })
+	view.Phrases = slices.DeleteFunc(view.Phrases, func(p phrase) bool { return p == phrase{} })
 	return view
 }
 
@@ -98,7 +98,7 @@ func (req *Request) changePhrase(c api.AuditChange) phrase {
 			*value = req.Language.Text("no")
 		}
 	}
-	return phrase{Words: c.Field, Change: &c}
+	return phrase{Label: c.Field, Change: &c}
 }
 
 // mentionPhrase returns a phrase with a resource's name and a link to its page.
@@ -135,7 +135,7 @@ func parseAuditDetail(detail string, known map[string]phrase) phrase {
 			return result
 		}
 	}
-	result.Words = text
+	result.Label = text
 	return result
 }
 

@@ -21,13 +21,13 @@ var directorySyncPages = []Page{
 			"activate": buttonAction(api.Do.ActivateDirectorySync, Result{
 				Text: "Directory sync is enabled. Now create a token.",
 			}),
-			"create-token": createToken,
+			"create-token": createSCIMToken,
 			"revoke-token": withConfirmation(revokeTokenPrompt,
 				buttonAction(api.Do.RevokeScimToken, Result{Text: "The token was revoked."}, "id")),
-			"create-client": createClient,
+			"create-client": createSCIMClient,
 			"delete-client": buttonAction(api.Do.DeleteScimClient,
 				Result{Text: "The client and its tokens were deleted."}, "id"),
-			"approve-client": approveClient,
+			"approve-client": approveSCIMClient,
 			"approve": formAction(api.Do.ApproveDirectorySync, Result{
 				Text: "Directory sync was approved. An owner can now enable it.",
 			}),
@@ -84,31 +84,31 @@ func findSignInProvider(req *Request) (*idp.Provider, error) {
 	return providerForIssuer(connections.Connections[0].Issuer), nil
 }
 
-// newCredentials is the data for the page that shows a new token or client secret. The secret is shown only once. The
+// createdCredentials is the data for the page that shows a new token or client secret. The secret is shown only once. The
 // page also lists the other values that the user must enter at the identity provider.
-type newCredentials struct {
-	Title  string
-	Values []Value
-	Voided int // number of older tokens that were revoked
+type createdCredentials struct {
+	Title        string
+	Values       []Value
+	RevokedCount int // number of older tokens that were revoked
 }
 
 // Value is a labeled value, such as a URL for the user to copy. Name is the label. It is either a translatable string
 // or the identity provider's own term.
 type Value struct{ Name, Text string }
 
-func createToken(req *Request) (Result, error) {
+func createSCIMToken(req *Request) (Result, error) {
 	token, err := runForm(req, api.Do.CreateScimToken, req.Form)
 	if err != nil {
 		return Result{}, err
 	}
 	base, name := "SCIM base URL", "Token"
 	if provider, err := findSignInProvider(req); err == nil && provider != nil {
-		base, name = provider.Sync.Base, provider.Sync.Token
+		base, name = provider.Sync.BaseURLLabel, provider.Sync.TokenLabel
 	}
-	return Result{Created: true, File: "new-credentials", Data: newCredentials{
-		Title:  "Your new token",
-		Values: []Value{{base, token.SCIMBase}, {name, string(token.Token)}},
-		Voided: len(token.Voided),
+	return Result{Created: true, File: "new-credentials", Data: createdCredentials{
+		Title:        "Your new token",
+		Values:       []Value{{base, token.SCIMBase}, {name, string(token.Token)}},
+		RevokedCount: len(token.Revoked),
 	}}, nil
 }
 
@@ -116,7 +116,7 @@ var revokeTokenPrompt = confirmPrompt{
 	Title: "Revoke the token?", Text: "Identity providers that use it will lose access immediately.", Button: "Revoke",
 }
 
-func createClient(req *Request) (Result, error) {
+func createSCIMClient(req *Request) (Result, error) {
 	client, err := runForm(req, api.Do.CreateScimClient, req.Form)
 	if err != nil {
 		return Result{}, err
@@ -132,7 +132,7 @@ func createClient(req *Request) (Result, error) {
 	if len(client.RedirectURIs) > 0 {
 		values = append(values, Value{"Authorization URL", client.AuthorizeURL})
 	}
-	return Result{Created: true, File: "new-credentials", Data: newCredentials{Title: "Your new client", Values: values}}, nil
+	return Result{Created: true, File: "new-credentials", Data: createdCredentials{Title: "Your new client", Values: values}}, nil
 }
 
 // approvalCode is a code that approves an OAuth client. The identity provider opens our authorization page, and the
@@ -142,7 +142,7 @@ type approvalCode struct {
 	Expires time.Time
 }
 
-func approveClient(req *Request) (Result, error) {
+func approveSCIMClient(req *Request) (Result, error) {
 	approval, err := runOp(req, api.Do.ApproveScimClient, api.None{}, req.Form.Get("id"))
 	return Result{File: "approval", Data: approvalCode{string(approval.Code), approval.Expires}}, err
 }

@@ -21,16 +21,16 @@ var domainPages = []Page{
 // domainList is the data for the domains page.
 type domainList struct {
 	api.Domains
-	Look *api.Domain // the domain whose DNS record was just checked, if any
+	JustChecked *api.Domain // the domain whose DNS record was just checked, if any
 }
 
-// LookFor returns the result of the DNS check for the named domain. It returns nil if the domain was not checked during
+// CheckResult returns the result of the DNS check for the named domain. It returns nil if the domain was not checked during
 // this request.
-func (l domainList) LookFor(name string) *api.DomainLook {
-	if l.Look == nil || l.Look.Name != name {
+func (l domainList) CheckResult(name string) *api.DomainLook {
+	if l.JustChecked == nil || l.JustChecked.Name != name {
 		return nil
 	}
-	return l.Look.Look
+	return l.JustChecked.CheckResult
 }
 
 func showDomains(req *Request) (any, error) {
@@ -56,9 +56,9 @@ func verifyDomain(req *Request) (Result, error) {
 // lock out users.
 type confirmPrompt struct {
 	Title, Text string
-	About       string             // name of the affected resource, inserted into Title
+	TitleArg    string             // name of the affected resource, inserted into Title
 	Preview     *api.SignInPreview // nil if there is no preview or the caller may not see it
-	Do          string             // action to run when the user confirms
+	Action      string             // action to run when the user confirms
 	Hidden      []Value            // hidden fields that are submitted with the confirmation
 	Button      string
 }
@@ -71,9 +71,9 @@ func withConfirmation(prompt confirmPrompt, action Action) Action {
 			return action(req)
 		}
 		prompt := prompt
-		prompt.Do = req.Form.Get("do")
-		if prompt.About == "" && strings.Contains(prompt.Title, "%s") {
-			prompt.About = req.Form.Get("name")
+		prompt.Action = req.Form.Get("do")
+		if prompt.TitleArg == "" && strings.Contains(prompt.Title, "%s") {
+			prompt.TitleArg = req.Form.Get("name")
 		}
 		for _, name := range slices.Sorted(maps.Keys(req.Form)) {
 			for _, value := range req.Form[name] {
@@ -110,13 +110,13 @@ func confirmRemoveDomain(req *Request) (Result, error) {
 	name := req.Form.Get("domain")
 	preview, err := previewSignInChange(req, api.SignInTrial{Domain: name})
 	return Result{File: "question", Data: confirmPrompt{
-		Title:   "Remove %s?",
-		About:   name,
-		Text:    "People with an email address in this domain will no longer be sent to your identity provider. You can verify the domain again later.",
-		Preview: preview,
-		Do:      "remove-now",
-		Hidden:  []Value{{"domain", name}},
-		Button:  "Remove",
+		Title:    "Remove %s?",
+		TitleArg: name,
+		Text:     "People with an email address in this domain will no longer be sent to your identity provider. You can verify the domain again later.",
+		Preview:  preview,
+		Action:   "remove-now",
+		Hidden:   []Value{{"domain", name}},
+		Button:   "Remove",
 	}}, err
 }
 

@@ -21,16 +21,16 @@ func encodeForm(value any) url.Values {
 		return nil
 	}
 	form := url.Values{}
-	fillForm(form, "", fields)
+	flattenIntoForm(form, "", fields)
 	return form
 }
 
-func fillForm(form url.Values, prefix string, fields map[string]any) {
+func flattenIntoForm(form url.Values, prefix string, fields map[string]any) {
 	for name, value := range fields {
 		switch value := value.(type) {
 		case nil:
 		case map[string]any:
-			fillForm(form, prefix+name+".", value)
+			flattenIntoForm(form, prefix+name+".", value)
 		case []any:
 			var lines []string
 			for _, line := range value {

@@ -11,9 +11,9 @@ var groupPages = []Page{
 // groupList is the data for the groups page.
 type groupList struct {
 	api.Groups
-	Search  string
-	Next    string
-	Waiting bool // group mappings are on hold, so groups grant no access yet
+	Search         string
+	Next           string
+	MappingsOnHold bool // group mappings are on hold, so groups grant no access yet
 }
 
 func showGroups(req *Request) (any, error) {
@@ -23,9 +23,9 @@ func showGroups(req *Request) (any, error) {
 	}
 	mappings, err := runOp(req, api.Do.GetAccess, api.None{})
 	return groupList{
-		Groups:  found,
-		Search:  req.Query.Get("search"),
-		Next:    req.nextPageURL("/groups", found.NextPage),
-		Waiting: mappings.Waiting,
+		Groups:         found,
+		Search:         req.Query.Get("search"),
+		Next:           req.nextPageURL("/groups", found.NextPage),
+		MappingsOnHold: mappings.OnHold,
 	}, err
 }

@@ -40,8 +40,8 @@ var revokeKeyPrompt = confirmPrompt{
 // keyToRevoke is the data for the revoke-key template.
 type keyToRevoke struct {
 	api.KeyDescendants
-	ID, Name string
-	OfRegion bool // true for a region-wide key, which may have created keys in any organization
+	ID, Name   string
+	RegionWide bool // true for a region-wide key, which may have created keys in any organization
 }
 
 // confirmRevokeKey returns an action that revokes an API key after confirmation. If the key was used to create other
@@ -115,19 +115,19 @@ func showRegionKeys(req *Request) (any, error) {
 // keySecret is the data for the page that shows a new API key or setup link. The secret is shown only once.
 type keySecret struct {
 	Name, Secret string
-	Link         bool // true if Secret is a setup link rather than an API key
+	IsSetupLink  bool // true if Secret is a setup link rather than an API key
 }
 
-func showKey(created api.CreatedKey, err error) (Result, error) {
+func showKeySecret(created api.CreatedKey, err error) (Result, error) {
 	return Result{Data: keySecret{created.Name, string(created.Secret), false}, File: "key", Created: true}, err
 }
 
 func createOrganizationKey(req *Request) (Result, error) {
-	return showKey(runForm(req, api.Do.CreateOrganizationKey, req.Form))
+	return showKeySecret(runForm(req, api.Do.CreateOrganizationKey, req.Form))
 }
 
 func createRegionKey(req *Request) (Result, error) {
-	return showKey(runForm(req, api.Do.CreateKey, req.Form))
+	return showKeySecret(runForm(req, api.Do.CreateKey, req.Form))
 }
 
 func createSetupLink(req *Request) (Result, error) {

@@ -69,18 +69,18 @@ func downloadLog[In any](o api.Operation[In, api.Download]) func(*Request) (api.
 
 // logPage is the data for one page of a log.
 type logPage[T any] struct {
-	Rows   []T
-	Next   string
-	First  bool // true on the first page, which refreshes automatically
-	Asked  map[string]string
-	Counts api.SyncCounts // set only for the sync log
-	Oldest *time.Time     // time of the oldest entry; nil if the log is empty or the time is unknown
-	Save   string         // URL for downloading all matching entries as CSV
+	Rows        []T
+	Next        string
+	IsFirstPage bool // true on the first page, which refreshes automatically
+	Filters     map[string]string
+	Counts      api.SyncCounts // set only for the sync log
+	Oldest      *time.Time     // time of the oldest entry; nil if the log is empty or the time is unknown
+	DownloadURL string         // URL for downloading all matching entries as CSV
 }
 
-// Searched reports whether any query parameter is set. If so, the list may be filtered.
-func (l logPage[T]) Searched() bool {
-	for _, value := range l.Asked {
+// HasFilters reports whether any query parameter is set. If so, the list may be filtered.
+func (l logPage[T]) HasFilters() bool {
+	for _, value := range l.Filters {
 		if value != "" {
 			return true
 		}
@@ -96,18 +96,18 @@ func newLogPage[T any](req *Request, path string, rows []T, next api.NextPage) l
 		}
 	}
 	return logPage[T]{
-		Rows:  rows,
-		Next:  req.nextPageURL(path, next),
-		First: !req.Query.Has("page_token"),
-		Asked: params,
-		Save:  strings.TrimSuffix(req.URL(path)+".csv?"+filters.Encode(), "?"),
+		Rows:        rows,
+		Next:        req.nextPageURL(path, next),
+		IsFirstPage: !req.Query.Has("page_token"),
+		Filters:     params,
+		DownloadURL: strings.TrimSuffix(req.URL(path)+".csv?"+filters.Encode(), "?"),
 	}
 }
 
 // syncLogRow is a sync log entry, together with the actor that sent the request.
 type syncLogRow struct {
 	api.SyncRow
-	Who actorView
+	By actorView
 }
 
 // lookupSender returns the actor that sent a request. If the log entry has a custom name for the identity provider,
@@ -134,11 +134,11 @@ func showSyncLog(req *Request) (any, error) {
 // syncRowData is the data for the page of a single sync log entry.
 type syncRowData struct {
 	syncLogRow
-	About    string             // page URL for the affected user or group; empty if the user or group no longer exists
-	Document string             // indented JSON
-	Curl     string             // curl command that repeats the request; empty if the request body is unknown
-	Now      *api.ScimRehearsal // result of replaying the request as a dry run; nil unless requested
-	Answer   string             // response body of the dry run, as indented JSON
+	ResourceURL    string             // page URL for the affected user or group; empty if the user or group no longer exists
+	Document       string             // indented JSON
+	Curl           string             // curl command that repeats the request; empty if the request body is unknown
+	DryRun         *api.ScimRehearsal // result of replaying the request as a dry run; nil unless requested
+	DryRunResponse string             // response body of the dry run, as indented JSON
 }
 
 func showSyncRow(req *Request) (any, error) {
@@ -148,10 +148,10 @@ func showSyncRow(req *Request) (any, error) {
 	}
 	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
 	return syncRowData{
-		syncLogRow: syncLogRow{row, req.lookupSender(&row, make(map[string]actorView))},
-		About:      req.syncResourceURL(&row),
-		Document:   indentJSON(row.Document),
-		Curl:       curlCommand(row, organization.SCIMBase),
+		syncLogRow:  syncLogRow{row, req.lookupSender(&row, make(map[string]actorView))},
+		ResourceURL: req.syncResourceURL(&row),
+		Document:    indentJSON(row.Document),
+		Curl:        curlCommand(row, organization.SCIMBase),
 	}, err
 }
 
@@ -178,7 +178,7 @@ func replaySyncRow(req *Request) (Result, error) {
 		return Result{}, err
 	}
 	row := data.(syncRowData)
-	row.Now, row.Answer = &dryRun, indentJSON(dryRun.Body)
+	row.DryRun, row.DryRunResponse = &dryRun, indentJSON(dryRun.Body)
 	return Result{File: "sync-row", Data: row}, nil
 }
 
@@ -213,7 +213,7 @@ func curlCommand(row api.SyncRow, base string) string {
 // signInRow is a sign-in log entry with a human-readable refusal reason.
 type signInRow struct {
 	api.SignInRow
-	Why string
+	ReasonText string
 }
 
 func showSignIns(req *Request) (any, error) {
@@ -222,7 +222,7 @@ func showSignIns(req *Request) (any, error) {
 	for i, row := range log.Rows {
 		rows[i] = signInRow{SignInRow: row}
 		if row.Reason != "" {
-			rows[i].Why = explainRefusal(row.Exact)
+			rows[i].ReasonText = explainRefusal(row.Exact)
 		}
 	}
 	page := newLogPage(req, "/sign-ins", rows, log.NextPage)

@@ -8,7 +8,7 @@ import (
 )
 
 // Every reason why a user can lose access is translated into every language.
-func TestLosses_areTranslated(t *testing.T) {
+func TestLossReasons_areTranslated(t *testing.T) {
 	for _, l := range ui.New().Languages()[1:] {
 		for _, text := range directory.LossFormats {
 			if !l.Has(text) {

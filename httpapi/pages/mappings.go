@@ -34,50 +34,50 @@ var mappingPages = []Page{
 // groups, teams and roles.
 type mappingForm struct {
 	api.AccessFields
-	Version      uint64            // version of the active mappings
-	Slug         string            // organization slug, for the example commands
-	Owner        bool              // whether the caller may map groups to the owner role and set the default role
-	TeamRules    mappingTable      // used in manual mode
-	RoleRules    []mappingTable    // one table for auto mode and one for manual mode
-	Groups       choices           // groups to choose from, truncated to fit the page
-	Teams        choices           // teams to choose from, truncated to fit the page
-	Names        map[string]string // group and team names by ID; deleted groups and teams use their ID as the name
-	Passes       nameSample        // groups that match the filter; only the first maxChoices groups are tested
-	Stops        nameSample        // groups that do not match the filter
-	EarlierRules []previousMappings
-	Gone         map[string]bool // IDs of deleted groups
-	Again        []string        // names of deleted groups for which a new group with the same name exists
+	Version          uint64            // version of the active mappings
+	Slug             string            // organization slug, for the example commands
+	IsOwner          bool              // whether the caller may map groups to the owner role and set the default role
+	TeamMappings     mappingTable      // used in manual mode
+	RoleMappings     []mappingTable    // one table for auto mode and one for manual mode
+	Groups           choices           // groups to choose from, truncated to fit the page
+	Teams            choices           // teams to choose from, truncated to fit the page
+	Names            map[string]string // group and team names by ID; deleted groups and teams use their ID as the name
+	Matching         groupNameSample   // groups that match the filter; only the first maxChoices groups are tested
+	NonMatching      groupNameSample   // groups that do not match the filter
+	PreviousVersions []previousMappings
+	DeletedGroups    map[string]bool // IDs of deleted groups
+	RecreatedGroups  []string        // names of deleted groups for which a new group with the same name exists
 }
 
 // mappingTable is a table of mappings from groups to teams or to roles.
 type mappingTable struct {
-	Field string // name of the form field, such as "manual.teams"
-	Mode  string // mode in which the mappings apply
-	Teams bool
-	Roles []string // roles that can be selected
-	Rows  []mappingRow
+	Field    string // name of the form field, such as "manual.teams"
+	Mode     string // mode in which the mappings apply
+	ForTeams bool
+	Roles    []string // roles that can be selected
+	Rows     []mappingRow
 
-	Everybody string // default role; only set in tables of roles
-	Owner     bool   // the caller may change the default role
+	DefaultRole string // default role; only set in tables of roles
+	IsOwner     bool   // the caller may change the default role
 }
 
 // mappingRow is a row in a mappingTable. It holds a mapping, or is empty for the user to fill in. If GroupName is
 // empty, Group holds the text that the user typed. The same applies to TeamName and Team.
 type mappingRow struct {
 	Group, GroupName, Team, TeamName, Role string
-	Gone                                   bool // the group was deleted
+	GroupDeleted                           bool // the group was deleted
 }
 
-// Offered reports whether the given role can be selected.
-func (t mappingTable) Offered(role string) bool { return slices.Contains(t.Roles, role) }
+// OffersRole reports whether the given role can be selected.
+func (t mappingTable) OffersRole(role string) bool { return slices.Contains(t.Roles, role) }
 
 const (
 	emptyRows = 3    // number of empty rows at the end of each table
 	maxRows   = 3000 // total for all tables; browsers and servers limit the number of form fields
 )
 
-// TooMany reports whether there are too many mappings to edit in a form.
-func (f mappingForm) TooMany() bool {
+// HasTooManyRows reports whether there are too many mappings to edit in a form.
+func (f mappingForm) HasTooManyRows() bool {
 	return len(f.Auto.Roles)+len(f.Manual.Roles)+len(f.Manual.Teams) > maxRows
 }
 
@@ -94,40 +94,40 @@ const (
 
 // choices is a list that may be truncated. It holds the first entries and the total count.
 type choices struct {
-	First []choice
-	All   int
+	Shown []choice
+	Total int
 }
 
-// More reports whether the list is truncated.
-func (c choices) More() bool { return c.All > len(c.First) }
+// HasMore reports whether the list is truncated.
+func (c choices) HasMore() bool { return c.Total > len(c.Shown) }
 
 // truncate shortens the list so that its HTML fits in maxListBytes.
 func (c *choices) truncate() {
 	size := 0
-	for i, entry := range c.First {
+	for i, entry := range c.Shown {
 		if size += len(entry.Value) + len(entry.Name) + markupBytes; size > maxListBytes {
-			c.First = c.First[:i]
+			c.Shown = c.Shown[:i]
 			return
 		}
 	}
 }
 
-// nameSample counts groups and keeps up to maxNamesShown of their names.
-type nameSample struct {
+// groupNameSample counts groups and keeps up to maxNamesShown of their names.
+type groupNameSample struct {
 	Count int
-	First []string
+	Names []string
 }
 
 const maxNamesShown = 30
 
-func (n *nameSample) add(name string) {
+func (n *groupNameSample) add(name string) {
 	if n.Count++; n.Count <= maxNamesShown {
-		n.First = append(n.First, name)
+		n.Names = append(n.Names, name)
 	}
 }
 
-// More returns the number of groups whose names are omitted.
-func (n nameSample) More() int { return n.Count - len(n.First) }
+// Omitted returns the number of groups whose names are omitted.
+func (n groupNameSample) Omitted() int { return n.Count - len(n.Names) }
 
 // previousMappings is an earlier version of the group mappings. The user can revert to it.
 type previousMappings struct {
@@ -144,7 +144,7 @@ func showMappings(req *Request) (any, error) {
 		AccessFields: current.AccessFields,
 		Version:      current.Version,
 		Slug:         req.Organization.Slug,
-		Owner:        req.Caller.Authority.AtLeast(api.Owner),
+		IsOwner:      req.Caller.Authority.AtLeast(api.Owner),
 		Names:        make(map[string]string),
 	}
 	roles, err := req.assignableRoles()
@@ -171,7 +171,7 @@ func showMappings(req *Request) (any, error) {
 	versions, err := runOp(req, api.Do.ListAccessVersions, api.None{})
 	actors := make(map[string]actorView)
 	for _, version := range versions.Versions {
-		form.EarlierRules = append(form.EarlierRules, previousMappings{version, req.lookupActor(version.Actor, actors)})
+		form.PreviousVersions = append(form.PreviousVersions, previousMappings{version, req.lookupActor(version.Actor, actors)})
 	}
 	return form, err
 }
@@ -179,38 +179,38 @@ func showMappings(req *Request) (any, error) {
 // loadChoices loads the groups and teams that can be selected.
 func (f *mappingForm) loadChoices(req *Request) error {
 	page := api.Paging{PageSize: 200}
-	for more := true; more && len(f.Groups.First) < maxChoices; more = page.PageToken != "" {
+	for more := true; more && len(f.Groups.Shown) < maxChoices; more = page.PageToken != "" {
 		found, err := runOp(req, api.Do.ListGroups, api.GroupQuery{Paging: page})
 		if err != nil {
 			return err
 		}
 		for _, group := range found.Groups {
-			f.Groups.First, f.Names[group.ID] = append(f.Groups.First, choice{group.ID, group.DisplayName}), group.DisplayName
+			f.Groups.Shown, f.Names[group.ID] = append(f.Groups.Shown, choice{group.ID, group.DisplayName}), group.DisplayName
 		}
-		f.Groups.All = found.Total
+		f.Groups.Total = found.Total
 		page.PageToken = found.NextPageToken
 	}
 	page.PageToken = ""
 	teams := 0
-	for more := true; more && len(f.Teams.First) < maxChoices; more = page.PageToken != "" {
+	for more := true; more && len(f.Teams.Shown) < maxChoices; more = page.PageToken != "" {
 		found, err := runOp(req, api.Do.ListTeams, api.TeamQuery{Names: true, Paging: page})
 		if err != nil {
 			return err
 		}
 		for _, team := range found.Teams {
 			if f.Names[team.ID] = team.Name; team.Source == "hand" {
-				f.Teams.First = append(f.Teams.First, choice{team.ID, team.Name})
+				f.Teams.Shown = append(f.Teams.Shown, choice{team.ID, team.Name})
 			}
 		}
 		teams = found.Total
 		page.PageToken = found.NextPageToken
 	}
-	if f.Teams.All = len(f.Teams.First); page.PageToken != "" {
+	if f.Teams.Total = len(f.Teams.Shown); page.PageToken != "" {
 		// the list is truncated, so use the total count, even though that count includes teams created from groups
-		f.Teams.All = teams
+		f.Teams.Total = teams
 	}
-	useUniqueNames(f.Groups.First)
-	useUniqueNames(f.Teams.First)
+	useUniqueNames(f.Groups.Shown)
+	useUniqueNames(f.Teams.Shown)
 	return nil
 }
 
@@ -247,13 +247,13 @@ func (f *mappingForm) recordNames(in *api.AccessFields, fallback func(id string)
 // recordDeletedGroups records which mapped groups were deleted. For each one, it also records whether a new group has
 // the same name.
 func (f *mappingForm) recordDeletedGroups(in *api.AccessFields) {
-	f.Gone = make(map[string]bool)
+	f.DeletedGroups = make(map[string]bool)
 	record := func(id, name string, state api.GroupState) {
-		if state.Gone {
-			f.Gone[id] = true
+		if state.GroupDeleted {
+			f.DeletedGroups[id] = true
 		}
-		if state.Now != "" && !slices.Contains(f.Again, name) {
-			f.Again = append(f.Again, name)
+		if state.ReplacementID != "" && !slices.Contains(f.RecreatedGroups, name) {
+			f.RecreatedGroups = append(f.RecreatedGroups, name)
 		}
 	}
 	for _, m := range slices.Concat(in.Auto.Roles, in.Manual.Roles) {
@@ -272,30 +272,30 @@ func replaceDeletedGroups(req *Request) (Result, error) {
 
 // buildTables converts the mappings into the editable tables of the form.
 func (f *mappingForm) buildTables(roles []string) {
-	if !f.Owner {
+	if !f.IsOwner {
 		roles = slices.DeleteFunc(roles, func(role string) bool { return role == "owner" })
 	}
-	f.TeamRules = mappingTable{Field: "manual.teams", Mode: "manual", Teams: true, Roles: []string{"member", "administrator"}}
+	f.TeamMappings = mappingTable{Field: "manual.teams", Mode: "manual", ForTeams: true, Roles: []string{"member", "administrator"}}
 	for _, m := range f.Manual.Teams {
-		f.TeamRules.Rows = append(f.TeamRules.Rows, mappingRow{
-			m.Group, f.Names[m.Group], m.Team, f.Names[m.Team], m.Role, f.Gone[m.Group],
+		f.TeamMappings.Rows = append(f.TeamMappings.Rows, mappingRow{
+			m.Group, f.Names[m.Group], m.Team, f.Names[m.Team], m.Role, f.DeletedGroups[m.Group],
 		})
 	}
-	f.TeamRules.Rows = append(f.TeamRules.Rows, make([]mappingRow, emptyRows)...)
+	f.TeamMappings.Rows = append(f.TeamMappings.Rows, make([]mappingRow, emptyRows)...)
 	for _, section := range []struct {
 		mode, defaultRole string
 		mappings          []api.GroupRole
 	}{{"auto", f.Auto.DefaultRole, f.Auto.Roles}, {"manual", f.Manual.DefaultRole, f.Manual.Roles}} {
 		table := mappingTable{
-			Field: section.mode + ".roles", Mode: section.mode, Roles: roles, Everybody: section.defaultRole, Owner: f.Owner,
+			Field: section.mode + ".roles", Mode: section.mode, Roles: roles, DefaultRole: section.defaultRole, IsOwner: f.IsOwner,
 		}
 		for _, m := range section.mappings {
 			table.Rows = append(table.Rows, mappingRow{
-				Group: m.Group, GroupName: f.Names[m.Group], Role: m.Role, Gone: f.Gone[m.Group],
+				Group: m.Group, GroupName: f.Names[m.Group], Role: m.Role, GroupDeleted: f.DeletedGroups[m.Group],
 			})
 		}
 		table.Rows = append(table.Rows, make([]mappingRow, emptyRows)...)
-		f.RoleRules = append(f.RoleRules, table)
+		f.RoleMappings = append(f.RoleMappings, table)
 	}
 }
 
@@ -306,11 +306,11 @@ func (f *mappingForm) applyFilter() {
 		settings.Auto.Filter = append(settings.Auto.Filter, directory.Fold(strings.TrimSpace(name)))
 	}
 	filter := directory.NewRules(settings)
-	for _, group := range f.Groups.First {
+	for _, group := range f.Groups.Shown {
 		if filter.MatchesFilter(directory.Fold(group.Name)) {
-			f.Passes.add(group.Name)
+			f.Matching.add(group.Name)
 		} else {
-			f.Stops.add(group.Name)
+			f.NonMatching.add(group.Name)
 		}
 	}
 }
@@ -339,7 +339,7 @@ func readDraft(req *Request) (in mappingDraft, conflict, err error) {
 			return in, nil, directory.Errorf(directory.KindInvalid, "draft", "the draft of the group mappings is malformed")
 		}
 	case req.Form.Has("mode"):
-		if in.AccessFields, err = openapi.ReadForm[api.AccessFields](removeDroppedRows(req.Form)); err != nil {
+		if in.AccessFields, err = openapi.ReadForm[api.AccessFields](withoutRemovedRows(req.Form)); err != nil {
 			return in, nil, err
 		}
 		in.Version = current.Version
@@ -387,9 +387,9 @@ func findMappingVersion(req *Request, number string) (*api.Access, error) {
 	return nil, err
 }
 
-// removeDroppedRows returns a copy of form without the table rows that are marked for removal. For example, the value
+// withoutRemovedRows returns a copy of form without the table rows that are marked for removal. For example, the value
 // "manual.teams 3" in the field "drop" marks the fourth row of that table.
-func removeDroppedRows(form url.Values) url.Values {
+func withoutRemovedRows(form url.Values) url.Values {
 	result := make(url.Values, len(form))
 	for name, column := range form {
 		table := name[:max(0, strings.LastIndexByte(name, '.'))]

@@ -17,27 +17,27 @@ type mappingMerger struct{ conflicts []error }
 // draft. If the base version is no longer stored, base is nil and no mappings are removed.
 func (m *mappingMerger) merge(base, mine, current *api.AccessFields) api.AccessFields {
 	if base == nil {
-		base = &api.AccessFields{Waiting: mine.Waiting, OwnerByGroup: mine.OwnerByGroup}
+		base = &api.AccessFields{OnHold: mine.OnHold, OwnerByGroup: mine.OwnerByGroup}
 	}
 	return api.AccessFields{
 		Mode:         mergeValue(m, "mode", base.Mode, mine.Mode, current.Mode),
-		Waiting:      mergeValue(m, "waiting", base.Waiting, mine.Waiting, current.Waiting),
+		OnHold:       mergeValue(m, "waiting", base.OnHold, mine.OnHold, current.OnHold),
 		OwnerByGroup: mergeValue(m, "owner_by_group", base.OwnerByGroup, mine.OwnerByGroup, current.OwnerByGroup),
 		Auto: api.AutoAccess{
 			DefaultRole: mergeValue(m, "auto.default_role", base.Auto.DefaultRole, mine.Auto.DefaultRole,
 				current.Auto.DefaultRole),
 			TeamRole: mergeValue(m, "auto.team_role", base.Auto.TeamRole, mine.Auto.TeamRole, current.Auto.TeamRole),
 			Filter:   mergeSet(base.Auto.Filter, mine.Auto.Filter, current.Auto.Filter),
-			Roles: mergeSet(stripRoleMappings(base.Auto.Roles), stripRoleMappings(mine.Auto.Roles),
-				stripRoleMappings(current.Auto.Roles)),
+			Roles: mergeSet(normalizeRoleMappings(base.Auto.Roles), normalizeRoleMappings(mine.Auto.Roles),
+				normalizeRoleMappings(current.Auto.Roles)),
 		},
 		Manual: api.ManualAccess{
 			DefaultRole: mergeValue(m, "manual.default_role", base.Manual.DefaultRole, mine.Manual.DefaultRole,
 				current.Manual.DefaultRole),
-			Roles: mergeSet(stripRoleMappings(base.Manual.Roles), stripRoleMappings(mine.Manual.Roles),
-				stripRoleMappings(current.Manual.Roles)),
-			Teams: mergeSet(stripTeamMappings(base.Manual.Teams), stripTeamMappings(mine.Manual.Teams),
-				stripTeamMappings(current.Manual.Teams)),
+			Roles: mergeSet(normalizeRoleMappings(base.Manual.Roles), normalizeRoleMappings(mine.Manual.Roles),
+				normalizeRoleMappings(current.Manual.Roles)),
+			Teams: mergeSet(normalizeTeamMappings(base.Manual.Teams), normalizeTeamMappings(mine.Manual.Teams),
+				normalizeTeamMappings(current.Manual.Teams)),
 		},
 		Guard: api.Guard{
 			People:  mergeValue(m, "guard.people", base.Guard.People, mine.Guard.People, current.Guard.People),
@@ -73,13 +73,13 @@ func mergeSet[T comparable](base, mine, current []T) []T {
 	return merged
 }
 
-// stripRoleMappings and stripTeamMappings remove the display-only fields that API responses include, so that mappings
+// normalizeRoleMappings and normalizeTeamMappings remove the display-only fields that API responses include, so that mappings
 // can be compared.
-func stripRoleMappings(mappings []api.GroupRole) []api.GroupRole {
+func normalizeRoleMappings(mappings []api.GroupRole) []api.GroupRole {
 	return collections.Map(mappings, func(r api.GroupRole) api.GroupRole { return api.GroupRole{Group: r.Group, Role: r.Role} })
 }
 
-func stripTeamMappings(mappings []api.GroupTeam) []api.GroupTeam {
+func normalizeTeamMappings(mappings []api.GroupTeam) []api.GroupTeam {
 	return collections.Map(mappings, func(r api.GroupTeam) api.GroupTeam {
 		return api.GroupTeam{Group: r.Group, Team: r.Team, Role: r.Role}
 	})

@@ -15,7 +15,7 @@ var movePages = []Page{
 // moveData is the data for the hosting region page.
 type moveData struct {
 	api.MoveStatus
-	MayConsent bool
+	CanConsent bool
 }
 
 func showMove(req *Request) (any, error) {

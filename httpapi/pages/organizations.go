@@ -43,9 +43,9 @@ func withFormOrganization(req *Request) *Request {
 func confirmSuspend(req *Request) (Result, error) {
 	preview, err := previewSignInChange(withFormOrganization(req), api.SignInTrial{Suspended: true})
 	return Result{File: "question", Data: confirmPrompt{
-		Title: "Suspend %s?", About: req.Form.Get("name"),
+		Title: "Suspend %s?", TitleArg: req.Form.Get("name"),
 		Text:    "Everyone will be signed out of all applications. Owners will still be able to sign in to the console, but no one else will be able to sign in. Directory sync will continue. You can lift the suspension at any time.",
-		Preview: preview, Do: "suspend-now", Hidden: []Value{{"id", req.Form.Get("id")}}, Button: "Suspend",
+		Preview: preview, Action: "suspend-now", Hidden: []Value{{"id", req.Form.Get("id")}}, Button: "Suspend",
 	}}, err
 }
 

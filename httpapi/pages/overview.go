@@ -24,10 +24,10 @@ var overviewPages = []Page{
 // overviewData is the data for the overview page: the organization's setup checklist, warnings and health. It contains
 // only what the caller may see.
 type overviewData struct {
-	Steps    []Step
-	Warnings []Warning
-	Health   []Health
-	All      bool // whether the caller may see every step
+	Steps          []Step
+	Warnings       []Warning
+	Health         []Health
+	CanSeeAllSteps bool // whether the caller may see every step
 }
 
 // Step is an item in an organization's setup checklist.
@@ -40,27 +40,27 @@ type Step struct {
 
 // Warning is a problem that should be fixed soon.
 type Warning struct {
-	Text  string
-	About string // value to insert into Text; empty if Text has no placeholder
-	URL   string
+	Text    string
+	TextArg string // value to insert into Text; empty if Text has no placeholder
+	URL     string
 }
 
 // Health is the status of sign-in or directory sync.
 type Health struct {
-	Title string
-	URL   string
-	Last  *time.Time // time of the last success; nil if there has been none
-	Wrong *time.Time // time of an unresolved failure within the last day; nil if there is none
-	Why   string     // reason for the failure, in the user's language
+	Title         string
+	URL           string
+	LastSuccess   *time.Time // time of the last success; nil if there has been none
+	LastFailure   *time.Time // time of an unresolved failure within the last day; nil if there is none
+	FailureReason string     // reason for the failure, in the user's language
 }
 
-// Ready reports whether all setup steps are complete.
-func (o overviewData) Ready() bool {
-	return o.All && !slices.ContainsFunc(o.Steps, func(s Step) bool { return !s.Done })
+// IsComplete reports whether all setup steps are complete.
+func (o overviewData) IsComplete() bool {
+	return o.CanSeeAllSteps && !slices.ContainsFunc(o.Steps, func(s Step) bool { return !s.Done })
 }
 
 func showOverview(req *Request) (any, error) {
-	data := overviewData{All: api.Do.GetOrganization.Allows(req.Caller)}
+	data := overviewData{CanSeeAllSteps: api.Do.GetOrganization.Allows(req.Caller)}
 	if api.Do.ListSyncLog.Allows(req.Caller) {
 		for _, check := range []func(*Request) error{data.checkSignIn, data.checkDirectorySync, data.checkAlerts} {
 			if err := check(req); err != nil {
@@ -115,9 +115,9 @@ func (o *overviewData) checkSignIn(req *Request) error {
 		return err
 	case !connected || !needProvider:
 	case len(organization.BreakGlass) > 0:
-		o.warn("The break-glass address is not set up yet. If your identity provider fails, no one will be able to sign in.", req.URL("/sign-in"))
+		o.addWarning("The break-glass address is not set up yet. If your identity provider fails, no one will be able to sign in.", req.URL("/sign-in"))
 	default:
-		o.warn("If your identity provider fails, no owner will be able to sign in. Add a break-glass address.",
+		o.addWarning("If your identity provider fails, no owner will be able to sign in. Add a break-glass address.",
 			req.URL("/settings")+"#break_glass")
 	}
 	return o.checkSignInHealth(req, connections)
@@ -126,11 +126,11 @@ func (o *overviewData) checkSignIn(req *Request) error {
 // checkConnection adds warnings for a connection that has problems or has not been used yet.
 func (o *overviewData) checkConnection(req *Request, c *connectionDetails) {
 	pageURL := req.URL("/sign-in")
-	if c.Enabled && c.EndsSoon() {
-		o.warn("Your identity provider’s client secret expires soon. Replace the secret, or no one will be able to sign in.", pageURL)
+	if c.Enabled && c.SecretExpiresSoon() {
+		o.addWarning("Your identity provider’s client secret expires soon. Replace the secret, or no one will be able to sign in.", pageURL)
 	}
 	if c.AlgorithmOffered != "" {
-		o.warn("Your identity provider uses a new signing algorithm. Sign-ins are refused until you accept the new algorithm.", pageURL)
+		o.addWarning("Your identity provider uses a new signing algorithm. Sign-ins are refused until you accept the new algorithm.", pageURL)
 	}
 	if c.Refused {
 		o.Warnings = append(o.Warnings, Warning{
@@ -144,7 +144,7 @@ func (o *overviewData) checkConnection(req *Request, c *connectionDetails) {
 
 // checkConnectionRequests adds a warning for each reviewed connection request that the organization must now act on.
 func (o *overviewData) checkConnectionRequests(req *Request) error {
-	requests, err := pendingRequests(req)
+	requests, err := loadPendingRequests(req)
 	for _, r := range requests {
 		switch pageURL := req.URL("/requests/" + r.ID); r.State {
 		case "changes_requested":
@@ -168,21 +168,21 @@ func (o *overviewData) checkAlerts(req *Request) error {
 		return err
 	}
 	for _, loss := range losses.Losses {
-		if loss.Much && loss.Restored == 0 && withinLastDay(&loss.Last) != nil {
-			o.warn("Many people have lost access. If this was a mistake, you can restore their access.",
+		if loss.OverThreshold && loss.Restored == 0 && nilIfOlderThanOneDay(&loss.Last) != nil {
+			o.addWarning("Many people have lost access. If this was a mistake, you can restore their access.",
 				req.URL("/restore/"+loss.ID))
 		}
 	}
 	webhooks, err := runOp(req, api.Do.ListWebhooks, api.None{})
 	for _, webhook := range webhooks.Webhooks {
-		if webhook.Failing != nil && (!webhook.Paused || webhook.Gone != nil) {
-			o.warn("A webhook is failing.", req.URL("/webhooks/"+webhook.ID))
+		if webhook.FailingSince != nil && (!webhook.Paused || webhook.GoneSince != nil) {
+			o.addWarning("A webhook is failing.", req.URL("/webhooks/"+webhook.ID))
 		}
 	}
 	return err
 }
 
-func (o *overviewData) warn(text, url string) {
+func (o *overviewData) addWarning(text, url string) {
 	o.Warnings = append(o.Warnings, Warning{Text: text, URL: url})
 }
 
@@ -193,7 +193,7 @@ func wouldOutageLockOutOwners(req *Request, organization api.Organization) (bool
 		addresses = append(addresses, organization.Root.Email)
 	}
 	known, err := loadBreakGlassAddresses(req, addresses)
-	if err != nil || slices.ContainsFunc(known, func(a breakGlassAddress) bool { return a.Ready || !a.Known }) {
+	if err != nil || slices.ContainsFunc(known, func(a breakGlassAddress) bool { return a.HasCredentials || !a.CredentialsKnown }) {
 		return false, err
 	}
 	owners, err := runOp(req, api.Do.ListUsers, api.UserQuery{Role: "owner", Paging: api.Paging{PageSize: 200}})
@@ -215,26 +215,26 @@ func (o *overviewData) checkSignInHealth(req *Request, connections []connectionD
 		return err
 	}
 	if len(succeeded.Rows) > 0 {
-		health.Last = &succeeded.Rows[0].At
+		health.LastSuccess = &succeeded.Rows[0].At
 	}
 	for _, c := range connections {
 		i := slices.IndexFunc(refused.Rows, func(row api.SignInRow) bool {
 			return row.Connection == c.ID && !isTransientRefusal(row.Exact)
 		})
-		if !c.Enabled || i < 0 || c.Last != nil && !c.Last.Before(refused.Rows[i].At) ||
-			withinLastDay(&refused.Rows[i].At) == nil {
+		if !c.Enabled || i < 0 || c.LastSignIn != nil && !c.LastSignIn.Before(refused.Rows[i].At) ||
+			nilIfOlderThanOneDay(&refused.Rows[i].At) == nil {
 			continue
 		}
-		if row := &refused.Rows[i]; health.Wrong == nil || row.At.After(*health.Wrong) {
-			health.Wrong, health.Why = &row.At, req.Language.Text(explainRefusal(row.Exact))
+		if row := &refused.Rows[i]; health.LastFailure == nil || row.At.After(*health.LastFailure) {
+			health.LastFailure, health.FailureReason = &row.At, req.Language.Text(explainRefusal(row.Exact))
 		}
 	}
 	o.Health = append(o.Health, health)
 	return nil
 }
 
-// withinLastDay returns t if it is at most a day old, and nil otherwise.
-func withinLastDay(t *time.Time) *time.Time {
+// nilIfOlderThanOneDay returns t if it is at most a day old, and nil otherwise.
+func nilIfOlderThanOneDay(t *time.Time) *time.Time {
 	if t == nil || time.Since(*t) > 24*time.Hour {
 		return nil
 	}
@@ -252,15 +252,15 @@ func (o *overviewData) checkDirectorySync(req *Request) error {
 		sync.LastUsed != nil, req.URL("/directory-sync"),
 	})
 	if sync.SCIMPaused {
-		o.warn("Directory sync is paused. New people are not added, and people who leave are not removed.", req.URL("/directory-sync"))
+		o.addWarning("Directory sync is paused. New people are not added, and people who leave are not removed.", req.URL("/directory-sync"))
 	}
 	if sync.SCIM != "active" {
 		return nil
 	}
-	health := Health{Title: "Directory sync", URL: req.URL("/sync-log"), Last: sync.LastUsed}
+	health := Health{Title: "Directory sync", URL: req.URL("/sync-log"), LastSuccess: sync.LastUsed}
 	failure, err := findUnresolvedSyncFailure(req)
 	if failure != nil {
-		health.Wrong, health.Why = &failure.At, ui.ToSentence(req.Language.Translate(directory.StoredError(0, "",
+		health.LastFailure, health.FailureReason = &failure.At, ui.ToSentence(req.Language.Translate(directory.StoredError(0, "",
 			failure.Detail).Message()))
 	}
 	o.Health = append(o.Health, health)
@@ -276,7 +276,7 @@ func findUnresolvedSyncFailure(req *Request) (*api.SyncRow, error) {
 	}
 	for i := range failed.Rows {
 		row := &failed.Rows[i]
-		if withinLastDay(&row.At) == nil {
+		if nilIfOlderThanOneDay(&row.At) == nil {
 			break
 		}
 		query := api.SyncQuery{Paging: api.Paging{PageSize: 10}}

@@ -93,10 +93,10 @@ type Organization struct {
 }
 
 // URL returns the URL of the page at path, in the same organization or region as the request.
-func (req *Request) URL(path string) string { return Root(req.Organization.Slug) + path }
+func (req *Request) URL(path string) string { return RootURL(req.Organization.Slug) + path }
 
-// Root returns the root URL of an organization's pages, or of the region's pages if slug is empty.
-func Root(slug string) string {
+// RootURL returns the root URL of an organization's pages, or of the region's pages if slug is empty.
+func RootURL(slug string) string {
 	if slug == "" {
 		return "/region"
 	}
@@ -226,31 +226,31 @@ func newActorView(actor string) actorView {
 // noMenu is the Group of pages that do not appear in the menu.
 const noMenu = "-"
 
-// Home returns the URL of the first menu page that the caller may open, or "/" if there is none.
-func Home(all []Page, caller api.Caller, slug string) string {
+// HomeURL returns the URL of the first menu page that the caller may open, or "/" if there is none.
+func HomeURL(all []Page, caller api.Caller, slug string) string {
 	for i := range all {
 		if all[i].Group != noMenu && all[i].Requires.Allows(caller) {
-			return Root(slug) + all[i].Path
+			return RootURL(slug) + all[i].Path
 		}
 	}
 	return "/"
 }
 
-// ForbiddenFunc returns a function that reports whether a page path is forbidden for the caller. If the caller may open
-// every page, ForbiddenFunc returns nil.
-func ForbiddenFunc(all []Page, caller api.Caller, slug string) func(path string) bool {
+// ForbiddenPathFunc returns a function that reports whether a page path is forbidden for the caller. If the caller may open
+// every page, ForbiddenPathFunc returns nil.
+func ForbiddenPathFunc(all []Page, caller api.Caller, slug string) func(path string) bool {
 	if !slices.ContainsFunc(all, func(page Page) bool { return !page.Requires.Allows(caller) }) {
 		return nil
 	}
 	return func(path string) bool {
-		relative, ok := strings.CutPrefix(path, Root(slug))
+		relative, ok := strings.CutPrefix(path, RootURL(slug))
 		return ok &&
-			slices.ContainsFunc(all, func(page Page) bool { return page.matches(relative) && !page.Requires.Allows(caller) })
+			slices.ContainsFunc(all, func(page Page) bool { return page.matchesPath(relative) && !page.Requires.Allows(caller) })
 	}
 }
 
-// matches reports whether a path matches p.Path. The placeholder :id matches any single segment.
-func (p *Page) matches(path string) bool {
+// matchesPath reports whether a path matches p.Path. The placeholder :id matches any single segment.
+func (p *Page) matchesPath(path string) bool {
 	prefix, _, hasID := strings.Cut(p.Path, ":id")
 	id, hasPrefix := strings.CutPrefix(path, prefix)
 	return path == p.Path || hasID && hasPrefix && id != "" && !strings.Contains(id, "/")

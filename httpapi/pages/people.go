@@ -15,8 +15,8 @@ var peoplePages = []Page{
 		Path: "/people", Title: "People", File: "people", Group: "Access", Requires: api.Do.ListUsers, Show: showPeople,
 		Actions: map[string]Action{
 			"invite":    confirmIfOwner(inviteUser),
-			"hand-over": requireSelection("ids", withConfirmation(handOverPrompt, convertPeople("scim"))),
-			"take":      convertPeople("invited"),
+			"hand-over": requireSelection("ids", withConfirmation(handOverPrompt, convertUsersAction("scim"))),
+			"take":      convertUsersAction("invited"),
 		},
 	},
 	{
@@ -33,7 +33,7 @@ var peoplePages = []Page{
 			"reinvite": formAction(api.Do.SendInvitation, Result{Text: "The invitation was resent."}),
 			"give":     confirmIfOwner(assignRole),
 			"take":     buttonAction(api.Do.TakeRole, Result{Text: "The role was removed."}, "role"),
-			"delete":   deletePerson,
+			"delete":   deleteUser,
 			"sign-out": buttonAction(api.Do.EndUserSessions, Result{Text: "All of this person’s sessions have ended."}),
 		},
 	},
@@ -42,16 +42,16 @@ var peoplePages = []Page{
 // peopleList is the data for the list of users.
 type peopleList struct {
 	api.Users
-	Query url.Values // search filters
-	Roles []string
-	Teams choices
-	Lost  bool // whether the filter names a team that does not exist
-	Count int  // total across all pages; negative if there are too many to count
-	Next  string
+	Query       url.Values // search filters
+	Roles       []string
+	Teams       choices
+	UnknownTeam bool // whether the filter names a team that does not exist
+	Count       int  // total across all pages; negative if there are too many to count
+	Next        string
 }
 
-// Asked returns the value of a search filter.
-func (l peopleList) Asked(field string) string { return l.Query.Get(field) }
+// Filter returns the value of a search filter.
+func (l peopleList) Filter(field string) string { return l.Query.Get(field) }
 
 // assignableRoles returns the roles that can be assigned to users. The built-in roles come first, from highest to
 // lowest, followed by the region's custom roles. The member role is omitted, because every user has it.
@@ -75,24 +75,24 @@ func showPeople(req *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	data.Teams.All = teams.Total
+	data.Teams.Total = teams.Total
 	for _, team := range teams.Teams {
 		option := choice{team.Name, team.Name}
-		if team.Twin {
+		if team.DuplicateName {
 			option.Value = team.ID
 		}
-		data.Teams.First = append(data.Teams.First, option)
+		data.Teams.Shown = append(data.Teams.Shown, option)
 	}
 	data.Teams.truncate()
 	query := maps.Clone(req.Query)
 	query.Set("order", "name")
 	data.Users, err = runForm(req, api.Do.ListUsers, query)
 	if fieldErr, ok := errors.AsType[*directory.Error](err); ok && fieldErr.Field == "team" {
-		data.Lost, err = true, nil
+		data.UnknownTeam, err = true, nil
 	}
 	if data.Count = -1; data.Total != nil {
 		data.Count = *data.Total
-	} else if data.Lost {
+	} else if data.UnknownTeam {
 		data.Count = 0
 	}
 	data.Next = req.nextPageURL("/people", data.Users.NextPage)
@@ -124,8 +124,8 @@ func confirmIfOwner(action Action) Action {
 			return action(req)
 		}
 		prompt := newOwnerPrompt
-		if prompt.About = req.Form.Get("email"); req.ID != "" {
-			prompt.About = req.lookupActor("user:"+req.ID, make(map[string]actorView)).Name
+		if prompt.TitleArg = req.Form.Get("email"); req.ID != "" {
+			prompt.TitleArg = req.lookupActor("user:"+req.ID, make(map[string]actorView)).Name
 		}
 		return withConfirmation(prompt, action)(req)
 	}
@@ -136,9 +136,9 @@ var handOverPrompt = confirmPrompt{
 	Text: "The selected people will sign in through your identity provider instead of with a passkey or an emailed code. Anyone without an account at the identity provider will lose access. Names, email addresses and groups can then be changed only at the identity provider. You can undo this.",
 }
 
-// convertPeople returns an action that switches the selected users to management by the identity provider, or back to
+// convertUsersAction returns an action that switches the selected users to management by the identity provider, or back to
 // manual management.
-func convertPeople(to string) Action {
+func convertUsersAction(to string) Action {
 	return func(req *Request) (Result, error) {
 		converted, err := runOp(req, api.Do.ConvertUsers, api.UserConversion{IDs: req.Form["ids"], To: to})
 		text := "%d people are now managed manually. Their access has not changed."
@@ -153,13 +153,13 @@ func convertPeople(to string) Action {
 // names.
 type renamePreview struct {
 	api.UserRenamingResult
-	Collisions []collision
+	Collisions []userNameCollision
 }
 
-// collision is a pair of users who would get the same user name.
-type collision struct {
+// userNameCollision is a pair of users who would get the same user name.
+type userNameCollision struct {
 	api.RenamingCollision
-	Name, WithName string
+	Name, OtherName string
 }
 
 // maxRenamePreviewRows limits the length of each list in a renamePreview.
@@ -170,8 +170,8 @@ func showRenamePreview(req *Request) (any, error) {
 	data, names := renamePreview{UserRenamingResult: plan}, make(map[string]actorView)
 	data.Renames = plan.Renames[:min(len(plan.Renames), maxRenamePreviewRows)]
 	for _, c := range plan.Collisions[:min(len(plan.Collisions), maxRenamePreviewRows)] {
-		data.Collisions = append(data.Collisions, collision{
-			c, req.lookupActor("user:"+c.ID, names).Name, req.lookupActor("user:"+c.With, names).Name,
+		data.Collisions = append(data.Collisions, userNameCollision{
+			c, req.lookupActor("user:"+c.ID, names).Name, req.lookupActor("user:"+c.OtherID, names).Name,
 		})
 	}
 	return data, err
@@ -187,19 +187,19 @@ func renameAllUsers(req *Request) (Result, error) {
 // personData is the data for a user's page.
 type personData struct {
 	api.UserWithGroups
-	Details  []attributeView
-	Access   api.UserAccess
-	Roles    []string            // roles that can be assigned
-	Sessions []api.PersonSession // empty if the caller may not see sessions
-	Lack     *accessExplanation  // nil unless an explanation was requested
-	IsOwner  bool                // whether the caller is an owner or the operator
+	Details     []attributeView
+	Access      api.UserAccess
+	Roles       []string            // roles that can be assigned
+	Sessions    []api.PersonSession // empty if the caller may not see sessions
+	Explanation *accessExplanation  // nil unless an explanation was requested
+	IsOwner     bool                // whether the caller is an owner or the operator
 }
 
-// Locked reports whether only the identity provider can change the user.
-func (p personData) Locked() bool { return p.Source == "scim" }
+// IsProvisioned reports whether only the identity provider can change the user.
+func (p personData) IsProvisioned() bool { return p.Source == "scim" }
 
-// Address returns the user's primary email address, or "" if there is none.
-func (p personData) Address() string { return strings.Join(p.Emails[:min(len(p.Emails), 1)], "") }
+// PrimaryEmail returns the user's primary email address, or "" if there is none.
+func (p personData) PrimaryEmail() string { return strings.Join(p.Emails[:min(len(p.Emails), 1)], "") }
 
 func showPerson(req *Request) (any, error) {
 	user, err := runOp(req, api.Do.GetUser, api.None{}, req.ID)
@@ -224,7 +224,7 @@ func showPerson(req *Request) (any, error) {
 		data.Sessions = sessions.Sessions
 	}
 	if roleOrTeam := strings.TrimSpace(req.Query.Get("lacks")); roleOrTeam != "" {
-		if data.Lack, err = data.explainAccess(req, roleOrTeam); err != nil {
+		if data.Explanation, err = data.explainAccess(req, roleOrTeam); err != nil {
 			return nil, err
 		}
 	}
@@ -239,7 +239,7 @@ func assignRole(req *Request) (Result, error) {
 	return Result{Text: "The role was assigned."}, err
 }
 
-func deletePerson(req *Request) (Result, error) {
+func deleteUser(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.DeleteUser, api.UserDeletion{}, req.ID)
 	return Result{Text: "The person was removed. You can restore them.", Redirect: "/people", UndoPath: "/restore"}, err
 }

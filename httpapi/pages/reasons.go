@@ -9,8 +9,8 @@ import (
 // signInChecks lists the checks that a sign-in must pass, in order. Each check has a map from the reason codes in the
 // sign-in log to their explanations.
 var signInChecks = []struct {
-	Name  string
-	Fails map[string]string
+	Name           string
+	AdviceByReason map[string]string
 }{
 	{"Your identity provider responds", map[string]string{
 		"provider_refused":      "Your identity provider responded with an error. See its log for details.",
@@ -83,7 +83,7 @@ const (
 // explainRefusal returns a human-readable explanation for a sign-in refusal code.
 func explainRefusal(reason string) string {
 	for _, check := range signInChecks {
-		if explanation, ok := check.Fails[reason]; ok {
+		if explanation, ok := check.AdviceByReason[reason]; ok {
 			return explanation
 		}
 	}
@@ -99,17 +99,17 @@ func isTransientRefusal(reason string) bool {
 
 // TestSignInResult is the result of a test sign-in.
 type TestSignInResult struct {
-	Of      string // ID of the connection request or connection
-	Request string // URL of the page that started the test
-	Claims  []Value
-	Person  string // user who would be signed in, if any
-	New     bool   // the sign-in would create the user
-	Reason  string // reason code, as in the sign-in log; empty on success
+	TargetID    string // ID of the connection request or connection
+	StartURL    string // URL of the page that started the test
+	Claims      []Value
+	User        string // user who would be signed in, if any
+	CreatesUser bool   // the sign-in would create the user
+	Reason      string // reason code, as in the sign-in log; empty on success
 }
 
-// TestSignInOrigin returns the URL of the page that started a test sign-in. If req.ID identifies a connection request,
+// TestSignInStartURL returns the URL of the page that started a test sign-in. If req.ID identifies a connection request,
 // the result is the page for that connection request. Otherwise it is the single sign-on page.
-func TestSignInOrigin(req *Request) string {
+func TestSignInStartURL(req *Request) string {
 	if _, err := runOp(req, api.Do.GetConnectionRequest, api.None{}, req.ID); err != nil {
 		return req.URL("/sign-in")
 	}
@@ -133,7 +133,7 @@ func (t TestSignInResult) Checks() []Check {
 	checks, failed := make([]Check, len(signInChecks)-1), false
 	for i := range checks {
 		checks[i] = Check{Name: signInChecks[i].Name, State: "good"}
-		advice, fails := signInChecks[i].Fails[t.Reason]
+		advice, fails := signInChecks[i].AdviceByReason[t.Reason]
 		switch {
 		case failed:
 			checks[i].State = ""

@@ -12,7 +12,7 @@ var recoveryPages = []Page{
 	{
 		Path: "/recovery", Title: "Restore from a backup", File: "recovery", Group: "Access",
 		Requires: api.Do.RecoverOrganization, Show: showRecovery, Actions: map[string]Action{
-			"recover": recoverOrganization,
+			"recover": restoreOrganization,
 		},
 	},
 }
@@ -20,12 +20,12 @@ var recoveryPages = []Page{
 // recoveryData is the template data for the page that restores an organization from a backup.
 type recoveryData struct {
 	Backups []api.Backup
-	Asked   api.Recovery
+	Options api.Recovery
 	Plan    *api.Recovered // nil until a backup is selected
 	Parts   []string       // distinct parts of the organization that the plan affects
 
-	Steps, Choices []api.RecoveryStep // steps of the plan; Choices are applied only if selected
-	More           int                // number of steps that are not shown
+	Steps, OptionalSteps []api.RecoveryStep // steps of the plan; Choices are applied only if selected
+	OmittedSteps         int                // number of steps that are not shown
 }
 
 // showRecovery lists the backups. If a backup is selected, it also previews the changes that a restore would make.
@@ -34,13 +34,13 @@ func showRecovery(req *Request) (any, error) {
 	if directory.KindOf(err) == directory.KindConflict { // the page explains how to set up backups
 		return recoveryData{}, nil
 	}
-	data := recoveryData{Backups: backups.Backups, Asked: api.Recovery{
-		Backup: req.Query.Get("backup"), Exactly: req.Query.Get("exactly") == "true", Also: req.Query["also"],
+	data := recoveryData{Backups: backups.Backups, Options: api.Recovery{
+		Backup: req.Query.Get("backup"), RemoveNewer: req.Query.Get("exactly") == "true", ExtraIDs: req.Query["also"],
 	}}
-	if err != nil || data.Asked.Backup == "" {
+	if err != nil || data.Options.Backup == "" {
 		return data, err
 	}
-	plan, err := runOp(req, api.Do.PreviewRecovery, data.Asked)
+	plan, err := runOp(req, api.Do.PreviewRecovery, data.Options)
 	data.Plan = &plan
 	for _, step := range plan.Steps {
 		if step.Part != "" && !slices.Contains(data.Parts, step.Part) {
@@ -48,12 +48,12 @@ func showRecovery(req *Request) (any, error) {
 		}
 		list := &data.Steps
 		if step.Outcome == "chosen" {
-			list = &data.Choices
+			list = &data.OptionalSteps
 		}
 		if len(*list) < maxStepsShown {
 			*list = append(*list, step)
 		} else {
-			data.More++
+			data.OmittedSteps++
 		}
 	}
 	return data, err
@@ -76,20 +76,20 @@ func (req *Request) inRegionScope() *Request {
 	return &region
 }
 
-func recoverOrganization(req *Request) (Result, error) {
+func restoreOrganization(req *Request) (Result, error) {
 	if !req.Form.Has("parts") { // the API would treat an empty list as all parts
 		return Result{}, directory.Errorf(directory.KindInvalid, "parts", "select what to restore")
 	}
 	result, err := runForm(req, api.Do.RecoverOrganization, req.Form)
-	done := Result{Text: "%d changes were made.", Args: []any{result.Done}}
-	if result.Left > 0 {
+	done := Result{Text: "%d changes were made.", Args: []any{result.Applied}}
+	if result.Remaining > 0 {
 		done = Result{
-			Text: "%d changes were made and %d remain. Run the restore again to continue.", Args: []any{result.Done, result.Left},
+			Text: "%d changes were made and %d remain. Run the restore again to continue.", Args: []any{result.Applied, result.Remaining},
 		}
 	}
-	if result.Undo != "" {
+	if result.UndoBackup != "" {
 		undo := url.Values{
-			"exactly": {"true"}, "backup": {result.Undo}, "also": result.UndoAlso[:min(len(result.UndoAlso), maxUndoChoices)],
+			"exactly": {"true"}, "backup": {result.UndoBackup}, "also": result.UndoAlso[:min(len(result.UndoAlso), maxUndoChoices)],
 		}
 		done.UndoPath = "/recovery?" + undo.Encode()
 	}

@@ -21,8 +21,8 @@ var RegionPages = slices.Concat(
 
 var regionPages = []Page{
 	{Path: "", Title: "Region", File: "region", Requires: api.Do.ListMembers, Show: showRegion, Actions: map[string]Action{
-		"lead": transferLeadership, "remove": withConfirmation(confirmRemoveNode, removeMember), "allow": allowMember,
-		"loud": withConfirmation(confirmEndQuiet, endQuiet), "loud-drop": withConfirmation(confirmEndQuietAndDiscard, endQuiet),
+		"lead": transferLeadership, "remove": withConfirmation(confirmRemoveNode, removeNode), "allow": allowNodeToRejoin,
+		"loud": withConfirmation(confirmEndQuiet, leaveQuietMode), "loud-drop": withConfirmation(confirmEndQuietAndDiscard, leaveQuietMode),
 	}},
 	{Path: "/reviews", Title: "Reviews", File: "reviews", Requires: api.Do.ReviewRequests, Show: showReviews},
 }
@@ -38,27 +38,27 @@ var regionSettingPages = []Page{
 
 // regionData is the template data for the region's overview page.
 type regionData struct {
-	Nodes   []nodeRow
-	Seq     uint64      // highest seq of any node
-	Waiting int         // number of pending reviews, capped at the page size
-	Backup  *lastBackup // nil if this node cannot reach the other nodes
-	Removed []api.RemovedMember
-	Quiet   api.Quiet
+	Nodes          []nodeRow
+	Seq            uint64      // highest seq of any node
+	PendingReviews int         // number of pending reviews, capped at the page size
+	Backup         *lastBackup // nil if this node cannot reach the other nodes
+	Removed        []api.RemovedMember
+	Quiet          api.Quiet
 }
 
-// Has reports whether any node has the given divergence status.
-func (r regionData) Has(divergence string) bool {
+// HasDivergence reports whether any node has the given divergence status.
+func (r regionData) HasDivergence(divergence string) bool {
 	return slices.ContainsFunc(r.Nodes, func(n nodeRow) bool { return n.Divergence == divergence })
 }
 
 // lastBackup is the most recent backup and the actor who created it.
 type lastBackup struct {
 	api.LastBackup
-	Who actorView
+	TakenBy actorView
 }
 
-// Nodes returns the comma-separated names of the nodes that have a warning with the given code.
-func (b *lastBackup) Nodes(code string) string {
+// NodesWithWarning returns the comma-separated names of the nodes that have a warning with the given code.
+func (b *lastBackup) NodesWithWarning(code string) string {
 	var names []string
 	for _, w := range b.Warnings {
 		if w.Code == code {
@@ -71,15 +71,15 @@ func (b *lastBackup) Nodes(code string) string {
 // nodeRow is a cluster node, together with the health metrics that the page shows.
 type nodeRow struct {
 	api.Member
-	Lag  int // replication lag, in number of changes
-	Disk int // disk usage in percent, or 0 if unknown
+	Lag         int // replication lag, in number of changes
+	DiskPercent int // disk usage in percent, or 0 if unknown
 }
 
-// Full reports whether the node's disk is at least 80% full.
-func (n nodeRow) Full() bool { return n.Disk >= 80 }
+// IsDiskAlmostFull reports whether the node's disk is at least 80% full.
+func (n nodeRow) IsDiskAlmostFull() bool { return n.DiskPercent >= 80 }
 
-// EndsSoon reports whether the node's certificate expires soon.
-func (n nodeRow) EndsSoon() bool { return expiresSoon(n.Certificate) }
+// CertificateExpiresSoon reports whether the node's certificate expires soon.
+func (n nodeRow) CertificateExpiresSoon() bool { return expiresSoon(n.Certificate) }
 
 func showRegion(req *Request) (any, error) {
 	members, err := runOp(req, api.Do.ListMembers, api.None{})
@@ -97,7 +97,7 @@ func showRegion(req *Request) (any, error) {
 			row.Lag = int(data.Seq - m.Seq)
 		}
 		if m.DiskSize > 0 {
-			row.Disk = int(100 * (m.DiskSize - m.DiskFree) / m.DiskSize)
+			row.DiskPercent = int(100 * (m.DiskSize - m.DiskFree) / m.DiskSize)
 		}
 		data.Nodes = append(data.Nodes, row)
 	}
@@ -105,7 +105,7 @@ func showRegion(req *Request) (any, error) {
 		data.Backup = &lastBackup{backup, newActorView(backup.By)}
 	}
 	waiting, err := runOp(req, api.Do.ReviewRequests, api.Paging{})
-	data.Waiting = len(waiting.Reviews)
+	data.PendingReviews = len(waiting.Reviews)
 	return data, err
 }
 
@@ -130,17 +130,17 @@ var confirmEndQuietAndDiscard = confirmPrompt{
 	Text: "Queued emails and logout notifications will be discarded. Webhooks will still receive all events, because applications rely on them.",
 }
 
-func endQuiet(req *Request) (Result, error) {
+func leaveQuietMode(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.EndQuiet, api.EndQuiet{Drop: req.Form.Get("do") == "loud-drop"})
 	return Result{Text: "The region has resumed sending emails, webhooks and logout notifications."}, err
 }
 
-func allowMember(req *Request) (Result, error) {
+func allowNodeToRejoin(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.AllowMember, api.None{}, req.Form.Get("id"))
 	return Result{Text: "%s can join again with an empty data directory.", Args: []any{req.Form.Get("id")}}, err
 }
 
-func removeMember(req *Request) (Result, error) {
+func removeNode(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.RemoveMember, api.None{}, req.Form.Get("id"))
 	return Result{Text: "%s was removed from the region.", Args: []any{req.Form.Get("name")}}, err
 }

@@ -31,7 +31,7 @@ type restoreData struct {
 	NextPeople string
 	Losses     []api.Loss // empty if the caller may not list losses
 	NextLosses string
-	Erases     bool // whether the caller may erase people permanently
+	CanErase   bool // whether the caller may erase people permanently
 }
 
 // deletedUserRow is a deleted user and the actor who deleted them.
@@ -47,7 +47,7 @@ func showRestorePage(req *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	data := restoreData{NextPeople: req.nextPageURL("/restore", deleted.NextPage), Erases: api.Do.EraseUser.Allows(req.Caller)}
+	data := restoreData{NextPeople: req.nextPageURL("/restore", deleted.NextPage), CanErase: api.Do.EraseUser.Allows(req.Caller)}
 	names := make(map[string]actorView)
 	for _, user := range deleted.Users {
 		data.People = append(data.People, deletedUserRow{user, req.lookupActor(user.Deleted.Actor, names)})
@@ -80,8 +80,8 @@ type lossData struct {
 // lossStep is a single change that contributed to a loss.
 type lossStep struct {
 	api.LossStep
-	By         actorView
-	From, Till string // time range of the step, with nanosecond precision
+	By       actorView
+	From, To string // time range of the step, with nanosecond precision
 }
 
 func showLoss(req *Request) (any, error) {
@@ -130,9 +130,9 @@ func restoreLoss(req *Request) (Result, error) {
 }
 
 func lossRestoredResult(restored *api.LossRestored) Result {
-	if restored.LeftOut > 0 {
+	if restored.Skipped > 0 {
 		return Result{
-			Text: "Access was restored, except for %d people who are deactivated or deleted.", Args: []any{restored.LeftOut},
+			Text: "Access was restored, except for %d people who are deactivated or deleted.", Args: []any{restored.Skipped},
 		}
 	}
 	return Result{Text: "Access was restored."}

@@ -14,19 +14,19 @@ import (
 // mappings were applied.
 type reviewData struct {
 	api.AccessPreview
-	Draft    string // draft mappings, encoded as JSON
-	Everyone string // the new default role; set only if it is higher than the current one
-	Changes  []userAccessChange
-	AllTeams int             // total number of teams that change; the Teams list may be truncated
-	Was      *previousCounts // counts from the previous review; set only if that review is outdated
-	URL      string          // URL of the review page
-	Form     string          // URL of the mappings form
+	Draft             string // draft mappings, encoded as JSON
+	RaisedDefaultRole string // the new default role; set only if it is higher than the current one
+	Changes           []userAccessChange
+	TotalTeams        int             // total number of teams that change; the Teams list may be truncated
+	Previous          *previousCounts // counts from the previous review; set only if that review is outdated
+	URL               string          // URL of the review page
+	FormURL           string          // URL of the mappings form
 }
 
 const maxTeamsShown = 100
 
-// MoreTeams returns the number of changed teams that are not shown.
-func (r reviewData) MoreTeams() int { return r.AllTeams - len(r.Teams) }
+// OmittedTeams returns the number of changed teams that are not shown.
+func (r reviewData) OmittedTeams() int { return r.TotalTeams - len(r.Teams) }
 
 // previousCounts holds the results of an earlier review: how many users would gain access and how many would lose it.
 type previousCounts struct{ Gain, Lose string }
@@ -51,7 +51,7 @@ func showReview(req *Request) (any, error) {
 	}
 	preview, err := runOp(req, api.Do.PreviewAccess, api.AccessTrial{
 		AccessFields: in.AccessFields,
-		Conversion:   selectedConversions(req),
+		Conversion:   selectedUsersToConvert(req),
 		Paging:       api.Paging{PageSize: 20, PageToken: req.Query.Get("page_token")},
 	})
 	if err != nil {
@@ -61,14 +61,14 @@ func showReview(req *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	data := reviewData{AccessPreview: preview, Draft: string(text), URL: req.URL("/rules/review"), Form: req.URL("/rules")}
-	data.AllTeams, data.Teams = len(preview.Teams), preview.Teams[:min(len(preview.Teams), maxTeamsShown)]
+	data := reviewData{AccessPreview: preview, Draft: string(text), URL: req.URL("/rules/review"), FormURL: req.URL("/rules")}
+	data.TotalTeams, data.Teams = len(preview.Teams), preview.Teams[:min(len(preview.Teams), maxTeamsShown)]
 	if next := defaultRole(&in.AccessFields); directory.RoleID(next).Rank() > directory.RoleID(
 		defaultRole(&current.AccessFields)).Rank() {
-		data.Everyone = next
+		data.RaisedDefaultRole = next
 	}
 	if digest := req.Form.Get("preview"); digest != "" && digest != preview.Digest {
-		data.Was = &previousCounts{req.Form.Get("gain"), req.Form.Get("lose")}
+		data.Previous = &previousCounts{req.Form.Get("gain"), req.Form.Get("lose")}
 	}
 	for i := range preview.Page {
 		p := &preview.Page[i]
@@ -80,9 +80,9 @@ func showReview(req *Request) (any, error) {
 	return data, nil
 }
 
-// selectedConversions returns the invited users who are selected in the form. When the change is applied, the identity
+// selectedUsersToConvert returns the invited users who are selected in the form. When the change is applied, the identity
 // provider starts managing these users.
-func selectedConversions(req *Request) api.Conversion {
+func selectedUsersToConvert(req *Request) api.Conversion {
 	return api.Conversion{Convert: req.Form["convert"]}
 }
 
@@ -147,7 +147,7 @@ func applyMappings(req *Request) (Result, error) {
 	after, err := runOp(req, api.Do.PutAccess, api.AccessChange{
 		AccessFields: in.AccessFields,
 		Confirm:      req.Form.Get("confirm"),
-		Conversion:   selectedConversions(req),
+		Conversion:   selectedUsersToConvert(req),
 		Version:      in.Version,
 		Preview:      req.Form.Get("preview"),
 	})

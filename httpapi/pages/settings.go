@@ -20,13 +20,13 @@ var settingsPages = []Page{
 // settingsData is the template data for the organization's settings page.
 type settingsData struct {
 	api.Organization
-	Lifetimes, Idles []DurationOption
+	Lifetimes, IdleTimeouts []DurationOption
 }
 
 // DurationOption is a duration that can be selected in a form.
 type DurationOption struct {
-	Seconds int64 // 0 means never
-	Chosen  bool
+	Seconds  int64 // 0 means never
+	Selected bool
 }
 
 // durationOptions returns an option for each preset, and selects the current value. If the current value is not a
@@ -49,7 +49,7 @@ func showSettings(req *Request) (any, error) {
 	return settingsData{
 		Organization: organization,
 		Lifetimes:    durationOptions(organization.SignIn.SessionLifetime, hour, 8*hour, 12*hour, day, 7*day, 30*day),
-		Idles:        durationOptions(organization.SignIn.SessionIdle, 0, hour, 8*hour, day, 7*day),
+		IdleTimeouts: durationOptions(organization.SignIn.SessionIdle, 0, hour, 8*hour, day, 7*day),
 	}, err
 }
 

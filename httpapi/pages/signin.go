@@ -33,13 +33,13 @@ var signInPages = []Page{
 	{
 		Path: "/connect/:id", Title: "Connect an identity provider", File: "connect", Group: noMenu,
 		Requires: api.Do.CreateConnectionRequest, CallsExternalHost: true, Show: showConnect, Actions: map[string]Action{
-			"create": createRequest,
+			"create": createConnectionRequest,
 		},
 	},
 	{
 		Path: "/requests/:id", Title: "Connection request", File: "request", Group: noMenu,
-		Requires: api.Do.GetConnectionRequest, CallsExternalHost: true, Show: showRequest, Actions: map[string]Action{
-			"edit": editRequest, "check": checkRequest, "test": testRequest,
+		Requires: api.Do.GetConnectionRequest, CallsExternalHost: true, Show: showConnectionRequest, Actions: map[string]Action{
+			"edit": editConnectionRequest, "check": checkConnectionRequest, "test": testConnectionRequest,
 			"delete": buttonAction(api.Do.DeleteConnectionRequest, Result{
 				Text: "The request was deleted.", Redirect: "/sign-in",
 			}),
@@ -49,7 +49,7 @@ var signInPages = []Page{
 			"withdraw": formAction(api.Do.WithdrawConnectionRequest, Result{
 				Text: "The request was withdrawn. You can edit it.",
 			}),
-			"activate": activateRequest,
+			"activate": activateConnectionRequest,
 			"approve": formAction(api.Do.ApproveConnectionRequest, Result{
 				Text: "The request was approved. An owner can now enable it.",
 			}),
@@ -62,22 +62,22 @@ var signInPages = []Page{
 
 // singleSignOnData is the template data of the single sign-on page.
 type singleSignOnData struct {
-	Connections []connectionDetails
-	Requests    []api.ConnectionRequest // pending requests
-	BreakGlass  []breakGlassAddress
-	MayName     bool // the caller may change the break-glass addresses
-	MaySwitch   bool // the caller may disable and enable connections
-	MayInvite   bool // the caller may create a setup link
-	RequiresSSO bool // invited users must sign in through the identity provider
-	Providers   []idp.Provider
+	Connections          []connectionDetails
+	Requests             []api.ConnectionRequest // pending requests
+	BreakGlass           []breakGlassAddress
+	CanEditBreakGlass    bool // the caller may change the break-glass addresses
+	CanToggleConnections bool // the caller may disable and enable connections
+	CanCreateSetupLink   bool // the caller may create a setup link
+	RequiresSSO          bool // invited users must sign in through the identity provider
+	Providers            []idp.Provider
 }
 
 // breakGlassAddress is the email address of a break-glass account. An account that has credentials can sign in and
 // repair single sign-on while the identity provider is failing.
 type breakGlassAddress struct {
-	Email string
-	Known bool // whether Ready is valid; false if the caller may not list credentials
-	Ready bool // the account has a passkey or recovery codes
+	Email            string
+	CredentialsKnown bool // whether Ready is valid; false if the caller may not list credentials
+	HasCredentials   bool // the account has a passkey or recovery codes
 }
 
 func loadBreakGlassAddresses(req *Request, addresses []string) ([]breakGlassAddress, error) {
@@ -89,7 +89,7 @@ func loadBreakGlassAddresses(req *Request, addresses []string) ([]breakGlassAddr
 	for i := range all {
 		index := slices.IndexFunc(list.Credentials, func(c api.Credentials) bool { return c.Email == all[i].Email })
 		if index >= 0 || list.NextPageToken == "" {
-			all[i].Known, all[i].Ready = true, index >= 0 &&
+			all[i].CredentialsKnown, all[i].HasCredentials = true, index >= 0 &&
 				len(list.Credentials[index].Passkeys)+list.Credentials[index].Recovery > 0
 		}
 	}
@@ -105,22 +105,24 @@ func sendEnrollmentLink(req *Request) (Result, error) {
 // connectionDetails is a connection with the additional information that the console shows.
 type connectionDetails struct {
 	api.Connection
-	Provider *idp.Provider
-	Last     *time.Time // time of the last sign-in; nil if none is found or the caller may not read the log
-	Unproved []string   // unverified domains, which are not routed to the connection
-	Others   bool       // whether any enabled connection lists its domains explicitly
-	Ahead    string     // name of the connection that takes precedence over this one, if any; see shadowingConnection
-	Request  string     // ID of the pending request to change the connection, if any
+	Provider              *idp.Provider
+	LastSignIn            *time.Time // time of the last sign-in; nil if none is found or the caller may not read the log
+	UnverifiedDomains     []string   // unverified domains, which are not routed to the connection
+	AnyHasExplicitDomains bool       // whether any enabled connection lists its domains explicitly
+	OverriddenBy          string     // name of the connection that takes precedence over this one, if any; see overridingConnectionName
+	PendingRequestID      string     // ID of the pending request to change the connection, if any
 }
 
 // Unused reports whether the connection is enabled but has never been used to sign in.
-func (c connectionDetails) Unused() bool { return c.Enabled && c.Algorithm == "" && c.Last == nil }
+func (c connectionDetails) Unused() bool {
+	return c.Enabled && c.Algorithm == "" && c.LastSignIn == nil
+}
 
 // expiryWarningPeriod is how far in advance the console warns that a secret or certificate will expire.
 const expiryWarningPeriod = 30 * 24 * time.Hour
 
-// EndsSoon reports whether the client secret expires soon.
-func (c connectionDetails) EndsSoon() bool { return expiresSoon(c.SecretExpires) }
+// SecretExpiresSoon reports whether the client secret expires soon.
+func (c connectionDetails) SecretExpiresSoon() bool { return expiresSoon(c.SecretExpires) }
 
 func expiresSoon(expiry *time.Time) bool {
 	return expiry != nil && time.Until(*expiry) < expiryWarningPeriod
@@ -132,7 +134,7 @@ func loadConnections(req *Request) ([]connectionDetails, error) {
 	if err != nil {
 		return nil, err
 	}
-	domains, err := visibleDomains(req)
+	domains, err := loadVisibleDomains(req)
 	if err != nil {
 		return nil, err
 	}
@@ -154,18 +156,18 @@ func loadConnections(req *Request) ([]connectionDetails, error) {
 			}
 		}
 		details := connectionDetails{
-			Connection: c,
-			Provider:   providerForIssuer(c.Issuer),
-			Last:       last[c.ID],
-			Ahead:      shadowingConnection(connections.Connections, c.ID),
+			Connection:   c,
+			Provider:     providerForIssuer(c.Issuer),
+			LastSignIn:   last[c.ID],
+			OverriddenBy: overridingConnectionName(connections.Connections, c.ID),
 		}
-		details.Others = slices.ContainsFunc(connections.Connections, func(other api.Connection) bool {
+		details.AnyHasExplicitDomains = slices.ContainsFunc(connections.Connections, func(other api.Connection) bool {
 			return other.Enabled && len(other.Domains) > 0
 		})
 		for _, name := range c.Domains {
 			verified := slices.ContainsFunc(domains, func(d api.Domain) bool { return d.Name == name && d.Belongs })
 			if !verified && api.Do.ListDomains.Allows(req.Caller) {
-				details.Unproved = append(details.Unproved, name)
+				details.UnverifiedDomains = append(details.UnverifiedDomains, name)
 			}
 		}
 		result = append(result, details)
@@ -173,10 +175,10 @@ func loadConnections(req *Request) ([]connectionDetails, error) {
 	return result, nil
 }
 
-// shadowingConnection returns the name of the connection that takes precedence over the given one, or "" if there is
+// overridingConnectionName returns the name of the connection that takes precedence over the given one, or "" if there is
 // none. If several enabled connections have no domain list, the oldest one handles all domains and the others are
 // unused.
-func shadowingConnection(oldestFirst []api.Connection, id string) string {
+func overridingConnectionName(oldestFirst []api.Connection, id string) string {
 	all := slices.DeleteFunc(slices.Clone(oldestFirst), func(c api.Connection) bool { return !c.Enabled || len(c.Domains) > 0 })
 	if slices.IndexFunc(all, func(c api.Connection) bool { return c.ID == id }) < 1 {
 		return ""
@@ -184,8 +186,8 @@ func shadowingConnection(oldestFirst []api.Connection, id string) string {
 	return all[0].Name
 }
 
-// visibleDomains returns the organization's domains, or nil if the caller may not list them.
-func visibleDomains(req *Request) ([]api.Domain, error) {
+// loadVisibleDomains returns the organization's domains, or nil if the caller may not list them.
+func loadVisibleDomains(req *Request) ([]api.Domain, error) {
 	if !api.Do.ListDomains.Allows(req.Caller) {
 		return nil, nil
 	}
@@ -193,8 +195,8 @@ func visibleDomains(req *Request) ([]api.Domain, error) {
 	return all.Domains, err
 }
 
-// pendingRequests returns the connection requests that have not been activated yet.
-func pendingRequests(req *Request) ([]api.ConnectionRequest, error) {
+// loadPendingRequests returns the connection requests that have not been activated yet.
+func loadPendingRequests(req *Request) ([]api.ConnectionRequest, error) {
 	requests, err := runOp(req, api.Do.ListConnectionRequests, api.None{})
 	return slices.DeleteFunc(requests.Requests, func(r api.ConnectionRequest) bool {
 		return r.State == "active" || r.State == "disabled"
@@ -203,22 +205,22 @@ func pendingRequests(req *Request) ([]api.ConnectionRequest, error) {
 
 func showSingleSignOn(req *Request) (any, error) {
 	data := singleSignOnData{
-		Providers: idp.All,
-		MayName:   api.Do.UpdateOrganization.Allows(req.Caller),
-		MaySwitch: api.Do.DisableConnection.Allows(req.Caller),
-		MayInvite: api.Do.CreateSetupLink.Allows(req.Caller),
+		Providers:            idp.All,
+		CanEditBreakGlass:    api.Do.UpdateOrganization.Allows(req.Caller),
+		CanToggleConnections: api.Do.DisableConnection.Allows(req.Caller),
+		CanCreateSetupLink:   api.Do.CreateSetupLink.Allows(req.Caller),
 	}
 	var err error
 	if data.Connections, err = loadConnections(req); err != nil {
 		return nil, err
 	}
-	if data.Requests, err = pendingRequests(req); err != nil {
+	if data.Requests, err = loadPendingRequests(req); err != nil {
 		return nil, err
 	}
 	for i := range data.Connections {
 		for _, request := range data.Requests {
 			if request.Connection == data.Connections[i].ID {
-				data.Connections[i].Request = request.ID
+				data.Connections[i].PendingRequestID = request.ID
 			}
 		}
 	}
@@ -240,13 +242,13 @@ func confirmDisableConnection(req *Request) (Result, error) {
 	}
 	preview, err := previewSignInChange(req, api.SignInTrial{Connection: id})
 	return Result{File: "question", Data: confirmPrompt{
-		Title:   "Disable %s?",
-		About:   connection.Name,
-		Text:    "No one can sign in through this connection until you enable it again.",
-		Preview: preview,
-		Do:      "disable-now",
-		Hidden:  []Value{{"connection", id}},
-		Button:  "Disable",
+		Title:    "Disable %s?",
+		TitleArg: connection.Name,
+		Text:     "No one can sign in through this connection until you enable it again.",
+		Preview:  preview,
+		Action:   "disable-now",
+		Hidden:   []Value{{"connection", id}},
+		Button:   "Disable",
 	}}, err
 }
 
@@ -257,7 +259,7 @@ func disableConnection(req *Request) (Result, error) {
 
 func testConnection(req *Request) (Result, error) {
 	id := req.Form.Get("connection")
-	ledger, err := req.Console.TryConnectionRequest(req, req.NewCall(id))
+	ledger, err := req.Console.PrepareTestSignIn(req, req.NewCall(id))
 	return Result{TestSignIn: &TestSignInSetup{ledger, id, id}}, err
 }
 
@@ -276,8 +278,8 @@ func replaceSecret(req *Request) (Result, error) {
 type connectData struct {
 	*idp.Provider
 	api.ConnectionSetup
-	Begins url.Values // initial values of the form
-	Change string     // name of the connection to change; empty for a new connection
+	InitialValues url.Values // initial values of the form
+	ExistingName  string     // name of the connection to change; empty for a new connection
 }
 
 func showConnect(req *Request) (any, error) {
@@ -293,34 +295,34 @@ func showConnect(req *Request) (any, error) {
 		}
 		data.Provider = providerForIssuer(connection.Issuer)
 		data.ConnectionSetup = connection.ConnectionSetup
-		data.Change = connection.Name
-		data.Begins = initialConnectionForm(connection, organization)
-		data.Begins.Set("connection", id)
+		data.ExistingName = connection.Name
+		data.InitialValues = initialConnectionForm(connection, organization)
+		data.InitialValues.Set("connection", id)
 		return data, nil
 	}
 	if data.ConnectionSetup, err = runOp(req, api.Do.GetConnectionSetup, api.None{}); err != nil {
 		return nil, err
 	}
-	free, err := unassignedDomains(req)
+	free, err := loadUnassignedDomains(req)
 	if err != nil {
 		return nil, err
 	}
-	data.Begins = initialConnectionForm(nil, organization)
-	data.Begins.Set("auth_method", data.SignIn.AuthMethod)
-	data.Begins.Set("domains", strings.Join(free, "\n"))
+	data.InitialValues = initialConnectionForm(nil, organization)
+	data.InitialValues.Set("auth_method", data.SignIn.AuthMethod)
+	data.InitialValues.Set("domains", strings.Join(free, "\n"))
 	if data.SignIn.Same {
-		data.Begins.Set("issuer", data.SignIn.Issuer)
+		data.InitialValues.Set("issuer", data.SignIn.Issuer)
 	}
 	if organization.SCIM == "off" {
-		data.Begins.Set("directory_sync", "true")
+		data.InitialValues.Set("directory_sync", "true")
 	}
 	return data, nil
 }
 
-// unassignedDomains returns the organization's domains that no enabled connection handles. A connection without a
+// loadUnassignedDomains returns the organization's domains that no enabled connection handles. A connection without a
 // domain list handles every domain that is not assigned to another connection.
-func unassignedDomains(req *Request) (names []string, err error) {
-	domains, err := visibleDomains(req)
+func loadUnassignedDomains(req *Request) (names []string, err error) {
+	domains, err := loadVisibleDomains(req)
 	if err != nil {
 		return nil, err
 	}
@@ -355,14 +357,14 @@ func mergeConnectionForm(req *Request, initial url.Values) url.Values {
 	return values
 }
 
-func createRequest(req *Request) (Result, error) {
+func createConnectionRequest(req *Request) (Result, error) {
 	data, err := showConnect(req)
 	if err != nil {
 		return Result{}, err
 	}
-	request, err := runForm(req, api.Do.CreateConnectionRequest, mergeConnectionForm(req, data.(connectData).Begins))
+	request, err := runForm(req, api.Do.CreateConnectionRequest, mergeConnectionForm(req, data.(connectData).InitialValues))
 	if directory.KindOf(err) == directory.KindConflict {
-		requests, _ := pendingRequests(req)
+		requests, _ := loadPendingRequests(req)
 		for _, other := range requests {
 			if other.Connection == req.Form.Get("connection") {
 				return Result{ConflictPath: "/requests/" + other.ID}, directory.Errorf(directory.KindConflict, "",
@@ -377,14 +379,14 @@ func createRequest(req *Request) (Result, error) {
 type connectionRequestData struct {
 	api.ConnectionRequest
 	*idp.Provider
-	Begins url.Values
+	InitialValues url.Values
 }
 
 // Editable reports whether the request may still be changed.
 func (r connectionRequestData) Editable() bool { return r.State != "active" && r.State != "disabled" }
 
-// Missing returns the domains that are not verified yet.
-func (r connectionRequestData) Missing() (names []string) {
+// UnverifiedDomains returns the domains that are not verified yet.
+func (r connectionRequestData) UnverifiedDomains() (names []string) {
 	for _, domain := range r.Domains {
 		if !domain.Belongs {
 			names = append(names, domain.Name)
@@ -393,37 +395,37 @@ func (r connectionRequestData) Missing() (names []string) {
 	return names
 }
 
-func showRequest(req *Request) (any, error) {
+func showConnectionRequest(req *Request) (any, error) {
 	request, err := runOp(req, api.Do.GetConnectionRequest, api.None{}, req.ID)
 	if err != nil {
 		return nil, err
 	}
 	data := connectionRequestData{
-		ConnectionRequest: request, Provider: providerForIssuer(request.Issuer), Begins: encodeForm(request),
+		ConnectionRequest: request, Provider: providerForIssuer(request.Issuer), InitialValues: encodeForm(request),
 	}
 	var names []string
 	for _, domain := range request.Domains {
 		names = append(names, domain.Name)
 	}
-	data.Begins.Set("domains", strings.Join(names, "\n"))
+	data.InitialValues.Set("domains", strings.Join(names, "\n"))
 	return data, nil
 }
 
-func editRequest(req *Request) (Result, error) {
-	data, err := showRequest(req)
+func editConnectionRequest(req *Request) (Result, error) {
+	data, err := showConnectionRequest(req)
 	if err != nil {
 		return Result{}, err
 	}
-	_, err = runForm(req, api.Do.EditConnectionRequest, mergeConnectionForm(req, data.(connectionRequestData).Begins), req.ID)
+	_, err = runForm(req, api.Do.EditConnectionRequest, mergeConnectionForm(req, data.(connectionRequestData).InitialValues), req.ID)
 	return Result{Text: "Saved. The request is a draft again."}, err
 }
 
-func checkRequest(req *Request) (Result, error) {
+func checkConnectionRequest(req *Request) (Result, error) {
 	discovery, err := runOp(req, api.Do.CheckConnectionRequest, api.None{}, req.ID)
 	if err != nil {
 		return Result{}, err
 	}
-	data, err := showRequest(req)
+	data, err := showConnectionRequest(req)
 	if err != nil {
 		return Result{}, err
 	}
@@ -432,25 +434,25 @@ func checkRequest(req *Request) (Result, error) {
 	return Result{File: "request", Data: request}, nil
 }
 
-func testRequest(req *Request) (Result, error) {
+func testConnectionRequest(req *Request) (Result, error) {
 	request, err := runOp(req, api.Do.GetConnectionRequest, api.None{}, req.ID)
 	if err != nil {
 		return Result{}, err
 	}
-	ledger, err := req.Console.TryConnectionRequest(req, req.NewCall(req.ID))
+	ledger, err := req.Console.PrepareTestSignIn(req, req.NewCall(req.ID))
 	return Result{TestSignIn: &TestSignInSetup{ledger, req.ID, request.Connection}}, err
 }
 
-// activateRequest activates a connection request and reports anything that still prevents the connection from being
+// activateConnectionRequest activates a connection request and reports anything that still prevents the connection from being
 // used.
-func activateRequest(req *Request) (Result, error) {
+func activateConnectionRequest(req *Request) (Result, error) {
 	request, err := runForm(req, api.Do.ActivateConnectionRequest, req.Form, req.ID)
 	if err != nil {
 		return Result{}, err
 	}
 	connections, err := runOp(req, api.Do.ListConnections, api.None{})
-	missing := strings.Join(connectionRequestData{ConnectionRequest: request}.Missing(), ", ")
-	shadowedBy := shadowingConnection(connections.Connections, request.Connection)
+	missing := strings.Join(connectionRequestData{ConnectionRequest: request}.UnverifiedDomains(), ", ")
+	shadowedBy := overridingConnectionName(connections.Connections, request.Connection)
 	switch {
 	case request.Refused:
 		return Result{

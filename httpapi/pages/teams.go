@@ -44,17 +44,17 @@ func createTeam(req *Request) (Result, error) {
 // teamData is the template data of the page for a single team.
 type teamData struct {
 	api.Team
-	People []teamMember
-	Next   string
-	All    bool // the caller may see all users and teams, not only this team
+	People    []teamMember
+	Next      string
+	CanSeeAll bool // the caller may see all users and teams, not only this team
 }
 
 // teamMember is a team member and the sources of their membership. The sources determine what can be edited on the
 // page.
 type teamMember struct {
 	api.TeamMember
-	ByGroup bool // the membership comes from a group
-	ByHand  bool // the user has a manual assignment, which can be removed
+	FromGroup bool // the membership comes from a group
+	Manual    bool // the user has a manual assignment, which can be removed
 }
 
 func showTeam(req *Request) (any, error) {
@@ -67,13 +67,13 @@ func showTeam(req *Request) (any, error) {
 		return nil, err
 	}
 	data := teamData{
-		Team: found, Next: req.nextPageURL("/teams/"+req.ID, members.NextPage), All: api.Do.ListTeams.Allows(req.Caller),
+		Team: found, Next: req.nextPageURL("/teams/"+req.ID, members.NextPage), CanSeeAll: api.Do.ListTeams.Allows(req.Caller),
 	}
 	for _, m := range members.Members {
 		isFromGroup := func(r api.Reason) bool { return r.Group != nil }
 		isManual := func(r api.Reason) bool { return r.Kind == "grant" || r.Kind == "override" }
 		data.People = append(data.People, teamMember{
-			m, slices.ContainsFunc(m.Why, isFromGroup), slices.ContainsFunc(m.Why, isManual),
+			m, slices.ContainsFunc(m.Reasons, isFromGroup), slices.ContainsFunc(m.Reasons, isManual),
 		})
 	}
 	return data, nil

@@ -15,7 +15,7 @@ import (
 	"domicile/internal/ui/uitest"
 )
 
-func TestTexts_areTranslated(t *testing.T) { uitest.CheckTranslated(t, "*.go") }
+func TestUIStrings_areTranslated(t *testing.T) { uitest.CheckTranslated(t, "*.go") }
 
 // The notes in the setup guides are translated into every language, and every field in a guide has a URL.
 func TestProviderGuides_areCompleteAndTranslated(t *testing.T) {
@@ -30,13 +30,13 @@ func TestProviderGuides_areCompleteAndTranslated(t *testing.T) {
 				}
 			}
 		}
-		for _, field := range p.SignIn.Enter {
+		for _, field := range p.SignIn.Fields {
 			if setup.Address(field.Value) == "" {
 				t.Errorf("%s: field %q has no URL", p.ID, field.Field)
 			}
 		}
-		if _, err := time.Parse(time.DateOnly, p.Checked); err != nil || p.SignIn.Open == "" || p.Sync.Base == "" ||
-			p.Sync.Token == "" {
+		if _, err := time.Parse(time.DateOnly, p.Checked); err != nil || p.SignIn.MenuPath == "" || p.Sync.BaseURLLabel == "" ||
+			p.Sync.TokenLabel == "" {
 			t.Errorf("%s: guide is incomplete: %v", p.ID, err)
 		}
 	}

@@ -26,14 +26,14 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations, logs, s
 		{
 			Path: "/webhooks", Title: "Webhooks", File: "webhooks", Group: settings, Requires: do.ListWebhooks,
 			Show: showWebhooks(do.ListWebhooks), Actions: map[string]Action{
-				"create": createWebhook(do.CreateWebhook),
+				"create": webhookSecretAction(do.CreateWebhook),
 			},
 		},
 		{
 			Path: "/webhooks/:id", Title: "Webhook", File: "webhook", Group: noMenu, Requires: do.GetWebhook,
 			Show: showWebhook(do.GetWebhook), Actions: map[string]Action{
 				"save":   formAction(do.UpdateWebhook, Result{Text: "The webhook was updated."}),
-				"rotate": createWebhook(do.RotateWebhookSecret),
+				"rotate": webhookSecretAction(do.RotateWebhookSecret),
 				"finish": runWebhookOperation(do.FinishWebhookRotation, api.None{},
 					"The rotation is complete. Events are now signed only with the new secret."),
 				"start": resumeWebhook(do.UpdateWebhook),
@@ -54,8 +54,8 @@ const maxEventsShown = 100
 // name.
 type eventRow struct {
 	api.Event
-	Who actorView
-	At  string
+	Subject          actorView
+	OrganizationName string
 }
 
 func showEvents(list api.Operation[api.EventQuery, api.Events]) func(*Request) (any, error) {
@@ -68,17 +68,17 @@ func showEvents(list api.Operation[api.EventQuery, api.Events]) func(*Request) (
 		for i, event := range page.Events {
 			scoped := visits[event.Organization]
 			if scoped == nil {
-				scoped = req.inOrganization(event.Organization)
+				scoped = req.inOrganizationScope(event.Organization)
 				visits[event.Organization] = scoped
 			}
 			rows[i].Event = event
 			if scoped != req {
-				rows[i].At = scoped.Organization.Name
+				rows[i].OrganizationName = scoped.Organization.Name
 			}
 			if event.User != nil {
-				rows[i].Who = scoped.lookupActor("user:"+event.User.ID, actors)
-				if rows[i].Who.URL == "" && event.User.UserName != "" { // the user was deleted
-					rows[i].Who.Name = event.User.UserName
+				rows[i].Subject = scoped.lookupActor("user:"+event.User.ID, actors)
+				if rows[i].Subject.URL == "" && event.User.UserName != "" { // the user was deleted
+					rows[i].Subject.Name = event.User.UserName
 				}
 			}
 		}
@@ -86,8 +86,8 @@ func showEvents(list api.Operation[api.EventQuery, api.Events]) func(*Request) (
 	}
 }
 
-// inOrganization returns a copy of req that is scoped to the given organization. It is used by region-level pages.
-func (req *Request) inOrganization(organization string) *Request {
+// inOrganizationScope returns a copy of req that is scoped to the given organization. It is used by region-level pages.
+func (req *Request) inOrganizationScope(organization string) *Request {
 	scoped := *req
 	scoped.Organization = Organization{ID: organization}
 	if o, err := runOp(&scoped, api.Do.GetOrganization, api.None{}); err == nil {
@@ -101,11 +101,11 @@ func (req *Request) inOrganization(organization string) *Request {
 type (
 	webhookList struct {
 		api.Webhooks
-		Begins api.WebhookFields
+		InitialValues api.WebhookFields
 	}
 	webhookData struct {
 		api.Webhook
-		Begins api.WebhookFields
+		InitialValues api.WebhookFields
 	}
 )
 
@@ -123,8 +123,8 @@ func showWebhook(get api.Operation[api.None, api.Webhook]) func(*Request) (any, 
 	}
 }
 
-// createWebhook returns an action that creates a webhook or rotates its secret, and then shows the secret once.
-func createWebhook[In any](op api.Operation[In, api.CreatedWebhook]) Action {
+// webhookSecretAction returns an action that creates a webhook or rotates its secret, and then shows the secret once.
+func webhookSecretAction[In any](op api.Operation[In, api.CreatedWebhook]) Action {
 	return func(req *Request) (Result, error) {
 		created, err := runForm(req, op, req.Form, req.ID)
 		return Result{Data: keySecret{Name: created.Name, Secret: string(created.Secret)}, File: "key", Created: true}, err
@@ -157,10 +157,10 @@ func sendTestEvent(op api.Operation[api.None, api.Delivery]) Action {
 		}
 		if delivery.Problem != "" {
 			return Result{
-				Text: "Response: %d after %d ms. %s", Args: []any{delivery.Status, delivery.Took, APIMessage(delivery.Problem)},
+				Text: "Response: %d after %d ms. %s", Args: []any{delivery.Status, delivery.DurationMillis, APIMessage(delivery.Problem)},
 			}, err
 		}
-		return Result{Text: "Response: %d after %d ms.", Args: []any{delivery.Status, delivery.Took}}, err
+		return Result{Text: "Response: %d after %d ms.", Args: []any{delivery.Status, delivery.DurationMillis}}, err
 	}
 }
 

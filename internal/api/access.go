@@ -25,7 +25,7 @@ type AccessOperations struct {
 // AccessFields defines how the identity provider's groups are mapped to teams and roles.
 type AccessFields struct {
 	Mode         string       `json:"mode" is:"enum=auto|manual" doc:"In auto mode, a team is created for each group that matches the filter. In manual mode, groups are mapped to manually created teams. The mappings of the inactive mode are kept but have no effect."`
-	Waiting      bool         `json:"waiting" doc:"Whether the group mappings are on hold. While true, groups are synced but grant no access. Useful when connecting for the first time."`
+	OnHold       bool         `json:"waiting" doc:"Whether the group mappings are on hold. While true, groups are synced but grant no access. Useful when connecting for the first time."`
 	OwnerByGroup bool         `json:"owner_by_group" label:"owner by group" doc:"Whether groups can grant the owner role."`
 	Auto         AutoAccess   `json:"auto"`
 	Manual       ManualAccess `json:"manual"`
@@ -70,8 +70,8 @@ type GroupRole struct {
 
 // GroupState indicates whether a mapped group still exists. It is used only in responses.
 type GroupState struct {
-	Gone bool   `json:"group_gone,omitempty" doc:"Whether the identity provider deleted the group, in which case the mapping has no effect. Ignored in requests."`
-	Now  string `json:"group_now,omitempty" is:"length=128 text=exact" doc:"The ID of a group that can replace the deleted group in the mappings. Set only if exactly one group now has the same name. Ignored in requests."`
+	GroupDeleted  bool   `json:"group_gone,omitempty" doc:"Whether the identity provider deleted the group, in which case the mapping has no effect. Ignored in requests."`
+	ReplacementID string `json:"group_now,omitempty" is:"length=128 text=exact" doc:"The ID of a group that can replace the deleted group in the mappings. Set only if exactly one group now has the same name. Ignored in requests."`
 }
 
 // GroupTeam maps a group to a team.
@@ -152,11 +152,11 @@ type Collision struct {
 
 // TeamChange summarizes how a change to the group mappings affects a team.
 type TeamChange struct {
-	ID   string `json:"id"`
-	Name string `json:"name"`
-	What string `json:"change,omitempty" is:"enum=new|gone" doc:"Set if the team would be created or removed."`
-	Gain int    `json:"gain"`
-	Lose int    `json:"lose"`
+	ID     string `json:"id"`
+	Name   string `json:"name"`
+	Change string `json:"change,omitempty" is:"enum=new|gone" doc:"Set if the team would be created or removed."`
+	Gain   int    `json:"gain"`
+	Lose   int    `json:"lose"`
 }
 
 // RoleChange summarizes how a change to the group mappings affects a role in the organization.
@@ -176,17 +176,17 @@ type PersonChange struct {
 
 // UserAccess lists a user's roles and teams, with the reasons for each.
 type UserAccess struct {
-	Role  string       `json:"role" doc:"The user's built-in role: owner, administrator or member. Empty if the user is deactivated."`
-	Roles []string     `json:"roles" doc:"The user's additional roles, which are defined in the region."`
-	Why   []Reason     `json:"why,omitempty" label:"-"`
-	Teams []UserInTeam `json:"teams"`
+	Role    string       `json:"role" doc:"The user's built-in role: owner, administrator or member. Empty if the user is deactivated."`
+	Roles   []string     `json:"roles" doc:"The user's additional roles, which are defined in the region."`
+	Reasons []Reason     `json:"why,omitempty" label:"-"`
+	Teams   []UserInTeam `json:"teams"`
 
 	WithoutTeam []GroupWithoutTeam `json:"groups_without_team,omitempty" label:"-" doc:"The user's groups that do not match the filter and therefore have no team."`
 }
 
 // ExplanationQuery selects the role or team to explain.
 type ExplanationQuery struct {
-	Of string `json:"of" is:"required text=name" doc:"A role ID, or the ID or name of a team. Roles are matched first."`
+	Target string `json:"of" is:"required text=name" doc:"A role ID, or the ID or name of a team. Roles are matched first."`
 }
 
 // AccessExplanation explains why a user does or does not have a role or team.
@@ -208,10 +208,10 @@ type GroupWithoutTeam struct {
 
 // UserInTeam is a user's membership in a team.
 type UserInTeam struct {
-	ID   string   `json:"id"`
-	Name string   `json:"name"`
-	Role string   `json:"role" is:"enum=member|administrator"`
-	Why  []Reason `json:"why,omitempty"`
+	ID      string   `json:"id"`
+	Name    string   `json:"name"`
+	Role    string   `json:"role" is:"enum=member|administrator"`
+	Reasons []Reason `json:"why,omitempty"`
 }
 
 // Reason is one reason why a user has a role.

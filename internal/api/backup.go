@@ -6,11 +6,11 @@ import "time"
 type LastBackup struct {
 	_ struct{} `doc:"The most recent completed backup from any node."`
 
-	At   *time.Time `json:"at" label:"last backup" none:"never" doc:"When the backup started. It contains every write that was acknowledged before this time. Null if no backup has been taken."`
-	By   string     `json:"by,omitempty" doc:"Who took the backup: operator or an API key."`
-	Size uint64     `json:"size,omitempty" doc:"The size of the backup in bytes."`
-	Seq  uint64     `json:"seq,omitempty" doc:"The sequence number of the last change in the backup."`
-	Late bool       `json:"late" doc:"Whether the backup is overdue, meaning that none has been taken for more than a day."`
+	At      *time.Time `json:"at" label:"last backup" none:"never" doc:"When the backup started. It contains every write that was acknowledged before this time. Null if no backup has been taken."`
+	By      string     `json:"by,omitempty" doc:"Who took the backup: operator or an API key."`
+	Size    uint64     `json:"size,omitempty" doc:"The size of the backup in bytes."`
+	Seq     uint64     `json:"seq,omitempty" doc:"The sequence number of the last change in the backup."`
+	Overdue bool       `json:"late" doc:"Whether the backup is overdue, meaning that none has been taken for more than a day."`
 
 	Warnings []BackupWarning `json:"warnings,omitempty" label:"-" doc:"Problems with scheduled backups, as reported by the reachable nodes."`
 }

@@ -42,10 +42,10 @@ type Caller struct {
 	User         string // ID of the signed-in user; empty for the operator, break-glass sessions, API keys and guests
 	Organization string // the caller's own organization; empty if the caller is not tied to one
 
-	Rights        []string // permissions of an API key or setup link; if empty, the caller is limited only by Authority
+	Permissions   []string // permissions of an API key or setup link; if empty, the caller is limited only by Authority
 	Organizations []string // organizations that a region API key is limited to; empty means all
 	Attributes    []string // user attributes that an API key or webhook receives
-	Guest         bool     // true if the caller uses a setup link and has no account
+	ViaSetupLink  bool     // true if the caller uses a setup link and has no account
 	ReturnURL     string   // where a guest is sent after finishing the setup; may be empty
 }
 
@@ -77,9 +77,9 @@ var impliedBy = map[string][]string{
 // HasScope reports whether the caller's permissions include scope. For any subject, write implies set-up and read, and
 // set-up implies read. Some permissions also grant access to another subject; see impliedBy.
 func (c *Caller) HasScope(scope string) bool {
-	has := func(scope string) bool { return slices.Contains(c.Rights, scope) }
+	has := func(scope string) bool { return slices.Contains(c.Permissions, scope) }
 	subject, action, _ := strings.Cut(scope, ":")
-	return len(c.Rights) == 0 || has(scope) || has(subject+":write") || action == "read" && has(subject+":set-up") ||
+	return len(c.Permissions) == 0 || has(scope) || has(subject+":write") || action == "read" && has(subject+":set-up") ||
 		slices.ContainsFunc(impliedBy[scope], has)
 }
 

@@ -11,7 +11,7 @@ type Credentials struct {
 	AccountKind string     `json:"standing" is:"enum=root|break_glass|invited" doc:"The type of account that the email address belongs to. The credentials are deleted when the address no longer belongs to an account of one of these types."`
 	Passkeys    []Passkey  `json:"passkeys"`
 	Recovery    int        `json:"recovery_codes_left" doc:"The number of unused recovery codes."`
-	Link        *time.Time `json:"setup_link_expires_at" doc:"The expiration time of the most recent unused enrollment link, which may be in the past. Null if there is no such link."`
+	LinkExpires *time.Time `json:"setup_link_expires_at" doc:"The expiration time of the most recent unused enrollment link, which may be in the past. Null if there is no such link."`
 	Created     time.Time  `json:"created_at"`
 	Modified    time.Time  `json:"updated_at"`
 }

@@ -19,15 +19,15 @@ type NewDomain struct {
 
 // Domain is an organization's domain, or an unverified claim to a domain.
 type Domain struct {
-	Name     string        `json:"name" is:"length=253"`
-	State    string        `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"The state of the domain. pending: claimed but not yet verified. verified: verified through DNS. lost: previously verified, but the record has been missing for too long. accepted: added by the operator without verification. unclaimed: listed in a connection request, but the claim was removed."`
-	Belongs  bool          `json:"belongs" label:"leads people here" doc:"Whether the domain currently routes users to the organization."`
-	Record   *DomainRecord `json:"record,omitempty"`
-	Claimed  *time.Time    `json:"claimed_at"`
-	Verified *time.Time    `json:"verified_at" none:"never"`
-	Checked  *time.Time    `json:"checked_at" none:"never"`
-	Missing  *time.Time    `json:"missing_since"`
-	Look     *DomainLook   `json:"look,omitempty"`
+	Name         string        `json:"name" is:"length=253"`
+	State        string        `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"The state of the domain. pending: claimed but not yet verified. verified: verified through DNS. lost: previously verified, but the record has been missing for too long. accepted: added by the operator without verification. unclaimed: listed in a connection request, but the claim was removed."`
+	Belongs      bool          `json:"belongs" label:"leads people here" doc:"Whether the domain currently routes users to the organization."`
+	Record       *DomainRecord `json:"record,omitempty"`
+	Claimed      *time.Time    `json:"claimed_at"`
+	Verified     *time.Time    `json:"verified_at" none:"never"`
+	Checked      *time.Time    `json:"checked_at" none:"never"`
+	MissingSince *time.Time    `json:"missing_since"`
+	CheckResult  *DomainLook   `json:"look,omitempty"`
 }
 
 // DomainRecord is the DNS record that verifies a claim.
@@ -43,10 +43,10 @@ type DomainRecord struct {
 type DomainLook struct {
 	_ struct{} `doc:"The result of the DNS check performed during this request."`
 
-	Outcome   string           `json:"outcome" is:"enum=found|missing|unclear" doc:"The result of the check. found: every resolver that responded returned the record. missing: no resolver returned it. unclear: the resolvers disagree or none responded, so the check is ignored."`
-	Resolvers []DomainSighting `json:"resolvers" label:"-"`
-	FoundAt   string           `json:"found_at,omitempty" label:"-" doc:"The DNS name at which the record was found, if it differs from the expected name."`
-	Enter     string           `json:"enter,omitempty" label:"-" doc:"The record name to enter if your DNS provider appends the domain automatically. Set only when found_at is set."`
+	Outcome      string           `json:"outcome" is:"enum=found|missing|unclear" doc:"The result of the check. found: every resolver that responded returned the record. missing: no resolver returned it. unclear: the resolvers disagree or none responded, so the check is ignored."`
+	Resolvers    []DomainSighting `json:"resolvers" label:"-"`
+	FoundAt      string           `json:"found_at,omitempty" label:"-" doc:"The DNS name at which the record was found, if it differs from the expected name."`
+	RelativeName string           `json:"enter,omitempty" label:"-" doc:"The record name to enter if your DNS provider appends the domain automatically. Set only when found_at is set."`
 }
 
 // DomainSighting is the response of one DNS resolver.

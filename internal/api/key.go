@@ -20,10 +20,10 @@ type KeyOperations struct {
 
 // NewKey is a request to create an API key.
 type NewKey struct {
-	Name       string     `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the key, such as the name of the program that uses it"`
-	Rights     []string   `json:"rights" is:"required items=30 enum=organizations:read|organizations:write|sign-in:read|sign-in:write|domains:read|domains:write|directory-sync:read|directory-sync:write|people:read|people:write|sessions:write|teams:read|teams:write|applications:read|applications:write|events:read|events:write|logs:read|keys:read|keys:write|region:read|region:write|owners:write|backups:read|backups:write|nodes:read|nodes:write" flag:"right" usage:"permission to grant, such as people:read or teams:write" doc:"The permissions of the key. A permission has the form subject:read or subject:write, and write includes read. Each operation lists the permission that it requires. Creating, changing and removing owners requires both people:write and owners:write. The region permissions also cover backups and nodes. In addition, region:write allows importing and restoring any organization, including its owners and credentials."`
-	Expires    *time.Time `json:"expires_at" flag:"expires-in" usage:"lifetime of the key, such as 90d (default: one year)" doc:"When the key expires. Defaults to one year from now; the maximum is five years. Keys and links created with this key expire no later than this key does."`
-	Attributes []string   `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"user attribute that the key can read, such as department" doc:"The user attributes that the key can read. An organization can withhold any of these attributes."`
+	Name        string     `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the key, such as the name of the program that uses it"`
+	Permissions []string   `json:"rights" is:"required items=30 enum=organizations:read|organizations:write|sign-in:read|sign-in:write|domains:read|domains:write|directory-sync:read|directory-sync:write|people:read|people:write|sessions:write|teams:read|teams:write|applications:read|applications:write|events:read|events:write|logs:read|keys:read|keys:write|region:read|region:write|owners:write|backups:read|backups:write|nodes:read|nodes:write" flag:"right" usage:"permission to grant, such as people:read or teams:write" doc:"The permissions of the key. A permission has the form subject:read or subject:write, and write includes read. Each operation lists the permission that it requires. Creating, changing and removing owners requires both people:write and owners:write. The region permissions also cover backups and nodes. In addition, region:write allows importing and restoring any organization, including its owners and credentials."`
+	Expires     *time.Time `json:"expires_at" flag:"expires-in" usage:"lifetime of the key, such as 90d (default: one year)" doc:"When the key expires. Defaults to one year from now; the maximum is five years. Keys and links created with this key expire no later than this key does."`
+	Attributes  []string   `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"user attribute that the key can read, such as department" doc:"The user attributes that the key can read. An organization can withhold any of these attributes."`
 }
 
 // NewRegionKey is a request to create an API key that acts as the operator.
@@ -38,11 +38,11 @@ type Key struct {
 	Kind          string     `json:"kind" is:"enum=program|browser" doc:"The type of key. program: an API key. browser: a console link, including the browser session started from that link."`
 	Name          string     `json:"name" is:"length=200"`
 	Hint          string     `json:"hint" label:"ends with" doc:"The last four characters of the key."`
-	Rights        []string   `json:"rights" none:"all" doc:"The permissions of the key. If empty, the key has all permissions of its creator."`
+	Permissions   []string   `json:"rights" none:"all" doc:"The permissions of the key. If empty, the key has all permissions of its creator."`
 	Organizations []string   `json:"organizations" label:"limited to" none:"all" doc:"The organizations that the key is limited to. If empty, the key is not limited."`
 	Attributes    []string   `json:"attributes" none:"none" doc:"The user attributes that the key can read."`
 	Maker         string     `json:"created_by" label:"made by" doc:"Who created the key, in the same format as in the audit log."`
-	MakerLeft     bool       `json:"creator_left" label:"maker has left" doc:"Whether the key's creator no longer exists or is no longer an owner. The key remains valid, so check whether it is still needed."`
+	CreatorLeft   bool       `json:"creator_left" label:"maker has left" doc:"Whether the key's creator no longer exists or is no longer an owner. The key remains valid, so check whether it is still needed."`
 	Created       time.Time  `json:"created_at"`
 	Expires       time.Time  `json:"expires_at"`
 	LastUsed      *time.Time `json:"last_used_at" none:"never" doc:"When the key was last used. Can lag by up to a minute. Null if the key has never been used."`

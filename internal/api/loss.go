@@ -13,23 +13,23 @@ type LossOperations struct {
 // Loss records the access that was removed by one series of changes. All of the changes were made by the identity
 // provider, or all by the same user.
 type Loss struct {
-	ID          string    `json:"id"`
-	Begun       time.Time `json:"begun_at" label:"begun"`
-	Last        time.Time `json:"last_at" label:"last"`
-	Actor       string    `json:"actor" label:"by" doc:"Who started the changes. This is either a user, or a token or client that the identity provider uses."`
-	People      int       `json:"people" doc:"The number of users who lost access."`
-	Memberships int       `json:"memberships" doc:"The number of group memberships that were lost."`
-	Much        bool      `json:"much" doc:"Whether the loss exceeded the warning thresholds in the guard setting. If so, the owners and the operator were notified."`
-	Partial     bool      `json:"partial,omitempty" doc:"Whether the oldest details of the loss were discarded to save space."`
-	Restored    int       `json:"restored" doc:"The total number of restored group memberships, teams and roles. A group membership is counted only while its restoration is still in effect."`
-	RestoredBy  string    `json:"restored_by,omitempty" label:"restored by"`
-	Until       time.Time `json:"restorable_until" label:"restorable until"`
-	LossCause             // the cause that affected the most users
+	ID            string    `json:"id"`
+	Started       time.Time `json:"begun_at" label:"begun"`
+	Last          time.Time `json:"last_at" label:"last"`
+	Actor         string    `json:"actor" label:"by" doc:"Who started the changes. This is either a user, or a token or client that the identity provider uses."`
+	People        int       `json:"people" doc:"The number of users who lost access."`
+	Memberships   int       `json:"memberships" doc:"The number of group memberships that were lost."`
+	OverThreshold bool      `json:"much" doc:"Whether the loss exceeded the warning thresholds in the guard setting. If so, the owners and the operator were notified."`
+	Partial       bool      `json:"partial,omitempty" doc:"Whether the oldest details of the loss were discarded to save space."`
+	Restored      int       `json:"restored" doc:"The total number of restored group memberships, teams and roles. A group membership is counted only while its restoration is still in effect."`
+	RestoredBy    string    `json:"restored_by,omitempty" label:"restored by"`
+	Until         time.Time `json:"restorable_until" label:"restorable until"`
+	LossCause               // the cause that affected the most users
 }
 
 // LossCause describes why access was lost.
 type LossCause struct {
-	Why string `json:"why,omitempty" doc:"A human-readable description of the cause. For a whole loss, this is the cause that affected the most users."`
+	Description string `json:"why,omitempty" doc:"A human-readable description of the cause. For a whole loss, this is the cause that affected the most users."`
 
 	Reason string `json:"-"` // format string for the Why field, used for translation
 	Values []any  `json:"-"`
@@ -72,11 +72,11 @@ type LossOfUser struct {
 
 // LostThing is an account, group membership, team membership or role that a user lost.
 type LostThing struct {
-	What    string     `json:"what" is:"enum=account|group|team|role" doc:"The type of access that was lost. \"group\" is a group membership, including the teams and roles that it granted. \"team\" and \"role\" are used only if no group membership was lost."`
+	Kind    string     `json:"what" is:"enum=account|group|team|role" doc:"The type of access that was lost. \"group\" is a group membership, including the teams and roles that it granted. \"team\" and \"role\" are used only if no group membership was lost."`
 	ID      string     `json:"id,omitempty" doc:"The ID of the group or team."`
 	Name    string     `json:"name,omitempty"`
 	Role    string     `json:"role,omitempty" doc:"The role in the team or organization."`
-	Now     string     `json:"now" is:"enum=lost|restored|returned" doc:"The current state. restored: an owner restored the access. returned: the user regained the access in another way."`
+	State   string     `json:"now" is:"enum=lost|restored|returned" doc:"The current state. restored: an owner restored the access. returned: the user regained the access in another way."`
 	At      *time.Time `json:"at,omitempty" doc:"When the access was lost. Omitted for losses that were recorded before v0.6."`
 	Actor   string     `json:"actor,omitempty" label:"by"`
 	Request string     `json:"request_id,omitempty" label:"request" doc:"The ID of the identity provider request that caused the loss."`
@@ -87,7 +87,7 @@ type LostThing struct {
 type LostGroup struct {
 	ID          string `json:"id,omitempty" doc:"The ID of the group. Omitted if the group is no longer known."`
 	DisplayName string `json:"display_name,omitempty"`
-	Now         string `json:"now" is:"enum=lost|restored|returned" doc:"The current state. lost: the user is not in the group. restored: an owner restored the membership. returned: the identity provider added the user again."`
+	State       string `json:"now" is:"enum=lost|restored|returned" doc:"The current state. lost: the user is not in the group. restored: an owner restored the membership. returned: the identity provider added the user again."`
 }
 
 // LossRestoration selects the parts of a loss to restore. Only access that matches all filters is restored.
@@ -101,7 +101,7 @@ type LossRestoration struct {
 // LossRestored is the result of restoring a loss.
 type LossRestored struct {
 	Loss
-	LeftOut int `json:"left_out" label:"left out" doc:"The number of users who were skipped because they are deactivated or deleted."`
+	Skipped int `json:"left_out" label:"left out" doc:"The number of users who were skipped because they are deactivated or deleted."`
 }
 
 // RestorationEnd is a request to remove restored access, optionally for only one user.

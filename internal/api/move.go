@@ -46,10 +46,10 @@ type MoveStatus struct {
 
 // MoveTask is a manual task that a move requires.
 type MoveTask struct {
-	Who    string `json:"who" is:"enum=operator|owner|people"`
-	What   string `json:"what"`
-	Value  string `json:"value,omitempty" doc:"The new URL, or the name of the affected resource."`
-	Before bool   `json:"before,omitempty" doc:"Whether the task must be completed before the move."`
+	Assignee    string `json:"who" is:"enum=operator|owner|people"`
+	Description string `json:"what"`
+	Value       string `json:"value,omitempty" doc:"The new URL, or the name of the affected resource."`
+	BeforeMove  bool   `json:"before,omitempty" doc:"Whether the task must be completed before the move."`
 }
 
 // IsAddress reports whether Value is a URL to configure, as opposed to a name.

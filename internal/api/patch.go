@@ -47,7 +47,7 @@ func applyFields(patch map[string]any, current, next any) error {
 	if err != nil {
 		return err
 	}
-	if data, err = json.Marshal(merge(fields, patch)); err != nil {
+	if data, err = json.Marshal(mergeFields(fields, patch)); err != nil {
 		return err
 	}
 	return json.Unmarshal(data, next)
@@ -65,13 +65,13 @@ func decodeObject(data []byte) (fields map[string]any, err error) {
 	return fields, decoder.Decode(&fields)
 }
 
-// merge recursively copies the fields of src into dst and returns dst.
-func merge(dst, src map[string]any) map[string]any {
+// mergeFields recursively copies the fields of src into dst and returns dst.
+func mergeFields(dst, src map[string]any) map[string]any {
 	for name, value := range src {
 		old, oldIsObject := dst[name].(map[string]any)
 		next, nextIsObject := value.(map[string]any)
 		if oldIsObject && nextIsObject {
-			value = merge(old, next)
+			value = mergeFields(old, next)
 		}
 		dst[name] = value
 	}

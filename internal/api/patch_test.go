@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestPatch_changesOnlyGivenFields(t *testing.T) {
+func TestPatch_changesOnlySpecifiedFields(t *testing.T) {
 	current := Settings{
 		Plans: []Plan{{Name: "business", SignIn: true, SCIM: true}}, DefaultPlan: "business", Version: 1<<60 + 1,
 	}

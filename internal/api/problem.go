@@ -4,13 +4,13 @@ package api
 type Problem struct {
 	_ struct{} `doc:"A problem details object (RFC 9457)."`
 
-	Type      string  `json:"type" doc:"The problem type. The value is either \"about:blank\" or a URN that starts with \"urn:domicile:problem:\"."`
-	Title     string  `json:"title"`
-	Status    int     `json:"status"`
-	Detail    string  `json:"detail,omitempty"`
-	Field     string  `json:"field,omitempty" doc:"The body field or query parameter that caused the error."`
-	Also      []Fault `json:"also,omitempty" doc:"Additional errors that were found in the same request."`
-	RequestID string  `json:"request_id,omitempty" doc:"The ID of the request, for finding it in the server logs."`
+	Type        string  `json:"type" doc:"The problem type. The value is either \"about:blank\" or a URN that starts with \"urn:domicile:problem:\"."`
+	Title       string  `json:"title"`
+	Status      int     `json:"status"`
+	Detail      string  `json:"detail,omitempty"`
+	Field       string  `json:"field,omitempty" doc:"The body field or query parameter that caused the error."`
+	OtherErrors []Fault `json:"also,omitempty" doc:"Additional errors that were found in the same request."`
+	RequestID   string  `json:"request_id,omitempty" doc:"The ID of the request, for finding it in the server logs."`
 
 	Preview *AccessPreview `json:"access_preview,omitempty" doc:"An up-to-date preview. Set if group mappings were rejected because their effect no longer matches the earlier preview."`
 }

@@ -7,7 +7,7 @@ type Quiet struct {
 	_ struct{} `doc:"The status of quiet mode. After a region is restored from a backup, it sends no emails, webhooks or logout notifications until an operator confirms that it is the production region."`
 
 	Since    *time.Time `json:"since" label:"quiet since" none:"not quiet" doc:"When the region was restored. Null if the region is not in quiet mode."`
-	Mails    int        `json:"mails" doc:"The number of pending emails."`
+	Emails   int        `json:"mails" doc:"The number of pending emails."`
 	Logouts  int        `json:"logouts" doc:"The number of pending logout notifications for applications."`
 	Webhooks int        `json:"webhooks" doc:"The number of webhooks for which delivery is on hold, whether or not they have pending events."`
 }

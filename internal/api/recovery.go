@@ -28,27 +28,27 @@ type Backup struct {
 
 // Recovery selects what to restore, and from which backup.
 type Recovery struct {
-	Backup  string   `json:"backup" is:"length=200 text=name" flag:"from" usage:"name of the backup, or a time such as 2030-01-31T12:00:00Z to use the last backup before that time; omit if you only want to undo a deletion" doc:"The name of the backup, or a time. A time selects the last backup taken before it. Omit this field if you only want to undo the deletion of the organization."`
-	Parts   []string `json:"parts" is:"items=20 enum=settings|brand|schemas|people|teams|rules|roles|domains|sign-in|webhooks|credentials" flag:"only" usage:"restore only this part: settings, brand, schemas, people, teams, rules, roles, domains, sign-in, webhooks or credentials" doc:"The parts to restore. If empty, all parts are restored."`
-	Also    []string `json:"also" is:"items=1000 length=255 text=word" flag:"also" usage:"ID of an additional item to restore, for items that are not restored by default" doc:"The IDs of additional items to restore. Use this for items that are not restored by default."`
-	Exactly bool     `json:"exactly" flag:"exactly" usage:"also remove items that were created manually after the backup" doc:"Whether to also remove items that were created manually after the backup."`
+	Backup      string   `json:"backup" is:"length=200 text=name" flag:"from" usage:"name of the backup, or a time such as 2030-01-31T12:00:00Z to use the last backup before that time; omit if you only want to undo a deletion" doc:"The name of the backup, or a time. A time selects the last backup taken before it. Omit this field if you only want to undo the deletion of the organization."`
+	Parts       []string `json:"parts" is:"items=20 enum=settings|brand|schemas|people|teams|rules|roles|domains|sign-in|webhooks|credentials" flag:"only" usage:"restore only this part: settings, brand, schemas, people, teams, rules, roles, domains, sign-in, webhooks or credentials" doc:"The parts to restore. If empty, all parts are restored."`
+	ExtraIDs    []string `json:"also" is:"items=1000 length=255 text=word" flag:"also" usage:"ID of an additional item to restore, for items that are not restored by default" doc:"The IDs of additional items to restore. Use this for items that are not restored by default."`
+	RemoveNewer bool     `json:"exactly" flag:"exactly" usage:"also remove items that were created manually after the backup" doc:"Whether to also remove items that were created manually after the backup."`
 
 	WithoutUndo bool `json:"without_undo" flag:"without-undo" usage:"skip the backup that is normally taken first, so the restore cannot be undone" doc:"Whether to skip the backup that is normally taken first. Use this when continuing an earlier request."`
 }
 
 // Recovered is the result of a recovery or of its preview.
 type Recovered struct {
-	Backup Backup         `json:"backup"`
-	Done   int            `json:"done" doc:"The number of steps that were applied, or would be applied in a preview."`
-	Left   int            `json:"left" doc:"The number of steps that remained when the time limit was reached. A preview is complete only if this is 0."`
-	Gain   int            `json:"gain" doc:"The number of users who gain a team or role."`
-	Lose   int            `json:"lose" doc:"The number of users who lose a team or role."`
-	Steps  []RecoveryStep `json:"steps" doc:"The steps of the recovery. The list includes steps that cannot be applied and steps that you must select explicitly."`
-	More   int            `json:"more,omitempty" doc:"Always 0, because all steps are listed."`
+	Backup    Backup         `json:"backup"`
+	Applied   int            `json:"done" doc:"The number of steps that were applied, or would be applied in a preview."`
+	Remaining int            `json:"left" doc:"The number of steps that remained when the time limit was reached. A preview is complete only if this is 0."`
+	Gain      int            `json:"gain" doc:"The number of users who gain a team or role."`
+	Lose      int            `json:"lose" doc:"The number of users who lose a team or role."`
+	Steps     []RecoveryStep `json:"steps" doc:"The steps of the recovery. The list includes steps that cannot be applied and steps that you must select explicitly."`
+	More      int            `json:"more,omitempty" doc:"Always 0, because all steps are listed."`
 
-	Undo     string   `json:"undo,omitempty" doc:"The backup that was taken before the recovery. To undo the recovery, restore this backup. In that request, set \"exactly\" to true and pass the IDs from \"undo_also\" in \"also\"."`
-	UndoAlso []string `json:"undo_also,omitempty" doc:"The IDs of the items that the recovery disabled, revoked or replaced. Select these items when you undo the recovery."`
-	Doubts   []string `json:"doubts,omitempty" doc:"Data that may have changed since the backup. Set if the organization was deleted without a copy being saved."`
+	UndoBackup string   `json:"undo,omitempty" doc:"The backup that was taken before the recovery. To undo the recovery, restore this backup. In that request, set \"exactly\" to true and pass the IDs from \"undo_also\" in \"also\"."`
+	UndoAlso   []string `json:"undo_also,omitempty" doc:"The IDs of the items that the recovery disabled, revoked or replaced. Select these items when you undo the recovery."`
+	Doubts     []string `json:"doubts,omitempty" doc:"Data that may have changed since the backup. Set if the organization was deleted without a copy being saved."`
 }
 
 // RecoveryStep describes one item that a recovery considers. The item is not necessarily restored.
@@ -58,10 +58,10 @@ type RecoveryStep struct {
 	Name    string `json:"name"`
 	Change  string `json:"change" is:"enum=returns|changes|goes" doc:"The type of change. returns: the item is re-created. changes: the item is reset to its state in the backup. goes: the item is removed because it was created after the backup."`
 	Outcome string `json:"outcome" is:"enum=done|chosen|refused|skipped|untried" doc:"The result of the step. chosen: the step is applied only if you list its ID in the \"also\" field. refused: the item cannot be restored. skipped: the item is left unchanged, and no data is lost. untried: the preview ran out of time before this step."`
-	Why     string `json:"why,omitempty" doc:"Why the step was rejected, was skipped, or must be selected explicitly. This field can also describe what the step does not restore."`
+	Reason  string `json:"why,omitempty" doc:"Why the step was rejected, was skipped, or must be selected explicitly. This field can also describe what the step does not restore."`
 
-	Fields []RecoveryField `json:"fields,omitempty" doc:"The fields that the step changes, or would change if it were selected."`
-	Widens bool            `json:"widens,omitempty" doc:"Whether the step grants more access or discloses more data."`
+	Fields       []RecoveryField `json:"fields,omitempty" doc:"The fields that the step changes, or would change if it were selected."`
+	WidensAccess bool            `json:"widens,omitempty" doc:"Whether the step grants more access or discloses more data."`
 }
 
 // RecoveryField is a value that a step changes.

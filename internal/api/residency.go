@@ -70,7 +70,7 @@ type Called struct {
 type RegionAdmin struct {
 	ID            string     `json:"id"`
 	Name          string     `json:"name"`
-	Rights        []string   `json:"rights" doc:"The permissions of the key. If empty, the key has all permissions."`
+	Permissions   []string   `json:"rights" doc:"The permissions of the key. If empty, the key has all permissions."`
 	Organizations []string   `json:"organizations" doc:"The organizations that the key is limited to. If empty, the key is not limited."`
 	LastUsed      *time.Time `json:"last_used_at"`
 	LastIP        string     `json:"last_ip"`

@@ -27,7 +27,7 @@ type PersonSession struct {
 	Agent      string     `json:"agent" doc:"The browser family."`
 	Address    string     `json:"address" doc:"The IP address from which the session was created."`
 	Created    time.Time  `json:"created_at"`
-	Seen       *time.Time `json:"last_seen_at" none:"never" doc:"When the session was last used. Can lag by a few minutes. Null if the session has not been used since it was created."`
+	LastSeen   *time.Time `json:"last_seen_at" none:"never" doc:"When the session was last used. Can lag by a few minutes. Null if the session has not been used since it was created."`
 	Expires    time.Time  `json:"expires_at" doc:"When the session expires unless it is used again."`
 }
 

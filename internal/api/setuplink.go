@@ -13,16 +13,16 @@ type NewSetupLink struct {
 
 // SetupLink describes a setup link, without its secret URL.
 type SetupLink struct {
-	ID        string     `json:"id"`
-	Name      string     `json:"name" is:"length=200" label:"for"`
-	Steps     []string   `json:"steps"`
-	ReturnURL string     `json:"return_url,omitempty" label:"returns to"`
-	Maker     string     `json:"created_by" label:"made by" doc:"Who created the link, in the same format as in the audit log."`
-	MakerLeft bool       `json:"creator_left" label:"maker has left" doc:"Whether the link's creator no longer exists or is no longer an owner."`
-	Created   time.Time  `json:"created_at"`
-	Expires   time.Time  `json:"expires_at"`
-	Opened    *time.Time `json:"opened_at" none:"not yet" doc:"When the link was first opened. Null if it has not been opened yet."`
-	LastUsed  *time.Time `json:"last_used_at" none:"never" doc:"When the link was last used. Can lag by up to a minute. Null if the link has never been used."`
+	ID          string     `json:"id"`
+	Name        string     `json:"name" is:"length=200" label:"for"`
+	Steps       []string   `json:"steps"`
+	ReturnURL   string     `json:"return_url,omitempty" label:"returns to"`
+	Maker       string     `json:"created_by" label:"made by" doc:"Who created the link, in the same format as in the audit log."`
+	CreatorLeft bool       `json:"creator_left" label:"maker has left" doc:"Whether the link's creator no longer exists or is no longer an owner."`
+	Created     time.Time  `json:"created_at"`
+	Expires     time.Time  `json:"expires_at"`
+	Opened      *time.Time `json:"opened_at" none:"not yet" doc:"When the link was first opened. Null if it has not been opened yet."`
+	LastUsed    *time.Time `json:"last_used_at" none:"never" doc:"When the link was last used. Can lag by up to a minute. Null if the link has never been used."`
 }
 
 // CreatedSetupLink is a new setup link with its URL. No other response includes the URL.

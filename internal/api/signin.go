@@ -8,7 +8,7 @@ type SignInRow struct {
 
 	ID         string    `json:"id"`
 	At         time.Time `json:"at"`
-	Way        string    `json:"way" is:"enum=provider|local|break_glass" doc:"The sign-in method. provider: through the identity provider. local: with a passkey or code. break_glass: with a break-glass address."`
+	Method     string    `json:"way" is:"enum=provider|local|break_glass" doc:"The sign-in method. provider: through the identity provider. local: with a passkey or code. break_glass: with a break-glass address."`
 	Outcome    string    `json:"outcome" is:"enum=signed_in|refused" doc:"Whether the sign-in succeeded or was refused."`
 	Reason     string    `json:"reason,omitempty" doc:"For refusals, the reason code, such as not_provisioned."`
 	Exact      string    `json:"exact_reason,omitempty" doc:"For refusals, the most specific reason code. It can differ from the reason field, which maps some newer codes to older ones. For example, the reason field reports newcomer_domain as newcomer_email."`

@@ -36,17 +36,17 @@ type SyncRow struct {
 	Operations string          `json:"operations,omitempty" doc:"The operations of a PATCH request, as the server interpreted them."`
 	Changes    []string        `json:"changes"`
 	Quirks     []string        `json:"courtesies"`
-	LeftOut    []string        `json:"left_out,omitempty" doc:"The attributes and members in the request that were ignored because they do not exist."`
+	Ignored    []string        `json:"left_out,omitempty" doc:"The attributes and members in the request that were ignored because they do not exist."`
 	Document   json.RawMessage `json:"document,omitempty" sheet:"-" doc:"The resource as it was stored, or the redacted body of a failed request. Returned only when you get a single entry."`
 }
 
 // SyncCounts holds summary statistics for the sync log.
 type SyncCounts struct {
-	Rows        int        `json:"rows"`
-	Failures    uint64     `json:"failures" doc:"The total number of failures, including those that are no longer in the log."`
-	LastFailure *time.Time `json:"last_failure_at"`
-	NotifiedAt  *time.Time `json:"notified_at" doc:"When the owners were last notified."`
-	Missing     *time.Time `json:"missing_until" doc:"If entries were dropped because the log was full, the end of the affected period. Null if no entries are missing."`
+	Rows         int        `json:"rows"`
+	Failures     uint64     `json:"failures" doc:"The total number of failures, including those that are no longer in the log."`
+	LastFailure  *time.Time `json:"last_failure_at"`
+	NotifiedAt   *time.Time `json:"notified_at" doc:"When the owners were last notified."`
+	MissingUntil *time.Time `json:"missing_until" doc:"If entries were dropped because the log was full, the end of the affected period. Null if no entries are missing."`
 }
 
 // SyncLog is a page of the sync log, newest first.

@@ -23,11 +23,11 @@ type TeamFields struct {
 type Team struct {
 	ID string `json:"id"`
 	TeamFields
-	ReferenceID string     `json:"reference_id,omitempty" doc:"The team's ID in your own database."`
-	Source      string     `json:"source" is:"enum=hand|group" doc:"How the team was created. hand: manually. group: from an identity provider group."`
-	Group       *UserGroup `json:"group,omitempty" doc:"The group that the team was created from."`
-	Members     int        `json:"members"`
-	Twin        bool       `json:"same_name,omitempty" label:"same name" doc:"Whether another team has the same name."`
+	ReferenceID   string     `json:"reference_id,omitempty" doc:"The team's ID in your own database."`
+	Source        string     `json:"source" is:"enum=hand|group" doc:"How the team was created. hand: manually. group: from an identity provider group."`
+	Group         *UserGroup `json:"group,omitempty" doc:"The group that the team was created from."`
+	Members       int        `json:"members"`
+	DuplicateName bool       `json:"same_name,omitempty" label:"same name" doc:"Whether another team has the same name."`
 }
 
 // Teams is a page of teams.
@@ -52,7 +52,7 @@ type TeamMember struct {
 	UserName    string   `json:"user_name"`
 	DisplayName string   `json:"display_name"`
 	Role        string   `json:"role" is:"enum=member|administrator"`
-	Why         []Reason `json:"why"`
+	Reasons     []Reason `json:"why"`
 }
 
 // TeamMembers is a page of team members.

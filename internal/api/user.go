@@ -158,7 +158,7 @@ type Renaming struct {
 type RenamingCollision struct {
 	ID      string `json:"id"`
 	Address string `json:"address"`
-	With    string `json:"with" doc:"The conflicting user, who already has this user name or would be assigned it first."`
+	OtherID string `json:"with" doc:"The conflicting user, who already has this user name or would be assigned it first."`
 }
 
 // UserQuery selects a page of an organization's users.

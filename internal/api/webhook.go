@@ -28,24 +28,24 @@ type WebhookFields struct {
 type Webhook struct {
 	ID string `json:"id"`
 	WebhookFields
-	Rotating bool       `json:"rotating" doc:"Whether events are also signed with the previous secret."`
-	Cursor   string     `json:"cursor" doc:"The ID of the last event that was delivered or abandoned."`
-	Failing  *time.Time `json:"failing_since" label:"failing since" none:"no" doc:"When attempts to deliver the next event began failing. Null if delivery is not failing."`
-	Gone     *time.Time `json:"gone_since" label:"gone since" none:"no" doc:"When the webhook was paused because the receiver responded with 410 Gone. Null if that has not happened. To resume delivery where it stopped, set paused to false."`
-	Resume   *time.Time `json:"waits_until" label:"waits until" none:"no" doc:"When delivery will resume, if the receiver requested a delay with a Retry-After header. Null if there is no such delay."`
-	Created  time.Time  `json:"created_at"`
-	Modified time.Time  `json:"updated_at"`
-	Tries    []Delivery `json:"deliveries" label:"-" doc:"The most recent delivery attempts, newest first."`
+	Rotating     bool       `json:"rotating" doc:"Whether events are also signed with the previous secret."`
+	Cursor       string     `json:"cursor" doc:"The ID of the last event that was delivered or abandoned."`
+	FailingSince *time.Time `json:"failing_since" label:"failing since" none:"no" doc:"When attempts to deliver the next event began failing. Null if delivery is not failing."`
+	GoneSince    *time.Time `json:"gone_since" label:"gone since" none:"no" doc:"When the webhook was paused because the receiver responded with 410 Gone. Null if that has not happened. To resume delivery where it stopped, set paused to false."`
+	ResumeAt     *time.Time `json:"waits_until" label:"waits until" none:"no" doc:"When delivery will resume, if the receiver requested a delay with a Retry-After header. Null if there is no such delay."`
+	Created      time.Time  `json:"created_at"`
+	Modified     time.Time  `json:"updated_at"`
+	Deliveries   []Delivery `json:"deliveries" label:"-" doc:"The most recent delivery attempts, newest first."`
 }
 
 // Delivery is one attempt to deliver an event.
 type Delivery struct {
-	Event   string    `json:"event" doc:"The ID of the event. Empty for a test event."`
-	Type    string    `json:"type"`
-	Time    time.Time `json:"time"`
-	Status  int       `json:"status" doc:"The HTTP status of the response, or 0 if there was no response."`
-	Took    int       `json:"duration_ms"`
-	Problem string    `json:"problem,omitempty" doc:"If there was no response, the reason why. If the response was a redirect, the redirect target."`
+	Event          string    `json:"event" doc:"The ID of the event. Empty for a test event."`
+	Type           string    `json:"type"`
+	Time           time.Time `json:"time"`
+	Status         int       `json:"status" doc:"The HTTP status of the response, or 0 if there was no response."`
+	DurationMillis int       `json:"duration_ms"`
+	Problem        string    `json:"problem,omitempty" doc:"If there was no response, the reason why. If the response was a redirect, the redirect target."`
 }
 
 // CreatedWebhook is a webhook with its new signing secret. No other response includes the secret.

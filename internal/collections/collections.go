@@ -41,9 +41,9 @@ func Count[T any](rows iter.Seq[T]) (n int) {
 	return n
 }
 
-// ExactOrSimilar chooses which of two predicates a search should use. It returns the predicate for exact matches if any
+// ChooseMatcher chooses which of two predicates a search should use. It returns the predicate for exact matches if any
 // row satisfies it, and the predicate for similar matches otherwise.
-func ExactOrSimilar[T any](rows iter.Seq[T], exact, similar func(T) bool) func(T) bool {
+func ChooseMatcher[T any](rows iter.Seq[T], exact, similar func(T) bool) func(T) bool {
 	for row := range rows {
 		if exact(row) {
 			return exact

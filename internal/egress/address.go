@@ -94,9 +94,9 @@ func (c addressClassifier) classify(addr netip.Addr) addressClass {
 	}
 }
 
-// CanAllow reports whether adding a network to Config.AllowPrivate can have any effect. Loopback, link-local and other
+// CanAllowNetwork reports whether adding a network to Config.AllowPrivate can have any effect. Loopback, link-local and other
 // special-use networks always stay blocked.
-func CanAllow(network netip.Prefix) bool {
+func CanAllowNetwork(network netip.Prefix) bool {
 	classifier := newAddressClassifier()
 	network = network.Masked()
 	within := func(blocked netip.Prefix) bool {

@@ -73,7 +73,7 @@ func New(cfg Config) *Client {
 	cfg.UserAgent = cmp.Or(cfg.UserAgent, defaultAgent)
 
 	c := &Client{cfg: cfg, addresses: newAddressClassifier()}
-	c.dialer = &net.Dialer{Timeout: cfg.ConnectTimeout, Control: c.control, Resolver: cfg.Resolver}
+	c.dialer = &net.Dialer{Timeout: cfg.ConnectTimeout, Control: c.checkDialAddress, Resolver: cfg.Resolver}
 	c.transport = &http.Transport{
 		Proxy:                  nil, // ignore proxy settings in the environment
 		DialContext:            c.dial,
@@ -96,9 +96,9 @@ func New(cfg Config) *Client {
 	return c
 }
 
-// HTTP returns the guarded http.Client, for libraries that require one. That client does not follow redirects. Its
+// HTTPClient returns the guarded http.Client, for libraries that require one. That client does not follow redirects. Its
 // errors are of type *url.Error and wrap an *Error.
-func (c *Client) HTTP() *http.Client { return c.http }
+func (c *Client) HTTPClient() *http.Client { return c.http }
 
 // Dial opens a TCP connection if the address is allowed.
 func (c *Client) Dial(ctx context.Context, network, address string) (net.Conn, error) {
@@ -191,9 +191,9 @@ func unwrapURLError(err error) error {
 	return wrapError(err)
 }
 
-// control is the dialer's Control function. It runs for every address after DNS resolution, and rejects a disallowed
+// checkDialAddress is the dialer's Control function. It runs for every address after DNS resolution, and rejects a disallowed
 // address before any packet is sent.
-func (c *Client) control(network, address string, _ syscall.RawConn) error {
+func (c *Client) checkDialAddress(network, address string, _ syscall.RawConn) error {
 	if network != "tcp4" && network != "tcp6" {
 		return fmt.Errorf("%w: network %s", ErrRefusedAddress, network)
 	}

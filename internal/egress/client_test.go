@@ -31,7 +31,7 @@ func startServer(t *testing.T, h http.HandlerFunc) string {
 
 func newTestClient(t *testing.T, cfg Config) *Client {
 	t.Helper()
-	cfg.BeforeConnect = egresstest.LoopbackOnly(t)
+	cfg.BeforeConnect = egresstest.AllowLoopbackOnly(t)
 	c := New(cfg)
 	t.Cleanup(c.transport.CloseIdleConnections)
 	return c
@@ -151,7 +151,7 @@ func TestAttack39_redirectIsNotFollowed(t *testing.T) {
 	if err := c.GetJSON(t.Context(), url, 0, &v); !errors.As(err, &status) || status.Code != 307 {
 		t.Errorf("error = %v", err)
 	}
-	resp, err := c.HTTP().Post(url, "text/plain", strings.NewReader("code and secret"))
+	resp, err := c.HTTPClient().Post(url, "text/plain", strings.NewReader("code and secret"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -200,7 +200,7 @@ func TestAttack41_slowResponsesTimeOut(t *testing.T) {
 			if err := c.GetJSON(t.Context(), tt.url, 0, &v); !errors.Is(err, ErrTimeout) {
 				t.Fatalf("GetJSON = %v, want timeout", err)
 			}
-			resp, err := c.HTTP().Get(tt.url)
+			resp, err := c.HTTPClient().Get(tt.url)
 			if err == nil {
 				_, err = io.ReadAll(resp.Body)
 				resp.Body.Close()
@@ -331,7 +331,7 @@ func TestClient_setsUserAgent(t *testing.T) {
 		if test.own != "" {
 			req.Header.Set("User-Agent", test.own)
 		}
-		resp, err := newTestClient(t, cfg).HTTP().Do(req)
+		resp, err := newTestClient(t, cfg).HTTPClient().Do(req)
 		if err != nil {
 			t.Fatal(err)
 		}

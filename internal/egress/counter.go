@@ -36,7 +36,7 @@ var DefaultCounter = NewCounter()
 func WithCounting(ctx context.Context, kind Kind, host string) context.Context {
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{ConnectDone: func(_, address string, err error) {
 		if !errors.Is(err, ErrRefusedAddress) { // no packet is sent to a rejected address
-			DefaultCounter.count(kind, host, address)
+			DefaultCounter.record(kind, host, address)
 		}
 	}})
 }
@@ -71,7 +71,7 @@ func NewCounter() *Counter {
 	return &Counter{NewDestination: make(chan struct{}, 1), index: make(map[[3]string]int)}
 }
 
-func (counter *Counter) count(kind Kind, host, address string) {
+func (counter *Counter) record(kind Kind, host, address string) {
 	now := time.Now().UTC().Truncate(time.Second)
 	counter.Add(api.Called{Kind: string(kind), Host: host, Address: address, Count: 1, First: now, Last: now})
 }
@@ -102,8 +102,8 @@ func (counter *Counter) Add(c api.Called) {
 	}
 }
 
-// Rows returns all destinations. Later calls return them in the same order, with new ones at the end.
-func (counter *Counter) Rows() []api.Called {
+// Destinations returns all destinations. Later calls return them in the same order, with new ones at the end.
+func (counter *Counter) Destinations() []api.Called {
 	counter.mu.Lock()
 	defer counter.mu.Unlock()
 	return slices.Clone(counter.rows)

@@ -17,7 +17,7 @@ func TestDial_isCounted(t *testing.T) {
 	defer listener.Close()
 	address := listener.Addr().String()
 	count := func() uint64 {
-		rows := DefaultCounter.Rows()
+		rows := DefaultCounter.Destinations()
 		if i := slices.IndexFunc(rows, func(c api.Called) bool { return c.Kind == "mail" && c.Address == address }); i >= 0 {
 			return rows[i].Count
 		}
@@ -30,17 +30,17 @@ func TestDial_isCounted(t *testing.T) {
 	}
 	defer conn.Close()
 	if count() != before+1 {
-		t.Errorf("counted: %+v", DefaultCounter.Rows())
+		t.Errorf("counted: %+v", DefaultCounter.Destinations())
 	}
 }
 
-func TestCounter_limitsNumberOfRows(t *testing.T) {
+func TestCounter_limitsNumberOfDestinations(t *testing.T) {
 	counter := NewCounter()
 	for i := range maxHosts + 100 {
-		counter.count(ToApplication, strconv.Itoa(i), strconv.Itoa(i))
+		counter.record(ToApplication, strconv.Itoa(i), strconv.Itoa(i))
 	}
-	counter.count(ToApplication, "0", "0")
-	rows := counter.Rows()
+	counter.record(ToApplication, "0", "0")
+	rows := counter.Destinations()
 	if last := rows[len(rows)-1]; len(rows) != maxHosts+1 || rows[0].Count != 2 ||
 		rows[maxAddresses].Address != overflowLabel || last.Host != overflowLabel || last.Count != 100 {
 		t.Errorf("%d rows, from %+v to %+v", len(rows), rows[0], last)

@@ -6,6 +6,6 @@
 // defeats DNS rebinding. It also never follows redirects, never uses a proxy from the environment, and limits the
 // duration and size of every response.
 //
-// ForEndpoint returns a separate, unguarded client that can reach only one endpoint, chosen by the operator. Collector
+// NewEndpointClient returns a separate, unguarded client that can reach only one endpoint, chosen by the operator. Collector
 // applies a similar restriction to the OpenTelemetry exporters.
 package egress

@@ -15,10 +15,10 @@ const (
 	endpointMaxBody = 64 << 10
 )
 
-// ForEndpoint returns a client that can reach only the scheme, host and port of the given URL. The client reads only
+// NewEndpointClient returns a client that can reach only the scheme, host and port of the given URL. The client reads only
 // small responses. Use it for the hosting platform's own services, whose addresses the guarded client rejects. The URL
 // must come from the operator, never from a tenant.
-func ForEndpoint(kind Kind, endpoint *url.URL) *http.Client {
+func NewEndpointClient(kind Kind, endpoint *url.URL) *http.Client {
 	return &http.Client{
 		Timeout:       endpointTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestForEndpoint_reachesOnlyItsEndpoint(t *testing.T) {
+func TestNewEndpointClient_reachesOnlyItsEndpoint(t *testing.T) {
 	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		t.Error("another server was called")
 	}))
@@ -35,7 +35,7 @@ func TestForEndpoint_reachesOnlyItsEndpoint(t *testing.T) {
 		_, err = io.Copy(io.Discard, resp.Body)
 		return resp.StatusCode, err
 	}
-	client := ForEndpoint(ToCredentials, endpoint)
+	client := NewEndpointClient(ToCredentials, endpoint)
 	if status, err := get(client, server.URL); status != http.StatusFound || err != nil {
 		t.Errorf("a redirect: %d, %v", status, err)
 	}
@@ -46,7 +46,7 @@ func TestForEndpoint_reachesOnlyItsEndpoint(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", address, err, want)
 		}
 	}
-	if _, err := get(New(Config{AllowHTTP: true}).HTTP(), server.URL); !errors.Is(err, ErrRefusedAddress) {
+	if _, err := get(New(Config{AllowHTTP: true}).HTTPClient(), server.URL); !errors.Is(err, ErrRefusedAddress) {
 		t.Errorf("the guarded client reaches the endpoint: %v", err)
 	}
 }

@@ -120,7 +120,7 @@ func (q *queryConn) Write(message []byte) (int, error) {
 }
 
 func (q *queryConn) send(message []byte, server netip.AddrPort) (int, error) {
-	DefaultCounter.count(ToDNS, server.String(), server.String())
+	DefaultCounter.record(ToDNS, server.String(), server.String())
 	return q.WriteToUDPAddrPort(message, server)
 }
 

@@ -45,8 +45,8 @@ type Provider struct {
 
 // SignInGuide describes how to set up single sign-on at an identity provider.
 type SignInGuide struct {
-	Open         string       `json:"open"` // menu path to the settings
-	Enter        []GuideField `json:"enter"`
+	MenuPath     string       `json:"open"` // menu path to the settings
+	Fields       []GuideField `json:"enter"`
 	Issuer       string       `json:"issuer"` // example issuer
 	Same         bool         `json:"same"`   // all customers have the same issuer
 	AuthMethod   string       `json:"auth_method"`
@@ -63,10 +63,10 @@ type GuideField struct {
 
 // SyncGuide describes how to set up SCIM provisioning at an identity provider.
 type SyncGuide struct {
-	Open  string   `json:"open"`
-	Base  string   `json:"base"` // label of the field for the SCIM base URL
-	Token string   `json:"token"`
-	Notes []string `json:"notes"`
+	MenuPath     string   `json:"open"`
+	BaseURLLabel string   `json:"base"` // label of the field for the SCIM base URL
+	TokenLabel   string   `json:"token"`
+	Notes        []string `json:"notes"`
 }
 
 // Failure classifies an error that is specific to an identity provider.

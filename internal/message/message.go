@@ -28,8 +28,8 @@ func New(format string, args ...any) Message {
 	return m
 }
 
-// Text wraps already formatted text in a Message. Use it when the original format is unknown.
-func Text(text string) Message { return Message{Format: "%s", Args: []any{text}} }
+// FromText wraps already formatted text in a Message. Use it when the original format is unknown.
+func FromText(text string) Message { return Message{Format: "%s", Args: []any{text}} }
 
 // normalizeArg converts arg to a basic type that produces the same output with the given verb.
 func normalizeArg(verb byte, arg any) any {

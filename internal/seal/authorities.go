@@ -50,7 +50,7 @@ func LoadAuthorities(path string) (*Authorities, error) {
 func ParseAuthorities(raw []byte) (*Authorities, error) {
 	a := new(Authorities)
 	for block, rest := pem.Decode(raw); block != nil; block, rest = pem.Decode(rest) {
-		if err := a.add(block); err != nil {
+		if err := a.addPEMBlock(block); err != nil {
 			return nil, fmt.Errorf("authorities: %w", err)
 		}
 	}
@@ -60,7 +60,7 @@ func ParseAuthorities(raw []byte) (*Authorities, error) {
 	return a, nil
 }
 
-func (a *Authorities) add(block *pem.Block) error {
+func (a *Authorities) addPEMBlock(block *pem.Block) error {
 	if block.Type == blockRevocations {
 		list, err := x509.ParseRevocationList(block.Bytes)
 		a.revocations = append(a.revocations, list)
@@ -115,8 +115,8 @@ func authorityID(certificate *x509.Certificate) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// DropOlder removes all CAs except the one that signs new certificates, and returns the number removed.
-func (a *Authorities) DropOlder() int {
+// RemoveOldCAs removes all CAs except the one that signs new certificates, and returns the number removed.
+func (a *Authorities) RemoveOldCAs() int {
 	older := len(a.certificates) - 1
 	a.certificates = a.certificates[:1]
 	return older
@@ -148,7 +148,7 @@ func (a *Authorities) Revoke(key Secret, certPEM []byte, now time.Time) (Identit
 	if err != nil {
 		return node, err
 	}
-	return node, a.add(&pem.Block{Type: blockRevocations, Bytes: der})
+	return node, a.addPEMBlock(&pem.Block{Type: blockRevocations, Bytes: der})
 }
 
 func (a *Authorities) isRevoked(leaf *x509.Certificate) bool {

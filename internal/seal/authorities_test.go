@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// caFileWithRevoked returns a version of the region's CA file that revokes the given certificates.
-func (r region) caFileWithRevoked(t testing.TB, certificates ...[]byte) []byte {
+// caFileWithRevocations returns a version of the region's CA file that revokes the given certificates.
+func (r region) caFileWithRevocations(t testing.TB, certificates ...[]byte) []byte {
 	t.Helper()
 	a, err := ParseAuthorities(r.cert)
 	for _, certificate := range certificates {
@@ -23,9 +23,9 @@ func (r region) caFileWithRevoked(t testing.TB, certificates ...[]byte) []byte {
 
 func TestRevoke(t *testing.T) {
 	us := newRegion(t, "us")
-	lost, _ := us.issue(t, "us-1", time.Now(), time.Hour)
-	next, _ := us.issue(t, "us-1", time.Now(), time.Hour)
-	a, err := ParseAuthorities(us.caFileWithRevoked(t, lost, lost))
+	lost, _ := us.issueCertificate(t, "us-1", time.Now(), time.Hour)
+	next, _ := us.issueCertificate(t, "us-1", time.Now(), time.Hour)
+	a, err := ParseAuthorities(us.caFileWithRevocations(t, lost, lost))
 	if err != nil || len(a.revocations) != 1 {
 		t.Fatalf("%+v, %v", a, err)
 	}
@@ -33,15 +33,15 @@ func TestRevoke(t *testing.T) {
 	if err := a.CheckTrusted(mustParseCertificate(t, next)); err != nil {
 		t.Errorf("the node's next certificate: %v", err)
 	}
-	foreign, _ := newRegion(t, "eu").issue(t, "eu-1", time.Now(), time.Hour)
+	foreign, _ := newRegion(t, "eu").issueCertificate(t, "eu-1", time.Now(), time.Hour)
 	_, err = a.Revoke(us.key, foreign, time.Now())
 	assertErrorContains(t, err, `region "eu"`)
 }
 
 func FuzzAuthorities(f *testing.F) {
 	us := newRegion(f, "us")
-	lost, _ := us.issue(f, "us-1", time.Now(), time.Hour)
-	f.Add(us.caFileWithRevoked(f, lost))
+	lost, _ := us.issueCertificate(f, "us-1", time.Now(), time.Hour)
+	f.Add(us.caFileWithRevocations(f, lost))
 	f.Fuzz(func(t *testing.T, file []byte) {
 		a, err := ParseAuthorities(file)
 		if err != nil {

@@ -71,9 +71,9 @@ type sealer struct {
 // Box returns a Box for the given purpose and identity, which are both inputs to the key derivation. The purpose is a
 // name such as "log", "cookie" or "snapshot". The identity is typically the cluster and region.
 func (k *Keyring) Box(purpose string, aad ...string) *Box {
-	info := string(joinParts(append([]string{"domicile box", purpose}, aad...)...))
+	info := string(joinLengthPrefixed(append([]string{"domicile box", purpose}, aad...)...))
 	b := &Box{roots: k.roots, info: info, limit: messagesPerSalt}
-	b.rederive()
+	b.rederiveKeys()
 	return b
 }
 
@@ -82,16 +82,16 @@ func (b *Box) currentKeys() *boxKeys {
 	if k := b.derived.Load(); k.from == b.roots.Load() {
 		return k
 	}
-	return b.rederive()
+	return b.rederiveKeys()
 }
 
-// rederive derives the Box's keys from the current root keys. Concurrent calls may race and store a stale result. This
+// rederiveKeys derives the Box's keys from the current root keys. Concurrent calls may race and store a stale result. This
 // is harmless, because the next call to currentKeys replaces it.
-func (b *Box) rederive() *boxKeys {
+func (b *Box) rederiveKeys() *boxKeys {
 	roots := b.roots.Load()
 	k := &boxKeys{from: roots, keys: make(map[keyID][]byte, len(roots.keys)), openers: map[header]cipher.AEAD{}}
 	for id, key := range roots.keys {
-		k.keys[id] = expand(key[:], b.info, keySize)
+		k.keys[id] = hkdfExpand(key[:], b.info, keySize)
 	}
 	k.sealing.Store(k.newSealer(boxFormat))
 	b.derived.Store(k)
@@ -121,9 +121,9 @@ func (b *Box) Seal(dst, plaintext, aad []byte) []byte {
 // The salt is derived from the message, so each message has its own key and needs no random nonce. Each call costs two
 // key derivations.
 func (b *Box) SealDeterministic(dst, plaintext, aad []byte) []byte {
-	info := joinParts("domicile salt", string(aad), string(plaintext))
+	info := joinLengthPrefixed("domicile salt", string(aad), string(plaintext))
 	k := b.currentKeys()
-	s := k.newSealerWithSalt(boxFormat, expand(k.keys[k.from.active], string(info), saltSize))
+	s := k.newSealerWithSalt(boxFormat, hkdfExpand(k.keys[k.from.active], string(info), saltSize))
 	var nonce [nonceSize]byte
 	return s.aead.Seal(append(append(dst, s.header[:]...), nonce[:]...), nonce[:], plaintext, aad)
 }
@@ -153,7 +153,7 @@ func (b *Box) Open(dst, sealed, aad []byte) ([]byte, error) {
 		return nil, ErrNotAuthentic
 	}
 	if !cached {
-		k.cacheOpener(head, aead)
+		k.cacheCipher(head, aead)
 	}
 	return plaintext, nil
 }
@@ -214,9 +214,9 @@ func (k *boxKeys) deriveCipher(id keyID, head header) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-// cacheOpener caches a derived cipher. Call it only after a message has been authenticated. Otherwise, messages with
+// cacheCipher caches a derived cipher. Call it only after a message has been authenticated. Otherwise, messages with
 // forged salts could evict valid entries.
-func (k *boxKeys) cacheOpener(head header, aead cipher.AEAD) {
+func (k *boxKeys) cacheCipher(head header, aead cipher.AEAD) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for old := range k.openers {

@@ -12,7 +12,7 @@
 //   - MintToken creates the tokens that Domicile issues. Only the result of HashToken is stored.
 //   - Keyring holds a region's root keys. Seal and Open bind a secret to the record and field in which it is stored.
 //   - Box encrypts messages (log entries, cookies) and streams (snapshots, backups) for a single purpose.
-//   - NewAuthority and IssueNode create the certificates of a region's nodes. PeerTLS uses them and rejects nodes of
+//   - NewAuthority and IssueNodeCertificate create the certificates of a region's nodes. LoadPeerCredentials uses them and rejects nodes of
 //     other regions.
 //
 // DESIGN.md explains the formats, the invariants and the failure modes.

@@ -51,8 +51,8 @@ func (k *Keyring) SharedBox(id Identity, own, other string) (*Box, error) {
 }
 
 func deriveExchangeKey(root [keySize]byte, id Identity) *ecdh.PrivateKey {
-	key, err := ecdh.X25519().NewPrivateKey(expand(root[:],
-		string(joinParts("domicile exchange", id.Region, id.Cluster)), keySize))
+	key, err := ecdh.X25519().NewPrivateKey(hkdfExpand(root[:],
+		string(joinLengthPrefixed("domicile exchange", id.Region, id.Cluster)), keySize))
 	if err != nil {
 		panic(err) // any 32 bytes are a valid key
 	}

@@ -216,11 +216,11 @@ func newKeyring(active keyID, keys map[keyID][keySize]byte) *Keyring {
 }
 
 func deriveKeyID(key [keySize]byte) keyID {
-	return keyID(expand(key[:], "domicile key id", len(keyID{})))
+	return keyID(hkdfExpand(key[:], "domicile key id", len(keyID{})))
 }
 
-// expand derives n bytes from a key that is already uniformly random (HKDF-Expand, RFC 5869).
-func expand(key []byte, info string, n int) []byte {
+// hkdfExpand derives n bytes from a key that is already uniformly random (HKDF-Expand, RFC 5869).
+func hkdfExpand(key []byte, info string, n int) []byte {
 	out, err := hkdf.Expand(sha256.New, key, info, n)
 	if err != nil {
 		panic(err) // happens only if n > 255 × 32

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestKeyring_rotation(t *testing.T) {
+func TestKeyring_opensOldSecretsAfterRotation(t *testing.T) {
 	first := GenerateKeyring()
 	old := mustSeal(t, first, "old")
 	second := first.Rotate()

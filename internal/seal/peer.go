@@ -35,12 +35,12 @@ type peerFiles struct {
 	authorities *Authorities
 }
 
-// PeerTLS loads a node's certificate, private key and CA file. The key file must not be readable by other users. The CA
+// LoadPeerCredentials loads a node's certificate, private key and CA file. The key file must not be readable by other users. The CA
 // file holds one CA, or two during a rotation.
 //
-// PeerTLS returns an error unless the certificate is currently valid, was signed by one of the CAs, and belongs to the
+// LoadPeerCredentials returns an error unless the certificate is currently valid, was signed by one of the CAs, and belongs to the
 // same region and cluster as the CAs.
-func PeerTLS(certFile, keyFile, caFile string) (*PeerCredentials, error) {
+func LoadPeerCredentials(certFile, keyFile, caFile string) (*PeerCredentials, error) {
 	p := &PeerCredentials{certFile: certFile, keyFile: keyFile, caFile: caFile}
 	if err := p.Refresh(); err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func (p *PeerCredentials) Certificate() *x509.Certificate { return p.cachedFiles
 // to detect the revocation. If the CA file cannot be read or belongs to another cluster, the last valid CA file is
 // used.
 func (p *PeerCredentials) CheckTrusted() error {
-	files := p.latestFiles()
+	files := p.loadLatestFiles()
 	authorities, err := LoadAuthorities(p.caFile)
 	if err != nil || !authorities.Identity.SameCluster(files.identity) {
 		authorities = files.authorities
@@ -81,7 +81,7 @@ func (p *PeerCredentials) CheckTrusted() error {
 
 // Authorities returns the current content of the CA file. It returns the same pointer until a file changes. The caller
 // must not modify the result.
-func (p *PeerCredentials) Authorities() *Authorities { return p.latestFiles().authorities }
+func (p *PeerCredentials) Authorities() *Authorities { return p.loadLatestFiles().authorities }
 
 // ServerConfig returns a new TLS configuration for accepting connections from peers. It requires TLS 1.3, and both
 // sides must present a certificate from this region and cluster. The caller may set NextProtos.
@@ -89,11 +89,11 @@ func (p *PeerCredentials) ServerConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return &p.latestFiles().pair, nil
+			return &p.loadLatestFiles().pair, nil
 		},
 		ClientAuth: tls.RequireAnyClientCert, // VerifyConnection does the checking, with better error messages
 		VerifyConnection: func(cs tls.ConnectionState) error {
-			_, err := p.latestFiles().verify(cs, x509.ExtKeyUsageClientAuth)
+			_, err := p.loadLatestFiles().verify(cs, x509.ExtKeyUsageClientAuth)
 			return err
 		},
 		SessionTicketsDisabled: true, // every connection is checked against the current files
@@ -107,13 +107,13 @@ func (p *PeerCredentials) ClientConfig(node string) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			return &p.latestFiles().pair, nil
+			return &p.loadLatestFiles().pair, nil
 		},
 		// This disables only the standard verification, which checks host names and not regions. VerifyConnection
 		// replaces it.
 		InsecureSkipVerify: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {
-			peer, err := p.latestFiles().verify(cs, x509.ExtKeyUsageServerAuth)
+			peer, err := p.loadLatestFiles().verify(cs, x509.ExtKeyUsageServerAuth)
 			if err != nil {
 				return err
 			}
@@ -147,9 +147,9 @@ func (p *PeerCredentials) cachedFiles() *peerFiles {
 	return p.current
 }
 
-// latestFiles reloads the files and returns their content. Reading three small files costs far less than a handshake.
+// loadLatestFiles reloads the files and returns their content. Reading three small files costs far less than a handshake.
 // Changes are detected by comparing content, because modification times can miss a change.
-func (p *PeerCredentials) latestFiles() *peerFiles {
+func (p *PeerCredentials) loadLatestFiles() *peerFiles {
 	files, _ := p.refresh() // on failure, keep the previous files; Refresh reports the error
 	return files
 }
@@ -183,7 +183,7 @@ func (p *PeerCredentials) readFiles(old *peerFiles) (*peerFiles, error) {
 	if err != nil {
 		return nil, err
 	}
-	digest := sha256.Sum256(joinParts(string(certPEM), string(keyPEM), string(caPEM)))
+	digest := sha256.Sum256(joinLengthPrefixed(string(certPEM), string(keyPEM), string(caPEM)))
 	if old != nil && old.digest == digest {
 		return old, nil
 	}

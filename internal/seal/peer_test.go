@@ -16,7 +16,7 @@ import (
 // newPeer writes a node's certificate, key and CA files to dir and loads them.
 func newPeer(t testing.TB, dir string, r region, node string) *PeerCredentials {
 	t.Helper()
-	cert, key := r.issue(t, node, time.Now(), time.Hour)
+	cert, key := r.issueCertificate(t, node, time.Now(), time.Hour)
 	writePeer(t, dir, cert, key, r.cert)
 	peer, err := loadPeer(dir)
 	if err != nil {
@@ -35,7 +35,7 @@ func writePeer(t testing.TB, dir string, cert []byte, key Secret, ca []byte) {
 }
 
 func loadPeer(dir string) (*PeerCredentials, error) {
-	return PeerTLS(filepath.Join(dir, "cert"), filepath.Join(dir, "key"), filepath.Join(dir, "ca"))
+	return LoadPeerCredentials(filepath.Join(dir, "cert"), filepath.Join(dir, "key"), filepath.Join(dir, "ca"))
 }
 
 // handshake connects a TLS client to a server over loopback and sends one byte in each direction. It returns the
@@ -61,20 +61,20 @@ func handshake(
 			return
 		}
 		defer conn.Close()
-		serverState, serverErr = exchange(ctx, tls.Server(conn, server))
+		serverState, serverErr = handshakeAndExchangeByte(ctx, tls.Server(conn, server))
 	}()
 	conn, err := net.Dial("tcp", listener.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	clientState, clientErr = exchange(ctx, tls.Client(conn, client))
+	clientState, clientErr = handshakeAndExchangeByte(ctx, tls.Client(conn, client))
 	conn.Close()
 	<-done
 	return serverState, clientState, serverErr, clientErr
 }
 
-func exchange(ctx context.Context, conn *tls.Conn) (tls.ConnectionState, error) {
+func handshakeAndExchangeByte(ctx context.Context, conn *tls.Conn) (tls.ConnectionState, error) {
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return tls.ConnectionState{}, err
 	}
@@ -89,7 +89,7 @@ func exchange(ctx context.Context, conn *tls.Conn) (tls.ConnectionState, error) 
 	return conn.ConnectionState(), err
 }
 
-func TestPeerTLS_acceptsPeerInSameRegion(t *testing.T) {
+func TestPeerCredentials_acceptsPeerInSameRegion(t *testing.T) {
 	us := newRegion(t, "us")
 	a := newPeer(t, t.TempDir(), us, "n1")
 	b := newPeer(t, t.TempDir(), us, "n2")
@@ -112,7 +112,7 @@ func TestPeerTLS_acceptsPeerInSameRegion(t *testing.T) {
 	}
 }
 
-func TestPeerTLS_rejectsOtherClusters(t *testing.T) {
+func TestPeerCredentials_rejectsOtherClusters(t *testing.T) {
 	us := newRegion(t, "us")
 	eu := newRegion(t, "eu")
 	otherUS := newRegion(t, "us")
@@ -151,7 +151,7 @@ func TestPeerTLS_rejectsOtherClusters(t *testing.T) {
 }
 
 // An attacker can put any identity in a certificate, but only the region's CA can sign it.
-func TestPeerTLS_rejectsForgedIdentity(t *testing.T) {
+func TestPeerCredentials_rejectsForgedIdentity(t *testing.T) {
 	us := newRegion(t, "us")
 	server := newPeer(t, t.TempDir(), us, "n1")
 	cert, key, err := newAuthority(us.identity(t), time.Now())
@@ -170,7 +170,7 @@ func TestPeerTLS_rejectsForgedIdentity(t *testing.T) {
 	assertErrorContains(t, clientErr, "unknown authority")
 }
 
-func TestPeerTLS_rejectsUnexpectedNode(t *testing.T) {
+func TestPeerCredentials_rejectsUnexpectedNode(t *testing.T) {
 	us := newRegion(t, "us")
 	a := newPeer(t, t.TempDir(), us, "n1")
 	b := newPeer(t, t.TempDir(), us, "n2")
@@ -178,7 +178,7 @@ func TestPeerTLS_rejectsUnexpectedNode(t *testing.T) {
 	assertErrorContains(t, err, `expected node "n3", but the peer is node "n1"`)
 }
 
-func TestPeerTLS_requiresClientCertificate(t *testing.T) {
+func TestPeerCredentials_requiresClientCertificate(t *testing.T) {
 	server := newPeer(t, t.TempDir(), newRegion(t, "us"), "n1")
 	anonymous := &tls.Config{InsecureSkipVerify: true} // a client without a certificate
 	_, _, serverErr, clientErr := handshake(t, server.ServerConfig(), anonymous)
@@ -187,11 +187,11 @@ func TestPeerTLS_requiresClientCertificate(t *testing.T) {
 	}
 }
 
-func TestPeerTLS_rejectsExpiredCertificate(t *testing.T) {
+func TestPeerCredentials_rejectsExpiredCertificate(t *testing.T) {
 	us := newRegion(t, "us")
 	server := newPeer(t, t.TempDir(), us, "n1")
 	client := newPeer(t, t.TempDir(), us, "n2").ClientConfig("")
-	cert, key := us.issue(t, "n2", time.Now().Add(-2*time.Hour), time.Hour)
+	cert, key := us.issueCertificate(t, "n2", time.Now().Add(-2*time.Hour), time.Hour)
 	pair, err := tls.X509KeyPair(cert, []byte(key.Reveal()))
 	if err != nil {
 		t.Fatal(err)
@@ -201,11 +201,11 @@ func TestPeerTLS_rejectsExpiredCertificate(t *testing.T) {
 	assertErrorContains(t, serverErr, "expired", "n2")
 }
 
-func TestPeerTLS_rejectsInvalidFiles(t *testing.T) {
+func TestLoadPeerCredentials_rejectsInvalidFiles(t *testing.T) {
 	us, eu := newRegion(t, "us"), newRegion(t, "eu")
-	cert, key := us.issue(t, "n1", time.Now(), time.Hour)
-	_, otherKey := us.issue(t, "n1", time.Now(), time.Hour)
-	old, oldKey := us.issue(t, "n1", time.Now().Add(-2*time.Hour), time.Hour)
+	cert, key := us.issueCertificate(t, "n1", time.Now(), time.Hour)
+	_, otherKey := us.issueCertificate(t, "n1", time.Now(), time.Hour)
+	old, oldKey := us.issueCertificate(t, "n1", time.Now().Add(-2*time.Hour), time.Hour)
 	otherCA, _, err := newAuthority(us.identity(t), time.Now())
 	if err != nil {
 		t.Fatal(err)
@@ -248,7 +248,7 @@ func TestPeerTLS_rejectsInvalidFiles(t *testing.T) {
 	})
 }
 
-func TestPeerTLS_reloadsChangedFiles(t *testing.T) {
+func TestPeerCredentials_reloadsChangedFiles(t *testing.T) {
 	us := newRegion(t, "us")
 	dir := t.TempDir()
 	server := newPeer(t, dir, us, "n1")
@@ -260,7 +260,7 @@ func TestPeerTLS_reloadsChangedFiles(t *testing.T) {
 	}
 	first := state.PeerCertificates[0].Raw
 
-	cert, key := us.issue(t, "n1", time.Now(), 2*time.Hour)
+	cert, key := us.issueCertificate(t, "n1", time.Now(), 2*time.Hour)
 	writePeer(t, dir, cert, key, us.cert)
 	_, state, serverErr, clientErr = handshake(t, config, client.ClientConfig("n1"))
 	if serverErr != nil || clientErr != nil {
@@ -272,7 +272,7 @@ func TestPeerTLS_reloadsChangedFiles(t *testing.T) {
 
 	// If the files are only partly updated, or belong to another node, Refresh returns an error. The old credentials
 	// stay in use.
-	other, otherKey := us.issue(t, "n7", time.Now(), time.Hour)
+	other, otherKey := us.issueCertificate(t, "n7", time.Now(), time.Hour)
 	for want, content := range map[string][2]string{
 		"private key": {string(cert), otherKey.Reveal()},
 		"is for":      {string(other), otherKey.Reveal()},
@@ -290,7 +290,7 @@ func TestPeerTLS_reloadsChangedFiles(t *testing.T) {
 	}
 }
 
-func TestPeerTLS_connectsDuringCARotation(t *testing.T) {
+func TestPeerCredentials_connectsDuringCARotation(t *testing.T) {
 	old := newRegion(t, "us")
 	cert, key, err := RenewAuthority(old.cert, time.Now())
 	if err != nil {
@@ -312,7 +312,7 @@ func TestPeerTLS_connectsDuringCARotation(t *testing.T) {
 	}
 	server, client := a.ServerConfig(), b.ClientConfig("n1")
 	for i, step := range steps {
-		cert, key := step.signer.issue(t, step.node, time.Now(), time.Hour)
+		cert, key := step.signer.issueCertificate(t, step.node, time.Now(), time.Hour)
 		writePeer(t, step.dir, cert, key, step.ca)
 		if _, _, serverErr, clientErr := handshake(t, server, client); serverErr != nil || clientErr != nil {
 			t.Fatalf("step %d: %v, %v", i, serverErr, clientErr)

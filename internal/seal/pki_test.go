@@ -26,9 +26,9 @@ func newRegion(t testing.TB, name string) region {
 	return region{cert, key}
 }
 
-func (r region) issue(t testing.TB, node string, now time.Time, validity time.Duration) (certPEM []byte, keyPEM Secret) {
+func (r region) issueCertificate(t testing.TB, node string, now time.Time, validity time.Duration) (certPEM []byte, keyPEM Secret) {
 	t.Helper()
-	certPEM, keyPEM, err := IssueNode(r.cert, r.key, node, []string{"localhost", "127.0.0.1", "::1"}, now, validity)
+	certPEM, keyPEM, err := IssueNodeCertificate(r.cert, r.key, node, []string{"localhost", "127.0.0.1", "::1"}, now, validity)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,14 +54,14 @@ func mustParseCertificate(t testing.TB, certPEM []byte) *x509.Certificate {
 	return certificate
 }
 
-func TestIssueNode(t *testing.T) {
+func TestIssueNodeCertificate(t *testing.T) {
 	us := newRegion(t, "us")
 	authority := us.identity(t)
 	if authority.Region != "us" || len(authority.Cluster) != 36 || authority.Node != "" {
 		t.Fatalf("authority %+v", authority)
 	}
 	now := time.Now()
-	certPEM, keyPEM := us.issue(t, "node-1.us", now, time.Hour)
+	certPEM, keyPEM := us.issueCertificate(t, "node-1.us", now, time.Hour)
 	cert := mustParseCertificate(t, certPEM)
 	identity, err := CertificateIdentity(cert)
 	if err != nil {
@@ -98,31 +98,31 @@ func TestIssueNode(t *testing.T) {
 	}
 }
 
-func TestIssueNode_rejectsInvalidInput(t *testing.T) {
+func TestIssueNodeCertificate_rejectsInvalidInput(t *testing.T) {
 	us, eu := newRegion(t, "us"), newRegion(t, "eu")
 	now := time.Now()
-	nodeCert, nodeKey := us.issue(t, "n1", now, time.Hour)
+	nodeCert, nodeKey := us.issueCertificate(t, "n1", now, time.Hour)
 	tests := map[string]func() error{
 		"key of another authority": func() error {
-			_, _, err := IssueNode(us.cert, eu.key, "n1", nil, now, time.Hour)
+			_, _, err := IssueNodeCertificate(us.cert, eu.key, "n1", nil, now, time.Hour)
 			return err
 		},
 		"a node as authority": func() error {
-			_, _, err := IssueNode(nodeCert, nodeKey, "n2", nil, now, time.Hour)
+			_, _, err := IssueNodeCertificate(nodeCert, nodeKey, "n2", nil, now, time.Hour)
 			return err
 		},
 		"no validity": func() error {
-			_, _, err := IssueNode(us.cert, us.key, "n1", nil, now, 0)
+			_, _, err := IssueNodeCertificate(us.cert, us.key, "n1", nil, now, 0)
 			return err
 		},
 		"expired authority": func() error {
-			_, _, err := IssueNode(us.cert, us.key, "n1", nil, now.Add(2*authorityValidity), time.Hour)
+			_, _, err := IssueNodeCertificate(us.cert, us.key, "n1", nil, now.Add(2*authorityValidity), time.Hour)
 			return err
 		},
 	}
 	for _, name := range []string{"", "N1", "a/b", "../x", "-a", ".", "a b", "a%2fb", "ä", strings.Repeat("a", 64)} {
 		tests["node "+name] = func() error {
-			_, _, err := IssueNode(us.cert, us.key, name, nil, now, time.Hour)
+			_, _, err := IssueNodeCertificate(us.cert, us.key, name, nil, now, time.Hour)
 			return err
 		}
 		tests["region "+name] = func() error {
@@ -137,9 +137,9 @@ func TestIssueNode_rejectsInvalidInput(t *testing.T) {
 	}
 }
 
-func TestIssueNode_doesNotOutliveCA(t *testing.T) {
+func TestIssueNodeCertificate_doesNotOutliveCA(t *testing.T) {
 	us := newRegion(t, "us")
-	certPEM, _ := us.issue(t, "n1", time.Now(), 20*authorityValidity)
+	certPEM, _ := us.issueCertificate(t, "n1", time.Now(), 20*authorityValidity)
 	if got, limit := mustParseCertificate(t, certPEM).NotAfter, mustParseCertificate(t, us.cert).NotAfter; !got.Equal(limit) {
 		t.Errorf("certificate expires at %s, want the CA's expiry %s", got, limit)
 	}
@@ -155,7 +155,7 @@ func TestRenewAuthority(t *testing.T) {
 	if renewed.identity(t) != us.identity(t) || renewed.key.Equal(us.key) {
 		t.Error("the renewed CA must have the same identity and a new key")
 	}
-	nodeCert, _ := us.issue(t, "n1", time.Now(), time.Hour)
+	nodeCert, _ := us.issueCertificate(t, "n1", time.Now(), time.Hour)
 	if _, _, err := RenewAuthority(nodeCert, time.Now()); err == nil {
 		t.Error("renewed a node certificate as a CA")
 	}
@@ -201,7 +201,7 @@ func TestCertificateIdentity_rejectsMalformedURIs(t *testing.T) {
 	}
 }
 
-func TestSigningKey(t *testing.T) {
+func TestNewSigningKey_generatesParsableKeys(t *testing.T) {
 	for _, algorithm := range []string{"ES256", "RS256", "PS256"} {
 		key, err := NewSigningKey(algorithm)
 		if err != nil {
@@ -223,7 +223,7 @@ func TestSigningKey(t *testing.T) {
 }
 
 // The certificate must be self-signed with the given key and valid only for digital signatures.
-func TestSelfSignedCertificate(t *testing.T) {
+func TestNewSelfSignedCertificate(t *testing.T) {
 	private, err := NewSigningKey("PS256")
 	if err != nil {
 		t.Fatal(err)
@@ -233,7 +233,7 @@ func TestSelfSignedCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	from := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	der, err := SelfSignedCertificate(key, "Domicile eu", from, from.Add(time.Hour))
+	der, err := NewSelfSignedCertificate(key, "Domicile eu", from, from.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,7 +30,7 @@ func TestReplace_updatesAllDerivedKeys(t *testing.T) {
 	for name, got := range map[string]string{
 		"Seal":         Sealed(box.Seal(nil, nil, nil)).KeyID(),
 		"SealSame":     Sealed(box.SealDeterministic(nil, nil, nil)).KeyID(),
-		"NewWriter":    StreamKeyID(&stream),
+		"NewWriter":    ReadStreamKeyID(&stream),
 		"Keyring.Seal": row.KeyID(),
 	} {
 		if got != next.ActiveID() {

@@ -76,12 +76,12 @@ func (s Scope) validate() error {
 
 // associatedData encodes the scope as associated data for the AEAD.
 func (s Scope) associatedData() []byte {
-	return joinParts("domicile place", s.Region, s.Cluster, s.Organization, s.Row, s.Field)
+	return joinLengthPrefixed("domicile place", s.Region, s.Cluster, s.Organization, s.Row, s.Field)
 }
 
-// joinParts concatenates the parts and prefixes each with its length, so that different lists never have the same
+// joinLengthPrefixed concatenates the parts and prefixes each with its length, so that different lists never have the same
 // encoding.
-func joinParts(parts ...string) []byte {
+func joinLengthPrefixed(parts ...string) []byte {
 	size := 0
 	for _, part := range parts {
 		size += 4 + len(part)

@@ -107,11 +107,11 @@ func TestSealed_printsOnlyLength(t *testing.T) {
 	}
 }
 
-func TestJoinParts_isUnambiguous(t *testing.T) {
+func TestJoinLengthPrefixed_isUnambiguous(t *testing.T) {
 	lists := [][]string{{}, {""}, {"", ""}, {"a"}, {"a", ""}, {"", "a"}, {"a", "b"}, {"ab"}, {"a\x00\x00\x00\x01b"}}
 	seen := map[string]int{}
 	for i, list := range lists {
-		key := string(joinParts(list...))
+		key := string(joinLengthPrefixed(list...))
 		if j, ok := seen[key]; ok {
 			t.Errorf("%q and %q give the same bytes", list, lists[j])
 		}

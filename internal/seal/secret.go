@@ -84,7 +84,7 @@ func (s *Secret) UnmarshalText(text []byte) error {
 func ReadSecretFile(path string) (Secret, error) {
 	return readSecret(path, func(text []byte) (string, error) {
 		secret := bytes.TrimRight(text, "\r\n")
-		if _, err := textfile.SingleLine(secret); bytes.IndexByte(secret, '\n') >= 0 {
+		if _, err := textfile.ParseSingleLine(secret); bytes.IndexByte(secret, '\n') >= 0 {
 			return "", err
 		}
 		return string(secret), nil
@@ -92,7 +92,7 @@ func ReadSecretFile(path string) (Secret, error) {
 }
 
 // ReadTokenFile is like ReadSecretFile but trims surrounding white space. Use it for tokens, not for passwords.
-func ReadTokenFile(path string) (Secret, error) { return readSecret(path, textfile.SingleLine) }
+func ReadTokenFile(path string) (Secret, error) { return readSecret(path, textfile.ParseSingleLine) }
 
 // ReadKeyFile is like ReadSecretFile but reads a PEM or base64 key, which may span several lines.
 func ReadKeyFile(path string) (Secret, error) {

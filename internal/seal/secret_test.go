@@ -16,8 +16,8 @@ import (
 
 const testSecret = "hunter2-and-more"
 
-// holder stores a Secret in an unexported field, so that fmt cannot call the Secret's methods.
-type holder struct {
+// secretHolder stores a Secret in an unexported field, so that fmt cannot call the Secret's methods.
+type secretHolder struct {
 	name   string
 	secret Secret
 }
@@ -27,13 +27,13 @@ func TestSecret_isNeverPrinted(t *testing.T) {
 	values := map[string]any{
 		"secret":             secret,
 		"pointer":            &secret,
-		"unexported field":   holder{"x", secret},
-		"pointer to holder":  &holder{"x", secret},
+		"unexported field":   secretHolder{"x", secret},
+		"pointer to holder":  &secretHolder{"x", secret},
 		"exported field":     struct{ S Secret }{secret},
 		"slice":              []Secret{secret},
 		"map":                map[string]Secret{"k": secret},
 		"error with secret":  fmt.Errorf("failed with %v", secret),
-		"slice of interface": []any{secret, holder{"x", secret}},
+		"slice of interface": []any{secret, secretHolder{"x", secret}},
 	}
 	verbs := []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%X", "%d", "%10v", "%T %[1]v"}
 	for name, value := range values {
@@ -84,7 +84,7 @@ func assertRedacted(t *testing.T, name, printed string) {
 	}
 }
 
-func TestSecret_basics(t *testing.T) {
+func TestSecret_revealsAndComparesValues(t *testing.T) {
 	var none Secret
 	if !none.IsZero() || none.Reveal() != "" || !NewSecret("").IsZero() {
 		t.Error("the zero secret is not empty")

@@ -48,9 +48,9 @@ func ParseSigningKey(keyPEM Secret) (crypto.Signer, error) {
 	return signer, nil
 }
 
-// SelfSignedCertificate returns a DER-encoded, self-signed certificate (RFC 5280) for a signing key. Some identity
+// NewSelfSignedCertificate returns a DER-encoded, self-signed certificate (RFC 5280) for a signing key. Some identity
 // providers accept a public key only in this form. The certificate is just a container and does not establish trust.
-func SelfSignedCertificate(key crypto.Signer, name string, notBefore, notAfter time.Time) ([]byte, error) {
+func NewSelfSignedCertificate(key crypto.Signer, name string, notBefore, notAfter time.Time) ([]byte, error) {
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: name}, NotBefore: notBefore, NotAfter: notAfter,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},

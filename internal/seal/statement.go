@@ -23,9 +23,9 @@ type signature struct {
 	Signature   []byte    `json:"signature"`
 }
 
-// message returns the bytes to sign. The node's key is also used for TLS, so the bytes start with a prefix that never
+// bytesToSign returns the bytes to sign. The node's key is also used for TLS, so the bytes start with a prefix that never
 // occurs in a TLS message. This keeps the two kinds of signature distinct.
-func (s *signature) message(text []byte) []byte {
+func (s *signature) bytesToSign(text []byte) []byte {
 	return fmt.Appendf(nil, "domicile statement 1\n%s\n%x\n", s.At.Format(time.RFC3339Nano), sha256.Sum256(text))
 }
 
@@ -40,10 +40,10 @@ var statementAlgorithms = map[x509.PublicKeyAlgorithm]struct {
 // Sign signs text with the node's key and returns the text followed by a signature line. The text must end with a
 // newline.
 func (p *PeerCredentials) Sign(text []byte, now time.Time) ([]byte, error) {
-	pair := p.latestFiles().pair
+	pair := p.loadLatestFiles().pair
 	s := signature{At: now.UTC().Truncate(time.Second), Certificate: pair.Leaf.Raw}
 	var err error
-	s.Signature, err = crypto.SignMessage(pair.PrivateKey.(crypto.Signer), rand.Reader, s.message(text),
+	s.Signature, err = crypto.SignMessage(pair.PrivateKey.(crypto.Signer), rand.Reader, s.bytesToSign(text),
 		statementAlgorithms[pair.Leaf.PublicKeyAlgorithm].hash)
 	if err != nil {
 		return nil, fmt.Errorf("sign: %w", err)
@@ -71,7 +71,7 @@ func (a *Authorities) Verify(signed []byte) (Statement, error) {
 	}
 	// Check the signature before the certificate chain. That way, a modified file is reported as modified, no matter
 	// which CA file is used.
-	if leaf.CheckSignature(statementAlgorithms[leaf.PublicKeyAlgorithm].signature, s.message(text), s.Signature) != nil {
+	if leaf.CheckSignature(statementAlgorithms[leaf.PublicKeyAlgorithm].signature, s.bytesToSign(text), s.Signature) != nil {
 		return Statement{}, ErrChanged
 	}
 	node, err := a.verify(leaf, x509.ExtKeyUsageAny, s.At)

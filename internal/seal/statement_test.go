@@ -17,7 +17,7 @@ func mustSign(t testing.TB, node *PeerCredentials, at time.Time) []byte {
 	return signed
 }
 
-func TestStatement(t *testing.T) {
+func TestVerify_acceptsOnlyAuthenticStatements(t *testing.T) {
 	node := newPeer(t, t.TempDir(), newRegion(t, "eu"), "eu-1")
 	signed := mustSign(t, node, time.Now())
 	for _, saved := range [][]byte{

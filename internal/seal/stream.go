@@ -65,9 +65,9 @@ func (b *Box) NewReader(r io.Reader, aad []byte) (io.Reader, error) {
 	}, nil
 }
 
-// StreamKeyID reads a stream header from r and returns the ID of the key that sealed the stream, or "" if the header is
+// ReadStreamKeyID reads a stream header from r and returns the ID of the key that sealed the stream, or "" if the header is
 // invalid.
-func StreamKeyID(r io.Reader) string {
+func ReadStreamKeyID(r io.Reader) string {
 	var head header
 	n, _ := io.ReadFull(r, head[:]) // splitHeader rejects a short read
 	id, _, _, err := splitHeader(head[:n], streamFormat)
@@ -160,16 +160,16 @@ func (s *streamReader) Read(p []byte) (int, error) {
 		if s.err != nil {
 			return 0, s.err
 		}
-		s.fill()
+		s.decryptNextChunk()
 	}
 	n := copy(p, s.rest)
 	s.rest = s.rest[n:]
 	return n, nil
 }
 
-// fill decrypts the next chunk. It peeks one byte ahead to detect the end of the input. A chunk at the end of the input
+// decryptNextChunk decrypts the next chunk. It peeks one byte ahead to detect the end of the input. A chunk at the end of the input
 // must be marked as the last chunk.
-func (s *streamReader) fill() {
+func (s *streamReader) decryptNextChunk() {
 	peeked, err := s.r.Peek(chunkSize + tagSize + 1)
 	if err != nil && !errors.Is(err, io.EOF) {
 		s.err = fmt.Errorf("cannot read sealed stream: %w", err)

@@ -143,9 +143,9 @@ func NewEventLog(logger *slog.Logger, cfg EventLogConfig) *EventLog {
 	return &EventLog{log: logger, threshold: samplingThreshold(cfg.Sample), slow: cfg.Slow}
 }
 
-// Finish logs the event. Call it once, at the end of the request. Sampling is based on the trace ID, so every sampled
+// LogEvent logs the event. Call it once, at the end of the request. Sampling is based on the trace ID, so every sampled
 // trace has a log line if logs and traces use the same sample rate.
-func (l *EventLog) Finish(ctx context.Context, e *Event, latency time.Duration) {
+func (l *EventLog) LogEvent(ctx context.Context, e *Event, latency time.Duration) {
 	if e == nil || !l.shouldLog(ctx, e, latency) || !l.log.Enabled(ctx, slog.LevelInfo) {
 		return
 	}

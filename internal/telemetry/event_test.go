@@ -28,7 +28,7 @@ func TestEvent(t *testing.T) {
 
 	var out bytes.Buffer
 	logger := NewLogger(&out, new(slog.LevelVar), FormatJSON)
-	NewEventLog(logger, EventLogConfig{}).Finish(ctx, e, 1234567*time.Nanosecond)
+	NewEventLog(logger, EventLogConfig{}).LogEvent(ctx, e, 1234567*time.Nanosecond)
 
 	var got map[string]any
 	if err := json.Unmarshal(out.Bytes(), &got); err != nil {
@@ -61,13 +61,13 @@ func TestEvent_acceptsNilReceiver(t *testing.T) {
 	e.SetForwarded()
 	var out bytes.Buffer
 	log := NewEventLog(NewLogger(&out, new(slog.LevelVar), FormatText), EventLogConfig{})
-	log.Finish(context.Background(), e, 0)
+	log.LogEvent(context.Background(), e, 0)
 	if e.Outcome() != OutcomeOK || out.Len() != 0 {
 		t.Errorf("outcome %s, log %q", e.Outcome(), out.String())
 	}
 }
 
-func TestOutcome(t *testing.T) {
+func TestEvent_Outcome(t *testing.T) {
 	for status, want := range map[int]Outcome{200: OutcomeOK, 303: OutcomeOK, 404: OutcomeRefused, 503: OutcomeFailed} {
 		e := NewEvent("GET", "/")
 		e.SetStatus(status)
@@ -77,7 +77,7 @@ func TestOutcome(t *testing.T) {
 	}
 }
 
-func TestEventSampling(t *testing.T) {
+func TestEventLog_samplesEvents(t *testing.T) {
 	count := func(cfg EventLogConfig, level slog.Level, change func(*Event), latency time.Duration) int {
 		var out bytes.Buffer
 		lv := new(slog.LevelVar)
@@ -95,7 +95,7 @@ func TestEventSampling(t *testing.T) {
 			e := NewEvent("GET", "/")
 			e.SetStatus(200)
 			change(e)
-			log.Finish(ctx, e, latency)
+			log.LogEvent(ctx, e, latency)
 		}
 		return bytes.Count(out.Bytes(), []byte("\n"))
 	}
@@ -123,7 +123,7 @@ func TestEventSampling(t *testing.T) {
 }
 
 // With equal sample rates, logs and traces select the same requests.
-func TestEventSampling_matchesTraceSampling(t *testing.T) {
+func TestEventLog_samplesSameRequestsAsTracing(t *testing.T) {
 	tracing, err := NewTracing(t.Context(), TraceConfig{File: t.TempDir() + "/spans", Sample: 0.2})
 	if err != nil {
 		t.Fatal(err)
@@ -133,7 +133,7 @@ func TestEventSampling_matchesTraceSampling(t *testing.T) {
 		var out bytes.Buffer
 		log := NewEventLog(NewLogger(&out, new(slog.LevelVar), FormatJSON), EventLogConfig{Sample: 0.2})
 		ctx, span := tracing.Tracer("test").Start(t.Context(), "request")
-		log.Finish(ctx, NewEvent("GET", "/"), 0)
+		log.LogEvent(ctx, NewEvent("GET", "/"), 0)
 		if logged := out.Len() > 0; logged != span.SpanContext().IsSampled() {
 			t.Fatalf("logged %v, traced %v", logged, span.SpanContext().IsSampled())
 		}
@@ -163,19 +163,19 @@ func BenchmarkRequest(b *testing.B) {
 	defer tracing.Shutdown(context.Background())
 	tracer := tracing.Tracer("bench")
 	log := NewEventLog(NewLogger(io.Discard, new(slog.LevelVar), FormatJSON), EventLogConfig{Sample: 1e-9})
-	class := NewHTTPMetrics(NewRegistry()).Class("scim")
+	class := NewHTTPMetrics(NewRegistry()).ForRouteClass("scim")
 	b.ReportAllocs()
 	for b.Loop() {
 		begin := time.Now()
-		class.Begin()
+		class.StartRequest()
 		ctx, span := tracer.Start(context.Background(), "request")
 		ctx = WithEvent(ctx, NewEvent("GET", "/scim/v2/Users/:id"))
 		e := EventFrom(ctx)
 		e.SetOrganization("org-1")
 		e.SetStatus(200)
 		elapsed := time.Since(begin)
-		log.Finish(ctx, e, elapsed)
-		class.Done("GET", 200, elapsed)
+		log.LogEvent(ctx, e, elapsed)
+		class.EndRequest("GET", 200, elapsed)
 		span.End()
 	}
 }
@@ -190,7 +190,7 @@ func BenchmarkEventLogged(b *testing.B) {
 		e := NewEvent("GET", "/scim/v2/Users/:id")
 		e.SetOrganization("org-1")
 		e.SetStatus(200)
-		log.Finish(ctx, e, time.Millisecond)
+		log.LogEvent(ctx, e, time.Millisecond)
 	}
 }
 
@@ -218,10 +218,10 @@ func BenchmarkSpan(b *testing.B) {
 }
 
 func BenchmarkHTTPMetrics(b *testing.B) {
-	class := NewHTTPMetrics(NewRegistry()).Class("scim")
+	class := NewHTTPMetrics(NewRegistry()).ForRouteClass("scim")
 	b.ReportAllocs()
 	for b.Loop() {
-		class.Begin()
-		class.Done("GET", 200, time.Millisecond)
+		class.StartRequest()
+		class.EndRequest("GET", 200, time.Millisecond)
 	}
 }

@@ -14,15 +14,15 @@ import (
 	"domicile/internal/egress"
 )
 
-// scrubber removes error messages from spans before they are exported. It logs export failures itself instead of
+// scrubbingExporter removes error messages from spans before they are exported. It logs export failures itself instead of
 // passing them to the SDK's global error handler.
-type scrubber struct {
+type scrubbingExporter struct {
 	next      sdktrace.SpanExporter
 	collector egress.Collector
 	failures  failureLog
 }
 
-func (s *scrubber) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnlySpan) error {
+func (s *scrubbingExporter) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnlySpan) error {
 	clean := make([]sdktrace.ReadOnlySpan, len(spans))
 	for i, span := range spans {
 		clean[i] = scrubbedSpan{span}
@@ -31,7 +31,7 @@ func (s *scrubber) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnlySpa
 	return nil
 }
 
-func (s *scrubber) Shutdown(ctx context.Context) error { return s.next.Shutdown(ctx) }
+func (s *scrubbingExporter) Shutdown(ctx context.Context) error { return s.next.Shutdown(ctx) }
 
 // scrubbedSpan omits the messages of recorded errors, which may contain request data.
 type scrubbedSpan struct{ sdktrace.ReadOnlySpan }

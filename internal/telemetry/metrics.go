@@ -19,12 +19,12 @@ func NewRegistry() *prometheus.Registry {
 	reg.MustRegister(
 		collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-		buildInfo(),
+		newBuildInfoMetric(),
 	)
 	return reg
 }
 
-func buildInfo() prometheus.Collector {
+func newBuildInfoMetric() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name:        "domicile_build_info",
 		Help:        "Always 1. The labels identify the build.",
@@ -32,10 +32,10 @@ func buildInfo() prometheus.Collector {
 	}, func() float64 { return 1 })
 }
 
-// ClusterInfo returns an info metric that identifies the node's cluster within its region. Queries can join on this
+// NewClusterInfoMetric returns an info metric that identifies the node's cluster within its region. Queries can join on this
 // metric to get the cluster ID. This avoids adding a cluster label to every metric, which would change the existing
 // series.
-func ClusterInfo(id string) prometheus.Collector {
+func NewClusterInfoMetric(id string) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name:        "domicile_cluster_info",
 		Help:        "Always 1. The label is the ID of the node's cluster.",
@@ -43,12 +43,12 @@ func ClusterInfo(id string) prometheus.Collector {
 	}, func() float64 { return 1 })
 }
 
-// DroppedLines returns a counter of the log lines that w has dropped.
-func DroppedLines(w *BufferedWriter) prometheus.Collector {
+// NewDroppedLinesCounter returns a counter of the log lines that w has dropped.
+func NewDroppedLinesCounter(w *BufferedWriter) prometheus.Collector {
 	return prometheus.NewCounterFunc(prometheus.CounterOpts{
 		Name: "domicile_log_lines_dropped_total",
 		Help: "Number of log lines dropped because the log sink was too slow.",
-	}, func() float64 { return float64(w.Dropped()) })
+	}, func() float64 { return float64(w.DroppedCount()) })
 }
 
 // HTTPMetrics records request metrics by route class. A route class is one of a few names that httpapi defines, never a
@@ -80,10 +80,10 @@ func NewHTTPMetrics(reg prometheus.Registerer) *HTTPMetrics {
 	return h
 }
 
-// Class returns the metrics for one route class. Call it once per route at startup. The result is safe for concurrent
+// ForRouteClass returns the metrics for one route class. Call it once per route at startup. The result is safe for concurrent
 // use.
-func (h *HTTPMetrics) Class(name string) *HTTPClass {
-	return &HTTPClass{
+func (h *HTTPMetrics) ForRouteClass(name string) *RouteClassMetrics {
+	return &RouteClassMetrics{
 		name:     name,
 		requests: h.requests,
 		duration: h.duration.WithLabelValues(name),
@@ -91,8 +91,8 @@ func (h *HTTPMetrics) Class(name string) *HTTPClass {
 	}
 }
 
-// HTTPClass holds the metrics of one route class.
-type HTTPClass struct {
+// RouteClassMetrics holds the metrics of one route class.
+type RouteClassMetrics struct {
 	name     string
 	requests *prometheus.CounterVec
 	duration prometheus.Observer
@@ -102,17 +102,17 @@ type HTTPClass struct {
 	counters [methodCount][statusCount]atomic.Pointer[prometheus.Counter]
 }
 
-// Begin counts a request as in progress.
-func (h *HTTPClass) Begin() { h.inFlight.Inc() }
+// StartRequest counts a request as in progress.
+func (h *RouteClassMetrics) StartRequest() { h.inFlight.Inc() }
 
-// Done records the end of a request, with its status and duration.
-func (h *HTTPClass) Done(method string, status int, elapsed time.Duration) {
+// EndRequest records the end of a request, with its status and duration.
+func (h *RouteClassMetrics) EndRequest(method string, status int, elapsed time.Duration) {
 	h.inFlight.Dec()
 	h.duration.Observe(elapsed.Seconds())
 	h.counter(methodIndex(method), statusIndex(status)).Inc()
 }
 
-func (h *HTTPClass) counter(method, status int) prometheus.Counter {
+func (h *RouteClassMetrics) counter(method, status int) prometheus.Counter {
 	cell := &h.counters[method][status]
 	if resolved := cell.Load(); resolved != nil {
 		return *resolved

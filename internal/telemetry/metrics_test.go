@@ -79,14 +79,14 @@ func TestNewRegistry(t *testing.T) {
 func TestHTTPMetrics(t *testing.T) {
 	reg := prometheus.NewPedanticRegistry()
 	h := NewHTTPMetrics(reg)
-	scim, console := h.Class("scim"), h.Class("console")
+	scim, console := h.ForRouteClass("scim"), h.ForRouteClass("console")
 	for range 3 {
-		scim.Begin()
+		scim.StartRequest()
 	}
-	scim.Done("GET", 200, 10*time.Millisecond)
-	scim.Done("GET", 204, 20*time.Millisecond)
-	console.Begin()
-	console.Done("BREW", 999, time.Second)
+	scim.EndRequest("GET", 200, 10*time.Millisecond)
+	scim.EndRequest("GET", 204, 20*time.Millisecond)
+	console.StartRequest()
+	console.EndRequest("BREW", 999, time.Second)
 	assertSeries(t, scrape(t, reg), map[string]float64{
 		"domicile_http_requests_total{class=scim,method=GET,status=2xx}":        2,
 		"domicile_http_requests_total{class=console,method=other,status=other}": 1,
@@ -107,7 +107,7 @@ func TestHTTPMetrics(t *testing.T) {
 	lintMetrics(t, reg)
 }
 
-func TestLabelIndexes(t *testing.T) {
+func TestMethodAndStatusIndexes_matchLabelNames(t *testing.T) {
 	for i, name := range methodNames() {
 		if got := methodIndex(name); got != i {
 			t.Errorf("methodIndex(%s) = %d, want %d", name, got, i)
@@ -166,11 +166,11 @@ func TestRaftSink(t *testing.T) {
 	lintMetrics(t, reg)
 }
 
-func TestDroppedLines(t *testing.T) {
+func TestNewDroppedLinesCounter(t *testing.T) {
 	w := NewBufferedWriter(&fakeSink{}, WriterConfig{Bytes: 1})
 	defer w.Close()
 	w.Write([]byte("too long"))
 	reg := prometheus.NewPedanticRegistry()
-	reg.MustRegister(DroppedLines(w))
+	reg.MustRegister(NewDroppedLinesCounter(w))
 	assertSeries(t, scrape(t, reg), map[string]float64{"domicile_log_lines_dropped_total{}": 1})
 }

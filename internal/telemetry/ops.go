@@ -36,22 +36,22 @@ type OpsConfig struct {
 	Level    *slog.LevelVar // /debug/loglevel; 404 if nil
 }
 
-// Ops serves /metrics, /healthz, /readyz, /status, /digest, /debug/pprof and
+// OpsServer serves /metrics, /healthz, /readyz, /status, /digest, /debug/pprof and
 // /debug/loglevel.
-type Ops struct {
+type OpsServer struct {
 	cfg      OpsConfig
 	listener net.Listener
 	server   *http.Server
 }
 
-// NewOps opens the listener right away, so that a port conflict is reported before the node starts serving. Call Serve
+// NewOpsServer opens the listener right away, so that a port conflict is reported before the node starts serving. Call Serve
 // to handle requests.
-func NewOps(cfg OpsConfig) (*Ops, error) {
+func NewOpsServer(cfg OpsConfig) (*OpsServer, error) {
 	listener, err := net.Listen("tcp", cfg.Addr)
 	if err != nil {
 		return nil, fmt.Errorf("cannot open private listener: %w", err)
 	}
-	o := &Ops{cfg: cfg, listener: listener}
+	o := &OpsServer{cfg: cfg, listener: listener}
 	o.server = &http.Server{
 		Handler:           o.routes(),
 		ReadHeaderTimeout: 5 * time.Second,
@@ -65,7 +65,7 @@ func NewOps(cfg OpsConfig) (*Ops, error) {
 
 // Serve handles requests until ctx is done, and then waits up to 2 seconds for active requests to finish. It returns
 // nil after a clean shutdown.
-func (o *Ops) Serve(ctx context.Context) error {
+func (o *OpsServer) Serve(ctx context.Context) error {
 	stopped := make(chan struct{})
 	release := context.AfterFunc(ctx, func() {
 		defer close(stopped)
@@ -85,7 +85,7 @@ func (o *Ops) Serve(ctx context.Context) error {
 	return fmt.Errorf("cannot serve on the private listener: %w", err)
 }
 
-func (o *Ops) routes() http.Handler {
+func (o *OpsServer) routes() http.Handler {
 	mux := http.NewServeMux()
 	if o.cfg.Registry != nil {
 		mux.Handle("GET /metrics", promhttp.HandlerFor(o.cfg.Registry, promhttp.HandlerOpts{Registry: o.cfg.Registry}))
@@ -148,13 +148,13 @@ func writeReport(w http.ResponseWriter, report any) {
 	_, _ = w.Write(append(body, '\n'))
 }
 
-func (o *Ops) getLevel(w http.ResponseWriter, _ *http.Request) {
+func (o *OpsServer) getLevel(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	_, _ = fmt.Fprintln(w, strings.ToLower(o.cfg.Level.Level().String()))
 }
 
 // setLevel sets the log level from the request body, which must be debug, info, warn or error.
-func (o *Ops) setLevel(w http.ResponseWriter, r *http.Request) {
+func (o *OpsServer) setLevel(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 64))
 	if err != nil {
 		http.Error(w, "log level must be debug, info, warn or error", http.StatusBadRequest)

@@ -15,7 +15,7 @@ import (
 func startOps(t *testing.T, cfg OpsConfig) string {
 	t.Helper()
 	cfg.Addr = "127.0.0.1:0"
-	ops, err := NewOps(cfg)
+	ops, err := NewOpsServer(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +49,7 @@ func doRequest(t *testing.T, method, url, body string) (int, string) {
 	return resp.StatusCode, string(respBody)
 }
 
-func TestOps(t *testing.T) {
+func TestOpsServer(t *testing.T) {
 	var ready atomic.Bool
 	level := new(slog.LevelVar)
 	url := startOps(t, OpsConfig{
@@ -101,7 +101,7 @@ func TestOps(t *testing.T) {
 	}
 }
 
-func TestOps_worksWithEmptyConfig(t *testing.T) {
+func TestOpsServer_worksWithEmptyConfig(t *testing.T) {
 	url := startOps(t, OpsConfig{})
 	for path, want := range map[string]int{
 		"/healthz": 200, "/readyz": 200, "/status": 404, "/metrics": 404, "/debug/loglevel": 404,
@@ -112,14 +112,14 @@ func TestOps_worksWithEmptyConfig(t *testing.T) {
 	}
 }
 
-func TestOps_failsIfPortIsInUse(t *testing.T) {
-	first, err := NewOps(OpsConfig{Addr: "127.0.0.1:0"})
+func TestOpsServer_failsIfPortIsInUse(t *testing.T) {
+	first, err := NewOpsServer(OpsConfig{Addr: "127.0.0.1:0"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, stop := context.WithTimeout(t.Context(), time.Millisecond)
 	defer stop()
-	if _, err := NewOps(OpsConfig{Addr: first.listener.Addr().String()}); err == nil {
+	if _, err := NewOpsServer(OpsConfig{Addr: first.listener.Addr().String()}); err == nil {
 		t.Error("two listeners on one port")
 	}
 	if err := first.Serve(ctx); err != nil {

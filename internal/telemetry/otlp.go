@@ -48,8 +48,8 @@ func (f *failureLog) record(err error, count int) {
 	}
 }
 
-// ExportMetrics sends the gatherer's metrics to a collector once a minute, until the returned stop function is called.
-func ExportMetrics(
+// StartMetricExport sends the gatherer's metrics to a collector once a minute, until the returned stop function is called.
+func StartMetricExport(
 	ctx context.Context, cfg ExportConfig, gatherer prometheus.Gatherer,
 ) (stop func(context.Context) error, err error) {
 	collector, err := egress.NewCollector(cfg.Endpoint)
@@ -89,8 +89,8 @@ func (e *metricExporter) Export(ctx context.Context, metrics *metricdata.Resourc
 	return nil
 }
 
-// ExportLog returns a logger that writes both to cfg.Log and to a collector.
-func ExportLog(
+// StartLogExport returns a logger that writes both to cfg.Log and to a collector.
+func StartLogExport(
 	ctx context.Context, cfg ExportConfig, level slog.Leveler,
 ) (logger *slog.Logger, stop func(context.Context) error, err error) {
 	collector, err := egress.NewCollector(cfg.Endpoint)

@@ -55,7 +55,7 @@ func TestExport_addsDefaultSignalPath(t *testing.T) {
 		}
 	}
 	c := newFakeCollector(t)
-	tracing, err := NewTracing(t.Context(), TraceConfig{Endpoint: Resolve(FileSettings{Traces: c.URL}, nil).Traces, Sample: 1})
+	tracing, err := NewTracing(t.Context(), TraceConfig{Endpoint: ResolveSettings(FileSettings{Traces: c.URL}, nil).Traces, Sample: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,11 +107,11 @@ func TestExport_sendsMetricsAndLogs(t *testing.T) {
 	level := new(slog.LevelVar)
 	localLog := NewLogger(&output, level, FormatJSON)
 	config := ExportConfig{Endpoint: c.URL + "/v1/metrics", Source: Source{Node: "us-1"}, Log: localLog}
-	stopMetrics, err := ExportMetrics(t.Context(), config, NewRegistry())
+	stopMetrics, err := StartMetricExport(t.Context(), config, NewRegistry())
 	if err != nil {
 		t.Fatal(err)
 	}
-	logger, stopLog, err := ExportLog(t.Context(), ExportConfig{Endpoint: c.URL + "/v1/logs", Log: localLog}, level)
+	logger, stopLog, err := StartLogExport(t.Context(), ExportConfig{Endpoint: c.URL + "/v1/logs", Log: localLog}, level)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +135,7 @@ func TestExport_sendsMetricsAndLogs(t *testing.T) {
 		t.Errorf("local log: %q", output.String())
 	}
 	c.setDown(true)
-	if stopMetrics, err = ExportMetrics(t.Context(), config, NewRegistry()); err != nil {
+	if stopMetrics, err = StartMetricExport(t.Context(), config, NewRegistry()); err != nil {
 		t.Fatal(err)
 	}
 	start := time.Now()

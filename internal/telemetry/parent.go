@@ -8,10 +8,10 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// Parent returns the span context from a request's traceparent header (W3C Trace Context). The result is invalid if the
+// ExtractParent returns the span context from a request's traceparent header (W3C Trace Context). The result is invalid if the
 // header is missing, repeated or malformed, or if this node does not export spans. The tracestate header is ignored
 // because it can contain arbitrary text.
-func (t *Tracing) Parent(header http.Header) trace.SpanContext {
+func (t *Tracing) ExtractParent(header http.Header) trace.SpanContext {
 	if t == nil || t.provider == nil {
 		return trace.SpanContext{}
 	}
@@ -23,8 +23,8 @@ func (t *Tracing) Parent(header http.Header) trace.SpanContext {
 	return trace.SpanContextFromContext(propagation.TraceContext{}.Extract(context.Background(), carrier))
 }
 
-// Continue returns a context in which new spans become part of a trusted caller's trace.
-func (t *Tracing) Continue(ctx context.Context, parent trace.SpanContext) context.Context {
+// ContinueTrace returns a context in which new spans become part of a trusted caller's trace.
+func (t *Tracing) ContinueTrace(ctx context.Context, parent trace.SpanContext) context.Context {
 	if !t.parentBased {
 		parent = parent.WithTraceFlags(parent.TraceFlags().WithSampled(traceNumber(parent.TraceID()) < t.threshold))
 	}

@@ -9,8 +9,8 @@ import (
 
 const sampledParent = "00-0123456789abcdef0123456789abcdef-0123456789abcdef-01"
 
-func TestParent_isIgnoredWithoutAnExporter(t *testing.T) {
-	if parent := new(Tracing).Parent(http.Header{"Traceparent": {sampledParent}}); parent.IsValid() {
+func TestExtractParent_ignoresHeaderWithoutExporter(t *testing.T) {
+	if parent := new(Tracing).ExtractParent(http.Header{"Traceparent": {sampledParent}}); parent.IsValid() {
 		t.Errorf("got %v", parent)
 	}
 }
@@ -25,7 +25,7 @@ func FuzzParent(f *testing.F) {
 	f.Add("01" + sampledParent[2:] + "-more")
 	f.Add("00-00000000000000000000000000000000-0123456789abcdef-01")
 	f.Fuzz(func(t *testing.T, value string) {
-		parent := tracing.Parent(http.Header{"Traceparent": {value}, "Tracestate": {"user=rosa"}})
+		parent := tracing.ExtractParent(http.Header{"Traceparent": {value}, "Tracestate": {"user=rosa"}})
 		if value == sampledParent && !parent.IsSampled() {
 			t.Fatal("a valid header was ignored")
 		}
@@ -34,7 +34,7 @@ func FuzzParent(f *testing.F) {
 				parent.TraceState().Len() > 0) {
 			t.Fatalf("%q became %v", value, parent)
 		}
-		if tracing.Parent(http.Header{"Traceparent": {value, value}}).IsValid() {
+		if tracing.ExtractParent(http.Header{"Traceparent": {value, value}}).IsValid() {
 			t.Fatal("a repeated header was accepted")
 		}
 	})

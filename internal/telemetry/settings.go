@@ -30,15 +30,15 @@ type Settings struct {
 	Warnings              []string // warnings about ignored environment variables
 }
 
-// Resolve merges the configuration file's settings with the OpenTelemetry environment variables. The file takes
+// ResolveSettings merges the configuration file's settings with the OpenTelemetry environment variables. The file takes
 // precedence. If getenv is nil, the environment is ignored.
 //
 // As the OpenTelemetry specification requires, an empty variable is treated as unset, and an invalid one is ignored
 // with a warning. Resolve departs from the specification by having no default collector. The SDK reads additional
 // variables itself, but none of them selects a destination.
-func Resolve(file FileSettings, getenv func(string) string) Settings {
+func ResolveSettings(file FileSettings, getenv func(string) string) Settings {
 	env := &environment{getenv: getenv}
-	if env.choice("OTEL_SDK_DISABLED", "true", "false") == "true" {
+	if env.getEnum("OTEL_SDK_DISABLED", "true", "false") == "true" {
 		env.getenv = nil
 		if file.Traces+file.Metrics+file.Logs != "" {
 			env.warn("OTEL_SDK_DISABLED does not stop exports to the collectors that are set in the configuration file")
@@ -48,7 +48,7 @@ func Resolve(file FileSettings, getenv func(string) string) Settings {
 		Traces:  env.collectorURL("traces", file.Traces),
 		Metrics: env.collectorURL("metrics", file.Metrics),
 		Logs:    env.collectorURL("logs", file.Logs),
-		Service: cmp.Or(env.get("OTEL_SERVICE_NAME"), env.attribute("service.name"), defaultService),
+		Service: cmp.Or(env.get("OTEL_SERVICE_NAME"), env.resourceAttribute("service.name"), defaultService),
 	}
 	sampler := env.sampler(file.Sample)
 	if sampler.off {
@@ -80,8 +80,8 @@ func (e *environment) warn(format string, args ...any) {
 	}
 }
 
-// choice returns the lowercased value of a variable if it is one of the known values, and "" otherwise.
-func (e *environment) choice(name string, known ...string) string {
+// getEnum returns the lowercased value of a variable if it is one of the known values, and "" otherwise.
+func (e *environment) getEnum(name string, known ...string) string {
 	value := strings.ToLower(e.get(name))
 	if value != "" && !slices.Contains(known, value) {
 		e.warn("%s is ignored: it must be one of %s", name, strings.Join(known, ", "))
@@ -138,8 +138,8 @@ func (e *environment) exportsOTLP(name string) bool {
 	return list == ""
 }
 
-// attribute returns the value of key in OTEL_RESOURCE_ATTRIBUTES.
-func (e *environment) attribute(key string) (value string) {
+// resourceAttribute returns the value of key in OTEL_RESOURCE_ATTRIBUTES.
+func (e *environment) resourceAttribute(key string) (value string) {
 	for pair := range strings.SplitSeq(e.get("OTEL_RESOURCE_ATTRIBUTES"), ",") {
 		if k, v, _ := strings.Cut(pair, "="); strings.TrimSpace(k) == key {
 			value, _ = url.PathUnescape(strings.TrimSpace(v)) // An invalid value is ignored.
@@ -169,7 +169,7 @@ func (e *environment) sampler(file *float64) sampler {
 		// A ratio of 0 or 1 overrides the sampling decision of the parent span.
 		return sampler{ratio: *file, parentBased: *file > 0 && *file < 1}
 	}
-	name := e.choice("OTEL_TRACES_SAMPLER", slices.Sorted(maps.Keys(samplers))...)
+	name := e.getEnum("OTEL_TRACES_SAMPLER", slices.Sorted(maps.Keys(samplers))...)
 	if name == "" {
 		return sampler{ratio: defaultSample, parentBased: true}
 	}

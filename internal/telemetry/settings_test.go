@@ -23,7 +23,7 @@ const (
 	tracesVariable = "EXPORTER_OTLP_TRACES_ENDPOINT="
 )
 
-func TestResolve_collectors(t *testing.T) {
+func TestResolveSettings_selectsCollectorURLs(t *testing.T) {
 	const traces, metrics, logs = "http://127.0.0.1:1/v1/traces", "http://127.0.0.1:1/v1/metrics", "http://127.0.0.1:1/v1/logs"
 	file := FileSettings{Traces: "http://127.0.0.2"}
 	const fileTraces = "http://127.0.0.2/v1/traces"
@@ -76,7 +76,7 @@ func TestResolve_collectors(t *testing.T) {
 			file: file, variables: baseVariable + "SDK_DISABLED=true", want: [3]string{fileTraces}, warning: "does not stop",
 		},
 	} {
-		s := Resolve(test.file, fakeEnv(test.variables))
+		s := ResolveSettings(test.file, fakeEnv(test.variables))
 		if got := [3]string{s.Traces, s.Metrics, s.Logs}; got != test.want {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}
@@ -88,7 +88,7 @@ func TestResolve_collectors(t *testing.T) {
 	}
 }
 
-func TestResolve_sampler(t *testing.T) {
+func TestResolveSettings_selectsSampler(t *testing.T) {
 	for _, test := range []struct {
 		file                *float64
 		variables           string
@@ -108,7 +108,7 @@ func TestResolve_sampler(t *testing.T) {
 		{file: new(0.0), variables: "TRACES_SAMPLER=parentbased_always_on"},
 		{file: new(1.0), variables: "TRACES_SAMPLER=always_off", sample: 1},
 	} {
-		s := Resolve(FileSettings{Sample: test.file}, fakeEnv(baseVariable+test.variables))
+		s := ResolveSettings(FileSettings{Sample: test.file}, fakeEnv(baseVariable+test.variables))
 		if s.Sample != test.sample || s.ParentBased != test.parentBased || (len(s.Warnings) > 0) != test.warned ||
 			s.Traces == "" {
 			t.Errorf("%+v: got %+v", test, s)
@@ -116,13 +116,13 @@ func TestResolve_sampler(t *testing.T) {
 	}
 }
 
-func TestResolve_serviceName(t *testing.T) {
+func TestResolveSettings_selectsServiceName(t *testing.T) {
 	for env, want := range map[string]string{
 		"": "domicile",
 		"RESOURCE_ATTRIBUTES=a=b,service.name=s%20o":          "s o",
 		"SERVICE_NAME=sso RESOURCE_ATTRIBUTES=service.name=x": "sso",
 	} {
-		if got := Resolve(FileSettings{}, fakeEnv(env)).Service; got != want {
+		if got := ResolveSettings(FileSettings{}, fakeEnv(env)).Service; got != want {
 			t.Errorf("%q: got %q, want %q", env, got, want)
 		}
 	}
@@ -132,7 +132,7 @@ func FuzzResolve(f *testing.F) {
 	f.Add(baseVariable + "TRACES_SAMPLER=traceidratio TRACES_SAMPLER_ARG=1e-3 RESOURCE_ATTRIBUTES=service.name=%zz")
 	f.Add(tracesVariable + "https://u:p@[::1]:1/a%2Fb?c#d LOGS_EXPORTER=a,otlp")
 	f.Fuzz(func(t *testing.T, env string) {
-		s := Resolve(FileSettings{}, fakeEnv(env))
+		s := ResolveSettings(FileSettings{}, fakeEnv(env))
 		if !(s.Sample >= 0 && s.Sample <= 1) || s.Service == "" {
 			t.Fatalf("got %+v", s)
 		}
@@ -145,7 +145,7 @@ func FuzzResolve(f *testing.F) {
 		file := FileSettings{
 			Traces: "http://127.0.0.1", Metrics: "http://127.0.0.1", Logs: "http://127.0.0.1", Sample: new(0.5),
 		}
-		with, without := Resolve(file, fakeEnv(env)), Resolve(file, nil)
+		with, without := ResolveSettings(file, fakeEnv(env)), ResolveSettings(file, nil)
 		if with.Service, with.Warnings = without.Service, nil; !reflect.DeepEqual(with, without) {
 			t.Fatalf("variables changed %+v to %+v", without, with)
 		}

@@ -77,7 +77,7 @@ func NewTracing(ctx context.Context, cfg TraceConfig) (*Tracing, error) {
 		sdktrace.WithSampler(sdktrace.AlwaysSample()), // tracer.Start makes the sampling decision
 		sdktrace.WithIDGenerator(contextIDGenerator{}),
 		sdktrace.WithResource(cfg.Source.resource()),
-		sdktrace.WithBatcher(&scrubber{
+		sdktrace.WithBatcher(&scrubbingExporter{
 			next: exporter, collector: collector, failures: failureLog{subject: "spans", log: t.log},
 		},
 			sdktrace.WithBatchTimeout(time.Second),

@@ -82,7 +82,7 @@ func TestTracing_exportsSampledSpans(t *testing.T) {
 	}
 }
 
-func TestTracing_unsampledErrorIsExported(t *testing.T) {
+func TestTracing_exportsUnsampledSpanOnError(t *testing.T) {
 	tracing, read := openTracing(t, 0)
 	ctx, root := tracing.Tracer("httpapi").Start(t.Context(), "root")
 	_, succeeded := tracing.Tracer("scim").Start(ctx, "fine")

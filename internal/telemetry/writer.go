@@ -95,8 +95,8 @@ func (w *BufferedWriter) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// Dropped returns the number of lines that were dropped because the sink was too slow.
-func (w *BufferedWriter) Dropped() uint64 { return w.dropped.Load() }
+// DroppedCount returns the number of lines that were dropped because the sink was too slow.
+func (w *BufferedWriter) DroppedCount() uint64 { return w.dropped.Load() }
 
 // Flush writes all buffered lines. It returns the first error from the sink, even if that error occurred in an earlier
 // flush.

@@ -80,16 +80,16 @@ func TestBufferedWriter_dropsWholeLines(t *testing.T) {
 			t.Fatalf("write = %d, %v", n, err)
 		}
 	}
-	if w.Dropped() < 40 {
-		t.Errorf("dropped %d of 50", w.Dropped())
+	if w.DroppedCount() < 40 {
+		t.Errorf("dropped %d of 50", w.DroppedCount())
 	}
 	close(s.gate)
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
 	written := strings.Count(s.String(), line)
-	if uint64(written)+w.Dropped() != 50 || len(s.String()) != written*len(line) {
-		t.Errorf("kept %d, dropped %d, %d bytes", written, w.Dropped(), len(s.String()))
+	if uint64(written)+w.DroppedCount() != 50 || len(s.String()) != written*len(line) {
+		t.Errorf("kept %d, dropped %d, %d bytes", written, w.DroppedCount(), len(s.String()))
 	}
 }
 
@@ -136,8 +136,8 @@ func TestBufferedWriter_supportsConcurrentWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	lines := strings.Split(strings.TrimSuffix(s.String(), "\n"), "\n")
-	if len(lines) != 4000 || w.Dropped() != 0 {
-		t.Fatalf("%d lines, %d dropped", len(lines), w.Dropped())
+	if len(lines) != 4000 || w.DroppedCount() != 0 {
+		t.Fatalf("%d lines, %d dropped", len(lines), w.DroppedCount())
 	}
 	for _, line := range lines {
 		if len(line) != 21 {

@@ -134,10 +134,10 @@ func describeRune(r rune) string {
 	return fmt.Sprintf("an invisible character (%U)", r)
 }
 
-// ExplainYAML adds a hint to a YAML error if the text contains invalid UTF-8, a Markdown code fence, or a character
+// ExplainYAMLError adds a hint to a YAML error if the text contains invalid UTF-8, a Markdown code fence, or a character
 // that looks like a space but is not one. The parser's own message is misleading in these cases: it points to the wrong
 // cause, or shows two keys that look identical.
-func ExplainYAML(text []byte, err error) error {
+func ExplainYAMLError(text []byte, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -185,9 +185,9 @@ func findSpaceLookalike(line string) rune {
 	return 0
 }
 
-// SingleLine trims invisible characters from both ends of a single-line file, such as a token file. It returns an error
+// ParseSingleLine trims invisible characters from both ends of a single-line file, such as a token file. It returns an error
 // if the remaining text contains a line break, a control character or a Unicode format character.
-func SingleLine(text []byte) (string, error) {
+func ParseSingleLine(text []byte) (string, error) {
 	line := strings.TrimFunc(string(text), isInvisible)
 	if lines := strings.Count(line, "\n") + 1; lines > 1 {
 		return "", fmt.Errorf("has %d lines, but must have only one", lines)

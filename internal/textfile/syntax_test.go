@@ -40,7 +40,7 @@ func TestCheckJSON_explainsSyntaxErrors(t *testing.T) {
 	}
 }
 
-func TestExplainYAML_pointsOutInvisibleCharacters(t *testing.T) {
+func TestExplainYAMLError_reportsInvisibleCharacters(t *testing.T) {
 	broken := errors.New("broken")
 	for text, want := range map[string]string{
 		"a: b\nlisten:\u00a0x:1":         "broken; line 2 has a no-break space (U+00A0) where YAML requires a space",
@@ -53,26 +53,26 @@ func TestExplainYAML_pointsOutInvisibleCharacters(t *testing.T) {
 		"a: b\nc: caf\xe9":               "broken; line 2 has invalid UTF-8, so save the file as UTF-8",
 		"a:\tb\t\n# \u00a0\nc: x\u00a0y": "broken",
 	} {
-		if err := ExplainYAML([]byte(text), broken); err.Error() != want &&
+		if err := ExplainYAMLError([]byte(text), broken); err.Error() != want &&
 			(want == "broken" || !strings.HasPrefix(err.Error(), want)) {
 			t.Errorf("%q: %v, want %s", text, err, want)
 		}
 	}
-	if err := ExplainYAML([]byte("\ta"), nil); err != nil {
+	if err := ExplainYAMLError([]byte("\ta"), nil); err != nil {
 		t.Errorf("got %v for a nil error, want nil", err)
 	}
 }
 
-func TestSingleLine(t *testing.T) {
+func TestParseSingleLine(t *testing.T) {
 	for text, want := range map[string]string{"dom_us_x\r\n": "dom_us_x", "\u200b a\u00a0\n\n": "a", "": "", "a b": "a b"} {
-		if got, err := SingleLine([]byte(text)); err != nil || got != want {
+		if got, err := ParseSingleLine([]byte(text)); err != nil || got != want {
 			t.Errorf("%q became %q, %v", text, got, err)
 		}
 	}
 	for text, want := range map[string]string{
 		"a\nb\n": "has 2 lines", "a\u200bb": "has an invisible character (U+200B)", "a\tb": "has a tab", "a\x1bb": "(U+001B)",
 	} {
-		if got, err := SingleLine([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+		if got, err := ParseSingleLine([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q became %q, %v", text, got, err)
 		}
 	}

@@ -88,7 +88,7 @@ func Decode(raw []byte) ([]byte, error) {
 	} else if text, marked := bytes.CutPrefix(raw, []byte("\xFE\xFF")); marked {
 		return decodeUTF16(text, binary.BigEndian)
 	}
-	return normalize(raw)
+	return normalizeText(raw)
 }
 
 func decodeUTF16(raw []byte, order binary.ByteOrder) ([]byte, error) {
@@ -108,10 +108,10 @@ func decodeUTF16(raw []byte, order binary.ByteOrder) ([]byte, error) {
 		}
 		decoded = utf8.AppendRune(decoded, r)
 	}
-	return normalize(decoded)
+	return normalizeText(decoded)
 }
 
-func normalize(decoded []byte) ([]byte, error) {
+func normalizeText(decoded []byte) ([]byte, error) {
 	if bytes.IndexByte(decoded, 0) >= 0 {
 		return nil, errors.New("is not text in a supported encoding; save it as UTF-8")
 	}

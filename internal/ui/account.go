@@ -5,29 +5,29 @@ import "time"
 // Account is the page on which users manage their own account.
 type Account struct {
 	Frame
-	Sessions []Session
-	Phone    *Phone // nil if the region does not support phone numbers
-	Sent     bool   // a confirmation code was sent to the phone
-	Keys     bool   // the user can manage passkeys and recovery codes
-	Notice   string
+	Sessions             []Session
+	Phone                *Phone // nil if the region does not support phone numbers
+	CodeSent             bool   // a confirmation code was sent to the phone
+	CanManageCredentials bool   // the user can manage passkeys and recovery codes
+	Notice               string
 }
 
 // Session describes one of the user's browser sessions.
 type Session struct {
-	ID      string
-	Browser string
-	Address string
-	Created time.Time
-	Seen    *time.Time
-	Current bool
+	ID       string
+	Browser  string
+	Address  string
+	Created  time.Time
+	LastSeen *time.Time
+	Current  bool
 }
 
 // Phone is the user's phone number.
 type Phone struct {
-	Number    string // number that applications receive
-	Confirmed bool
-	Own       string // number that the user entered
-	MayChange bool
+	Number        string // number that applications receive
+	Confirmed     bool
+	EnteredNumber string // number that the user entered
+	MayChange     bool
 }
 
 func (Account) template() string { return "account.html" }

@@ -13,17 +13,17 @@ import (
 
 // Brand is the name, logo and color of a region or an organization, as shown on pages and in emails. It is immutable.
 type Brand struct {
-	Name    string
-	Color   string // button color, such as "#1f6153"
-	OnColor string // color of the text on buttons
-	Support string // support URL, if any
-	Mark    string // logo URL; if empty and Own is false, Domicile's logo is shown
-	Icon    string // favicon URL; empty for the default
-	Sheet   string // URL of the style sheet with the brand's colors; empty for the default colors
+	Name            string
+	Color           string // button color, such as "#1f6153"
+	ButtonTextColor string // color of the text on buttons
+	Support         string // support URL, if any
+	LogoURL         string // logo URL; if empty and Own is false, Domicile's logo is shown
+	IconURL         string // favicon URL; empty for the default
+	StyleSheetURL   string // URL of the style sheet with the brand's colors; empty for the default colors
 
-	Own      bool // true if the name and logo are an organization's rather than the region's
-	Wordmark bool // true if the logo is shown instead of the name
-	Logo     Logo
+	FromOrganization bool // true if the name and logo are an organization's rather than the region's
+	Wordmark         bool // true if the logo is shown instead of the name
+	Logo             Logo
 
 	assets assets
 }
@@ -38,7 +38,7 @@ type BrandSettings struct {
 }
 
 // Domicile is the default brand.
-var Domicile = &Brand{Name: "Domicile", Color: "#1f6153", OnColor: "#ffffff"}
+var Domicile = &Brand{Name: "Domicile", Color: "#1f6153", ButtonTextColor: "#ffffff"}
 
 // BrandsRoot is the URL path where organizations' brand assets must be served. Each organization has a subdirectory
 // named after its ID.
@@ -76,11 +76,11 @@ func (b *Brand) ForOrganization(id, name string, c BrandSettings) *Brand {
 	if c.Name == "" && c.Logo == "" {
 		return own
 	}
-	own.Own, own.Name, own.Wordmark = true, cmp.Or(c.Name, name), c.Name == ""
+	own.FromOrganization, own.Name, own.Wordmark = true, cmp.Or(c.Name, name), c.Name == ""
 	if c.Logo == "" {
 		dot := `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><circle cx="8" cy="8" r="7" fill="` +
 			own.Color + `"/></svg>`
-		own.Mark, own.Logo, own.Icon = "", Logo{}, own.assets.add("icon.svg", []byte(dot))
+		own.LogoURL, own.Logo, own.IconURL = "", Logo{}, own.assets.add("icon.svg", []byte(dot))
 	}
 	return own
 }
@@ -102,15 +102,15 @@ func (b Brand) withSettings(c BrandSettings, root string) (*Brand, error) {
 		if !ok {
 			return nil, newBrandError("color", "color %q must be a hex color such as #1f6153", c.Color)
 		}
-		b.Color, b.OnColor, b.Sheet = c.Color, parsed.textColor().String(), b.assets.add("brand.css", brandStyleSheet(parsed))
+		b.Color, b.ButtonTextColor, b.StyleSheetURL = c.Color, parsed.textColor().String(), b.assets.add("brand.css", brandStyleSheet(parsed))
 	}
 	if c.Logo != "" {
 		var err error
 		if b.Logo, err = ReadLogo(c.Logo); err != nil {
 			return nil, err
 		}
-		b.Mark = b.assets.add(b.Logo.Name, b.Logo.Body)
-		b.Icon = b.Mark
+		b.LogoURL = b.assets.add(b.Logo.Name, b.Logo.Body)
+		b.IconURL = b.LogoURL
 	}
 	return &b, nil
 }

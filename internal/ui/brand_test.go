@@ -26,7 +26,7 @@ func TestNewBrand_rejectsInvalidSettings(t *testing.T) {
 }
 
 // Pages show the configured brand, and its logo and style sheet are served as assets.
-func TestNewBrand_appearsOnPages(t *testing.T) {
+func TestBrand_appearsOnPages(t *testing.T) {
 	for _, logo := range []string{newPNG(t, 8), `<?xml version="1.0"?><!-- us --><svg xmlns="http://www.w3.org/2000/svg"/>`} {
 		b, err := NewBrand(BrandSettings{
 			Name: `<b>Acme</b> & "Sons"`, Color: "#7a1fa2", Support: "mailto:help@acme.example", Logo: logo,
@@ -39,14 +39,14 @@ func TestNewBrand_appearsOnPages(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, want := range []string{
-			`src="` + b.Mark, `href="` + b.Sheet, "&lt;b&gt;Acme&lt;/b&gt; &amp; &#34;Sons&#34;",
+			`src="` + b.LogoURL, `href="` + b.StyleSheetURL, "&lt;b&gt;Acme&lt;/b&gt; &amp; &#34;Sons&#34;",
 			`href="mailto:help@acme.example"`,
 		} {
 			if !strings.Contains(out.String(), want) {
 				t.Errorf("no %s in\n%s", want, out.String())
 			}
 		}
-		for _, address := range []string{b.Mark, b.Sheet} {
+		for _, address := range []string{b.LogoURL, b.StyleSheetURL} {
 			if asset, ok := b.Asset(strings.TrimPrefix(address, StaticRoot)); !ok || asset.ContentType == "" {
 				t.Errorf("%s is not served: %+v", address, asset)
 			}
@@ -69,18 +69,18 @@ func TestBrand_organizationInheritsFromRegion(t *testing.T) {
 	}{
 		"color": {
 			BrandSettings{Color: "#ffcc00"},
-			[]string{"<span>Harbour", region.Mark, "/static/brands/1/brand."},
-			[]string{region.Sheet},
+			[]string{"<span>Harbour", region.LogoURL, "/static/brands/1/brand."},
+			[]string{region.StyleSheetURL},
 		},
 		"name": {
 			BrandSettings{Name: "Dock"},
-			[]string{"<span>Dock", region.Sheet, region.Support},
-			[]string{"Harbour", region.Mark, `class="mark`},
+			[]string{"<span>Dock", region.StyleSheetURL, region.Support},
+			[]string{"Harbour", region.LogoURL, `class="mark`},
 		},
 		"logo": {
 			BrandSettings{Logo: newPNG(t, 9)},
 			[]string{`alt="Acme"`, "· Acme</title>"},
-			[]string{"Harbour", region.Mark, "<span>Acme"},
+			[]string{"Harbour", region.LogoURL, "<span>Acme"},
 		},
 		"damaged": {BrandSettings{Name: "Dock", Color: "red;}"}, []string{"<span>Harbour"}, []string{"/brands/"}},
 	} {

@@ -46,7 +46,7 @@ func formatCSSVariables(accent, button, deeper, background color) string {
 	if button.textColor() == black {
 		hover = button.mix(white, 0.25)
 	}
-	if contrast(button, background) < minButtonContrast {
+	if contrastRatio(button, background) < minButtonContrast {
 		hover, edge = button.mix(black, 0.08), button.mix(black, 0.25)
 	}
 	return fmt.Sprintf("--accent: %s; --accent-deep: %s; --accent-wash: %s; --glow: %[3]s; --on-accent: %s; "+
@@ -58,7 +58,7 @@ func formatCSSVariables(accent, button, deeper, background color) string {
 // mixToContrast blends c with another color, just enough to reach the desired contrast against the background.
 func (c color) mixToContrast(other, background color, wanted float64) color {
 	mixed := c
-	for share := 0.0; contrast(mixed, background) < wanted; share += 0.05 {
+	for share := 0.0; contrastRatio(mixed, background) < wanted; share += 0.05 {
 		mixed = c.mix(other, share)
 	}
 	return mixed
@@ -67,7 +67,7 @@ func (c color) mixToContrast(other, background color, wanted float64) color {
 // textColor returns the color to use for text on a background of color c. It returns white if white has enough
 // contrast, and black otherwise. At least one of the two always has enough contrast.
 func (c color) textColor() color {
-	if contrast(c, white) < minTextContrast {
+	if contrastRatio(c, white) < minTextContrast {
 		return black
 	}
 	return white
@@ -86,8 +86,8 @@ func (c color) mix(other color, share float64) color {
 	return c
 }
 
-// contrast returns the WCAG 2.2 contrast ratio of two colors, from 1 to 21.
-func contrast(a, b color) float64 {
+// contrastRatio returns the WCAG 2.2 contrast ratio of two colors, from 1 to 21.
+func contrastRatio(a, b color) float64 {
 	x, y := a.luminance(), b.luminance()
 	return (max(x, y) + 0.05) / (min(x, y) + 0.05)
 }

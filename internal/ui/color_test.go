@@ -25,7 +25,7 @@ func TestBrandStyleSheet_hasEnoughContrast(t *testing.T) {
 				{"accent", "ground"}, {"accent-deep", "ground"}, {"accent-deep", "accent-wash"}, {"on-accent", "accent"},
 				{"on-button", "button"}, {"on-button", "button-hover"},
 			} {
-				if c := contrast(colors[pair[0]], colors[pair[1]]); c < minTextContrast {
+				if c := contrastRatio(colors[pair[0]], colors[pair[1]]); c < minTextContrast {
 					t.Fatalf("%s: %s on %s has a contrast of %.2f in %s", brandColor, pair[0], pair[1], c, modes[i])
 				}
 			}

@@ -1,7 +1,7 @@
 package ui
 
-// Connect is the page that asks an owner whether an OAuth 2.0 client may access the organization's directory.
-type Connect struct {
+// OAuthConsent is the page that asks an owner whether an OAuth 2.0 client may access the organization's directory.
+type OAuthConsent struct {
 	Frame
 	Client       string // client name
 	Organization string // organization name
@@ -13,4 +13,4 @@ type Connect struct {
 // Field is a hidden form field.
 type Field struct{ Name, Value string }
 
-func (Connect) template() string { return "connect.html" }
+func (OAuthConsent) template() string { return "connect.html" }

@@ -11,24 +11,24 @@ import (
 // Console is a page of the console, including the navigation around its content.
 type Console struct {
 	Frame
-	File         string                 // template name in templates/console
-	Home         string                 // URL of the first page
-	Organization string                 // organization name; empty on region pages
-	Suspended    bool                   // the organization is suspended
-	Person       string                 // name of the signed-in user
-	Guest        bool                   // the caller uses a setup link and has no account
-	Operator     bool                   // the caller can also open the region's pages
-	Closed       func(path string) bool // reports whether a page is forbidden; nil if all are allowed
-	Menu         []Menu
-	Done         string                            // result message for the previous form submission, if any
-	Undo         string                            // URL of the page that undoes the submission, if any
-	Faults       []FormError                       // validation errors, if the form was rejected
-	There        string                            // link to the conflicting resource, if any
-	Typed        url.Values                        // submitted values, if the form is being redisplayed
-	Keep         func(field, secret string) string // seals a submitted secret, so that a rejected form can retain it
-	Call         string                            // equivalent API call, such as "GET /api/v1/…"
-	Data         any                               // template data, defined in package httpapi/pages
-	Content      template.HTML                     // set by Render
+	File           string                 // template name in templates/console
+	HomeURL        string                 // URL of the first page
+	Organization   string                 // organization name; empty on region pages
+	Suspended      bool                   // the organization is suspended
+	UserName       string                 // name of the signed-in user
+	ViaSetupLink   bool                   // the caller uses a setup link and has no account
+	Operator       bool                   // the caller can also open the region's pages
+	IsForbidden    func(path string) bool // reports whether a page is forbidden; nil if all are allowed
+	Menu           []Menu
+	SuccessMessage string                            // result message for the previous form submission, if any
+	UndoURL        string                            // URL of the page that undoes the submission, if any
+	Errors         []FormError                       // validation errors, if the form was rejected
+	ConflictURL    string                            // link to the conflicting resource, if any
+	Submitted      url.Values                        // submitted values, if the form is being redisplayed
+	SealSecret     func(field, secret string) string // seals a submitted secret, so that a rejected form can retain it
+	APICall        string                            // equivalent API call, such as "GET /api/v1/…"
+	Data           any                               // template data, defined in package httpapi/pages
+	Content        template.HTML                     // set by Render
 }
 
 // Menu is a group of links in the navigation.
@@ -46,8 +46,8 @@ type MenuItem struct {
 
 func (c Console) template() string { return "console/" + c.File + ".html" }
 
-// Problem reports whether a submitted form was rejected.
-func (c Console) Problem() bool { return len(c.Faults) > 0 }
+// HasErrors reports whether a submitted form was rejected.
+func (c Console) HasErrors() bool { return len(c.Errors) > 0 }
 
 // Value returns the field's initial value, which is passed as the second argument. If the form was submitted, Render
 // later replaces that value with the user's input.
@@ -64,9 +64,9 @@ func fieldArgs(page Console, name, label string, options ...any) map[string]any 
 	return args
 }
 
-// lastDay returns the last day of a period that ends at the given RFC 3339 timestamp, or "" if the timestamp is
-// invalid. A date in a form means the end of that day, so lastDay subtracts one second from the timestamp first.
-func lastDay(timestamp string) string {
+// lastDayOfPeriod returns the last day of a period that ends at the given RFC 3339 timestamp, or "" if the timestamp is
+// invalid. A date in a form means the end of that day, so lastDayOfPeriod subtracts one second from the timestamp first.
+func lastDayOfPeriod(timestamp string) string {
 	end, err := time.Parse(time.RFC3339, timestamp)
 	if err != nil {
 		return ""
@@ -96,7 +96,7 @@ var templateFuncs = map[string]any{
 	"join":     strings.Join,
 	"add":      func(a, b int) int { return a + b },
 	"list":     func(texts ...string) []string { return texts },
-	"date":     lastDay,
+	"date":     lastDayOfPeriod,
 	"secret":   isSecret,
 	"sentence": ToSentence,
 	"iso":      func(t time.Time) string { return t.UTC().Format(time.RFC3339) },

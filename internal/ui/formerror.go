@@ -14,26 +14,26 @@ import (
 
 // FormError is a validation error in a submitted form.
 type FormError struct {
-	Field string // field name in the API; empty if the error is about the whole form
-	Text  string // complete sentence
-	At    string // HTML ID of the field, set by Render; empty if the page has no such field
+	Field     string // field name in the API; empty if the error is about the whole form
+	Text      string // complete sentence
+	ElementID string // HTML ID of the field, set by Render; empty if the page has no such field
 }
 
-// completeForms adds data to a page's forms after rendering, because the templates do not have this data. Each form
+// populateForms adds data to a page's forms after rendering, because the templates do not have this data. Each form
 // gets a digest of its field values. A rejected form also gets the submitted input, and an error message next to each
 // invalid field.
-func (c *Console) completeForms(l *Language, page []byte) []byte {
+func (c *Console) populateForms(l *Language, page []byte) []byte {
 	return rewriteForms(page, func(f *Form, before []byte, openDetails []int) []byte {
 		added := make(map[int]string) // maps a part's index to the markup to insert after that part
 		if len(f.Fields()) > 0 && !f.hasDynamicRows() {
 			added[0] = hiddenField(fieldDigests, f.encodeDigests())
 		}
-		if c.Typed != nil && f.Matches(c.Typed) {
+		if c.Submitted != nil && f.Matches(c.Submitted) {
 			if !f.hasDynamicRows() {
-				f.restoreInput(c.Typed)
-				f.retainSecrets(l, c.Typed, c.Keep, added)
+				f.restoreInput(c.Submitted)
+				f.retainSecrets(l, c.Submitted, c.SealSecret, added)
 			}
-			if f.showErrors(c.Faults, added); c.Problem() {
+			if f.showErrors(c.Errors, added); c.HasErrors() {
 				before = expandDetails(before, openDetails)
 			}
 		}
@@ -123,13 +123,13 @@ func (f *Form) showErrors(errs []FormError, added map[int]string) {
 	for i := range errs {
 		formErr := &errs[i]
 		c := f.findControl(formErr)
-		if c == nil || formErr.At != "" {
+		if c == nil || formErr.ElementID != "" {
 			continue
 		}
 		tag, id := &f.parts[c.start], fmt.Sprintf("fault-%d", i+1)
-		if formErr.At = tag.getAttr("id"); formErr.At == "" {
-			formErr.At = id + "-at"
-			tag.setAttr("id", formErr.At)
+		if formErr.ElementID = tag.getAttr("id"); formErr.ElementID == "" {
+			formErr.ElementID = id + "-at"
+			tag.setAttr("id", formErr.ElementID)
 		}
 		tag.setAttr("aria-invalid", "true")
 		tag.setAttr("aria-describedby", strings.TrimSpace(id+" "+tag.getAttr("aria-describedby")))

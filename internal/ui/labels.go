@@ -165,7 +165,7 @@ func (l *Language) FormatSetting(field string, value any) string {
 		case "client_secret", "scim":
 			return l.Text(cmp.Or(valueLabels[value], value))
 		case "client_secret_expires_at":
-			return lastDay(value)
+			return lastDayOfPeriod(value)
 		}
 	}
 	return fmt.Sprint(value)

@@ -131,8 +131,8 @@ func (l *Language) TextWithArgs(english string, values []any) string {
 	return l.Text(english, values...)
 }
 
-// Bold is like Text but returns HTML in which the values are bold.
-func (l *Language) Bold(english string, values ...any) template.HTML {
+// TextWithBoldArgs is like Text but returns HTML in which the values are bold.
+func (l *Language) TextWithBoldArgs(english string, values ...any) template.HTML {
 	bold := make([]any, len(values))
 	for i, value := range values {
 		bold[i] = "<strong>" + template.HTMLEscapeString(fmt.Sprint(value)) + "</strong>"

@@ -135,9 +135,9 @@ func TestLanguage_Translate(t *testing.T) {
 			german, message.New("%s must be at most %d characters", message.Field("display_name"), 300),
 			"„Name“ darf höchstens 300 Zeichen haben",
 		},
-		{german, message.Text(`webhook "x" not found`), `Webhook "x" gibt es hier nicht`},
-		{german, message.Text(`team "x" not found`), `Es gibt kein Team "x"`},
-		{german, message.Text("not translated: 100 %"), "not translated: 100 %"},
+		{german, message.FromText(`webhook "x" not found`), `Webhook "x" gibt es hier nicht`},
+		{german, message.FromText(`team "x" not found`), `Es gibt kein Team "x"`},
+		{german, message.FromText("not translated: 100 %"), "not translated: 100 %"},
 		{english, message.New("%s must be in the future", message.Field("expires_at")), "“Expires on” must be in the future"},
 		{
 			english, message.New("%s must be between %d and %d", message.Field("request_rate"), -1, 1000000),

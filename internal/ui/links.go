@@ -8,20 +8,20 @@ import (
 	"golang.org/x/net/html"
 )
 
-// Opens reports whether the caller may open the given URL, which may be relative to the current page.
-func (c Console) Opens(address string) bool {
+// CanOpen reports whether the caller may open the given URL, which may be relative to the current page.
+func (c Console) CanOpen(address string) bool {
 	self, err := url.Parse(c.Self)
-	if err != nil || c.Closed == nil {
+	if err != nil || c.IsForbidden == nil {
 		return true
 	}
 	to, err := self.Parse(address)
-	return err != nil || to.Host != "" || !c.Closed(to.Path)
+	return err != nil || to.Host != "" || !c.IsForbidden(to.Path)
 }
 
 // removeForbiddenLinks removes links to pages that the caller may not open. The text of a link is kept, unless the link
 // is styled as a button.
 func (c *Console) removeForbiddenLinks(page []byte) []byte {
-	if c.Closed == nil {
+	if c.IsForbidden == nil {
 		return page
 	}
 	out := make([]byte, 0, len(page))
@@ -29,7 +29,7 @@ func (c *Console) removeForbiddenLinks(page []byte) []byte {
 	for _, p := range splitAtTags(page, "a") {
 		raw := p.raw
 		switch {
-		case p.kind == html.StartTagToken && !c.Opens(p.getAttr("href")):
+		case p.kind == html.StartTagToken && !c.CanOpen(p.getAttr("href")):
 			forbidden, dropped = true, slices.Contains(strings.Fields(p.getAttr("class")), "button")
 			raw = []byte("<span>")
 		case p.kind == html.EndTagToken && forbidden:

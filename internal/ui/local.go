@@ -11,86 +11,86 @@ import (
 type LocalSignIn struct {
 	Frame
 	Action       string // URL prefix for the forms, followed by /passkey, /recovery or /mail
-	Emergency    bool   // true for root users and break-glass accounts, which use recovery codes instead of emailed codes
+	BreakGlass   bool   // true for root users and break-glass accounts, which use recovery codes instead of emailed codes
 	Options      string // JSON options for the WebAuthn API; empty if passkeys are unavailable
 	Email        string // email address that the user entered, if any
 	Organization string // organization slug, if known
 	ReturnTo     string
-	Back         string // URL for signing in with an identity provider
+	BackURL      string // URL for signing in with an identity provider
 	Notice       string // optional message above the forms
 }
 
-// MailedCode is the page that asks for an emailed code. The page can appear even though no code was sent, because a
+// EmailCodePrompt is the page that asks for an emailed code. The page can appear even though no code was sent, because a
 // code is sent only if the input in the previous step was valid.
-type MailedCode struct {
+type EmailCodePrompt struct {
 	Frame
-	Action   string // URL that the form is submitted to
-	ReturnTo string
-	Back     string // URL to start over
-	Notice   string // optional message above the form
-	Address  bool   // the code confirms a new email address for the root user
+	Action           string // URL that the form is submitted to
+	ReturnTo         string
+	BackURL          string // URL to start over
+	Notice           string // optional message above the form
+	ConfirmsNewEmail bool   // the code confirms a new email address for the root user
 }
 
-// SetUp is the page that the user reaches through an enrollment link. It lets the user set up a passkey and recovery
+// Enrollment is the page that the user reaches through an enrollment link. It lets the user set up a passkey and recovery
 // codes.
-type SetUp struct {
+type Enrollment struct {
 	Frame
-	Action       string // URL prefix for the forms, followed by /passkey or /codes
-	Organization string
-	Email        string
-	Options      string // see LocalSignIn.Options
-	Passkeys     int    // number of existing passkeys
-	Codes        bool   // recovery codes can be created
-	Mail         bool   // an emailed code is enough to sign in
-	Notice       string
+	Action           string // URL prefix for the forms, followed by /passkey or /codes
+	Organization     string
+	Email            string
+	Options          string // see LocalSignIn.Options
+	Passkeys         int    // number of existing passkeys
+	CanCreateCodes   bool   // recovery codes can be created
+	AllowsEmailCodes bool   // an emailed code is enough to sign in
+	Notice           string
 }
 
 // RecoveryCodes is the page that shows new recovery codes. They are shown only once.
 type RecoveryCodes struct {
 	Frame
-	Passkey string // name of the passkey that was added along with the codes, if any
-	Email   string
-	Codes   []string
-	Where   string // URL at which the codes can be used
-	Next    string // URL to add a passkey; empty if not offered
-	Link    string // URL to continue to
-	Action  string // text to display for Link
+	Passkey       string // name of the passkey that was added along with the codes, if any
+	Email         string
+	Codes         []string
+	SignInURL     string // URL at which the codes can be used
+	AddPasskeyURL string // URL to add a passkey; empty if not offered
+	ContinueURL   string // URL to continue to
+	ContinueLabel string // text to display for Link
 }
 
 // Text returns the text for the user to save: the email address, the sign-in URL and the codes.
 func (c RecoveryCodes) Text() string {
-	return c.Email + "\n" + c.Where + "\n\n" + strings.Join(c.Codes, "\n") + "\n"
+	return c.Email + "\n" + c.SignInURL + "\n\n" + strings.Join(c.Codes, "\n") + "\n"
 }
 
-// File returns the result of Text as a data URL for download. The file must be embedded in the page, because the server
+// DataURL returns the result of Text as a data URL for download. The file must be embedded in the page, because the server
 // does not keep the codes after showing them.
-func (c RecoveryCodes) File() template.URL {
+func (c RecoveryCodes) DataURL() template.URL {
 	return template.URL("data:text/plain;charset=utf-8," + url.PathEscape(c.Text())) // the text is escaped, so the result is always a plain-text data URL
 }
 
-// Keys is the page on which users manage their passkeys and recovery codes.
-type Keys struct {
+// ManageCredentials is the page on which users manage their passkeys and recovery codes.
+type ManageCredentials struct {
 	Frame
-	Email    string
-	Passkeys []Passkey
-	Action   string // URL prefix for the forms, followed by /passkey, /remove, /codes or /address
-	Options  string // see LocalSignIn.Options; also empty if Fresh is false
-	Root     bool   // the user is a root user and can change their email address
-	Codes    bool   // the user can have recovery codes
-	Left     int    // number of unused recovery codes
-	Fresh    bool   // the sign-in is recent enough to make changes
-	Again    string // URL to sign in again
-	Notice   string
+	Email        string
+	Passkeys     []Passkey
+	Action       string // URL prefix for the forms, followed by /passkey, /remove, /codes or /address
+	Options      string // see LocalSignIn.Options; also empty if Fresh is false
+	IsRoot       bool   // the user is a root user and can change their email address
+	CanHaveCodes bool   // the user can have recovery codes
+	CodesLeft    int    // number of unused recovery codes
+	RecentSignIn bool   // the sign-in is recent enough to make changes
+	ReauthURL    string // URL to sign in again
+	Notice       string
 }
 
 // RevertEmailChange is the page for undoing a change to the root user's email address. It is meant for the owner of the
 // previous address.
 type RevertEmailChange struct {
 	Frame
-	Organization string
-	Before       string // email address that would be restored
-	Present      string
-	Action       string // URL that the form is submitted to
+	Organization  string
+	PreviousEmail string // email address that would be restored
+	CurrentEmail  string
+	Action        string // URL that the form is submitted to
 }
 
 // Passkey is a row in the list on the Keys page.
@@ -102,10 +102,10 @@ type Passkey struct {
 }
 
 func (LocalSignIn) template() string       { return "local.html" }
-func (MailedCode) template() string        { return "code.html" }
-func (SetUp) template() string             { return "setup.html" }
+func (EmailCodePrompt) template() string   { return "code.html" }
+func (Enrollment) template() string        { return "setup.html" }
 func (RecoveryCodes) template() string     { return "codes.html" }
-func (Keys) template() string              { return "keys.html" }
+func (ManageCredentials) template() string { return "keys.html" }
 func (RevertEmailChange) template() string { return "takeback.html" }
 
 // UsesScript reports whether a page loads JavaScript. This is true for console pages, pages that request a passkey, and
@@ -116,9 +116,9 @@ func UsesScript(page Page) bool {
 		return true
 	case LocalSignIn:
 		return page.Options != ""
-	case SetUp:
+	case Enrollment:
 		return page.Options != ""
-	case Keys:
+	case ManageCredentials:
 		return page.Options != ""
 	default:
 		return false

@@ -143,7 +143,7 @@ func (n *svgNode) check(inMetadata bool) error {
 	case name == "foreignObject", space == htmlNamespace, space == mathMLNamespace,
 		space == svgNamespace && !inMetadata && !slices.Contains(svgElements, name):
 		return newUnsupportedError(name)
-	case name == "style" && loadsFile(n.Text):
+	case name == "style" && hasExternalReference(n.Text):
 		return errExternal
 	}
 	if err := n.checkAttributes(); err != nil {
@@ -184,7 +184,7 @@ func (n *svgNode) checkAttributes() error {
 		case n.XMLName.Space != svgNamespace && strings.Contains(name, "_"): // such as only_selected in Inkscape's path effects
 		case strings.HasPrefix(name, "on"), strings.HasPrefix(animated, "on"):
 			return errScript
-		case loadsFile(value):
+		case hasExternalReference(value):
 			return errExternal
 		}
 	}
@@ -198,9 +198,9 @@ var (
 	cssLoad      = regexp.MustCompile(`@import|(?:url|src|image|image-set)\(`)
 )
 
-// loadsFile reports whether a style sheet or attribute value refers to an external resource. Embedded data and
+// hasExternalReference reports whether a style sheet or attribute value refers to an external resource. Embedded data and
 // references within the same image are not external.
-func loadsFile(css string) bool {
+func hasExternalReference(css string) bool {
 	css = strings.ToLower(cssEscape.ReplaceAllStringFunc(css, func(escape string) string {
 		if code, err := strconv.ParseInt(strings.TrimSpace(escape[1:]), 16, 32); err == nil {
 			return string(rune(code))

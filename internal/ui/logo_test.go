@@ -166,7 +166,7 @@ func FuzzCheckLogo(f *testing.F) {
 			return
 		}
 		b := Domicile.ForOrganization("acme", "Acme", BrandSettings{Logo: file})
-		asset, _ := b.Asset(strings.TrimPrefix(b.Mark, BrandsRoot+"acme/"))
+		asset, _ := b.Asset(strings.TrimPrefix(b.LogoURL, BrandsRoot+"acme/"))
 		if !strings.HasPrefix(asset.ContentType, "image/") || string(asset.Body) != file {
 			t.Errorf("%q is served as %q", file, asset.ContentType)
 		}

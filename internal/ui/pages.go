@@ -89,7 +89,7 @@ func readPages() *Pages {
 func (p *Pages) readTemplates(l *Language) map[string]*template.Template {
 	functions := template.FuncMap{
 		"asset": p.assetURL, "t": l.Text, "translate": l.Translate, "translateText": l.TranslateText,
-		"fill": l.TextWithArgs, "bold": l.Bold, "label": l.Label, "minute": l.FormatTime, "lastday": l.FormatLastDay,
+		"fill": l.TextWithArgs, "bold": l.TextWithBoldArgs, "label": l.Label, "minute": l.FormatTime, "lastday": l.FormatLastDay,
 		"span": l.FormatDuration, "setting": l.FormatSetting,
 		"language": func() *Language { return l }, "languages": p.Languages,
 	}
@@ -177,7 +177,7 @@ func (p *Pages) Render(w io.Writer, l *Language, page Page) error {
 			return fmt.Errorf("render %s: %w", file, err)
 		}
 		// already escaped by the template
-		console.Content = template.HTML(console.completeForms(l, console.removeForbiddenLinks(body.Bytes())))
+		console.Content = template.HTML(console.populateForms(l, console.removeForbiddenLinks(body.Bytes())))
 		body, page = bytes.Buffer{}, console
 	}
 	if err := tmpl.ExecuteTemplate(&body, path.Base(layouts[path.Dir(file)][0]), page); err != nil {
@@ -187,8 +187,8 @@ func (p *Pages) Render(w io.Writer, l *Language, page Page) error {
 	return err
 }
 
-// Forms renders a page and returns the forms that post to the page itself.
-func (p *Pages) Forms(l *Language, page Console) (all []*Form, err error) {
+// RenderForms renders a page and returns the forms that post to the page itself.
+func (p *Pages) RenderForms(l *Language, page Console) (all []*Form, err error) {
 	var body bytes.Buffer
 	tmpl := p.byFile[l]()[page.template()]
 	if tmpl == nil {

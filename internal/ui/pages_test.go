@@ -17,67 +17,67 @@ func samplePages() map[string]Page {
 	frame := Frame{Title: evil, Region: evil, Dev: true}
 	regions := []Region{{Name: evil, Current: true}, {Name: evil, URL: "https://us.example/login"}}
 	return map[string]Page{
-		"login":        Login{Frame: frame, Regions: regions, Notice: evil, ReturnTo: evil, Remembered: true, Local: evil},
-		"organization": Login{Frame: frame, Regions: regions, Organization: evil, Slug: evil, ReturnTo: evil},
+		"login":        SignIn{Frame: frame, Regions: regions, Notice: evil, ReturnTo: evil, Remembered: true, LocalURL: evil},
+		"organization": SignIn{Frame: frame, Regions: regions, Organization: evil, Slug: evil, ReturnTo: evil},
 		"home": Home{
-			Frame: frame, Name: evil, Email: evil, Organization: evil, Manage: []Destination{{evil, evil, "/console/x"}},
+			Frame: frame, Name: evil, Email: evil, Organization: evil, ConsoleLinks: []Destination{{evil, evil, "/console/x"}},
 			Applications: []Destination{{evil, "Invoices & <more>", "https://app.example/"}, {evil, evil, evil}},
 		},
 		"account": Account{
 			Frame: frame, Sessions: []Session{{ID: evil, Browser: evil, Address: evil}, {Current: true}}, Notice: evil,
-			Keys: true, Sent: true,
-			Phone: &Phone{Number: evil, Own: evil, MayChange: true},
+			CanManageCredentials: true, CodeSent: true,
+			Phone: &Phone{Number: evil, EnteredNumber: evil, MayChange: true},
 		},
-		"another account": Message{Frame: frame, Another: evil, Login: true, ReturnTo: evil, Back: evil},
+		"another account": Message{Frame: frame, SwitchConnection: evil, ForceLogin: true, ReturnTo: evil, BackURL: evil},
 		"sign out":        SignOut{Frame: frame, Name: evil},
 		"message": Message{
-			Frame: frame, Tone: ToneTrouble, Heading: evil, Text: evil, Advice: evil, Reference: evil, Retry: evil,
+			Frame: frame, Tone: ToneTrouble, Heading: evil, Text: evil, Advice: evil, Reference: evil, RetryConnection: evil,
 			Action: evil,
 		},
 		"typed": Message{
-			Frame: frame, Action: evil, Link: "/login", Typed: url.Values{evil: {evil}, "client_secret": {evil}},
+			Frame: frame, Action: evil, Link: "/login", Submitted: url.Values{evil: {evil}, "client_secret": {evil}},
 		},
 		"calm": Message{
 			Frame: frame, Tone: ToneCalm, Heading: evil, Text: evil, Action: evil, Link: "/login",
 		},
-		"leave": LeaveApplication{
+		"leave": ApplicationSignOut{
 			Frame: frame, Name: evil, Application: evil, Action: evil, Hidden: []Field{{evil, evil}},
 		},
 		"who": ChooseAccount{
-			Frame: frame, Application: evil, Expected: evil, Person: evil, Own: evil, Switch: evil, Stay: evil, Back: evil,
+			Frame: frame, Application: evil, ExpectedEmail: evil, CurrentUser: evil, CurrentOrganization: evil, SwitchURL: evil, ContinueURL: evil, BackURL: evil,
 		},
 		"who, other organization": ChooseAccount{
-			Frame: frame, Application: evil, Organization: evil, Person: evil, Own: evil, Switch: evil, Back: evil,
+			Frame: frame, Application: evil, Organization: evil, CurrentUser: evil, CurrentOrganization: evil, SwitchURL: evil, BackURL: evil,
 		},
-		"connect": Connect{
+		"connect": OAuthConsent{
 			Frame: frame, Client: evil, Organization: evil, Host: evil, Hidden: []Field{{evil, evil}}, Notice: evil,
 		},
-		"bare": Login{},
+		"bare": SignIn{},
 
 		"local": LocalSignIn{
 			Frame: frame, Action: "/login/local", Options: evil, Organization: evil, ReturnTo: evil, Notice: evil,
 		},
 		"emergency": LocalSignIn{
-			Frame: frame, Action: "/login/emergency", Emergency: true, ReturnTo: evil, Notice: evil,
+			Frame: frame, Action: "/login/emergency", BreakGlass: true, ReturnTo: evil, Notice: evil,
 		},
-		"code":         MailedCode{Frame: frame, Action: evil, Back: evil, Notice: evil},
-		"address code": MailedCode{Frame: frame, Action: evil, Back: evil, Notice: evil, Address: true},
+		"code":         EmailCodePrompt{Frame: frame, Action: evil, BackURL: evil, Notice: evil},
+		"address code": EmailCodePrompt{Frame: frame, Action: evil, BackURL: evil, Notice: evil, ConfirmsNewEmail: true},
 		"revert email change": RevertEmailChange{
-			Frame: frame, Organization: evil, Before: evil, Present: evil, Action: evil,
+			Frame: frame, Organization: evil, PreviousEmail: evil, CurrentEmail: evil, Action: evil,
 		},
-		"set up": SetUp{
+		"set up": Enrollment{
 			Frame: frame, Action: "/login/setup/x", Organization: evil, Email: evil, Options: evil, Passkeys: 2,
-			Codes: true, Notice: evil,
+			CanCreateCodes: true, Notice: evil,
 		},
-		"set up without passkeys": SetUp{Frame: frame, Organization: evil, Email: evil, Codes: true},
+		"set up without passkeys": Enrollment{Frame: frame, Organization: evil, Email: evil, CanCreateCodes: true},
 		"codes": RecoveryCodes{
-			Frame: frame, Passkey: evil, Email: evil, Codes: []string{evil}, Where: evil, Next: evil, Link: "/", Action: evil,
+			Frame: frame, Passkey: evil, Email: evil, Codes: []string{evil}, SignInURL: evil, AddPasskeyURL: evil, ContinueURL: "/", ContinueLabel: evil,
 		},
-		"keys": Keys{
+		"keys": ManageCredentials{
 			Frame: frame, Email: evil, Passkeys: []Passkey{{evil, evil, evil, evil}, {}}, Action: "/account/keys",
-			Options: evil, Codes: true, Left: 1, Fresh: true, Notice: evil, Root: true,
+			Options: evil, CanHaveCodes: true, CodesLeft: 1, RecentSignIn: true, Notice: evil, IsRoot: true,
 		},
-		"old keys": Keys{Frame: frame, Email: evil, Passkeys: []Passkey{{}}, Codes: true, Again: evil},
+		"old keys": ManageCredentials{Frame: frame, Email: evil, Passkeys: []Passkey{{}}, CanHaveCodes: true, ReauthURL: evil},
 	}
 }
 
@@ -125,9 +125,9 @@ func TestRender(t *testing.T) {
 
 // The recovery codes can be downloaded without a script or a request to the server, even if the values contain special
 // characters.
-func TestRecoveryCodes_downloadAsDataURL(t *testing.T) {
+func TestRecoveryCodes_canBeDownloadedAsDataURL(t *testing.T) {
 	codes := RecoveryCodes{
-		Email: `o"#%@acme.example`, Codes: []string{"AAAA-BBBB", "CCCC-DDDD"}, Where: "https://eu.example/login/emergency",
+		Email: `o"#%@acme.example`, Codes: []string{"AAAA-BBBB", "CCCC-DDDD"}, SignInURL: "https://eu.example/login/emergency",
 	}
 	var out bytes.Buffer
 	if err := New().Render(&out, New().Languages()[0], codes); err != nil {
@@ -181,7 +181,7 @@ func (brokenWriter) Write([]byte) (int, error) { return 0, errors.New("gone") }
 
 func TestRender_returnsWriteError(t *testing.T) {
 	pages := New()
-	if err := pages.Render(brokenWriter{}, pages.Languages()[0], Login{}); err == nil {
+	if err := pages.Render(brokenWriter{}, pages.Languages()[0], SignIn{}); err == nil {
 		t.Error("no error")
 	}
 }

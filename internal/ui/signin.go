@@ -15,8 +15,8 @@ type Frame struct {
 	Dev    bool   // show a banner that marks this as a development region
 }
 
-// Look returns the brand that the page shows.
-func (f Frame) Look() *Brand { return cmp.Or(f.Brand, Domicile) }
+// EffectiveBrand returns the brand that the page shows.
+func (f Frame) EffectiveBrand() *Brand { return cmp.Or(f.Brand, Domicile) }
 
 // Region is an entry in the region picker.
 type Region struct {
@@ -26,18 +26,18 @@ type Region struct {
 	Current bool
 }
 
-// Login is the sign-in page, which asks for an email address and a region.
-type Login struct {
+// SignIn is the sign-in page, which asks for an email address and a region.
+type SignIn struct {
 	Frame
 	Regions      []Region
 	Remembered   bool   // this browser has signed in here before
 	Organization string // set if the user followed an organization's sign-in link, so no email address is needed
 	Slug         string // slug of Organization
-	Plain        string // URL of the generic sign-in page, which asks for an email address
+	GenericURL   string // URL of the generic sign-in page, which asks for an email address
 	Email        string // initial value supplied by an application, if any
 	ReturnTo     string
-	Back         string // path back to the application that requested the sign-in, if any
-	Local        string // URL for signing in without an identity provider; empty if not offered
+	BackURL      string // path back to the application that requested the sign-in, if any
+	LocalURL     string // URL for signing in without an identity provider; empty if not offered
 	Notice       string // optional message above the form
 }
 
@@ -49,7 +49,7 @@ type Home struct {
 	Organization string
 	Suspended    bool          // the organization is suspended
 	Expires      time.Time     // when the session expires
-	Manage       []Destination // links to the console
+	ConsoleLinks []Destination // links to the console
 	Applications []Destination
 }
 
@@ -79,26 +79,26 @@ const (
 // Message is a page that tells the user what happened and what to do next.
 type Message struct {
 	Frame
-	Tone      Tone
-	Heading   string
-	Text      string
-	Values    []any  // arguments, if Text is a format
-	Advice    string // suggested next step, if any
-	Reference string // reference code to give to an administrator, if any
-	Action    string // button label; empty for no button
-	Retry     string // ID of the connection on which the button retries the sign-in; if empty, the button opens Link
-	Send      string // if set, the button posts an empty form to this path
-	Another   string // ID of the connection used by the option to switch accounts; empty to hide the option
-	Login     bool   // force reauthentication, because the identity provider ignored the request to choose an account
-	ReturnTo  string // URL to open after signing in, if any
-	Link      string // path on this origin, or the URL of an application
-	Back      string // path back to the application that requested the sign-in, if any
-	// Typed holds the values of a rejected form. If it is set, a button resubmits the values to this page's URL, and
+	Tone             Tone
+	Heading          string
+	Text             string
+	Values           []any  // arguments, if Text is a format
+	Advice           string // suggested next step, if any
+	Reference        string // reference code to give to an administrator, if any
+	Action           string // button label; empty for no button
+	RetryConnection  string // ID of the connection on which the button retries the sign-in; if empty, the button opens Link
+	PostURL          string // if set, the button posts an empty form to this path
+	SwitchConnection string // ID of the connection used by the option to switch accounts; empty to hide the option
+	ForceLogin       bool   // force reauthentication, because the identity provider ignored the request to choose an account
+	ReturnTo         string // URL to open after signing in, if any
+	Link             string // path on this origin, or the URL of an application
+	BackURL          string // path back to the application that requested the sign-in, if any
+	// Submitted holds the values of a rejected form. If it is set, a button resubmits the values to this page's URL, and
 	// Link opens in a new tab.
-	Typed url.Values
+	Submitted url.Values
 }
 
-func (Login) template() string   { return "login.html" }
+func (SignIn) template() string  { return "login.html" }
 func (Home) template() string    { return "home.html" }
 func (SignOut) template() string { return "signout.html" }
 func (Message) template() string { return "message.html" }

@@ -27,9 +27,9 @@ type AuthorizeResult struct {
 
 // AuthRequirements holds the sign-in requirements of an authorization request (OpenID Connect Core §3.1.2.1).
 type AuthRequirements struct {
-	Login  bool  // the user must reauthenticate
-	Select bool  // the user must select an account
-	MaxAge int64 // maximum authentication age in seconds; 0 means no limit
+	ForceLogin bool  // the user must reauthenticate
+	Select     bool  // the user must select an account
+	MaxAge     int64 // maximum authentication age in seconds; 0 means no limit
 }
 
 // authCode is the content of an authorization code (RFC 6749 §4.1.2). It is encrypted and bound to its application.
@@ -58,34 +58,34 @@ func (s *Service) authorize(ctx context.Context, session string, values url.Valu
 	}
 	id := directory.ApplicationID(values.Get("client_id"))
 	redirect := values.Get("redirect_uri")
-	view, err := s.lookupRegistration(ctx, id, redirect)
+	view, err := s.checkRedirectRegistered(ctx, id, redirect)
 	if err != nil {
 		return AuthorizeResult{}, err
 	}
 	r, authErr := s.parseRequest(view, values)
 	if authErr != nil {
-		return AuthorizeResult{}, s.redirectError(r, authErr)
+		return AuthorizeResult{}, s.withErrorRedirect(r, authErr)
 	}
 	if r.expectedUser, err = s.parseExpectedUser(ctx, values); err != nil {
-		return AuthorizeResult{}, s.unavailableError(r, err)
+		return AuthorizeResult{}, s.redirectErrorIfSilent(r, err)
 	}
 	if r.requirements() != (AuthRequirements{}) {
 		// Record the current seq, so that sessions opened after this request can be recognized. Use a confirmed view,
 		// because the local view may be missing the latest sessions.
 		confirmed, err := s.Viewer.View(ctx, state.Confirmed())
 		if err != nil {
-			return AuthorizeResult{}, s.unavailableError(r, err)
+			return AuthorizeResult{}, s.redirectErrorIfSilent(r, err)
 		}
 		r.Seq = confirmed.Seq()
 	}
-	return s.decide(ctx, r, session)
+	return s.evaluateRequest(ctx, r, session)
 }
 
-// unavailableError converts err to a temporarily_unavailable response if the request has prompt=none. Otherwise it
+// redirectErrorIfSilent converts err to a temporarily_unavailable response if the request has prompt=none. Otherwise it
 // returns err unchanged, and the caller shows the error to the user.
-func (s *Service) unavailableError(r *request, err error) error {
+func (s *Service) redirectErrorIfSilent(r *request, err error) error {
 	if r.Silent {
-		return s.redirectError(r,
+		return s.withErrorRedirect(r,
 			authserver.NewError(authserver.CodeUnavailable,
 				"the service is temporarily unavailable and no session was ended; try again shortly"))
 	}
@@ -111,7 +111,7 @@ func (s *Service) resume(ctx context.Context, session, sealed string) (Authorize
 		return AuthorizeResult{}, err
 	}
 	r.resumed = true
-	result, err := s.decide(ctx, r, session)
+	result, err := s.evaluateRequest(ctx, r, session)
 	if err != nil || result.Location == "" || s.now() < r.Expires || r.requirements() != (AuthRequirements{}) {
 		return result, err
 	}
@@ -125,13 +125,13 @@ func (s *Service) resume(ctx context.Context, session, sealed string) (Authorize
 	return result, nil
 }
 
-// Abandon cancels a pending authorization request because the user cannot or does not want to sign in. It always
+// CancelAuthorization cancels a pending authorization request because the user cannot or does not want to sign in. It always
 // returns an error. Normally this is an access_denied error that redirects to the application. Abandon can also fail
 // with the same errors as Resume.
-func (s *Service) Abandon(ctx context.Context, sealed string) error {
+func (s *Service) CancelAuthorization(ctx context.Context, sealed string) error {
 	r, err := s.loadRequest(ctx, sealed)
 	if err == nil {
-		err = s.redirectError(r, authserver.NewError(authserver.CodeAccessDenied, "the user canceled the sign-in"))
+		err = s.withErrorRedirect(r, authserver.NewError(authserver.CodeAccessDenied, "the user canceled the sign-in"))
 	}
 	s.countAuthorization("abandon", AuthorizeResult{}, err)
 	return err
@@ -161,17 +161,17 @@ func (s *Service) loadRequest(ctx context.Context, sealed string) (*request, err
 	if err != nil {
 		return nil, err
 	}
-	if _, err := s.lookupRegistration(ctx, r.Application, r.Redirect); err != nil {
+	if _, err := s.checkRedirectRegistered(ctx, r.Application, r.Redirect); err != nil {
 		return nil, err
 	}
 	return r, nil
 }
 
-// lookupRegistration checks that the redirect URI is registered for the application, and returns the view that contains
+// checkRedirectRegistered checks that the redirect URI is registered for the application, and returns the view that contains
 // the registration.
-func (s *Service) lookupRegistration(ctx context.Context, id directory.ApplicationID, redirect string) (*state.View, error) {
+func (s *Service) checkRedirectRegistered(ctx context.Context, id directory.ApplicationID, redirect string) (*state.View, error) {
 	var authErr *authserver.Error
-	view, ok, err := s.findInView(ctx, func(view *state.View) bool {
+	view, ok, err := s.findMatchingView(ctx, func(view *state.View) bool {
 		authErr = validateClientRedirect(view, id, redirect)
 		return authErr == nil
 	})
@@ -184,27 +184,27 @@ func (s *Service) lookupRegistration(ctx context.Context, id directory.Applicati
 	return view, nil
 }
 
-// decide evaluates a request against the browser's session. The outcome is an authorization code, an error for the
+// evaluateRequest evaluates a request against the browser's session. The outcome is an authorization code, an error for the
 // application, a sign-in, or an account choice.
-func (s *Service) decide(ctx context.Context, r *request, session string) (AuthorizeResult, error) {
+func (s *Service) evaluateRequest(ctx context.Context, r *request, session string) (AuthorizeResult, error) {
 	principal, err := s.Resolve(ctx, session)
 	signedOut := directory.KindOf(err) == directory.KindUnauthenticated
 	if err != nil && !signedOut {
-		return AuthorizeResult{}, s.unavailableError(r, err)
+		return AuthorizeResult{}, s.redirectErrorIfSilent(r, err)
 	}
 	view, err := s.Viewer.View(ctx, state.Local())
 	switch {
 	case err != nil:
-		return AuthorizeResult{}, s.unavailableError(r, err)
+		return AuthorizeResult{}, s.redirectErrorIfSilent(r, err)
 	case signedOut && r.resumed: // show a page instead of redirecting, which would loop if the browser drops its session cookie
-		return s.requireSignIn(r, SignInTarget{Hint: r.Hint, Unknown: r.Unknown})
+		return s.requireSignIn(r, SignInTarget{Hint: r.Hint, UnknownOrganization: r.UnknownOrganization})
 	case signedOut:
 		return s.requireSignIn(r, r.signInTarget(view))
 	case !r.isExpectedUser(principal):
 		return s.promptAccountChoice(r, view, principal)
 	}
 	if reason := principal.denialReason(); reason != "" {
-		return AuthorizeResult{}, s.redirectError(r, authserver.NewError(authserver.CodeAccessDenied, "%s", reason))
+		return AuthorizeResult{}, s.withErrorRedirect(r, authserver.NewError(authserver.CodeAccessDenied, "%s", reason))
 	}
 	if !r.isSatisfiedBy(principal) {
 		return s.reauthenticate(r, principal.Session, r.reauthTarget(view, principal))
@@ -224,7 +224,7 @@ func (s *Service) reauthenticate(r *request, session *directory.Session, target 
 	case authTimeUnknown:
 		r.ForceLogin, r.Seq = true, session.Seq
 	case r.isNewSession(session):
-		return AuthorizeResult{}, s.redirectError(r, authserver.NewError(authserver.CodeLoginRequired,
+		return AuthorizeResult{}, s.withErrorRedirect(r, authserver.NewError(authserver.CodeLoginRequired,
 			"the user did not reauthenticate, or is not the user that the application requested"))
 	}
 	return s.requireSignIn(r, target)
@@ -234,7 +234,7 @@ func (s *Service) reauthenticate(r *request, session *directory.Session, target 
 // prompt=none.
 func (s *Service) requireSignIn(r *request, target SignInTarget) (AuthorizeResult, error) {
 	if r.Silent {
-		return AuthorizeResult{}, s.redirectError(r,
+		return AuthorizeResult{}, s.withErrorRedirect(r,
 			authserver.NewError(authserver.CodeLoginRequired, "the user is not signed in, or did not sign in recently enough"))
 	}
 	sealed, err := s.sealRequest(r)
@@ -248,7 +248,7 @@ func (s *Service) sealRequest(r *request) (string, error) {
 		return "", err
 	}
 	if len(sealed) > maxPendingSize {
-		return "", s.redirectError(r,
+		return "", s.withErrorRedirect(r,
 			authserver.NewError(authserver.CodeInvalidRequest, "the request is too large; use a shorter state parameter"))
 	}
 	return sealed, nil
@@ -277,7 +277,7 @@ func (s *Service) issueCode(r *request, principal Principal) (string, error) {
 }
 
 func (s *Service) countAuthorization(request string, result AuthorizeResult, err error) {
-	outcome := authserver.Outcome(err)
+	outcome := authserver.OutcomeLabel(err)
 	if err == nil && result.Location == "" {
 		outcome = "sign_in"
 	}

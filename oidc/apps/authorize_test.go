@@ -210,11 +210,11 @@ func TestAuthorize_enforcesReauthentication(t *testing.T) {
 		want  apps.AuthRequirements
 		pairs []string
 	}{
-		"login":             {apps.AuthRequirements{Login: true}, []string{"prompt", "login"}},
-		"max_age 0":         {apps.AuthRequirements{Login: true}, []string{"max_age", "0"}},
+		"login":             {apps.AuthRequirements{ForceLogin: true}, []string{"prompt", "login"}},
+		"max_age 0":         {apps.AuthRequirements{ForceLogin: true}, []string{"max_age", "0"}},
 		"max_age":           {apps.AuthRequirements{MaxAge: 600}, []string{"max_age", "600"}},
-		"login and max_age": {apps.AuthRequirements{Login: true, MaxAge: 600}, []string{"prompt", "login", "max_age", "600"}},
-		"login and account": {apps.AuthRequirements{Login: true, Select: true}, []string{"prompt", "login select_account"}},
+		"login and max_age": {apps.AuthRequirements{ForceLogin: true, MaxAge: 600}, []string{"prompt", "login", "max_age", "600"}},
+		"login and account": {apps.AuthRequirements{ForceLogin: true, Select: true}, []string{"prompt", "login select_account"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t)
@@ -231,7 +231,7 @@ func TestAuthorize_enforcesReauthentication(t *testing.T) {
 			}
 			_, err = h.Resume(t.Context(), h.signIn(rosa, h.Now().Add(-time.Hour)), next.Request)
 			wantOAuthError(t, err, authserver.CodeLoginRequired, true)
-			if test.want.Login {
+			if test.want.ForceLogin {
 				_, err = h.Resume(t.Context(), h.signIn(rosa, time.Time{}), next.Request)
 				wantOAuthError(t, err, authserver.CodeLoginRequired, true)
 			}
@@ -255,7 +255,7 @@ func TestAuthorize_forcesLoginWhenAuthTimeIsUnknown(t *testing.T) {
 	noAuthTime := h.signIn(rosa, time.Time{})
 	for range 3 { // resuming with the same session does not count as another attempt
 		next, err = h.Resume(t.Context(), noAuthTime, next.Request)
-		if err != nil || h.requirementsOf(next.Request) != (apps.AuthRequirements{Login: true, MaxAge: 600}) {
+		if err != nil || h.requirementsOf(next.Request) != (apps.AuthRequirements{ForceLogin: true, MaxAge: 600}) {
 			t.Fatalf("%+v, %v", next, err)
 		}
 	}
@@ -290,21 +290,21 @@ func TestAuthorize_selectAccountRequiresNewSession(t *testing.T) {
 }
 
 // A user who cancels the sign-in is sent back to the application with an access_denied error.
-func TestAbandon(t *testing.T) {
+func TestCancelAuthorization(t *testing.T) {
 	h := newHarness(t)
 	next, err := h.Authorize(t.Context(), "", authorizeParams("prompt", "login"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantOAuthError(t, h.Abandon(t.Context(), next.Request), authserver.CodeAccessDenied, true)
-	if err := h.Abandon(t.Context(), "garbage"); !errors.Is(err, apps.ErrRequest) {
+	wantOAuthError(t, h.CancelAuthorization(t.Context(), next.Request), authserver.CodeAccessDenied, true)
+	if err := h.CancelAuthorization(t.Context(), "garbage"); !errors.Is(err, apps.ErrRequest) {
 		t.Errorf("garbage: %v", err)
 	}
 	if got := h.requirementsOf("garbage"); got != (apps.AuthRequirements{}) {
 		t.Errorf("an invalid request has requirements %+v", got)
 	}
 	h.Advance(12 * time.Hour) // the sign-in page was open overnight
-	wantOAuthError(t, h.Abandon(t.Context(), next.Request), authserver.CodeAccessDenied, true)
+	wantOAuthError(t, h.CancelAuthorization(t.Context(), next.Request), authserver.CodeAccessDenied, true)
 }
 
 // requirementsOf returns the sign-in requirements of a sealed request.

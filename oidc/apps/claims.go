@@ -64,10 +64,10 @@ type Claims struct {
 	Phone         string `json:"phone_number,omitempty"` // in ITU-T E.164 format
 	// true if the user entered a verification code that was sent to the number
 	PhoneVerified  *bool              `json:"phone_number_verified,omitempty"`
-	Organization   claimOrganization  `json:"organization"`
+	Organization   organizationInfo   `json:"organization"`
 	Role           directory.RoleID   `json:"organization_role"`
 	Roles          []directory.RoleID `json:"organization_roles,omitempty"` // additional region-defined roles
-	Teams          []claimTeam        `json:"teams"`
+	Teams          []teamClaim        `json:"teams"`
 	TeamsTruncated bool               `json:"teams_truncated,omitempty"` // the user has more teams than are listed
 	// endpoint that returns the remaining teams; requires the access token
 	TeamsURL      string              `json:"teams_endpoint,omitempty"`
@@ -78,21 +78,21 @@ type Claims struct {
 	SessionExpiry int64               `json:"session_expiry"`
 }
 
-type claimOrganization struct {
+type organizationInfo struct {
 	ID          directory.OrganizationID `json:"id"`
 	Slug        string                   `json:"slug"`
 	Name        string                   `json:"name"`
 	ReferenceID string                   `json:"reference_id,omitempty"`
-	Phone       *claimPhone              `json:"phone_policy,omitempty"` // only for SCIM-provisioned users
+	Phone       *phonePolicyClaim        `json:"phone_policy,omitempty"` // only for SCIM-provisioned users
 }
 
-// claimPhone is a directory.PhonePolicy with the JSON field names of the API.
-type claimPhone struct {
+// phonePolicyClaim is a directory.PhonePolicy with the JSON field names of the API.
+type phonePolicyClaim struct {
 	MayChange   bool `json:"may_change"`
 	MustConfirm bool `json:"must_confirm"`
 }
 
-type claimTeam struct {
+type teamClaim struct {
 	ID          directory.TeamID `json:"id"`
 	Name        string           `json:"name"`
 	Role        directory.RoleID `json:"role"`
@@ -118,7 +118,7 @@ func (s *Service) buildClaims(
 	c := Claims{
 		Subject:       principal.User.ID,
 		ReferenceID:   o.ReferenceID(directory.ReferenceUser, string(principal.User.ID)),
-		Attributes:    principal.Organization.Disclose(principal.User, a.Attributes),
+		Attributes:    principal.Organization.DisclosedAttributes(principal.User, a.Attributes),
 		Organization:  organizationClaim(principal),
 		Role:          access.Role,
 		Roles:         access.Roles,
@@ -138,7 +138,7 @@ func (s *Service) buildClaims(
 	if slices.Contains(scopes, scopeProfile) {
 		c.Name = cmp.Or(principal.User.DisplayName, principal.User.UserName)
 		c.UserName = principal.User.UserName
-		p := principal.Organization.Disclose(principal.User, directory.ProfileAttributes)
+		p := principal.Organization.DisclosedAttributes(principal.User, directory.ProfileAttributes)
 		c.GivenName, c.FamilyName, c.Locale, c.Zone = p["given_name"], p["family_name"], p["locale"], p["zoneinfo"]
 	}
 	if email := principal.User.Email(); email != "" && slices.Contains(scopes, scopeEmail) {
@@ -169,15 +169,15 @@ func (c Claims) trimForIDToken() Claims {
 
 // organizationClaim returns the organization claim. It includes the phone policy only for SCIM-provisioned users,
 // because other users manage their own phone number.
-func organizationClaim(principal Principal) claimOrganization {
-	c := claimOrganization{
+func organizationClaim(principal Principal) organizationInfo {
+	c := organizationInfo{
 		ID:          principal.Organization.ID,
 		Slug:        principal.Organization.Slug,
 		Name:        principal.Organization.Name,
 		ReferenceID: principal.Organization.ReferenceID,
 	}
 	if principal.User.Source == directory.SourceSCIM {
-		phone := claimPhone(principal.Organization.Phone)
+		phone := phonePolicyClaim(principal.Organization.Phone)
 		c.Phone = &phone
 	}
 	return c
@@ -185,13 +185,13 @@ func organizationClaim(principal Principal) claimOrganization {
 
 // teamClaims returns a user's teams, sorted by name. If there are more teams than the limit allows, the teams that are
 // mapped from the oldest groups are kept.
-func teamClaims(access *directory.Access, limit int) []claimTeam {
-	teams := make([]claimTeam, min(limit, len(access.Teams)))
+func teamClaims(access *directory.Access, limit int) []teamClaim {
+	teams := make([]teamClaim, min(limit, len(access.Teams)))
 	for i := range teams {
 		team := &access.Teams[i]
-		teams[i] = claimTeam{ID: team.ID, Name: team.Name, Role: team.Role}
+		teams[i] = teamClaim{ID: team.ID, Name: team.Name, Role: team.Role}
 	}
-	slices.SortFunc(teams, func(a, b claimTeam) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(teams, func(a, b teamClaim) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
 	return teams
 }
 

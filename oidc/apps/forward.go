@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// Identity headers, in the same order as Identity.Values. A proxy copies these headers from the response to the
+// Identity headers, in the same order as Identity.HeaderValues. A proxy copies these headers from the response to the
 // forwarded request, replacing any values that the client sent.
 const (
 	HeaderUser          = "X-Auth-User"
@@ -26,8 +26,8 @@ const (
 	HeaderStart = "X-Auth-Start"
 )
 
-// Headers lists the identity headers.
-func Headers() []string {
+// IdentityHeaderNames lists the identity headers.
+func IdentityHeaderNames() []string {
 	return []string{
 		HeaderUser, HeaderEmail, HeaderName, HeaderOrganization, HeaderRole, HeaderTeams, HeaderSession, HeaderPhone,
 		HeaderPhoneVerified,
@@ -40,17 +40,17 @@ type Identity struct {
 	User, Email, Name, Organization, Role, Teams, Session, Phone, PhoneVerified string
 }
 
-// Values returns the header values in the same order as Headers.
-func (i *Identity) Values() []string {
+// HeaderValues returns the header values in the same order as Headers.
+func (i *Identity) HeaderValues() []string {
 	return []string{i.User, i.Email, i.Name, i.Organization, i.Role, i.Teams, i.Session, i.Phone, i.PhoneVerified}
 }
 
-// Verify authenticates a request by its session cookie, using this node's local state. In the returned identity, the
+// VerifySession authenticates a request by its session cookie, using this node's local state. In the returned identity, the
 // email address and name are percent-encoded UTF-8, and the teams are a comma-separated list of IDs.
 //
 // The error has KindUnauthenticated if the session is invalid, KindForbidden if the session is restricted to the
 // console, or KindUnavailable if this node cannot check the session.
-func (s *Service) Verify(ctx context.Context, session string) (identity Identity, err error) {
+func (s *Service) VerifySession(ctx context.Context, session string) (identity Identity, err error) {
 	defer s.countRequest("verify", &err)
 	principal, err := s.Resolve(ctx, session)
 	if err != nil {
@@ -125,7 +125,7 @@ func (s *Service) IsAllowedReturnURL(ctx context.Context, rawURL string) (bool, 
 	if origin == "" || origin == s.origin {
 		return origin != "", nil
 	}
-	_, ok, err := s.findInView(ctx, func(view *state.View) bool {
+	_, ok, err := s.findMatchingView(ctx, func(view *state.View) bool {
 		for application := range view.Applications() {
 			if originOf(application.InitiateURI) == origin {
 				return true

@@ -11,29 +11,29 @@ import (
 )
 
 // Verify returns the user's identity as values that are safe to use in headers.
-func TestVerify(t *testing.T) {
+func TestVerifySession(t *testing.T) {
 	h := newHarness(t)
 	h.addGroup("g1", "Engineering, \r\n evil", rosa)
 	h.addGroup("g2", "Administrators", rosa)
 	cookie := h.signIn(rosa, time.Time{})
 	team := func(id directory.ResourceID) string {
-		return string(directory.AutomaticTeam(acme, id))
+		return string(directory.AutomaticTeamID(acme, id))
 	}
 	want := apps.Identity{
 		User: "rosa", Email: "rosa@acme.example", Name: "Rosa%20D%C3%ADaz%2C%20100%25", Organization: "acme", Role: "member",
 		Teams: team("g2") + "," + team("g1"), Session: string(h.session(cookie).ID),
 	}
-	got, err := h.Verify(t.Context(), cookie)
+	got, err := h.VerifySession(t.Context(), cookie)
 	if err != nil || got != want {
 		t.Errorf("%+v, %v", got, err)
 	}
 	if name, err := url.PathUnescape(got.Name); err != nil || name != "Rosa Díaz, 100%" {
 		t.Errorf("name %q, %v", name, err)
 	}
-	if len(apps.Headers()) != len(got.Values()) {
+	if len(apps.IdentityHeaderNames()) != len(got.HeaderValues()) {
 		t.Error("Headers and Values have different lengths")
 	}
-	if root, err := h.Verify(t.Context(), h.signInLocally("root@acme.example")); err != nil || root.Role != "owner" {
+	if root, err := h.VerifySession(t.Context(), h.signInLocally("root@acme.example")); err != nil || root.Role != "owner" {
 		t.Errorf("the root user: %+v, %v", root, err)
 	}
 	for name, test := range map[string]struct {
@@ -43,17 +43,17 @@ func TestVerify(t *testing.T) {
 		"none": {"", directory.KindUnauthenticated}, "unknown": {"x", directory.KindUnauthenticated},
 		"break-glass": {h.signInLocally("fire@acme.example"), directory.KindForbidden},
 	} {
-		if got, err := h.Verify(t.Context(), test.cookie); directory.KindOf(err) != test.kind || got != (apps.Identity{}) {
+		if got, err := h.VerifySession(t.Context(), test.cookie); directory.KindOf(err) != test.kind || got != (apps.Identity{}) {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}
 	h.SetUnavailable(true)
-	if _, err := h.Verify(t.Context(), cookie); directory.KindOf(err) != directory.KindUnavailable {
+	if _, err := h.VerifySession(t.Context(), cookie); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("cut off: %v", err)
 	}
 	h.SetUnavailable(false)
-	h.deactivate(rosa)
-	if _, err := h.Verify(t.Context(), cookie); directory.KindOf(err) != directory.KindUnauthenticated {
+	h.deactivateUser(rosa)
+	if _, err := h.VerifySession(t.Context(), cookie); directory.KindOf(err) != directory.KindUnauthenticated {
 		t.Errorf("deactivated: %v", err)
 	}
 }
@@ -148,7 +148,7 @@ func BenchmarkVerify(b *testing.B) {
 	}
 	cookie := h.signIn(rosa, time.Time{})
 	for b.Loop() {
-		if _, err := h.Verify(b.Context(), cookie); err != nil {
+		if _, err := h.VerifySession(b.Context(), cookie); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -159,7 +159,7 @@ func BenchmarkUserinfo(b *testing.B) {
 	h := newHarness(b)
 	access := h.obtainTokens(h.signIn(rosa, time.Time{})).Access.Reveal()
 	for b.Loop() {
-		if _, err := h.Userinfo(b.Context(), access); err != nil {
+		if _, err := h.UserInfo(b.Context(), access); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -47,10 +47,10 @@ type harness struct {
 	ring *seal.Keyring
 }
 
-func identity() state.Identity { return state.Identity{Region: "eu", Cluster: "cluster-1"} }
+func testIdentity() state.Identity { return state.Identity{Region: "eu", Cluster: "cluster-1"} }
 
 func newHarness(t testing.TB) *harness {
-	h := &harness{t: t, Ledger: fsmtest.New(t, identity(), command.MaxLevel), ring: seal.GenerateKeyring()}
+	h := &harness{t: t, Ledger: fsmtest.New(t, testIdentity(), command.MaxLevel), ring: seal.GenerateKeyring()}
 	h.Service = h.newNode(h.ring)
 	h.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, RootEmail: "root@acme.example",
@@ -71,15 +71,15 @@ func newHarness(t testing.TB) *harness {
 // newNode returns another Service for the same region.
 func (h *harness) newNode(ring *seal.Keyring) *apps.Service {
 	return apps.New(apps.Deps{
-		Proposer: h, Viewer: h, Keyring: ring, Identity: identity(), NewID: seal.NewID, Now: h.Now, Resolve: h.resolve,
-		Touch:  h.touch,
+		Proposer: h, Viewer: h, Keyring: ring, Identity: testIdentity(), NewID: seal.NewID, Now: h.Now, Resolve: h.resolveSession,
+		Touch:  h.touchSession,
 		HTTP:   http.DefaultClient,
 		Region: directory.Region{ID: "eu", URL: "https://eu.example.com", LoginURL: "https://Login.eu.example.com:443/login"},
 	})
 }
 
-// resolve stands in for the sign-in service's session lookup.
-func (h *harness) resolve(ctx context.Context, cookie string) (apps.Principal, error) {
+// resolveSession stands in for the sign-in service's session lookup.
+func (h *harness) resolveSession(ctx context.Context, cookie string) (apps.Principal, error) {
 	view, err := h.View(ctx, state.Local())
 	if err != nil {
 		return apps.Principal{}, err
@@ -93,8 +93,8 @@ func (h *harness) resolve(ctx context.Context, cookie string) (apps.Principal, e
 	return apps.Principal{User: user, Organization: o.Record(), Session: session}, nil
 }
 
-// touch stands in for the sign-in service's activity tracking, but writes immediately.
-func (h *harness) touch(session *directory.Session) {
+// touchSession stands in for the sign-in service's activity tracking, but writes immediately.
+func (h *harness) touchSession(session *directory.Session) {
 	if now := directory.Time(h.Now().UnixMicro()); session.ShouldTouch(now) {
 		h.MustApply("", &command.TouchSessions{Uses: []command.SessionUse{{Hash: session.Hash, At: now}}})
 	}
@@ -111,7 +111,7 @@ func (h *harness) addUser(id directory.ResourceID, emails ...string) {
 	}})
 }
 
-func (h *harness) deactivate(id directory.ResourceID) {
+func (h *harness) deactivateUser(id directory.ResourceID) {
 	h.t.Helper()
 	o, _ := h.FSM.View().Organization(acme)
 	user, _ := o.User(id)
@@ -285,7 +285,7 @@ func codeGrantRequest(code string, pairs ...string) authserver.Request {
 
 func (h *harness) obtainTokens(cookie string) apps.Tokens {
 	h.t.Helper()
-	tokens, err := h.Token(h.t.Context(), codeGrantRequest(h.mustAuthorize(cookie)))
+	tokens, err := h.IssueTokens(h.t.Context(), codeGrantRequest(h.mustAuthorize(cookie)))
 	if err != nil {
 		h.t.Fatal(err)
 	}

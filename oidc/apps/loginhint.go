@@ -18,18 +18,18 @@ type expectedUser struct {
 	Hint         string                   `json:"hint,omitempty"` // login_hint
 	Organization directory.OrganizationID `json:"org,omitempty"`  // only users of this organization satisfy the request
 	// Domain selects the connection. It is set if the request identified the organization by domain.
-	Domain    string `json:"domain,omitempty"`
-	Unknown   bool   `json:"unknown,omitempty"` // the requested organization is not in this region
-	movedSlug string // slug of an organization that moved to another region; needed only for the first redirect
+	Domain              string `json:"domain,omitempty"`
+	UnknownOrganization bool   `json:"unknown,omitempty"` // the requested organization is not in this region
+	movedSlug           string // slug of an organization that moved to another region; needed only for the first redirect
 }
 
 // SignInTarget describes where a sign-in starts. The zero value is the page that prompts for an email address.
 type SignInTarget struct {
-	Connection   directory.ConnectionID // redirect directly to this connection's identity provider
-	Organization string                 // show the sign-in page of the organization with this slug
-	Local        bool                   // show the organization's page for users without an identity provider
-	Unknown      bool                   // show a notice that the organization is not in this region
-	Hint         string                 // login hint for the expected user, if any
+	Connection          directory.ConnectionID // redirect directly to this connection's identity provider
+	Organization        string                 // show the sign-in page of the organization with this slug
+	Local               bool                   // show the organization's page for users without an identity provider
+	UnknownOrganization bool                   // show a notice that the organization is not in this region
+	Hint                string                 // login hint for the expected user, if any
 }
 
 // AccountChoice describes a prompt to choose an account. It is shown when the application expects a different user from
@@ -55,7 +55,7 @@ func (s *Service) parseExpectedUser(ctx context.Context, values url.Values) (exp
 		return e, nil
 	}
 	var o *state.Organization
-	view, found, err := s.findInView(ctx, func(view *state.View) bool {
+	view, found, err := s.findMatchingView(ctx, func(view *state.View) bool {
 		o, e.Domain = findOrganization(view, name)
 		return o != nil
 	})
@@ -66,7 +66,7 @@ func (s *Service) parseExpectedUser(ctx context.Context, values url.Values) (exp
 		e.Organization = o.Record().ID
 		return e, nil
 	}
-	e.Unknown = true
+	e.UnknownOrganization = true
 	if move, moved := view.MovedOrganization(name); moved {
 		e.movedSlug = move.Slug
 	}
@@ -102,7 +102,7 @@ func (e *expectedUser) isOtherOrganization(principal Principal) bool {
 // the request has an id_token_hint, which is more precise. It is also ignored with prompt=select_account, which leaves
 // the choice to the user.
 func (r *request) isExpectedUser(principal Principal) bool {
-	if r.Unknown || r.isOtherOrganization(principal) {
+	if r.UnknownOrganization || r.isOtherOrganization(principal) {
 		return false
 	}
 	hint := directory.Fold(r.Hint)
@@ -114,7 +114,7 @@ func (r *request) isExpectedUser(principal Principal) bool {
 // so an identity provider that returns the wrong user cannot cause a redirect loop.
 func (s *Service) promptAccountChoice(r *request, view *state.View, principal Principal) (AuthorizeResult, error) {
 	if r.Silent {
-		return AuthorizeResult{}, s.redirectError(r, authserver.NewError(authserver.CodeLoginRequired,
+		return AuthorizeResult{}, s.withErrorRedirect(r, authserver.NewError(authserver.CodeLoginRequired,
 			"the signed-in user does not match login_hint or organization"))
 	}
 	choice := new(AccountChoice)
@@ -129,7 +129,7 @@ func (s *Service) promptAccountChoice(r *request, view *state.View, principal Pr
 		stay := *r
 		stay.Subject = principal.User.ID
 		stay.Hint = ""
-		stay.Unknown = false
+		stay.UnknownOrganization = false
 		stay.SwitchUser = false
 		var err error
 		if choice.ContinueRequest, err = s.sealRequest(&stay); err != nil {
@@ -146,19 +146,19 @@ func (s *Service) promptAccountChoice(r *request, view *state.View, principal Pr
 // signInTarget returns where the expected user should sign in. The result does not depend on whether that user exists.
 func (r *request) signInTarget(view *state.View) SignInTarget {
 	e := &r.expectedUser
-	target := SignInTarget{Hint: e.Hint, Organization: e.movedSlug, Unknown: e.Unknown}
+	target := SignInTarget{Hint: e.Hint, Organization: e.movedSlug, UnknownOrganization: e.UnknownOrganization}
 	domain := directory.EmailDomain(e.Hint)
 	o, ok := view.Organization(e.Organization)
-	if e.Organization == "" && !e.Unknown && !r.SelectAccount {
+	if e.Organization == "" && !e.UnknownOrganization && !r.SelectAccount {
 		o, ok = view.OrganizationByDomain(domain)
 	}
 	if !ok {
 		return target
 	}
 	record := o.Record()
-	connection, connected := o.ConnectionFor(cmp.Or(domain, e.Domain))
+	connection, connected := o.ConnectionForDomain(cmp.Or(domain, e.Domain))
 	switch {
-	case !connected || !view.Settings().Allows(record.Plan).SignIn:
+	case !connected || !view.Settings().EffectivePlan(record.Plan).SignIn:
 		if e.Organization != "" {
 			target.Organization, target.Local = record.Slug, true
 		}

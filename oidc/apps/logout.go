@@ -138,7 +138,7 @@ func (s *Service) ConfirmLogout(ctx context.Context, session string, values url.
 
 // findLiveSession returns the session with the given ID, or nil if it has ended. It may fail with KindUnavailable.
 func (s *Service) findLiveSession(ctx context.Context, id directory.SessionID) (*directory.Session, error) {
-	view, found, err := s.findInView(ctx, func(view *state.View) bool {
+	view, found, err := s.findMatchingView(ctx, func(view *state.View) bool {
 		session, ok := view.SessionByID(id)
 		return ok && !session.Expired(s.now())
 	})

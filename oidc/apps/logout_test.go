@@ -190,7 +190,7 @@ func TestDeliverLogout(t *testing.T) {
 	cookie := h.signIn(rosa, time.Time{})
 	session := h.session(cookie)
 	h.obtainTokens(cookie)
-	h.deactivate(rosa)
+	h.deactivateUser(rosa)
 	var messages []*directory.Message
 	for message := range h.FSM.View().Messages() {
 		if message.Kind == directory.MessageLogout {

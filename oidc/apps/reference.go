@@ -40,7 +40,7 @@ func (s *Service) SetReferenceID(ctx context.Context, r authserver.Request) (err
 	t, valid := s.openAccessToken(r.Form.Get("access_token"))
 	var principal Principal
 	if valid {
-		principal, _, valid = s.sessionPrincipal(view, directory.Hash(t.Session))
+		principal, _, valid = s.lookupPrincipal(view, directory.Hash(t.Session))
 	}
 	if !valid || t.Application != application.ID {
 		return authserver.NewError(authserver.CodeInvalidGrant,

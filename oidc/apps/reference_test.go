@@ -55,11 +55,11 @@ func TestSetReferenceID(t *testing.T) {
 	h.addGroup("staff", "Staff", rosa)
 	h.MustApply(acme, &command.PutReferences{
 		References: []directory.Reference{
-			{Kind: directory.ReferenceTeam, ID: string(directory.AutomaticTeam(acme, "staff")), Value: "t7"},
+			{Kind: directory.ReferenceTeam, ID: string(directory.AutomaticTeamID(acme, "staff")), Value: "t7"},
 		},
 	})
 	h.updateAcmeSettings(func(f *command.OrganizationFields) { f.ReferenceID = "c1" })
-	claims, err := h.Userinfo(t.Context(), rosaToken)
+	claims, err := h.UserInfo(t.Context(), rosaToken)
 	if err != nil || claims.ReferenceID != "42" || claims.Organization.ReferenceID != "c1" ||
 		claims.Teams[0].ReferenceID != "t7" {
 		t.Errorf("%+v, %v", claims, err)
@@ -76,7 +76,7 @@ func TestToken_includesConfiguredAttributes(t *testing.T) {
 	cookie := h.signIn(rosa, time.Time{})
 	check := func(scope, want string) string {
 		t.Helper()
-		tokens, err := h.Token(t.Context(), codeGrantRequest(h.mustAuthorize(cookie, "scope", scope)))
+		tokens, err := h.IssueTokens(t.Context(), codeGrantRequest(h.mustAuthorize(cookie, "scope", scope)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -101,7 +101,7 @@ func TestToken_includesConfiguredAttributes(t *testing.T) {
 		},
 	})
 	access := check("openid", `{"attributes":{"title":"Chief"},"attributes_truncated":true}`)
-	if claims, err := h.Userinfo(t.Context(), access); err != nil ||
+	if claims, err := h.UserInfo(t.Context(), access); err != nil ||
 		string(claims.Attributes["urn:acme:hr:bio"]) != `"`+long+`"` || claims.AttributesTruncated {
 		t.Errorf("userinfo has %s, %v", claims.Attributes, err)
 	}

@@ -47,7 +47,7 @@ func (s *Service) refresh(
 	if err != nil {
 		return Tokens{}, err
 	}
-	principal, o, ok := s.sessionPrincipal(view, directory.Hash(t.Session))
+	principal, o, ok := s.lookupPrincipal(view, directory.Hash(t.Session))
 	if !ok {
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the session for this refresh token has ended")
 	}

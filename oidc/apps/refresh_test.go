@@ -28,14 +28,14 @@ func newRefreshHarness(t *testing.T) *harness {
 	return h
 }
 
-// firstRefreshToken runs the authorization code flow for an application and returns the refresh token that it issues.
-func (h *harness) firstRefreshToken(id directory.ApplicationID, cookie string) seal.Secret {
+// obtainRefreshToken runs the authorization code flow for an application and returns the refresh token that it issues.
+func (h *harness) obtainRefreshToken(id directory.ApplicationID, cookie string) seal.Secret {
 	h.t.Helper()
 	if id == billing {
 		return h.obtainTokens(cookie).Refresh
 	}
 	public := []string{"client_id", string(spa), "redirect_uri", spaRedirectURI, "client_secret", ""}
-	tokens, err := h.Token(h.t.Context(), codeGrantRequest(h.mustAuthorize(cookie, public...), public...))
+	tokens, err := h.IssueTokens(h.t.Context(), codeGrantRequest(h.mustAuthorize(cookie, public...), public...))
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -53,7 +53,7 @@ func newRefreshRequest(id directory.ApplicationID, token seal.Secret, pairs ...s
 
 func (h *harness) mustRefresh(id directory.ApplicationID, token seal.Secret, pairs ...string) apps.Tokens {
 	h.t.Helper()
-	tokens, err := h.Token(h.t.Context(), newRefreshRequest(id, token, pairs...))
+	tokens, err := h.IssueTokens(h.t.Context(), newRefreshRequest(id, token, pairs...))
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func (h *harness) mustRefresh(id directory.ApplicationID, token seal.Secret, pai
 
 func (h *harness) wantRefreshRejected(t *testing.T, id directory.ApplicationID, token seal.Secret) {
 	t.Helper()
-	_, err := h.Token(t.Context(), newRefreshRequest(id, token))
+	_, err := h.IssueTokens(t.Context(), newRefreshRequest(id, token))
 	wantOAuthError(t, err, authserver.CodeInvalidGrant, false)
 }
 
@@ -89,7 +89,7 @@ func TestRefresh_confidentialClientKeepsToken(t *testing.T) {
 		if claims["nonce"] != nil || claims["iat"] != float64(h.Now().Unix()) || len(claims["teams"].([]any)) != 1 {
 			t.Errorf("claims %v", claims)
 		}
-		if _, err := h.Userinfo(t.Context(), tokens.Access.Reveal()); err != nil || tokens.Expires != 120 ||
+		if _, err := h.UserInfo(t.Context(), tokens.Access.Reveal()); err != nil || tokens.Expires != 120 ||
 			tokens.Refresh.Reveal() != first.Refresh.Reveal() {
 			t.Errorf("expires in %d s, userinfo error: %v; want 120 s, no error and an unchanged refresh token",
 				tokens.Expires, err)
@@ -106,8 +106,8 @@ func TestRefresh_confidentialClientKeepsToken(t *testing.T) {
 func TestRefresh_rotatesPublicClientToken(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, h.Now())
-	first := h.firstRefreshToken(spa, cookie)
-	otherTab := h.firstRefreshToken(spa, cookie)
+	first := h.obtainRefreshToken(spa, cookie)
+	otherTab := h.obtainRefreshToken(spa, cookie)
 	h.Advance(10 * time.Minute)
 	second := h.mustRefresh(spa, first)
 	third := h.mustRefresh(spa, second.Refresh)
@@ -136,15 +136,15 @@ func TestRefresh_rotatesPublicClientToken(t *testing.T) {
 	h.mustRefresh(spa, otherTab)
 }
 
-func TestRefresh_concurrent(t *testing.T) {
+func TestRefresh_handlesConcurrentRequests(t *testing.T) {
 	h := newRefreshHarness(t)
-	token := h.firstRefreshToken(spa, h.signIn(rosa, h.Now()))
+	token := h.obtainRefreshToken(spa, h.signIn(rosa, h.Now()))
 	var responses [8]apps.Tokens
 	var wg sync.WaitGroup
 	for i := range responses {
 		wg.Go(func() {
 			var err error
-			if responses[i], err = h.newNode(h.ring).Token(t.Context(), newRefreshRequest(spa, token)); err != nil {
+			if responses[i], err = h.newNode(h.ring).IssueTokens(t.Context(), newRefreshRequest(spa, token)); err != nil {
 				t.Error(err)
 			}
 		})
@@ -162,10 +162,10 @@ func TestRefresh_concurrent(t *testing.T) {
 // A refresh token stays valid if the node is partitioned or if the leader's reply is lost.
 func TestRefresh_tokenSurvivesOutage(t *testing.T) {
 	h := newRefreshHarness(t)
-	token := h.firstRefreshToken(spa, h.signIn(rosa, h.Now()))
+	token := h.obtainRefreshToken(spa, h.signIn(rosa, h.Now()))
 	wantUnavailable := func() {
 		t.Helper()
-		if _, err := h.Token(t.Context(), newRefreshRequest(spa, token)); directory.KindOf(err) != directory.KindUnavailable {
+		if _, err := h.IssueTokens(t.Context(), newRefreshRequest(spa, token)); directory.KindOf(err) != directory.KindUnavailable {
 			t.Errorf("got %v", err)
 		}
 	}
@@ -196,7 +196,7 @@ func TestRefresh_failsAfterSessionEnds(t *testing.T) {
 		"signed out": func(h *harness, cookie string) {
 			h.MustApply(acme, &command.CloseSession{Hash: seal.HashToken(cookie)})
 		},
-		"deactivated":  func(h *harness, _ string) { h.deactivate(rosa) },
+		"deactivated":  func(h *harness, _ string) { h.deactivateUser(rosa) },
 		"organization": func(h *harness, _ string) { h.MustApply(acme, &command.DeleteOrganization{}) },
 		"suspended and then resumed": func(h *harness, _ string) {
 			h.resetAcmePolicy(func(o *command.OrganizationFields) { o.Suspended = true })
@@ -210,8 +210,8 @@ func TestRefresh_failsAfterSessionEnds(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := newRefreshHarness(t)
 			cookie := h.signIn(rosa, h.Now())
-			confidential := h.firstRefreshToken(billing, cookie)
-			used := h.firstRefreshToken(spa, cookie)
+			confidential := h.obtainRefreshToken(billing, cookie)
+			used := h.obtainRefreshToken(spa, cookie)
 			next := h.mustRefresh(spa, used).Refresh
 			end(h, cookie)
 			h.wantRefreshRejected(t, billing, confidential)
@@ -231,7 +231,7 @@ func TestRefresh_resetsIdleTimeout(t *testing.T) {
 			ChallengeExpiry: directory.Time(h.Now().Add(time.Hour).UnixMicro()), Lifetime: (12 * time.Hour).Microseconds(),
 			SessionDetails: command.SessionDetails{Idle: directory.Time((30 * time.Minute).Microseconds())},
 		})
-		token := h.firstRefreshToken(id, "cookie")
+		token := h.obtainRefreshToken(id, "cookie")
 		for range 3 {
 			h.Advance(25 * time.Minute)
 			token = h.mustRefresh(id, token).Refresh
@@ -246,7 +246,7 @@ func TestRefresh_rejectsInvalidRequests(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, h.Now())
 	confidential := h.obtainTokens(cookie)
-	public := h.firstRefreshToken(spa, cookie)
+	public := h.obtainRefreshToken(spa, cookie)
 	for name, c := range map[string]struct {
 		want    authserver.Code
 		request authserver.Request
@@ -267,16 +267,16 @@ func TestRefresh_rejectsInvalidRequests(t *testing.T) {
 		"more scopes": {authserver.CodeInvalidScope, newRefreshRequest(spa, public, "scope", "openid phone")},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := h.Token(t.Context(), c.request)
+			_, err := h.IssueTokens(t.Context(), c.request)
 			wantOAuthError(t, err, c.want, false)
 		})
 	}
-	_, err := h.Userinfo(t.Context(), confidential.Refresh.Reveal())
+	_, err := h.UserInfo(t.Context(), confidential.Refresh.Reveal())
 	wantOAuthError(t, err, authserver.CodeInvalidToken, false)
 	h.Advance(time.Hour)
 	h.mustRefresh(spa, public)
 	h.MustApply("", &command.DeleteApplication{ID: billing})
-	_, err = h.Token(t.Context(), newRefreshRequest(billing, confidential.Refresh))
+	_, err = h.IssueTokens(t.Context(), newRefreshRequest(billing, confidential.Refresh))
 	wantOAuthError(t, err, authserver.CodeInvalidClient, false)
 }
 
@@ -289,7 +289,7 @@ func TestRefresh_followsSettingsAndRequestedScopes(t *testing.T) {
 	for _, enabled := range []bool{false, true} {
 		h.updateApplication(billing, func(a *directory.ApplicationFields) { a.RefreshTokens = enabled })
 		var err error
-		tokens, err = h.Token(t.Context(),
+		tokens, err = h.IssueTokens(t.Context(),
 			codeGrantRequest(h.mustAuthorize(cookie, "scope", "openid email offline_access", "prompt", "consent")))
 		if err != nil || (tokens.Refresh.Reveal() != "") != enabled ||
 			slices.Contains(tokens.Scopes, "offline_access") != enabled {
@@ -309,11 +309,11 @@ func TestRefresh_followsSettingsAndRequestedScopes(t *testing.T) {
 func TestRefresh_evictsLeastRecentlyUsedChain(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, h.Now())
-	used := h.firstRefreshToken(spa, cookie)
-	evicted := h.firstRefreshToken(spa, cookie)
+	used := h.obtainRefreshToken(spa, cookie)
+	evicted := h.obtainRefreshToken(spa, cookie)
 	for range 2 * directory.MaxRefreshChains {
 		used = h.mustRefresh(spa, used).Refresh
-		h.firstRefreshToken(spa, cookie)
+		h.obtainRefreshToken(spa, cookie)
 	}
 	h.wantRefreshRejected(t, spa, evicted)
 	if chains := h.session(cookie).Chains; len(chains) != directory.MaxRefreshChains || len(chains[1].Used) != 16 {

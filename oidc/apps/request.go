@@ -172,7 +172,7 @@ func (r *request) parseMaxAge(values url.Values) *authserver.Error {
 
 // requirements returns the sign-in requirements of the request.
 func (r *request) requirements() AuthRequirements {
-	return AuthRequirements{Login: r.ForceLogin || r.SwitchUser, Select: r.SelectAccount, MaxAge: r.MaxAge}
+	return AuthRequirements{ForceLogin: r.ForceLogin || r.SwitchUser, Select: r.SelectAccount, MaxAge: r.MaxAge}
 }
 
 // clockSkew is the allowed difference between our clock and the identity provider's clock when auth_time is checked.
@@ -223,8 +223,8 @@ func withQuery(uri string, values url.Values) string {
 	return uri + "?" + values.Encode()
 }
 
-// redirectError sets e.Redirect to the URL that delivers the error to the application, and returns e.
-func (s *Service) redirectError(r *request, e *authserver.Error) *authserver.Error {
+// withErrorRedirect sets e.Redirect to the URL that delivers the error to the application, and returns e.
+func (s *Service) withErrorRedirect(r *request, e *authserver.Error) *authserver.Error {
 	e.Redirect = s.responseURL(r, url.Values{"error": {string(e.Code)}, "error_description": {e.Detail}})
 	return e
 }

@@ -112,13 +112,13 @@ func (s *Service) fromNow(d time.Duration) directory.Time {
 
 // countRequest counts a request by outcome. It takes a pointer to the error so that it can be deferred.
 func (s *Service) countRequest(request string, err *error) {
-	s.outcomes.WithLabelValues(request, authserver.Outcome(*err)).Inc()
+	s.outcomes.WithLabelValues(request, authserver.OutcomeLabel(*err)).Inc()
 }
 
-// findInView calls the match function with the local view. If that returns false, findInView tries again with a
+// findMatchingView calls the match function with the local view. If that returns false, findMatchingView tries again with a
 // confirmed view, because the record may have just been created on another node. It returns the last view used and
 // whether that view matched. The call may fail with KindUnavailable.
-func (s *Service) findInView(ctx context.Context, match func(*state.View) bool) (*state.View, bool, error) {
+func (s *Service) findMatchingView(ctx context.Context, match func(*state.View) bool) (*state.View, bool, error) {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil || match(view) {
 		return view, err == nil, err

@@ -12,8 +12,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// Link describes an application that users can be sent to.
-type Link struct {
+// ApplicationLink describes an application that users can be sent to.
+type ApplicationLink struct {
 	Application directory.ApplicationID
 	Name        string
 	Description string // shown to users; may be empty
@@ -22,17 +22,17 @@ type Link struct {
 	Default     bool   // true if users are sent here when they sign in without a return URL
 }
 
-// Links returns the region's applications with their start URLs, sorted by name. It omits applications that a browser
+// ListApplicationLinks returns the region's applications with their start URLs, sorted by name. It omits applications that a browser
 // cannot reach. It may fail with KindUnavailable.
-func (s *Service) Links(ctx context.Context) ([]Link, error) {
+func (s *Service) ListApplicationLinks(ctx context.Context) ([]ApplicationLink, error) {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return nil, err
 	}
-	var links []Link
+	var links []ApplicationLink
 	for application := range view.Applications() {
 		if startURL := s.applicationURL(application); startURL != "" {
-			links = append(links, Link{
+			links = append(links, ApplicationLink{
 				Application: application.ID,
 				Name:        application.Name,
 				Description: application.Description,
@@ -42,7 +42,7 @@ func (s *Service) Links(ctx context.Context) ([]Link, error) {
 			})
 		}
 	}
-	slices.SortFunc(links, func(a, b Link) int {
+	slices.SortFunc(links, func(a, b ApplicationLink) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Application, b.Application))
 	})
 	return links, nil

@@ -44,9 +44,9 @@ func (s *Service) openAccessToken(token string) (t accessToken, ok bool) {
 	return t, ok
 }
 
-// Token handles a token request. It fails with either a KindUnavailable error or an *authserver.Error whose Redirect
+// IssueTokens handles a token request. It fails with either a KindUnavailable error or an *authserver.Error whose Redirect
 // field is empty.
-func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Tokens, err error) {
+func (s *Service) IssueTokens(ctx context.Context, r authserver.Request) (tokens Tokens, err error) {
 	defer s.countRequest("token", &err)
 	if authErr := authserver.RejectDuplicates(r.Form); authErr != nil {
 		return Tokens{}, authErr
@@ -81,7 +81,7 @@ func (s *Service) redeemCode(
 	if authErr := verifyCodeBinding(r, &c); authErr != nil {
 		return Tokens{}, authErr
 	}
-	principal, o, ok := s.sessionPrincipal(view, directory.Hash(c.Session))
+	principal, o, ok := s.lookupPrincipal(view, directory.Hash(c.Session))
 	if !ok {
 		return Tokens{}, sessionEndedError()
 	}
@@ -183,9 +183,9 @@ func (s *Service) mintTokens(
 	return Tokens{Access: seal.NewSecret(text), ID: seal.NewSecret(signed), Expires: expiresIn, Scopes: t.scopes}, nil
 }
 
-// sessionPrincipal returns the principal and organization for a session cookie hash. It returns false if the session
+// lookupPrincipal returns the principal and organization for a session cookie hash. It returns false if the session
 // has ended or cannot be used with applications.
-func (s *Service) sessionPrincipal(view *state.View, hash directory.Hash) (Principal, *state.Organization, bool) {
+func (s *Service) lookupPrincipal(view *state.View, hash directory.Hash) (Principal, *state.Organization, bool) {
 	session, ok := view.Session(hash)
 	if !ok || session.Expired(s.now()) {
 		return Principal{}, nil, false

@@ -44,7 +44,7 @@ func TestToken(t *testing.T) {
 	delete(got, "iat")
 	delete(got, "exp")
 	team := func(id directory.ResourceID, name string) map[string]any {
-		return map[string]any{"id": string(directory.AutomaticTeam(acme, id)), "name": name, "role": "member"}
+		return map[string]any{"id": string(directory.AutomaticTeamID(acme, id)), "name": name, "role": "member"}
 	}
 	want := map[string]any{
 		"iss": issuer, "aud": string(billing), "sub": string(rosa), "nonce": "the nonce",
@@ -71,7 +71,7 @@ func TestToken(t *testing.T) {
 func TestToken_claimsDependOnScopesAndUser(t *testing.T) {
 	h := newHarness(t)
 	idToken := func(cookie, scope string) map[string]any {
-		tokens, err := h.Token(t.Context(), codeGrantRequest(h.mustAuthorize(cookie, "scope", scope)))
+		tokens, err := h.IssueTokens(t.Context(), codeGrantRequest(h.mustAuthorize(cookie, "scope", scope)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -102,11 +102,11 @@ func TestToken_claimsDependOnScopesAndUser(t *testing.T) {
 		t.Errorf("an address that was imported as unverified: %v", claims)
 	}
 	claimed := h.signIn("claimed", time.Time{})
-	if info, err := h.Userinfo(t.Context(), h.obtainTokens(claimed).Access.Reveal()); err != nil ||
+	if info, err := h.UserInfo(t.Context(), h.obtainTokens(claimed).Access.Reveal()); err != nil ||
 		info.EmailVerified == nil || *info.EmailVerified {
 		t.Errorf("userinfo of an unverified address: %+v, %v", info, err)
 	}
-	if identity, err := h.Verify(t.Context(), claimed); err != nil || identity.User != "claimed" || identity.Email != "" {
+	if identity, err := h.VerifySession(t.Context(), claimed); err != nil || identity.User != "claimed" || identity.Email != "" {
 		t.Errorf("a proxy gets an unverified address: %+v, %v", identity, err)
 	}
 	if claims := idToken(h.signInLocally("root@acme.example"), "openid"); claims["organization_role"] != "owner" ||
@@ -129,7 +129,7 @@ func TestToken_includesPhonePolicyForProvisionedUsers(t *testing.T) {
 			Profile: organization.Profile, Phone: directory.PhonePolicy{MayChange: true, MustConfirm: true},
 		},
 	})
-	info, err := h.Userinfo(t.Context(), tokens.Access.Reveal())
+	info, err := h.UserInfo(t.Context(), tokens.Access.Reveal())
 	if err != nil || info.Organization.Phone == nil || !info.Organization.Phone.MayChange ||
 		!info.Organization.Phone.MustConfirm {
 		t.Errorf("userinfo %+v, %v", info.Organization, err)
@@ -161,7 +161,7 @@ func TestToken_truncatesTeams(t *testing.T) {
 	if len(tokens.ID.Reveal()) > 8<<10 {
 		t.Errorf("the token has %d bytes", len(tokens.ID.Reveal()))
 	}
-	info, err := h.Userinfo(t.Context(), tokens.Access.Reveal())
+	info, err := h.UserInfo(t.Context(), tokens.Access.Reveal())
 	if err != nil || len(info.Teams) != 60 || info.TeamsTruncated {
 		t.Errorf("userinfo has %d teams, %v", len(info.Teams), err)
 	}
@@ -177,7 +177,7 @@ func TestToken_rejectsReplayedCode(t *testing.T) {
 	var wg sync.WaitGroup
 	for i := range 30 {
 		wg.Go(func() {
-			_, err := nodes[i%len(nodes)].Token(t.Context(), codeGrantRequest(code))
+			_, err := nodes[i%len(nodes)].IssueTokens(t.Context(), codeGrantRequest(code))
 			if err == nil {
 				redeemed.Add(1)
 			} else if oauthErr, ok := err.(*authserver.Error); ok && oauthErr.Code == authserver.CodeInvalidGrant {
@@ -193,7 +193,7 @@ func TestToken_rejectsReplayedCode(t *testing.T) {
 	for _, variant := range []string{
 		code, code + "\n", code[:10] + "\r\n" + code[10:], code + "=", " " + code, code[:len(code)-1] + "_",
 	} {
-		_, err := h.Token(t.Context(), codeGrantRequest(variant))
+		_, err := h.IssueTokens(t.Context(), codeGrantRequest(variant))
 		wantOAuthError(t, err, authserver.CodeInvalidGrant, false)
 	}
 }
@@ -256,18 +256,18 @@ func TestToken_rejectsInvalidRequests(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			request := codeGrantRequest(code, test.pairs...)
 			request.Authorization = test.authorization
-			_, err := h.Token(t.Context(), request)
+			_, err := h.IssueTokens(t.Context(), request)
 			wantOAuthError(t, err, test.code, false)
 		})
 	}
 	twice := codeGrantRequest(code)
 	twice.Form["code"] = []string{code, code}
-	_, err := h.Token(t.Context(), twice)
+	_, err := h.IssueTokens(t.Context(), twice)
 	wantOAuthError(t, err, authserver.CodeInvalidRequest, false)
 
 	valid := codeGrantRequest(code, noForm...)
 	valid.Authorization = basic(string(billing), "s3cret%2Fwith%2Bodd+characters") // form-encoded (RFC 6749 §2.3.1)
-	if _, err := h.Token(t.Context(), valid); err != nil {
+	if _, err := h.IssueTokens(t.Context(), valid); err != nil {
 		t.Errorf("valid token request: %v", err)
 	}
 }
@@ -278,10 +278,10 @@ func TestToken_publicClientNeedsNoSecret(t *testing.T) {
 	params := []string{"client_id", string(spa), "redirect_uri", spaRedirectURI}
 	code := h.mustAuthorize(h.signIn(rosa, time.Time{}), params...)
 	request := codeGrantRequest(code, append(params, "client_secret", "")...)
-	if _, err := h.Token(t.Context(), withFormValues(request, "code_verifier", strings.Repeat("x", 43))); err == nil {
+	if _, err := h.IssueTokens(t.Context(), withFormValues(request, "code_verifier", strings.Repeat("x", 43))); err == nil {
 		t.Error("the code was redeemed with a wrong code verifier")
 	}
-	if _, err := h.Token(t.Context(), withFormValues(request, "code_verifier", verifier)); err != nil {
+	if _, err := h.IssueTokens(t.Context(), withFormValues(request, "code_verifier", verifier)); err != nil {
 		t.Error(err)
 	}
 }
@@ -297,7 +297,7 @@ func TestToken_acceptsBothSecretsDuringRotation(t *testing.T) {
 	cookie := h.signIn(rosa, time.Time{})
 	try := func(secret string, valid bool) {
 		t.Helper()
-		if _, err := h.Token(t.Context(),
+		if _, err := h.IssueTokens(t.Context(),
 			codeGrantRequest(h.mustAuthorize(cookie), "client_secret", secret)); (err == nil) != valid {
 			t.Errorf("%s: %v", secret, err)
 		}
@@ -321,7 +321,7 @@ func TestToken_acceptsBothSecretsDuringRotation(t *testing.T) {
 func TestToken_rejectsStaleCode(t *testing.T) {
 	for name, end := range map[string]func(h *harness, cookie string){
 		"expired":     func(h *harness, _ string) { h.Advance(apps.CodeLifetime) },
-		"deactivated": func(h *harness, _ string) { h.deactivate(rosa) },
+		"deactivated": func(h *harness, _ string) { h.deactivateUser(rosa) },
 		"signed out": func(h *harness, cookie string) {
 			h.MustApply(acme, &command.CloseSession{Hash: seal.HashToken(cookie)})
 		},
@@ -332,14 +332,14 @@ func TestToken_rejectsStaleCode(t *testing.T) {
 			cookie := h.signIn(rosa, time.Time{})
 			code := h.mustAuthorize(cookie)
 			end(h, cookie)
-			_, err := h.Token(t.Context(), codeGrantRequest(code))
+			_, err := h.IssueTokens(t.Context(), codeGrantRequest(code))
 			wantOAuthError(t, err, authserver.CodeInvalidGrant, false)
 		})
 	}
 	h := newHarness(t)
 	code := h.mustAuthorize(h.signIn(rosa, time.Time{}))
 	h.MustApply("", &command.DeleteApplication{ID: billing})
-	_, err := h.Token(t.Context(), codeGrantRequest(code))
+	_, err := h.IssueTokens(t.Context(), codeGrantRequest(code))
 	wantOAuthError(t, err, authserver.CodeInvalidClient, false)
 }
 
@@ -358,24 +358,24 @@ func TestToken_serverFailureDoesNotConsumeCode(t *testing.T) {
 	h := newHarness(t)
 	code := h.mustAuthorize(h.signIn(rosa, time.Time{}))
 	h.SetUnavailable(true)
-	if _, err := h.Token(t.Context(), codeGrantRequest(code)); directory.KindOf(err) != directory.KindUnavailable {
+	if _, err := h.IssueTokens(t.Context(), codeGrantRequest(code)); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("cut off: %v", err)
 	}
 	h.SetUnavailable(false)
-	if _, err := h.newNode(seal.GenerateKeyring()).Token(t.Context(), codeGrantRequest(code)); err == nil {
+	if _, err := h.newNode(seal.GenerateKeyring()).IssueTokens(t.Context(), codeGrantRequest(code)); err == nil {
 		t.Error("another region's node accepted the code")
 	}
-	if _, err := h.Token(t.Context(), codeGrantRequest(code)); err != nil {
+	if _, err := h.IssueTokens(t.Context(), codeGrantRequest(code)); err != nil {
 		t.Error(err)
 	}
 }
 
 // Each use of an access token checks that its session is still active.
-func TestUserinfo(t *testing.T) {
+func TestUserInfo(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
 	access := h.obtainTokens(cookie).Access.Reveal()
-	claims, err := h.newNode(h.ring).Userinfo(t.Context(), access)
+	claims, err := h.newNode(h.ring).UserInfo(t.Context(), access)
 	if err != nil || claims.Subject != rosa || claims.Email != "rosa@acme.example" || claims.Session != h.session(cookie).ID {
 		t.Errorf("%+v, %v", claims, err)
 	}
@@ -385,41 +385,41 @@ func TestUserinfo(t *testing.T) {
 		"huge":    strings.Repeat("A", 1<<20), "an ID token": h.obtainTokens(cookie).ID.Reveal(),
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := h.Userinfo(t.Context(), token)
+			_, err := h.UserInfo(t.Context(), token)
 			wantOAuthError(t, err, authserver.CodeInvalidToken, false)
 		})
 	}
 	h.SetUnavailable(true)
-	if _, err := h.Userinfo(t.Context(), access); directory.KindOf(err) != directory.KindUnavailable {
+	if _, err := h.UserInfo(t.Context(), access); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("cut off: %v", err)
 	}
 	h.SetUnavailable(false)
-	h.deactivate(rosa)
-	_, err = h.Userinfo(t.Context(), access)
+	h.deactivateUser(rosa)
+	_, err = h.UserInfo(t.Context(), access)
 	wantOAuthError(t, err, authserver.CodeInvalidToken, false)
 }
 
 // An access token becomes invalid after two minutes, or when its application is deleted.
-func TestUserinfo_rejectsExpiredToken(t *testing.T) {
+func TestUserInfo_rejectsExpiredToken(t *testing.T) {
 	h := newHarness(t)
 	access := h.obtainTokens(h.signIn(rosa, time.Time{})).Access.Reveal()
 	h.Advance(apps.TokenLifetime - time.Second)
-	if _, err := h.Userinfo(t.Context(), access); err != nil {
+	if _, err := h.UserInfo(t.Context(), access); err != nil {
 		t.Error(err)
 	}
 	h.Advance(time.Second)
-	_, err := h.Userinfo(t.Context(), access)
+	_, err := h.UserInfo(t.Context(), access)
 	wantOAuthError(t, err, authserver.CodeInvalidToken, false)
 
 	access = h.obtainTokens(h.signIn(rosa, time.Time{})).Access.Reveal()
 	h.MustApply("", &command.DeleteApplication{ID: billing})
-	_, err = h.Userinfo(t.Context(), access)
+	_, err = h.UserInfo(t.Context(), access)
 	wantOAuthError(t, err, authserver.CodeInvalidToken, false)
 }
 
 // A new key is published an hour before it is first used, and the old key stays published for a day after it was last
 // used. An application that caches the key set for less than an hour can therefore verify every signature.
-func TestKeySet_rotation(t *testing.T) {
+func TestKeySet_publishesBothKeysDuringRotation(t *testing.T) {
 	h := newHarness(t)
 	first := h.FSM.View().SigningKeys(directory.KeyIDToken)[0].ID
 	signer := func() string {

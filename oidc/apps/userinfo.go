@@ -8,10 +8,10 @@ import (
 	"domicile/fsm/state"
 )
 
-// Userinfo returns the user's current claims for the scopes of an access token (OpenID Connect Core §5.3). If the token
+// UserInfo returns the user's current claims for the scopes of an access token (OpenID Connect Core §5.3). If the token
 // is invalid or its session has ended, the error is an *authserver.Error with authserver.CodeInvalidToken. If this node
 // cannot check the session, the error has KindUnavailable.
-func (s *Service) Userinfo(ctx context.Context, token string) (claims Claims, err error) {
+func (s *Service) UserInfo(ctx context.Context, token string) (claims Claims, err error) {
 	defer s.countRequest("userinfo", &err)
 	t, ok := s.openAccessToken(token)
 	if !ok {
@@ -22,9 +22,9 @@ func (s *Service) Userinfo(ctx context.Context, token string) (claims Claims, er
 	var principal Principal
 	var o *state.Organization
 	var application *directory.Application
-	_, ok, err = s.findInView(ctx, func(view *state.View) (found bool) {
+	_, ok, err = s.findMatchingView(ctx, func(view *state.View) (found bool) {
 		if application, found = view.Application(t.Application); found {
-			principal, o, found = s.sessionPrincipal(view, directory.Hash(t.Session))
+			principal, o, found = s.lookupPrincipal(view, directory.Hash(t.Session))
 		}
 		return found
 	})

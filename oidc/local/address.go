@@ -17,15 +17,15 @@ import (
 // neither a compromised mailbox nor a mistyped address lets someone else take over the account. The previous address
 // receives an email with a link that undoes the change.
 
-// RequestAddressChange sends a confirmation code to the root user's new email address. Any error is a *Refusal. Its
+// RequestEmailChange sends a confirmation code to the root user's new email address. Any error is a *Refusal. Its
 // class is ClassAddress if the address cannot be used at this time.
-func (s *Service) RequestAddressChange(ctx context.Context, p Caller, input string) (Cookie, error) {
-	cookie, refusal := s.requestAddressChange(ctx, p, input)
+func (s *Service) RequestEmailChange(ctx context.Context, p Caller, input string) (Cookie, error) {
+	cookie, refusal := s.requestEmailChange(ctx, p, input)
 	return cookie, s.logRefusal(ctx, "ask for an address", refusal)
 }
 
-func (s *Service) requestAddressChange(ctx context.Context, p Caller, input string) (Cookie, *Refusal) {
-	root, refusal := s.freshRootAccount(ctx, p)
+func (s *Service) requestEmailChange(ctx context.Context, p Caller, input string) (Cookie, *Refusal) {
+	root, refusal := s.requireRecentRootSignIn(ctx, p)
 	if refusal != nil {
 		return Cookie{}, refusal
 	}
@@ -35,7 +35,7 @@ func (s *Service) requestAddressChange(ctx context.Context, p Caller, input stri
 	}
 	creds, ok := root.organization.Credentials(root.account.email)
 	switch {
-	case !root.organization.IsAvailableForRoot(email), root.organization.AddressInUse(email):
+	case !root.organization.IsAvailableForRoot(email), root.organization.IsEmailInUse(email):
 		return Cookie{}, refuse(ReasonAddressTaken, nil)
 	case !ok || len(creds.Passkeys)+len(creds.Recovery) == 0:
 		return Cookie{}, refuse(ReasonNoCredentials, nil)
@@ -61,73 +61,73 @@ func (s *Service) requestAddressChange(ctx context.Context, p Caller, input stri
 	if !s.queue.tryAcquire() {
 		return Cookie{}, s.refuseEmail(ctx)
 	}
-	s.sendInBackground(ctx, s.confirmAddressEmail(root.account.organization, &c, cmp.Or(p.Language, s.deps.Language)),
+	s.sendInBackground(ctx, s.confirmationCodeEmail(root.account.organization, &c, cmp.Or(p.Language, s.deps.Language)),
 		challengeLifetime)
 	return cookie, nil
 }
 
-// freshRootAccount returns the root user's account. It fails unless the request comes from the root user, who must have
+// requireRecentRootSignIn returns the root user's account. It fails unless the request comes from the root user, who must have
 // signed in recently.
-func (s *Service) freshRootAccount(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
-	owner, refusal := s.freshCallerAccount(ctx, p)
+func (s *Service) requireRecentRootSignIn(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
+	owner, refusal := s.requireRecentSignIn(ctx, p)
 	if refusal == nil && owner.account.kind != directory.AccountRoot {
 		refusal = refuse(ReasonNotLocal, nil)
 	}
 	return owner, refusal
 }
 
-// AddressChange is the result of a confirmed change of the root user's email address.
-type AddressChange struct {
+// EmailChange is the result of a confirmed change of the root user's email address.
+type EmailChange struct {
 	Email       string // the root user's new address
 	ClearCookie string // name of a cookie to delete
 }
 
-// ConfirmAddressChange verifies the code that RequestAddressChange sent and assigns the new address to the root user.
+// ConfirmEmailChange verifies the code that RequestEmailChange sent and assigns the new address to the root user.
 // It ends all of the root user's sessions. Any error is a *Refusal.
-func (s *Service) ConfirmAddressChange(ctx context.Context, p Caller, browser Browser, input string) (AddressChange, error) {
-	change, refusal := s.confirmAddressChange(ctx, p, &browser, input)
+func (s *Service) ConfirmEmailChange(ctx context.Context, p Caller, browser Browser, input string) (EmailChange, error) {
+	change, refusal := s.confirmEmailChange(ctx, p, &browser, input)
 	return change, s.logRefusal(ctx, "confirm an address", refusal)
 }
 
-func (s *Service) confirmAddressChange(
+func (s *Service) confirmEmailChange(
 	ctx context.Context, p Caller, browser *Browser, input string,
-) (AddressChange, *Refusal) {
-	root, refusal := s.freshRootAccount(ctx, p)
+) (EmailChange, *Refusal) {
+	root, refusal := s.requireRecentRootSignIn(ctx, p)
 	if refusal != nil {
-		return AddressChange{}, refusal
+		return EmailChange{}, refusal
 	}
 	c, refusal := s.openChallenge(purposeAddress, browser)
 	if refusal != nil {
-		return AddressChange{}, refusal
+		return EmailChange{}, refusal
 	}
 	code := normalizeEmailCode(input)
 	switch {
 	case c.Organization != root.account.organization.ID:
-		return AddressChange{}, refuse(ReasonChallengeInvalid, nil)
+		return EmailChange{}, refuse(ReasonChallengeInvalid, nil)
 	case code == "":
-		return AddressChange{}, refuse(ReasonForm, nil)
+		return EmailChange{}, refuse(ReasonForm, nil)
 	}
 	allowed, refusal := s.allowAttempt(ctx, c)
 	switch {
 	case refusal != nil:
-		return AddressChange{}, refusal
+		return EmailChange{}, refusal
 	case !allowed:
-		return AddressChange{}, refuse(ReasonTooManyAttempts, nil)
+		return EmailChange{}, refuse(ReasonTooManyAttempts, nil)
 	case subtle.ConstantTimeCompare([]byte(code), []byte(c.Code)) != 1:
-		return AddressChange{}, refuse(ReasonCodeWrong, nil)
+		return EmailChange{}, refuse(ReasonCodeWrong, nil)
 	}
 	_, err := s.propose(ctx, c.Organization, root.account.actor(p.Session.ID), &command.MoveRoot{
 		From: root.account.email, To: c.Email, Challenge: c.hash(), ChallengeExpiry: c.retainUntil(),
 	})
 	if err != nil {
-		return AddressChange{}, refuse(addressChangeReason(err), err)
+		return EmailChange{}, refuse(emailChangeRefusalReason(err), err)
 	}
-	return AddressChange{Email: c.Email, ClearCookie: s.cookieName(purposeAddress)}, nil
+	return EmailChange{Email: c.Email, ClearCookie: s.cookieName(purposeAddress)}, nil
 }
 
-// addressChangeReason is like ledgerReason, but for a change of the root user's address. The state may have changed
+// emailChangeRefusalReason is like reasonForLedgerError, but for a change of the root user's address. The state may have changed
 // since the code was requested.
-func addressChangeReason(err error) Reason {
+func emailChangeRefusalReason(err error) Reason {
 	switch directory.KindOf(err) {
 	case directory.KindConflict:
 		return ReasonAddressTaken
@@ -136,7 +136,7 @@ func addressChangeReason(err error) Reason {
 	case directory.KindStale:
 		return ReasonChallengeExpired
 	default:
-		return ledgerReason(err)
+		return reasonForLedgerError(err)
 	}
 }
 
@@ -155,10 +155,10 @@ type undoLink struct {
 	Seq          uint64                   `json:"seq"`
 }
 
-// SendAddressChangeNotice emails the root user's previous address about an address change. The seq argument identifies
+// SendEmailChangeNotice emails the root user's previous address about an address change. The seq argument identifies
 // the change, and the email has a link to undo it. Any error is a *directory.Error. It has KindNotFound if the change
 // can no longer be undone, or KindUnavailable after a temporary failure.
-func (s *Service) SendAddressChangeNotice(ctx context.Context, org directory.OrganizationID, seq uint64) error {
+func (s *Service) SendEmailChangeNotice(ctx context.Context, org directory.OrganizationID, seq uint64) error {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return err
@@ -167,7 +167,7 @@ func (s *Service) SendAddressChangeNotice(ctx context.Context, org directory.Org
 	if !ok {
 		return directory.Errorf(directory.KindNotFound, "", "organization not found")
 	}
-	move, ok := s.findAddressChange(o.Record(), seq)
+	move, ok := s.findEmailChange(o.Record(), seq)
 	if !ok {
 		return directory.Errorf(directory.KindNotFound, "", "the root user's address change can no longer be undone")
 	}
@@ -175,7 +175,7 @@ func (s *Service) SendAddressChangeNotice(ctx context.Context, org directory.Org
 	if err != nil {
 		return err
 	}
-	return s.sendRetryable(ctx, s.addressChangedEmail(o.Record(), move, s.origin+UndoAddressPath+token))
+	return s.sendRetryable(ctx, s.changeNoticeEmail(o.Record(), move, s.origin+UndoAddressPath+token))
 }
 
 // sendRetryable is like send, but reports every error from the mail server as KindUnavailable so that the caller
@@ -188,7 +188,7 @@ func (s *Service) sendRetryable(ctx context.Context, msg mail.Message) error {
 	return err
 }
 
-func (s *Service) findAddressChange(org *directory.Organization, seq uint64) (directory.RootEmailChange, bool) {
+func (s *Service) findEmailChange(org *directory.Organization, seq uint64) (directory.RootEmailChange, bool) {
 	for _, move := range org.RevertibleRootEmailChanges(s.now()) {
 		if move.Seq == seq {
 			return move, true
@@ -204,20 +204,20 @@ type UndoableChange struct {
 	Current      string
 }
 
-// PreviewAddressUndo returns the change that an undo link refers to, without undoing it. Any error is a *Refusal.
-func (s *Service) PreviewAddressUndo(ctx context.Context, token string) (UndoableChange, error) {
+// PreviewEmailChangeUndo returns the change that an undo link refers to, without undoing it. Any error is a *Refusal.
+func (s *Service) PreviewEmailChangeUndo(ctx context.Context, token string) (UndoableChange, error) {
 	_, change, refusal := s.openUndoLink(ctx, token)
 	return change, s.logRefusal(ctx, "take an address back", refusal)
 }
 
-// UndoAddressChange restores the root user's previous address, deletes all of the root user's credentials, and ends the
+// UndoEmailChange restores the root user's previous address, deletes all of the root user's credentials, and ends the
 // root user's sessions. Any error is a *Refusal.
-func (s *Service) UndoAddressChange(ctx context.Context, token string) (UndoableChange, error) {
-	change, refusal := s.undoAddressChange(ctx, token)
+func (s *Service) UndoEmailChange(ctx context.Context, token string) (UndoableChange, error) {
+	change, refusal := s.undoEmailChange(ctx, token)
 	return change, s.logRefusal(ctx, "take an address back", refusal)
 }
 
-func (s *Service) undoAddressChange(ctx context.Context, token string) (UndoableChange, *Refusal) {
+func (s *Service) undoEmailChange(ctx context.Context, token string) (UndoableChange, *Refusal) {
 	l, change, refusal := s.openUndoLink(ctx, token)
 	if refusal != nil {
 		return UndoableChange{}, refusal
@@ -229,7 +229,7 @@ func (s *Service) undoAddressChange(ctx context.Context, token string) (Undoable
 	case directory.KindStale, directory.KindNotFound:
 		return UndoableChange{}, refuse(ReasonUndoLink, err)
 	default:
-		return UndoableChange{}, refuse(ledgerReason(err), err)
+		return UndoableChange{}, refuse(reasonForLedgerError(err), err)
 	}
 }
 
@@ -247,7 +247,7 @@ func (s *Service) openUndoLink(ctx context.Context, token string) (undoLink, Und
 		return l, UndoableChange{}, refuse(ReasonUndoLink, nil)
 	}
 	org := o.Record()
-	move, ok := s.findAddressChange(org, l.Seq)
+	move, ok := s.findEmailChange(org, l.Seq)
 	if !ok {
 		return l, UndoableChange{}, refuse(ReasonUndoLink, nil)
 	}

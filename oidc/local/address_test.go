@@ -18,7 +18,7 @@ const sharedAddress = "it@acme.example"
 func (h *harness) signIn(key *localtest.Authenticator) Caller {
 	h.Helper()
 	browser, response := h.signChallenge(key)
-	step, err := h.CheckPasskey(h.Context(), browser, response)
+	step, err := h.SignInWithPasskey(h.Context(), browser, response)
 	if err != nil {
 		h.Fatal(err)
 	}
@@ -33,8 +33,8 @@ func (h *harness) signInAsRoot() (Caller, *localtest.Authenticator) {
 	return h.signIn(key), key
 }
 
-// addressChangeSeqs returns the seq of each address change that can be undone.
-func (h *harness) addressChangeSeqs() []uint64 {
+// undoableEmailChangeSeqs returns the seq of each address change that can be undone.
+func (h *harness) undoableEmailChangeSeqs() []uint64 {
 	o, _ := h.FSM.View().Organization(acme)
 	var seqs []uint64
 	for _, move := range o.Record().RootMoves {
@@ -43,23 +43,23 @@ func (h *harness) addressChangeSeqs() []uint64 {
 	return seqs
 }
 
-// changeRootAddress requests and confirms a new address for the root user.
-func (h *harness) changeRootAddress(root Caller, to string) {
+// changeRootEmail requests and confirms a new address for the root user.
+func (h *harness) changeRootEmail(root Caller, to string) {
 	h.Helper()
-	cookie, err := h.RequestAddressChange(h.Context(), root, to)
+	cookie, err := h.RequestEmailChange(h.Context(), root, to)
 	if err != nil {
 		h.Fatal(err)
 	}
-	if change, err := h.ConfirmAddressChange(h.Context(), root, newBrowser(cookie), h.takeCode(to)); err != nil ||
+	if change, err := h.ConfirmEmailChange(h.Context(), root, newBrowser(cookie), h.takeCode(to)); err != nil ||
 		change.Email != to {
 		h.Fatalf("%+v, %v", change, err)
 	}
 }
 
-func TestAddressChange_requiresEmailedCode(t *testing.T) {
+func TestEmailChange_requiresConfirmationCode(t *testing.T) {
 	h := newHarness(t)
 	root, key := h.signInAsRoot()
-	cookie, err := h.RequestAddressChange(t.Context(), root, " IT@acme.example ")
+	cookie, err := h.RequestEmailChange(t.Context(), root, " IT@acme.example ")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,15 +79,15 @@ func TestAddressChange_requiresEmailedCode(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := h.ConfirmAddressChange(t.Context(), root, c.browser, c.input)
+			_, err := h.ConfirmEmailChange(t.Context(), root, c.browser, c.input)
 			h.wantRefusal(err, c.want)
 		})
 	}
-	if _, err := h.CheckCode(t.Context(), newBrowser(Cookie{Name: h.cookieName(purposeCode), Value: cookie.Value}),
+	if _, err := h.SignInWithCode(t.Context(), newBrowser(Cookie{Name: h.cookieName(purposeCode), Value: cookie.Value}),
 		code); err == nil {
 		t.Error("the confirmation code was accepted as a sign-in code")
 	}
-	if change, err := h.ConfirmAddressChange(t.Context(), root, newBrowser(cookie), code); err != nil ||
+	if change, err := h.ConfirmEmailChange(t.Context(), root, newBrowser(cookie), code); err != nil ||
 		change.Email != sharedAddress {
 		t.Fatalf("%+v, %v", change, err)
 	}
@@ -95,25 +95,25 @@ func TestAddressChange_requiresEmailedCode(t *testing.T) {
 	if renamed.User.Email() != sharedAddress || renamed.User.ID != root.User.ID {
 		t.Errorf("signed in as %+v", renamed.User)
 	}
-	_, err = h.ConfirmAddressChange(t.Context(), renamed, newBrowser(cookie), code)
+	_, err = h.ConfirmEmailChange(t.Context(), renamed, newBrowser(cookie), code)
 	h.wantRefusal(err, ReasonReplayed)
 }
 
-func TestAddressChange_requiresRecentRootSignInAndUnusedAddress(t *testing.T) {
+func TestEmailChange_requiresRecentSignInAndUnusedEmail(t *testing.T) {
 	h := newHarness(t)
 	root, _ := h.signInAsRoot()
 	cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: "acme"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, err := h.CheckCode(t.Context(), newBrowser(cookie), h.takeCode(guestAddress))
+	result, err := h.SignInWithCode(t.Context(), newBrowser(cookie), h.takeCode(guestAddress))
 	if err != nil {
 		t.Fatal(err)
 	}
 	h.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{{User: guestAddress, Role: directory.RoleOwner}}})
-	_, err = h.RequestAddressChange(t.Context(), h.caller(&result), sharedAddress)
+	_, err = h.RequestEmailChange(t.Context(), h.caller(&result), sharedAddress)
 	h.wantRefusal(err, ReasonNotLocal)
-	_, err = h.ConfirmAddressChange(t.Context(), h.caller(&result), Browser{}, "12345678")
+	_, err = h.ConfirmEmailChange(t.Context(), h.caller(&result), Browser{}, "12345678")
 	h.wantRefusal(err, ReasonNotLocal)
 
 	for input, want := range map[string]Reason{
@@ -121,30 +121,30 @@ func TestAddressChange_requiresRecentRootSignInAndUnusedAddress(t *testing.T) {
 		"\u0456t@acme.example": ReasonForm,
 		rootAddress:            ReasonAddressTaken, breakGlassAddress: ReasonAddressTaken, staffAddress: ReasonAddressTaken,
 	} {
-		_, err := h.RequestAddressChange(t.Context(), root, input)
+		_, err := h.RequestEmailChange(t.Context(), root, input)
 		h.wantRefusal(err, want)
 	}
 	if emails := h.takeEmails(); len(emails) != 0 {
 		t.Errorf("unexpected emails: %v", emails)
 	}
 	h.Advance(maxSignInAge)
-	_, err = h.RequestAddressChange(t.Context(), root, sharedAddress)
+	_, err = h.RequestEmailChange(t.Context(), root, sharedAddress)
 	h.wantRefusal(err, ReasonNotFresh)
-	_, err = h.ConfirmAddressChange(t.Context(), root, Browser{}, "12345678")
+	_, err = h.ConfirmEmailChange(t.Context(), root, Browser{}, "12345678")
 	h.wantRefusal(err, ReasonNotFresh)
 }
 
-func TestAddressChange_limitsEmailsAndAttempts(t *testing.T) {
+func TestEmailChange_limitsEmailsAndAttempts(t *testing.T) {
 	h := newHarness(t)
 	root, _ := h.signInAsRoot()
 	var cookie Cookie
 	var err error
 	for i := range maxEmailsPerNetwork { // the limit applies across addresses
-		if cookie, err = h.RequestAddressChange(t.Context(), root, string(rune('a'+i))+"@elsewhere.example"); err != nil {
+		if cookie, err = h.RequestEmailChange(t.Context(), root, string(rune('a'+i))+"@elsewhere.example"); err != nil {
 			t.Fatal(err)
 		}
 	}
-	_, err = h.RequestAddressChange(t.Context(), root, sharedAddress)
+	_, err = h.RequestEmailChange(t.Context(), root, sharedAddress)
 	h.wantRefusal(err, ReasonTooManyEmails)
 	emails := h.takeEmails()
 	if len(emails) != maxEmailsPerNetwork {
@@ -152,21 +152,21 @@ func TestAddressChange_limitsEmailsAndAttempts(t *testing.T) {
 	}
 	code := emailCodePattern.FindStringSubmatch(emails[len(emails)-1].String())[1]
 	for i := range maxAttempts {
-		_, err = h.ConfirmAddressChange(t.Context(), root, newBrowser(cookie), wrongCode(code, i))
+		_, err = h.ConfirmEmailChange(t.Context(), root, newBrowser(cookie), wrongCode(code, i))
 		h.wantRefusal(err, ReasonCodeWrong)
 	}
-	_, err = h.ConfirmAddressChange(t.Context(), root, newBrowser(cookie), code)
+	_, err = h.ConfirmEmailChange(t.Context(), root, newBrowser(cookie), code)
 	h.wantRefusal(err, ReasonTooManyAttempts)
 	h.Advance(challengeLifetime)
-	_, err = h.ConfirmAddressChange(t.Context(), root, newBrowser(cookie), code)
+	_, err = h.ConfirmEmailChange(t.Context(), root, newBrowser(cookie), code)
 	h.wantRefusal(err, ReasonChallengeExpired)
 }
 
 // Only one of several concurrent confirmations succeeds.
-func TestAddressChange_concurrentConfirmationsSucceedOnce(t *testing.T) {
+func TestEmailChange_concurrentConfirmationsSucceedOnce(t *testing.T) {
 	h := newHarness(t)
 	root, _ := h.signInAsRoot()
-	cookie, err := h.RequestAddressChange(t.Context(), root, sharedAddress)
+	cookie, err := h.RequestEmailChange(t.Context(), root, sharedAddress)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -175,27 +175,27 @@ func TestAddressChange_concurrentConfirmationsSucceedOnce(t *testing.T) {
 	var wg sync.WaitGroup
 	for range 4 {
 		wg.Go(func() {
-			if _, err := h.ConfirmAddressChange(t.Context(), root, newBrowser(cookie), code); err == nil {
+			if _, err := h.ConfirmEmailChange(t.Context(), root, newBrowser(cookie), code); err == nil {
 				succeeded.Add(1)
 			}
 		})
 	}
 	wg.Wait()
-	if succeeded.Load() != 1 || len(h.addressChangeSeqs()) != 1 {
-		t.Errorf("%d confirmations succeeded, changes %v", succeeded.Load(), h.addressChangeSeqs())
+	if succeeded.Load() != 1 || len(h.undoableEmailChangeSeqs()) != 1 {
+		t.Errorf("%d confirmations succeeded, changes %v", succeeded.Load(), h.undoableEmailChangeSeqs())
 	}
 }
 
 // An email with an undo link is sent to the previous address. The link works only once, for one week, and only in the
 // same region.
-func TestUndoAddressChange(t *testing.T) {
+func TestUndoEmailChange(t *testing.T) {
 	h := newHarness(t)
 	root, key := h.signInAsRoot()
-	h.changeRootAddress(root, sharedAddress)
-	seq := h.addressChangeSeqs()[0]
+	h.changeRootEmail(root, sharedAddress)
+	seq := h.undoableEmailChangeSeqs()[0]
 	link := func() string {
 		t.Helper()
-		if err := h.SendAddressChangeNotice(t.Context(), acme, seq); err != nil {
+		if err := h.SendEmailChangeNotice(t.Context(), acme, seq); err != nil {
 			t.Fatal(err)
 		}
 		emails := h.takeEmails()
@@ -210,38 +210,38 @@ func TestUndoAddressChange(t *testing.T) {
 	token, second := link(), link() // an email may be sent twice
 	for name, bad := range map[string]string{
 		"none": "", "cut": token[:20], "too long": strings.Repeat("x", 1<<20),
-		"an enrollment link": h.enrollmentToken(sharedAddress),
+		"an enrollment link": h.requestEnrollmentToken(sharedAddress),
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := h.UndoAddressChange(t.Context(), bad)
+			_, err := h.UndoEmailChange(t.Context(), bad)
 			h.wantRefusal(err, ReasonUndoLink)
 		})
 	}
-	_, err := h.newService("us", "https://us.example.com/login").UndoAddressChange(t.Context(), token)
+	_, err := h.newService("us", "https://us.example.com/login").UndoEmailChange(t.Context(), token)
 	h.wantRefusal(err, ReasonUndoLink)
 
-	if change, err := h.PreviewAddressUndo(t.Context(), token); err != nil || change.Previous != rootAddress ||
+	if change, err := h.PreviewEmailChangeUndo(t.Context(), token); err != nil || change.Previous != rootAddress ||
 		change.Current != sharedAddress {
 		t.Errorf("%+v, %v", change, err)
 	}
 	h.signIn(key) // the preview changed nothing
-	if _, err := h.UndoAddressChange(t.Context(), second); err != nil {
+	if _, err := h.UndoEmailChange(t.Context(), second); err != nil {
 		t.Fatal(err)
 	}
-	_, err = h.UndoAddressChange(t.Context(), token)
+	_, err = h.UndoEmailChange(t.Context(), token)
 	h.wantRefusal(err, ReasonUndoLink)
 	browser, response := h.signChallenge(key)
-	_, err = h.CheckPasskey(t.Context(), browser, response)
+	_, err = h.SignInWithPasskey(t.Context(), browser, response)
 	h.wantRefusal(err, ReasonPasskeyUnknown)
-	if err := h.SendAddressChangeNotice(t.Context(), acme, seq); directory.KindOf(err) != directory.KindNotFound {
+	if err := h.SendEmailChangeNotice(t.Context(), acme, seq); directory.KindOf(err) != directory.KindNotFound {
 		t.Errorf("notice for an undone change: got %v, want a not-found error", err)
 	}
 
 	root, _ = h.signInAsRoot()
-	h.changeRootAddress(root, sharedAddress)
-	seq = h.addressChangeSeqs()[0]
+	h.changeRootEmail(root, sharedAddress)
+	seq = h.undoableEmailChangeSeqs()[0]
 	token = link()
 	h.Advance(7 * 24 * time.Hour)
-	_, err = h.PreviewAddressUndo(t.Context(), token)
+	_, err = h.PreviewEmailChangeUndo(t.Context(), token)
 	h.wantRefusal(err, ReasonUndoLink)
 }

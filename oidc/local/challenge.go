@@ -9,16 +9,16 @@ import (
 	"domicile/internal/seal"
 )
 
-// purpose identifies the flow that a challenge belongs to. The purpose is also the name of the challenge cookie. The
+// challengePurpose identifies the flow that a challenge belongs to. The purpose is also the name of the challenge cookie. The
 // sealed value is bound to that name, so a challenge cannot be used in another flow.
-type purpose string
+type challengePurpose string
 
 const (
-	purposeAssert   purpose = "domicile_passkey" // sign in with a passkey
-	purposeCode     purpose = "domicile_code"    // enter an emailed sign-in code
-	purposeRegister purpose = "domicile_enrol"   // register a passkey
+	purposeAssert   challengePurpose = "domicile_passkey" // sign in with a passkey
+	purposeCode     challengePurpose = "domicile_code"    // enter an emailed sign-in code
+	purposeRegister challengePurpose = "domicile_enrol"   // register a passkey
 
-	purposeAddress purpose = "domicile_address" // enter the code that was sent to the root user's new address
+	purposeAddress challengePurpose = "domicile_address" // enter the code that was sent to the root user's new address
 )
 
 const (
@@ -71,7 +71,7 @@ type Cookie struct {
 
 // cookieName returns the full name of a challenge cookie. The __Host- prefix prevents a sibling host from setting the
 // cookie. Browsers accept the prefix only with Secure, Path=/ and no Domain.
-func (s *Service) cookieName(p purpose) string {
+func (s *Service) cookieName(p challengePurpose) string {
 	if s.deps.Dev {
 		return string(p)
 	}
@@ -83,7 +83,7 @@ func (s *Service) newChallenge() challenge {
 }
 
 // sealChallenge pads and encrypts c and returns it as a cookie.
-func (s *Service) sealChallenge(p purpose, c *challenge) (Cookie, *Refusal) {
+func (s *Service) sealChallenge(p challengePurpose, c *challenge) (Cookie, *Refusal) {
 	plain, err := json.Marshal(c)
 	if err != nil {
 		return Cookie{}, refuse(ReasonInternal, err)
@@ -97,7 +97,7 @@ func (s *Service) sealChallenge(p purpose, c *challenge) (Cookie, *Refusal) {
 }
 
 // openChallenge decrypts the challenge in the browser's cookie and checks that it has not expired.
-func (s *Service) openChallenge(p purpose, browser *Browser) (*challenge, *Refusal) {
+func (s *Service) openChallenge(p challengePurpose, browser *Browser) (*challenge, *Refusal) {
 	name := s.cookieName(p)
 	value, ok := browser.cookie(name)
 	if !ok {

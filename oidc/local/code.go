@@ -18,14 +18,14 @@ type RecoveryRequest struct {
 	Browser Browser
 }
 
-// CheckRecovery verifies a recovery code as the first step of a sign-in. If the code is correct, it emails a code for
+// CheckRecoveryCode verifies a recovery code as the first step of a sign-in. If the code is correct, it emails a code for
 // the second step. An incorrect code gets the same response, but with a decoy challenge. Any error is a *Refusal.
-func (s *Service) CheckRecovery(ctx context.Context, req RecoveryRequest) (Cookie, error) {
-	cookie, refusal := s.checkRecovery(ctx, req)
+func (s *Service) CheckRecoveryCode(ctx context.Context, req RecoveryRequest) (Cookie, error) {
+	cookie, refusal := s.checkRecoveryCode(ctx, req)
 	return cookie, s.recordStep(ctx, "recovery", outcomeNext, refusal)
 }
 
-func (s *Service) checkRecovery(ctx context.Context, req RecoveryRequest) (Cookie, *Refusal) {
+func (s *Service) checkRecoveryCode(ctx context.Context, req RecoveryRequest) (Cookie, *Refusal) {
 	email := normalizeEmail(req.Email)
 	code := normalizeRecoveryCode(req.Code)
 	if email == "" || code == "" {
@@ -52,7 +52,7 @@ func (s *Service) checkRecovery(ctx context.Context, req RecoveryRequest) (Cooki
 // findAccountByRecoveryCode returns the account with the given email address, if the hash matches one of the account's
 // unused recovery codes.
 func findAccountByRecoveryCode(view *state.View, hash directory.Hash, email string) (account, bool) {
-	credentials, ok := view.CredentialsByRecovery(hash)
+	credentials, ok := view.CredentialsByRecoveryCode(hash)
 	if !ok || credentials.Email != email {
 		return account{}, false
 	}
@@ -127,12 +127,12 @@ func findInvitingOrganization(view *state.View, email string, now directory.Time
 		user, _ := o.User(acct.user)
 		rank := 0
 		switch {
-		case o.InvitationExpired(user, now):
+		case o.IsInvitationExpired(user, now):
 		case slices.Contains(o.Record().Domains, domain):
 			rank = 5
 		case o.IsLockedOut(user, now):
 			rank = 1
-		case o.SignedInSinceChange(user):
+		case o.HasSignedInSinceLastChange(user):
 			rank = 4
 		case acct.invitation == nil:
 			// Rank this organization below one where the user has signed in. An import, a conversion or an address
@@ -195,7 +195,7 @@ func (s *Service) issueDecoy(ctx context.Context, c *challenge, org directory.Or
 	if !s.canSendEmail() {
 		return Cookie{}, s.refuseEmail(ctx)
 	}
-	if refusal := s.simulateCount(ctx); refusal != nil {
+	if refusal := s.simulateCountAttempt(ctx); refusal != nil {
 		return Cookie{}, refusal
 	}
 	if org == "" {
@@ -205,9 +205,9 @@ func (s *Service) issueDecoy(ctx context.Context, c *challenge, org directory.Or
 	return s.sealChallenge(purposeCode, c)
 }
 
-// CheckCode verifies an emailed code and opens the session. Any error is a *Refusal.
-func (s *Service) CheckCode(ctx context.Context, browser Browser, input string) (SignedIn, error) {
-	result, refusal := s.checkCode(ctx, &browser, input)
+// SignInWithCode verifies an emailed code and opens the session. Any error is a *Refusal.
+func (s *Service) SignInWithCode(ctx context.Context, browser Browser, input string) (SignedIn, error) {
+	result, refusal := s.signInWithCode(ctx, &browser, input)
 	if err := s.recordStep(ctx, "code", outcomeOK, refusal); err != nil {
 		return SignedIn{}, err
 	}
@@ -215,7 +215,7 @@ func (s *Service) CheckCode(ctx context.Context, browser Browser, input string) 
 	return *result, nil
 }
 
-func (s *Service) checkCode(ctx context.Context, browser *Browser, input string) (*SignedIn, *Refusal) {
+func (s *Service) signInWithCode(ctx context.Context, browser *Browser, input string) (*SignedIn, *Refusal) {
 	c, refusal := s.openChallenge(purposeCode, browser)
 	if refusal != nil {
 		return nil, refusal

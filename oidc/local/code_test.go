@@ -17,12 +17,12 @@ func TestRecovery_signsInRootUser(t *testing.T) {
 	h := newHarness(t)
 	codes := h.enroll(rootAddress, newAuthenticator()).Recovery
 	input := strings.ToLower(strings.ReplaceAll(codes[0].Reveal(), "-", " "))
-	cookie, err := h.CheckRecovery(t.Context(), RecoveryRequest{Email: " Root@ACME.example ", Code: input})
+	cookie, err := h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: " Root@ACME.example ", Code: input})
 	if err != nil {
 		t.Fatal(err)
 	}
 	code := h.takeCode(rootAddress)
-	result, err := h.CheckCode(t.Context(), newBrowser(cookie), code)
+	result, err := h.SignInWithCode(t.Context(), newBrowser(cookie), code)
 	if err != nil {
 		t.Fatalf("%+v, %v", result, err)
 	}
@@ -31,13 +31,13 @@ func TestRecovery_signsInRootUser(t *testing.T) {
 		t.Errorf("session %+v", session)
 	}
 	// The recovery code has been consumed. Submitting it again gets the same response, but no email is sent.
-	if cookie, err = h.CheckRecovery(t.Context(), RecoveryRequest{Email: rootAddress, Code: input}); err != nil {
+	if cookie, err = h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: rootAddress, Code: input}); err != nil {
 		t.Fatal(err)
 	}
 	if emails := h.takeEmails(); len(emails) != 0 {
 		t.Errorf("unexpected emails: %v", emails)
 	}
-	_, err = h.CheckCode(t.Context(), newBrowser(cookie), code)
+	_, err = h.SignInWithCode(t.Context(), newBrowser(cookie), code)
 	h.wantRefusal(err, ReasonCodeWrong)
 	o, _ := h.FSM.View().Organization(acme)
 	if creds, _ := o.Credentials(rootAddress); len(creds.Recovery) != directory.MaxRecoveryCodes-1 {
@@ -47,15 +47,15 @@ func TestRecovery_signsInRootUser(t *testing.T) {
 
 func TestRecovery_opensBreakGlassSession(t *testing.T) {
 	h := newHarness(t)
-	enrolled, err := h.EnrollRecoveryCodes(t.Context(), h.enrollmentToken(breakGlassAddress))
+	enrolled, err := h.EnrollRecoveryCodes(t.Context(), h.requestEnrollmentToken(breakGlassAddress))
 	if err != nil {
 		t.Fatal(err)
 	}
-	cookie, err := h.CheckRecovery(t.Context(), RecoveryRequest{Email: breakGlassAddress, Code: enrolled.Recovery[9].Reveal()})
+	cookie, err := h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: breakGlassAddress, Code: enrolled.Recovery[9].Reveal()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, err := h.CheckCode(t.Context(), newBrowser(cookie), h.takeCode(breakGlassAddress))
+	result, err := h.SignInWithCode(t.Context(), newBrowser(cookie), h.takeCode(breakGlassAddress))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,17 +73,17 @@ func TestRecovery_concurrentUseSignsInOnce(t *testing.T) {
 	var emailed [2]string
 	for i := range cookies {
 		var err error
-		if cookies[i], err = h.CheckRecovery(t.Context(), request); err != nil {
+		if cookies[i], err = h.CheckRecoveryCode(t.Context(), request); err != nil {
 			t.Fatal(err)
 		}
 		emailed[i] = h.takeCode(rootAddress)
 	}
-	_, err := h.CheckCode(t.Context(), newBrowser(cookies[0]), emailed[1])
+	_, err := h.SignInWithCode(t.Context(), newBrowser(cookies[0]), emailed[1])
 	h.wantRefusal(err, ReasonCodeWrong) // another browser's code
-	if _, err := h.CheckCode(t.Context(), newBrowser(cookies[1]), emailed[1]); err != nil {
+	if _, err := h.SignInWithCode(t.Context(), newBrowser(cookies[1]), emailed[1]); err != nil {
 		t.Fatal(err)
 	}
-	_, err = h.CheckCode(t.Context(), newBrowser(cookies[0]), emailed[0])
+	_, err = h.SignInWithCode(t.Context(), newBrowser(cookies[0]), emailed[0])
 	h.wantRefusal(err, ReasonNotAllowed)
 }
 
@@ -92,23 +92,23 @@ func TestFirstStep_failureLooksLikeSuccess(t *testing.T) {
 	h := newHarness(t)
 	codes := h.enroll(rootAddress, newAuthenticator()).Recovery
 	h.takeEmails()
-	valid, err := h.CheckRecovery(t.Context(), RecoveryRequest{Email: rootAddress, Code: codes[0].Reveal()})
+	valid, err := h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: rootAddress, Code: codes[0].Reveal()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	h.takeCode(rootAddress)
 	steps := map[string]func() (Cookie, error){
 		"wrong code": func() (Cookie, error) {
-			return h.CheckRecovery(t.Context(), RecoveryRequest{Email: rootAddress, Code: strings.Repeat("A", 20)})
+			return h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: rootAddress, Code: strings.Repeat("A", 20)})
 		},
 		"recovery code of another account": func() (Cookie, error) {
-			return h.CheckRecovery(t.Context(), RecoveryRequest{Email: breakGlassAddress, Code: codes[1].Reveal()})
+			return h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: breakGlassAddress, Code: codes[1].Reveal()})
 		},
 		"unlisted": func() (Cookie, error) {
-			return h.CheckRecovery(t.Context(), RecoveryRequest{Email: "nobody@acme.example", Code: codes[1].Reveal()})
+			return h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: "nobody@acme.example", Code: codes[1].Reveal()})
 		},
 		"subdomain": func() (Cookie, error) {
-			return h.CheckRecovery(t.Context(), RecoveryRequest{Email: "root@mail.acme.example", Code: codes[1].Reveal()})
+			return h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: "root@mail.acme.example", Code: codes[1].Reveal()})
 		},
 		"email code for the root user": func() (Cookie, error) {
 			return h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: rootAddress})
@@ -142,7 +142,7 @@ func TestFirstStep_failureLooksLikeSuccess(t *testing.T) {
 		if refusal != nil || !c.Decoy {
 			t.Fatalf("%s: challenge %+v, %v", name, c, refusal)
 		}
-		_, err = h.CheckCode(t.Context(), newBrowser(cookie), c.Code)
+		_, err = h.SignInWithCode(t.Context(), newBrowser(cookie), c.Code)
 		h.wantRefusal(err, ReasonCodeWrong)
 	}
 }
@@ -157,7 +157,7 @@ func TestEmailCode_signsInInvitedUser(t *testing.T) {
 			t.Fatal(err)
 		}
 		email := directory.Fold(request.Email)
-		result, err := h.CheckCode(t.Context(), newBrowser(cookie), h.takeCode(email))
+		result, err := h.SignInWithCode(t.Context(), newBrowser(cookie), h.takeCode(email))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -181,7 +181,7 @@ func TestEmailCode_signsInInvitedUser(t *testing.T) {
 	if emails := h.takeEmails(); len(emails) != 0 {
 		t.Errorf("unexpected emails: %v", emails)
 	}
-	_, err = h.CheckCode(t.Context(), newBrowser(before), code)
+	_, err = h.SignInWithCode(t.Context(), newBrowser(before), code)
 	h.wantRefusal(err, ReasonNotAllowed)
 }
 
@@ -196,7 +196,7 @@ func TestEmailCode_prefersLatestInvitation(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		result, err := h.CheckCode(t.Context(), newBrowser(cookie), h.takeCode(guestAddress))
+		result, err := h.SignInWithCode(t.Context(), newBrowser(cookie), h.takeCode(guestAddress))
 		if err != nil || h.session(&result).Organization != want {
 			t.Errorf("at %q: session %+v, want one of %s: %v", organization, h.session(&result), want, err)
 		}
@@ -211,7 +211,7 @@ func (h *harness) signInByEmail(email string) directory.OrganizationID {
 	if err != nil {
 		h.Fatal(err)
 	}
-	result, err := h.CheckCode(h.Context(), newBrowser(cookie), h.takeCode(email))
+	result, err := h.SignInWithCode(h.Context(), newBrowser(cookie), h.takeCode(email))
 	if err != nil {
 		h.Fatal(err)
 	}
@@ -241,7 +241,7 @@ func TestEmailCode_prefersOrganizationThatOwnsDomain(t *testing.T) {
 	}
 }
 
-func TestEmailCode_newInvitationDoesNotDivertUser(t *testing.T) {
+func TestEmailCode_prefersAcceptedInvitationToNewerOne(t *testing.T) {
 	h := newHarness(t)
 	h.signInByEmail(guestAddress) // accepts the invitation
 	h.Advance(time.Minute)
@@ -257,7 +257,7 @@ func TestEmailCode_newInvitationDoesNotDivertUser(t *testing.T) {
 
 // An organization can create a user for any address without sending an invitation. Doing so must not divert that
 // person's sign-ins to the organization.
-func TestEmailCode_accountWithoutConsentDoesNotDivertUser(t *testing.T) {
+func TestEmailCode_ignoresAccountCreatedWithoutConsent(t *testing.T) {
 	fields := command.UserFields{
 		Active: true, UserName: guestAddress, UserNameKey: guestAddress, Emails: []string{guestAddress}, Attributes: "{}",
 	}
@@ -287,7 +287,7 @@ func TestEmailCode_accountWithoutConsentDoesNotDivertUser(t *testing.T) {
 
 // A code is sent to an address, and then the address is assigned to the root user. The code alone is no longer enough
 // to sign in.
-func TestEmailCode_rejectedAfterPromotionToRoot(t *testing.T) {
+func TestEmailCode_isRejectedAfterPromotionToRoot(t *testing.T) {
 	h := newHarness(t)
 	cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: "acme"})
 	if err != nil {
@@ -295,7 +295,7 @@ func TestEmailCode_rejectedAfterPromotionToRoot(t *testing.T) {
 	}
 	code := h.takeCode(guestAddress)
 	h.updateAcme(func(f *command.OrganizationFields) { f.RootEmail = guestAddress })
-	_, err = h.CheckCode(t.Context(), newBrowser(cookie), code)
+	_, err = h.SignInWithCode(t.Context(), newBrowser(cookie), code)
 	h.wantRefusal(err, ReasonNotAllowed)
 }
 
@@ -310,10 +310,10 @@ func TestCode_limitsAttempts(t *testing.T) {
 		}
 		c, _ := h.openChallenge(purposeCode, new(newBrowser(cookie)))
 		for i := range maxAttempts {
-			_, err := h.CheckCode(t.Context(), newBrowser(cookie), wrongCode(c.Code, i))
+			_, err := h.SignInWithCode(t.Context(), newBrowser(cookie), wrongCode(c.Code, i))
 			h.wantRefusal(err, ReasonCodeWrong)
 		}
-		_, err = h.CheckCode(t.Context(), newBrowser(cookie), c.Code) // the limit has been reached
+		_, err = h.SignInWithCode(t.Context(), newBrowser(cookie), c.Code) // the limit has been reached
 		h.wantRefusal(err, want)
 	}
 	if ReasonTooManyAttempts.Class() != ReasonCodeWrong.Class() {
@@ -324,7 +324,7 @@ func TestCode_limitsAttempts(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = h.CheckCode(t.Context(), newBrowser(cookie), input)
+		_, err = h.SignInWithCode(t.Context(), newBrowser(cookie), input)
 		h.wantRefusal(err, ReasonForm)
 	}
 }
@@ -362,7 +362,7 @@ func TestEmails_areLimitedPerAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 	c, _ := h.openChallenge(purposeCode, new(newBrowser(cookie)))
-	_, err = h.CheckCode(t.Context(), newBrowser(cookie), c.Code)
+	_, err = h.SignInWithCode(t.Context(), newBrowser(cookie), c.Code)
 	h.wantRefusal(err, ReasonCodeWrong) // the code was never sent
 	h.Advance(emailWindow + time.Second)
 	h.mustRequestCode(staffAddress, "", "")
@@ -396,7 +396,7 @@ func TestEmails_areLimitedPerNetwork(t *testing.T) {
 }
 
 // Requests with unknown addresses or invented codes store nothing in the ledger.
-func TestEmails_unknownAddressesStoreNothing(t *testing.T) {
+func TestEmails_storeNothingForUnknownRecipients(t *testing.T) {
 	h := newHarness(t)
 	for i := range 100 {
 		email := fmt.Sprintf("outsider-%d@acme.example", i)
@@ -404,10 +404,10 @@ func TestEmails_unknownAddressesStoreNothing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = h.CheckCode(t.Context(), newBrowser(cookie), "12345678")
+		_, err = h.SignInWithCode(t.Context(), newBrowser(cookie), "12345678")
 		h.wantRefusal(err, ReasonCodeWrong)
 		guess := strings.Repeat("A", 18) + string(rune('A'+i%26)) + string(rune('A'+i/26))
-		if _, err := h.CheckRecovery(t.Context(), RecoveryRequest{Email: rootAddress, Code: guess}); err != nil {
+		if _, err := h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: rootAddress, Code: guess}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -422,7 +422,7 @@ func TestRecovery_guessingCannotLockOutUser(t *testing.T) {
 	codes := h.enroll(breakGlassAddress, newAuthenticator()).Recovery
 	try := func(code string) {
 		t.Helper()
-		if _, err := h.CheckRecovery(t.Context(), RecoveryRequest{Email: breakGlassAddress, Code: code}); err != nil {
+		if _, err := h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: breakGlassAddress, Code: code}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -446,13 +446,13 @@ func TestForms_rejectMalformedInput(t *testing.T) {
 		"", "acme", "a@b", "x@evil.com@corp.com", "a@evil.com,b@corp.com", "x＠acme.example\x00",
 		strings.Repeat("a", 250) + "@acme.example",
 	} {
-		_, err := h.CheckRecovery(t.Context(), RecoveryRequest{Email: email, Code: strings.Repeat("A", 20)})
+		_, err := h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: email, Code: strings.Repeat("A", 20)})
 		h.wantRefusal(err, ReasonForm)
 		_, err = h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: email})
 		h.wantRefusal(err, ReasonForm)
 	}
 	for _, code := range []string{"", "AAAAA", strings.Repeat("A", 21), strings.Repeat("9", 20)} {
-		_, err := h.CheckRecovery(t.Context(), RecoveryRequest{Email: rootAddress, Code: code})
+		_, err := h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: rootAddress, Code: code})
 		h.wantRefusal(err, ReasonForm)
 	}
 	_, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: "No Slug"})

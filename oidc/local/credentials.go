@@ -23,13 +23,13 @@ type Caller struct {
 
 // Credentials describes a user's passkeys and recovery codes.
 type Credentials struct {
-	Prompt         Prompt // data for registering a passkey; empty if passkeys are unsupported or Fresh is false
+	Prompt         PasskeyPrompt // data for registering a passkey; empty if passkeys are unsupported or Fresh is false
 	Email          string
 	Passkeys       []directory.Passkey
-	Root           bool // whether this is the root user, whose address can be changed
+	IsRoot         bool // whether this is the root user, whose address can be changed
 	CanHaveCodes   bool // whether the user can have recovery codes
 	RemainingCodes int  // number of unused recovery codes
-	Fresh          bool // whether the sign-in is recent enough to make changes
+	RecentSignIn   bool // whether the sign-in is recent enough to make changes
 }
 
 // ListCredentials returns a user's passkeys and recovery codes. Any error is a *Refusal. The refusal has ClassNotLocal
@@ -40,20 +40,20 @@ func (s *Service) ListCredentials(ctx context.Context, p Caller) (Credentials, e
 }
 
 func (s *Service) listCredentials(ctx context.Context, p Caller) (Credentials, *Refusal) {
-	owner, refusal := s.callerAccount(ctx, p)
+	owner, refusal := s.findCallerAccount(ctx, p)
 	if refusal != nil {
 		return Credentials{}, refusal
 	}
 	list := Credentials{
 		Email:        owner.account.email,
-		Root:         owner.account.kind == directory.AccountRoot,
+		IsRoot:       owner.account.kind == directory.AccountRoot,
 		CanHaveCodes: owner.account.usesRecoveryCodes(),
-		Fresh:        s.isFresh(p.Session),
+		RecentSignIn: s.isRecentSignIn(p.Session),
 	}
 	if creds, ok := owner.organization.Credentials(owner.account.email); ok {
 		list.Passkeys, list.RemainingCodes = creds.Passkeys, len(creds.Recovery)
 	}
-	if list.Fresh && len(list.Passkeys) < directory.MaxPasskeys {
+	if list.RecentSignIn && len(list.Passkeys) < directory.MaxPasskeys {
 		list.Prompt, refusal = s.beginRegistration(owner.organization, &owner.account)
 	}
 	return list, refusal
@@ -66,7 +66,7 @@ func (s *Service) AddPasskey(ctx context.Context, p Caller, browser Browser, reg
 }
 
 func (s *Service) addPasskey(ctx context.Context, p Caller, browser *Browser, reg Registration) (EnrollResult, *Refusal) {
-	owner, refusal := s.freshCallerAccount(ctx, p)
+	owner, refusal := s.requireRecentSignIn(ctx, p)
 	if refusal != nil {
 		return EnrollResult{}, refusal
 	}
@@ -75,7 +75,7 @@ func (s *Service) addPasskey(ctx context.Context, p Caller, browser *Browser, re
 		return EnrollResult{}, refusal
 	}
 	if _, err := s.propose(ctx, owner.account.organization.ID, owner.account.actor(p.Session.ID), put); err != nil {
-		return EnrollResult{}, refuse(ledgerReason(err), err)
+		return EnrollResult{}, refuse(reasonForLedgerError(err), err)
 	}
 	return EnrollResult{Email: owner.account.email, Passkey: put.Name, ClearCookie: s.cookieName(purposeRegister)}, nil
 }
@@ -87,14 +87,14 @@ func (s *Service) RemovePasskey(ctx context.Context, p Caller, id string) error 
 }
 
 func (s *Service) removePasskey(ctx context.Context, p Caller, id string) *Refusal {
-	owner, refusal := s.freshCallerAccount(ctx, p)
+	owner, refusal := s.requireRecentSignIn(ctx, p)
 	if refusal != nil {
 		return refusal
 	}
 	_, err := s.propose(ctx, owner.account.organization.ID, owner.account.actor(p.Session.ID),
 		&command.DeletePasskey{Email: owner.account.email, ID: id})
 	if err != nil && directory.KindOf(err) != directory.KindNotFound {
-		return refuse(ledgerReason(err), err)
+		return refuse(reasonForLedgerError(err), err)
 	}
 	return nil
 }
@@ -107,7 +107,7 @@ func (s *Service) RegenerateRecoveryCodes(ctx context.Context, p Caller) (Enroll
 }
 
 func (s *Service) regenerateRecoveryCodes(ctx context.Context, p Caller) (EnrollResult, *Refusal) {
-	owner, refusal := s.freshCallerAccount(ctx, p)
+	owner, refusal := s.requireRecentSignIn(ctx, p)
 	if refusal != nil {
 		return EnrollResult{}, refusal
 	}
@@ -119,7 +119,7 @@ func (s *Service) regenerateRecoveryCodes(ctx context.Context, p Caller) (Enroll
 			Email: owner.account.email, Handle: userHandle(owner.organization, owner.account.email),
 		})
 	if err != nil {
-		return EnrollResult{}, refuse(ledgerReason(err), err)
+		return EnrollResult{}, refuse(reasonForLedgerError(err), err)
 	}
 	return result, nil
 }
@@ -130,8 +130,8 @@ type credentialOwner struct {
 	account      account
 }
 
-// callerAccount returns the account whose credentials the caller may manage.
-func (s *Service) callerAccount(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
+// findCallerAccount returns the account whose credentials the caller may manage.
+func (s *Service) findCallerAccount(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
 	email := localSignInEmail(p)
 	if email == "" {
 		return credentialOwner{}, refuse(ReasonNotLocal, nil)
@@ -151,14 +151,14 @@ func (s *Service) callerAccount(ctx context.Context, p Caller) (credentialOwner,
 	return credentialOwner{o, acct}, nil
 }
 
-func (s *Service) freshCallerAccount(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
-	if !s.isFresh(p.Session) {
+func (s *Service) requireRecentSignIn(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
+	if !s.isRecentSignIn(p.Session) {
 		return credentialOwner{}, refuse(ReasonNotFresh, nil)
 	}
-	return s.callerAccount(ctx, p)
+	return s.findCallerAccount(ctx, p)
 }
 
-func (s *Service) isFresh(session *directory.Session) bool {
+func (s *Service) isRecentSignIn(session *directory.Session) bool {
 	return s.now() < session.Created+directory.Time(maxSignInAge.Microseconds())
 }
 

@@ -37,9 +37,9 @@ type link struct {
 // hash returns the value that the ledger stores for the link.
 func (l *link) hash() directory.Hash { return seal.HashToken("set-up link " + l.ID) }
 
-// OrganizationOf returns the organization that a token belongs to. The token comes from an enrollment link or an undo
+// OrganizationForToken returns the organization that a token belongs to. The token comes from an enrollment link or an undo
 // link, and may have expired. The result is "" if this region did not issue the token.
-func (s *Service) OrganizationOf(token string) directory.OrganizationID {
+func (s *Service) OrganizationForToken(token string) directory.OrganizationID {
 	var l link // also decodes an undoLink, which stores the organization in the same JSON field
 	if s.box.OpenJSON(token, maxLinkBytes, []byte(enrollmentLinkLabel), &l) != nil &&
 		s.box.OpenJSON(token, maxLinkBytes, []byte(undoLinkLabel), &l) != nil {
@@ -163,8 +163,8 @@ func (e *enrollment) rotateLink() command.Setup {
 
 // EnrollmentPage holds the data for the enrollment page.
 type EnrollmentPage struct {
-	Prompt          Prompt // empty if passkeys are not supported
-	Organization    string // organization name
+	Prompt          PasskeyPrompt // empty if passkeys are not supported
+	Organization    string        // organization name
 	Email           string
 	Passkeys        int  // number of passkeys that are already registered
 	CanHaveCodes    bool // whether the account can have recovery codes
@@ -221,7 +221,7 @@ func (s *Service) enrollPasskey(
 	}
 	put.Setup = e.rotateLink()
 	if _, err := s.propose(ctx, e.Organization, directory.ActorSetupLink, put); err != nil {
-		return EnrollResult{}, refuse(linkReason(err), err)
+		return EnrollResult{}, refuse(linkRefusalReason(err), err)
 	}
 	result := EnrollResult{Email: e.account.email, Passkey: put.Name, ClearCookie: s.cookieName(purposeRegister)}
 	if creds, ok := e.organization.Credentials(e.account.email); e.account.usesRecoveryCodes() &&
@@ -230,7 +230,7 @@ func (s *Service) enrollPasskey(
 			Setup: e.rotateLink(), Email: put.Email, Handle: put.Handle,
 		})
 		if err != nil {
-			return EnrollResult{}, refuse(linkReason(err), err)
+			return EnrollResult{}, refuse(linkRefusalReason(err), err)
 		}
 		result.Recovery = codes.Recovery
 		result.RecoveryURL = codes.RecoveryURL
@@ -256,7 +256,7 @@ func (s *Service) enrollRecoveryCodes(ctx context.Context, token string) (Enroll
 		Setup: e.rotateLink(), Email: e.account.email, Handle: userHandle(e.organization, e.account.email),
 	})
 	if err != nil {
-		return EnrollResult{}, refuse(linkReason(err), err)
+		return EnrollResult{}, refuse(linkRefusalReason(err), err)
 	}
 	return s.addNextLink(e, result)
 }
@@ -291,13 +291,13 @@ func (s *Service) addNextLink(e *enrollment, result EnrollResult) (EnrollResult,
 	return result, nil
 }
 
-// linkReason is like ledgerReason, but for a request that uses an enrollment link. A concurrent request may have
+// linkRefusalReason is like reasonForLedgerError, but for a request that uses an enrollment link. A concurrent request may have
 // consumed the link.
-func linkReason(err error) Reason {
+func linkRefusalReason(err error) Reason {
 	if directory.KindOf(err) == directory.KindStale {
 		return ReasonLink
 	}
-	return ledgerReason(err)
+	return reasonForLedgerError(err)
 }
 
 // replaceRecoveryCodes generates new recovery codes, stores their hashes using the given command, and returns the

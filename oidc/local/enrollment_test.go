@@ -12,7 +12,7 @@ import (
 
 func TestEnrollment_linkWorksOnce(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
-	token := h.enrollmentToken(breakGlassAddress)
+	token := h.requestEnrollmentToken(breakGlassAddress)
 	page, err := h.BeginEnrollment(t.Context(), token)
 	if err != nil || page.Organization != "Acme" || page.Email != breakGlassAddress || !page.CanHaveCodes ||
 		page.Passkeys != 0 {
@@ -60,13 +60,13 @@ func TestEnrollment_invalidLinksStayInvalid(t *testing.T) {
 		_, err = h.EnrollRecoveryCodes(t.Context(), token)
 		h.wantRefusal(err, ReasonLink)
 	}
-	oldest := h.enrollmentToken(rootAddress)
-	first := h.enrollmentToken(rootAddress)
-	used := h.enrollmentToken(rootAddress)
+	oldest := h.requestEnrollmentToken(rootAddress)
+	first := h.requestEnrollmentToken(rootAddress)
+	used := h.requestEnrollmentToken(rootAddress)
 	if _, err := h.BeginEnrollment(t.Context(), oldest); err != nil {
 		t.Error(err) // older links stay valid, because emails may arrive out of order
 	}
-	last := h.enrollmentToken(rootAddress)
+	last := h.requestEnrollmentToken(rootAddress)
 	wantInvalid(oldest) // only the three newest links are valid
 	if _, err := h.EnrollRecoveryCodes(t.Context(), used); err != nil {
 		t.Fatal(err)
@@ -77,7 +77,7 @@ func TestEnrollment_invalidLinksStayInvalid(t *testing.T) {
 	wantInvalid(used)
 	wantInvalid(first)
 
-	unused := h.enrollmentToken(guestAddress)
+	unused := h.requestEnrollmentToken(guestAddress)
 	h.MustApply(acme, &command.DeleteUser{ID: directory.ResourceID(guestAddress)})
 	wantInvalid(unused)
 	h.MustApply(acme, &command.CreateUser{ID: "successor", Source: directory.SourceInvited, UserFields: command.UserFields{
@@ -85,7 +85,7 @@ func TestEnrollment_invalidLinksStayInvalid(t *testing.T) {
 	}})
 	wantInvalid(unused)
 
-	unused = h.enrollmentToken(breakGlassAddress)
+	unused = h.requestEnrollmentToken(breakGlassAddress)
 	h.updateAcme(func(f *command.OrganizationFields) { f.BreakGlass = nil })
 	h.updateAcme(func(f *command.OrganizationFields) { f.BreakGlass = []string{breakGlassAddress} })
 	wantInvalid(unused)
@@ -95,7 +95,7 @@ func TestEnrollment_invalidLinksStayInvalid(t *testing.T) {
 func TestEnrollment_concurrentRequestsSucceedOnce(t *testing.T) {
 	h := newHarness(t)
 	for _, address := range []string{rootAddress, guestAddress} {
-		token := h.enrollmentToken(address)
+		token := h.requestEnrollmentToken(address)
 		page, err := h.BeginEnrollment(t.Context(), token)
 		if err != nil {
 			t.Fatal(err)
@@ -126,7 +126,7 @@ func TestEnrollment_concurrentRequestsSucceedOnce(t *testing.T) {
 
 func TestEnrollment_rejectsInvalidInput(t *testing.T) {
 	h := newHarness(t)
-	token := h.enrollmentToken(breakGlassAddress)
+	token := h.requestEnrollmentToken(breakGlassAddress)
 	page, err := h.BeginEnrollment(t.Context(), token)
 	if err != nil {
 		t.Fatal(err)
@@ -150,7 +150,7 @@ func TestEnrollment_rejectsInvalidInput(t *testing.T) {
 		h.wantRefusal(err, want)
 	}
 	add(newBrowser(), newAuthenticator(), ReasonChallengeMissing)
-	guest, err := h.BeginEnrollment(t.Context(), h.enrollmentToken(guestAddress))
+	guest, err := h.BeginEnrollment(t.Context(), h.requestEnrollmentToken(guestAddress))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -169,7 +169,7 @@ func TestEnrollment_rejectsInvalidInput(t *testing.T) {
 	_, err = h.BeginEnrollment(t.Context(), token)
 	h.wantRefusal(err, ReasonLink)
 	// An invited user cannot have recovery codes.
-	_, err = h.EnrollRecoveryCodes(t.Context(), h.enrollmentToken(guestAddress))
+	_, err = h.EnrollRecoveryCodes(t.Context(), h.requestEnrollmentToken(guestAddress))
 	h.wantRefusal(err, ReasonNotAllowed)
 }
 
@@ -200,7 +200,7 @@ func TestMailSetup(t *testing.T) {
 		t.Errorf("no organization: %v", err)
 	}
 	for range maxEmailsPerNetwork - 1 {
-		h.enrollmentToken(rootAddress)
+		h.requestEnrollmentToken(rootAddress)
 	}
 	if err := h.sendEnrollmentEmail(t.Context(), acme, rootAddress, "operator"); !errors.Is(err, ErrTooManyEmails) {
 		t.Errorf("too many: %v", err)
@@ -230,13 +230,13 @@ func TestCredentials_changesRequireRecentSignIn(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	h.enroll(rootAddress, key)
 	browser, response := h.signChallenge(key)
-	step, err := h.CheckPasskey(t.Context(), browser, response)
+	step, err := h.SignInWithPasskey(t.Context(), browser, response)
 	if err != nil {
 		t.Fatal(err)
 	}
 	root := h.caller(step.SignedIn)
 	keys, err := h.ListCredentials(t.Context(), root)
-	if err != nil || !keys.Fresh || len(keys.Passkeys) != 1 || keys.RemainingCodes != 10 || !keys.CanHaveCodes ||
+	if err != nil || !keys.RecentSignIn || len(keys.Passkeys) != 1 || keys.RemainingCodes != 10 || !keys.CanHaveCodes ||
 		keys.Email != rootAddress {
 		t.Fatalf("%+v, %v", keys, err)
 	}
@@ -254,10 +254,10 @@ func TestCredentials_changesRequireRecentSignIn(t *testing.T) {
 		t.Errorf("removed twice: %v", err)
 	}
 	browser, response = h.signChallenge(key)
-	_, err = h.CheckPasskey(t.Context(), browser, response)
+	_, err = h.SignInWithPasskey(t.Context(), browser, response)
 	h.wantRefusal(err, ReasonPasskeyUnknown)
 	browser, response = h.signChallenge(second)
-	if _, err := h.CheckPasskey(t.Context(), browser, response); err != nil {
+	if _, err := h.SignInWithPasskey(t.Context(), browser, response); err != nil {
 		t.Errorf("the second passkey: %v", err)
 	}
 	if codes, err := h.RegenerateRecoveryCodes(t.Context(), root); err != nil || len(codes.Recovery) != 10 {
@@ -265,7 +265,7 @@ func TestCredentials_changesRequireRecentSignIn(t *testing.T) {
 	}
 
 	h.Advance(maxSignInAge)
-	if keys, err = h.ListCredentials(t.Context(), root); err != nil || keys.Fresh || len(keys.Prompt.Options) != 0 ||
+	if keys, err = h.ListCredentials(t.Context(), root); err != nil || keys.RecentSignIn || len(keys.Prompt.Options) != 0 ||
 		len(keys.Passkeys) != 1 {
 		t.Errorf("%+v, %v", keys, err)
 	}
@@ -278,18 +278,18 @@ func TestCredentials_changesRequireRecentSignIn(t *testing.T) {
 
 // Users can manage only their own credentials. Access is refused for break-glass sessions and for sessions from an
 // identity provider. It is also refused for sessions that were opened before the root user's address changed.
-func TestCredentials_onlyOwnerCanManage(t *testing.T) {
+func TestCredentials_canBeManagedOnlyByTheirUser(t *testing.T) {
 	h := newHarness(t)
 	breakGlass := newAuthenticator()
 	key := newAuthenticator()
 	h.enroll(breakGlassAddress, breakGlass)
 	h.enroll(rootAddress, key)
 	browser, response := h.signChallenge(breakGlass)
-	step, err := h.CheckPasskey(t.Context(), browser, response)
+	step, err := h.SignInWithPasskey(t.Context(), browser, response)
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, err := h.CheckCode(t.Context(), newBrowser(step.Code), h.takeCode(breakGlassAddress))
+	result, err := h.SignInWithCode(t.Context(), newBrowser(step.Code), h.takeCode(breakGlassAddress))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -299,7 +299,7 @@ func TestCredentials_onlyOwnerCanManage(t *testing.T) {
 	h.wantRefusal(err, ReasonNotLocal)
 
 	browser, response = h.signChallenge(key)
-	if step, err = h.CheckPasskey(t.Context(), browser, response); err != nil {
+	if step, err = h.SignInWithPasskey(t.Context(), browser, response); err != nil {
 		t.Fatal(err)
 	}
 	root := h.caller(step.SignedIn)
@@ -318,7 +318,7 @@ func TestCredentials_onlyOwnerCanManage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, err = h.CheckCode(t.Context(), newBrowser(cookie), h.takeCode(guestAddress))
+	result, err = h.SignInWithCode(t.Context(), newBrowser(cookie), h.takeCode(guestAddress))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -86,7 +86,7 @@ func (h *harness) captureEmail(_ context.Context, msg mail.Message) error {
 
 // takeEmails waits for pending emails and returns those that were sent since the last call.
 func (h *harness) takeEmails() []mail.Message {
-	h.Wait(h.Context())
+	h.DrainEmails(h.Context())
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	emails := h.emails
@@ -148,8 +148,8 @@ func (h *harness) sendEnrollmentEmail(ctx context.Context, org directory.Organiz
 	return err
 }
 
-// enrollmentToken emails an enrollment link to address and returns the link's token.
-func (h *harness) enrollmentToken(address string) string {
+// requestEnrollmentToken emails an enrollment link to address and returns the link's token.
+func (h *harness) requestEnrollmentToken(address string) string {
 	h.Helper()
 	if err := h.sendEnrollmentEmail(h.Context(), acme, address, "operator"); err != nil {
 		h.Fatal(err)
@@ -173,7 +173,7 @@ func newAuthenticator() *localtest.Authenticator {
 // enroll registers a passkey for address using an emailed enrollment link.
 func (h *harness) enroll(address string, key *localtest.Authenticator) EnrollResult {
 	h.Helper()
-	token := h.enrollmentToken(address)
+	token := h.requestEnrollmentToken(address)
 	page, err := h.BeginEnrollment(h.Context(), token)
 	if err != nil {
 		h.Fatal(err)
@@ -186,7 +186,7 @@ func (h *harness) enroll(address string, key *localtest.Authenticator) EnrollRes
 	return result
 }
 
-func (h *harness) createPasskey(key *localtest.Authenticator, prompt Prompt) []byte {
+func (h *harness) createPasskey(key *localtest.Authenticator, prompt PasskeyPrompt) []byte {
 	h.Helper()
 	response, err := key.Create(prompt.Options)
 	if err != nil {

@@ -39,9 +39,9 @@ func (s *Service) allowAttempt(ctx context.Context, c *challenge) (bool, *Refusa
 		attemptCounter{maxAttempts, []string{"try", c.ID}})
 }
 
-// simulateCount proposes a command that has no effect, so that the response takes as long for an unknown address as for
+// simulateCountAttempt proposes a command that has no effect, so that the response takes as long for an unknown address as for
 // a known one.
-func (s *Service) simulateCount(ctx context.Context) *Refusal {
+func (s *Service) simulateCountAttempt(ctx context.Context) *Refusal {
 	_, refusal := s.countAttempt(ctx, true, s.deps.Now().Add(emailWindow),
 		attemptCounter{maxEmailsPerNetwork, []string{"nothing"}})
 	return refusal
@@ -73,6 +73,6 @@ func (s *Service) countAttempt(ctx context.Context, decoy bool, until time.Time,
 	case directory.KindTooLarge:
 		return false, nil
 	default:
-		return false, refuse(ledgerReason(err), err)
+		return false, refuse(reasonForLedgerError(err), err)
 	}
 }

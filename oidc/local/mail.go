@@ -20,11 +20,11 @@ func (s *Service) signInCodeEmail(acct *account, c *challenge, l *ui.Language) m
 	}
 	return mail.Message{
 		ID: "signin-code." + seal.NewID(), To: acct.email, Organization: acct.organization.ID, Language: l, Name: acct.name,
-		Subject: l.Text("%s is your code for %s", code, name),
-		Text:    []string{l.Text("Enter this code to sign in to %s:", name)},
-		Code:    code,
-		After:   []string{codeValidityText(l), l.Text("We will never ask you for this code.")},
-		Why:     why,
+		Subject:         l.Text("%s is your code for %s", code, name),
+		Text:            []string{l.Text("Enter this code to sign in to %s:", name)},
+		Code:            code,
+		TextAfterButton: []string{codeValidityText(l), l.Text("We will never ask you for this code.")},
+		Reason:          why,
 	}
 }
 
@@ -38,20 +38,20 @@ func (c *challenge) formatCode() string {
 	return c.Code[:emailCodeDigits/2] + " " + c.Code[emailCodeDigits/2:]
 }
 
-// confirmAddressEmail returns the email with the code that confirms the root user's new address.
-func (s *Service) confirmAddressEmail(org *directory.Organization, c *challenge, l *ui.Language) mail.Message {
+// confirmationCodeEmail returns the email with the code that confirms the root user's new address.
+func (s *Service) confirmationCodeEmail(org *directory.Organization, c *challenge, l *ui.Language) mail.Message {
 	return mail.Message{
 		ID: "root-address." + seal.NewID(), To: c.Email, Organization: org.ID, Language: l,
-		Subject: l.Text("%s is your code to confirm your email address for %s", c.formatCode(), org.Name),
-		Text:    []string{l.Text("Enter this code to confirm the new email address for the root account of %s:", org.Name)},
-		Code:    c.formatCode(),
-		After:   []string{codeValidityText(l)},
-		Why:     l.Text("You received this email because someone entered your address. If you weren’t expecting it, you can ignore this email. Nothing changes without the code."),
+		Subject:         l.Text("%s is your code to confirm your email address for %s", c.formatCode(), org.Name),
+		Text:            []string{l.Text("Enter this code to confirm the new email address for the root account of %s:", org.Name)},
+		Code:            c.formatCode(),
+		TextAfterButton: []string{codeValidityText(l)},
+		Reason:          l.Text("You received this email because someone entered your address. If you weren’t expecting it, you can ignore this email. Nothing changes without the code."),
 	}
 }
 
-// addressChangedEmail returns the email that notifies the root user's previous address of the change.
-func (s *Service) addressChangedEmail(org *directory.Organization, move directory.RootEmailChange, link string) mail.Message {
+// changeNoticeEmail returns the email that notifies the root user's previous address of the change.
+func (s *Service) changeNoticeEmail(org *directory.Organization, move directory.RootEmailChange, link string) mail.Message {
 	l := s.deps.Language
 	return mail.Message{
 		ID: fmt.Sprintf("root-moved.%s.%d", org.ID, move.Seq), To: move.From, Organization: org.ID, Language: l,
@@ -62,10 +62,10 @@ func (s *Service) addressChangedEmail(org *directory.Organization, move director
 		},
 		Facts:  []mail.Fact{{Title: l.Text("Since"), Text: l.FormatTime(move.At.UTC())}},
 		Button: mail.Button{Title: l.Text("It wasn’t me: undo the change"), URL: link},
-		After: []string{
+		TextAfterButton: []string{
 			l.Text("Undoing the change restores your address and deletes all of the account’s sessions, passkeys and recovery codes. The operator of the service or another owner can then send you a new enrollment link."),
 		},
-		Why: l.Text("You received this email because this account previously used your address."),
+		Reason: l.Text("You received this email because this account previously used your address."),
 	}
 }
 
@@ -75,28 +75,28 @@ func (s *Service) enrollmentEmail(acct *account, link string) mail.Message {
 	l, name := s.deps.Language, acct.organization.Name
 	msg := mail.Message{
 		ID: "signin-setup." + seal.NewID(), To: acct.email, Organization: acct.organization.ID, Language: l, Name: acct.name,
-		Subject: l.Text("Set up your sign-in to %s", name),
-		Button:  mail.Button{Title: l.Text("Set up your sign-in method"), URL: link},
-		After:   []string{l.Text("This link is only for you. It can be used once and expires in 24 hours.")},
-		Why:     l.Text("You received this email because an owner of %s or the operator of the service entered your address. If you weren’t expecting it, contact them before you continue.", name),
+		Subject:         l.Text("Set up your sign-in to %s", name),
+		Button:          mail.Button{Title: l.Text("Set up your sign-in method"), URL: link},
+		TextAfterButton: []string{l.Text("This link is only for you. It can be used once and expires in 24 hours.")},
+		Reason:          l.Text("You received this email because an owner of %s or the operator of the service entered your address. If you weren’t expecting it, contact them before you continue.", name),
 	}
 	switch {
 	case acct.kind == directory.AccountRoot:
 		msg.Text = []string{
 			l.Text("This email address belongs to the root account of %s. The root account signs in with a passkey, not through the identity provider.", name),
 		}
-		msg.After = append(msg.After,
+		msg.TextAfterButton = append(msg.TextAfterButton,
 			l.Text("Save this web address in case you lose the passkey: %s", s.origin+EmergencyPath+acct.brandQuery()))
 	case acct.kind == directory.AccountBreakGlass:
 		msg.Text = []string{
 			l.Text("If the identity provider for %s fails, you can sign in with this email address to repair single sign-on. Set up a passkey now so that you are prepared.", name),
 		}
-		msg.After = append(msg.After,
+		msg.TextAfterButton = append(msg.TextAfterButton,
 			l.Text("Save this web address for break-glass sign-in: %s", s.origin+EmergencyPath+acct.brandQuery()))
 	case acct.invitation != nil:
 		acct.addInvitation(&msg)
 		msg.Button.Title = l.Text("Accept the invitation")
-		msg.After = append(msg.After, l.Text("To sign in later, go to %s", s.origin+InvitedPath+acct.brandQuery()))
+		msg.TextAfterButton = append(msg.TextAfterButton, l.Text("To sign in later, go to %s", s.origin+InvitedPath+acct.brandQuery()))
 	default:
 		msg.Text = []string{l.Text("Choose how to sign in to %s: with a passkey or with a code sent by email.", name)}
 	}
@@ -139,7 +139,7 @@ func (a *account) addInvitation(msg *mail.Message) {
 		}
 	}
 	msg.Facts = a.invitationFacts(l)
-	msg.Why = l.Text("You received this email because someone at %s entered your address. If you don’t know them, you can ignore this email.", name)
+	msg.Reason = l.Text("You received this email because someone at %s entered your address. If you don’t know them, you can ignore this email.", name)
 }
 
 // maxTeams is the maximum number of teams listed in an invitation.

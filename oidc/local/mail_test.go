@@ -76,7 +76,7 @@ func TestEnrollmentEmail_describesInvitation(t *testing.T) {
 			t.Errorf("%s: %s\n%s", c.actor, msg.Subject, body)
 		}
 	}
-	h.enrollmentToken(guestAddress)
+	h.requestEnrollmentToken(guestAddress)
 }
 
 // The email is in the language of the browser that requested the code. The subject contains the code.

@@ -40,8 +40,8 @@ func newRelyingParty(domain, origin string) (*webauthn.WebAuthn, error) {
 	})
 }
 
-// Prompt holds the data that a page needs to start a WebAuthn ceremony in the browser.
-type Prompt struct {
+// PasskeyPrompt holds the data that a page needs to start a WebAuthn ceremony in the browser.
+type PasskeyPrompt struct {
 	Options []byte // PublicKeyCredentialRequestOptions or PublicKeyCredentialCreationOptions as JSON (WebAuthn §5.1.8, §5.1.10)
 	Cookie  Cookie
 }
@@ -52,73 +52,73 @@ func (s *Service) SupportsPasskeys() bool { return s.relyingParty != nil }
 
 // BeginPasskeySignIn starts a sign-in with a passkey. It does not write to the ledger. If passkeys are not supported,
 // it returns an empty Prompt. Any error is a *Refusal.
-func (s *Service) BeginPasskeySignIn(ctx context.Context) (Prompt, error) {
+func (s *Service) BeginPasskeySignIn(ctx context.Context) (PasskeyPrompt, error) {
 	prompt, refusal := s.beginPasskeySignIn()
 	return prompt, s.logRefusal(ctx, "ask", refusal)
 }
 
-func (s *Service) beginPasskeySignIn() (Prompt, *Refusal) {
+func (s *Service) beginPasskeySignIn() (PasskeyPrompt, *Refusal) {
 	if s.relyingParty == nil {
-		return Prompt{}, nil
+		return PasskeyPrompt{}, nil
 	}
 	request, session, err := s.relyingParty.BeginDiscoverableLogin()
 	if err != nil {
-		return Prompt{}, refuse(ReasonInternal, err)
+		return PasskeyPrompt{}, refuse(ReasonInternal, err)
 	}
 	c := s.newChallenge()
 	c.WebAuthnChallenge = session.Challenge
 	return s.newPrompt(purposeAssert, &c, request.Response)
 }
 
-func (s *Service) newPrompt(p purpose, c *challenge, request any) (Prompt, *Refusal) {
+func (s *Service) newPrompt(p challengePurpose, c *challenge, request any) (PasskeyPrompt, *Refusal) {
 	options, err := json.Marshal(request)
 	if err != nil {
-		return Prompt{}, refuse(ReasonInternal, err)
+		return PasskeyPrompt{}, refuse(ReasonInternal, err)
 	}
 	cookie, refusal := s.sealChallenge(p, c)
 	if refusal != nil {
-		return Prompt{}, refusal
+		return PasskeyPrompt{}, refusal
 	}
-	return Prompt{Options: options, Cookie: cookie}, nil
+	return PasskeyPrompt{Options: options, Cookie: cookie}, nil
 }
 
-// Step is the result of the first step of a sign-in. Either the user is now signed in, or the user must enter an
+// FirstStepResult is the result of the first step of a sign-in. Either the user is now signed in, or the user must enter an
 // emailed code.
-type Step struct {
+type FirstStepResult struct {
 	SignedIn    *SignedIn // nil if a code is required
-	Code        Cookie    // challenge cookie for CheckCode
+	Code        Cookie    // challenge cookie for SignInWithCode
 	ClearCookie string    // name of a cookie to delete
 }
 
-// CheckPasskey verifies the browser's response to BeginPasskeySignIn, given as JSON (PublicKeyCredential.toJSON). Any
+// SignInWithPasskey verifies the browser's response to BeginPasskeySignIn, given as JSON (PublicKeyCredential.toJSON). Any
 // error is a *Refusal.
-func (s *Service) CheckPasskey(ctx context.Context, browser Browser, response []byte) (Step, error) {
-	step, refusal := s.checkPasskey(ctx, &browser, response)
+func (s *Service) SignInWithPasskey(ctx context.Context, browser Browser, response []byte) (FirstStepResult, error) {
+	step, refusal := s.signInWithPasskey(ctx, &browser, response)
 	outcome := outcomeOK
 	if step.SignedIn == nil {
 		outcome = outcomeNext
 	}
 	if err := s.recordStep(ctx, "passkey", outcome, refusal); err != nil {
-		return Step{}, err
+		return FirstStepResult{}, err
 	}
 	step.ClearCookie = s.cookieName(purposeAssert)
 	return step, nil
 }
 
-func (s *Service) checkPasskey(ctx context.Context, browser *Browser, response []byte) (Step, *Refusal) {
+func (s *Service) signInWithPasskey(ctx context.Context, browser *Browser, response []byte) (FirstStepResult, *Refusal) {
 	c, refusal := s.openChallenge(purposeAssert, browser)
 	if refusal != nil {
-		return Step{}, refusal
+		return FirstStepResult{}, refusal
 	}
 	view, refusal := s.confirmedView(ctx)
 	if refusal != nil {
-		return Step{}, refusal
+		return FirstStepResult{}, refusal
 	}
-	if view.TransactionUsed(c.hash()) {
-		return Step{}, refuse(ReasonReplayed, nil)
+	if view.IsTransactionUsed(c.hash()) {
+		return FirstStepResult{}, refuse(ReasonReplayed, nil)
 	}
 	credentials, used, refusal := s.verifyAssertion(view, c, response)
-	var step Step
+	var step FirstStepResult
 	if refusal == nil {
 		step, refusal = s.completePasskeyStep(ctx, view, c, browser, credentials, used)
 	}
@@ -133,25 +133,25 @@ func (s *Service) checkPasskey(ctx context.Context, browser *Browser, response [
 func (s *Service) completePasskeyStep(
 	ctx context.Context, view *state.View, c *challenge, browser *Browser, credentials *directory.Credentials,
 	used *webauthn.Credential,
-) (Step, *Refusal) {
+) (FirstStepResult, *Refusal) {
 	o, ok := view.Organization(credentials.Organization)
 	if !ok {
-		return Step{}, refuse(ReasonNotAllowed, nil)
+		return FirstStepResult{}, refuse(ReasonNotAllowed, nil)
 	}
 	acct, ok := findLocalAccount(o, credentials.Email)
 	if !ok {
-		return Step{}, refuse(ReasonNotAllowed, nil)
+		return FirstStepResult{}, refuse(ReasonNotAllowed, nil)
 	}
 	if acct.kind == directory.AccountBreakGlass {
 		id := seal.HashToken(string(used.ID))
 		c.FirstFactor = firstFactor{Passkey: id[:], SignCount: used.Authenticator.SignCount}
 		cookie, refusal := s.issueCode(ctx, c, &acct, browser, "")
-		return Step{Code: cookie}, refusal
+		return FirstStepResult{Code: cookie}, refusal
 	}
 	result, refusal := s.openSession(ctx, &acct, c, browser, authProof{
 		passkey: string(used.ID), signCount: used.Authenticator.SignCount, methods: methodsPasskey,
 	})
-	return Step{SignedIn: result}, refusal
+	return FirstStepResult{SignedIn: result}, refusal
 }
 
 // verifyAssertion verifies that the challenge was signed with one of the region's passkeys (WebAuthn §7.2). If the
@@ -168,7 +168,7 @@ func (s *Service) verifyAssertion(
 	}
 	credentials, ok := view.CredentialsByPasskey(string(parsed.RawID))
 	session := webauthn.SessionData{Challenge: c.WebAuthnChallenge, UserVerification: protocol.VerificationRequired}
-	_, used, err := s.relyingParty.ValidatePasskeyLogin(newUserHandler(view), session, parsed)
+	_, used, err := s.relyingParty.ValidatePasskeyLogin(newDiscoverableUserHandler(view), session, parsed)
 	switch {
 	case errors.Is(err, errUnknownPasskey):
 		return credentials, nil, refuse(ReasonPasskeyUnknown, err)
@@ -184,7 +184,7 @@ func (s *Service) verifyAssertion(
 
 var errUnknownPasskey = errors.New("unknown passkey")
 
-func newUserHandler(view *state.View) webauthn.DiscoverableUserHandler {
+func newDiscoverableUserHandler(view *state.View) webauthn.DiscoverableUserHandler {
 	return func(rawID, handle []byte) (webauthn.User, error) {
 		credentials, ok := view.CredentialsByPasskey(string(rawID))
 		if !ok || credentials.Handle != string(handle) {
@@ -224,9 +224,9 @@ func credentialParameters() []protocol.CredentialParameter {
 }
 
 // beginRegistration starts the registration of a passkey for an account (WebAuthn §5.1.3).
-func (s *Service) beginRegistration(o *state.Organization, acct *account) (Prompt, *Refusal) {
+func (s *Service) beginRegistration(o *state.Organization, acct *account) (PasskeyPrompt, *Refusal) {
 	if s.relyingParty == nil {
-		return Prompt{}, nil
+		return PasskeyPrompt{}, nil
 	}
 	user := webauthnUser{handle: userHandle(o, acct.email), name: acct.email, display: acct.organization.Name}
 	if creds, ok := o.Credentials(acct.email); ok {
@@ -239,7 +239,7 @@ func (s *Service) beginRegistration(o *state.Organization, acct *account) (Promp
 	creation, session, err := s.relyingParty.BeginRegistration(user, webauthn.WithExclusions(exclude),
 		webauthn.WithCredentialParameters(credentialParameters()))
 	if err != nil {
-		return Prompt{}, refuse(ReasonInternal, err)
+		return PasskeyPrompt{}, refuse(ReasonInternal, err)
 	}
 	c := s.newChallenge()
 	c.WebAuthnChallenge = session.Challenge

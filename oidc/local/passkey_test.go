@@ -18,7 +18,7 @@ func TestPasskey_signsInRootUser(t *testing.T) {
 		t.Fatalf("enrollment returned %+v", enrolled)
 	}
 	browser, response := h.signChallenge(key)
-	step, err := h.CheckPasskey(t.Context(), browser, response)
+	step, err := h.SignInWithPasskey(t.Context(), browser, response)
 	if err != nil || step.SignedIn == nil {
 		t.Fatalf("%+v, %v", step, err)
 	}
@@ -40,7 +40,7 @@ func TestPasskey_signsInRootUser(t *testing.T) {
 	}
 
 	browser, response = h.signChallenge(key)
-	if step, err = h.CheckPasskey(t.Context(), browser, response); err != nil || h.session(step.SignedIn).User != root.ID {
+	if step, err = h.SignInWithPasskey(t.Context(), browser, response); err != nil || h.session(step.SignedIn).User != root.ID {
 		t.Errorf("second sign-in: %v", err)
 	}
 }
@@ -52,7 +52,7 @@ func TestPasskey_signsInInvitedUser(t *testing.T) {
 		t.Errorf("%d recovery codes", len(enrolled.Recovery))
 	}
 	browser, response := h.signChallenge(key)
-	step, err := h.CheckPasskey(t.Context(), browser, response)
+	step, err := h.SignInWithPasskey(t.Context(), browser, response)
 	if err != nil || h.session(step.SignedIn).User != directory.ResourceID(guestAddress) {
 		t.Fatalf("%+v, %v", step, err)
 	}
@@ -68,12 +68,12 @@ func TestPasskey_breakGlassRequiresEmailedCode(t *testing.T) {
 	})
 	h.enroll(breakGlassAddress, key)
 	browser, response := h.signChallenge(key)
-	step, err := h.CheckPasskey(t.Context(), browser, response)
+	step, err := h.SignInWithPasskey(t.Context(), browser, response)
 	if err != nil || step.SignedIn != nil {
 		t.Fatalf("%+v, %v", step, err)
 	}
 	code := h.takeCode(breakGlassAddress)
-	result, err := h.CheckCode(t.Context(), newBrowser(step.Code), code)
+	result, err := h.SignInWithCode(t.Context(), newBrowser(step.Code), code)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,12 +91,12 @@ func TestPasskey_breakGlassRequiresEmailedCode(t *testing.T) {
 		t.Errorf("outbox has %v, want break-glass and credentials notifications", messages)
 	}
 	// The assertion and the code cannot open a second session.
-	if _, err := h.CheckCode(t.Context(), newBrowser(step.Code), code); err == nil {
+	if _, err := h.SignInWithCode(t.Context(), newBrowser(step.Code), code); err == nil {
 		t.Error("the code worked twice")
 	} else {
 		h.wantRefusal(err, ReasonReplayed)
 	}
-	_, err = h.CheckPasskey(t.Context(), browser, response)
+	_, err = h.SignInWithPasskey(t.Context(), browser, response)
 	h.wantRefusal(err, ReasonReplayed)
 }
 
@@ -105,11 +105,11 @@ func TestPasskey_refusesInvalidAssertions(t *testing.T) {
 	h.enroll(rootAddress, key)
 	check := func(v Browser, response []byte, want Reason) {
 		t.Helper()
-		_, err := h.CheckPasskey(t.Context(), v, response)
+		_, err := h.SignInWithPasskey(t.Context(), v, response)
 		h.wantRefusal(err, want)
 	}
 	browser, response := h.signChallenge(key)
-	if _, err := h.CheckPasskey(t.Context(), browser, response); err != nil {
+	if _, err := h.SignInWithPasskey(t.Context(), browser, response); err != nil {
 		t.Fatal(err)
 	}
 	check(browser, response, ReasonReplayed)
@@ -118,11 +118,11 @@ func TestPasskey_refusesInvalidAssertions(t *testing.T) {
 	check(other, response, ReasonPasskey) // another browser's challenge
 	renamed := other
 	renamed.Cookies[0].Name = "__Host-domicile_code"
-	_, err := h.CheckCode(t.Context(), renamed, "12345678")
+	_, err := h.SignInWithCode(t.Context(), renamed, "12345678")
 	h.wantRefusal(err, ReasonChallengeInvalid)
 
 	otherRegion := h.newService("us", origin+"/login")
-	_, err = otherRegion.CheckPasskey(t.Context(), browser, response)
+	_, err = otherRegion.SignInWithPasskey(t.Context(), browser, response)
 	h.wantRefusal(err, ReasonChallengeInvalid)
 
 	browser, response = h.signChallenge(key)
@@ -142,7 +142,7 @@ func TestPasskey_refusesInvalidAssertions(t *testing.T) {
 		*key = original
 	}
 	outsider := newAuthenticator()
-	page, err := h.BeginEnrollment(t.Context(), h.enrollmentToken(guestAddress))
+	page, err := h.BeginEnrollment(t.Context(), h.requestEnrollmentToken(guestAddress))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,11 +164,11 @@ func TestPasskey_detectsClonedAuthenticator(t *testing.T) {
 	h.enroll(rootAddress, key)
 	key.Counter = 8
 	browser, response := h.signChallenge(key)
-	if _, err := h.CheckPasskey(t.Context(), browser, response); err != nil {
+	if _, err := h.SignInWithPasskey(t.Context(), browser, response); err != nil {
 		t.Fatal(err)
 	}
 	browser, response = h.signChallenge(key)
-	_, err := h.CheckPasskey(t.Context(), browser, response)
+	_, err := h.SignInWithPasskey(t.Context(), browser, response)
 	h.wantRefusal(err, ReasonPasskeyCloned)
 }
 
@@ -185,24 +185,24 @@ func TestPasskey_checksAccountKindAtSignIn(t *testing.T) {
 	h.addConnection()
 	h.updateAcme(func(f *command.OrganizationFields) { f.SignIn.RequireSSO, f.BreakGlass = true, nil })
 	browser, response := h.signChallenge(staff)
-	_, err := h.CheckPasskey(t.Context(), browser, response)
+	_, err := h.SignInWithPasskey(t.Context(), browser, response)
 	h.wantRefusal(err, ReasonNotAllowed) // the user must now sign in through the identity provider
 	browser, response = h.signChallenge(guest)
-	if _, err := h.CheckPasskey(t.Context(), browser, response); err != nil {
+	if _, err := h.SignInWithPasskey(t.Context(), browser, response); err != nil {
 		t.Errorf("user outside the organization's domains: %v", err)
 	}
 	browser, response = h.signChallenge(breakGlass)
-	_, err = h.CheckPasskey(t.Context(), browser, response)
+	_, err = h.SignInWithPasskey(t.Context(), browser, response)
 	h.wantRefusal(err, ReasonPasskeyUnknown)
 	h.MustApply(acme, &command.DeleteUser{ID: directory.ResourceID(guestAddress)})
 	browser, response = h.signChallenge(guest)
-	_, err = h.CheckPasskey(t.Context(), browser, response)
+	_, err = h.SignInWithPasskey(t.Context(), browser, response)
 	h.wantRefusal(err, ReasonPasskeyUnknown)
 	h.MustApply(acme, &command.CreateUser{ID: "successor", Source: directory.SourceInvited, UserFields: command.UserFields{
 		Active: true, UserName: guestAddress, UserNameKey: guestAddress, Emails: []string{guestAddress},
 	}})
 	browser, response = h.signChallenge(guest)
-	_, err = h.CheckPasskey(t.Context(), browser, response)
+	_, err = h.SignInWithPasskey(t.Context(), browser, response)
 	h.wantRefusal(err, ReasonPasskeyUnknown) // the passkey belonged to the deleted user
 }
 

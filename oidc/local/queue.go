@@ -81,7 +81,7 @@ func (s *Service) sendInBackground(ctx context.Context, msg mail.Message, lifeti
 			if err == nil {
 				return
 			}
-			retry := !isPermanent(err) && s.waitToRetry(ctx, delay)
+			retry := !isPermanentFailure(err) && s.waitToRetry(ctx, delay)
 			s.deps.Logger.WarnContext(ctx, "failed to send sign-in email", slog.Any("error", err), slog.Bool("again", retry))
 			if !retry {
 				return
@@ -90,9 +90,9 @@ func (s *Service) sendInBackground(ctx context.Context, msg mail.Message, lifeti
 	})
 }
 
-// isPermanent reports whether err is a delivery failure that a retry cannot fix: the address does not exist, or the
+// isPermanentFailure reports whether err is a delivery failure that a retry cannot fix: the address does not exist, or the
 // mail server refuses to relay the email.
-func isPermanent(err error) bool {
+func isPermanentFailure(err error) bool {
 	kind := directory.KindOf(err)
 	return kind == directory.KindInvalid || kind == directory.KindForbidden
 }
@@ -144,9 +144,9 @@ func (s *Service) deliver(ctx context.Context, msg mail.Message) error {
 	return nil
 }
 
-// Wait cancels retries and waits until pending emails are sent, drainTimeout passes, or ctx is done. It is called when
+// DrainEmails cancels retries and waits until pending emails are sent, drainTimeout passes, or ctx is done. It is called when
 // the node stops. Users whose codes were not sent by then must request new ones.
-func (s *Service) Wait(ctx context.Context) {
+func (s *Service) DrainEmails(ctx context.Context) {
 	s.queue.stop()
 	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()

@@ -74,7 +74,7 @@ func TestCodeEmail_retriesTemporaryFailures(t *testing.T) {
 		t.Fatalf("got %d emails after %d attempts, and %d attempts for the unknown recipient", len(emails),
 			attempts.Load(), unknown.Load())
 	}
-	if _, err := h.CheckCode(t.Context(), newBrowser(cookie),
+	if _, err := h.SignInWithCode(t.Context(), newBrowser(cookie),
 		emailCodePattern.FindStringSubmatch(emails[0].Body)[1]); err != nil {
 		t.Errorf("the code does not work: %v", err)
 	}
@@ -101,7 +101,7 @@ func TestCodeEmail_retriesUntilCodeExpires(t *testing.T) {
 				s.sendInBackground(t.Context(), mail.Message{}, challengeLifetime)
 				synctest.Wait()
 				if tc.stop {
-					s.Wait(t.Context())
+					s.DrainEmails(t.Context())
 				}
 				s.queue.wg.Wait()
 				if elapsed := time.Since(start); elapsed != tc.elapsed || !tc.stop && attempts < 20 || len(s.queue.slots) != 0 {

@@ -124,8 +124,8 @@ func refuse(reason Reason, cause error) *Refusal {
 	return &Refusal{Reason: reason, Reference: strings.ToUpper(seal.NewID()[:8]), Err: cause}
 }
 
-// ledgerReason returns the Reason for an error from a command that opens a session or changes credentials.
-func ledgerReason(err error) Reason {
+// reasonForLedgerError returns the Reason for an error from a command that opens a session or changes credentials.
+func reasonForLedgerError(err error) Reason {
 	if dirErr, ok := errors.AsType[*directory.Error](err); ok && dirErr.Field == "suspended" {
 		return ReasonSuspended
 	}

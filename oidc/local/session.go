@@ -68,7 +68,7 @@ func (s *Service) openSession(
 		},
 	})
 	if err != nil {
-		return nil, refuse(ledgerReason(err), err)
+		return nil, refuse(reasonForLedgerError(err), err)
 	}
 	s.deps.Logger.InfoContext(ctx, "signed in locally", slog.String("organization", string(acct.organization.ID)),
 		slog.String("session", string(session)), slog.Bool("break_glass", acct.kind == directory.AccountBreakGlass))

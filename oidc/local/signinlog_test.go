@@ -33,7 +33,7 @@ func (h *harness) captureFailures() func() []string {
 }
 
 // Failed attempts for a known address appear in its organization's sign-in log. Unknown addresses never leave an entry.
-func TestSignInLog_recordsFailuresOfKnownAddresses(t *testing.T) {
+func TestSignInLog_recordsFailuresOnlyForKnownAccounts(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	codes := h.enroll(breakGlassAddress, key).Recovery
 	takeRows := h.captureFailures()
@@ -45,7 +45,7 @@ func TestSignInLog_recordsFailuresOfKnownAddresses(t *testing.T) {
 	}
 	submitRecovery := func(email, code string) Cookie {
 		t.Helper()
-		cookie, err := h.CheckRecovery(t.Context(), RecoveryRequest{Email: email, Code: code, Browser: newBrowser()})
+		cookie, err := h.CheckRecoveryCode(t.Context(), RecoveryRequest{Email: email, Code: code, Browser: newBrowser()})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -63,7 +63,7 @@ func TestSignInLog_recordsFailuresOfKnownAddresses(t *testing.T) {
 	}
 	submitCode := func(cookie Cookie, code string) string {
 		t.Helper()
-		_, err := h.CheckCode(t.Context(), newBrowser(cookie), code)
+		_, err := h.SignInWithCode(t.Context(), newBrowser(cookie), code)
 		refusal, ok := err.(*Refusal)
 		if !ok {
 			t.Fatalf("%v", err)
@@ -113,7 +113,7 @@ func TestSignInLog_recordsFailuresOfKnownAddresses(t *testing.T) {
 
 	_, response := h.signChallenge(key)
 	other, _ := h.signChallenge(key)
-	_, err := h.CheckPasskey(t.Context(), other, response)
+	_, err := h.SignInWithPasskey(t.Context(), other, response)
 	refusal, _ := err.(*Refusal)
 	wantRows("another browser's passkey",
 		"acme break_glass "+string(refusal.Reason)+" "+breakGlassAddress+" "+refusal.Reference)

@@ -83,7 +83,7 @@ func (a authRequest) errorCode() string {
 	}
 }
 
-func (p *Provider) authorize(w http.ResponseWriter, r *http.Request) {
+func (p *Provider) handleAuthorize(w http.ResponseWriter, r *http.Request) {
 	if err := r.ParseForm(); err != nil {
 		p.renderError(w, "malformed request")
 		return
@@ -104,7 +104,7 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request) {
 		})
 		return
 	}
-	s := p.sessionOf(r)
+	s := p.findSession(r)
 	fresh := s != nil && (a.maxAge < 0 || p.now().Sub(s.authTime) <= a.maxAge)
 	forceLogin := slices.Contains(a.prompts, "login") || slices.Contains(a.prompts, "select_account")
 	switch {
@@ -117,8 +117,8 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// login handles the submitted login form. The authorization request is in the URL's query.
-func (p *Provider) login(w http.ResponseWriter, r *http.Request) {
+// handleLogin handles the submitted login form. The authorization request is in the URL's query.
+func (p *Provider) handleLogin(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, 64<<10)
 	if err := r.ParseForm(); err != nil {
 		p.renderError(w, "malformed form")
@@ -160,7 +160,7 @@ func (p *Provider) openSession(w http.ResponseWriter, subject string) *session {
 	return s
 }
 
-func (p *Provider) sessionOf(r *http.Request) *session {
+func (p *Provider) findSession(r *http.Request) *session {
 	c, err := r.Cookie(p.cookie)
 	if err != nil {
 		return nil

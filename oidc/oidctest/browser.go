@@ -34,19 +34,19 @@ func NewBrowser(transport http.RoundTripper) *Browser {
 	jar, _ := cookiejar.New(nil) // never fails without a public suffix list
 	return &Browser{client: &http.Client{
 		Transport:     transport,
-		Jar:           secureLoopback{jar},
+		Jar:           secureLoopbackJar{jar},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }
 
-// secureLoopback is a cookie jar that treats loopback URLs as HTTPS.
-type secureLoopback struct{ jar http.CookieJar }
+// secureLoopbackJar is a cookie jar that treats loopback URLs as HTTPS.
+type secureLoopbackJar struct{ jar http.CookieJar }
 
-func (s secureLoopback) SetCookies(u *url.URL, cookies []*http.Cookie) {
+func (s secureLoopbackJar) SetCookies(u *url.URL, cookies []*http.Cookie) {
 	s.jar.SetCookies(upgradeLoopbackURL(u), cookies)
 }
 
-func (s secureLoopback) Cookies(u *url.URL) []*http.Cookie {
+func (s secureLoopbackJar) Cookies(u *url.URL) []*http.Cookie {
 	return s.jar.Cookies(upgradeLoopbackURL(u))
 }
 
@@ -89,7 +89,7 @@ func (b *Browser) SignIn(ctx context.Context, startURL, email, password string) 
 		if last, err = b.Do(step); err != nil {
 			return nil, f.visited, err
 		}
-		next, err := f.next(last, step)
+		next, err := f.nextRequest(last, step)
 		if err != nil || next == nil {
 			return last, f.visited, err
 		}
@@ -105,8 +105,8 @@ type signInFlow struct {
 	filled          bool // whether the login form has been submitted
 }
 
-// next returns the request that follows resp, or nil if the flow has ended.
-func (f *signInFlow) next(resp *http.Response, sent *http.Request) (*http.Request, error) {
+// nextRequest returns the request that follows resp, or nil if the flow has ended.
+func (f *signInFlow) nextRequest(resp *http.Response, sent *http.Request) (*http.Request, error) {
 	if location := resp.Header.Get("Location"); location != "" && resp.StatusCode/100 == 3 {
 		return newRedirectRequest(resp.StatusCode, location, sent)
 	}

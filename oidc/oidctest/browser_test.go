@@ -61,7 +61,7 @@ func TestBrowser(t *testing.T) {
 	}
 }
 
-func TestBrowser_cookies(t *testing.T) {
+func TestBrowser_treatsLoopbackAsSecure(t *testing.T) {
 	b := oidctest.NewBrowser(nil)
 	local, _ := url.Parse("http://127.0.0.1:1/")
 	remote, _ := url.Parse("http://app.example/")

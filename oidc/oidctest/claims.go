@@ -82,7 +82,7 @@ func claimFaults() []claimFault {
 	}
 	return []claimFault{
 		{IssWrong, func(c *claims, _ time.Time, _, foreign string) { c.set("iss", foreign) }},
-		{IssSlash, func(c *claims, _ time.Time, _, _ string) { c.set("iss", toggleSlash(c.stringValue("iss"))) }},
+		{IssSlash, func(c *claims, _ time.Time, _, _ string) { c.set("iss", toggleTrailingSlash(c.stringValue("iss"))) }},
 		{IssCase, func(c *claims, _ time.Time, _, _ string) {
 			scheme, rest, _ := strings.Cut(c.stringValue("iss"), ":")
 			c.set("iss", strings.ToUpper(scheme)+":"+rest)

@@ -37,14 +37,14 @@ func (p *Provider) cacheControl(endpoint Endpoint) string {
 	return "no-store"
 }
 
-func (p *Provider) discovery(w http.ResponseWriter, r *http.Request) {
+func (p *Provider) handleDiscovery(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case p.shouldInject(DiscoveryFails):
 		http.Error(w, "scripted failure", http.StatusInternalServerError)
 	case p.shouldInject(DiscoveryHang):
-		p.hang(r.Context())
+		p.blockUntilCanceled(r.Context())
 	case p.shouldInject(DiscoveryHuge):
-		writeHuge(w)
+		writeOversizedJSON(w)
 	case p.shouldInject(DiscoveryHTML):
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		_, _ = io.WriteString(w, "<html><script>alert(1)</script></html>")
@@ -93,7 +93,7 @@ func (p *Provider) metadata() map[string]any {
 		doc["issuer"] = p.foreignURL()
 	}
 	if p.shouldInject(DiscoverySlash) {
-		doc["issuer"] = toggleSlash(p.issuer)
+		doc["issuer"] = toggleTrailingSlash(p.issuer)
 	}
 	if p.shouldInject(DiscoveryForeign) {
 		doc["authorization_endpoint"] = strings.TrimSuffix(p.foreignURL(), "/") + "/authorize"
@@ -113,16 +113,16 @@ func (p *Provider) metadata() map[string]any {
 	return doc
 }
 
-func (p *Provider) jwks(w http.ResponseWriter, r *http.Request) {
+func (p *Provider) handleJWKS(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case p.shouldInject(KeysFail):
 		http.Error(w, "scripted failure", http.StatusInternalServerError)
 		return
 	case p.shouldInject(KeysHang):
-		p.hang(r.Context())
+		p.blockUntilCanceled(r.Context())
 		return
 	case p.shouldInject(KeysHuge):
-		writeHuge(w)
+		writeOversizedJSON(w)
 		return
 	}
 	published := p.publicKeys()
@@ -165,8 +165,8 @@ func writeJSON(w http.ResponseWriter, status int, v any) {
 	_, _ = w.Write(body)
 }
 
-// writeHuge writes a valid JSON response of 64 MiB.
-func writeHuge(w http.ResponseWriter) {
+// writeOversizedJSON writes a valid JSON response of 64 MiB.
+func writeOversizedJSON(w http.ResponseWriter) {
 	w.Header().Set("Content-Type", "application/json")
 	if _, err := io.WriteString(w, `{"pad":"`); err != nil {
 		return
@@ -180,7 +180,7 @@ func writeHuge(w http.ResponseWriter) {
 	_, _ = io.WriteString(w, `"}`)
 }
 
-func toggleSlash(issuer string) string {
+func toggleTrailingSlash(issuer string) string {
 	if cut, ok := strings.CutSuffix(issuer, "/"); ok {
 		return cut
 	}

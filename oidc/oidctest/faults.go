@@ -138,8 +138,8 @@ type Faults struct {
 	Foreign string // URL for faults such as IssWrong and DiscoveryForeign; defaults to https://foreign.example
 }
 
-// Script replaces the current fault script. Script(Faults{}) restores correct behavior.
-func (p *Provider) Script(f Faults) {
+// SetFaults replaces the current fault script. Script(Faults{}) restores correct behavior.
+func (p *Provider) SetFaults(f Faults) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.script = Faults{Once: slices.Clone(f.Once), Lasting: slices.Clone(f.Lasting), Foreign: f.Foreign}

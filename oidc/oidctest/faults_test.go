@@ -118,7 +118,7 @@ func TestClaimFaults(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(string(tt.fault), func(t *testing.T) {
-			p.Script(oidctest.Faults{Once: []oidctest.Fault{tt.fault}})
+			p.SetFaults(oidctest.Faults{Once: []oidctest.Fault{tt.fault}})
 			token, err := p.IDToken("app", ada.Subject, "n")
 			if err != nil {
 				t.Fatal(err)
@@ -175,7 +175,7 @@ func TestSignatureFaults(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(string(tt.fault), func(t *testing.T) {
-			p.Script(oidctest.Faults{Lasting: []oidctest.Fault{tt.fault}})
+			p.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{tt.fault}})
 			token, err := p.IDToken("app", ada.Subject, "n")
 			if err != nil {
 				t.Fatal(err)
@@ -187,7 +187,7 @@ func TestSignatureFaults(t *testing.T) {
 			if _, err := verifier().Verify(t.Context(), token); (err != nil) != tt.rejected {
 				t.Errorf("verify: %v", err)
 			}
-			p.Script(oidctest.Faults{})
+			p.SetFaults(oidctest.Faults{})
 			clean, err := p.IDToken("app", ada.Subject, "n")
 			if err != nil {
 				t.Fatal(err)
@@ -198,7 +198,7 @@ func TestSignatureFaults(t *testing.T) {
 		})
 	}
 	t.Run("json", func(t *testing.T) {
-		p.Script(oidctest.Faults{Once: []oidctest.Fault{oidctest.JSONSerialized}})
+		p.SetFaults(oidctest.Faults{Once: []oidctest.Fault{oidctest.JSONSerialized}})
 		token, err := p.IDToken("app", ada.Subject, "n")
 		if err != nil || !strings.HasPrefix(token, "{") {
 			t.Errorf("token %.20s, %v", token, err)
@@ -210,7 +210,7 @@ func TestPublishedKeyFaults(t *testing.T) {
 	p := startProvider(t, oidctest.Config{Users: []oidctest.User{ada}})
 	keysWith := func(f oidctest.Fault) []map[string]any {
 		t.Helper()
-		p.Script(oidctest.Faults{Once: []oidctest.Fault{f}})
+		p.SetFaults(oidctest.Faults{Once: []oidctest.Fault{f}})
 		if _, err := p.IDToken("app", ada.Subject, "n"); err != nil {
 			t.Fatal(err)
 		}
@@ -259,18 +259,18 @@ func TestResponseFaults(t *testing.T) {
 	rp := newRelyingParty(t, oidctest.Config{})
 	for _, tt := range tests {
 		t.Run(string(tt.fault), func(t *testing.T) {
-			rp.idp.Script(oidctest.Faults{Lasting: []oidctest.Fault{tt.fault}, Foreign: foreign})
+			rp.idp.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{tt.fault}, Foreign: foreign})
 			rp.signIn()
 			if got := rp.form[tt.param]; strings.Join(got, " ") != strings.Join(tt.want, " ") {
 				t.Errorf("%s = %q, want %q", tt.param, got, tt.want)
 			}
 		})
 	}
-	rp.idp.Script(oidctest.Faults{Once: []oidctest.Fault{oidctest.ResponseStateOther}})
+	rp.idp.SetFaults(oidctest.Faults{Once: []oidctest.Fault{oidctest.ResponseStateOther}})
 	if rp.signIn(); rp.form.Get("state") == "state-1" || rp.form.Get("state") == "" {
 		t.Errorf("state %q", rp.form.Get("state"))
 	}
-	rp.idp.Script(oidctest.Faults{Once: []oidctest.Fault{oidctest.ResponseDuplicate}})
+	rp.idp.SetFaults(oidctest.Faults{Once: []oidctest.Fault{oidctest.ResponseDuplicate}})
 	if rp.signIn(); len(rp.form["code"]) != 2 || len(rp.form["state"]) != 2 {
 		t.Errorf("callback %v", rp.form)
 	}
@@ -293,7 +293,7 @@ func TestTokenEndpointFaults(t *testing.T) {
 	rp := newRelyingParty(t, oidctest.Config{})
 	for _, tt := range tests {
 		t.Run(string(tt.fault), func(t *testing.T) {
-			rp.idp.Script(oidctest.Faults{Once: []oidctest.Fault{tt.fault}})
+			rp.idp.SetFaults(oidctest.Faults{Once: []oidctest.Fault{tt.fault}})
 			if _, body := rp.signIn(); !strings.Contains(body, tt.want) {
 				t.Errorf("response %q", body)
 			}
@@ -305,14 +305,14 @@ func TestTokenEndpointFaults(t *testing.T) {
 			http.Error(w, "elsewhere got "+string(body), http.StatusTeapot)
 		}))
 		t.Cleanup(elsewhere.Close)
-		rp.idp.Script(oidctest.Faults{Once: []oidctest.Fault{oidctest.TokenRedirect}, Foreign: elsewhere.URL})
+		rp.idp.SetFaults(oidctest.Faults{Once: []oidctest.Fault{oidctest.TokenRedirect}, Foreign: elsewhere.URL})
 		if _, body := rp.signIn(); !strings.Contains(body, "elsewhere got") {
 			t.Errorf("response %q", body)
 		}
 	})
 	t.Run("hang", func(t *testing.T) {
-		code := rp.authorizationCode(t)
-		rp.idp.Script(oidctest.Faults{Once: []oidctest.Fault{oidctest.TokenHang}})
+		code := rp.obtainAuthorizationCode(t)
+		rp.idp.SetFaults(oidctest.Faults{Once: []oidctest.Fault{oidctest.TokenHang}})
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
 		if _, err := rp.config.Exchange(ctx, code, oauth2.VerifierOption(rp.verifier)); !errors.Is(err,
@@ -321,15 +321,15 @@ func TestTokenEndpointFaults(t *testing.T) {
 		}
 	})
 	t.Run("PKCE ignored", func(t *testing.T) {
-		rp.idp.Script(oidctest.Faults{Once: []oidctest.Fault{oidctest.PKCEIgnored}})
-		if _, err := rp.config.Exchange(t.Context(), rp.authorizationCode(t),
+		rp.idp.SetFaults(oidctest.Faults{Once: []oidctest.Fault{oidctest.PKCEIgnored}})
+		if _, err := rp.config.Exchange(t.Context(), rp.obtainAuthorizationCode(t),
 			oauth2.VerifierOption(strings.Repeat("v", 43))); err != nil {
 			t.Error(err)
 		}
 	})
 	t.Run("code reusable", func(t *testing.T) {
-		rp.idp.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeReusable}})
-		code := rp.authorizationCode(t)
+		rp.idp.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeReusable}})
+		code := rp.obtainAuthorizationCode(t)
 		for range 2 {
 			if _, err := rp.config.Exchange(t.Context(), code, oauth2.VerifierOption(rp.verifier)); err != nil {
 				t.Error(err)
@@ -338,7 +338,7 @@ func TestTokenEndpointFaults(t *testing.T) {
 	})
 }
 
-func TestUserinfoFaults(t *testing.T) {
+func TestUserInfoFaults(t *testing.T) {
 	users := []oidctest.User{{Subject: "sub-eve", Email: "eve@acme.example", Password: "p"}}
 	rp := newRelyingParty(t, oidctest.Config{Users: users})
 	if status, body := rp.signIn(); status != 200 {
@@ -358,7 +358,7 @@ func TestUserinfoFaults(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(string(tt.fault), func(t *testing.T) {
-			rp.idp.Script(oidctest.Faults{Once: []oidctest.Fault{tt.fault}})
+			rp.idp.SetFaults(oidctest.Faults{Once: []oidctest.Fault{tt.fault}})
 			req, _ := http.NewRequestWithContext(t.Context(), "GET", rp.idp.Issuer()+"/userinfo", nil)
 			req.Header.Set("Authorization", "Bearer "+rp.token.AccessToken)
 			resp, err := http.DefaultClient.Do(req)
@@ -399,7 +399,7 @@ func TestDiscoveryFaults(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(string(tt.fault), func(t *testing.T) {
-			p.Script(oidctest.Faults{Once: []oidctest.Fault{tt.fault}})
+			p.SetFaults(oidctest.Faults{Once: []oidctest.Fault{tt.fault}})
 			resp, err := http.Get(p.Issuer() + "/.well-known/openid-configuration")
 			if err != nil {
 				t.Fatal(err)
@@ -417,7 +417,7 @@ func TestDiscoveryFaults(t *testing.T) {
 	for _, f := range []oidctest.Fault{
 		oidctest.DiscoveryFails, oidctest.DiscoveryHTML, oidctest.DiscoveryNested, oidctest.DiscoveryRedirect,
 	} {
-		p.Script(oidctest.Faults{Once: []oidctest.Fault{f}, Foreign: p.Issuer() + "/nowhere"})
+		p.SetFaults(oidctest.Faults{Once: []oidctest.Fault{f}, Foreign: p.Issuer() + "/nowhere"})
 		if _, err := oidc.NewProvider(t.Context(), p.Issuer()); err == nil {
 			t.Errorf("%s: discovery succeeded", f)
 		}
@@ -425,7 +425,7 @@ func TestDiscoveryFaults(t *testing.T) {
 	for fault, path := range map[oidctest.Fault]string{
 		oidctest.DiscoveryHuge: "/.well-known/openid-configuration", oidctest.KeysHuge: "/keys",
 	} {
-		p.Script(oidctest.Faults{Once: []oidctest.Fault{fault}})
+		p.SetFaults(oidctest.Faults{Once: []oidctest.Fault{fault}})
 		resp, err := http.Get(p.Issuer() + path)
 		if err != nil {
 			t.Fatal(err)
@@ -440,7 +440,7 @@ func TestDiscoveryFaults(t *testing.T) {
 		path := map[oidctest.Fault]string{
 			oidctest.KeysHang: "/keys", oidctest.DiscoveryHang: "/.well-known/openid-configuration",
 		}[f]
-		p.Script(oidctest.Faults{Once: []oidctest.Fault{f}})
+		p.SetFaults(oidctest.Faults{Once: []oidctest.Fault{f}})
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Millisecond)
 		req, _ := http.NewRequestWithContext(ctx, "GET", p.Issuer()+path, nil)
 		if _, err := http.DefaultClient.Do(req); err == nil {

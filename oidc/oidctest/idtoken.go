@@ -23,7 +23,7 @@ var errNoUser = errors.New("user no longer exists")
 // IDToken returns the ID token that the token endpoint would issue for the given subject, including any scripted
 // faults. It is intended for tests that do not need a browser. The scopes are openid, email and profile.
 func (p *Provider) IDToken(clientID, subject, nonce string) (string, error) {
-	return p.idToken(grant{
+	return p.buildIDToken(grant{
 		client:   clientID,
 		subject:  subject,
 		sid:      newSecret(),
@@ -33,8 +33,8 @@ func (p *Provider) IDToken(clientID, subject, nonce string) (string, error) {
 	}, "", "")
 }
 
-// idToken builds and signs an ID token. It omits at_hash if accessToken is empty, and c_hash if code is empty.
-func (p *Provider) idToken(g grant, accessToken, code string) (string, error) {
+// buildIDToken builds and signs an ID token. It omits at_hash if accessToken is empty, and c_hash if code is empty.
+func (p *Provider) buildIDToken(g grant, accessToken, code string) (string, error) {
 	user, ok := p.findUser(bySubject(g.subject))
 	if !ok {
 		return "", errNoUser
@@ -93,8 +93,8 @@ type signOptions struct {
 
 const noKid = "\x00"
 
-// signFaults returns the faults that modify signOptions, in the order in which they are applied.
-func signFaults() []struct {
+// signatureFaults returns the faults that modify signOptions, in the order in which they are applied.
+func signatureFaults() []struct {
 	fault Fault
 	apply func(*signOptions)
 } {
@@ -135,7 +135,7 @@ func (p *Provider) sign(typ string, c claims) (string, error) {
 		return p.signWithPublicKey(payload)
 	}
 	s := signOptions{key: p.currentKey(), typ: typ}
-	for _, f := range signFaults() {
+	for _, f := range signatureFaults() {
 		if p.shouldInject(f.fault) {
 			f.apply(&s)
 		}

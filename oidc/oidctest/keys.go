@@ -45,8 +45,8 @@ func (p *Provider) SetAlgorithm(alg jose.SignatureAlgorithm) error {
 	return nil
 }
 
-// Rotate generates a new signing key and removes all previous keys from the key set.
-func (p *Provider) Rotate() error {
+// RotateKey generates a new signing key and removes all previous keys from the key set.
+func (p *Provider) RotateKey() error {
 	p.mu.Lock()
 	p.keys = map[keyName]*signingKey{}
 	p.mu.Unlock()

@@ -25,9 +25,9 @@ const (
 // listed in Faults.Once.
 const EndSessionNotAnnounced Fault = "end_session_not_announced"
 
-// endSession implements RP-Initiated Logout 1.0. It ends the browser's session, notifies the session's clients over the
+// handleEndSession implements RP-Initiated Logout 1.0. It ends the browser's session, notifies the session's clients over the
 // back channel, and redirects the browser.
-func (p *Provider) endSession(w http.ResponseWriter, r *http.Request) {
+func (p *Provider) handleEndSession(w http.ResponseWriter, r *http.Request) {
 	if err := r.ParseForm(); err != nil {
 		p.renderError(w, "malformed request")
 		return
@@ -39,7 +39,7 @@ func (p *Provider) endSession(w http.ResponseWriter, r *http.Request) {
 	if s := p.dropSession(r); s != nil {
 		for _, id := range s.clients {
 			if c, ok := p.client(id); ok && c.BackchannelLogoutURI != "" {
-				_ = p.BackchannelLogout(r.Context(), id, s.subject, s.sid) // the specification only requires best effort
+				_ = p.SendBackchannelLogout(r.Context(), id, s.subject, s.sid) // the specification only requires best effort
 			}
 		}
 	}
@@ -125,7 +125,7 @@ func (p *Provider) LogoutToken(clientID, sub, sid string) (string, error) {
 		opts.typ = "at+jwt"
 	}
 	if p.shouldInject(LogoutWrongAlg) {
-		opts.key = otherKey(opts.key)
+		opts.key = keyWithOtherAlgorithm(opts.key)
 	}
 	signed, err := p.signPayload(opts, payload)
 	if err != nil {
@@ -163,9 +163,9 @@ func (p *Provider) applyLogoutFaults(c *claims) {
 	}
 }
 
-// BackchannelLogout posts a logout token to the client. It returns an error unless the response status is 200 or 204.
+// SendBackchannelLogout posts a logout token to the client. It returns an error unless the response status is 200 or 204.
 // It does not end the session at the provider.
-func (p *Provider) BackchannelLogout(ctx context.Context, clientID, sub, sid string) error {
+func (p *Provider) SendBackchannelLogout(ctx context.Context, clientID, sub, sid string) error {
 	client, ok := p.client(clientID)
 	if !ok || client.BackchannelLogoutURI == "" {
 		return fmt.Errorf("client %q has no back-channel logout URI", clientID)
@@ -191,8 +191,8 @@ func (p *Provider) BackchannelLogout(ctx context.Context, clientID, sub, sid str
 	return nil
 }
 
-// otherKey returns the name of a valid key whose algorithm differs from that of the given key.
-func otherKey(key keyName) keyName {
+// keyWithOtherAlgorithm returns the name of a valid key whose algorithm differs from that of the given key.
+func keyWithOtherAlgorithm(key keyName) keyName {
 	if key == keyName(jose.RS256) {
 		return keyName(jose.ES256)
 	}

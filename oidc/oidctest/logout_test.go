@@ -88,8 +88,8 @@ func TestBackchannelLogout(t *testing.T) {
 	rp.idp.SetClient(oidctest.Client{ID: "app", Secret: "s", BackchannelLogoutURI: endpoint.URL})
 
 	send := func(faults ...oidctest.Fault) error {
-		rp.idp.Script(oidctest.Faults{Lasting: faults})
-		return rp.idp.BackchannelLogout(t.Context(), "app", ada.Subject, "sid-1")
+		rp.idp.SetFaults(oidctest.Faults{Lasting: faults})
+		return rp.idp.SendBackchannelLogout(t.Context(), "app", ada.Subject, "sid-1")
 	}
 	if err := send(); err != nil {
 		t.Fatal(err)
@@ -109,10 +109,10 @@ func TestBackchannelLogout(t *testing.T) {
 	if err := send(oidctest.LogoutSameJTI); err == nil {
 		t.Error("replayed jti was accepted")
 	}
-	if err := rp.idp.BackchannelLogout(t.Context(), "unknown", "", ""); err == nil {
+	if err := rp.idp.SendBackchannelLogout(t.Context(), "unknown", "", ""); err == nil {
 		t.Error("logout for an unknown client succeeded")
 	}
-	rp.idp.Script(oidctest.Faults{Once: []oidctest.Fault{oidctest.LogoutOld}})
+	rp.idp.SetFaults(oidctest.Faults{Once: []oidctest.Fault{oidctest.LogoutOld}})
 	old, err := rp.idp.LogoutToken("app", ada.Subject, "")
 	if err != nil {
 		t.Fatal(err)

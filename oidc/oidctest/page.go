@@ -46,8 +46,8 @@ button{width:100%;margin-top:1rem;padding:.6rem;font:inherit;border:0;border-rad
 {{end}}<noscript><button type="submit">Continue</button></noscript></form>
 <script>document.forms[0].submit()</script></body></html>{{end}}`
 
-// field is a hidden field of the form_post page.
-type field struct{ Name, Value string }
+// hiddenField is a hidden field of the form_post page.
+type hiddenField struct{ Name, Value string }
 
 func (p *Provider) renderLogin(w http.ResponseWriter, status int, a authRequest, problem string) {
 	var users []User
@@ -70,13 +70,13 @@ func (p *Provider) renderError(w http.ResponseWriter, text string) {
 }
 
 func (p *Provider) renderFormPost(w http.ResponseWriter, action string, params url.Values) {
-	var fields []field
+	var fields []hiddenField
 	for name, values := range params {
 		for _, v := range values {
-			fields = append(fields, field{name, v})
+			fields = append(fields, hiddenField{name, v})
 		}
 	}
-	slices.SortStableFunc(fields, func(a, b field) int {
+	slices.SortStableFunc(fields, func(a, b hiddenField) int {
 		return bytes.Compare([]byte(a.Name), []byte(b.Name))
 	})
 	p.render(w, http.StatusOK, "form_post", map[string]any{"Action": action, "Fields": fields})

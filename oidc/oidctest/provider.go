@@ -224,16 +224,16 @@ func (p *Provider) routes() http.Handler {
 			h(w, r)
 		})
 	}
-	handle("GET", "/.well-known/openid-configuration", EndpointDiscovery, p.discovery)
-	handle("GET", "/keys", EndpointKeys, p.jwks)
-	handle("GET", "/authorize", EndpointAuthorize, p.authorize)
-	handle("POST", "/authorize", EndpointAuthorize, p.authorize)
-	handle("POST", "/login", EndpointLogin, p.login)
-	handle("POST", "/token", EndpointToken, p.token)
-	handle("GET", "/userinfo", EndpointUserinfo, p.userinfo)
-	handle("POST", "/userinfo", EndpointUserinfo, p.userinfo)
-	handle("GET", "/logout", EndpointEndSession, p.endSession)
-	handle("POST", "/logout", EndpointEndSession, p.endSession)
+	handle("GET", "/.well-known/openid-configuration", EndpointDiscovery, p.handleDiscovery)
+	handle("GET", "/keys", EndpointKeys, p.handleJWKS)
+	handle("GET", "/authorize", EndpointAuthorize, p.handleAuthorize)
+	handle("POST", "/authorize", EndpointAuthorize, p.handleAuthorize)
+	handle("POST", "/login", EndpointLogin, p.handleLogin)
+	handle("POST", "/token", EndpointToken, p.handleToken)
+	handle("GET", "/userinfo", EndpointUserinfo, p.handleUserInfo)
+	handle("POST", "/userinfo", EndpointUserinfo, p.handleUserInfo)
+	handle("GET", "/logout", EndpointEndSession, p.handleEndSession)
+	handle("POST", "/logout", EndpointEndSession, p.handleEndSession)
 	return mux
 }
 
@@ -294,8 +294,8 @@ func (p *Provider) Requests() []Request {
 	return slices.Clone(p.requests)
 }
 
-// Count returns the number of recorded requests to an endpoint.
-func (p *Provider) Count(endpoint Endpoint) int {
+// CountRequests returns the number of recorded requests to an endpoint.
+func (p *Provider) CountRequests(endpoint Endpoint) int {
 	n := 0
 	for _, r := range p.Requests() {
 		if r.Endpoint == endpoint {
@@ -346,8 +346,8 @@ func byEmail(email string) func(User) bool {
 	return func(u User) bool { return u.Email != "" && strings.EqualFold(u.Email, email) }
 }
 
-// hang blocks until the request is canceled or the provider is closed.
-func (p *Provider) hang(ctx context.Context) {
+// blockUntilCanceled blocks until the request is canceled or the provider is closed.
+func (p *Provider) blockUntilCanceled(ctx context.Context) {
 	select {
 	case <-ctx.Done():
 	case <-p.closing:

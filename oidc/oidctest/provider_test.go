@@ -58,8 +58,8 @@ func newRelyingParty(t *testing.T, cfg oidctest.Config) *relyingParty {
 	cfg.Clients = append(cfg.Clients, oidctest.Client{ID: "app", Secret: "s3cret +/%"})
 	rp := &relyingParty{t: t, idp: startProvider(t, cfg), nonce: "n-1", verifier: oauth2.GenerateVerifier()}
 	mux := http.NewServeMux()
-	mux.HandleFunc("/start", rp.start)
-	mux.HandleFunc("/callback", rp.callback)
+	mux.HandleFunc("/start", rp.handleStart)
+	mux.HandleFunc("/callback", rp.handleCallback)
 	mux.HandleFunc("/bye", func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "bye") })
 	rp.server = httptest.NewServer(mux)
 	t.Cleanup(rp.server.Close)
@@ -76,12 +76,12 @@ func newRelyingParty(t *testing.T, cfg oidctest.Config) *relyingParty {
 	return rp
 }
 
-func (rp *relyingParty) start(w http.ResponseWriter, r *http.Request) {
+func (rp *relyingParty) handleStart(w http.ResponseWriter, r *http.Request) {
 	opts := append([]oauth2.AuthCodeOption{oidc.Nonce(rp.nonce), oauth2.S256ChallengeOption(rp.verifier)}, rp.extra...)
 	http.Redirect(w, r, rp.config.AuthCodeURL("state-1", opts...), http.StatusSeeOther)
 }
 
-func (rp *relyingParty) callback(w http.ResponseWriter, r *http.Request) {
+func (rp *relyingParty) handleCallback(w http.ResponseWriter, r *http.Request) {
 	r.ParseForm()
 	rp.form = r.Form
 	if code := r.Form.Get("error"); code != "" {
@@ -165,7 +165,7 @@ func TestSignIn(t *testing.T) {
 				c.Department != "analysis" || c.Name != "Ada" {
 				t.Errorf("userinfo %+v %+v %v", info, c, err)
 			}
-			if n := rp.idp.Count(oidctest.EndpointToken); n != 1 {
+			if n := rp.idp.CountRequests(oidctest.EndpointToken); n != 1 {
 				t.Errorf("%d token requests", n)
 			}
 		})
@@ -179,7 +179,7 @@ func TestSignIn_rejectsWrongPassword(t *testing.T) {
 		!strings.Contains(body, `value="ada@acme.example"`) {
 		t.Errorf("response %d %s", status, body)
 	}
-	if n := rp.idp.Count(oidctest.EndpointToken); n != 0 {
+	if n := rp.idp.CountRequests(oidctest.EndpointToken); n != 0 {
 		t.Errorf("%d token requests", n)
 	}
 }
@@ -334,20 +334,20 @@ func TestToken_rejectsInvalidRequests(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			form := url.Values{
-				"grant_type": {"authorization_code"}, "code": {rp.authorizationCode(t)},
+				"grant_type": {"authorization_code"}, "code": {rp.obtainAuthorizationCode(t)},
 				"redirect_uri": {rp.config.RedirectURL}, "code_verifier": {rp.verifier},
 			}
 			req, _ := http.NewRequestWithContext(t.Context(), "POST", rp.config.Endpoint.TokenURL, nil)
 			req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 			req.SetBasicAuth(url.QueryEscape("app"), url.QueryEscape("s3cret +/%"))
 			tt.change(form, req)
-			if got := post(t, req, form); got != tt.status {
+			if got := postForm(t, req, form); got != tt.status {
 				t.Errorf("status %d, want %d", got, tt.status)
 			}
 		})
 	}
 	t.Run("replay", func(t *testing.T) {
-		code := rp.authorizationCode(t)
+		code := rp.obtainAuthorizationCode(t)
 		if _, err := rp.config.Exchange(t.Context(), code, oauth2.VerifierOption(rp.verifier)); err != nil {
 			t.Fatal(err)
 		}
@@ -359,18 +359,18 @@ func TestToken_rejectsInvalidRequests(t *testing.T) {
 	})
 }
 
-func TestCodeExpires(t *testing.T) {
+func TestToken_rejectsExpiredCode(t *testing.T) {
 	now := time.Now()
 	rp := newRelyingParty(t, oidctest.Config{Now: func() time.Time { return now }})
-	code := rp.authorizationCode(t)
+	code := rp.obtainAuthorizationCode(t)
 	now = now.Add(61 * time.Second)
 	if _, err := rp.config.Exchange(t.Context(), code, oauth2.VerifierOption(rp.verifier)); err == nil {
 		t.Error("code accepted after 61 s")
 	}
 }
 
-// authorizationCode signs in, stops before the callback, and returns the unredeemed code.
-func (rp *relyingParty) authorizationCode(t *testing.T) string {
+// obtainAuthorizationCode signs in, stops before the callback, and returns the unredeemed code.
+func (rp *relyingParty) obtainAuthorizationCode(t *testing.T) string {
 	t.Helper()
 	var code string
 	b := oidctest.NewBrowser(nil)
@@ -384,7 +384,7 @@ func (rp *relyingParty) authorizationCode(t *testing.T) string {
 	return code
 }
 
-func post(t *testing.T, req *http.Request, form url.Values) int {
+func postForm(t *testing.T, req *http.Request, form url.Values) int {
 	t.Helper()
 	body := form.Encode()
 	req.Body = io.NopCloser(strings.NewReader(body))
@@ -397,13 +397,13 @@ func post(t *testing.T, req *http.Request, form url.Values) int {
 	return resp.StatusCode
 }
 
-func TestRotate(t *testing.T) {
+func TestRotateKey(t *testing.T) {
 	rp := newRelyingParty(t, oidctest.Config{})
 	if status, body := rp.signIn(); status != 200 {
 		t.Fatalf("before: %d %s", status, body)
 	}
 	old := rp.raw
-	if err := rp.idp.Rotate(); err != nil {
+	if err := rp.idp.RotateKey(); err != nil {
 		t.Fatal(err)
 	}
 	if status, body := rp.signIn(); status != 200 {
@@ -456,7 +456,7 @@ func TestPrivateKeyJWT(t *testing.T) {
 					"exp": time.Now().Add(time.Minute).Unix(),
 				}
 				c[tt.claim] = tt.value
-				_, err := rp.config.Exchange(t.Context(), rp.authorizationCode(t), oauth2.VerifierOption(rp.verifier),
+				_, err := rp.config.Exchange(t.Context(), rp.obtainAuthorizationCode(t), oauth2.VerifierOption(rp.verifier),
 					oauth2.SetAuthURLParam("client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"),
 					oauth2.SetAuthURLParam("client_assertion", signES256(t, key, c)))
 				if (err == nil) != tt.ok {
@@ -494,14 +494,14 @@ func TestClose_unblocksHangingRequests(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.Script(oidctest.Faults{Once: []oidctest.Fault{oidctest.DiscoveryHang}})
+	p.SetFaults(oidctest.Faults{Once: []oidctest.Fault{oidctest.DiscoveryHang}})
 	done := make(chan error, 1)
 	go func() {
 		_, err := oidc.NewProvider(context.Background(), p.Issuer())
 		done <- err
 	}()
 	deadline := time.After(5 * time.Second)
-	for p.Count(oidctest.EndpointDiscovery) == 0 {
+	for p.CountRequests(oidctest.EndpointDiscovery) == 0 {
 		select {
 		case <-deadline:
 			t.Fatal("no request")

@@ -14,7 +14,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-func (p *Provider) token(w http.ResponseWriter, r *http.Request) {
+func (p *Provider) handleToken(w http.ResponseWriter, r *http.Request) {
 	if p.injectTokenFault(w, r) {
 		return
 	}
@@ -39,13 +39,13 @@ func (p *Provider) token(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	code := r.PostForm.Get("code")
-	g, ok := p.redeem(code, client.ID, r.PostForm)
+	g, ok := p.redeemCode(code, client.ID, r.PostForm)
 	if !ok {
 		writeOAuthError(w, http.StatusBadRequest, "invalid_grant", "")
 		return
 	}
 	access := newSecret()
-	idToken, err := p.idToken(g, access, code)
+	idToken, err := p.buildIDToken(g, access, code)
 	if err != nil {
 		writeOAuthError(w, http.StatusBadRequest, "invalid_grant", "")
 		return
@@ -78,22 +78,22 @@ func (p *Provider) injectTokenFault(w http.ResponseWriter, r *http.Request) bool
 	case p.shouldInject(TokenHang):
 		// drain the body so that the server notices when the client disconnects
 		_, _ = io.Copy(io.Discard, io.LimitReader(r.Body, 64<<10))
-		p.hang(r.Context())
+		p.blockUntilCanceled(r.Context())
 	case p.shouldInject(TokenFails):
 		http.Error(w, "scripted failure", http.StatusInternalServerError)
 	case p.shouldInject(TokenRedirect):
 		http.Redirect(w, r, p.foreignURL(), http.StatusTemporaryRedirect)
 	case p.shouldInject(TokenHuge):
-		writeHuge(w)
+		writeOversizedJSON(w)
 	default:
 		return false
 	}
 	return true
 }
 
-// redeem consumes an authorization code and checks the client, redirect URI and PKCE verifier (RFC 6749 section 4.1.3,
+// redeemCode consumes an authorization code and checks the client, redirect URI and PKCE verifier (RFC 6749 section 4.1.3,
 // RFC 7636 section 4.6). A failed attempt also consumes the code.
-func (p *Provider) redeem(code, client string, form url.Values) (grant, bool) {
+func (p *Provider) redeemCode(code, client string, form url.Values) (grant, bool) {
 	reusable := p.shouldInject(CodeReusable)
 	p.mu.Lock()
 	g, ok := p.codes[code]

@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// userinfo serves the UserInfo endpoint (OpenID Connect Core, section 5.3).
-func (p *Provider) userinfo(w http.ResponseWriter, r *http.Request) {
+// handleUserInfo serves the UserInfo endpoint (OpenID Connect Core, section 5.3).
+func (p *Provider) handleUserInfo(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case p.shouldInject(UserinfoFails):
 		http.Error(w, "scripted failure", http.StatusInternalServerError)
 		return
 	case p.shouldInject(UserinfoHuge):
-		writeHuge(w)
+		writeOversizedJSON(w)
 		return
 	}
 	user, g, ok := p.authenticateBearer(r)

@@ -141,9 +141,9 @@ func (c *Client) Metadata(ctx context.Context, issuer string) (*Metadata, error)
 	return p.meta.get(ctx)
 }
 
-// Userinfo calls the UserInfo endpoint with an access token (OpenID Connect Core §5.3) and returns the response body
+// FetchUserInfo calls the UserInfo endpoint with an access token (OpenID Connect Core §5.3) and returns the response body
 // without verifying it. Any error is an *Error.
-func (c *Client) Userinfo(ctx context.Context, meta *Metadata, accessToken string) ([]byte, error) {
+func (c *Client) FetchUserInfo(ctx context.Context, meta *Metadata, accessToken string) ([]byte, error) {
 	resp, err := c.fetch.get(ctx, endpointUserinfo, meta.UserinfoEndpoint, accessToken)
 	if err != nil {
 		return nil, err

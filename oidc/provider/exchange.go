@@ -13,8 +13,8 @@ import (
 
 const assertionType = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer" // RFC 7523 §2.2
 
-// Exchange holds the parameters of an authorization code exchange at the token endpoint (OpenID Connect Core §3.1.3).
-type Exchange struct {
+// ExchangeRequest holds the parameters of an authorization code exchange at the token endpoint (OpenID Connect Core §3.1.3).
+type ExchangeRequest struct {
 	Code        string
 	Verifier    string // PKCE code verifier
 	RedirectURI string
@@ -30,8 +30,8 @@ type Tokens struct {
 	Access string
 }
 
-// Exchange exchanges an authorization code for tokens. It does not retry. Any error is an *Error.
-func (c *Client) Exchange(ctx context.Context, meta *Metadata, e *Exchange) (Tokens, error) {
+// ExchangeCode exchanges an authorization code for tokens. It does not retry. Any error is an *Error.
+func (c *Client) ExchangeCode(ctx context.Context, meta *Metadata, e *ExchangeRequest) (Tokens, error) {
 	form := url.Values{
 		"grant_type": {"authorization_code"}, "code": {e.Code}, "redirect_uri": {e.RedirectURI}, "code_verifier": {e.Verifier},
 	}
@@ -64,7 +64,7 @@ func (c *Client) Exchange(ctx context.Context, meta *Metadata, e *Exchange) (Tok
 // parseTokenResponse parses a token response, regardless of its content type. It accepts both JSON and form encoding,
 // because some identity providers predate the standard and send a form.
 func parseTokenResponse(resp *response) (Tokens, error) {
-	member, ok := parseMembers(resp.body)
+	member, ok := parseResponseFields(resp.body)
 	if code := member("error"); resp.status/100 != 2 || code != "" {
 		failure := resp.toError(resp.errorKind(Rejected), nil)
 		failure.Code, failure.Description = code, member("error_description")
@@ -77,10 +77,10 @@ func parseTokenResponse(resp *response) (Tokens, error) {
 	return tokens, nil
 }
 
-// parseMembers parses the body as a JSON object, or as a form that contains a token. It reports whether parsing
+// parseResponseFields parses the body as a JSON object, or as a form that contains a token. It reports whether parsing
 // succeeded. The returned function looks up string values by name. Values of other types are ignored. In particular,
 // expires_in is not needed, and some identity providers encode it incorrectly.
-func parseMembers(body []byte) (lookup func(name string) string, ok bool) {
+func parseResponseFields(body []byte) (lookup func(name string) string, ok bool) {
 	var members map[string]json.RawMessage
 	if json.Unmarshal(body, &members) == nil && members != nil {
 		return func(name string) string {

@@ -65,7 +65,7 @@ func TestExchange_parsesTokenResponses(t *testing.T) {
 			status = test.status
 			contentType = test.contentType
 			body = test.body
-			got, err := client.Exchange(t.Context(), &Metadata{TokenEndpoint: server.URL}, &Exchange{
+			got, err := client.ExchangeCode(t.Context(), &Metadata{TokenEndpoint: server.URL}, &ExchangeRequest{
 				Code: "c", Verifier: "v", ClientID: "the client", Secret: seal.NewSecret("s&cret"), Basic: true,
 			})
 			if got != test.want || (err == nil) != (test.want != Tokens{}) {
@@ -101,9 +101,9 @@ func TestError_logsOnlyResponseMetadata(t *testing.T) {
 	}
 }
 
-// TestReadMetadata checks that a string is accepted as a list with one element, and that an invalid field does not
+// TestDecodeMetadata checks that a string is accepted as a list with one element, and that an invalid field does not
 // affect the other fields.
-func TestReadMetadata(t *testing.T) {
+func TestDecodeMetadata(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"issuer":"i","id_token_signing_alg_values_supported":"ES256"}`:                                                "i [ES256] false",
 		`{"issuer":"i","id_token_signing_alg_values_supported":["ES256","RS256"]}`:                                      "i [ES256 RS256] false",

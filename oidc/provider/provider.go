@@ -89,16 +89,18 @@ func (p *Provider) updateSkew(resp *response, now time.Time) {
 	}
 }
 
-// Clock returns the estimated time on the identity provider's clock. Client assertions use this time, because the
+// EstimatedTime returns the estimated time on the identity provider's clock. Client assertions use this time, because the
 // identity provider validates them against its own clock.
-func (p *Provider) Clock(now time.Time) time.Time {
+func (p *Provider) EstimatedTime(now time.Time) time.Time {
 	return now.Add(time.Duration(p.skew.Load()) * time.Second)
 }
 
-// NewerMetadata tries to fetch a newer discovery document. Callers use it when the current document lacks something
+// FetchNewerMetadata tries to fetch a newer discovery document. Callers use it when the current document lacks something
 // they need. It contacts the identity provider at most once every 30 seconds. In between, it returns the current
 // document.
-func (p *Provider) NewerMetadata(ctx context.Context) (*Metadata, error) { return p.meta.getNewer(ctx) }
+func (p *Provider) FetchNewerMetadata(ctx context.Context) (*Metadata, error) {
+	return p.meta.getNewer(ctx)
+}
 
 // KeySet returns a KeySet for verifying one token with the given alg and kid headers.
 func (p *Provider) KeySet(alg, id string) *KeySet { return &KeySet{keys: p.keys, alg: alg, id: id} }

@@ -47,7 +47,7 @@ func (c *Client) Refresh(ctx context.Context) error {
 		}
 		wg.Go(func() {
 			defer func() { <-sem }()
-			if !c.refresh(ctx, issuer) {
+			if !c.refreshIssuer(ctx, issuer) {
 				failed.Add(1)
 			}
 		})
@@ -59,7 +59,7 @@ func (c *Client) Refresh(ctx context.Context) error {
 	return ctx.Err()
 }
 
-func (c *Client) refresh(ctx context.Context, issuer string) bool {
+func (c *Client) refreshIssuer(ctx context.Context, issuer string) bool {
 	p := c.Provider(issuer)
 	err := p.meta.refresh(ctx, metadataRefreshAge, maxRefreshInterval)
 	if keysErr := p.keys.refresh(ctx, keysRefreshAge, maxRefreshInterval); err == nil {

@@ -75,7 +75,7 @@ func storedCopy(view *state.View, key documentKey) directory.ProviderCopy {
 
 // logMovedEndpoints logs a warning and increments a metric if any endpoint has moved to another host.
 func (s *ledgerStore) logMovedEndpoints(ctx context.Context, issuer string, old, latest rawDocument) {
-	moves := movedEndpoints(old.text, latest.text)
+	moves := findMovedEndpoints(old.text, latest.text)
 	view, err := s.viewer.View(ctx, state.Local())
 	if err != nil || len(moves) == 0 {
 		return
@@ -126,7 +126,7 @@ func newPutCommand(view *state.View, doc pendingDocument) *command.PutProvider {
 	}
 	put.Text = doc.text
 	if doc.document == directory.ProviderMetadata {
-		put.Moves = movedEndpoints(stored.Text, put.Text)
+		put.Moves = findMovedEndpoints(stored.Text, put.Text)
 	}
 	return put
 }
@@ -192,8 +192,8 @@ func (s *ledgerStore) writeWithRetry(ctx context.Context, doc pendingDocument) e
 	return err
 }
 
-// movedEndpoints returns the endpoints whose host differs between two discovery documents.
-func movedEndpoints(old, latest string) []directory.ProviderMove {
+// findMovedEndpoints returns the endpoints whose host differs between two discovery documents.
+func findMovedEndpoints(old, latest string) []directory.EndpointMove {
 	before, err := decodeMetadata([]byte(old))
 	if err != nil {
 		return nil
@@ -202,7 +202,7 @@ func movedEndpoints(old, latest string) []directory.ProviderMove {
 	if err != nil {
 		return nil
 	}
-	var moves []directory.ProviderMove
+	var moves []directory.EndpointMove
 	for _, endpoint := range []struct{ name, before, after string }{
 		{"authorization_endpoint", before.AuthorizationEndpoint, after.AuthorizationEndpoint},
 		{"token_endpoint", before.TokenEndpoint, after.TokenEndpoint},
@@ -210,7 +210,7 @@ func movedEndpoints(old, latest string) []directory.ProviderMove {
 		{"jwks_uri", before.KeysURL, after.KeysURL},
 		{"end_session_endpoint", before.EndSessionEndpoint, after.EndSessionEndpoint},
 	} {
-		move := directory.ProviderMove{Endpoint: endpoint.name, From: hostOf(endpoint.before), To: hostOf(endpoint.after)}
+		move := directory.EndpointMove{Endpoint: endpoint.name, From: hostOf(endpoint.before), To: hostOf(endpoint.after)}
 		if endpoint.before != "" && move.From != move.To {
 			moves = append(moves, move)
 		}
@@ -230,7 +230,7 @@ func hostOf(address string) string {
 // connectionIDs returns the IDs of up to maxLoggedConnections connections to an issuer.
 func connectionIDs(view *state.View, issuer string) []directory.ConnectionID {
 	var ids []directory.ConnectionID
-	for connection := range view.ConnectionsTo(issuer) {
+	for connection := range view.ConnectionsByIssuer(issuer) {
 		if ids = append(ids, connection.ID); len(ids) == maxLoggedConnections {
 			break
 		}

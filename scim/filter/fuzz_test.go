@@ -30,7 +30,7 @@ func sampleUsers(t testing.TB) []schema.Object {
 // FuzzFilter checks that every input either parses or causes a SCIM error. It also checks that parsing a filter's
 // canonical form yields an equivalent filter with the same canonical form.
 func FuzzFilter(f *testing.F) {
-	for _, text := range append(scimtest.Corpus(f).Filters, scimtest.FuzzSeeds(scimtest.HostileFilters())...) {
+	for _, text := range append(scimtest.EmbeddedSeeds(f).Filters, scimtest.FuzzSeeds(scimtest.HostileFilters())...) {
 		f.Add(text)
 	}
 	for _, text := range scimtest.FuzzSeeds(scimtest.ExtremeFilters()) {
@@ -48,11 +48,11 @@ func FuzzFilter(f *testing.F) {
 	objects := sampleUsers(f)
 	f.Fuzz(func(t *testing.T, text string) {
 		defer scimtest.LimitCPUTime(t, text)()
-		if _, _, err := ParseRoot([]*schema.ResourceType{user, group}, text, schema.Strict()); !isFilterError(err) {
+		if _, _, err := ParseRoot([]*schema.ResourceType{user, group}, text, schema.Strict()); !isNilOrFilterError(err) {
 			t.Fatalf("%q at the root: %v", text, err)
 		}
 		n, _, err := Parse(user, text, schema.Interop())
-		if !isFilterError(err) {
+		if !isNilOrFilterError(err) {
 			t.Fatalf("%q: %v", text, err)
 		}
 		if err == nil {
@@ -64,7 +64,7 @@ func FuzzFilter(f *testing.F) {
 // isTooDeep reports whether err is the error for too many levels of nesting.
 func isTooDeep(err error) bool { return strings.Contains(err.Error(), "levels") }
 
-func isFilterError(err error) bool {
+func isNilOrFilterError(err error) bool {
 	return err == nil || scimType(err) == schema.InvalidFilter || scimType(err) == schema.Sensitive
 }
 
@@ -92,7 +92,7 @@ func checkRoundTrip(t *testing.T, rt *schema.ResourceType, n Node, objects []sch
 // FuzzPath checks that every input either parses or causes a SCIM error, and that the canonical form of a path is
 // stable.
 func FuzzPath(f *testing.F) {
-	for _, text := range append(scimtest.Corpus(f).Paths, scimtest.FuzzSeeds(scimtest.HostilePaths())...) {
+	for _, text := range append(scimtest.EmbeddedSeeds(f).Paths, scimtest.FuzzSeeds(scimtest.HostilePaths())...) {
 		f.Add(text)
 	}
 	f.Add(`urn:ietf:params:scim:schemas:extension:enterprise:2.0:User:manager.value`)
@@ -119,13 +119,13 @@ func FuzzPath(f *testing.F) {
 	})
 }
 
-// TestHostile checks that the parsers reject malicious input, and accept harmless filters that look suspicious.
-func TestHostile(t *testing.T) {
+// TestParse_rejectsMaliciousInput checks that the parsers reject malicious input, and accept harmless filters that look suspicious.
+func TestParse_rejectsMaliciousInput(t *testing.T) {
 	user := schema.User()
 	for _, d := range []schema.Dialect{schema.Interop(), schema.Strict()} {
 		for _, in := range scimtest.HostileFilters() {
 			done := scimtest.LimitCPUTime(t, in.Name)
-			if _, _, err := Parse(user, in.Text, d); err == nil || !isFilterError(err) {
+			if _, _, err := Parse(user, in.Text, d); err == nil || !isNilOrFilterError(err) {
 				t.Errorf("filter, %s: %v", in.Name, err)
 			}
 			done()

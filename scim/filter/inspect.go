@@ -46,21 +46,21 @@ func appendEqualities(n Node, prefix string, out []equality) []equality {
 	return out
 }
 
-// Equal returns a filter of the form `attribute eq "text"`.
-func Equal(a *schema.Attribute, text string) Compare {
+// NewEquality returns a filter of the form `attribute eq "text"`.
+func NewEquality(a *schema.Attribute, text string) Compare {
 	c := Compare{Ref: schema.Ref{Attr: a}, Op: Eq}
 	c.setString(text)
 	return c
 }
 
-// Values returns the values that a filter selects for the named attribute. The filter must consist only of "eq"
+// SelectedValues returns the values that a filter selects for the named attribute. The filter must consist only of "eq"
 // comparisons on that attribute, as in members[value eq "a" or value eq "b"]. Comparisons joined by "or" yield the
 // union of their values, and those joined by "and" yield the intersection.
-func Values(n Node, name string) (values []string, ok bool) {
+func SelectedValues(n Node, name string) (values []string, ok bool) {
 	switch n := n.(type) {
 	case Or:
 		for _, child := range n {
-			inner, ok := Values(child, name)
+			inner, ok := SelectedValues(child, name)
 			if !ok {
 				return nil, false
 			}
@@ -69,7 +69,7 @@ func Values(n Node, name string) (values []string, ok bool) {
 		return values, true
 	case And:
 		for i, child := range n {
-			inner, ok := Values(child, name)
+			inner, ok := SelectedValues(child, name)
 			if !ok {
 				return nil, false
 			}
@@ -110,9 +110,9 @@ func CountTerms(n Node) int {
 	return 1
 }
 
-// Attributes returns the top-level resource keys that a filter refers to, without duplicates. Each key is the name of a
+// ReferencedAttributes returns the top-level resource keys that a filter refers to, without duplicates. Each key is the name of a
 // common or core attribute, or the URN of an extension.
-func Attributes(n Node) []string {
+func ReferencedAttributes(n Node) []string {
 	var names []string
 	var walk func(n Node)
 	add := func(ref schema.Ref) {

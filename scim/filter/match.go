@@ -47,11 +47,11 @@ func (p Present) match(o schema.Object) bool { return isPresent(p.Ref, o) }
 
 // isPresent implements the pr operator.
 func isPresent(ref schema.Ref, o schema.Object) bool {
-	return anyValue(ref, o, func(v any) bool { return !ref.Target().IsEmpty(v) })
+	return anyValueMatches(ref, o, func(v any) bool { return !ref.Target().IsEmpty(v) })
 }
 
 func (p ValuePath) match(o schema.Object) bool {
-	return anyValue(p.Ref, o, func(element any) bool { return MatchElement(p.Filter, element) })
+	return anyValueMatches(p.Ref, o, func(element any) bool { return MatchElement(p.Filter, element) })
 }
 
 func (c Compare) match(o schema.Object) bool {
@@ -62,9 +62,9 @@ func (c Compare) match(o schema.Object) bool {
 		return schema.IsPrimary(o) == (c.Op == Ne)
 	}
 	if c.Op == Ne {
-		return !anyValue(c.Ref, o, func(v any) bool { return c.matchValue(Eq, v) })
+		return !anyValueMatches(c.Ref, o, func(v any) bool { return c.matchValue(Eq, v) })
 	}
-	return anyValue(c.Ref, o, func(v any) bool { return c.matchValue(c.Op, v) })
+	return anyValueMatches(c.Ref, o, func(v any) bool { return c.matchValue(c.Op, v) })
 }
 
 // StringAttribute returns the attribute's name if the comparison depends only on one stored, single-valued string
@@ -74,15 +74,15 @@ func (c Compare) StringAttribute() (attribute string, ok bool) {
 	a := c.Ref.Attr
 	_, isText := c.Value.(string)
 	ok = isText && c.Op != Ne && c.Ref.URN == "" && c.Ref.Sub == nil && a.Type == schema.TypeString && !a.MultiValued &&
-		a.Stored()
+		a.IsStored()
 	return a.Name, ok
 }
 
 // MatchString reports whether a string value satisfies the comparison.
 func (c Compare) MatchString(text string) bool { return c.matchValue(c.Op, text) }
 
-// anyValue reports whether the test function returns true for any value of the given attribute.
-func anyValue(ref schema.Ref, o schema.Object, test func(any) bool) bool {
+// anyValueMatches reports whether the test function returns true for any value of the given attribute.
+func anyValueMatches(ref schema.Ref, o schema.Object, test func(any) bool) bool {
 	if ref.URN != "" {
 		o, _ = o[ref.URN].(schema.Object)
 	}
@@ -128,7 +128,7 @@ func (c Compare) matchValue(op Op, v any) bool {
 			return compareText(op, stored, c.folded)
 		}
 		if op == Co {
-			return schema.Contains(stored, c.folded)
+			return schema.ContainsFolded(stored, c.folded)
 		}
 		return compareText(op, schema.Fold(stored), c.folded)
 	}

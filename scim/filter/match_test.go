@@ -171,7 +171,7 @@ func TestSort(t *testing.T) {
 		slices.SortStableFunc(list, func(a, b schema.Object) int { return s.Compare(s.Key(a), s.Key(b)) })
 		var got []string
 		for _, o := range list {
-			got = append(got, schema.String(o, "userName"))
+			got = append(got, schema.GetString(o, "userName"))
 		}
 		if strings.Join(got, " ") != test.want {
 			t.Errorf("%s %s: got %v, want %s", test.by, test.order, got, test.want)

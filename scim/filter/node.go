@@ -81,7 +81,7 @@ type ValuePath struct {
 }
 
 func (a And) String() string {
-	return join(a, " and ", func(child Node) bool {
+	return joinNodes(a, " and ", func(child Node) bool {
 		switch child.(type) {
 		case And, Or:
 			return true
@@ -91,13 +91,13 @@ func (a And) String() string {
 }
 
 func (or Or) String() string {
-	return join(or, " or ", func(child Node) bool {
+	return joinNodes(or, " or ", func(child Node) bool {
 		_, nested := child.(Or)
 		return nested
 	})
 }
 
-func join(nodes []Node, word string, needsParens func(Node) bool) string {
+func joinNodes(nodes []Node, word string, needsParens func(Node) bool) string {
 	parts := make([]string, len(nodes))
 	for i, child := range nodes {
 		parts[i] = child.String()

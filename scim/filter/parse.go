@@ -29,7 +29,7 @@ func ParseRoot(types []*schema.ResourceType, text string, d schema.Dialect) ([]N
 			return nil, nil, err
 		}
 		nodes[i] = n
-		quirks.Add(used)
+		quirks.RecordAll(used)
 	}
 	return nodes, quirks, nil
 }
@@ -155,7 +155,7 @@ func (p *parser) parseTerm() (Node, error) {
 	if name == "" {
 		return nil, p.errorf("expected an attribute name")
 	}
-	ref, err := p.resolve(start, name)
+	ref, err := p.resolveAttribute(start, name)
 	if err != nil {
 		return nil, err
 	}
@@ -173,9 +173,9 @@ func (p *parser) typeForNames() *schema.ResourceType {
 	return p.types[0]
 }
 
-// resolve looks up an attribute name. Inside brackets, the name refers to a sub-attribute of the element. Otherwise, it
+// resolveAttribute looks up an attribute name. Inside brackets, the name refers to a sub-attribute of the element. Otherwise, it
 // refers to an attribute of the resource type.
-func (p *parser) resolve(start int, name string) (schema.Ref, error) {
+func (p *parser) resolveAttribute(start int, name string) (schema.Ref, error) {
 	if p.element != nil {
 		if sub := p.elementAttribute(p.element, name); sub != nil {
 			return schema.Ref{Attr: sub}, nil
@@ -204,7 +204,7 @@ func isSecret(ref schema.Ref) bool {
 // elementAttribute looks up a sub-attribute by name. The name may be qualified with the name of the parent attribute.
 // The elements of a simple multi-valued attribute have one implicit sub-attribute, "value".
 func (p *parser) elementAttribute(a *schema.Attribute, name string) *schema.Attribute {
-	if sub := a.Sub(name); sub != nil {
+	if sub := a.SubAttribute(name); sub != nil {
 		return sub
 	}
 	if ref, ok := p.types[0].Find(name); ok && ref.Attr == a && ref.Sub != nil {
@@ -345,7 +345,7 @@ const invalidUnquotedChars = "%&;{}<>`´" + doubleQuotes + singleQuotes
 // newComparison checks that the operator and operand are valid for the attribute's type, and returns the comparison.
 func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node, error) {
 	if a := ref.Target(); a.Type == schema.TypeComplex {
-		value := a.Sub("value")
+		value := a.SubAttribute("value")
 		if value == nil {
 			return nil, errors.New(ref.String() + " is complex and has no value; name a sub-attribute")
 		}

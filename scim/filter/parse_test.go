@@ -258,12 +258,12 @@ func TestAttributes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := Attributes(n); !slices.Equal(got, want) {
+		if got := ReferencedAttributes(n); !slices.Equal(got, want) {
 			t.Errorf("%s: %q", text, got)
 		}
 	}
 	n, _, err := Parse(schema.User(), schema.EnterpriseURN+`:manager.value pr`, schema.Interop())
-	if got := Attributes(n); err != nil || !slices.Equal(got, []string{schema.EnterpriseURN}) {
+	if got := ReferencedAttributes(n); err != nil || !slices.Equal(got, []string{schema.EnterpriseURN}) {
 		t.Errorf("an extension: %q, %v", got, err)
 	}
 }
@@ -278,7 +278,7 @@ func TestValues(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		values, ok := Values(path.Filter, "value")
+		values, ok := SelectedValues(path.Filter, "value")
 		if got := strings.Join(values, " "); got != want && ok || ok != (want != "") {
 			t.Errorf("%s: %q %v", text, got, ok)
 		}

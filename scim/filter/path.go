@@ -83,7 +83,7 @@ func (p *parser) parsePathFilter(path *Path) error {
 	}
 	start := p.pos
 	name := p.scanName(nil)
-	if path.Sub = path.Attr.Sub(name); path.Sub == nil {
+	if path.Sub = path.Attr.SubAttribute(name); path.Sub == nil {
 		return p.errorfAt(start, "%s has no sub-attribute %s", path.Attr.Name, schema.Quote(name))
 	}
 	return nil

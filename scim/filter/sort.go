@@ -26,7 +26,7 @@ func ParseSort(rt *schema.ResourceType, sortBy, sortOrder string) (Sort, error) 
 		return Sort{}, schema.NewError(schema.InvalidPath, "", "sortBy: %s", rt.ExplainUnresolved(sortBy))
 	}
 	if a := ref.Target(); a.Type == schema.TypeComplex {
-		if ref.Sub = a.Sub("value"); ref.Sub == nil {
+		if ref.Sub = a.SubAttribute("value"); ref.Sub == nil {
 			return Sort{}, schema.NewError(schema.InvalidPath, "", "sortBy: %s is complex; name a sub-attribute", ref)
 		}
 	}
@@ -114,7 +114,7 @@ func (s Sort) MinimalObject(o schema.Object) schema.Object {
 // sortValue returns the value to sort by: the preferred element if v is a list, and otherwise v itself.
 func sortValue(v any) any {
 	if list, ok := v.([]any); ok {
-		return schema.Preferred(list)
+		return schema.PrimaryOrFirst(list)
 	}
 	return v
 }

@@ -29,15 +29,15 @@ type authorizationCode struct {
 
 // Operations returns the API operations that the service implements.
 func (s *Service) Operations() []api.Handler {
-	return []api.Handler{api.Bind(api.Do.ApproveScimClient, s.Approve)}
+	return []api.Handler{api.Bind(api.Do.ApproveScimClient, s.IssueApprovalCode)}
 }
 
-// Approve issues an approval code for one of the organization's clients. The code must be entered on the authorization
+// IssueApprovalCode issues an approval code for one of the organization's clients. The code must be entered on the authorization
 // page within ApprovalTTL, and can be used only once to obtain tokens. The error has one of these kinds:
 //   - KindNotFound if the client does not exist
 //   - KindConflict if the client has no redirect URI or the organization cannot use SCIM
 //   - KindUnavailable if this node cannot serve requests
-func (s *Service) Approve(ctx context.Context, call api.Call, _ api.None) (api.ScimClientApproval, error) {
+func (s *Service) IssueApprovalCode(ctx context.Context, call api.Call, _ api.None) (api.ScimClientApproval, error) {
 	view, err := s.confirmedView(ctx)
 	if err != nil {
 		return api.ScimClientApproval{}, err

@@ -60,10 +60,10 @@ var ErrApproval = directory.Errorf(directory.KindForbidden, FieldApproval,
 	"this approval code is not valid: it belongs to another client, has already been used, or is older than %d minutes",
 	int(ApprovalTTL.Minutes()))
 
-// Decide completes an authorization request with the user's decision. It returns the URL that delivers the
+// CompleteAuthorization completes an authorization request with the user's decision. It returns the URL that delivers the
 // authorization code to the client. If the user denied the request, Decide returns an access_denied error with Redirect
 // set. It can also return ErrApproval or any error that Authorize returns.
-func (s *Service) Decide(ctx context.Context, values url.Values) (location string, err error) {
+func (s *Service) CompleteAuthorization(ctx context.Context, values url.Values) (location string, err error) {
 	defer s.countRequest("decide", &err)
 	view, err := s.confirmedView(ctx)
 	if err != nil {
@@ -78,7 +78,7 @@ func (s *Service) Decide(ctx context.Context, values url.Values) (location strin
 	}
 	var a approval
 	err = openForClient(s.approvals, q.client, values.Get(FieldApproval), &a)
-	if err != nil || s.now() >= a.Expires || view.TransactionUsed(a.replayHash()) {
+	if err != nil || s.now() >= a.Expires || view.IsTransactionUsed(a.replayHash()) {
 		return "", ErrApproval
 	}
 	sum := sha256.Sum256([]byte(q.Redirect.String()))

@@ -32,7 +32,7 @@ func checkSCIMEnabled(view *state.View, org directory.OrganizationID) *authserve
 		return authserver.NewError(authserver.CodeUnauthorizedClient, "the organization no longer exists")
 	}
 	o := d.Record()
-	switch view.Settings().SCIMBlockOf(o) { // a pause is not an error, because the tokens work again when SCIM resumes
+	switch view.Settings().SCIMBlockReasonFor(o) { // a pause is not an error, because the tokens work again when SCIM resumes
 	case directory.SCIMBlockedByState:
 		return authserver.NewError(authserver.CodeUnauthorizedClient,
 			"SCIM is not active for this organization: its status is %s", o.SCIM)

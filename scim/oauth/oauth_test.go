@@ -42,10 +42,10 @@ func clientCall(org directory.OrganizationID, id directory.SCIMClientID) api.Cal
 	return api.Call{Organization: string(org), ID: string(id)}
 }
 
-// approve creates an approval code for the okta client and returns it.
-func (h *harness) approve() string {
+// createApprovalCode creates an approval code for the okta client and returns it.
+func (h *harness) createApprovalCode() string {
 	h.t.Helper()
-	approval, err := h.Approve(h.t.Context(), clientCall(acme, okta), api.None{})
+	approval, err := h.IssueApprovalCode(h.t.Context(), clientCall(acme, okta), api.None{})
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -58,15 +58,15 @@ func (h *harness) approve() string {
 // obtainCode submits an approval code on the authorization page and returns the resulting authorization code.
 func (h *harness) obtainCode(approval string, pairs ...string) string {
 	h.t.Helper()
-	location, err := h.Decide(h.t.Context(), authorizeParams(append(pairs, oauth.FieldApproval, approval)...))
+	location, err := h.CompleteAuthorization(h.t.Context(), authorizeParams(append(pairs, oauth.FieldApproval, approval)...))
 	if err != nil {
 		h.t.Fatal(err)
 	}
 	return mustParseURL(h.t, location).Query().Get("code")
 }
 
-func (h *harness) exchange(code string, pairs ...string) (oauth.Tokens, error) {
-	return h.Token(h.t.Context(),
+func (h *harness) exchangeCode(code string, pairs ...string) (oauth.Tokens, error) {
+	return h.IssueTokens(h.t.Context(),
 		clientRequest(okta, append(pairs, "grant_type", "authorization_code", "code", code, "redirect_uri", callback)...))
 }
 
@@ -79,8 +79,8 @@ func mustParseURL(t testing.TB, rawURL string) *url.URL {
 	return u
 }
 
-// wantCode fails the test unless err is an OAuth error with the given code, and returns that error.
-func wantCode(t testing.TB, err error, code authserver.Code) *authserver.Error {
+// requireOAuthError fails the test unless err is an OAuth error with the given code, and returns that error.
+func requireOAuthError(t testing.TB, err error, code authserver.Code) *authserver.Error {
 	t.Helper()
 	oauthErr, ok := errors.AsType[*authserver.Error](err)
 	if !ok || oauthErr.Code != code {
@@ -91,7 +91,7 @@ func wantCode(t testing.TB, err error, code authserver.Code) *authserver.Error {
 
 func TestClientCredentials(t *testing.T) {
 	h := newHarness(t)
-	tokens, err := h.Token(t.Context(), clientRequest(daemon, "grant_type", "client_credentials"))
+	tokens, err := h.IssueTokens(t.Context(), clientRequest(daemon, "grant_type", "client_credentials"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -179,14 +179,14 @@ func TestClientAuthentication(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := h.Token(t.Context(), c.request)
+			_, err := h.IssueTokens(t.Context(), c.request)
 			if c.want == "" {
 				if err != nil {
 					t.Error(err)
 				}
 				return
 			}
-			wantCode(t, err, c.want)
+			requireOAuthError(t, err, c.want)
 		})
 	}
 }
@@ -219,9 +219,9 @@ func TestService_requiresSCIMEnabled(t *testing.T) {
 				h.MustApply("", &command.PutSettings{SettingsFields: command.SettingsFields{Plans: c.plans}})
 			}
 			h.putOrganization(acme, c.change, false)
-			_, tokenErr := h.Token(t.Context(), clientRequest(daemon, "grant_type", "client_credentials"))
+			_, tokenErr := h.IssueTokens(t.Context(), clientRequest(daemon, "grant_type", "client_credentials"))
 			_, pageErr := h.Authorize(t.Context(), authorizeParams())
-			_, approvalErr := h.Approve(t.Context(), clientCall(acme, okta), api.None{})
+			_, approvalErr := h.IssueApprovalCode(t.Context(), clientCall(acme, okta), api.None{})
 			if c.want == "" {
 				if err := errors.Join(tokenErr, pageErr, approvalErr); err != nil {
 					t.Error(err)
@@ -229,7 +229,7 @@ func TestService_requiresSCIMEnabled(t *testing.T) {
 				return
 			}
 			for _, err := range []error{tokenErr, pageErr} {
-				if oauthErr := wantCode(t, err, authserver.CodeUnauthorizedClient); !strings.Contains(oauthErr.Detail, c.want) {
+				if oauthErr := requireOAuthError(t, err, authserver.CodeUnauthorizedClient); !strings.Contains(oauthErr.Detail, c.want) {
 					t.Errorf("detail %q does not contain %q", oauthErr.Detail, c.want)
 				}
 			}
@@ -251,8 +251,8 @@ func TestAuthorizationCode(t *testing.T) {
 		t.Errorf("unexpected authorization prompt %+v", q)
 	}
 	values := q.Parameters
-	values.Set(oauth.FieldApproval, " "+h.approve()+"\n")
-	location, err := h.Decide(t.Context(), values)
+	values.Set(oauth.FieldApproval, " "+h.createApprovalCode()+"\n")
+	location, err := h.CompleteAuthorization(t.Context(), values)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -262,7 +262,7 @@ func TestAuthorizationCode(t *testing.T) {
 		query.Get("state") != "a b&c" || query.Get("iss") != issuer {
 		t.Errorf("unexpected redirect %s", location)
 	}
-	tokens, err := h.exchange(query.Get("code"))
+	tokens, err := h.exchangeCode(query.Get("code"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -272,7 +272,7 @@ func TestAuthorizationCode(t *testing.T) {
 	h.Advance(30 * 24 * time.Hour)
 	refresh := clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal())
 	for range 2 {
-		refreshed, err := h.Token(t.Context(), refresh)
+		refreshed, err := h.IssueTokens(t.Context(), refresh)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -280,11 +280,11 @@ func TestAuthorizationCode(t *testing.T) {
 			t.Errorf("refreshed %v", refreshed)
 		}
 	}
-	_, err = h.Token(t.Context(),
+	_, err = h.IssueTokens(t.Context(),
 		clientRequest(daemon, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
-	wantCode(t, err, authserver.CodeInvalidGrant)
-	_, err = h.Token(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Access.Reveal()))
-	wantCode(t, err, authserver.CodeInvalidGrant)
+	requireOAuthError(t, err, authserver.CodeInvalidGrant)
+	_, err = h.IssueTokens(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Access.Reveal()))
+	requireOAuthError(t, err, authserver.CodeInvalidGrant)
 }
 
 // An authorization code is bound to the client, redirect URI and PKCE challenge of its request. It is rejected after it
@@ -295,8 +295,8 @@ func TestAuthorizationCode_isBoundToRequest(t *testing.T) {
 		return clientRequest(client, append(pairs, "grant_type", "authorization_code", "code", code)...)
 	}
 	challenge := []string{"code_challenge", pkce, "code_challenge_method", "S256"}
-	plain := h.obtainCode(h.approve())
-	challenged := h.obtainCode(h.approve(), challenge...)
+	plain := h.obtainCode(h.createApprovalCode())
+	challenged := h.obtainCode(h.createApprovalCode(), challenge...)
 	for name, c := range map[string]authserver.Request{
 		"client of another organization":        grant(outsider, plain, "redirect_uri", callback),
 		"other client of the same organization": grant(daemon, plain, "redirect_uri", callback),
@@ -308,58 +308,58 @@ func TestAuthorizationCode_isBoundToRequest(t *testing.T) {
 			verifier+"x"),
 		"challenge as its verifier": grant(okta, challenged, "redirect_uri", callback, "code_verifier", pkce),
 		"no code":                   grant(okta, "", "redirect_uri", callback),
-		"an approval":               grant(okta, h.approve(), "redirect_uri", callback),
+		"an approval":               grant(okta, h.createApprovalCode(), "redirect_uri", callback),
 		"a changed code":            grant(okta, plain[:len(plain)-8]+"AAAAAAAA", "redirect_uri", callback),
 		"a long code":               grant(okta, strings.Repeat("A", 5000), "redirect_uri", callback),
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := h.Token(t.Context(), c)
-			wantCode(t, err, authserver.CodeInvalidGrant)
+			_, err := h.IssueTokens(t.Context(), c)
+			requireOAuthError(t, err, authserver.CodeInvalidGrant)
 		})
 	}
 	for code, extra := range map[string][]string{plain: nil, challenged: {"code_verifier", verifier}} {
-		if _, err := h.exchange(code, extra...); err != nil {
+		if _, err := h.exchangeCode(code, extra...); err != nil {
 			t.Error("a rejected exchange consumed the code:", err)
 		}
 	}
-	late := h.obtainCode(h.approve())
+	late := h.obtainCode(h.createApprovalCode())
 	h.Advance(oauth.CodeTTL + time.Second)
-	_, err := h.exchange(late)
-	wantCode(t, err, authserver.CodeInvalidGrant)
+	_, err := h.exchangeCode(late)
+	requireOAuthError(t, err, authserver.CodeInvalidGrant)
 }
 
 // Redeeming a second code from the same approval fails, and revokes the tokens that were issued for the first code.
 func TestAuthorizationCode_replayRevokesTokens(t *testing.T) {
 	h := newHarness(t)
-	approval := h.approve()
+	approval := h.createApprovalCode()
 	code, secondCode := h.obtainCode(approval), h.obtainCode(approval)
-	tokens, err := h.exchange(code)
+	tokens, err := h.exchangeCode(code)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = h.exchange(secondCode)
-	wantCode(t, err, authserver.CodeInvalidGrant)
+	_, err = h.exchangeCode(secondCode)
+	requireOAuthError(t, err, authserver.CodeInvalidGrant)
 	if h.isValidSCIMToken(tokens.Access) {
 		t.Error("the access token is still valid after the replay")
 	}
-	_, err = h.Token(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
-	wantCode(t, err, authserver.CodeInvalidGrant)
-	_, err = h.exchange(code) // still rejected, although the refresh token has been revoked
-	wantCode(t, err, authserver.CodeInvalidGrant)
-	if _, err := h.Decide(t.Context(), authorizeParams(oauth.FieldApproval, approval)); !errors.Is(err, oauth.ErrApproval) {
+	_, err = h.IssueTokens(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
+	requireOAuthError(t, err, authserver.CodeInvalidGrant)
+	_, err = h.exchangeCode(code) // still rejected, although the refresh token has been revoked
+	requireOAuthError(t, err, authserver.CodeInvalidGrant)
+	if _, err := h.CompleteAuthorization(t.Context(), authorizeParams(oauth.FieldApproval, approval)); !errors.Is(err, oauth.ErrApproval) {
 		t.Errorf("reusing an approval: got %v, want ErrApproval", err)
 	}
 }
 
 func TestAuthorizationCode_concurrentExchanges(t *testing.T) {
 	h := newHarness(t)
-	code := h.obtainCode(h.approve())
+	code := h.obtainCode(h.createApprovalCode())
 	var mu sync.Mutex
 	var issued []oauth.Tokens
 	var group sync.WaitGroup
 	for range 8 {
 		group.Go(func() {
-			if tokens, err := h.exchange(code); err == nil {
+			if tokens, err := h.exchangeCode(code); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				issued = append(issued, tokens)
@@ -374,22 +374,22 @@ func TestAuthorizationCode_concurrentExchanges(t *testing.T) {
 
 func TestApproval(t *testing.T) {
 	h := newHarness(t)
-	foreign, err := h.Approve(t.Context(), clientCall(globex, outsider), api.None{})
+	foreign, err := h.IssueApprovalCode(t.Context(), clientCall(globex, outsider), api.None{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	old := h.approve()
+	old := h.createApprovalCode()
 	h.Advance(oauth.ApprovalTTL)
 	otherNode := h.newNode(seal.GenerateKeyring())
-	other, err := otherNode.Approve(t.Context(), clientCall(acme, okta), api.None{})
+	other, err := otherNode.IssueApprovalCode(t.Context(), clientCall(acme, okta), api.None{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, approval := range map[string]string{
 		"none": "", "nonsense": "abc", "no base64": "###", "another client's": string(foreign.Code), "expired": old,
-		"sealed with another keyring": string(other.Code), "a code": h.obtainCode(h.approve()),
+		"sealed with another keyring": string(other.Code), "a code": h.obtainCode(h.createApprovalCode()),
 	} {
-		if _, err := h.Decide(t.Context(), authorizeParams(oauth.FieldApproval, approval)); !errors.Is(err, oauth.ErrApproval) {
+		if _, err := h.CompleteAuthorization(t.Context(), authorizeParams(oauth.FieldApproval, approval)); !errors.Is(err, oauth.ErrApproval) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -402,7 +402,7 @@ func TestApproval(t *testing.T) {
 		"unknown":                  {acme, "nobody", directory.KindNotFound},
 		"client needs no approval": {acme, daemon, directory.KindConflict},
 	} {
-		if _, err := h.Approve(t.Context(), clientCall(c.org, c.client), api.None{}); directory.KindOf(err) != c.want {
+		if _, err := h.IssueApprovalCode(t.Context(), clientCall(c.org, c.client), api.None{}); directory.KindOf(err) != c.want {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -440,12 +440,12 @@ func TestAuthorize_redirectsErrorsOnlyToRegisteredURI(t *testing.T) {
 			authorizeParams("state", strings.Repeat("x", 5000)), authserver.CodeInvalidRequest, true,
 		},
 		"denied": {
-			authorizeParams(oauth.FieldDeny, "1", oauth.FieldApproval, h.approve()), authserver.CodeAccessDenied, true,
+			authorizeParams(oauth.FieldDeny, "1", oauth.FieldApproval, h.createApprovalCode()), authserver.CodeAccessDenied, true,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := h.Decide(t.Context(), c.values)
-			oauthErr := wantCode(t, err, c.want)
+			_, err := h.CompleteAuthorization(t.Context(), c.values)
+			oauthErr := requireOAuthError(t, err, c.want)
 			if (oauthErr.Redirect != "") != c.redirected {
 				t.Fatalf("redirect %q", oauthErr.Redirect)
 			}
@@ -467,11 +467,11 @@ func TestAuthorize_redirectsErrorsOnlyToRegisteredURI(t *testing.T) {
 
 func TestRevoke(t *testing.T) {
 	h := newHarness(t)
-	tokens, err := h.exchange(h.obtainCode(h.approve()))
+	tokens, err := h.exchangeCode(h.obtainCode(h.createApprovalCode()))
 	if err != nil {
 		t.Fatal(err)
 	}
-	refreshed, err := h.Token(t.Context(),
+	refreshed, err := h.IssueTokens(t.Context(),
 		clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	if err != nil {
 		t.Fatal(err)
@@ -479,12 +479,12 @@ func TestRevoke(t *testing.T) {
 	bearer, hash := seal.MintToken("dom_eu_")
 	h.MustApply(acme, &command.CreateToken{Tokens: []command.NewToken{{ID: "bearer", Hash: hash, Name: "by hand"}}})
 
-	wantCode(t, h.Revoke(t.Context(), clientRequest(okta)), authserver.CodeInvalidRequest)
-	wantCode(t, h.Revoke(t.Context(), authserver.Request{Form: formValues("token", tokens.Access.Reveal())}),
+	requireOAuthError(t, h.Revoke(t.Context(), clientRequest(okta)), authserver.CodeInvalidRequest)
+	requireOAuthError(t, h.Revoke(t.Context(), authserver.Request{Form: formValues("token", tokens.Access.Reveal())}),
 		authserver.CodeInvalidClient)
-	wantCode(t, h.Revoke(t.Context(), clientRequest(okta, "token", bearer.Reveal())), authserver.CodeUnsupportedToken)
-	wantCode(t, h.Revoke(t.Context(), clientRequest(daemon, "token", tokens.Access.Reveal())), authserver.CodeInvalidGrant)
-	wantCode(t, h.Revoke(t.Context(), clientRequest(outsider, "token", tokens.Refresh.Reveal())), authserver.CodeInvalidGrant)
+	requireOAuthError(t, h.Revoke(t.Context(), clientRequest(okta, "token", bearer.Reveal())), authserver.CodeUnsupportedToken)
+	requireOAuthError(t, h.Revoke(t.Context(), clientRequest(daemon, "token", tokens.Access.Reveal())), authserver.CodeInvalidGrant)
+	requireOAuthError(t, h.Revoke(t.Context(), clientRequest(outsider, "token", tokens.Refresh.Reveal())), authserver.CodeInvalidGrant)
 	if !h.isValidSCIMToken(tokens.Access) || !h.isValidSCIMToken(bearer) {
 		t.Error("a rejected request revoked a token")
 	}
@@ -503,21 +503,21 @@ func TestRevoke(t *testing.T) {
 	if h.isValidSCIMToken(refreshed.Access) {
 		t.Error("revoking a refresh token must also revoke its access tokens")
 	}
-	_, err = h.Token(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
-	wantCode(t, err, authserver.CodeInvalidGrant)
+	_, err = h.IssueTokens(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
+	requireOAuthError(t, err, authserver.CodeInvalidGrant)
 	if !h.isValidSCIMToken(bearer) {
 		t.Error("an unrelated bearer token was revoked")
 	}
 }
 
 // A node that is cut off from the cluster reports that it is unavailable, instead of rejecting the client.
-func TestService_unavailableWhenCutOff(t *testing.T) {
+func TestService_isUnavailableWhenPartitioned(t *testing.T) {
 	h := newHarness(t)
 	h.SetUnavailable(true)
-	_, token := h.Token(t.Context(), clientRequest(daemon, "grant_type", "client_credentials"))
+	_, token := h.IssueTokens(t.Context(), clientRequest(daemon, "grant_type", "client_credentials"))
 	_, page := h.Authorize(t.Context(), authorizeParams())
-	_, decision := h.Decide(t.Context(), authorizeParams())
-	_, approval := h.Approve(t.Context(), clientCall(acme, okta), api.None{})
+	_, decision := h.CompleteAuthorization(t.Context(), authorizeParams())
+	_, approval := h.IssueApprovalCode(t.Context(), clientCall(acme, okta), api.None{})
 	revocation := h.Revoke(t.Context(), clientRequest(daemon, "token", "x"))
 	for _, err := range []error{token, page, decision, approval, revocation} {
 		if directory.KindOf(err) != directory.KindUnavailable {
@@ -529,8 +529,8 @@ func TestService_unavailableWhenCutOff(t *testing.T) {
 // An error description contains only the characters that RFC 6749 allows.
 func TestErrorDescription_usesOnlyAllowedCharacters(t *testing.T) {
 	h := newHarness(t)
-	_, err := h.Token(t.Context(), clientRequest(daemon, "ü\"\\\n", "1", "ü\"\\\n", "2"))
-	if oauthErr := wantCode(t, err, authserver.CodeInvalidRequest); strings.ContainsFunc(oauthErr.Detail, func(r rune) bool {
+	_, err := h.IssueTokens(t.Context(), clientRequest(daemon, "ü\"\\\n", "1", "ü\"\\\n", "2"))
+	if oauthErr := requireOAuthError(t, err, authserver.CodeInvalidRequest); strings.ContainsFunc(oauthErr.Detail, func(r rune) bool {
 		return r < ' ' || r > '~' || r == '"' || r == '\\'
 	}) {
 		t.Errorf("%q", oauthErr.Detail)
@@ -555,7 +555,7 @@ func FuzzRequest(f *testing.F) {
 			return
 		}
 		request := authserver.Request{Authorization: authorization, Form: values}
-		if tokens, err := h.Token(t.Context(), request); err == nil || !tokens.Access.IsZero() {
+		if tokens, err := h.IssueTokens(t.Context(), request); err == nil || !tokens.Access.IsZero() {
 			t.Errorf("%q with %q obtained a token", authorization, body)
 		}
 		if err := h.Revoke(t.Context(), request); err == nil {

@@ -126,5 +126,5 @@ func (s *Service) propose(ctx context.Context, scimclient *directory.SCIMClient,
 
 // countRequest counts a request by its outcome. Callers defer it with a pointer to their error result.
 func (s *Service) countRequest(request string, err *error) {
-	s.outcomes.WithLabelValues(request, authserver.Outcome(*err)).Inc()
+	s.outcomes.WithLabelValues(request, authserver.OutcomeLabel(*err)).Inc()
 }

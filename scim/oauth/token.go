@@ -43,9 +43,9 @@ var grantHandlers = map[string]func(r tokenRequest, ctx context.Context) (Tokens
 	grantRefresh: tokenRequest.exchangeRefreshToken,
 }
 
-// Token handles a token request (RFC 6749 §3.2). An error is either an *authserver.Error without a Redirect, or an
+// IssueTokens handles a token request (RFC 6749 §3.2). An error is either an *authserver.Error without a Redirect, or an
 // error of kind KindUnavailable.
-func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Tokens, err error) {
+func (s *Service) IssueTokens(ctx context.Context, r authserver.Request) (tokens Tokens, err error) {
 	grantType := r.Form.Get("grant_type")
 	grant, known := grantHandlers[grantType]
 	if !known {

@@ -36,7 +36,7 @@ func (doc *Document) Apply(current schema.Object) (*Change, error) {
 		o:        schema.Clone(current),
 		rt:       doc.rt,
 	}
-	var members memberChanges
+	var members membersChangeBuilder
 	for _, s := range doc.steps {
 		if s.path.Attr != nil && s.path.Attr.Linked {
 			members.apply(s)
@@ -210,7 +210,7 @@ func merge(old, update schema.Object) schema.Object {
 	}
 	if v, given := update["value"]; given && !schema.Equal(v, old["value"]) {
 		delete(merged, "$ref")
-	} else if ref, _ := update["$ref"].(string); !given && ref != "" && !strings.HasSuffix(ref, schema.String(old, "value")) {
+	} else if ref, _ := update["$ref"].(string); !given && ref != "" && !strings.HasSuffix(ref, schema.GetString(old, "value")) {
 		delete(merged, "value")
 	}
 	for k, v := range update {

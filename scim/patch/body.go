@@ -7,10 +7,10 @@ import (
 	"domicile/scim/schema"
 )
 
-// Read parses a POST or PUT body that was decoded by schema.DecodeJSON. It first passes the plain attributes to
+// ReadResource parses a POST or PUT body that was decoded by schema.DecodeJSON. It first passes the plain attributes to
 // schema.Read. It then applies the keys that are paths, such as name.givenName, as if they were in an "add" operation
 // without a path.
-func Read(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Object, []schema.QuirkUse, error) {
+func ReadResource(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Object, []schema.QuirkUse, error) {
 	paths := schema.Object{}
 	if body, ok := v.(schema.Object); ok {
 		v = extractPaths(rt, nil, body, paths)

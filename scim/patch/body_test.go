@@ -8,7 +8,7 @@ import (
 )
 
 // In a POST or PUT body, the path of a sub-attribute is allowed wherever an attribute name is.
-func TestRead(t *testing.T) {
+func TestReadResource(t *testing.T) {
 	for name, c := range map[string]struct {
 		rt         *schema.ResourceType
 		body, want string
@@ -54,7 +54,7 @@ func TestRead(t *testing.T) {
 				t.Fatal(err)
 			}
 			before := maps.Clone(v.(schema.Object))
-			o, _, err := Read(c.rt, v, schema.Interop())
+			o, _, err := ReadResource(c.rt, v, schema.Interop())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -73,7 +73,7 @@ func TestRead(t *testing.T) {
 		nil, schema.Object{"userName": "a", "USERNAME": "b"},
 		schema.Object{"userName": "a", "emails[nope eq 1].value": "b"}, schema.Object{"name.givenName": "a"},
 	} {
-		if o, _, err := Read(schema.User(), body, schema.Interop()); err == nil {
+		if o, _, err := ReadResource(schema.User(), body, schema.Interop()); err == nil {
 			t.Errorf("Read(%v) = %v, want an error", body, o)
 		}
 	}

@@ -30,7 +30,7 @@ func (c *compiler) compileWithPath(v verb, text string, value any, has bool) err
 
 func (c *compiler) parsePath(text string) (filter.Path, error) {
 	path, quirks, err := filter.ParsePath(c.rt, text, c.reader.Dialect)
-	c.reader.Quirks.Add(quirks)
+	c.reader.Quirks.RecordAll(quirks)
 	return path, err
 }
 
@@ -124,7 +124,7 @@ func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 	case path.Attr.Mutability == schema.WriteOnly:
 		return nil // passwords are accepted and discarded
 	case targetsSchemasAttribute(path):
-		return c.compileSchemas(s, value)
+		return c.compileSchemasAttribute(s, value)
 	case path.Attr.Linked:
 		return c.compileMembers(s, value)
 	}
@@ -187,9 +187,9 @@ func (c *compiler) readValue(s step, value any) (any, error) {
 	return c.reader.ReadValue(a, name, value)
 }
 
-// compileSchemas compiles an operation on the "schemas" attribute. Such an operation can only remove extensions,
+// compileSchemasAttribute compiles an operation on the "schemas" attribute. Such an operation can only remove extensions,
 // because an extension is added to the list automatically when it gets a value.
-func (c *compiler) compileSchemas(s step, value any) error {
+func (c *compiler) compileSchemasAttribute(s step, value any) error {
 	if s.verb == remove || s.path.Filter != nil {
 		return schema.NewError(schema.Mutability, "schemas",
 			"the schemas attribute cannot be removed; replace it, or remove an extension by its URN")

@@ -15,18 +15,18 @@ import (
 // implementation. It uses the strict dialect, which follows the RFC.
 func TestApply_matchesReference(t *testing.T) {
 	for seed := range uint64(400) {
-		runDifferential(t, seed)
+		compareWithReference(t, seed)
 	}
 }
 
 func FuzzApply_differential(f *testing.F) {
 	f.Add(uint64(1))
-	f.Fuzz(func(t *testing.T, seed uint64) { runDifferential(t, seed) })
+	f.Fuzz(func(t *testing.T, seed uint64) { compareWithReference(t, seed) })
 }
 
-// runDifferential applies a random sequence of PATCH documents to a user, with both Compile and the reference
+// compareWithReference applies a random sequence of PATCH documents to a user, with both Compile and the reference
 // implementation, and compares the results.
-func runDifferential(t *testing.T, seed uint64) {
+func compareWithReference(t *testing.T, seed uint64) {
 	t.Helper()
 	rt := schema.User()
 	gen := generator{rand.New(rand.NewPCG(seed, 1))}

@@ -14,10 +14,10 @@ import (
 // FuzzDocument checks that every PATCH document has one of two outcomes. Either it is rejected with a SCIM error and
 // changes nothing, or it produces a valid resource whose stored form is stable.
 func FuzzDocument(f *testing.F) {
-	for _, body := range append(scimtest.Corpus(f).Patches, scimtest.FuzzSeeds(scimtest.HostileJSON())...) {
+	for _, body := range append(scimtest.EmbeddedSeeds(f).Patches, scimtest.FuzzSeeds(scimtest.HostileJSON())...) {
 		f.Add([]byte(body))
 	}
-	for _, path := range append(scimtest.Corpus(f).Paths, scimtest.FuzzSeeds(scimtest.HostilePaths())...) {
+	for _, path := range append(scimtest.EmbeddedSeeds(f).Paths, scimtest.FuzzSeeds(scimtest.HostilePaths())...) {
 		text := string(schema.AppendString(nil, path))
 		f.Add(patchBody(`{"op":"replace","path":` + text + `,"value":"x"}`))
 		f.Add(patchBody(`{"op":"remove","path":` + text + `},{"op":"add","value":{` + text + `:[{"value":"a"}]}}`))
@@ -44,7 +44,7 @@ func FuzzDocument(f *testing.F) {
 // FuzzRead fuzzes bodies that use paths as keys. Each body must either be rejected with a SCIM error, or produce a
 // resource that could also have been sent without paths.
 func FuzzRead(f *testing.F) {
-	for _, body := range scimtest.Corpus(f).Users {
+	for _, body := range scimtest.EmbeddedSeeds(f).Users {
 		f.Add([]byte(body))
 	}
 	f.Add([]byte(`{"userName":"u","emails[type eq \"work\"].value":"x","emails.primary":"True","` + schema.UserURN +
@@ -57,7 +57,7 @@ func FuzzRead(f *testing.F) {
 			return
 		}
 		for _, d := range []schema.Dialect{schema.Interop(), schema.Strict()} {
-			o, _, err := Read(user, v, d)
+			o, _, err := ReadResource(user, v, d)
 			if err == nil {
 				checkValidResource(t, user, o, string(schema.Encode(user, o)))
 			} else if scimType(err) == "" {
@@ -124,8 +124,8 @@ func checkValidResource(t *testing.T, rt *schema.ResourceType, o schema.Object, 
 	}
 }
 
-// TestHostile checks that every malicious body and path is rejected in every dialect.
-func TestHostile(t *testing.T) {
+// TestCompile_rejectsMaliciousInput checks that every malicious body and path is rejected in every dialect.
+func TestCompile_rejectsMaliciousInput(t *testing.T) {
 	rt := schema.User()
 	for _, d := range []schema.Dialect{schema.Interop(), schema.Strict()} {
 		for _, in := range scimtest.HostileJSON() {

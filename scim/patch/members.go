@@ -5,13 +5,13 @@ import (
 	"domicile/scim/schema"
 )
 
-// Mode specifies how the members of a group change.
-type Mode uint8
+// MembersMode specifies how the members of a group change.
+type MembersMode uint8
 
 // Values for MembersChange.Mode.
 const (
 	// None leaves the members unchanged.
-	None Mode = iota
+	None MembersMode = iota
 	// Delta adds and removes some members and leaves the others unchanged.
 	Delta
 	// Replace replaces all members with the ones listed in MembersChange.Add.
@@ -21,7 +21,7 @@ const (
 // MembersChange describes how a PATCH changes the members of a group. It does not depend on the group's current
 // members. In Delta mode, Add and Remove have no ID in common, so the two lists can be applied in either order.
 type MembersChange struct {
-	Mode   Mode
+	Mode   MembersMode
 	Add    []schema.Member
 	Remove []string
 	// RemoveMatching is an optional filter on a member's value, type, display and $ref sub-attributes. In Delta mode,
@@ -68,7 +68,7 @@ func (c *compiler) readMembers(name string, value any) ([]schema.Member, error) 
 	if err != nil {
 		return nil, err
 	}
-	if err := schema.CheckLinks(name, value); err != nil {
+	if err := schema.CheckRawMembers(name, value); err != nil {
 		return nil, err
 	}
 	return schema.Members(schema.Object{"members": v}), nil
@@ -80,7 +80,7 @@ func (c *compiler) compileMemberFilter(s step) error {
 	if s.verb == remove && s.hasValue { // a member must match both the filter and the value
 		s.path.Filter = filter.And{s.path.Filter, filterByIDs(s.path.Attr, s.members)}
 	}
-	ids, byID := filter.Values(s.path.Filter, "value")
+	ids, byID := filter.SelectedValues(s.path.Filter, "value")
 	if s.verb != remove && !byID {
 		return schema.NewError(schema.NoTarget, "members",
 			"members can only be added or replaced by ID, but the filter in %s does not specify IDs", s.path)
@@ -114,9 +114,9 @@ func (c *compiler) compileMemberFilter(s step) error {
 	return nil
 }
 
-// memberChanges combines the steps that affect members into one MembersChange. If several steps affect the same member,
+// membersChangeBuilder combines the steps that affect members into one MembersChange. If several steps affect the same member,
 // the last one wins.
-type memberChanges struct {
+type membersChangeBuilder struct {
 	replaced bool
 	touched  bool
 	order    []string
@@ -131,7 +131,7 @@ type pendingMember struct {
 	object  schema.Object // the member as an object, for matching filters; computed on first use
 }
 
-func (c *memberChanges) apply(s step) {
+func (c *membersChangeBuilder) apply(s step) {
 	c.touched = true
 	switch {
 	case s.path.Filter != nil:
@@ -141,7 +141,7 @@ func (c *memberChanges) apply(s step) {
 			c.set(m, false)
 		}
 	case s.verb == replace:
-		*c = memberChanges{touched: true, replaced: true}
+		*c = membersChangeBuilder{touched: true, replaced: true}
 		fallthrough
 	default:
 		for _, m := range s.members {
@@ -150,7 +150,7 @@ func (c *memberChanges) apply(s step) {
 	}
 }
 
-func (c *memberChanges) set(m schema.Member, present bool) {
+func (c *membersChangeBuilder) set(m schema.Member, present bool) {
 	if existing, ok := c.state[m.ID]; ok {
 		*existing = pendingMember{member: m, present: present}
 		return
@@ -165,7 +165,7 @@ func (c *memberChanges) set(m schema.Member, present bool) {
 // removeMatching removes the members that were added by earlier steps and match the filter. Only the sub-attributes
 // given in the document are compared. The filter is also recorded, so that the caller can apply it to the group's
 // existing members.
-func (c *memberChanges) removeMatching(n filter.Node) {
+func (c *membersChangeBuilder) removeMatching(n filter.Node) {
 	for _, p := range c.state {
 		if p.object == nil {
 			p.object = memberToObject(p.member)
@@ -195,7 +195,7 @@ func memberToObject(m schema.Member) schema.Object {
 	return o
 }
 
-func (c *memberChanges) result() MembersChange {
+func (c *membersChangeBuilder) result() MembersChange {
 	if !c.touched {
 		return MembersChange{}
 	}

@@ -30,7 +30,7 @@ func formatMembersChange(c MembersChange) string {
 	return b.String()
 }
 
-func TestMembers(t *testing.T) {
+func TestCompile_memberOperations(t *testing.T) {
 	tests := []struct {
 		name, operations, want string
 	}{
@@ -133,9 +133,9 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-// TestMembers_matchModel checks the combined MembersChange against a simple model, using random documents and groups.
+// TestMembersChange_matchesModel checks the combined MembersChange against a simple model, using random documents and groups.
 // The model is a set of members that is updated after each operation.
-func TestMembers_matchModel(t *testing.T) {
+func TestMembersChange_matchesModel(t *testing.T) {
 	rt := schema.Group()
 	current := mustParseResource(t, rt, `{"displayName":"G"}`)
 	rng := rand.New(rand.NewPCG(1, 2))

@@ -68,7 +68,7 @@ func (m *model) String() string {
 func formatAsModel(o schema.Object) string {
 	m := model{simple: map[string]string{}}
 	for _, name := range []string{"title", "nickName", "displayName"} {
-		m.simple[name] = schema.String(o, name)
+		m.simple[name] = schema.GetString(o, name)
 	}
 	list, _ := o["emails"].([]any)
 	for _, element := range list {
@@ -77,7 +77,7 @@ func formatAsModel(o schema.Object) string {
 		if p, ok := e["primary"].(bool); ok {
 			primary = fmt.Sprint(p)
 		}
-		m.emails = append(m.emails, email{schema.String(e, "value"), schema.String(e, "type"), primary})
+		m.emails = append(m.emails, email{schema.GetString(e, "value"), schema.GetString(e, "type"), primary})
 	}
 	return m.String()
 }

@@ -135,9 +135,9 @@ func overlay(old, update map[string]any) map[string]any {
 	return out
 }
 
-// sameElement reports whether two elements are duplicates. It compares their "value" and "type". If either element has
+// isSameElement reports whether two elements are duplicates. It compares their "value" and "type". If either element has
 // no "value", it compares the whole elements.
-func sameElement(a, b map[string]any) bool {
+func isSameElement(a, b map[string]any) bool {
 	if a["value"] == nil || b["value"] == nil {
 		return maps.Equal(a, b)
 	}
@@ -168,7 +168,7 @@ func referenceApplyMultiValued(parent map[string]any, verb string, t target, val
 		list, err = referenceApplyToMatches(list, verb, t, value, touched)
 	case verb == "add":
 		for _, e := range newElements {
-			at := slices.IndexFunc(list, func(have map[string]any) bool { return sameElement(have, e) })
+			at := slices.IndexFunc(list, func(have map[string]any) bool { return isSameElement(have, e) })
 			if at < 0 {
 				at, list = len(list), append(list, e)
 			} else {
@@ -309,7 +309,7 @@ func parseElements(value any) ([]map[string]any, error) {
 func dedupeElements(list []map[string]any) []map[string]any {
 	var kept []map[string]any
 	for _, e := range list {
-		at := slices.IndexFunc(kept, func(k map[string]any) bool { return sameElement(k, e) })
+		at := slices.IndexFunc(kept, func(k map[string]any) bool { return isSameElement(k, e) })
 		switch {
 		case at < 0:
 			kept = append(kept, e)

@@ -67,7 +67,7 @@ func identityKey(a *schema.Attribute, names []string, element any) string {
 		if name == "primary" {
 			v = schema.IsPrimary(o) // a missing "primary" means false
 		}
-		key += "\x00" + schema.ValueKey(a.Sub(name), v)
+		key += "\x00" + schema.ValueKey(a.SubAttribute(name), v)
 	}
 	return key
 }

@@ -112,7 +112,7 @@ func (s *step) membersOperation() (filter.Path, any) {
 func filterByIDs(a *schema.Attribute, members []schema.Member) filter.Node {
 	var ids filter.Or
 	for _, m := range members {
-		ids = append(ids, filter.Equal(a.Sub("value"), m.ID))
+		ids = append(ids, filter.NewEquality(a.SubAttribute("value"), m.ID))
 	}
 	if len(ids) == 1 {
 		return ids[0]

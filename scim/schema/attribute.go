@@ -23,12 +23,12 @@ var typeNames = [...]string{"string", "boolean", "decimal", "integer", "dateTime
 // String returns the name used in schema documents.
 func (t Type) String() string { return typeNames[t] }
 
-// Mutable is the mutability of an attribute (RFC 7643 §7). The zero value is readWrite.
-type Mutable uint8
+// MutabilityMode is the mutability of an attribute (RFC 7643 §7). The zero value is readWrite.
+type MutabilityMode uint8
 
 // Mutability values defined in RFC 7643 §7.
 const (
-	ReadWrite Mutable = iota
+	ReadWrite MutabilityMode = iota
 	ReadOnly
 	Immutable
 	WriteOnly
@@ -37,7 +37,7 @@ const (
 var mutableNames = [...]string{"readWrite", "readOnly", "immutable", "writeOnly"}
 
 // String returns the name used in schema documents.
-func (m Mutable) String() string { return mutableNames[m] }
+func (m MutabilityMode) String() string { return mutableNames[m] }
 
 // Returned specifies when an attribute is included in a response (RFC 7643 §7). The zero value is "default".
 type Returned uint8
@@ -55,12 +55,12 @@ var returnedNames = [...]string{"default", "always", "never", "request"}
 // String returns the name used in schema documents.
 func (r Returned) String() string { return returnedNames[r] }
 
-// Unique is the scope in which an attribute's value must be unique (RFC 7643 §7). The zero value is "none".
-type Unique uint8
+// UniquenessScope is the scope in which an attribute's value must be unique (RFC 7643 §7). The zero value is "none".
+type UniquenessScope uint8
 
 // Uniqueness values defined in RFC 7643 §7.
 const (
-	UniqueNone Unique = iota
+	UniqueNone UniquenessScope = iota
 	UniqueServer
 	UniqueGlobal
 )
@@ -68,7 +68,7 @@ const (
 var uniqueNames = [...]string{"none", "server", "global"}
 
 // String returns the name used in schema documents.
-func (u Unique) String() string { return uniqueNames[u] }
+func (u UniquenessScope) String() string { return uniqueNames[u] }
 
 // Attribute describes an attribute or sub-attribute (RFC 7643 §7). By default, an attribute is an optional,
 // single-valued, case-insensitive, readWrite string. An Attribute must not be modified once it is part of a
@@ -79,9 +79,9 @@ type Attribute struct {
 	MultiValued     bool
 	Required        bool
 	CaseExact       bool
-	Mutability      Mutable
+	Mutability      MutabilityMode
 	Returned        Returned
-	Uniqueness      Unique
+	Uniqueness      UniquenessScope
 	CanonicalValues []string
 	ReferenceTypes  []string
 	Description     string
@@ -114,14 +114,14 @@ func (a *Attribute) HasName(name string) bool {
 	return false
 }
 
-// Sub returns the sub-attribute with the given name, or nil if there is none.
-func (a *Attribute) Sub(name string) *Attribute {
+// SubAttribute returns the sub-attribute with the given name, or nil if there is none.
+func (a *Attribute) SubAttribute(name string) *Attribute {
 	return findAttribute(a.SubAttributes, name)
 }
 
-// Stored reports whether the attribute is part of the stored document. It returns false for server-generated attributes
+// IsStored reports whether the attribute is part of the stored document. It returns false for server-generated attributes
 // (readOnly), secrets (writeOnly) and links to other resources.
-func (a *Attribute) Stored() bool {
+func (a *Attribute) IsStored() bool {
 	return !a.Linked && a.Mutability != ReadOnly && a.Mutability != WriteOnly
 }
 

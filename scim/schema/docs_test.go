@@ -10,12 +10,12 @@ import (
 )
 
 // The table of quirks in the documentation must match QuirkTable exactly.
-func TestDocs_quirks(t *testing.T) {
+func TestDocs_matchQuirkTable(t *testing.T) {
 	want := "| quirk | what is sent, and what happens with it | who needs it | documented in | conversations | profiles |\n" +
 		"|---|---|---|---|---|---|\n"
 	for i, row := range schema.QuirkTable() {
 		want += "| `" + row.Name + "` | " + row.Description + " | " + row.NeededBy + " | " + row.Source + " | " +
-			strings.Join(row.Fixtures, ", ") + " | " + profilesWith(schema.Quirk(i)) + " |\n"
+			strings.Join(row.Fixtures, ", ") + " | " + profilesAllowing(schema.Quirk(i)) + " |\n"
 	}
 	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "scim-compatibility.md"))
 	if err != nil {
@@ -26,8 +26,8 @@ func TestDocs_quirks(t *testing.T) {
 	}
 }
 
-// profilesWith returns the names of the profiles that allow a quirk.
-func profilesWith(quirk schema.Quirk) string {
+// profilesAllowing returns the names of the profiles that allow a quirk.
+func profilesAllowing(quirk schema.Quirk) string {
 	var names []string
 	for _, profile := range []struct {
 		name    string

@@ -89,7 +89,7 @@ func (w *writer) writeExtension(s *Schema, o Object) {
 // the object's opening brace.
 func (w *writer) writeAttribute(a *Attribute, o Object) {
 	v, ok := o[a.Name]
-	if !ok || v == nil || a.Returned == ReturnedNever || w.storedOnly && !a.Stored() {
+	if !ok || v == nil || a.Returned == ReturnedNever || w.storedOnly && !a.IsStored() {
 		return
 	}
 	w.writeComma()

@@ -41,14 +41,14 @@ func ParseExtension(document []byte) (*Schema, error) {
 	case f.err != nil:
 		return nil, f.err
 	case !isExtensionURN(s.ID):
-		return nil, errorAt("id",
+		return nil, schemaErrorf("id",
 			"must be a URN such as urn:example:scim:schemas:Badge:1.0:User, with at most %d characters; use only letters, digits and -._~:", maxURN)
 	case isStandardURN(s.ID):
-		return nil, errorAt("id", "%s is reserved by the SCIM standard", s.ID)
+		return nil, schemaErrorf("id", "%s is reserved by the SCIM standard", s.ID)
 	case len(list) == 0:
-		return nil, errorAt("attributes", "must contain at least one attribute")
+		return nil, schemaErrorf("attributes", "must contain at least one attribute")
 	case len(list) > MaxExtensionAttributes:
-		return nil, errorAt("attributes", "has %d attributes; at most %d are allowed", len(list), MaxExtensionAttributes)
+		return nil, schemaErrorf("attributes", "has %d attributes; at most %d are allowed", len(list), MaxExtensionAttributes)
 	}
 	s.Attributes, err = parseExtensionAttributes("attributes", list, false)
 	return s, err
@@ -106,7 +106,7 @@ func parseExtensionAttributes(location string, list []any, sub bool) ([]Attribut
 			return nil, err
 		}
 		if findAttribute(attributes, a.Name) != nil {
-			return nil, errorAt(itemLocation+".name", "two attributes are named %s; names are case-insensitive", Quote(a.Name))
+			return nil, schemaErrorf(itemLocation+".name", "two attributes are named %s; names are case-insensitive", Quote(a.Name))
 		}
 		attributes = append(attributes, a)
 	}
@@ -128,9 +128,9 @@ func parseExtensionAttribute(location string, v any, sub bool) (Attribute, error
 		Required:        f.getBool("required"),
 		CanonicalValues: f.getStrings("canonicalValues"),
 		CaseExact:       f.getBool("caseExact"),
-		Mutability:      Mutable(f.getEnum("mutability", mutableNames[:])),
+		Mutability:      MutabilityMode(f.getEnum("mutability", mutableNames[:])),
 		Returned:        Returned(f.getEnum("returned", returnedNames[:])),
-		Uniqueness:      Unique(f.getEnum("uniqueness", uniqueNames[:])),
+		Uniqueness:      UniquenessScope(f.getEnum("uniqueness", uniqueNames[:])),
 		ReferenceTypes:  f.getStrings("referenceTypes"),
 	}
 	subs := f.getList("subAttributes")
@@ -152,12 +152,12 @@ func parseExtensionAttribute(location string, v any, sub bool) (Attribute, error
 	if a.SubAttributes, err = parseExtensionAttributes(location+".subAttributes", subs, true); err != nil {
 		return a, err
 	}
-	a.compareAll = slices.ContainsFunc(a.SubAttributes, func(s Attribute) bool { return !isDefaultSub(s.Name) })
+	a.compareAll = slices.ContainsFunc(a.SubAttributes, func(s Attribute) bool { return !isDefaultSubAttribute(s.Name) })
 	return a, nil
 }
 
-// isDefaultSub reports whether name is one of the default sub-attributes of a multi-valued attribute (RFC 7643 §2.4).
-func isDefaultSub(name string) bool {
+// isDefaultSubAttribute reports whether name is one of the default sub-attributes of a multi-valued attribute (RFC 7643 §2.4).
+func isDefaultSubAttribute(name string) bool {
 	return slices.ContainsFunc([]string{"value", "display", "type", "primary", "$ref"},
 		func(known string) bool { return strings.EqualFold(known, name) })
 }
@@ -212,7 +212,7 @@ func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) 
 	}
 	for _, rule := range rules {
 		if rule.violated {
-			return errorAt(location+"."+rule.field, "%s", rule.message)
+			return schemaErrorf(location+"."+rule.field, "%s", rule.message)
 		}
 	}
 	return nil
@@ -330,8 +330,8 @@ func CheckConflict(s, other *Schema) error {
 	return nil
 }
 
-// errorAt returns an invalidValue error for a location in a schema document.
-func errorAt(location, format string, args ...any) error {
+// schemaErrorf returns an invalidValue error for a location in a schema document.
+func schemaErrorf(location, format string, args ...any) error {
 	e := NewError(InvalidValue, location, format, args...)
 	e.Detail = location + ": " + e.Detail
 	return e
@@ -352,15 +352,15 @@ func newFieldReader(location string, v any, names ...string) (*fieldReader, erro
 	}
 	f := &fieldReader{location: location, o: Object{}}
 	if !ok {
-		return nil, errorAt(location, "must be an object, but is %s", describeValue(v))
+		return nil, schemaErrorf(location, "must be an object, but is %s", describeValue(v))
 	}
 	for _, key := range sortedKeys(o) {
 		i := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, key) })
 		if i < 0 {
-			return nil, errorAt(f.fieldPath(truncate(key, quoteLimit)), "is not a valid schema field (RFC 7643 §7)")
+			return nil, schemaErrorf(f.fieldPath(truncate(key, quoteLimit)), "is not a valid schema field (RFC 7643 §7)")
 		}
 		if _, duplicate := f.o[names[i]]; duplicate {
-			return nil, errorAt(f.fieldPath(names[i]), "appears twice with different capitalization")
+			return nil, schemaErrorf(f.fieldPath(names[i]), "appears twice with different capitalization")
 		}
 		f.o[names[i]] = o[key]
 	}
@@ -378,7 +378,7 @@ func (f *fieldReader) get(name string) any { return f.o[name] }
 
 func (f *fieldReader) setTypeError(name, wanted string) {
 	if f.err == nil {
-		f.err = errorAt(f.fieldPath(name), "must be %s, but is %s", wanted, describeValue(f.o[name]))
+		f.err = schemaErrorf(f.fieldPath(name), "must be %s, but is %s", wanted, describeValue(f.o[name]))
 	}
 }
 
@@ -426,7 +426,7 @@ func (f *fieldReader) getStrings(name string) []string {
 	for i, item := range f.getList(name) {
 		text, ok := item.(string)
 		if !ok && f.err == nil {
-			f.err = errorAt(f.fieldPath(name)+"["+strconv.Itoa(i)+"]", "must be a string, but is %s", describeValue(item))
+			f.err = schemaErrorf(f.fieldPath(name)+"["+strconv.Itoa(i)+"]", "must be a string, but is %s", describeValue(item))
 		}
 		texts = append(texts, text)
 	}

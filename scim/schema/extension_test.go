@@ -56,7 +56,7 @@ func TestParseExtension(t *testing.T) {
 	if s.ID != "urn:example:scim:Badge" || s.Name != "Badge" || len(s.Attributes) != 14 {
 		t.Fatalf("got %+v", s)
 	}
-	if pin := s.Attribute("PIN"); pin.Returned != schema.ReturnedNever || pin.Stored() {
+	if pin := s.Attribute("PIN"); pin.Returned != schema.ReturnedNever || pin.IsStored() {
 		t.Errorf("pin %+v", pin)
 	}
 	if !s.Attribute("print").CaseExact || !s.Attribute("page").CaseExact || s.Attribute("colour").CaseExact {
@@ -307,7 +307,7 @@ func TestExtension_keepsMeaningOfUnqualifiedNames(t *testing.T) {
 	for path, want := range map[string]string{
 		schema.EnterpriseURN + ":department": "D", "urn:example:own:shoe": "42", "title": "T", "urn:example:own:department": "",
 	} {
-		if got := schema.String(o, path); got != want {
+		if got := schema.GetString(o, path); got != want {
 			t.Errorf("%s is %q, want %q", path, got, want)
 		}
 	}
@@ -346,11 +346,11 @@ func TestExtension_supportsProjection(t *testing.T) {
 		if got := string(schema.Marshal(rt, p.Apply(o))); got != want {
 			t.Errorf("%+v\ngot  %s\nwant %s", test, got, want)
 		}
-		if p.IsAll() {
+		if p.IncludesAll() {
 			t.Errorf("%+v: IsAll is true, although an attribute is returned only on request", test)
 		}
 	}
-	if !schema.NewProjection(withOverlappingSchemas(t, schema.Group()), nil, nil).IsAll() {
+	if !schema.NewProjection(withOverlappingSchemas(t, schema.Group()), nil, nil).IncludesAll() {
 		t.Error("IsAll is false, although no attribute has to be omitted")
 	}
 }
@@ -413,7 +413,7 @@ func TestFold_matchesLedger(t *testing.T) {
 		}
 		for _, part := range texts {
 			part = directory.Fold(part)
-			if got := schema.Contains(text, part); got != strings.Contains(want, part) {
+			if got := schema.ContainsFolded(text, part); got != strings.Contains(want, part) {
 				t.Errorf("%q contains %q: %t", text, part, got)
 			}
 		}

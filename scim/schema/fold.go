@@ -21,9 +21,9 @@ func Fold(s string) string {
 	return strings.ToLower(cases.Fold().String(norm.NFKC.String(s)))
 }
 
-// Contains reports whether Fold(text) contains the given substring. The substring must already be folded. Contains does
+// ContainsFolded reports whether Fold(text) contains the given substring. The substring must already be folded. Contains does
 // not allocate if the text is ASCII.
-func Contains(text, folded string) bool {
+func ContainsFolded(text, folded string) bool {
 	if plain, lower := classifyASCII(text); !plain || lower || folded == "" {
 		return strings.Contains(Fold(text), folded)
 	}

@@ -41,7 +41,7 @@ func FuzzDecodeJSON(f *testing.F) {
 // FuzzUser and FuzzGroup check that a body is either rejected with a SCIM error or produces a valid resource. The
 // resource's stored form must be stable, and the strict dialect must accept it.
 func FuzzUser(f *testing.F) {
-	for _, body := range scimtest.Corpus(f).Users {
+	for _, body := range scimtest.EmbeddedSeeds(f).Users {
 		f.Add([]byte(body))
 	}
 	f.Add([]byte(`{"userName":"u","emails":[{"value":"x","primary":"True"}],"name":{"givenName":null}}`))
@@ -50,7 +50,7 @@ func FuzzUser(f *testing.F) {
 }
 
 func FuzzGroup(f *testing.F) {
-	for _, body := range scimtest.Corpus(f).Groups {
+	for _, body := range scimtest.EmbeddedSeeds(f).Groups {
 		f.Add([]byte(body))
 	}
 	f.Add([]byte(`{"displayName":1,"members":["a",{"value":"b","type":"User","operation":"delete"}]}`))
@@ -104,8 +104,8 @@ func checkStorable(t *testing.T, rt *ResourceType, o Object, plain Dialect) {
 	}
 }
 
-// TestHostile checks that every malicious body is rejected with invalidSyntax or invalidValue.
-func TestHostile(t *testing.T) {
+// TestParse_rejectsMaliciousInput checks that every malicious body is rejected with invalidSyntax or invalidValue.
+func TestParse_rejectsMaliciousInput(t *testing.T) {
 	for _, rt := range []*ResourceType{User(), Group()} {
 		for _, d := range []Dialect{Interop(), Strict()} {
 			for _, in := range scimtest.HostileJSON() {

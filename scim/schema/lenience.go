@@ -41,8 +41,8 @@ func (q *Quirks) Record(quirk Quirk, path string) {
 	*q = append(*q, entry)
 }
 
-// Add records all uses in list.
-func (q *Quirks) Add(list []QuirkUse) {
+// RecordAll records all uses in list.
+func (q *Quirks) RecordAll(list []QuirkUse) {
 	for _, quirk := range list {
 		q.Record(quirk.Quirk, quirk.Path)
 	}

@@ -45,14 +45,14 @@ func ValueKey(a *Attribute, element any) string {
 	if !ok {
 		return scalarKey(a, element)
 	}
-	value := a.Sub("value")
+	value := a.SubAttribute("value")
 	if a.compareAll || value == nil || o["value"] == nil {
 		var w writer
 		w.writeObject(a.SubAttributes, o)
 		return string(w.out)
 	}
 	key := scalarKey(value, o["value"])
-	if label := a.Sub("type"); label != nil && o["type"] != nil {
+	if label := a.SubAttribute("type"); label != nil && o["type"] != nil {
 		key += "\x00" + scalarKey(label, o["type"])
 	}
 	return key
@@ -117,9 +117,9 @@ func (r *Reader) dedupe(a *Attribute, path string, list []any) ([]any, error) {
 	return kept, nil
 }
 
-// Preferred returns the primary element of list, or the first element if none is primary. It returns nil if list is
+// PrimaryOrFirst returns the primary element of list, or the first element if none is primary. It returns nil if list is
 // empty.
-func Preferred(list []any) any {
+func PrimaryOrFirst(list []any) any {
 	for _, element := range list {
 		if IsPrimary(element) {
 			return element
@@ -135,7 +135,7 @@ func Preferred(list []any) any {
 // labels copied from the preferred element of the old list. A "display" label that only repeats the old value is not
 // copied.
 func KeepLabels(a *Attribute, old, bare []any) []any {
-	before, _ := Preferred(old).(Object)
+	before, _ := PrimaryOrFirst(old).(Object)
 	if len(bare) != 1 || !a.canHaveLabels() {
 		return bare
 	}
@@ -144,7 +144,7 @@ func KeepLabels(a *Attribute, old, bare []any) []any {
 		return bare
 	}
 	after = maps.Clone(after)
-	repeats := strings.EqualFold(String(before, "display"), String(before, "value"))
+	repeats := strings.EqualFold(GetString(before, "display"), GetString(before, "value"))
 	for _, label := range labels {
 		if v := before[label]; v != nil && after[label] == nil && !(label == "display" && repeats) {
 			after[label] = v

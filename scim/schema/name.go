@@ -59,7 +59,7 @@ func (rt *ResourceType) Find(name string) (ref Ref, ok bool) {
 // 7644 §3.10 need no quirks.
 func (rt *ResourceType) find(name string) (ref Ref, needs []Quirk, ok bool) {
 	s, rest, exact := rt.splitURN(strings.TrimSpace(name))
-	attr, sub := cutSub(rest)
+	attr, sub := splitSubAttribute(rest)
 	if s != nil && !exact || strings.HasPrefix(sub, ":") {
 		needs = append(needs, LooseURN)
 	}
@@ -76,13 +76,13 @@ func (rt *ResourceType) find(name string) (ref Ref, needs []Quirk, ok bool) {
 	if sub == "" {
 		return ref, needs, true
 	}
-	ref.Sub = ref.Attr.Sub(sub[1:])
+	ref.Sub = ref.Attr.SubAttribute(sub[1:])
 	return ref, needs, ref.Sub != nil
 }
 
-// cutSub splits an unqualified name into an attribute and a sub-attribute. The sub-attribute includes the leading
+// splitSubAttribute splits an unqualified name into an attribute and a sub-attribute. The sub-attribute includes the leading
 // separator.
-func cutSub(name string) (attr, sub string) {
+func splitSubAttribute(name string) (attr, sub string) {
 	if i := strings.IndexAny(name, ".:"); i >= 0 {
 		return name[:i], name[i:]
 	}
@@ -120,7 +120,7 @@ func (rt *ResourceType) resolveName(s *Schema, name string) (ref, other Ref) {
 func (rt *ResourceType) findAmbiguity(name string) (ref, other Ref, ok bool) {
 	name, _, _ = strings.Cut(name, "[")
 	s, rest, _ := rt.splitURN(strings.TrimSpace(name))
-	attr, _ := cutSub(rest)
+	attr, _ := splitSubAttribute(rest)
 	ref, other = rt.resolveName(s, attr)
 	return ref, other, other.Attr != nil
 }

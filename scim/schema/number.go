@@ -36,9 +36,9 @@ func splitDecimal(n json.Number) (digits string, exponent int) {
 	return whole[:len(whole)-len(unsigned)] + digits, exponent
 }
 
-// Integer returns n as an int64. ok is false if n is not a whole number or is out of range. Forms such as 12.0 and
+// ToInt64 returns n as an int64. ok is false if n is not a whole number or is out of range. Forms such as 12.0 and
 // 1.2E1 are accepted, because some clients have only floating-point numbers.
-func Integer(n json.Number) (i int64, ok bool) {
+func ToInt64(n json.Number) (i int64, ok bool) {
 	digits, exponent := splitDecimal(n)
 	if exponent < 0 || exponent > 18 { // int64 has 19 digits
 		return 0, false
@@ -58,7 +58,7 @@ func (r *Reader) readNumber(a *Attribute, path string, v any) (any, error) {
 		return nil, r.typeError(a, path, v)
 	}
 	if a.Type == TypeInteger {
-		i, ok := Integer(n)
+		i, ok := ToInt64(n)
 		if !ok {
 			return nil, r.typeError(a, path, v)
 		}

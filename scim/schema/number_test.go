@@ -5,14 +5,14 @@ import (
 	"testing"
 )
 
-func TestInteger(t *testing.T) {
+func TestToInt64(t *testing.T) {
 	for text, want := range map[json.Number]int64{
 		"12": 12, "12.0": 12, "12.000": 12, "1.2E1": 12, "1200e-2": 12, "0.12e+2": 12, "-12.0": -12, "120": 120,
 		"1.2345678E7": 12345678,
 		"0":           0, "-0.0": 0, "0e99999999999999999999": 0, "9007199254740993.0": 9007199254740993,
 		"9223372036854775807": 1<<63 - 1, "-9223372036854775808.0": -1 << 63, "1e18": 1e18,
 	} {
-		if got, ok := Integer(text); !ok || got != want {
+		if got, ok := ToInt64(text); !ok || got != want {
 			t.Errorf("%s is %d, %t; want %d", text, got, ok, want)
 		}
 	}
@@ -20,7 +20,7 @@ func TestInteger(t *testing.T) {
 		"12.5", "0.99999999999999999999", "9223372036854775808", "1e19", "1e99999999999999999999",
 		"1e-99999999999999999999", "12e-1",
 	} {
-		if got, ok := Integer(text); ok {
+		if got, ok := ToInt64(text); ok {
 			t.Errorf("%s is %d", text, got)
 		}
 	}

@@ -71,22 +71,22 @@ func Get(o Object, path string) any {
 	return inner[rest]
 }
 
-// String returns the string at a canonical path (see Get), or "" if there is none.
-func String(o Object, path string) string {
+// GetString returns the string at a canonical path (see Get), or "" if there is none.
+func GetString(o Object, path string) string {
 	s, _ := Get(o, path).(string)
 	return s
 }
 
-// Active returns the value of the "active" attribute. The second result is false if the client omitted the attribute.
+// GetActive returns the value of the "active" attribute. The second result is false if the client omitted the attribute.
 // In that case, a newly created user is active, and a replaced user keeps the previous status.
-func Active(o Object) (active, present bool) {
+func GetActive(o Object) (active, present bool) {
 	active, present = o["active"].(bool)
 	return active, present
 }
 
-// Values returns the "value" of each element of a multi-valued complex attribute such as emails. The primary value
+// ElementValues returns the "value" of each element of a multi-valued complex attribute such as emails. The primary value
 // comes first, and the others keep their order.
-func Values(o Object, name string) []string {
+func ElementValues(o Object, name string) []string {
 	list, _ := o[name].([]any)
 	values := make([]string, 0, len(list))
 	for _, element := range list {
@@ -105,7 +105,7 @@ func Values(o Object, name string) []string {
 }
 
 // Emails returns the user's email addresses, with the primary address first.
-func Emails(o Object) []string { return Values(o, "emails") }
+func Emails(o Object) []string { return ElementValues(o, "emails") }
 
 // Member is a group member as sent by a client. Only ID identifies the member; Type and Display are unverified.
 type Member struct {

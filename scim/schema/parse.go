@@ -97,10 +97,10 @@ func (p *parser) readResource(body Object) (Object, error) {
 }
 
 // readAttributes reads the attributes of a body into o. If the body is nested under a schema URN, the "within"
-// parameter is that schema. Keys that are paths, such as name.givenName, are handled by patch.Read instead.
+// parameter is that schema. Keys that are paths, such as name.givenName, are handled by patch.ReadResource instead.
 func (p *parser) readAttributes(o Object, within *Schema, body Object) error {
 	for _, key := range sortedKeys(body) {
-		if p.putCanonical(o, within, key, body[key]) {
+		if p.tryPutCanonical(o, within, key, body[key]) {
 			continue
 		}
 		path, ref, known := p.ResolveKey(p.rt, within, key)
@@ -139,7 +139,7 @@ func ensureObject(o Object, key string) Object {
 func (p *parser) put(o Object, ref Ref, v any) error {
 	value, err := p.ReadValue(ref.Attr, ref.String(), v)
 	if err == nil && ref.Attr.Linked {
-		err = CheckLinks(ref.String(), v)
+		err = CheckRawMembers(ref.String(), v)
 	}
 	if err != nil || value == nil {
 		return err
@@ -154,9 +154,9 @@ func (p *parser) put(o Object, ref Ref, v any) error {
 	return nil
 }
 
-// CheckLinks validates a list of members in the raw form that the client sent. It rejects members that have no ID. It
+// CheckRawMembers validates a list of members in the raw form that the client sent. It rejects members that have no ID. It
 // also rejects the SCIM 1.1 syntax for deleting a member, which could otherwise be mistaken for adding the member.
-func CheckLinks(path string, raw any) error {
+func CheckRawMembers(path string, raw any) error {
 	items, many := raw.([]any)
 	if !many {
 		items = []any{raw}

@@ -210,7 +210,7 @@ func TestParse_errors(t *testing.T) {
 	}
 }
 
-func TestParse_strictDialect(t *testing.T) {
+func TestParse_enforcesStrictDialect(t *testing.T) {
 	if _, _, err := Parse(User(), []byte(`{"userName":"u"}`), Strict()); scimType(err) != InvalidSyntax {
 		t.Errorf("missing schemas: %v", err)
 	}
@@ -236,7 +236,7 @@ func TestParse_acceptsEntraRequests(t *testing.T) {
 	if got := Get(o, EnterpriseURN+":manager.value"); got != "m1" {
 		t.Errorf("manager %v", got)
 	}
-	if got := String(o, EnterpriseURN+":department"); got != "Sales" {
+	if got := GetString(o, EnterpriseURN+":department"); got != "Sales" {
 		t.Errorf("department %q", got)
 	}
 	if !strings.Contains(formatQuirks(quirks), "rootExtensionName:department") {
@@ -303,7 +303,7 @@ func TestParse_readsCustomAttributes(t *testing.T) {
 	}
 }
 
-func TestQuirks_bounded(t *testing.T) {
+func TestQuirks_limitsRecordedUses(t *testing.T) {
 	var body strings.Builder
 	body.WriteString(`{"userName":"u"`)
 	for i := range 500 {

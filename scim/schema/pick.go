@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// Pick decodes only the named top-level attributes of a stored resource into o. It produces the same values as Decode.
+// DecodeAttributes decodes only the named top-level attributes of a stored resource into o. It produces the same values as Decode.
 // Pick skips the other attributes without decoding them, and stops once it has found all the names.
 //
 // The stored resource must have been produced by Encode, and the names must not include "schemas".
-func Pick(stored string, names []string, o Object) error {
+func DecodeAttributes(stored string, names []string, o Object) error {
 	for pos, left := 0, len(names); left > 0 && pos < len(stored) && stored[pos] != '}'; {
 		end := skipString(stored, pos+1) // the key follows an opening brace or a comma
 		name := stored[pos+2 : end-1]
@@ -71,10 +71,10 @@ func skipString(s string, pos int) int {
 	}
 }
 
-// PickString returns one top-level string attribute of a stored resource, without decoding the others.
-func PickString(stored, name string) (text string, ok bool) {
+// DecodeStringAttribute returns one top-level string attribute of a stored resource, without decoding the others.
+func DecodeStringAttribute(stored, name string) (text string, ok bool) {
 	o := Object{}
-	_ = Pick(stored, []string{name}, o)
+	_ = DecodeAttributes(stored, []string{name}, o)
 	text, ok = o[name].(string)
 	return text, ok
 }

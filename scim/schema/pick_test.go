@@ -7,7 +7,7 @@ import (
 )
 
 // Pick returns the same values as decoding the entire stored resource.
-func TestPick(t *testing.T) {
+func TestDecodeAttributes(t *testing.T) {
 	badge := &Schema{ID: "URN:example:Badge", Name: "Badge", Attributes: []Attribute{{Name: "displayName"}, {Name: "title"}}}
 	rt := User().With(Extension{Schema: badge})
 	rng := rand.New(rand.NewPCG(1, 1))
@@ -37,12 +37,12 @@ func TestPick(t *testing.T) {
 		}
 		delete(want, "schemas")
 		got := Object{}
-		if err := Pick(string(stored), names, got); err != nil || !reflect.DeepEqual(got, want) {
+		if err := DecodeAttributes(string(stored), names, got); err != nil || !reflect.DeepEqual(got, want) {
 			t.Fatalf("%s:\ngot  %v (%v)\nwant %v", stored, got, err, want)
 		}
 		for _, name := range []string{"externalId", "userName", "displayName", "title", "userType"} {
 			wanted, has := want[name].(string)
-			if text, ok := PickString(string(stored), name); text != wanted || ok != has {
+			if text, ok := DecodeStringAttribute(string(stored), name); text != wanted || ok != has {
 				t.Fatalf("%s: %s is %q (%t)", stored, name, text, ok)
 			}
 		}

@@ -104,9 +104,9 @@ func addSelection(list []selection, s selection) []selection {
 	return append(list, s)
 }
 
-// IsAll reports whether the projection leaves resources unchanged. That is the case if the client did not select or
+// IncludesAll reports whether the projection leaves resources unchanged. That is the case if the client did not select or
 // exclude any attributes, and the resource type has no attributes with returned=request.
-func (p Projection) IsAll() bool {
+func (p Projection) IncludesAll() bool {
 	return !p.only && len(p.named) == 0 && (p.rt == nil || !p.rt.onRequest)
 }
 

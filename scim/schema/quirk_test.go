@@ -95,7 +95,7 @@ func postResource(rt *schema.ResourceType, body string, d schema.Dialect) (strin
 	if err != nil {
 		return "", nil, err
 	}
-	o, list, err := patch.Read(rt, v, d)
+	o, list, err := patch.ReadResource(rt, v, d)
 	return string(schema.Marshal(rt, o)), list, err
 }
 
@@ -319,7 +319,7 @@ func TestDialects(t *testing.T) {
 }
 
 // A quirk is recorded only once for each path.
-func TestQuirks_recordedOncePerPath(t *testing.T) {
+func TestQuirks_areRecordedOncePerPath(t *testing.T) {
 	var l schema.Lenience
 	if l.Tolerate(schema.JSONText, "x") || len(l.Quirks) != 0 {
 		t.Error("the zero dialect tolerates a quirk")
@@ -330,7 +330,7 @@ func TestQuirks_recordedOncePerPath(t *testing.T) {
 			t.Error("the interop dialect does not tolerate the quirk")
 		}
 	}
-	l.Quirks.Add([]schema.QuirkUse{{Quirk: schema.JSONText, Path: "x"}, {Quirk: schema.JSONText, Path: "y"}})
+	l.Quirks.RecordAll([]schema.QuirkUse{{Quirk: schema.JSONText, Path: "x"}, {Quirk: schema.JSONText, Path: "y"}})
 	if len(l.Quirks) != 2 || l.Quirks[1] != (schema.QuirkUse{Quirk: schema.JSONText, Path: "y"}) {
 		t.Errorf("got %v", l.Quirks)
 	}

@@ -183,10 +183,10 @@ func (r *Reader) readComplex(a *Attribute, path string, v any) (any, error) {
 			return nil, err
 		}
 	}
-	o = r.unwrap(a, path, o)
+	o = r.unwrapEmbeddedObject(a, path, o)
 	out := make(Object, len(o))
 	for _, key := range sortedKeys(o) {
-		sub := a.Sub(key)
+		sub := a.SubAttribute(key)
 		if sub == nil {
 			if err := r.handleUnknown(path, key, o[key]); err != nil {
 				return nil, err
@@ -234,11 +234,11 @@ func (r *Reader) ReadSchemaObject(urn string, v any) (Object, error) {
 	return o, nil
 }
 
-// unwrap replaces {"value": "{\"value\":…}"} with the object that is embedded in the string. Entra ID sends roles in
+// unwrapEmbeddedObject replaces {"value": "{\"value\":…}"} with the object that is embedded in the string. Entra ID sends roles in
 // this form.
-func (r *Reader) unwrap(a *Attribute, path string, o Object) Object {
+func (r *Reader) unwrapEmbeddedObject(a *Attribute, path string, o Object) Object {
 	text, ok := o["value"].(string)
-	if !ok || a.Sub("value") == nil || !strings.HasPrefix(text, "{") {
+	if !ok || a.SubAttribute("value") == nil || !strings.HasPrefix(text, "{") {
 		return o
 	}
 	decoded, _ := r.decodeEmbeddedJSON(path, text)
@@ -267,7 +267,7 @@ func (r *Reader) scalarToObject(a *Attribute, path string, v any) (Object, error
 		}
 	}
 	_, isNumber := v.(json.Number)
-	canWrap := (isText || isNumber) && a.Sub("value") != nil
+	canWrap := (isText || isNumber) && a.SubAttribute("value") != nil
 	if !canWrap || !r.Tolerate(TextForObject, path) {
 		return nil, r.typeError(a, path, v)
 	}

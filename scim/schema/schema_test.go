@@ -43,13 +43,13 @@ func TestObject(t *testing.T) {
 	if got := Emails(o); !reflect.DeepEqual(got, []string{"b", "a", "c"}) {
 		t.Errorf("emails %v", got)
 	}
-	if String(o, "name.givenName") != "G" || String(o, "name") != "" || String(o, "x.y") != "" || Get(o, "urn:x:y") != nil {
+	if GetString(o, "name.givenName") != "G" || GetString(o, "name") != "" || GetString(o, "x.y") != "" || Get(o, "urn:x:y") != nil {
 		t.Error("Get")
 	}
-	if active, present := Active(o); active || !present {
+	if active, present := GetActive(o); active || !present {
 		t.Error("active false")
 	}
-	if _, present := Active(Object{}); present {
+	if _, present := GetActive(Object{}); present {
 		t.Error("active absent")
 	}
 	c := Clone(o)
@@ -112,7 +112,7 @@ func TestProjection(t *testing.T) {
 			if !reflect.DeepEqual(o, before) {
 				t.Error("the resource was changed")
 			}
-			if p.IsAll() != (test.attributes == nil && test.excluded == nil) {
+			if p.IncludesAll() != (test.attributes == nil && test.excluded == nil) {
 				t.Error("IsAll")
 			}
 		})
@@ -142,7 +142,7 @@ func TestProjection_Includes(t *testing.T) {
 	}
 }
 
-func TestProjection_returnedOnRequest(t *testing.T) {
+func TestProjection_omitsRequestOnlyAttributesByDefault(t *testing.T) {
 	rt := User().With(Extension{
 		Schema: &Schema{ID: "urn:x", Attributes: []Attribute{{Name: "rare", Returned: ReturnedRequest}, {Name: "common"}}},
 	})

@@ -39,13 +39,13 @@ type Step struct {
 	PadBytes  int                `json:"padBytes"`
 	SleepMs   int                `json:"sleepMs"`
 	Tenant    string             `json:"tenant"`
-	Expect    Expect             `json:"expect"`
+	Expect    Expectation        `json:"expect"`
 	Capture   map[string]string  `json:"capture"`
 	Parallel  []Step             `json:"parallel"`
 }
 
-// Expect describes the expected response to a step.
-type Expect struct {
+// Expectation describes the expected response to a step.
+type Expectation struct {
 	Status       Statuses                  `json:"status"`
 	Headers      map[string]map[string]any `json:"headers"`
 	NoBody       bool                      `json:"noBody"`
@@ -134,14 +134,14 @@ func Load(fsys fs.FS, dir string) ([]Conversation, error) {
 	}
 	conversations := make([]Conversation, len(names))
 	for i, name := range names {
-		if conversations[i], err = load(fsys, name); err != nil {
+		if conversations[i], err = loadFile(fsys, name); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 	}
 	return conversations, nil
 }
 
-func load(fsys fs.FS, name string) (Conversation, error) {
+func loadFile(fsys fs.FS, name string) (Conversation, error) {
 	data, err := fs.ReadFile(fsys, name)
 	if err != nil {
 		return Conversation{}, err

@@ -32,7 +32,7 @@ func TestConversations(t *testing.T) {
 					t.Errorf("%s, %s: %v", c.ID, s.Name, err)
 				}
 				if a.Operator == "matches" {
-					if _, err := matches(nil, a.Value); err != nil {
+					if _, err := anyMatchesPattern(nil, a.Value); err != nil {
 						t.Errorf("%s, %s: %v", c.ID, s.Name, err)
 					}
 				}

@@ -31,17 +31,17 @@ func operators() map[string]func(list []any, want any) (bool, error) {
 		"startsWith":  some(startsWith),
 		"type":        some(hasType),
 		"gte": some(func(node, want any) bool {
-			return compare(node, want, func(a, b float64) bool { return a >= b })
+			return compareNumbers(node, want, func(a, b float64) bool { return a >= b })
 		}),
 		"lte": some(func(node, want any) bool {
-			return compare(node, want, func(a, b float64) bool { return a <= b })
+			return compareNumbers(node, want, func(a, b float64) bool { return a <= b })
 		}),
 		"in":      some(func(node, want any) bool { return contains(want, node) }),
-		"matches": matches,
+		"matches": anyMatchesPattern,
 		"exists":  func(list []any, want any) (bool, error) { return (len(list) > 0) == (want == true), nil },
 		"absent":  func(list []any, _ any) (bool, error) { return !slices.ContainsFunc(list, hasValue), nil },
 		"len": func(list []any, want any) (bool, error) {
-			return len(list) == 1 && length(list[0]) == want, nil
+			return len(list) == 1 && nodeLength(list[0]) == want, nil
 		},
 		"count": func(list []any, want any) (bool, error) { return float64(len(list)) == want, nil },
 	}
@@ -112,7 +112,7 @@ func hasType(node, want any) bool {
 	return false
 }
 
-func compare(node, want any, test func(a, b float64) bool) bool {
+func compareNumbers(node, want any, test func(a, b float64) bool) bool {
 	a, ok1 := node.(float64)
 	b, ok2 := want.(float64)
 	return ok1 && ok2 && test(a, b)
@@ -124,7 +124,7 @@ func hasValue(node any) bool {
 	return node != nil && (!isList || len(list) > 0)
 }
 
-func length(node any) any {
+func nodeLength(node any) any {
 	switch node := node.(type) {
 	case []any:
 		return float64(len(node))
@@ -134,10 +134,10 @@ func length(node any) any {
 	return nil
 }
 
-// matches reports whether any node matches the expected regular expression. The scripts use one lookahead pattern,
+// anyMatchesPattern reports whether any node matches the expected regular expression. The scripts use one lookahead pattern,
 // ^((?!word).)+$, which means "does not contain word". That pattern is handled as a special case, because Go's regexp
 // package does not support lookahead.
-func matches(list []any, want any) (bool, error) {
+func anyMatchesPattern(list []any, want any) (bool, error) {
 	pattern, _ := want.(string)
 	if word, ok := strings.CutPrefix(pattern, "^((?!"); ok {
 		if word, ok = strings.CutSuffix(word, ").)+$"); ok && regexp.QuoteMeta(word) == word {

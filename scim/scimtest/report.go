@@ -27,7 +27,7 @@ type Result struct {
 	IdP      string
 	Steps    int
 	Failures []Failure
-	// Refusals lists the failures that were expected. See Report.Allow.
+	// Refusals lists the failures that were expected. See Report.MarkExpected.
 	Refusals []Failure
 	// Skipped is set if the conversation was skipped. It names the capability that the server lacks.
 	Skipped string
@@ -36,8 +36,8 @@ type Result struct {
 // Passed reports whether the conversation ran without failures.
 func (r Result) Passed() bool { return r.Skipped == "" && len(r.Failures) == 0 }
 
-// countSteps returns the number of distinct steps in a list of failures.
-func countSteps(failures []Failure) int {
+// countFailedSteps returns the number of distinct steps in a list of failures.
+func countFailedSteps(failures []Failure) int {
 	names := make(map[string]bool, len(failures))
 	for _, f := range failures {
 		names[f.Step] = true
@@ -57,9 +57,9 @@ func (r Report) Failures() []Failure {
 	return all
 }
 
-// Allow marks failures as expected. If isExpected returns true for a failure, the failure is moved from Failures to
+// MarkExpected marks failures as expected. If isExpected returns true for a failure, the failure is moved from Failures to
 // Refusals. For example, a strict server is expected to reject requests that depend on a quirk.
-func (r Report) Allow(isExpected func(Failure) bool) {
+func (r Report) MarkExpected(isExpected func(Failure) bool) {
 	for i := range r {
 		var kept []Failure
 		for _, f := range r[i].Failures {

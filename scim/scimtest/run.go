@@ -149,18 +149,18 @@ type player struct {
 	checkUnchanged bool
 }
 
-type outcome struct {
+type stepOutcome struct {
 	name     string
 	failures []string
 	response Response
 }
 
 // play runs a step. If the step has parallel steps, it runs them concurrently.
-func (p *player) play(s Step) []outcome {
+func (p *player) play(s Step) []stepOutcome {
 	if len(s.Parallel) == 0 {
-		return []outcome{p.playSingle(s)}
+		return []stepOutcome{p.playSingle(s)}
 	}
-	outcomes := make([]outcome, len(s.Parallel))
+	outcomes := make([]stepOutcome, len(s.Parallel))
 	var wg sync.WaitGroup
 	for i, part := range s.Parallel {
 		wg.Go(func() {
@@ -173,8 +173,8 @@ func (p *player) play(s Step) []outcome {
 }
 
 // sendAndCheck sends a step's request and checks the response.
-func (p *player) sendAndCheck(s Step) outcome {
-	failure := func(text string) outcome { return outcome{name: s.Name, failures: []string{text}} }
+func (p *player) sendAndCheck(s Step) stepOutcome {
+	failure := func(text string) stepOutcome { return stepOutcome{name: s.Name, failures: []string{text}} }
 	if err := pause.For(p.ctx, time.Duration(s.SleepMs)*time.Millisecond); err != nil && s.SleepMs > 0 {
 		return failure(err.Error())
 	}
@@ -191,7 +191,7 @@ func (p *player) sendAndCheck(s Step) outcome {
 	if err != nil {
 		return failure("cannot read the response: " + err.Error())
 	}
-	return outcome{
+	return stepOutcome{
 		name: s.Name, failures: p.checkResponse(s, response, body), response: summarizeResponse(response.StatusCode, body),
 	}
 }
@@ -313,7 +313,7 @@ func (p *player) checkResponse(s Step, response *http.Response, body []byte) []s
 			list = append(list, value)
 		}
 		for operator, want := range conditions {
-			fail(p.assert("header "+name, list, operator, want))
+			fail(p.evalAssertion("header "+name, list, operator, want))
 		}
 	}
 	var document any
@@ -324,18 +324,18 @@ func (p *player) checkResponse(s Step, response *http.Response, body []byte) []s
 			return append(failures, "the body is not JSON: "+shorten(string(body)))
 		}
 		for _, a := range s.Expect.JSON {
-			list, path, err := p.find(document, a.Path)
+			list, path, err := p.selectNodes(document, a.Path)
 			if err != nil {
 				fail(err.Error())
 				continue
 			}
-			fail(p.assert(path, list, a.Operator, a.Value))
+			fail(p.evalAssertion(path, list, a.Operator, a.Value))
 		}
 	}
-	return append(failures, p.capture(s, response, document)...)
+	return append(failures, p.captureVariables(s, response, document)...)
 }
 
-func (p *player) find(document any, path string) (list []any, expanded string, err error) {
+func (p *player) selectNodes(document any, path string) (list []any, expanded string, err error) {
 	if expanded, err = p.vars.expandString(path); err != nil {
 		return nil, path, err
 	}
@@ -343,7 +343,7 @@ func (p *player) find(document any, path string) (list []any, expanded string, e
 	return list, expanded, err
 }
 
-func (p *player) assert(path string, list []any, operator string, want any) string {
+func (p *player) evalAssertion(path string, list []any, operator string, want any) string {
 	want, err := p.vars.expandJSON(want)
 	if err != nil {
 		return err.Error()
@@ -351,7 +351,7 @@ func (p *player) assert(path string, list []any, operator string, want any) stri
 	return checkAssertion(path, list, operator, want)
 }
 
-func (p *player) capture(s Step, response *http.Response, document any) (failures []string) {
+func (p *player) captureVariables(s Step, response *http.Response, document any) (failures []string) {
 	for name, source := range s.Capture {
 		if header, ok := strings.CutPrefix(source, "header:"); ok {
 			value := response.Header.Get(header)
@@ -362,7 +362,7 @@ func (p *player) capture(s Step, response *http.Response, document any) (failure
 			p.vars.set(name, value)
 			continue
 		}
-		list, path, err := p.find(document, source)
+		list, path, err := p.selectNodes(document, source)
 		switch {
 		case err != nil:
 			failures = append(failures, err.Error())

@@ -199,7 +199,7 @@ func TestRun_failsIfServerIsUnreachable(t *testing.T) {
 
 // With CheckUnchanged, a run fails if the server rejects a write but still applies it. The run also fails if the
 // server's resources cannot be listed.
-func TestRun_detectsChangeByRejectedRequest(t *testing.T) {
+func TestRun_failsIfRejectedWriteIsApplied(t *testing.T) {
 	wrote := false
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost {

@@ -100,8 +100,8 @@ func (s *Seeds) addPaths(body string) {
 // stripVariables replaces each ${name} in text with name.
 func stripVariables(text string) string { return variablePattern.ReplaceAllString(text, "$1") }
 
-// Corpus returns the seeds from the conversations that are embedded in this package.
-func Corpus(t testing.TB) Seeds {
+// EmbeddedSeeds returns the seeds from the conversations that are embedded in this package.
+func EmbeddedSeeds(t testing.TB) Seeds {
 	t.Helper()
 	conversations, err := Conversations()
 	if err != nil {

@@ -27,13 +27,13 @@ func summarizeResponse(status int, body []byte) Response {
 
 // playSingle runs a step that has no parallel substeps. If checkUnchanged is set, it also verifies that a rejected
 // request did not change the tenant's data.
-func (p *player) playSingle(s Step) outcome {
+func (p *player) playSingle(s Step) stepOutcome {
 	if !p.checkUnchanged || s.Method == http.MethodGet {
 		return p.sendAndCheck(s)
 	}
 	before, err := p.readState(s.Tenant)
 	if err != nil {
-		return outcome{name: s.Name, failures: []string{err.Error()}}
+		return stepOutcome{name: s.Name, failures: []string{err.Error()}}
 	}
 	out := p.sendAndCheck(s)
 	if out.response.Status < 400 {

@@ -9,9 +9,9 @@ import (
 	"text/tabwriter"
 )
 
-// Count summarizes the conversation results for one identity provider or one RFC section. A conversation that had only
+// ResultCounts summarizes the conversation results for one identity provider or one RFC section. A conversation that had only
 // expected failures is counted under Refused, not under Passed or Failed.
-type Count struct {
+type ResultCounts struct {
 	Name    string
 	Passed  int
 	Refused int
@@ -23,10 +23,10 @@ type Count struct {
 	StepsFailed  int
 }
 
-func (c *Count) add(r Result) {
+func (c *ResultCounts) add(r Result) {
 	c.Steps += r.Steps
-	c.StepsFailed += countSteps(r.Failures)
-	c.StepsRefused += countSteps(r.Refusals)
+	c.StepsFailed += countFailedSteps(r.Failures)
+	c.StepsRefused += countFailedSteps(r.Refusals)
 	switch {
 	case r.Skipped != "":
 		c.Skipped++
@@ -40,7 +40,7 @@ func (c *Count) add(r Result) {
 }
 
 // Tally is a list of counts, sorted by name.
-type Tally []Count
+type Tally []ResultCounts
 
 // Tally counts the results by identity provider.
 func (r Report) Tally() Tally {
@@ -50,11 +50,11 @@ func (r Report) Tally() Tally {
 // TallyBy groups the results and counts each group. For each result, the given function returns the names of the groups
 // to count it in.
 func (r Report) TallyBy(names func(Result) []string) Tally {
-	counts := make(map[string]*Count)
+	counts := make(map[string]*ResultCounts)
 	for _, result := range r {
 		for _, name := range names(result) {
 			if counts[name] == nil {
-				counts[name] = &Count{Name: name}
+				counts[name] = &ResultCounts{Name: name}
 			}
 			counts[name].add(result)
 		}
@@ -134,7 +134,7 @@ func PrintTable(w io.Writer, title string, columns ...Column) error {
 	return table.Flush()
 }
 
-func (c Count) formatCells() string {
+func (c ResultCounts) formatCells() string {
 	return formatCounts(c.Passed, c.Refused, c.Failed, c.Skipped) + "\t" +
 		formatCounts(c.Steps-c.StepsRefused-c.StepsFailed, c.StepsRefused, c.StepsFailed, 0)
 }

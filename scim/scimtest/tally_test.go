@@ -14,9 +14,9 @@ func TestPrintTable(t *testing.T) {
 		{ID: "okta-2", IdP: "okta", Skipped: "bulk"},
 	}
 	own := report.Tally()
-	report.Allow(func(f Failure) bool { return f.Step == "b" })
+	report.MarkExpected(func(f Failure) bool { return f.Step == "b" })
 	half := report.Tally()
-	report.Allow(func(Failure) bool { return true })
+	report.MarkExpected(func(Failure) bool { return true })
 	var table strings.Builder
 	if err := PrintTable(&table, "provider", Column{"own", own}, Column{"half", half},
 		Column{"strict", report[1:].Tally()}); err != nil {
@@ -71,7 +71,7 @@ func TestReadSeeds(t *testing.T) {
 	if len(s.Patches) != 1 {
 		t.Errorf("patches are %q", s.Patches)
 	}
-	corpus := Corpus(t)
+	corpus := EmbeddedSeeds(t)
 	if len(corpus.Filters) < 50 || len(corpus.Patches) < 50 || len(corpus.Users) < 30 || len(corpus.Bulks) < 5 {
 		t.Errorf("the corpus has %d filters, %d patches, %d users, %d bulks", len(corpus.Filters), len(corpus.Patches),
 			len(corpus.Users), len(corpus.Bulks))

@@ -31,8 +31,8 @@ type attribute struct {
 	valueOf   func(*Person) string
 }
 
-// values holds the mapped attributes of one person, keyed by attribute path. Empty attributes are omitted.
-type values map[string]string
+// attrValues holds the mapped attributes of one person, keyed by attribute path. Empty attributes are omitted.
+type attrValues map[string]string
 
 // path returns the attribute's path as used in a PATCH operation. For a multi-valued attribute, the path includes a
 // filter on the type.
@@ -156,8 +156,8 @@ func managerAttr() attribute {
 }
 
 // personValues returns the values that the mapping produces for p.
-func personValues(mapping []attribute, p *Person) values {
-	v := make(values, len(mapping))
+func personValues(mapping []attribute, p *Person) attrValues {
+	v := make(attrValues, len(mapping))
 	for i := range mapping {
 		if value := mapping[i].valueOf(p); value != "" {
 			v[mapping[i].path()] = value
@@ -167,8 +167,8 @@ func personValues(mapping []attribute, p *Person) values {
 }
 
 // resourceValues extracts the mapped values from a resource that the server returned.
-func resourceValues(mapping []attribute, r resource) values {
-	v := make(values, len(mapping))
+func resourceValues(mapping []attribute, r resource) attrValues {
+	v := make(attrValues, len(mapping))
 	for i := range mapping {
 		if value := mapping[i].get(r); value != "" {
 			v[mapping[i].path()] = value
@@ -178,7 +178,7 @@ func resourceValues(mapping []attribute, r resource) values {
 }
 
 // changedAttrs compares the new and old values and returns the mapped attributes that changed.
-func changedAttrs(mapping []attribute, after, before values) []attribute {
+func changedAttrs(mapping []attribute, after, before attrValues) []attribute {
 	var attrs []attribute
 	for _, a := range mapping {
 		if path := a.path(); after[path] != before[path] {

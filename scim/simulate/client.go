@@ -55,11 +55,11 @@ type response struct {
 
 const maxResponseBytes = 128 << 20
 
-// ok reports whether the status is 2xx.
-func (resp *response) ok() bool { return resp.status >= 200 && resp.status < 300 }
+// isSuccess reports whether the status is 2xx.
+func (resp *response) isSuccess() bool { return resp.status >= 200 && resp.status < 300 }
 
-// resource decodes the body as a JSON object. An empty body yields an empty resource.
-func (resp *response) resource() (resource, error) {
+// decodeResource decodes the body as a JSON object. An empty body yields an empty resource.
+func (resp *response) decodeResource() (resource, error) {
 	if len(resp.body) == 0 {
 		return resource{}, nil
 	}
@@ -70,9 +70,9 @@ func (resp *response) resource() (resource, error) {
 	return r, nil
 }
 
-// detail returns the type and detail of a SCIM error (RFC 7644 §3.12). For any other response, it returns the start of
+// errorDetail returns the type and detail of a SCIM error (RFC 7644 §3.12). For any other response, it returns the start of
 // the body.
-func (resp *response) detail() string {
+func (resp *response) errorDetail() string {
 	var e struct{ Detail, ScimType string }
 	if json.Unmarshal(resp.body, &e) == nil && e.Detail != "" {
 		return strings.TrimSpace(e.ScimType + " " + e.Detail)
@@ -148,7 +148,7 @@ func (c *scimClient) sendOnce(ctx context.Context, r request) (response, time.Du
 		return response{}, 0, fmt.Errorf("%w: %w", errUnavailable, err)
 	case resp.status == http.StatusTooManyRequests || resp.status >= 500 && resp.status != http.StatusNotImplemented:
 		return response{}, c.parseRetryAfter(resp.status, header), fmt.Errorf("%w: %d %s", errUnavailable, resp.status,
-			resp.detail())
+			resp.errorDetail())
 	}
 	return resp, 0, nil
 }

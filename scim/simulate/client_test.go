@@ -192,7 +192,7 @@ func TestClient_decompressesGzip(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r, err := resp.resource(); err != nil || stringAttr(r, "id") != "1" {
+	if r, err := resp.decodeResource(); err != nil || stringAttr(r, "id") != "1" {
 		t.Errorf("%v, %v", r, err)
 	}
 }

@@ -88,7 +88,7 @@ func entraDialect() Dialect {
 			mapping: slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("work")},
 				profileAttrs(), employmentAttrs(), []attribute{managerAttr()}),
 			externalID:   guidExternalID,
-			encodeActive: jsonBoolean,
+			encodeActive: asJSONBoolean,
 			decorate:     decorateEntraUser,
 			read:         readsByID,
 			update:       patchEntraUser,
@@ -140,7 +140,7 @@ func oktaDialect() Dialect {
 			mapping: slices.Concat(identityAttrs(), []attribute{emailAttr("work"), localeAttr()}, profileAttrs(),
 				employmentAttrs()),
 			externalID:   prefixedExternalID("00u"),
-			encodeActive: jsonBoolean,
+			encodeActive: asJSONBoolean,
 			decorate:     decorateOktaUser,
 			update:       updateOktaUser,
 			find: lookup{
@@ -186,7 +186,7 @@ func oneLoginDialect() Dialect {
 			mapping: slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(),
 				employmentAttrs(), []attribute{managerAttr()}),
 			externalID:   prefixedExternalID(""),
-			encodeActive: stringBoolean,
+			encodeActive: asStringBoolean,
 			sendsEmpty:   true,
 			decorate:     decorateOneLoginUser,
 			read:         readsByID,
@@ -217,7 +217,7 @@ func jumpCloudDialect() Dialect {
 		users: userBehavior{
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs()),
 			externalID:   prefixedExternalID("jc-"),
-			encodeActive: jsonBoolean,
+			encodeActive: asJSONBoolean,
 			decorate:     withSchemas(userSchema, enterpriseSchema),
 			update:       patchByPath,
 			find:         lookup{attr: "userName", operator: "eq", beforeCreate: true},
@@ -237,7 +237,7 @@ func googleDialect() Dialect {
 		users: userBehavior{
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs()),
 			externalID:   prefixedExternalID("1"),
-			encodeActive: jsonBoolean,
+			encodeActive: asJSONBoolean,
 			decorate:     withSchemas(userSchema),
 			update:       patchByPath,
 			find:         lookup{attr: "userName", operator: "eq", beforeCreate: true},
@@ -257,7 +257,7 @@ func keycloakDialect() Dialect {
 		users: userBehavior{
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}),
 			externalID:   guidExternalID,
-			encodeActive: jsonBoolean,
+			encodeActive: asJSONBoolean,
 			decorate:     withSchemas(userSchema),
 			update:       updateKeycloakUser,
 			find:         lookup{attr: "userName", pageSize: 100},
@@ -281,7 +281,7 @@ func authentikDialect() Dialect {
 		httpBehavior: m, connectionTest: probeServiceProviderConfig,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("other")}),
-			externalID: guidExternalID, encodeActive: jsonBoolean, decorate: withSchemas(userSchema), update: replaceUser,
+			externalID: guidExternalID, encodeActive: asJSONBoolean, decorate: withSchemas(userSchema), update: replaceUser,
 			find: lookup{attr: "userName", operator: "eq"},
 		},
 		groups: &groupBehavior{
@@ -311,7 +311,7 @@ func auth0Dialect() Dialect {
 		users: userBehavior{
 			mapping:      slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("work")}, profileAttrs()),
 			externalID:   prefixedExternalID("auth0|"),
-			encodeActive: jsonBoolean,
+			encodeActive: asJSONBoolean,
 			decorate:     withSchemas(userSchema),
 			read:         readsByLookup,
 			update:       replaceUser,
@@ -329,7 +329,7 @@ func pingDialect() Dialect {
 		users: userBehavior{
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs()),
 			externalID:   prefixedExternalID(""),
-			encodeActive: jsonBoolean,
+			encodeActive: asJSONBoolean,
 			decorate:     withSchemas(userSchema, enterpriseSchema),
 			update:       replaceUser,
 			clears:       true,
@@ -351,7 +351,7 @@ func pocketIDDialect() Dialect {
 		httpBehavior: defaultHTTPBehavior("pocket-id"), connectionTest: probePocketID,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work")}),
-			externalID: guidExternalID, encodeActive: jsonBoolean, decorate: withSchemas(userSchema), update: replaceUser,
+			externalID: guidExternalID, encodeActive: asJSONBoolean, decorate: withSchemas(userSchema), update: replaceUser,
 			find: lookup{attr: "externalId", pageSize: 1000}, listsAll: true,
 		},
 		groups: &groupBehavior{

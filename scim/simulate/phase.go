@@ -75,17 +75,17 @@ func (s *session) runPhase(ctx context.Context, name string, tasks []task) error
 	return nil
 }
 
-type failure struct {
+type taskFailure struct {
 	task
 	err error
 }
 
 // runParallel runs the tasks concurrently and returns those that should be retried. It calls onDone for each task that
 // needs no retry.
-func (s *session) runParallel(ctx context.Context, tasks []task, onDone func()) []failure {
+func (s *session) runParallel(ctx context.Context, tasks []task, onDone func()) []taskFailure {
 	var (
 		mu     sync.Mutex
-		failed []failure // guarded by mu
+		failed []taskFailure // guarded by mu
 		wg     sync.WaitGroup
 	)
 	queue := make(chan task)
@@ -99,7 +99,7 @@ func (s *session) runParallel(ctx context.Context, tasks []task, onDone func()) 
 				}
 				mu.Lock()
 				if retry {
-					failed = append(failed, failure{t, err})
+					failed = append(failed, taskFailure{t, err})
 				} else {
 					onDone()
 				}

@@ -35,23 +35,23 @@ type Phase struct {
 
 // Report summarizes a run and its results.
 type Report struct {
-	Dialect           string        `json:"dialect"`
-	Base              string        `json:"base"`
-	Seed              uint64        `json:"seed"`
-	Users             int           `json:"users"`  // number of users at the end of the run
-	Groups            int           `json:"groups"` // number of groups at the end of the run
-	Memberships       int           `json:"memberships"`
-	Cycles            int           `json:"cycles"` // number of incremental cycles after the initial one
-	Phases            []Phase       `json:"phases"`
-	Requests          int           `json:"requests"`
-	RequestsPerSecond float64       `json:"requests_per_second"`
-	Counts            []Count       `json:"counts"`
-	Retries           int           `json:"retries"`
-	Latency           Latency       `json:"latency"`
-	Duration          time.Duration `json:"duration_ns"`
-	Equal             bool          `json:"equal"` // true if the run completed and found no differences
-	Differences       []Difference  `json:"differences"`
-	CleanedUp         bool          `json:"cleaned_up"`
+	Dialect           string         `json:"dialect"`
+	Base              string         `json:"base"`
+	Seed              uint64         `json:"seed"`
+	Users             int            `json:"users"`  // number of users at the end of the run
+	Groups            int            `json:"groups"` // number of groups at the end of the run
+	Memberships       int            `json:"memberships"`
+	Cycles            int            `json:"cycles"` // number of incremental cycles after the initial one
+	Phases            []Phase        `json:"phases"`
+	Requests          int            `json:"requests"`
+	RequestsPerSecond float64        `json:"requests_per_second"`
+	Counts            []RequestCount `json:"counts"`
+	Retries           int            `json:"retries"`
+	Latency           Latency        `json:"latency"`
+	Duration          time.Duration  `json:"duration_ns"`
+	Equal             bool           `json:"equal"` // true if the run completed and found no differences
+	Differences       []Difference   `json:"differences"`
+	CleanedUp         bool           `json:"cleaned_up"`
 }
 
 // CountDifferences returns the number of differences of the given kinds.
@@ -65,20 +65,20 @@ func (r *Report) CountDifferences(kinds ...string) int {
 	return n
 }
 
-// findings collects differences. It is safe for concurrent use.
-type findings struct {
+// differenceCollector collects differences. It is safe for concurrent use.
+type differenceCollector struct {
 	mu  sync.Mutex
 	all []Difference // guarded by mu
 }
 
-func (f *findings) add(kind, object, detail string) {
+func (f *differenceCollector) add(kind, object, detail string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.all = append(f.all, Difference{kind, object, detail})
 }
 
 // sorted returns the differences in sorted order, without duplicates.
-func (f *findings) sorted() []Difference {
+func (f *differenceCollector) sorted() []Difference {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	all := slices.Clone(f.all)

@@ -42,7 +42,7 @@ type session struct {
 	Config
 	plan     plan
 	client   *scimClient
-	findings findings
+	findings differenceCollector
 	report   *Report
 
 	roster                 Roster
@@ -55,7 +55,7 @@ type session struct {
 // knownUser is what the IdP knows about a user on the server. Only one task uses it at a time.
 type knownUser struct {
 	id           string
-	values       values
+	values       attrValues
 	confirmed    bool   // the server acknowledged this state, and no write is pending
 	maybeCreated bool   // a create request ended without a definitive response
 	deletedID    string // ID before deletion, kept in case the person is re-created
@@ -157,7 +157,7 @@ func (s *session) run(ctx context.Context) error {
 		return fmt.Errorf("test connection: %w", err)
 	}
 	s.connected = true
-	if err := s.deleteSimulated(ctx, "left from before"); err != nil {
+	if err := s.deleteSimulatedResources(ctx, "left from before"); err != nil {
 		return err
 	}
 	s.roster = s.plan.initialRoster()
@@ -178,7 +178,7 @@ func (s *session) run(ctx context.Context) error {
 		return nil
 	}
 	s.report.CleanedUp = true
-	return s.deleteSimulated(ctx, "clean up")
+	return s.deleteSimulatedResources(ctx, "clean up")
 }
 
 // runCycle syncs the server with the roster in this order: users, managers, deletions, groups and memberships. Managers

@@ -13,7 +13,7 @@ import (
 
 func statusText(resp *response) string {
 	s := strconv.Itoa(resp.status)
-	if d := resp.detail(); d != "" {
+	if d := resp.errorDetail(); d != "" {
 		s += ": " + d
 	}
 	return s
@@ -72,7 +72,7 @@ func (s *session) runProbeStep(ctx context.Context, step probeStep, ids map[stri
 	if !slices.Contains(step.wantStatus, resp.status) && !(resp.retried && resp.status == http.StatusNotFound) {
 		return newRejectionError(&r, &resp)
 	}
-	body, err := resp.resource()
+	body, err := resp.decodeResource()
 	if err != nil {
 		return &permanentError{KindBadResponse, r.String() + ": " + err.Error()}
 	}
@@ -94,7 +94,7 @@ func (s *session) getResource(ctx context.Context, r request) (resource, error) 
 	if resp.status != http.StatusOK {
 		return nil, newRejectionError(&r, &resp)
 	}
-	return resp.resource()
+	return resp.decodeResource()
 }
 
 // listPage reads one page of a list. It returns the resources and the whole ListResponse (RFC 7644 §3.4.2).
@@ -193,11 +193,11 @@ func (s *session) findOrCreate(ctx context.Context, c *createSpec) (r resource, 
 		case resp.status == http.StatusConflict:
 			conflict = true
 			continue
-		case !resp.ok():
+		case !resp.isSuccess():
 			return nil, false, newRejectionError(&c.request, &resp)
 		}
 		*c.maybeCreated = false
-		if r, err = resp.resource(); err == nil && stringAttr(r, "id") == "" {
+		if r, err = resp.decodeResource(); err == nil && stringAttr(r, "id") == "" {
 			return nil, false, &permanentError{KindBadResponse, c.request.String() + ": the new resource has no id"}
 		}
 		return r, true, err
@@ -285,7 +285,7 @@ func (s *session) sendAll(ctx context.Context, requests []request) error {
 		if resp.status == http.StatusNotFound {
 			return errNotFound
 		}
-		if !resp.ok() {
+		if !resp.isSuccess() {
 			return newRejectionError(&r, &resp)
 		}
 	}
@@ -305,7 +305,7 @@ func (s *session) deleteResource(ctx context.Context, path string, confirmed boo
 		return nil
 	case resp.status == http.StatusNotFound:
 		return errNotFound
-	case !resp.ok():
+	case !resp.isSuccess():
 		return newRejectionError(&r, &resp)
 	}
 	return nil

@@ -41,8 +41,8 @@ func (r *rateLimiter) wait(ctx context.Context) error {
 	return pause.For(ctx, time.Until(slot))
 }
 
-// Count is the number of requests with a given method and response status. Status 0 means that there was no response.
-type Count struct {
+// RequestCount is the number of requests with a given method and response status. Status 0 means that there was no response.
+type RequestCount struct {
 	Method string `json:"method"`
 	Status int    `json:"status"`
 	Count  int    `json:"count"`
@@ -93,11 +93,11 @@ func (s *requestStats) fillReport(r *Report) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r.Requests, r.Retries = len(s.latencies), s.retries
-	r.Counts = []Count{}
+	r.Counts = []RequestCount{}
 	for k, n := range s.counts {
-		r.Counts = append(r.Counts, Count{k.method, k.status, n})
+		r.Counts = append(r.Counts, RequestCount{k.method, k.status, n})
 	}
-	slices.SortFunc(r.Counts, func(a, b Count) int {
+	slices.SortFunc(r.Counts, func(a, b RequestCount) int {
 		return strings.Compare(fmt.Sprintf("%s %03d", a.Method, a.Status), fmt.Sprintf("%s %03d", b.Method, b.Status))
 	})
 	if len(s.latencies) == 0 {

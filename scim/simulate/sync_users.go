@@ -22,7 +22,7 @@ func (s *session) userTasks(withManager bool) []task {
 
 // desiredValues returns the attribute values that a user should have on the server. If withManager is false, the
 // current manager is kept, because another task may still be creating the new manager.
-func (s *session) desiredValues(key int, withManager bool) values {
+func (s *session) desiredValues(key int, withManager bool) attrValues {
 	p := s.roster.People[key]
 	switch attr := managerAttr(); {
 	case !withManager:
@@ -111,7 +111,7 @@ func (s *session) createUser(ctx context.Context, key int) error {
 
 // reportMismatches compares the expected and actual values, and records a difference for each attribute that does not
 // match. The source parameter describes where the actual values were read.
-func (s *session) reportMismatches(object, source string, want, got values) {
+func (s *session) reportMismatches(object, source string, want, got attrValues) {
 	for _, a := range changedAttrs(s.Dialect.users.mapping, want, got) {
 		s.findings.add(KindMismatch, object, a.path()+" is "+quote(got[a.path()])+" in "+source+", not "+quote(want[a.path()]))
 	}
@@ -148,10 +148,10 @@ func (s *session) getIfExists(ctx context.Context, r request) (_ resource, missi
 		return nil, false, err
 	case resp.status == 404:
 		return nil, true, nil
-	case !resp.ok():
+	case !resp.isSuccess():
 		return nil, false, newRejectionError(&r, &resp)
 	}
-	body, err := resp.resource()
+	body, err := resp.decodeResource()
 	return body, false, err
 }
 

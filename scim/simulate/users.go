@@ -45,11 +45,11 @@ const (
 type userChange struct {
 	behavior      *userBehavior
 	id            string
-	after, before values
+	after, before attrValues
 }
 
 // fullUser returns the body of a POST or PUT request for a user with the given values.
-func (ub *userBehavior) fullUser(v values) resource {
+func (ub *userBehavior) fullUser(v attrValues) resource {
 	r := make(resource)
 	for i := range ub.mapping {
 		a := &ub.mapping[i]
@@ -71,10 +71,10 @@ func (u *userChange) changedAttrs() []attribute {
 
 func (u *userChange) value(a *attribute) string { return u.after[a.path()] }
 
-// jsonBoolean and stringBoolean encode b as a JSON boolean and as a string, respectively.
-func jsonBoolean(b bool) any { return b }
+// asJSONBoolean and asStringBoolean encode b as a JSON boolean and as a string, respectively.
+func asJSONBoolean(b bool) any { return b }
 
-func stringBoolean(b bool) any {
+func asStringBoolean(b bool) any {
 	if b {
 		return "true"
 	}
@@ -193,7 +193,7 @@ func updateOktaUser(u userChange) []request {
 // string instead.
 func updateKeycloakUser(u userChange) []request {
 	if attrs := u.changedAttrs(); len(attrs) == 1 && attrs[0].isActive() {
-		return []request{newPatch(userPath(u.id), operation{"replace", "active", stringBoolean(u.value(&attrs[0]) == "true")})}
+		return []request{newPatch(userPath(u.id), operation{"replace", "active", asStringBoolean(u.value(&attrs[0]) == "true")})}
 	}
 	return replaceUser(u)
 }

@@ -87,7 +87,7 @@ func (s *session) isSimulated(r resource) bool {
 
 // verifyUsers compares the list of users with the roster.
 func (s *session) verifyUsers(listed []resource) {
-	byID := s.indexSimulated(listed)
+	byID := s.indexSimulatedByID(listed)
 	for key := range s.roster.People {
 		p, k := &s.roster.People[key], &s.people[key]
 		if p.Deleted {
@@ -111,7 +111,7 @@ func (s *session) verifyUsers(listed []resource) {
 }
 
 func (s *session) verifyGroups(listed []resource) {
-	byID := s.indexSimulated(listed)
+	byID := s.indexSimulatedByID(listed)
 	for key := range s.roster.Teams {
 		t, k := &s.roster.Teams[key], &s.teams[key]
 		if t.Deleted {
@@ -134,7 +134,7 @@ func (s *session) verifyGroups(listed []resource) {
 	})
 }
 
-func (s *session) indexSimulated(listed []resource) map[string]resource {
+func (s *session) indexSimulatedByID(listed []resource) map[string]resource {
 	byID := make(map[string]resource, len(listed))
 	for _, r := range listed {
 		if s.isSimulated(r) {
@@ -245,8 +245,8 @@ func (s *session) verifyUser(ctx context.Context, key int, wantGroups map[string
 	return nil
 }
 
-// deleteSimulated deletes all users and groups of this run's generated directory, and leaves other resources alone.
-func (s *session) deleteSimulated(ctx context.Context, name string) error {
+// deleteSimulatedResources deletes all users and groups of this run's generated directory, and leaves other resources alone.
+func (s *session) deleteSimulatedResources(ctx context.Context, name string) error {
 	for _, path := range []string{groupsPath, usersPath} {
 		if path == groupsPath && !s.Dialect.SupportsGroups() {
 			continue

@@ -83,8 +83,8 @@ func NewRecorder(proposer command.Proposer, now func() time.Time, reg prometheus
 	}
 }
 
-// RecordUse records the time and IP address at which an organization's token was used. It never blocks.
-func (r *Recorder) RecordUse(org directory.OrganizationID, token directory.TokenID, at directory.Time, ip string) {
+// RecordTokenUse records the time and IP address at which an organization's token was used. It never blocks.
+func (r *Recorder) RecordTokenUse(org directory.OrganizationID, token directory.TokenID, at directory.Time, ip string) {
 	if r == nil {
 		return
 	}
@@ -107,8 +107,8 @@ func (r *Recorder) RecordUse(org directory.OrganizationID, token directory.Token
 	}
 }
 
-// FlushNewUses asks Run to report newly active tokens immediately, instead of at the end of the cycle. It never blocks.
-func (r *Recorder) FlushNewUses() {
+// FlushNewTokenUses asks Run to report newly active tokens immediately, instead of at the end of the cycle. It never blocks.
+func (r *Recorder) FlushNewTokenUses() {
 	if r == nil {
 		return
 	}
@@ -136,7 +136,7 @@ func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 	row = row.Truncate()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !row.Failed() && r.markIgnoredLogged(org, row.Ignored) {
+	if !row.Failed() && r.markIgnoredNamesAsLogged(org, row.Ignored) {
 		return
 	}
 	f, ok := r.failures[org]
@@ -148,7 +148,7 @@ func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 		f.second, f.count = second, 0
 	}
 	limit := failuresPerSecond
-	if row.FailedDeactivation() { // use a higher limit, so that other failures cannot crowd out failed deactivations
+	if row.IsFailedDeactivation() { // use a higher limit, so that other failures cannot crowd out failed deactivations
 		limit *= 2
 	}
 	switch {
@@ -164,9 +164,9 @@ func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 	}
 }
 
-// markIgnoredLogged marks a set of ignored attribute names as logged for the organization. It reports whether the set
+// markIgnoredNamesAsLogged marks a set of ignored attribute names as logged for the organization. It reports whether the set
 // was already logged in this cycle.
-func (r *Recorder) markIgnoredLogged(org directory.OrganizationID, names []string) bool {
+func (r *Recorder) markIgnoredNamesAsLogged(org directory.OrganizationID, names []string) bool {
 	key := string(org) + "\n" + strings.Join(names, "\n")
 	logged := r.loggedIgnored[key]
 	if len(r.loggedIgnored) < maxFailures {
@@ -224,7 +224,7 @@ func (r *Recorder) flush(ctx context.Context, endOfCycle bool) {
 	if !r.send(ctx) {
 		return
 	}
-	r.enqueueDue(endOfCycle)
+	r.enqueueDueCommands(endOfCycle)
 	r.send(ctx)
 }
 
@@ -261,8 +261,8 @@ func (r *Recorder) releaseRows(c command.Command) {
 	r.buffered -= len(rows.Rows)
 }
 
-// enqueueDue creates commands for the data that is due, and appends them to r.unsent.
-func (r *Recorder) enqueueDue(endOfCycle bool) {
+// enqueueDueCommands creates commands for the data that is due, and appends them to r.unsent.
+func (r *Recorder) enqueueDueCommands(endOfCycle bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.enqueueRows()
@@ -270,7 +270,7 @@ func (r *Recorder) enqueueDue(endOfCycle bool) {
 		clear(r.loggedIgnored)
 	}
 	if endOfCycle || r.newUses >= command.MaxTokenUses {
-		r.enqueueUses(endOfCycle)
+		r.enqueueTokenUses(endOfCycle)
 	}
 }
 
@@ -339,7 +339,7 @@ func countRowsThatFit(rows []directory.SyncRow) int {
 	return len(rows)
 }
 
-func (r *Recorder) enqueueUses(endOfCycle bool) {
+func (r *Recorder) enqueueTokenUses(endOfCycle bool) {
 	var uses []command.TokenUse
 	for id, use := range r.uses {
 		due := use.dirty && (endOfCycle && !use.reportedEarly || use.isNew)

@@ -234,8 +234,8 @@ func createToken(s *spyLedger, org directory.OrganizationID, id string) {
 	}}})
 }
 
-// countUses returns the total number of token usage records in the commands.
-func countUses(t *testing.T, commands []command.Command) int {
+// countTokenUses returns the total number of token usage records in the commands.
+func countTokenUses(t *testing.T, commands []command.Command) int {
 	t.Helper()
 	n := 0
 	for _, c := range commands {
@@ -256,16 +256,16 @@ func TestRecorder_writesLatestTokenUse(t *testing.T) {
 	r.takeCommands()
 	at := directory.Time(r.Now().UnixMicro())
 	for i := range 1000 {
-		r.RecordUse("acme", "one", at+directory.Time(i), fmt.Sprintf("192.0.2.%d", i%250))
+		r.RecordTokenUse("acme", "one", at+directory.Time(i), fmt.Sprintf("192.0.2.%d", i%250))
 	}
-	r.RecordUse("globex", "two", at+5, "2001:db8::1")
-	r.RecordUse("globex", "two", at, "192.0.2.1") // older than the previous use
+	r.RecordTokenUse("globex", "two", at+5, "2001:db8::1")
+	r.RecordTokenUse("globex", "two", at, "192.0.2.1") // older than the previous use
 	r.tick()
 	if commands := r.takeCommands(); len(commands) != 0 {
 		t.Errorf("%d commands before the minute is over", len(commands))
 	}
 	r.flush(t.Context(), true)
-	if commands := r.takeCommands(); len(commands) != 1 || countUses(t, commands) != 2 {
+	if commands := r.takeCommands(); len(commands) != 1 || countTokenUses(t, commands) != 2 {
 		t.Errorf("commands %v", commands)
 	}
 	one, _ := r.FSM.View().TokenByHash(seal.HashToken("one"))
@@ -285,7 +285,7 @@ func TestRecorder_reportsManyTokensEarly(t *testing.T) {
 	r := newManualRecorder(t)
 	use := func(n int, at directory.Time) {
 		for i := range n {
-			r.RecordUse("acme", directory.TokenID(fmt.Sprint(i)), at, "")
+			r.RecordTokenUse("acme", directory.TokenID(fmt.Sprint(i)), at, "")
 		}
 	}
 	use(command.MaxTokenUses-1, 1)
@@ -300,22 +300,22 @@ func TestRecorder_reportsManyTokensEarly(t *testing.T) {
 		t.Error("no early flush was requested")
 	}
 	r.tick()
-	if commands := r.takeCommands(); len(commands) != 2 || countUses(t, commands) != command.MaxTokenUses+1 {
+	if commands := r.takeCommands(); len(commands) != 2 || countTokenUses(t, commands) != command.MaxTokenUses+1 {
 		t.Errorf("%d commands", len(commands))
 	}
 	use(command.MaxTokenUses+1, 3)
 	r.tick()
 	r.flush(t.Context(), true) // end the cycle in which the tokens were reported early
 	if commands := r.takeCommands(); len(commands) != 0 {
-		t.Errorf("reported again: %d", countUses(t, commands))
+		t.Errorf("reported again: %d", countTokenUses(t, commands))
 	}
 	use(10, 4)
 	r.flush(t.Context(), true)
-	if commands := r.takeCommands(); countUses(t, commands) != command.MaxTokenUses+1 {
-		t.Errorf("%d uses in the next cycle", countUses(t, commands))
+	if commands := r.takeCommands(); countTokenUses(t, commands) != command.MaxTokenUses+1 {
+		t.Errorf("%d uses in the next cycle", countTokenUses(t, commands))
 	}
 	for i := range maxUsedTokens + 10 {
-		r.RecordUse("acme", directory.TokenID(fmt.Sprint("x", i)), 5, "")
+		r.RecordTokenUse("acme", directory.TokenID(fmt.Sprint("x", i)), 5, "")
 	}
 	if len(r.uses) != maxUsedTokens {
 		t.Errorf("%d tokens are tracked", len(r.uses))
@@ -366,7 +366,7 @@ func TestRecorder_flushesInBackground(t *testing.T) {
 		writing.Go(func() {
 			for i := range 50 {
 				r.Add("acme", failureRow(i))
-				r.RecordUse("acme", "one", directory.Time(time.Now().Add(-time.Second).UnixMicro()), "192.0.2.1")
+				r.RecordTokenUse("acme", "one", directory.Time(time.Now().Add(-time.Second).UnixMicro()), "192.0.2.1")
 			}
 		})
 	}
@@ -387,7 +387,7 @@ func TestRecorder_flushesInBackground(t *testing.T) {
 func TestRecorder_acceptsNilReceiver(t *testing.T) {
 	var r *Recorder
 	r.Add("acme", failureRow(1))
-	r.RecordUse("acme", "one", 1, "")
+	r.RecordTokenUse("acme", "one", 1, "")
 	r.Flush(t.Context())
 }
 
@@ -398,7 +398,7 @@ func BenchmarkRecorderUsed(b *testing.B) {
 		at := directory.Time(1)
 		for pb.Next() {
 			at++
-			r.RecordUse("acme", "one", at, "192.0.2.1")
+			r.RecordTokenUse("acme", "one", at, "192.0.2.1")
 		}
 	})
 }

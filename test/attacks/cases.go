@@ -65,7 +65,7 @@ var cases = [...]attack{
 	}},
 	16: {"mix-up where the provider does not send its issuer", []testRef{
 		{httpapi, "TestAttack16_mixUpWithoutIssuerFails", 1}, {httpapi, "TestAttack16_sharedRedirectURIRequiresReview", 1},
-		{httpapi, "TestAttack16_issStaysRequiredAtSharedRedirectURI", 1},
+		{httpapi, "TestAttack16_sharedRedirectURIKeepsRequiringIssuerParameter", 1},
 	}},
 	17: {
 		"discovery names another provider's authorization endpoint",
@@ -109,7 +109,7 @@ var cases = [...]attack{
 	33: {"user deactivated by SCIM, valid token, just-in-time creation enabled", []testRef{
 		{httpapi, "TestAttack33_deactivatedUserCannotSignIn", 1}, {httpapi, "TestAttack33_justInTimeDoesNotRestoreRemovedUsers", 1},
 	}},
-	34: {"foreign or numeric SCIM IDs", []testRef{{httpapi, "TestAttack34_idsAreOpaqueAndScopedToOrganization", 11}}},
+	34: {"foreign or numeric SCIM IDs", []testRef{{httpapi, "TestAttack34_externalIDsAreOpaqueAndScopedToOrganization", 11}}},
 	35: {
 		"SCIM changes the email address of an invited user",
 		[]testRef{{httpapi, "TestAttack35_scimCannotTakeOverInvitedUser", 4}},
@@ -168,7 +168,7 @@ var cases = [...]attack{
 		{httpapi, "TestAttack45_applicationURIsMustMatchExactly", 1},
 	}},
 	46: {"session or transaction planted before sign-in", []testRef{
-		{httpapi, "TestAttack46_sessionFixationFails", 1}, {httpapi, "TestAttack46_plantedTransactionCannotHijackSignIn", 6},
+		{httpapi, "TestAttack46_sessionFixationFails", 1}, {httpapi, "TestAttack46_plantedCookieCannotHijackSignIn", 6},
 	}},
 	47: {"cookies from a sibling host", []testRef{{httpapi, "TestAttack47_siblingHostCookiesAreIgnored", 1}}},
 	48: {"markup in errors, names and claims", []testRef{

@@ -106,7 +106,7 @@ func TestCases_haveUniqueTitlesAndTests(t *testing.T) {
 		t.Errorf("%d titles for %d numbers", len(titles), len(cases)-1)
 	}
 	var out strings.Builder
-	if err := report(&out, newTestResults()); err == nil ||
+	if err := printReport(&out, newTestResults()); err == nil ||
 		!strings.Contains(out.String(), "attacks 0/60   modules of the OpenID Foundation 0/56") ||
 		!strings.Contains(out.String(), "missing: 36 test/e2e TestAttack36_deactivationEndsSessionUnderLoad: 0 of 1") {
 		t.Errorf("%v\n%s", err, out.String())

@@ -34,12 +34,12 @@ func run(ctx context.Context) error {
 	}
 	results := newTestResults()
 	err = errors.Join(results.read(out), command.Wait())
-	return errors.Join(report(os.Stdout, results), err)
+	return errors.Join(printReport(os.Stdout, results), err)
 }
 
-// report prints the result tables, followed by any missing, unlisted or failed tests. It returns an error if there are
+// printReport prints the result tables, followed by any missing, unlisted or failed tests. It returns an error if there are
 // any such tests.
-func report(out io.Writer, results *testResults) error {
+func printReport(out io.Writer, results *testResults) error {
 	var missing []string
 	certified, modules := 0, 0
 	printTable := func(title string, rows []row) int {
@@ -80,8 +80,8 @@ func report(out io.Writer, results *testResults) error {
 	return nil
 }
 
-// event is one line of output from go test -json.
-type event struct {
+// testEvent is one line of output from go test -json.
+type testEvent struct {
 	Action  string
 	Package string
 	Test    string
@@ -103,7 +103,7 @@ func newTestResults() *testResults {
 func (tr *testResults) read(out io.Reader) error {
 	decoder := json.NewDecoder(out)
 	for {
-		var e event
+		var e testEvent
 		if err := decoder.Decode(&e); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
@@ -113,7 +113,7 @@ func (tr *testResults) read(out io.Reader) error {
 	}
 }
 
-func (tr *testResults) record(e event) {
+func (tr *testResults) record(e testEvent) {
 	name := strings.TrimPrefix(e.Package, "domicile/") + " " + e.Test
 	switch e.Action {
 	case "output":

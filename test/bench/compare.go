@@ -37,8 +37,8 @@ func (all products) close() {
 	}
 }
 
-// each calls measure for each product and stops at the first error.
-func (all products) each(measure func(*product) error) error {
+// forEach calls measure for each product and stops at the first error.
+func (all products) forEach(measure func(*product) error) error {
 	for _, p := range all {
 		if err := measure(p); err != nil {
 			return fmt.Errorf("%s%w", p.label, err)
@@ -47,9 +47,9 @@ func (all products) each(measure func(*product) error) error {
 	return nil
 }
 
-// rotate returns the products in their running order for the given round. The order alternates between rounds, because
+// orderForRound returns the products in their running order for the given round. The order alternates between rounds, because
 // the first product's garbage collection and snapshots slow down the second.
-func (all products) rotate(round int) products {
+func (all products) orderForRound(round int) products {
 	first := round % len(all)
 	return slices.Concat(all[first:], all[:first])
 }
@@ -71,9 +71,9 @@ func (p *product) recordCost(row string, value float64) {
 // comparisonGoal allows each benchmark to cost up to 10% more than with the release given by -beside.
 var comparisonGoal = goal{max: 1.1}
 
-// compare prints the cost of the first region relative to the second. It includes only rows that were measured in both
+// printComparison prints the cost of the first region relative to the second. It includes only rows that were measured in both
 // regions.
-func (all products) compare(w io.Writer) {
+func (all products) printComparison(w io.Writer) {
 	if len(all) < 2 {
 		return
 	}

@@ -9,10 +9,10 @@ import (
 	"domicile/test/region"
 )
 
-// consoleCookie signs in to the console as the operator and returns the session cookie.
-func (p *product) consoleCookie(ctx context.Context) (string, error) {
+// signInToConsole signs in to the console as the operator and returns the session cookie.
+func (p *product) signInToConsole(ctx context.Context) (string, error) {
 	var link api.ConsoleLink
-	if err := p.Admin(ctx, p.Nodes[0], http.MethodPost, "/console-links", nil, &link); err != nil {
+	if err := p.CallAdmin(ctx, p.Nodes[0], http.MethodPost, "/console-links", nil, &link); err != nil {
 		return "", err
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, string(link.URL), http.NoBody)
@@ -37,7 +37,7 @@ func (p *product) consoleCookie(ctx context.Context) (string, error) {
 // consoleWorkload returns a workload whose clients repeatedly load a page of the organization's console.
 func consoleWorkload(page func(p *product, n int) string) workload {
 	return func(p *product, count int) []client {
-		cookie, err := p.consoleCookie(context.Background())
+		cookie, err := p.signInToConsole(context.Background())
 		if err != nil {
 			return []client{func() error { return err }}
 		}

@@ -81,7 +81,7 @@ func (e *etcd) pids() []int {
 	return pids
 }
 
-func (e *etcd) putClients(ctx context.Context, count int) []client {
+func (e *etcd) newPutClients(ctx context.Context, count int) []client {
 	value := string(bytes.Repeat([]byte("x"), 1036))
 	clients := make([]client, count)
 	for i := range clients {

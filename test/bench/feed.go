@@ -40,8 +40,8 @@ func (f *feedBench) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 	f.arrivals[event.User.ID] = time.Now()
 }
 
-// await waits for the events of the given users and returns their arrival times.
-func (f *feedBench) await(ctx context.Context, userIDs []string) ([]time.Time, error) {
+// awaitEvents waits for the events of the given users and returns their arrival times.
+func (f *feedBench) awaitEvents(ctx context.Context, userIDs []string) ([]time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for {
@@ -72,11 +72,11 @@ func measureFeed(ctx context.Context, w io.Writer, p *product) error {
 	hooks := "/organizations/" + p.org.ID + "/webhooks"
 	var hook api.CreatedWebhook
 	fields := map[string]any{"name": "bench", "url": receiver.URL, "types": []string{"user.created"}}
-	if err := p.Admin(ctx, p.Nodes[0], http.MethodPost, hooks, fields, &hook); err != nil {
+	if err := p.CallAdmin(ctx, p.Nodes[0], http.MethodPost, hooks, fields, &hook); err != nil {
 		return err
 	}
 	pause := func(paused bool) error {
-		return p.Admin(ctx, p.Nodes[0], http.MethodPatch, hooks+"/"+hook.ID, map[string]any{"paused": paused}, nil)
+		return p.CallAdmin(ctx, p.Nodes[0], http.MethodPatch, hooks+"/"+hook.ID, map[string]any{"paused": paused}, nil)
 	}
 	return errors.Join(f.measureLatency(ctx, w), pause(true),
 		f.measureThroughput(ctx, w, func() error { return pause(false) }), f.measureLongPolls(ctx, w))
@@ -92,15 +92,15 @@ func (f *feedBench) measureLatency(ctx context.Context, w io.Writer) error {
 		if err != nil {
 			return err
 		}
-		arrivals, err := f.await(ctx, []string{id})
+		arrivals, err := f.awaitEvents(ctx, []string{id})
 		if err != nil {
 			return err
 		}
 		latencies[i] = max(0, arrivals[0].Sub(responded)) // the webhook may arrive before the response
 	}
 	slices.Sort(latencies)
-	_, err := fmt.Fprintf(w, "time from response to webhook: p50 %.1f ms, p99 %.1f ms\n", ms(latencies[feedTrials/2]),
-		ms(latencies[feedTrials*99/100]))
+	_, err := fmt.Fprintf(w, "time from response to webhook: p50 %.1f ms, p99 %.1f ms\n", toMillis(latencies[feedTrials/2]),
+		toMillis(latencies[feedTrials*99/100]))
 	return err
 }
 
@@ -113,7 +113,7 @@ func (f *feedBench) measureThroughput(ctx context.Context, w io.Writer, resume f
 	if err := resume(); err != nil {
 		return err
 	}
-	arrivals, err := f.await(ctx, userIDs)
+	arrivals, err := f.awaitEvents(ctx, userIDs)
 	if err != nil {
 		return err
 	}
@@ -125,7 +125,7 @@ func (f *feedBench) measureThroughput(ctx context.Context, w io.Writer, resume f
 
 // measureLongPolls prints the CPU time and memory used by many long polls while there are no events.
 func (f *feedBench) measureLongPolls(ctx context.Context, w io.Writer) error {
-	cpuTime := cpuTimer(f.pids)
+	cpuTime := newCPUTimer(f.pids)
 	resident := func() (all int64) {
 		for _, pid := range f.pids() {
 			all += residentBytes(pid)
@@ -135,7 +135,7 @@ func (f *feedBench) measureLongPolls(ctx context.Context, w io.Writer) error {
 	cpuPerMinute := func(d time.Duration) float64 {
 		began, start := time.Now(), cpuTime()
 		time.Sleep(d)
-		return perMinute(cpuTime()-start, time.Since(began))
+		return secondsPerMinute(cpuTime()-start, time.Since(began))
 	}
 	time.Sleep(idleSettleTime)
 	memory, baseline := resident(), cpuPerMinute(idleTime/2)

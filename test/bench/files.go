@@ -12,15 +12,15 @@ import (
 	"domicile/test/region"
 )
 
-// measureFiles prints the size of a data directory and of a backup, and how long the backup takes.
-func measureFiles(ctx context.Context, w io.Writer, p *product) error {
+// measureDiskUsage prints the size of a data directory and of a backup, and how long the backup takes.
+func measureDiskUsage(ctx context.Context, w io.Writer, p *product) error {
 	node, backup, began := p.Nodes[0], filepath.Join(p.Dir, "backup"), time.Now()
 	if err := region.Run(ctx, p.Binary, "backup", "create", "--out", backup, "--url", node.URL, "--token-file",
 		p.OperatorTokenFile()); err != nil {
 		return err
 	}
 	fmt.Fprintf(w, "backup: %.2f s, %d MiB; data directory: %d MiB\n", time.Since(began).Seconds(),
-		totalSize(backup)>>20, totalSize(node.Data())>>20)
+		totalSize(backup)>>20, totalSize(node.DataDir())>>20)
 	return os.Remove(backup)
 }
 

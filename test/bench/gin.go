@@ -52,7 +52,7 @@ func awaitListener(ctx context.Context, address string) error {
 	return fmt.Errorf("nothing is listening on %s", address)
 }
 
-func ginClients(address string, count int) []client {
+func newGinClients(address string, count int) []client {
 	get := formatRequest(http.MethodGet, address, "/bare", "", nil)
 	clients := make([]client, count)
 	for i := range clients {

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// groupRounds holds one region's measurements for creating a group that contains all users.
-type groupRounds struct {
+// groupMeasurements holds one region's measurements for creating a group that contains all users.
+type groupMeasurements struct {
 	bystanders bystanders
 	idle       waitResult // bystanders' longest wait before the first round
 	seconds    []float64  // time to create the group in each round
@@ -21,9 +21,9 @@ type groupRounds struct {
 // measureGroups creates the groups that later rows need, and times the creation of the all-users group. It repeats the
 // timing over several rounds, because individual measurements vary by a third.
 func measureGroups(ctx context.Context, w io.Writer, all products, rounds int) error {
-	results := make(map[*product]*groupRounds)
-	err := all.each(func(p *product) (err error) {
-		r := new(groupRounds)
+	results := make(map[*product]*groupMeasurements)
+	err := all.forEach(func(p *product) (err error) {
+		r := new(groupMeasurements)
 		results[p] = r
 		if p.largeGroupID, err = p.createGroup(p.host(0), "group of 1,000", p.users[:min(1000, len(p.users))]); err != nil {
 			return err
@@ -35,17 +35,17 @@ func measureGroups(ctx context.Context, w io.Writer, all products, rounds int) e
 		return r.idle.err
 	})
 	for round := 0; err == nil && round < rounds; round++ {
-		err = all.rotate(round).each(func(p *product) error { return results[p].measure(ctx, p) })
+		err = all.orderForRound(round).forEach(func(p *product) error { return results[p].measure(ctx, p) })
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", largeGroup, err)
 	}
-	return all.each(func(p *product) error { return results[p].report(w, p) })
+	return all.forEach(func(p *product) error { return results[p].printReport(w, p) })
 }
 
 // measure deletes the all-users group and then times its re-creation. The request always goes to a follower, because
 // forwarding adds latency. Using a fixed node would be unfair if that node were the leader in only one of the products.
-func (r *groupRounds) measure(ctx context.Context, p *product) error {
+func (r *groupMeasurements) measure(ctx context.Context, p *product) error {
 	leader, err := p.Leader(ctx)
 	if err != nil {
 		return err
@@ -69,7 +69,7 @@ func (r *groupRounds) measure(ctx context.Context, p *product) error {
 	return errors.Join(err, waited.err)
 }
 
-func (r *groupRounds) report(w io.Writer, p *product) error {
+func (r *groupMeasurements) printReport(w io.Writer, p *product) error {
 	seconds, worst := medianOf(r.seconds), medianOf(r.waits)
 	fmt.Fprintf(w, "%s%s (%d members): created in %.2f s, wanted %s\n", p.label, largeGroup, len(p.users), seconds,
 		goal{max: 1}.evaluate(seconds))

@@ -35,19 +35,19 @@ func measureIdle(ctx context.Context, w io.Writer, all products, dir string, ski
 		if err != nil {
 			return err
 		}
-		etcdCPU = cpuTimer(e.pids)
+		etcdCPU = newCPUTimer(e.pids)
 	}
 	time.Sleep(idleSettleTime)
 	began := time.Now()
 	etcdStart := etcdCPU()
 	starts := make([]time.Duration, len(all))
 	for i, p := range all {
-		starts[i] = cpuTimer(p.pids)()
+		starts[i] = newCPUTimer(p.pids)()
 	}
 	time.Sleep(idleTime)
-	etcdUsage := perMinute(etcdCPU()-etcdStart, time.Since(began))
+	etcdUsage := secondsPerMinute(etcdCPU()-etcdStart, time.Since(began))
 	for i, p := range all {
-		usage := perMinute(cpuTimer(p.pids)()-starts[i], time.Since(began))
+		usage := secondsPerMinute(newCPUTimer(p.pids)()-starts[i], time.Since(began))
 		p.recordCost(idleRow, usage)
 		fmt.Fprintf(w, "%s%s: three nodes use %.1f CPU seconds per minute", p.label, idleRow, usage)
 		if etcdUsage > 0 {
@@ -59,4 +59,6 @@ func measureIdle(ctx context.Context, w io.Writer, all products, dir string, ski
 	return nil
 }
 
-func perMinute(spent, interval time.Duration) float64 { return spent.Seconds() / interval.Minutes() }
+func secondsPerMinute(spent, interval time.Duration) float64 {
+	return spent.Seconds() / interval.Minutes()
+}

@@ -49,15 +49,15 @@ func startIDP() (*idp, error) {
 	}
 	p := &idp{issuer: "http://" + listener.Addr().String(), keys: keys, signer: signer}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /.well-known/openid-configuration", p.discovery)
+	mux.HandleFunc("GET /.well-known/openid-configuration", p.handleDiscovery)
 	mux.HandleFunc("GET /keys", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(p.keys) })
-	mux.HandleFunc("POST /token", p.token)
+	mux.HandleFunc("POST /token", p.handleToken)
 	p.server = &http.Server{Handler: mux}
 	go func() { _ = p.server.Serve(listener) }()
 	return p, nil
 }
 
-func (p *idp) discovery(w http.ResponseWriter, _ *http.Request) {
+func (p *idp) handleDiscovery(w http.ResponseWriter, _ *http.Request) {
 	_ = json.NewEncoder(w).Encode(map[string]any{
 		"issuer": p.issuer, "authorization_endpoint": p.issuer + "/authorize", "token_endpoint": p.issuer + "/token",
 		"jwks_uri": p.issuer + "/keys", "id_token_signing_alg_values_supported": []string{"ES256"},
@@ -66,12 +66,12 @@ func (p *idp) discovery(w http.ResponseWriter, _ *http.Request) {
 	})
 }
 
-// code returns the authorization code that the authorization endpoint would have issued to a browser.
-func (p *idp) code(email, nonce string) string {
+// issueCode returns the authorization code that the authorization endpoint would have issued to a browser.
+func (p *idp) issueCode(email, nonce string) string {
 	return base64.RawURLEncoding.EncodeToString([]byte(email + " " + nonce))
 }
 
-func (p *idp) token(w http.ResponseWriter, r *http.Request) {
+func (p *idp) handleToken(w http.ResponseWriter, r *http.Request) {
 	began := time.Now()
 	defer func() { p.spent.Add(int64(time.Since(began))) }()
 	raw, _ := base64.RawURLEncoding.DecodeString(r.FormValue("code"))

@@ -29,10 +29,10 @@ const largeClients = 16
 
 // largeRows lists the requests that identity providers and owners send to large directories.
 var largeRows = []largeRow{
-	{"create", largeClients, 0, (*product).createClients},
-	{"PUT", largeClients, 0, (*product).putClients},
-	{"PATCH active", largeClients, 0, (*product).patchClients},
-	{"userName eq", largeClients, 0, (*product).filterClients},
+	{"create", largeClients, 0, (*product).newCreateUserClients},
+	{"PUT", largeClients, 0, (*product).newPutClients},
+	{"PATCH active", largeClients, 0, (*product).newPatchClients},
+	{"userName eq", largeClients, 0, (*product).newFilterClients},
 	{"emails.value eq", largeClients, 0, filterWorkload(`emails.value eq "%s@bench.example"`)},
 	{"displayName co, a rare text", 1, 5, filterWorkload(`displayName co "%s"`)},
 	{"displayName co, a text of everybody", 1, 50, filterWorkload(`displayName co "person"`)},
@@ -41,10 +41,10 @@ var largeRows = []largeRow{
 		"page of 100 at nine tenths", 2, 0,
 		listWorkload(func(users int) string { return fmt.Sprintf("startIndex=%d&count=100", users*9/10) }),
 	},
-	{"member of 10", largeClients, 0, func(p *product, n int) []client { return p.toggleClients(p.smallGroupID, n) }},
-	{"member of 1,000", largeClients, 0, func(p *product, n int) []client { return p.toggleClients(p.largeGroupID, n) }},
-	{"member of everybody", largeClients, 0, func(p *product, n int) []client { return p.rejoinClients(p.allUsersGroupID, n) }},
-	{"Bulk of 1,000 creates", 1, 300, (*product).bulkClients},
+	{"member of 10", largeClients, 0, func(p *product, n int) []client { return p.newMembershipToggleClients(p.smallGroupID, n) }},
+	{"member of 1,000", largeClients, 0, func(p *product, n int) []client { return p.newMembershipToggleClients(p.largeGroupID, n) }},
+	{"member of everybody", largeClients, 0, func(p *product, n int) []client { return p.newRejoinClients(p.allUsersGroupID, n) }},
+	{"Bulk of 1,000 creates", 1, 300, (*product).newBulkClients},
 	{"console: people", 2, 0, consoleWorkload(func(*product, int) string { return "/people" })},
 	{
 		"console: part of a name", 2, 0,
@@ -63,7 +63,7 @@ func (p *product) userName(n int) string { return fmt.Sprintf("u%07d", n%len(p.u
 // replaced with the user's name.
 func filterWorkload(filter string) workload {
 	return func(p *product, count int) []client {
-		return p.readClients("filter", count, func(n int) string {
+		return p.newReadClients("filter", count, func(n int) string {
 			return p.path("/Users?count=100&filter=" + url.QueryEscape(strings.Replace(filter, "%s", p.userName(n), 1)))
 		})
 	}
@@ -71,12 +71,12 @@ func filterWorkload(filter string) workload {
 
 func listWorkload(query func(users int) string) workload {
 	return func(p *product, count int) []client {
-		return p.readClients("list", count, func(int) string { return p.path("/Users?" + query(len(p.users))) })
+		return p.newReadClients("list", count, func(int) string { return p.path("/Users?" + query(len(p.users))) })
 	}
 }
 
-// measureLarge runs the selected largeRows against the populated regions and prints the results.
-func measureLarge(ctx context.Context, w io.Writer, all products, s settings) error {
+// measureLargeRows runs the selected largeRows against the populated regions and prints the results.
+func measureLargeRows(ctx context.Context, w io.Writer, all products, s settings) error {
 	rows := slices.DeleteFunc(slices.Clone(largeRows), func(row largeRow) bool { return !s.isSelected(largePrefix + row.name) })
 	if len(rows) == 0 {
 		return nil
@@ -84,7 +84,7 @@ func measureLarge(ctx context.Context, w io.Writer, all products, s settings) er
 	for round := range largeRounds {
 		// Interleave the rows. A snapshot takes seconds, so it could otherwise skew all rounds of a single row.
 		for _, row := range rows {
-			if err := all.rotate(round).each(func(p *product) error { return row.measure(ctx, p) }); err != nil {
+			if err := all.orderForRound(round).forEach(func(p *product) error { return row.measure(ctx, p) }); err != nil {
 				return fmt.Errorf("%s: %w", row.name, err)
 			}
 		}
@@ -113,7 +113,7 @@ func (row largeRow) measure(ctx context.Context, p *product) error {
 	if err != nil {
 		return err
 	}
-	got := run(row.start(p, row.clients), largeDuration, cpuTimer(p.pids))
+	got := runClients(row.start(p, row.clients), largeDuration, newCPUTimer(p.pids))
 	after, err := totalMallocs(ctx, p)
 	got.allocations = (after - before) / float64(got.count)
 	key := resultKey{row.name, row.clients}
@@ -122,8 +122,8 @@ func (row largeRow) measure(ctx context.Context, p *product) error {
 	return errors.Join(got.err, err)
 }
 
-// putClients returns clients that replace users, each time with a different document.
-func (p *product) putClients(count int) []client {
+// newPutClients returns clients that replace users, each time with a different document.
+func (p *product) newPutClients(count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
 		c := &conn{address: p.host(i)}
@@ -143,9 +143,9 @@ func (p *product) putClients(count int) []client {
 	return clients
 }
 
-// rejoinClients returns clients that repeatedly remove a member from the all-users group and add it back.
-func (p *product) rejoinClients(group string, count int) []client {
-	clients := p.toggleClients(group, count)
+// newRejoinClients returns clients that repeatedly remove a member from the all-users group and add it back.
+func (p *product) newRejoinClients(group string, count int) []client {
+	clients := p.newMembershipToggleClients(group, count)
 	for i, toggle := range clients {
 		if err := toggle(); err != nil { // run the initial "add" now, so that the measurement starts with a "remove"
 			clients[i] = func() error { return err }
@@ -154,8 +154,8 @@ func (p *product) rejoinClients(group string, count int) []client {
 	return clients
 }
 
-// bulkClients returns clients that create 1,000 users per Bulk request.
-func (p *product) bulkClients(count int) []client {
+// newBulkClients returns clients that create 1,000 users per Bulk request.
+func (p *product) newBulkClients(count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
 		c, ids := &conn{address: p.host(i)}, make([]string, 1000)

@@ -23,13 +23,13 @@ type sample struct {
 	err         error
 }
 
-// run calls each client repeatedly for the given duration. Each call starts as soon as the client's previous call ends.
-func run(clients []client, d time.Duration, cpu func() time.Duration) sample {
-	return runPaced(clients, d, 0, cpu)
+// runClients calls each client repeatedly for the given duration. Each call starts as soon as the client's previous call ends.
+func runClients(clients []client, d time.Duration, cpu func() time.Duration) sample {
+	return runPacedClients(clients, d, 0, cpu)
 }
 
-// runPaced is like run, but each client pauses after every operation.
-func runPaced(clients []client, d, pause time.Duration, cpu func() time.Duration) sample {
+// runPacedClients is like run, but each client pauses after every operation.
+func runPacedClients(clients []client, d, pause time.Duration, cpu func() time.Duration) sample {
 	var stop atomic.Bool
 	var wg sync.WaitGroup
 	latencies := make([][]time.Duration, len(clients))

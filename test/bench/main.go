@@ -35,13 +35,13 @@ type settings struct {
 const defaultLargeUsers = 100_000
 
 func main() {
-	if err := dispatch(); err != nil {
+	if err := runCommand(); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
 		os.Exit(1)
 	}
 }
 
-func dispatch() error {
+func runCommand() error {
 	if len(os.Args) > 2 {
 		switch os.Args[1] {
 		case ginBaseline:
@@ -117,20 +117,20 @@ func runBenchmarks(ctx context.Context, s settings) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	describeMachine(os.Stdout)
+	printMachineInfo(os.Stdout)
 	if s.signIn || s.feed || slices.ContainsFunc(smallRowNames(), s.isSelected) {
-		if err := measureSmall(ctx, s, dir); err != nil {
+		if err := measureSmallRegion(ctx, s, dir); err != nil {
 			return err
 		}
 	}
 	if s.large > 0 && !s.signIn && !s.feed && slices.ContainsFunc(largeRowNames(), s.isSelected) {
-		return measureScale(ctx, os.Stdout, s, dir)
+		return measureLargeRegions(ctx, os.Stdout, s, dir)
 	}
 	return nil
 }
 
-// measureSmall measures a region of the normal size and compares it with the baselines.
-func measureSmall(ctx context.Context, s settings, dir string) error {
+// measureSmallRegion measures a region of the normal size and compares it with the baselines.
+func measureSmallRegion(ctx context.Context, s settings, dir string) error {
 	if s.signIn {
 		s.users = signInUsers
 	}
@@ -143,12 +143,12 @@ func measureSmall(ctx context.Context, s settings, dir string) error {
 		return err
 	}
 	if s.signIn {
-		return all.each(func(p *product) error { return measureSignIn(ctx, p) })
+		return all.forEach(func(p *product) error { return measureSignIn(ctx, p) })
 	}
 	if s.feed {
-		return all.each(func(p *product) error { return measureFeed(ctx, os.Stdout, p) })
+		return all.forEach(func(p *product) error { return measureFeed(ctx, os.Stdout, p) })
 	}
-	defer all.compare(os.Stdout)
+	defer all.printComparison(os.Stdout)
 	if s.isSelected(idleRow) {
 		if err := measureIdle(ctx, os.Stdout, all, dir, s.skipBaselines); err != nil || s.only == idleRow {
 			return err
@@ -170,9 +170,9 @@ func measureSmall(ctx context.Context, s settings, dir string) error {
 		}
 		cases = append(cases, baselines...)
 	}
-	measure(ctx, s, all, cases)
+	runRounds(ctx, s, all, cases)
 	for _, p := range all {
-		report(os.Stdout, s, p)
+		printReport(os.Stdout, s, p)
 	}
 	return nil
 }
@@ -188,7 +188,7 @@ func (p *product) benchCases(ctx context.Context) ([]benchCase, error) {
 	cases, err := p.newNeighborCases(ctx)
 	for _, w := range workloads {
 		cases = append(cases, benchCase{w.name, p, func(clients int, d time.Duration) sample {
-			return run(w.start(p, clients), d, cpuTimer(p.pids))
+			return runClients(w.start(p, clients), d, newCPUTimer(p.pids))
 		}})
 	}
 	return append(cases, benchCase{
@@ -223,10 +223,12 @@ func startBaselines(ctx context.Context, dir string) (cases []benchCase, stop fu
 	}
 	return []benchCase{
 		{bareGin, nil, func(n int, d time.Duration) sample {
-			return run(ginClients(ports[0], n), d, cpuTimer(func() []int { return []int{ginProcess.Process.Pid} }))
+			return runClients(newGinClients(ports[0], n), d, newCPUTimer(func() []int { return []int{ginProcess.Process.Pid} }))
 		}},
-		{bareRaft, nil, func(n int, d time.Duration) sample { return runRaft(raftNodes, n, d) }},
-		{etcdPut, nil, func(n int, d time.Duration) sample { return run(e.putClients(ctx, n), d, cpuTimer(e.pids)) }},
+		{bareRaft, nil, func(n int, d time.Duration) sample { return measureRaft(raftNodes, n, d) }},
+		{etcdPut, nil, func(n int, d time.Duration) sample {
+			return runClients(e.newPutClients(ctx, n), d, newCPUTimer(e.pids))
+		}},
 	}, stop, nil
 }
 
@@ -237,7 +239,7 @@ func (p *product) measureSingleCreate(ctx context.Context, d time.Duration) samp
 		return sample{err: err}
 	}
 	c := &conn{address: strings.TrimPrefix(leader.URL, "http://")}
-	return run([]client{func() error {
+	return runClients([]client{func() error {
 		_, err := p.createUser(c, fmt.Sprintf("n%09d", p.unique.Add(1)))
 		return err
 	}}, d, noCPU)
@@ -265,9 +267,9 @@ type resultKey struct {
 	clients int
 }
 
-// measure runs the rounds. Each round runs every selected case with each client count. Client counts other than 64 are
+// runRounds runs the rounds. Each round runs every selected case with each client count. Client counts other than 64 are
 // used only in the first half of the rounds.
-func measure(ctx context.Context, s settings, all products, cases []benchCase) {
+func runRounds(ctx context.Context, s settings, all products, cases []benchCase) {
 	for round := range s.rounds {
 		for _, n := range s.clients {
 			if n != 64 && round >= max(1, (s.rounds+1)/2) {
@@ -277,7 +279,7 @@ func measure(ctx context.Context, s settings, all products, cases []benchCase) {
 				if only, fixed := fixedClientCount(name); fixed && n != only || !s.isSelected(name) || ctx.Err() != nil {
 					continue
 				}
-				for _, owner := range append(all.rotate(round), nil) {
+				for _, owner := range append(all.orderForRound(round), nil) {
 					if i := slices.IndexFunc(cases, func(c benchCase) bool {
 						return c.name == name && c.owner == owner
 					}); i >= 0 {

@@ -15,7 +15,7 @@ func TestOnlyFlag_selectsRows(t *testing.T) {
 	old := os.Args
 	defer func() { os.Args = old }()
 	os.Args = []string{"bench", "-only", "creat"}
-	err := dispatch()
+	err := runCommand()
 	if err == nil {
 		t.Fatal("a name that matches no row was accepted")
 	}
@@ -60,7 +60,7 @@ func TestWorkloads_runWithMoreClientsThanUsers(t *testing.T) {
 	}
 }
 
-func TestCompare_reportsOnlyCommonRows(t *testing.T) {
+func TestPrintComparison_includesOnlyCommonRows(t *testing.T) {
 	all := products{{Region: &region.Region{}}, {Region: &region.Region{}}}
 	for round, ours := range []float64{1, 2, 30} { // a single outlier must not affect the result
 		all[0].recordCost("same", ours)
@@ -70,7 +70,7 @@ func TestCompare_reportsOnlyCommonRows(t *testing.T) {
 	all[1].recordCost("dearer", 2)
 	all[0].recordCost("new", 1)
 	var report strings.Builder
-	all.compare(&report)
+	all.printComparison(&report)
 	if _, rows, _ := strings.Cut(report.String(),
 		"rounds\n"); rows != "  same    1.00  ≤ 1.1, met\n  dearer  1.50  ≤ 1.1, MISSED\n" {
 		t.Errorf("the report is:\n%s", &report)

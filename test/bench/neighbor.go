@@ -29,12 +29,12 @@ var neighborCases = []struct {
 	rate  int // value of the request_rate setting
 	work  workload
 }{
-	{"neighbour get, alone", 0, unlimited, (*product).getClients},
-	{"neighbour get, limits", noisyClients, defaultLimit, (*product).getClients},
-	{"neighbour get, no limits", noisyClients, unlimited, (*product).getClients},
-	{"neighbour create, alone", 0, unlimited, (*product).createClients},
-	{"neighbour create, limits", noisyClients, defaultLimit, (*product).createClients},
-	{"neighbour create, no limits", noisyClients, unlimited, (*product).createClients},
+	{"neighbour get, alone", 0, unlimited, (*product).newGetClients},
+	{"neighbour get, limits", noisyClients, defaultLimit, (*product).newGetClients},
+	{"neighbour get, no limits", noisyClients, unlimited, (*product).newGetClients},
+	{"neighbour create, alone", 0, unlimited, (*product).newCreateUserClients},
+	{"neighbour create, limits", noisyClients, defaultLimit, (*product).newCreateUserClients},
+	{"neighbour create, no limits", noisyClients, unlimited, (*product).newCreateUserClients},
 }
 
 // createNeighbor creates a second, small organization. All other rows use the main organization.
@@ -62,7 +62,7 @@ func (p *product) newNeighborCases(ctx context.Context) ([]benchCase, error) {
 				return sample{err: err}
 			}
 			stopNoise := p.startNoise(n.noisy)
-			s := runPaced(n.work(quiet, neighborClients), d, neighborPause, noCPU)
+			s := runPacedClients(n.work(quiet, neighborClients), d, neighborPause, noCPU)
 			stopNoise()
 			if err := p.setRateLimit(ctx, unlimited); err != nil {
 				return sample{err: err}
@@ -77,11 +77,11 @@ func (p *product) newNeighborCases(ctx context.Context) ([]benchCase, error) {
 // applied the setting.
 func (p *product) setRateLimit(ctx context.Context, rate int) error {
 	settings := map[string]any{"new_scim": "active", "request_rate": rate}
-	if err := p.Admin(ctx, p.Nodes[0], http.MethodPut, "/settings", settings, nil); err != nil {
+	if err := p.CallAdmin(ctx, p.Nodes[0], http.MethodPut, "/settings", settings, nil); err != nil {
 		return err
 	}
 	for _, node := range p.Nodes { // a confirmed read brings a node up to date
-		if err := p.Admin(ctx, node, http.MethodGet, "/organizations/"+p.org.ID, nil, nil); err != nil {
+		if err := p.CallAdmin(ctx, node, http.MethodGet, "/organizations/"+p.org.ID, nil, nil); err != nil {
 			return err
 		}
 	}
@@ -125,8 +125,8 @@ func (p *product) newBystanders(ctx context.Context) (bystanders, error) {
 	if err != nil {
 		return nil, err
 	}
-	reads := quiet.getClients(len(p.Nodes))
-	writes := quiet.createClients(len(p.Nodes))
+	reads := quiet.newGetClients(len(p.Nodes))
+	writes := quiet.newCreateUserClients(len(p.Nodes))
 	all := make(bystanders, len(p.Nodes))
 	for i := range all {
 		wrote := false

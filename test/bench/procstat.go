@@ -11,8 +11,8 @@ import (
 // clockTick is the unit of CPU times in /proc. On Linux, there are always 100 ticks per second.
 const clockTick = 10 * time.Millisecond
 
-// cpuTimer returns a function that reads the total CPU time used by the given processes.
-func cpuTimer(pids func() []int) func() time.Duration {
+// newCPUTimer returns a function that reads the total CPU time used by the given processes.
+func newCPUTimer(pids func() []int) func() time.Duration {
 	return func() time.Duration {
 		var total time.Duration
 		for _, pid := range pids() {

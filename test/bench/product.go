@@ -28,7 +28,7 @@ type product struct {
 
 	allUsersGroupID string // ID of the all-users group; set only in a large directory
 
-	joiners []string // IDs of additional users that toggleClients adds to groups
+	joiners []string // IDs of additional users that newMembershipToggleClients adds to groups
 
 	label   string // prefix for the product's lines in the report
 	results results
@@ -199,16 +199,16 @@ var workloads = []struct {
 	name  string
 	start workload
 }{
-	{"create", (*product).createClients},
-	{"get by id", (*product).getClients},
-	{"userName eq", (*product).filterClients},
-	{"PATCH active", (*product).patchClients},
-	{"member of 10", func(p *product, count int) []client { return p.toggleClients(p.smallGroupID, count) }},
-	{"member of 10,000", func(p *product, count int) []client { return p.toggleClients(p.largeGroupID, count) }},
-	{"page of 100", (*product).pageClients},
+	{"create", (*product).newCreateUserClients},
+	{"get by id", (*product).newGetClients},
+	{"userName eq", (*product).newFilterClients},
+	{"PATCH active", (*product).newPatchClients},
+	{"member of 10", func(p *product, count int) []client { return p.newMembershipToggleClients(p.smallGroupID, count) }},
+	{"member of 10,000", func(p *product, count int) []client { return p.newMembershipToggleClients(p.largeGroupID, count) }},
+	{"page of 100", (*product).newPageClients},
 }
 
-func (p *product) createClients(count int) []client {
+func (p *product) newCreateUserClients(count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
 		c := &conn{address: p.host(i)}
@@ -220,8 +220,8 @@ func (p *product) createClients(count int) []client {
 	return clients
 }
 
-// readClients returns clients that send GET requests. The given function generates the request paths.
-func (p *product) readClients(op string, count int, path func(n int) string) []client {
+// newReadClients returns clients that send GET requests. The given function generates the request paths.
+func (p *product) newReadClients(op string, count int, path func(n int) string) []client {
 	clients := make([]client, count)
 	for i := range clients {
 		c := &conn{address: p.host(i)}
@@ -238,24 +238,24 @@ func (p *product) readClients(op string, count int, path func(n int) string) []c
 	return clients
 }
 
-func (p *product) getClients(count int) []client {
-	return p.readClients("get", count, func(n int) string { return p.path("/Users/" + p.users[n%len(p.users)]) })
+func (p *product) newGetClients(count int) []client {
+	return p.newReadClients("get", count, func(n int) string { return p.path("/Users/" + p.users[n%len(p.users)]) })
 }
 
-func (p *product) filterClients(count int) []client {
-	return p.readClients("filter", count, func(n int) string {
+func (p *product) newFilterClients(count int) []client {
+	return p.newReadClients("filter", count, func(n int) string {
 		name := fmt.Sprintf("u%07d@bench.example", n%len(p.users))
 		return p.path("/Users?filter=" + url.QueryEscape(`userName eq "`+name+`"`))
 	})
 }
 
-func (p *product) pageClients(count int) []client {
-	return p.readClients("page", count, func(n int) string {
+func (p *product) newPageClients(count int) []client {
+	return p.newReadClients("page", count, func(n int) string {
 		return p.path(fmt.Sprintf("/Users?startIndex=%d&count=100", 1+n*100%max(len(p.users)-100, 1)))
 	})
 }
 
-func (p *product) patchClients(count int) []client {
+func (p *product) newPatchClients(count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
 		c := &conn{address: p.host(i)}
@@ -276,9 +276,9 @@ func (p *product) patchClients(count int) []client {
 	return clients
 }
 
-// toggleClients returns clients that alternately add a member to the group and remove it. Each client has its own user,
+// newMembershipToggleClients returns clients that alternately add a member to the group and remove it. Each client has its own user,
 // who is not initially in any group.
-func (p *product) toggleClients(group string, count int) []client {
+func (p *product) newMembershipToggleClients(group string, count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
 		c := &conn{address: p.host(i)}

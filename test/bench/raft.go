@@ -55,7 +55,7 @@ func serveRaft(address, dir string, own string, all []string) error {
 		for i := range clients {
 			clients[i] = func() error { return node.Apply(command, time.Second).Error() }
 		}
-		s := run(clients, time.Duration(ms)*time.Millisecond, noCPU)
+		s := runClients(clients, time.Duration(ms)*time.Millisecond, noCPU)
 		if s.err != nil {
 			http.Error(w, s.err.Error(), http.StatusInternalServerError)
 			return
@@ -112,11 +112,11 @@ func startRaftNodes(ctx context.Context, dir string, ports []string) ([]string, 
 	return ports[:3], nil
 }
 
-// runRaft finds the leader and has it run one measurement.
-func runRaft(addresses []string, callers int, d time.Duration) sample {
+// measureRaft finds the leader and has it run one measurement.
+func measureRaft(addresses []string, callers int, d time.Duration) sample {
 	for range 200 {
 		for _, address := range addresses {
-			s, isLeader := runRaftAt(address, callers, d)
+			s, isLeader := measureRaftNode(address, callers, d)
 			if isLeader {
 				return s
 			}
@@ -126,7 +126,7 @@ func runRaft(addresses []string, callers int, d time.Duration) sample {
 	return sample{err: errors.New("bare raft: no leader")}
 }
 
-func runRaftAt(address string, callers int, d time.Duration) (s sample, isLeader bool) {
+func measureRaftNode(address string, callers int, d time.Duration) (s sample, isLeader bool) {
 	resp, err := http.Get(fmt.Sprintf("http://%s/run?callers=%d&ms=%d", address, callers, d.Milliseconds()))
 	if err != nil {
 		return sample{err: err}, true

@@ -64,7 +64,7 @@ var ratioGoals = []ratioGoal{
 	{"neighbour create, limits", "neighbour create, no limits", noisyClients, p99, goal{}},
 }
 
-func describeMachine(w io.Writer) {
+func printMachineInfo(w io.Writer) {
 	model := "unknown processor"
 	if raw, err := os.ReadFile("/proc/cpuinfo"); err == nil {
 		for _, line := range strings.Split(string(raw), "\n") {
@@ -94,7 +94,7 @@ func smallRowNames() []string {
 	return append(names, bareGin, bareRaft, etcdPut)
 }
 
-func report(w io.Writer, s settings, p *product) {
+func printReport(w io.Writer, s settings, p *product) {
 	fmt.Fprintf(w, "\n%sRequests with %d users\n", p.label, len(p.users))
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprint(t, "operation\tclients\trequests/s\tp50 ms\tp99 ms\tCPU µs/op, all nodes\trounds\t\n")
@@ -123,14 +123,14 @@ func report(w io.Writer, s settings, p *product) {
 		fmt.Fprintln(w, "FAULT", failure)
 	}
 	if !s.skipBaselines {
-		reportRatios(w, p.results)
+		printRatios(w, p.results)
 	}
 	for _, node := range p.Nodes {
 		fmt.Fprintf(w, "resident memory of %s after the rounds: %d MiB\n", node.Name, residentBytes(node.PID())>>20)
 	}
 }
 
-func reportRatios(w io.Writer, all results) {
+func printRatios(w io.Writer, all results) {
 	fmt.Fprintln(w, "\nratios, medians over the rounds of this run")
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, g := range ratioGoals {

@@ -42,16 +42,16 @@ func largeRowNames() []string {
 	return append(names, largePrefix+largeWalk, largePrefix+largeRestart, largePrefix+largeMove)
 }
 
-// measureScale populates new regions with a large directory and measures their memory use and request latency. It then
+// measureLargeRegions populates new regions with a large directory and measures their memory use and request latency. It then
 // restarts the regions, and moves the organization out of the first one.
-func measureScale(ctx context.Context, w io.Writer, s settings, dir string) error {
+func measureLargeRegions(ctx context.Context, w io.Writer, s settings, dir string) error {
 	all, err := startProducts(ctx, s, filepath.Join(dir, "scale"), 100)
 	defer all.close()
 	if err != nil {
 		return err
 	}
-	defer all.compare(w)
-	if err := all.each(func(p *product) error { return populateLarge(ctx, w, p, s) }); err != nil {
+	defer all.printComparison(w)
+	if err := all.forEach(func(p *product) error { return populateLargeRegion(ctx, w, p, s) }); err != nil {
 		return err
 	}
 	if slices.ContainsFunc(largeRowNames(), func(name string) bool {
@@ -60,12 +60,12 @@ func measureScale(ctx context.Context, w io.Writer, s settings, dir string) erro
 		if err := measureGroups(ctx, w, all, max(largeRounds, s.rounds)); err != nil {
 			return err
 		}
-		if err := measureLarge(ctx, w, all, s); err != nil {
+		if err := measureLargeRows(ctx, w, all, s); err != nil {
 			return err
 		}
 	}
 	if s.isSelected(largePrefix + largeWalk) {
-		if err := all.each(func(p *product) error { return measureWalk(w, p) }); err != nil {
+		if err := all.forEach(func(p *product) error { return measureFullListing(w, p) }); err != nil {
 			return err
 		}
 	}
@@ -80,10 +80,10 @@ func measureScale(ctx context.Context, w io.Writer, s settings, dir string) erro
 	return nil
 }
 
-// populateLarge adds users to a region until it has the size of the large directory, and measures its memory and disk
+// populateLargeRegion adds users to a region until it has the size of the large directory, and measures its memory and disk
 // use.
-func populateLarge(ctx context.Context, w io.Writer, p *product, s settings) error {
-	before, err := heapSizes(ctx, p.Region)
+func populateLargeRegion(ctx context.Context, w io.Writer, p *product, s settings) error {
+	before, err := measureHeapSizes(ctx, p.Region)
 	if err != nil {
 		return err
 	}
@@ -98,10 +98,10 @@ func populateLarge(ctx context.Context, w io.Writer, p *product, s settings) err
 	if !s.isSelected(largePrefix + largeMemory) {
 		return nil
 	}
-	return errors.Join(measureMemory(ctx, w, p, before, len(added)), measureFiles(ctx, w, p))
+	return errors.Join(measureMemory(ctx, w, p, before, len(added)), measureDiskUsage(ctx, w, p))
 }
 
-func measureWalk(w io.Writer, p *product) error {
+func measureFullListing(w io.Writer, p *product) error {
 	began := time.Now()
 	users, pages, err := p.listAllUsers()
 	if err != nil {
@@ -159,7 +159,7 @@ func measureMemory(ctx context.Context, w io.Writer, p *product, before []float6
 			return err
 		}
 	}
-	after, err := heapSizes(ctx, p.Region)
+	after, err := measureHeapSizes(ctx, p.Region)
 	if err != nil {
 		return err
 	}
@@ -185,7 +185,7 @@ func awaitSnapshots(ctx context.Context, r *region.Region) error {
 			return fmt.Errorf("wait for snapshots to finish: %w", err)
 		}
 		for _, node := range r.Nodes {
-			if unfinished, _ := filepath.Glob(filepath.Join(node.Data(), "snapshots", "*.tmp")); len(unfinished) > 0 {
+			if unfinished, _ := filepath.Glob(filepath.Join(node.DataDir(), "snapshots", "*.tmp")); len(unfinished) > 0 {
 				seen = time.Now()
 			}
 		}
@@ -236,8 +236,8 @@ func timeRestart(ctx context.Context, p *product) (time.Duration, error) {
 	return 0, fmt.Errorf("no write succeeded within %s of the restart: %w", restartTimeout, lastErr)
 }
 
-// heapSizes triggers a garbage collection on every node and returns each node's live heap size in bytes.
-func heapSizes(ctx context.Context, r *region.Region) ([]float64, error) {
+// measureHeapSizes triggers a garbage collection on every node and returns each node's live heap size in bytes.
+func measureHeapSizes(ctx context.Context, r *region.Region) ([]float64, error) {
 	if _, err := scrapeMetric(ctx, r, "/debug/pprof/heap?gc=1", ""); err != nil {
 		return nil, err
 	}

@@ -42,7 +42,7 @@ func measureSignIn(ctx context.Context, p *product) error {
 		ID string `json:"id"`
 	}
 	fields := map[string]any{"issuer": provider.issuer, "client_id": "bench", "client_secret": "bench"}
-	if err := p.Admin(ctx, p.Nodes[0], http.MethodPost, "/organizations/"+p.org.ID+"/connections", fields,
+	if err := p.CallAdmin(ctx, p.Nodes[0], http.MethodPost, "/organizations/"+p.org.ID+"/connections", fields,
 		&created); err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (br *browser) signIn(ctx context.Context, email string) (time.Duration, err
 		return 0, fmt.Errorf("start: status %d: %w", resp.StatusCode, err)
 	}
 	query := location.Query()
-	params := url.Values{"code": {br.idp.code(email, query.Get("nonce"))}, "state": {query.Get("state")}}
+	params := url.Values{"code": {br.idp.issueCode(email, query.Get("nonce"))}, "state": {query.Get("state")}}
 	request, err = http.NewRequestWithContext(ctx, http.MethodGet,
 		br.finish.URL+"/signin-oidc/"+br.connection+"?"+params.Encode(), nil)
 	if err != nil {
@@ -141,7 +141,7 @@ func (b *signInBench) measureThroughput(ctx context.Context, clients int, period
 		next      atomic.Int64
 	)
 	b.idp.spent.Store(0)
-	before := cpuTimer(b.pids)()
+	before := newCPUTimer(b.pids)()
 	began := time.Now()
 	for range clients {
 		wg.Go(func() {
@@ -168,17 +168,17 @@ func (b *signInBench) measureThroughput(ctx context.Context, clients int, period
 	if errs != nil {
 		return errs
 	}
-	elapsed, cpu := time.Since(began), cpuTimer(b.pids)()-before
+	elapsed, cpu := time.Since(began), newCPUTimer(b.pids)()-before
 	slices.Sort(latencies)
 	n := len(latencies)
 	provider := time.Duration(b.idp.spent.Load() / int64(n))
 	fmt.Printf("sign-ins, %2d clients: %5.0f/s; p50 %.2f ms, p99 %.2f ms, excluding the identity provider's token endpoint (%.2f ms on average); CPU %d µs each, all nodes\n",
-		clients, float64(n)/elapsed.Seconds(), ms(latencies[n/2]-provider), ms(latencies[n*99/100]-provider),
-		ms(provider), cpu.Microseconds()/int64(n))
+		clients, float64(n)/elapsed.Seconds(), toMillis(latencies[n/2]-provider), toMillis(latencies[n*99/100]-provider),
+		toMillis(provider), cpu.Microseconds()/int64(n))
 	return nil
 }
 
-func ms(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
+func toMillis(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
 // measureDeactivation deactivates signed-in users one at a time and measures how long it takes until all nodes reject
 // the session.
@@ -210,10 +210,10 @@ func (b *signInBench) measureDeactivation(ctx context.Context) error {
 	slices.Sort(fromSent)
 	slices.Sort(fromResponse)
 	fmt.Printf("deactivation until rejection on all nodes, %d trials: from the request p50 %.2f ms, p99 %.2f ms, worst %.2f ms; from the response p50 %.2f ms, p99 %.2f ms, worst %.2f ms\n",
-		deactivationTrials, ms(fromSent[deactivationTrials/2]), ms(fromSent[deactivationTrials*99/100]),
-		ms(fromSent[deactivationTrials-1]),
-		ms(fromResponse[deactivationTrials/2]), ms(fromResponse[deactivationTrials*99/100]),
-		ms(fromResponse[deactivationTrials-1]))
+		deactivationTrials, toMillis(fromSent[deactivationTrials/2]), toMillis(fromSent[deactivationTrials*99/100]),
+		toMillis(fromSent[deactivationTrials-1]),
+		toMillis(fromResponse[deactivationTrials/2]), toMillis(fromResponse[deactivationTrials*99/100]),
+		toMillis(fromResponse[deactivationTrials-1]))
 	return nil
 }
 

@@ -118,7 +118,7 @@ func (i *inventory) compare(org *orgModel) []string {
 		if nameCount > 1 || externalIDCount != nameCount {
 			addViolation("found %s %d times by name and %d times by external ID", userName, nameCount, externalIDCount)
 		}
-		if err := r.observe(r.floor(), matcher(nameCount)); err != nil {
+		if err := r.validateRead(r.minReadableVersion(), matcher(nameCount)); err != nil {
 			addViolation("found %s %d times, which %v", userName, nameCount, err)
 		}
 	}
@@ -134,7 +134,7 @@ func (i *inventory) compare(org *orgModel) []string {
 		checkUser(l.userName, l.externalID, &l.register, func(n int) func(int64) bool { return l.matcher(n > 0) })
 	}
 	for _, m := range org.memberships {
-		if err := m.observe(m.floor(), m.matcher(i.members[m.member])); err != nil {
+		if err := m.validateRead(m.minReadableVersion(), m.matcher(i.members[m.member])); err != nil {
 			addViolation("membership is %v for %s, which %v", i.members[m.member], m.member, err)
 		}
 	}
@@ -156,7 +156,7 @@ var alarms = []string{"nodes hold different data", "this node is excluded", "dat
 // nodes to diverge.
 func (tc *testCluster) checkAlarms() error {
 	for _, tn := range tc.nodes {
-		log, err := os.ReadFile(tn.node.Log())
+		log, err := os.ReadFile(tn.node.LogFile())
 		if err != nil && !errors.Is(err, os.ErrNotExist) { // The fake nodes in this package's own tests have no log.
 			return err
 		}

@@ -18,9 +18,9 @@ import (
 // The faults in this file make the backup location fail when a backup is due. Requests must not be affected, and
 // afterward the region must create a valid backup without intervention.
 
-// hangBackups makes the backup location hang, like a network mount whose server is down. It uses a named pipe in place
+// makeBackupLocationHang makes the backup location hang, like a network mount whose server is down. It uses a named pipe in place
 // of the first file that a node reads there, so that the read blocks.
-func hangBackups(ctx context.Context, t *trial) error {
+func makeBackupLocationHang(ctx context.Context, t *trial) error {
 	marker := filepath.Join(t.cluster.backupDir, "domicile-backups.json")
 	return t.withTinyBackupDisk(ctx, func() error { return syscall.Mkfifo(marker, 0o600) }, func() error {
 		pipe, err := os.OpenFile(marker, os.O_WRONLY|syscall.O_NONBLOCK, 0) // fails unless a reader is waiting
@@ -31,14 +31,14 @@ func hangBackups(ctx context.Context, t *trial) error {
 	})
 }
 
-// fillBackups makes the backup location too small for a backup.
-func fillBackups(ctx context.Context, t *trial) error {
+// fillBackupDisk makes the backup location too small for a backup.
+func fillBackupDisk(ctx context.Context, t *trial) error {
 	return t.withTinyBackupDisk(ctx, func() error { return nil }, func() error {
 		leader, err := t.cluster.leader(ctx)
 		if err != nil {
 			return err
 		}
-		log, err := os.ReadFile(leader.node.Log())
+		log, err := os.ReadFile(leader.node.LogFile())
 		files, _ := filepath.Glob(filepath.Join(t.cluster.backupDir, "*.backup*"))
 		if err != nil || !strings.Contains(string(log), syscall.ENOSPC.Error()) || len(files) > 0 {
 			return errors.Join(fmt.Errorf("the leader did not log that the backup location is full, or it left files behind: %q", files), err)
@@ -57,7 +57,7 @@ func (t *trial) withTinyBackupDisk(ctx context.Context, prepare, check func() er
 		return err
 	}
 	transfer := func() error {
-		return tc.region.Admin(ctx, tc.region.Nodes[0], http.MethodPost, api.Do.TransferLeader.Path[len(api.Base):], nil, nil)
+		return tc.region.CallAdmin(ctx, tc.region.Nodes[0], http.MethodPost, api.Do.TransferLeader.Path[len(api.Base):], nil, nil)
 	}
 	t.startMeasuring()
 	waitCtx, cancel := context.WithTimeout(ctx, 20*time.Second)
@@ -66,8 +66,8 @@ func (t *trial) withTinyBackupDisk(ctx context.Context, prepare, check func() er
 		syscall.Unmount(tc.backupDir, syscall.MNT_DETACH), transfer(), t.awaitBackup(ctx))
 }
 
-// loseBackups deletes all backups after the leader has verified one, and waits for the leader to create a new one.
-func loseBackups(ctx context.Context, t *trial) error {
+// simulateBackupLoss deletes all backups after the leader has verified one, and waits for the leader to create a new one.
+func simulateBackupLoss(ctx context.Context, t *trial) error {
 	if err := errors.Join(t.awaitBackup(ctx), t.cluster.deleteBackups()); err != nil {
 		return err
 	}
@@ -98,6 +98,6 @@ func (t *trial) awaitBackup(ctx context.Context) error {
 		}
 		t.stopMeasuring()
 		return region.Run(ctx, t.cluster.region.Binary, "backup", "verify", files[0], "--keyring",
-			t.cluster.region.PKI("keyring.json"))
+			t.cluster.region.PKIFile("keyring.json"))
 	})
 }

@@ -20,9 +20,9 @@ import (
 	"domicile/test/region"
 )
 
-// capture records the source and destination of all connections that pass through the router. All traffic that leaves a
+// packetCapture records the source and destination of all connections that pass through the router. All traffic that leaves a
 // node's namespace goes through the router.
-type capture struct {
+type packetCapture struct {
 	socket *os.File
 
 	mu    sync.Mutex
@@ -45,7 +45,7 @@ var newFlowFilter = []unix.SockFilter{
 	{Code: unix.BPF_RET},
 }
 
-func startCapture() (*capture, error) {
+func startCapture() (*packetCapture, error) {
 	ipv4 := binary.NativeEndian.Uint16([]byte{8, 0})
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, int(ipv4))
 	if err == nil {
@@ -58,12 +58,12 @@ func startCapture() (*capture, error) {
 	if err != nil {
 		return nil, fmt.Errorf("capture packets: %w", err)
 	}
-	c := &capture{socket: os.NewFile(uintptr(fd), "packets"), flows: make(map[flow]bool)}
+	c := &packetCapture{socket: os.NewFile(uintptr(fd), "packets"), flows: make(map[flow]bool)}
 	go c.read()
 	return c, nil
 }
 
-func (c *capture) read() {
+func (c *packetCapture) read() {
 	for packet := make([]byte, 64); ; {
 		if _, err := c.socket.Read(packet); err != nil {
 			return
@@ -80,26 +80,26 @@ func (c *capture) read() {
 	}
 }
 
-func (c *capture) capturedFlows() map[flow]bool {
+func (c *packetCapture) capturedFlows() map[flow]bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return maps.Clone(c.flows)
 }
 
-// compareResidency checks the residency reports of both regions. It compares each report with all connections that the
+// checkResidencyReports checks the residency reports of both regions. It compares each report with all connections that the
 // region's nodes have opened since startup.
-func compareResidency(ctx context.Context, h *harness) error {
+func checkResidencyReports(ctx context.Context, h *harness) error {
 	us, eu := h.target.region, h.other.region
-	return errors.Join(sleep(ctx, 5*time.Second), h.packets.compare(ctx, us, eu), h.packets.compare(ctx, eu, us))
+	return errors.Join(sleep(ctx, 5*time.Second), h.packets.checkResidencyReport(ctx, us, eu), h.packets.checkResidencyReport(ctx, eu, us))
 }
 
-// compare checks a region's residency report against the captured traffic, in both directions. The report must list
+// checkResidencyReport checks a region's residency report against the captured traffic, in both directions. The report must list
 // every flow that was captured before the report was requested. Conversely, every address in the report must appear in
 // the capture within a short time.
-func (c *capture) compare(ctx context.Context, r, foreign *region.Region) error {
+func (c *packetCapture) checkResidencyReport(ctx context.Context, r, foreign *region.Region) error {
 	var report api.Residency
 	before := c.capturedFlows()
-	err := errors.Join(sleep(ctx, time.Second), r.Admin(ctx, r.Nodes[0], http.MethodGet, "/residency", nil, &report),
+	err := errors.Join(sleep(ctx, time.Second), r.CallAdmin(ctx, r.Nodes[0], http.MethodGet, "/residency", nil, &report),
 		sleep(ctx, time.Second))
 	after, kinds := c.capturedFlows(), make(map[string]int)
 	for _, node := range report.Nodes {

@@ -71,18 +71,18 @@ func (s *buggyServer) handler(node int) http.Handler {
 		_ = json.NewEncoder(w).Encode(map[string]any{"seq": 7, "digest": digest})
 	})
 	for pattern, handle := range map[string]func(*http.Request) (int, any){
-		"GET /scim/v2/o/Users":         s.list,
-		"GET /scim/v2/o/Users/{id}":    s.get(node),
-		"GET /scim/v2/o/Groups/{id}":   s.group,
-		"GET /scim/v2/o/Groups":        s.groups,
-		"POST /scim/v2/o/Users":        s.withWriteBugs(s.create),
+		"GET /scim/v2/o/Users":         s.listUsers,
+		"GET /scim/v2/o/Users/{id}":    s.getUserHandler(node),
+		"GET /scim/v2/o/Groups/{id}":   s.getGroup,
+		"GET /scim/v2/o/Groups":        s.listGroups,
+		"POST /scim/v2/o/Users":        s.withWriteBugs(s.createUser),
 		"POST /scim/v2/o/Groups":       s.withWriteBugs(func(*http.Request) (int, any) { return 201, user{ID: "everybody"} }),
 		"PATCH /scim/v2/o/Users/{id}":  s.withWriteBugs(s.updateCounter),
-		"DELETE /scim/v2/o/Users/{id}": s.withWriteBugs(s.remove),
-		"PATCH /scim/v2/o/Groups/{id}": s.withWriteBugs(s.toggle),
+		"DELETE /scim/v2/o/Users/{id}": s.withWriteBugs(s.deleteUser),
+		"PATCH /scim/v2/o/Groups/{id}": s.withWriteBugs(s.toggleMembership),
 
-		"GET /api/v1/organizations/o/teams":             s.teams(node),
-		"GET /api/v1/organizations/o/users/{id}/access": s.access,
+		"GET /api/v1/organizations/o/teams":             s.listTeamsHandler(node),
+		"GET /api/v1/organizations/o/users/{id}/access": s.getAccess,
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			s.mu.Lock()
@@ -123,11 +123,11 @@ func (s *buggyServer) withWriteBugs(next func(*http.Request) (int, any)) func(*h
 	}
 }
 
-func (s *buggyServer) find(id string) int {
+func (s *buggyServer) indexOfUser(id string) int {
 	return slices.IndexFunc(s.users, func(u user) bool { return u.ID == id })
 }
 
-func (s *buggyServer) create(r *http.Request) (int, any) {
+func (s *buggyServer) createUser(r *http.Request) (int, any) {
 	var u user
 	if json.NewDecoder(r.Body).Decode(&u) != nil {
 		return 400, nil
@@ -149,7 +149,7 @@ func (s *buggyServer) create(r *http.Request) (int, any) {
 }
 
 func (s *buggyServer) updateCounter(r *http.Request) (int, any) {
-	i := s.find(r.PathValue("id"))
+	i := s.indexOfUser(r.PathValue("id"))
 	if i < 0 {
 		return 404, nil
 	}
@@ -159,8 +159,8 @@ func (s *buggyServer) updateCounter(r *http.Request) (int, any) {
 	return 204, nil
 }
 
-func (s *buggyServer) remove(r *http.Request) (int, any) {
-	i := s.find(r.PathValue("id"))
+func (s *buggyServer) deleteUser(r *http.Request) (int, any) {
+	i := s.indexOfUser(r.PathValue("id"))
 	if i < 0 {
 		return 404, nil
 	}
@@ -172,7 +172,7 @@ func (s *buggyServer) remove(r *http.Request) (int, any) {
 	return 204, nil
 }
 
-func (s *buggyServer) toggle(r *http.Request) (int, any) {
+func (s *buggyServer) toggleMembership(r *http.Request) (int, any) {
 	o := decodePatchOperation(r)
 	path, _ := o["path"].(string)
 	if s.shouldTrigger("loses a membership") {
@@ -194,8 +194,8 @@ func decodePatchOperation(r *http.Request) map[string]any {
 	return body.Operations[0]
 }
 
-// get returns the handler that reads a user. With the "stale reads" bug, one node serves outdated users.
-func (s *buggyServer) get(node int) func(*http.Request) (int, any) {
+// getUserHandler returns the handler that reads a user. With the "stale reads" bug, one node serves outdated users.
+func (s *buggyServer) getUserHandler(node int) func(*http.Request) (int, any) {
 	return func(r *http.Request) (int, any) {
 		users := s.users
 		if s.bug == "stale reads" && node == 2 {
@@ -210,7 +210,7 @@ func (s *buggyServer) get(node int) func(*http.Request) (int, any) {
 	}
 }
 
-func (s *buggyServer) list(r *http.Request) (int, any) {
+func (s *buggyServer) listUsers(r *http.Request) (int, any) {
 	found := s.users
 	if filter := r.URL.Query().Get("filter"); filter != "" {
 		name := strings.TrimSuffix(strings.TrimPrefix(filter, "userName eq \""), "\"")
@@ -224,7 +224,7 @@ func (s *buggyServer) list(r *http.Request) (int, any) {
 	return 200, map[string]any{"totalResults": len(found), "Resources": page}
 }
 
-func (s *buggyServer) group(*http.Request) (int, any) {
+func (s *buggyServer) getGroup(*http.Request) (int, any) {
 	members := []map[string]string{}
 	for id := range s.members {
 		members = append(members, map[string]string{"value": id})
@@ -232,13 +232,13 @@ func (s *buggyServer) group(*http.Request) (int, any) {
 	return 200, map[string]any{"members": members}
 }
 
-func (s *buggyServer) groups(r *http.Request) (int, any) {
-	_, group := s.group(r)
+func (s *buggyServer) listGroups(r *http.Request) (int, any) {
+	_, group := s.getGroup(r)
 	group.(map[string]any)["id"] = "everybody"
 	return 200, map[string]any{"totalResults": 1, "Resources": []any{group}}
 }
 
-func (s *buggyServer) teams(node int) func(*http.Request) (int, any) {
+func (s *buggyServer) listTeamsHandler(node int) func(*http.Request) (int, any) {
 	return func(*http.Request) (int, any) {
 		members := len(s.members)
 		if s.bug == "derives another team" && node == 2 {
@@ -248,7 +248,7 @@ func (s *buggyServer) teams(node int) func(*http.Request) (int, any) {
 	}
 }
 
-func (s *buggyServer) access(r *http.Request) (int, any) {
+func (s *buggyServer) getAccess(r *http.Request) (int, any) {
 	var teams []map[string]any
 	if s.members[r.PathValue("id")] {
 		teams = append(teams, map[string]any{"id": sharedTeam})
@@ -257,7 +257,7 @@ func (s *buggyServer) access(r *http.Request) (int, any) {
 }
 
 // sharedTeam is the ID of the team that is derived from the shared group.
-var sharedTeam = directory.AutomaticTeam("o", "everybody")
+var sharedTeam = directory.AutomaticTeamID("o", "everybody")
 
 // TestChecker_detectsViolations runs the real clients and the real audit against servers that each violate one
 // guarantee.

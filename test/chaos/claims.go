@@ -37,7 +37,7 @@ const catchUpTimeout = 30 * time.Second
 // reverse proxy, and once as an application.
 func (f *signInFixture) checkAllClaims(ctx context.Context) error {
 	for _, node := range f.region.Nodes {
-		if node.PID() == 0 || !node.Ready(ctx) {
+		if node.PID() == 0 || !node.IsReady(ctx) {
 			continue
 		}
 		for _, u := range f.users {
@@ -64,7 +64,7 @@ func (f *signInFixture) checkClaims(ctx context.Context, node *region.Node, u *t
 	for i := range want.Teams {
 		ids[i] = want.Teams[i].ID
 	}
-	header, supported, err := f.forwardAuth(ctx, node, u)
+	header, supported, err := f.checkForwardAuth(ctx, node, u)
 	if err != nil || !supported {
 		return err
 	}
@@ -76,7 +76,7 @@ func (f *signInFixture) checkClaims(ctx context.Context, node *region.Node, u *t
 	if f.application.ID == "" {
 		return nil
 	}
-	got, err := f.idTokenClaims(ctx, node, u)
+	got, err := f.fetchIDTokenClaims(ctx, node, u)
 	if err != nil {
 		return err
 	}
@@ -105,9 +105,9 @@ func (f *signInFixture) getWithSession(
 	return resp, resp.Body.Close()
 }
 
-// forwardAuth checks the user's session as a reverse proxy would. It also reports whether the release supports the
+// checkForwardAuth checks the user's session as a reverse proxy would. It also reports whether the release supports the
 // endpoint.
-func (f *signInFixture) forwardAuth(
+func (f *signInFixture) checkForwardAuth(
 	ctx context.Context, node *region.Node, u *testUser,
 ) (header http.Header, supported bool, err error) {
 	resp, err := f.getWithSession(ctx, node, u, "/auth/verify")
@@ -122,8 +122,8 @@ func (f *signInFixture) forwardAuth(
 	return resp.Header, true, nil
 }
 
-// idTokenClaims signs the user in to the application and returns the claims of the ID token.
-func (f *signInFixture) idTokenClaims(ctx context.Context, node *region.Node, u *testUser) (claims, error) {
+// fetchIDTokenClaims signs the user in to the application and returns the claims of the ID token.
+func (f *signInFixture) fetchIDTokenClaims(ctx context.Context, node *region.Node, u *testUser) (claims, error) {
 	query := url.Values{
 		"response_type": {"code"}, "client_id": {f.application.ID}, "redirect_uri": {callbackURL}, "scope": {"openid"},
 		"state": {"s"}, "nonce": {"n"},
@@ -139,7 +139,7 @@ func (f *signInFixture) idTokenClaims(ctx context.Context, node *region.Node, u 
 		return claims{}, fmt.Errorf("the application received no authorization code: status %d, location %s",
 			resp.StatusCode, resp.Header.Get("Location"))
 	}
-	status, body, err := browserRequest(ctx, oidctest.NewBrowser(nil), http.MethodPost, node.URL+"/oidc/token", "", url.Values{
+	status, body, err := sendBrowserRequest(ctx, oidctest.NewBrowser(nil), http.MethodPost, node.URL+"/oidc/token", "", url.Values{
 		"grant_type": {"authorization_code"}, "code": {redirectURL.Query().Get("code")}, "redirect_uri": {callbackURL},
 		"code_verifier": {"dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"}, "client_id": {f.application.ID},
 		"client_secret": {f.application.Secret},
@@ -165,9 +165,9 @@ func (f *signInFixture) idTokenClaims(ctx context.Context, node *region.Node, u 
 	return c, json.Unmarshal(payload, &c)
 }
 
-// browserRequest sends a request with the browser's cookies and does not follow redirects. If form is not empty, it is
+// sendBrowserRequest sends a request with the browser's cookies and does not follow redirects. If form is not empty, it is
 // sent as a URL-encoded body.
-func browserRequest(ctx context.Context, browser *oidctest.Browser, method, address, origin, form string) (int, string, error) {
+func sendBrowserRequest(ctx context.Context, browser *oidctest.Browser, method, address, origin, form string) (int, string, error) {
 	request, err := http.NewRequestWithContext(ctx, method, address, strings.NewReader(form))
 	if err != nil {
 		return 0, "", err

@@ -65,7 +65,7 @@ func (c *client) close() {
 // do sends one request to a node.
 func (c *client) do(node int, method, path string, body []byte) response {
 	conn := &c.conns[node]
-	if conn.net != nil && conn.target.restartedSince(conn.dialedAt) {
+	if conn.net != nil && conn.target.hasRestartedSince(conn.dialedAt) {
 		conn.close()
 	}
 	if conn.net == nil {

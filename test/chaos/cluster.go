@@ -45,7 +45,7 @@ func startCluster(ctx context.Context, n *network, s settings, id, name string) 
 	}
 	o := region.Options{
 		Binary: s.binary, Dir: filepath.Join(s.dir, name), ID: id, Size: 3,
-		Expose:   n.expose,
+		Expose:   n.exposeToNodes,
 		Launcher: func(node int) []string { return nsenterCommand(hostName(name, node)) },
 		Configure: func(_ int, c *config.Config) {
 			c.DataDir = filepath.Join(filepath.Dir(c.DataDir), diskDir, "data")
@@ -108,7 +108,7 @@ func (tc *testCluster) setUp(ctx context.Context) error {
 		tc.orgs = append(tc.orgs, &orgModel{id: o.ID, slug: slug, token: o.Token})
 	}
 	for _, tn := range tc.nodes {
-		tc.running.Go(func() { tn.probe(ctx) })
+		tc.running.Go(func() { tn.pollReadiness(ctx) })
 	}
 	return nil
 }
@@ -143,9 +143,9 @@ func (tc *testCluster) startConsumers(ctx context.Context, seed uint64) error {
 	return nil
 }
 
-// route returns the index of the node that a load balancer would choose for the given attempt. It cycles through the
+// pickNode returns the index of the node that a load balancer would choose for the given attempt. It cycles through the
 // healthy nodes, starting at the client's home node. If no node is healthy, it cycles through all nodes.
-func (tc *testCluster) route(home, attempt int) int {
+func (tc *testCluster) pickNode(home, attempt int) int {
 	var healthy, all []int
 	for i := range tc.nodes {
 		n := (home + i) % len(tc.nodes)
@@ -189,7 +189,7 @@ func (tc *testCluster) unhealthyReason(ctx context.Context) string {
 		if err != nil {
 			return err.Error()
 		}
-		if !tn.node.Ready(ctx) {
+		if !tn.node.IsReady(ctx) {
 			return tn.node.Name + " is not ready"
 		}
 		newest = max(newest, state.Seq)

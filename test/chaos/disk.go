@@ -22,8 +22,8 @@ const diskHeadroom = 512 << 20
 
 func diskPath(tn *testNode) string { return filepath.Join(tn.node.Dir(), diskDir) }
 
-// moveAllToMemory moves each node's data to its own small tmpfs, one node at a time.
-func moveAllToMemory(ctx context.Context, h *harness) error {
+// moveAllNodesToTmpfs moves each node's data to its own small tmpfs, one node at a time.
+func moveAllNodesToTmpfs(ctx context.Context, h *harness) error {
 	for _, tn := range h.target.nodes {
 		inMemory, err := isTmpfs(diskPath(tn))
 		if err != nil {
@@ -33,7 +33,7 @@ func moveAllToMemory(ctx context.Context, h *harness) error {
 			continue
 		}
 		t := &trial{cluster: h.target}
-		if err := errors.Join(t.stop(tn), moveToMemory(diskPath(tn)), tn.start()); err != nil {
+		if err := errors.Join(t.stop(tn), moveToTmpfs(diskPath(tn)), tn.start()); err != nil {
 			return err
 		}
 		if err := h.target.awaitHealthy(ctx); err != nil {
@@ -53,8 +53,8 @@ func isTmpfs(dir string) (bool, error) {
 	return int64(stat.Type) == tmpfsMagic, nil
 }
 
-// moveToMemory replaces dir with a tmpfs that has the same contents.
-func moveToMemory(dir string) error {
+// moveToTmpfs replaces dir with a tmpfs that has the same contents.
+func moveToTmpfs(dir string) error {
 	size, err := dirSize(dir)
 	if err != nil {
 		return err
@@ -103,15 +103,15 @@ func dirSize(dir string) (total int64, err error) {
 	return total, err
 }
 
-// failDisk makes the leader's disk report write errors, even though most of the data is actually written. The node must
+// injectDiskErrors makes the leader's disk report write errors, even though most of the data is actually written. The node must
 // exit before any client sees these errors.
-func failDisk(ctx context.Context, t *trial) error {
+func injectDiskErrors(ctx context.Context, t *trial) error {
 	leader, err := t.cluster.leader(ctx)
 	if err != nil {
 		return err
 	}
 	t.beginFault(leader, faultCrash)
-	if err := leader.node.FailDisk(); err != nil {
+	if err := leader.node.InjectDiskErrors(); err != nil {
 		return err
 	}
 	exit, err := leader.node.Wait(10 * time.Second)

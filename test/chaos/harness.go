@@ -13,7 +13,7 @@ import (
 type harness struct {
 	settings
 	network  *network
-	packets  *capture
+	packets  *packetCapture
 	rng      *rand.Rand
 	target   *testCluster
 	other    *testCluster
@@ -95,7 +95,7 @@ func (r *row) failures() []string {
 	return all
 }
 
-func (r *row) median() time.Duration {
+func (r *row) medianGap() time.Duration {
 	if len(r.gaps) == 0 {
 		return 0
 	}
@@ -103,7 +103,7 @@ func (r *row) median() time.Duration {
 	return sorted[len(sorted)/2]
 }
 
-func (r *row) worst() time.Duration {
+func (r *row) worstGap() time.Duration {
 	if len(r.gaps) == 0 {
 		return 0
 	}

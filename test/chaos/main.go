@@ -94,7 +94,7 @@ func run(ctx context.Context, s settings) (err error) {
 		}()
 	}
 	if s.upgrade {
-		return upgradeAll(ctx, s)
+		return runUpgradeTests(ctx, s)
 	}
 	return runChaos(ctx, s)
 }

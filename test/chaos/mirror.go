@@ -93,7 +93,7 @@ func (m *mirror) step(ctx context.Context) (pause time.Duration) {
 
 // get sends a request to the events API through the load balancer.
 func (m *mirror) get(kind, path string) (response, bool) {
-	node := m.cluster.route(m.rng.IntN(len(m.cluster.nodes)), 0)
+	node := m.cluster.pickNode(m.rng.IntN(len(m.cluster.nodes)), 0)
 	began := time.Now()
 	resp := m.client.do(node, http.MethodGet, "/api/v1/events"+path, nil)
 	m.cluster.recorder.record(op{
@@ -155,11 +155,11 @@ func (m *mirror) readSnapshot() {
 
 // applyPage applies a page of events to the mirror's state and advances the cursor.
 func (m *mirror) applyPage(page *api.Events) {
-	m.checkUnsaved(page.Events)
-	m.checkPending()
+	m.checkPageAfterCrash(page.Events)
+	m.checkPendingSnapshot()
 	for i := range page.Events {
 		event := &page.Events[i]
-		m.advance(event.ID)
+		m.advanceCursor(event.ID)
 		if err := m.state.apply(event); err != nil {
 			m.violationf("%v", err)
 		}
@@ -168,7 +168,7 @@ func (m *mirror) applyPage(page *api.Events) {
 				return cmp.Or(d.organization, event.Organization) == event.Organization && !event.Time.After(d.at)
 			})
 		}
-		m.checkPending()
+		m.checkPendingSnapshot()
 		m.lags = append(m.lags, time.Since(event.Time))
 		if m.onEvent != nil {
 			m.onEvent(event)
@@ -179,9 +179,9 @@ func (m *mirror) applyPage(page *api.Events) {
 	}
 }
 
-// checkUnsaved checks a page that was read again after a crash. The page must start with the events that were read
+// checkPageAfterCrash checks a page that was read again after a crash. The page must start with the events that were read
 // before the crash.
-func (m *mirror) checkUnsaved(reread []api.Event) {
+func (m *mirror) checkPageAfterCrash(reread []api.Event) {
 	for _, event := range m.unsaved {
 		if len(reread) > 0 && reread[0].ID == event.ID {
 			reread = reread[1:]
@@ -193,8 +193,8 @@ func (m *mirror) checkUnsaved(reread []api.Event) {
 	m.unsaved = nil
 }
 
-// advance moves the cursor to the next event and checks that the events are in order.
-func (m *mirror) advance(next string) {
+// advanceCursor moves the cursor to the next event and checks that the events are in order.
+func (m *mirror) advanceCursor(next string) {
 	from, err := events.ParseCursor(m.cursor)
 	to, err2 := events.ParseCursor(next)
 	if err := errors.Join(err, err2); err != nil {
@@ -205,16 +205,16 @@ func (m *mirror) advance(next string) {
 	}
 	if m.pending != nil && m.pending.position.Before(to) {
 		m.addDiscrepancy("", "a snapshot ends at %s, but the feed has no event at that position",
-			events.Cursor(m.pending.position))
+			events.FormatCursor(m.pending.position))
 		m.pending = nil
 	}
 	m.cursor = next
 }
 
-// checkPending compares the mirror's state with the pending snapshot, once the cursor has reached the snapshot's
+// checkPendingSnapshot compares the mirror's state with the pending snapshot, once the cursor has reached the snapshot's
 // position. It then replaces the state with the snapshot.
-func (m *mirror) checkPending() {
-	if m.pending == nil || events.Cursor(m.pending.position) != m.cursor {
+func (m *mirror) checkPendingSnapshot() {
+	if m.pending == nil || events.FormatCursor(m.pending.position) != m.cursor {
 		return
 	}
 	for id, want := range m.pending.regionFacts {
@@ -265,7 +265,7 @@ func (m *mirror) catchUp(ctx context.Context) {
 
 // compare compares the mirror's state with a node's inventory. The writers must be paused.
 func (m *mirror) compare(org *orgModel, found *inventory, tn *testNode) {
-	for _, difference := range m.state[org.id].differences(found.facts(org)) {
+	for _, difference := range m.state[org.id].differences(found.toFacts(org)) {
 		m.violationf("%s %s", tn.node.Name, difference)
 	}
 }
@@ -294,7 +294,7 @@ func removesOrganization(e *api.Event) bool {
 
 // apply updates the facts with an event. It returns an error if the event is inconsistent with the earlier events.
 func (f facts) apply(e *api.Event) error {
-	key, value := factOf(e)
+	key, value := factForEvent(e)
 	old, exists := f[key]
 	valid := exists
 	switch verb := e.Type[strings.LastIndexByte(e.Type, '.')+1:]; {
@@ -324,8 +324,8 @@ func isNextVersion(old, next string) bool {
 	return err != nil || after == strconv.Itoa(a+1)
 }
 
-// factOf returns the key of the fact that an event changes, and the new value.
-func factOf(e *api.Event) (key, value string) {
+// factForEvent returns the key of the fact that an event changes, and the new value.
+func factForEvent(e *api.Event) (key, value string) {
 	key, _, _ = strings.Cut(e.Type, ".")
 	switch {
 	case e.Team != nil:
@@ -366,9 +366,9 @@ func (f facts) differences(want facts) (all []string) {
 	return slices.Sorted(slices.Values(all))
 }
 
-// facts converts the inventory to the facts that a mirror should have for the organization.
-func (i *inventory) facts(org *orgModel) facts {
-	team := "team " + string(directory.AutomaticTeam(directory.OrganizationID(org.id), directory.ResourceID(org.group)))
+// toFacts converts the inventory to the facts that a mirror should have for the organization.
+func (i *inventory) toFacts(org *orgModel) facts {
+	team := "team " + string(directory.AutomaticTeamID(directory.OrganizationID(org.id), directory.ResourceID(org.group)))
 	all := facts{"organization": org.slug, "group " + org.group: groupName, team: groupName}
 	for _, users := range i.byName {
 		for _, u := range users {

@@ -40,7 +40,7 @@ func moveOrganization(ctx context.Context, t *trial) (err error) {
 		created, err = provisionDuringMove(groupCtx, o, from, to)
 		return err
 	})
-	g.Go(func() error { return killWhenFrozen(groupCtx, t, o, second) })
+	g.Go(func() error { return killLeadersDuringFreeze(groupCtx, t, o, second) })
 	g.Go(func() error {
 		return retry(groupCtx, func(try int) error { return from.MoveOrganization(groupCtx, o, to, try%len(to.Nodes)) })
 	})
@@ -54,15 +54,15 @@ func moveOrganization(ctx context.Context, t *trial) (err error) {
 		}
 		var all api.Organizations
 		if err = errors.Join(err, checkUserCount(ctx, o, node, testOrgSize+created),
-			to.Admin(ctx, node, http.MethodGet, "/organizations", nil, &all)); len(all.Organizations) != 1 {
+			to.CallAdmin(ctx, node, http.MethodGet, "/organizations", nil, &all)); len(all.Organizations) != 1 {
 			err = errors.Join(err, fmt.Errorf("the destination has %d organizations, want 1", len(all.Organizations)))
 		}
 	}
 	return err
 }
 
-// killWhenFrozen kills the leaders of both clusters in the last step of a move.
-func killWhenFrozen(ctx context.Context, t *trial, o region.Organization, second *testCluster) error {
+// killLeadersDuringFreeze kills the leaders of both clusters in the last step of a move.
+func killLeadersDuringFreeze(ctx context.Context, t *trial, o region.Organization, second *testCluster) error {
 	old, err := t.cluster.leader(ctx)
 	if err != nil {
 		return err
@@ -72,7 +72,7 @@ func killWhenFrozen(ctx context.Context, t *trial, o region.Organization, second
 		return err
 	}
 	for move := (api.MoveStatus{State: "consented"}); move.State == "consented"; {
-		if err := t.cluster.region.Admin(ctx, old.node, http.MethodGet, "/organizations/"+o.ID+"/move", nil,
+		if err := t.cluster.region.CallAdmin(ctx, old.node, http.MethodGet, "/organizations/"+o.ID+"/move", nil,
 			&move); err != nil {
 			return err
 		}
@@ -92,7 +92,7 @@ func provisionDuringMove(ctx context.Context, o region.Organization, from, to *r
 		}
 		err = retry(ctx, func(try int) error {
 			node := nodes[try%len(nodes)]
-			status, _, err := region.Call(ctx, from.Client, http.MethodPost, o.SCIM(node)+"/Users", o.Token,
+			status, _, err := region.Call(ctx, from.Client, http.MethodPost, o.SCIMBaseURL(node)+"/Users", o.Token,
 				"application/scim+json", user)
 			if status != http.StatusCreated && status != http.StatusConflict {
 				// a retry after a lost response results in a conflict

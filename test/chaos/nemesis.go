@@ -46,7 +46,7 @@ func failoverNemeses(kills int) []nemesis {
 			limit:   defaultGapLimit,
 			trials:  1,
 			short:   1,
-			prepare: compareResidency,
+			prepare: checkResidencyReports,
 			inject:  injectNothing,
 		},
 		{
@@ -142,11 +142,11 @@ func recoveryNemeses() []nemesis {
 			short:  1,
 			inject: rejoinRevokedNode,
 		},
-		{name: "backup target hangs", limit: defaultGapLimit, trials: 1, short: 1, inject: hangBackups},
-		{name: "backup target full", limit: defaultGapLimit, trials: 1, short: 1, inject: fillBackups},
-		{name: "backup target loses its files", limit: defaultGapLimit, trials: 1, short: 1, inject: loseBackups},
-		{name: "all SIGKILL", limit: 30 * second, allNodes: true, trials: 3, short: 1, inject: killAll},
-		{name: "leader disk fails", goal: goal{worst: second}, limit: defaultGapLimit, trials: 5, short: 2, inject: failDisk},
+		{name: "backup target hangs", limit: defaultGapLimit, trials: 1, short: 1, inject: makeBackupLocationHang},
+		{name: "backup target full", limit: defaultGapLimit, trials: 1, short: 1, inject: fillBackupDisk},
+		{name: "backup target loses its files", limit: defaultGapLimit, trials: 1, short: 1, inject: simulateBackupLoss},
+		{name: "all SIGKILL", limit: 30 * second, allNodes: true, trials: 3, short: 1, inject: killAllNodes},
+		{name: "leader disk fails", goal: goal{worst: second}, limit: defaultGapLimit, trials: 5, short: 2, inject: injectDiskErrors},
 		{
 			name:     "all SIGKILL, all peer addresses change",
 			limit:    30 * second,
@@ -155,8 +155,8 @@ func recoveryNemeses() []nemesis {
 			short:    1,
 			inject:   changeAllAddresses,
 		},
-		{name: "leader disk low", limit: 6 * second, trials: 2, short: 1, prepare: moveAllToMemory, inject: fillDisk(93)},
-		{name: "leader disk full", limit: 6 * second, trials: 3, short: 1, prepare: moveAllToMemory, inject: fillDisk(100)},
+		{name: "leader disk low", limit: 6 * second, trials: 2, short: 1, prepare: moveAllNodesToTmpfs, inject: fillDisk(93)},
+		{name: "leader disk full", limit: 6 * second, trials: 3, short: 1, prepare: moveAllNodesToTmpfs, inject: fillDisk(100)},
 	}
 }
 
@@ -254,10 +254,10 @@ func freezeSuccessor(ctx context.Context, t *trial) error {
 		return err
 	}
 	const transfer = "/leader/transfer"
-	if t.cluster.region.Admin(ctx, leader.node, http.MethodPost, transfer+"?to="+frozen.node.Name, nil, nil) == nil {
+	if t.cluster.region.CallAdmin(ctx, leader.node, http.MethodPost, transfer+"?to="+frozen.node.Name, nil, nil) == nil {
 		err = fmt.Errorf("%s became the leader while it was frozen", frozen.node.Name)
 	}
-	err = errors.Join(err, t.cluster.region.Admin(ctx, leader.node, http.MethodPost, transfer, nil, nil),
+	err = errors.Join(err, t.cluster.region.CallAdmin(ctx, leader.node, http.MethodPost, transfer, nil, nil),
 		t.awaitNewLeader(ctx, leader, frozen))
 	t.stopMeasuring()
 	return errors.Join(err, frozen.node.Signal(syscall.SIGCONT))
@@ -334,7 +334,7 @@ func restartEachNode(ctx context.Context, t *trial) error {
 	return nil
 }
 
-func killAll(_ context.Context, t *trial) error {
+func killAllNodes(_ context.Context, t *trial) error {
 	for _, tn := range t.cluster.nodes {
 		t.beginFault(tn, faultCrash)
 	}
@@ -353,5 +353,5 @@ func killAll(_ context.Context, t *trial) error {
 
 // changeAllAddresses kills all nodes and assigns them new peer addresses, which they use when they restart.
 func changeAllAddresses(ctx context.Context, t *trial) error {
-	return errors.Join(killAll(ctx, t), t.cluster.region.ChangePeerPorts())
+	return errors.Join(killAllNodes(ctx, t), t.cluster.region.ChangePeerPorts())
 }

@@ -123,9 +123,9 @@ func (n *network) addService(name string) (string, error) {
 	return address.String(), runIP("addr add " + address.String() + "/32 dev lo")
 }
 
-// expose makes a loopback address available to the nodes over HTTPS until the run ends. The nodes trust the server's
+// exposeToNodes makes a loopback address available to the nodes over HTTPS until the run ends. The nodes trust the server's
 // certificate, because newReceiver installs that certificate as a CA.
-func (n *network) expose(target string) (string, error) {
+func (n *network) exposeToNodes(target string) (string, error) {
 	host := fmt.Sprintf("idp-%d.example.com", n.services)
 	address, err := n.addService(host)
 	if err != nil {

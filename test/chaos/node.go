@@ -69,19 +69,19 @@ func (tn *testNode) start() error {
 	return nil
 }
 
-// restartedSince reports whether the node has been restarted since the given time. If so, connections that were opened
+// hasRestartedSince reports whether the node has been restarted since the given time. If so, connections that were opened
 // at that time are broken.
-func (tn *testNode) restartedSince(t time.Time) bool { return t.UnixNano() < tn.restartedAt.Load() }
+func (tn *testNode) hasRestartedSince(t time.Time) bool { return t.UnixNano() < tn.restartedAt.Load() }
 
 // probeInterval is how often the simulated load balancer checks readiness. It is much shorter than the drain delay of
 // the test nodes.
 const probeInterval = 60 * time.Millisecond
 
-// probe polls /readyz until ctx is done.
-func (tn *testNode) probe(ctx context.Context) {
+// pollReadiness polls /readyz until ctx is done.
+func (tn *testNode) pollReadiness(ctx context.Context) {
 	for sleep(ctx, probeInterval) == nil {
 		probeCtx, cancel := context.WithTimeout(ctx, 250*time.Millisecond)
-		tn.healthy.Store(tn.node.Ready(probeCtx))
+		tn.healthy.Store(tn.node.IsReady(probeCtx))
 		cancel()
 	}
 }

@@ -60,7 +60,7 @@ func (r *reader) step(ctx context.Context) {
 }
 
 func (r *reader) readCounter(ctx context.Context, c *counter) {
-	floor := c.floor()
+	floor := c.minReadableVersion()
 	resp, ok := r.get(ctx, "read", c.userName, "/Users/"+c.id, http.StatusNotFound)
 	if !ok {
 		return
@@ -70,13 +70,13 @@ func (r *reader) readCounter(ctx context.Context, c *counter) {
 		r.cluster.recorder.violationf("%s read %s: cannot decode the response: %.300s", r.name, c.userName, resp.body)
 		return
 	}
-	r.reportIfStale("displayName of "+c.userName, u.DisplayName, c.observe(floor, c.matcher(u.DisplayName)))
+	r.reportIfStale("displayName of "+c.userName, u.DisplayName, c.validateRead(floor, c.matcher(u.DisplayName)))
 }
 
 func (r *reader) readGroup(ctx context.Context) {
 	floors := make([]int64, len(r.org.memberships))
 	for i, m := range r.org.memberships {
-		floors[i] = m.floor()
+		floors[i] = m.minReadableVersion()
 	}
 	resp, ok := r.get(ctx, "group", r.org.group, "/Groups/"+r.org.group)
 	if !ok {
@@ -88,13 +88,13 @@ func (r *reader) readGroup(ctx context.Context) {
 		return
 	}
 	for i, m := range r.org.memberships {
-		r.reportIfStale("membership of "+m.member, members[m.member], m.observe(floors[i], m.matcher(members[m.member])))
+		r.reportIfStale("membership of "+m.member, members[m.member], m.validateRead(floors[i], m.matcher(members[m.member])))
 	}
 }
 
 // findUserByName looks up a user with a userName filter, which uses the name index.
 func (r *reader) findUserByName(ctx context.Context, l *lifecycle) {
-	floor := l.floor()
+	floor := l.minReadableVersion()
 	path := "/Users?filter=" + url.QueryEscape(fmt.Sprintf("userName eq %q", l.userName))
 	resp, ok := r.get(ctx, "find", l.userName, path)
 	if !ok {
@@ -105,7 +105,7 @@ func (r *reader) findUserByName(ctx context.Context, l *lifecycle) {
 		r.cluster.recorder.violationf("%s looked for %s and found %d: %v", r.name, l.userName, len(users), err)
 		return
 	}
-	r.reportIfStale("existence by name of "+l.userName, len(users), l.observe(floor, l.matcher(len(users) == 1)))
+	r.reportIfStale("existence by name of "+l.userName, len(users), l.validateRead(floor, l.matcher(len(users) == 1)))
 }
 
 // readUserByID reads a user by ID. It does nothing if the user's creation has not been acknowledged, because the ID is
@@ -115,12 +115,12 @@ func (r *reader) readUserByID(ctx context.Context, l *lifecycle) {
 	if id == "" {
 		return
 	}
-	floor := l.floor()
+	floor := l.minReadableVersion()
 	resp, ok := r.get(ctx, "life", l.userName, "/Users/"+id, http.StatusNotFound)
 	if !ok {
 		return
 	}
-	r.reportIfStale("existence by id of "+l.userName, resp.status, l.observe(floor, l.matcher(resp.status == http.StatusOK)))
+	r.reportIfStale("existence by id of "+l.userName, resp.status, l.validateRead(floor, l.matcher(resp.status == http.StatusOK)))
 }
 
 func (r *reader) reportIfStale(subject string, seen any, err error) {
@@ -134,7 +134,7 @@ func (r *reader) reportIfStale(subject string, seen any, err error) {
 func (r *reader) get(ctx context.Context, kind, key, path string, otherStatuses ...int) (response, bool) {
 	node := r.home
 	if !r.sticky {
-		node = r.cluster.route(r.home, 0)
+		node = r.cluster.pickNode(r.home, 0)
 	}
 	began := time.Now()
 	resp := r.client.do(node, http.MethodGet, "/scim/v2/"+r.org.id+path, nil)

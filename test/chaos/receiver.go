@@ -82,7 +82,7 @@ func (r *receiver) subscribe(ctx context.Context, tc *testCluster, organization 
 	r.cluster = tc
 	var created api.CreatedWebhook
 	fields := map[string]any{"name": "chaos", "url": r.url}
-	if err := tc.region.Admin(ctx, tc.region.Nodes[0], http.MethodPost, "/organizations/"+organization+"/webhooks",
+	if err := tc.region.CallAdmin(ctx, tc.region.Nodes[0], http.MethodPost, "/organizations/"+organization+"/webhooks",
 		fields, &created); err != nil {
 		return err
 	}

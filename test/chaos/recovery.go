@@ -34,7 +34,7 @@ func recoverOrganization(ctx context.Context, t *trial) error {
 	if err != nil {
 		return err
 	}
-	if err := r.Admin(ctx, follower, http.MethodDelete, "/organizations/"+o.ID, nil, nil); err != nil {
+	if err := r.CallAdmin(ctx, follower, http.MethodDelete, "/organizations/"+o.ID, nil, nil); err != nil {
 		return err
 	}
 	done := make(chan error, 1)
@@ -102,9 +102,9 @@ func (tc *testCluster) saveBackup(ctx context.Context, node *region.Node) (name 
 func restoreOrg(ctx context.Context, r *region.Region, node *region.Node, slug, backup string) error {
 	for {
 		var result api.Recovered
-		err := r.Admin(ctx, node, http.MethodPost, "/organizations/"+slug+"/recovery", map[string]any{"backup": backup},
+		err := r.CallAdmin(ctx, node, http.MethodPost, "/organizations/"+slug+"/recovery", map[string]any{"backup": backup},
 			&result)
-		if err == nil && result.Left == 0 {
+		if err == nil && result.Remaining == 0 {
 			return nil
 		}
 		if sleep(ctx, 100*time.Millisecond) != nil {

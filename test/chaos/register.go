@@ -16,8 +16,8 @@ type register struct {
 	seen      int64 // newest version that is known to have been returned by a completed read
 }
 
-// attempt starts a write and returns its version.
-func (r *register) attempt() int64 {
+// beginWrite starts a write and returns its version.
+func (r *register) beginWrite() int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.attempted++
@@ -31,16 +31,16 @@ func (r *register) ack(version int64) {
 	r.acked = max(r.acked, version)
 }
 
-// floor returns the oldest version that a read may return if it starts now.
-func (r *register) floor() int64 {
+// minReadableVersion returns the oldest version that a read may return if it starts now.
+func (r *register) minReadableVersion() int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return max(r.acked, r.seen)
 }
 
-// observe validates a read that has just finished. The caller passes the value that r.floor returned when the read
+// validateRead validates a read that has just finished. The caller passes the value that r.floor returned when the read
 // started. The given function reports whether the value that was read corresponds to a particular version.
-func (r *register) observe(floor int64, matches func(version int64) bool) error {
+func (r *register) validateRead(floor int64, matches func(version int64) bool) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for version := floor; version <= r.attempted; version++ {

@@ -39,13 +39,13 @@ func TestRegister_validatesReads(t *testing.T) {
 			for i, s := range steps {
 				switch s.do {
 				case "attempt":
-					r.attempt()
+					r.beginWrite()
 				case "ack":
 					r.ack(s.value)
 				case "begin":
-					floor = r.floor()
+					floor = r.minReadableVersion()
 				case "see":
-					err := r.observe(floor, func(version int64) bool { return version == s.value })
+					err := r.validateRead(floor, func(version int64) bool { return version == s.value })
 					if (err != nil) != s.wantErr {
 						t.Errorf("step %d: got error %v, want error: %v", i, err, s.wantErr)
 					}
@@ -58,23 +58,23 @@ func TestRegister_validatesReads(t *testing.T) {
 func TestRegister_handlesVersionsWithEqualValues(t *testing.T) {
 	var m membership
 	for range 3 {
-		m.ack(m.attempt())
+		m.ack(m.beginWrite())
 	}
-	if err := m.observe(m.floor(), m.matcher(true)); err != nil {
+	if err := m.validateRead(m.minReadableVersion(), m.matcher(true)); err != nil {
 		t.Errorf("reading a member after three toggles failed: %v", err)
 	}
-	if m.observe(m.floor(), m.matcher(false)) == nil {
+	if m.validateRead(m.minReadableVersion(), m.matcher(false)) == nil {
 		t.Error("a missing member after three toggles was not detected")
 	}
-	m.attempt() // the write is not acknowledged, so both values are valid until a read returns the newer one
-	floor := m.floor()
-	if err := m.observe(floor, m.matcher(true)); err != nil {
+	m.beginWrite() // the write is not acknowledged, so both values are valid until a read returns the newer one
+	floor := m.minReadableVersion()
+	if err := m.validateRead(floor, m.matcher(true)); err != nil {
 		t.Error(err)
 	}
-	if err := m.observe(floor, m.matcher(false)); err != nil {
+	if err := m.validateRead(floor, m.matcher(false)); err != nil {
 		t.Error(err)
 	}
-	if m.observe(m.floor(), m.matcher(true)) == nil {
+	if m.validateRead(m.minReadableVersion(), m.matcher(true)) == nil {
 		t.Error("a read that reverted to the older value was not detected")
 	}
 }

@@ -11,7 +11,7 @@ import (
 // printProgress prints the result of a nemesis that has just finished, with examples of any violations.
 func printProgress(r *row) {
 	fmt.Printf("%-20s %2d trials, median %s, worst %s, whole %s: %s\n", r.name, r.trials,
-		formatMillis(r.median()), formatMillis(r.worst()), formatMillis(r.overallGap), verdict(r))
+		formatMillis(r.medianGap()), formatMillis(r.worstGap()), formatMillis(r.overallGap), verdict(r))
 	for _, example := range r.stats.examples {
 		fmt.Println("   ", example)
 	}
@@ -28,7 +28,7 @@ func printReport(out io.Writer, rows []row, elapsed time.Duration) (failed int) 
 	for i := range rows {
 		r := &rows[i]
 		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\t%d\t%d\t%s\t%d\t%d\t%d\t%d\t%s\t\n", r.name, r.trials,
-			formatMillis(r.median()), formatGoal(r.goal.median), formatMillis(r.worst()), formatGoal(r.goal.worst),
+			formatMillis(r.medianGap()), formatGoal(r.goal.median), formatMillis(r.worstGap()), formatGoal(r.goal.worst),
 			formatMillis(r.overallGap), formatMillis(r.limit), len(r.stats.acks), r.stats.reads, formatMillis(r.stats.slowest),
 			r.stats.healthy503s, r.stats.faulted503s, r.stats.lost, r.stats.violations, verdict(r))
 		if len(r.failures()) > 0 {
@@ -56,7 +56,7 @@ func verdict(r *row) string {
 	switch {
 	case len(r.failures()) > 0:
 		return "FAIL"
-	case exceedsGoal(r.median(), r.goal.median) || exceedsGoal(r.worst(), r.goal.worst):
+	case exceedsGoal(r.medianGap(), r.goal.median) || exceedsGoal(r.worstGap(), r.goal.worst):
 		return "ok, slow"
 	}
 	return "ok"

@@ -26,10 +26,10 @@ func rejoinRevokedNode(ctx context.Context, t *trial) error {
 	file := filepath.Join(node.Dir(), "domicile.yaml")
 	stolen := filepath.Join(node.Dir(), "stolen-ca.pem")
 	original, readErr := os.ReadFile(file)
-	ca, err := os.ReadFile(r.PKI("ca.pem"))
+	ca, err := os.ReadFile(r.PKIFile("ca.pem"))
 	err = errors.Join(readErr, err, os.WriteFile(stolen, ca, 0o600),
-		os.WriteFile(file, []byte(strings.ReplaceAll(string(original), r.PKI("ca.pem"), stolen)), 0o600),
-		region.Run(ctx, r.Binary, "pki", "revoke", "--yes", r.PKI(node.Name+".pem"), "--dir", r.PKI("")),
+		os.WriteFile(file, []byte(strings.ReplaceAll(string(original), r.PKIFile("ca.pem"), stolen)), 0o600),
+		region.Run(ctx, r.Binary, "pki", "revoke", "--yes", r.PKIFile(node.Name+".pem"), "--dir", r.PKIFile("")),
 		sleep(ctx, 4*time.Second))
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func rejoinRevokedNode(ctx context.Context, t *trial) error {
 	if now, err := node.Status(ctx); err != nil || now.Seq != before.Seq {
 		return errors.Join(fmt.Errorf("a revoked node advanced from seq %d to %d", before.Seq, now.Seq), err)
 	}
-	if err := errors.Join(node.Kill(), os.RemoveAll(node.Data()), tn.start(), sleep(ctx, 5*time.Second)); err != nil {
+	if err := errors.Join(node.Kill(), os.RemoveAll(node.DataDir()), tn.start(), sleep(ctx, 5*time.Second)); err != nil {
 		return err
 	}
 	if now, err := node.Status(ctx); err != nil || now.Seq != 0 || now.Leader != "" {
@@ -47,6 +47,6 @@ func rejoinRevokedNode(ctx context.Context, t *trial) error {
 	}
 	t.stopMeasuring()
 	return errors.Join(node.Kill(), os.WriteFile(file, original, 0o600),
-		region.Run(ctx, r.Binary, "pki", "node", "--replace", "--dir", r.PKI(""), "--node", node.Name, "--host",
+		region.Run(ctx, r.Binary, "pki", "node", "--replace", "--dir", r.PKIFile(""), "--node", node.Name, "--host",
 			r.Hosts[tn.index]))
 }

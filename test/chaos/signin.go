@@ -113,7 +113,7 @@ func (f *signInFixture) setUp(ctx context.Context, r *region.Region, o region.Or
 	f.region, f.organization = r, o
 	ada, carl, ivy := f.users[0], f.users[1], f.users[2]
 	for _, u := range []*testUser{ada, carl} {
-		if err := f.scim(ctx, http.MethodPost, "/Users", map[string]any{
+		if err := f.callSCIM(ctx, http.MethodPost, "/Users", map[string]any{
 			"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": u.email, "active": true,
 			"emails": []map[string]any{{"value": u.email, "primary": true}},
 		}, &u.id); err != nil {
@@ -133,16 +133,16 @@ func (f *signInFixture) setUp(ctx context.Context, r *region.Region, o region.Or
 		body := map[string]any{
 			"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": g.name, "members": members,
 		}
-		if err := f.scim(ctx, http.MethodPost, "/Groups", body, &g.id); err != nil {
+		if err := f.callSCIM(ctx, http.MethodPost, "/Groups", body, &g.id); err != nil {
 			return err
 		}
 	}
 	var invited struct{ ID string }
 	err := errors.Join(
-		f.admin(ctx, http.MethodPost, "/users", map[string]any{"email": ivy.email}, &invited),
-		f.admin(ctx, http.MethodPost, "/users/convert", map[string]any{"ids": []string{carl.id}, "to": "invited"}, nil),
-		f.admin(ctx, http.MethodPatch, "", map[string]any{"root": map[string]any{"email": f.users[3].email}}, nil),
-		f.admin(ctx, http.MethodPost, "/connections", map[string]any{
+		f.callAdminAPI(ctx, http.MethodPost, "/users", map[string]any{"email": ivy.email}, &invited),
+		f.callAdminAPI(ctx, http.MethodPost, "/users/convert", map[string]any{"ids": []string{carl.id}, "to": "invited"}, nil),
+		f.callAdminAPI(ctx, http.MethodPatch, "", map[string]any{"root": map[string]any{"email": f.users[3].email}}, nil),
+		f.callAdminAPI(ctx, http.MethodPost, "/connections", map[string]any{
 			"issuer": f.idp.Issuer(), "client_id": "acme", "client_secret": clientSecret,
 		}, nil),
 	)
@@ -150,16 +150,16 @@ func (f *signInFixture) setUp(ctx context.Context, r *region.Region, o region.Or
 	return errors.Join(err, f.signInAll(ctx))
 }
 
-func (f *signInFixture) admin(ctx context.Context, method, path string, body, result any) error {
-	return f.region.Admin(ctx, f.region.Nodes[0], method, "/organizations/"+f.organization.ID+path, body, result)
+func (f *signInFixture) callAdminAPI(ctx context.Context, method, path string, body, result any) error {
+	return f.region.CallAdmin(ctx, f.region.Nodes[0], method, "/organizations/"+f.organization.ID+path, body, result)
 }
 
-// scim sends a SCIM request to the next ready node. If id is not nil, it stores the ID of the returned resource in *id.
-func (f *signInFixture) scim(ctx context.Context, method, path string, body any, id *string) error {
+// callSCIM sends a SCIM request to the next ready node. If id is not nil, it stores the ID of the returned resource in *id.
+func (f *signInFixture) callSCIM(ctx context.Context, method, path string, body any, id *string) error {
 	for {
 		f.sequence++
 		node := f.region.Nodes[f.sequence%len(f.region.Nodes)]
-		if node.PID() == 0 || !node.Ready(ctx) {
+		if node.PID() == 0 || !node.IsReady(ctx) {
 			continue
 		}
 		if id == nil {
@@ -177,7 +177,7 @@ func (f *signInFixture) scim(ctx context.Context, method, path string, body any,
 func (f *signInFixture) signInAll(ctx context.Context) error {
 	if f.application.ID == "" {
 		body := map[string]any{"name": "Ears", "redirect_uris": []string{callbackURL}}
-		if err := f.region.Admin(ctx, f.region.Nodes[0], http.MethodPost, "/applications", body,
+		if err := f.region.CallAdmin(ctx, f.region.Nodes[0], http.MethodPost, "/applications", body,
 			&f.application); isNotFound(err) {
 			err = nil
 		} else if err != nil {
@@ -222,7 +222,7 @@ var (
 
 // signInAsRoot opens the enrollment link from an email, registers a passkey, and signs in with it.
 func (f *signInFixture) signInAsRoot(ctx context.Context, browser *oidctest.Browser, email string) error {
-	if err := f.admin(ctx, http.MethodPost, "/setup-mails", map[string]any{"email": email}, nil); err != nil {
+	if err := f.callAdminAPI(ctx, http.MethodPost, "/setup-mails", map[string]any{"email": email}, nil); err != nil {
 		return err
 	}
 	origin := strings.TrimSuffix(f.login, "/login")
@@ -253,7 +253,7 @@ func (f *signInFixture) awaitEnrollmentLink(ctx context.Context, to string) (str
 func submitPasskey(
 	ctx context.Context, browser *oidctest.Browser, origin, page string, authenticator func([]byte) ([]byte, error),
 ) error {
-	status, body, err := browserRequest(ctx, browser, http.MethodGet, page, origin, "")
+	status, body, err := sendBrowserRequest(ctx, browser, http.MethodGet, page, origin, "")
 	if err != nil {
 		return err
 	}
@@ -265,7 +265,7 @@ func submitPasskey(
 	if err != nil {
 		return err
 	}
-	status, body, err = browserRequest(ctx, browser, http.MethodPost, page+"/passkey", origin,
+	status, body, err = sendBrowserRequest(ctx, browser, http.MethodPost, page+"/passkey", origin,
 		url.Values{"response": {string(response)}, "name": {"Key"}}.Encode())
 	if err == nil && status >= http.StatusBadRequest {
 		err = fmt.Errorf("%s rejected the passkey: status %d\n%s", page, status, body)
@@ -286,7 +286,7 @@ func (f *signInFixture) changeGroups(ctx context.Context) error {
 		changed.members = append(changed.members, ada)
 	}
 	patch := func(g *group, operation map[string]any) error {
-		return f.scim(ctx, http.MethodPatch, "/Groups/"+g.id, map[string]any{
+		return f.callSCIM(ctx, http.MethodPatch, "/Groups/"+g.id, map[string]any{
 			"schemas": []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"}, "Operations": []any{operation},
 		}, nil)
 	}
@@ -300,7 +300,7 @@ func (f *signInFixture) expectedClaims(u *testUser) claims {
 	c := claims{Role: u.role, Teams: []team{}}
 	for _, g := range f.groups {
 		if slices.Contains(g.members, u) {
-			id := directory.AutomaticTeam(directory.OrganizationID(f.organization.ID), directory.ResourceID(g.id))
+			id := directory.AutomaticTeamID(directory.OrganizationID(f.organization.ID), directory.ResourceID(g.id))
 			c.Teams = append(c.Teams, team{string(id), g.name})
 		}
 	}

@@ -37,7 +37,7 @@ type postgresMirror struct {
 func (tc *testCluster) startPostgresMirror(ctx context.Context, run settings) error {
 	var key api.CreatedKey
 	body := map[string]any{"name": "Mirror", "rights": []string{"events:read"}}
-	if err := tc.region.Admin(ctx, tc.region.Nodes[0], http.MethodPost, "/keys", body, &key); err != nil {
+	if err := tc.region.CallAdmin(ctx, tc.region.Nodes[0], http.MethodPost, "/keys", body, &key); err != nil {
 		return err
 	}
 	database, err := postgres.New(ctx)
@@ -47,7 +47,7 @@ func (tc *testCluster) startPostgresMirror(ctx context.Context, run settings) er
 	m := &postgresMirror{cluster: tc, database: database, log: filepath.Join(run.dir, "mirror.log")}
 	m.balancer = httptest.NewServer(&httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
-			r.Out.URL.Scheme, r.Out.URL.Host = "http", tc.nodes[tc.route(rand.IntN(len(tc.nodes)), 0)].address
+			r.Out.URL.Scheme, r.Out.URL.Host = "http", tc.nodes[tc.pickNode(rand.IntN(len(tc.nodes)), 0)].address
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) },
 	})
@@ -109,7 +109,7 @@ func killDatabase(ctx context.Context, t *trial) error {
 // audit waits until the tables reflect all events. It then compares the tables with the in-memory mirror, and returns
 // the number of rows. The in-memory mirror is in turn compared with every node. The writers must be paused.
 func (m *postgresMirror) audit(ctx context.Context) (rows int) {
-	found, err := m.read(ctx)
+	found, err := m.readFacts(ctx)
 	if err != nil {
 		m.cluster.recorder.violationf("TABLES: %v; see %s", err, m.log)
 		return 0
@@ -133,14 +133,14 @@ func (m *postgresMirror) audit(ctx context.Context) (rows int) {
 	return rows
 }
 
-// factsQuery selects the rows of all tables in the key-value form that factOf uses for events.
+// factsQuery selects the rows of all tables in the key-value form that factForEvent uses for events.
 const factsQuery = `SELECT id, 'organization', name FROM domicile.organizations
 	UNION ALL SELECT organization_id, 'user ' || id, format('%s %s %s', coalesce(display_name, user_name), user_name, external_id) FROM domicile.people
 	UNION ALL SELECT organization_id, 'team ' || id, name FROM domicile.teams
 	UNION ALL SELECT organization_id, 'team ' || team_id || ' ' || person_id, role FROM domicile.memberships
 	UNION ALL SELECT organization_id, 'role ' || person_id, string_agg(role, ' ') FROM domicile.roles GROUP BY 1, 2`
 
-func (m *postgresMirror) read(ctx context.Context) (regionFacts, error) {
+func (m *postgresMirror) readFacts(ctx context.Context) (regionFacts, error) {
 	ctx, cancel := context.WithTimeout(ctx, finishTimeout)
 	defer cancel()
 	conn, err := pgx.Connect(ctx, m.url())

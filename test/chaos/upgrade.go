@@ -35,8 +35,8 @@ func readReleases() ([]release, error) {
 	return list, nil
 }
 
-// upgradeAll tests the upgrade from each release to the current binary.
-func upgradeAll(ctx context.Context, s settings) error {
+// runUpgradeTests tests the upgrade from each release to the current binary.
+func runUpgradeTests(ctx context.Context, s settings) error {
 	list, err := readReleases()
 	if err != nil {
 		return err
@@ -45,7 +45,7 @@ func upgradeAll(ctx context.Context, s settings) error {
 		if s.from != "" && from.version != s.from {
 			continue
 		}
-		if err := upgrade(ctx, s, from, filepath.Join(s.dir, from.version)); err != nil {
+		if err := runUpgradeTest(ctx, s, from, filepath.Join(s.dir, from.version)); err != nil {
 			return fmt.Errorf("from %s: %w (files in %s)", from.version, err, s.dir)
 		}
 	}
@@ -90,9 +90,9 @@ const (
 	upgradeThink                   = 5 * time.Millisecond
 )
 
-// upgrade upgrades a region from an old release to the current binary while clients write and read. The clients check
+// runUpgradeTest upgrades a region from an old release to the current binary while clients write and read. The clients check
 // that the responses are correct. They ignore latency, because each release's own chaos test covers that.
-func upgrade(ctx context.Context, s settings, from release, dir string) error {
+func runUpgradeTest(ctx context.Context, s settings, from release, dir string) error {
 	fmt.Printf("%s → current\n", from.version)
 	old, err := buildRelease(ctx, from, dir)
 	if err != nil {
@@ -210,10 +210,10 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 		{"features of the current level work", func(ctx context.Context) error {
 			return errors.Join(endQuietMode(ctx, r, r.Nodes[0], http.StatusNoContent), users.signInAll(ctx))
 		}, always},
-		{"the nodes compare their full state and find no difference", r.AwaitComparison, always},
+		{"the nodes compare their full state and find no difference", r.AwaitStateComparison, always},
 		{"the nodes agree and have every acknowledged write exactly once", audit, always},
 		{"the data survives a restart of all nodes", func(ctx context.Context) error {
-			err := killAll(ctx, &trial{cluster: clients})
+			err := killAllNodes(ctx, &trial{cluster: clients})
 			for _, tn := range clients.nodes {
 				err = errors.Join(err, tn.start())
 			}
@@ -221,7 +221,7 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 		}, always},
 		{
 			"the old release rejects the new data",
-			func(ctx context.Context) error { return checkRejectsData(ctx, r.Nodes[0], old) }, ifLowerLevel,
+			func(ctx context.Context) error { return checkOldBinaryRejectsData(ctx, r.Nodes[0], old) }, ifLowerLevel,
 		},
 		{"the old release runs on the new data", func(ctx context.Context) error {
 			return errors.Join(restartWith(clients.nodes[0], old)(ctx), audit(ctx))
@@ -243,8 +243,8 @@ func endQuietMode(ctx context.Context, r *region.Region, node *region.Node, want
 	return nil
 }
 
-// checkRejectsData checks that the old binary refuses to start with the node's data, and that it logs the reason.
-func checkRejectsData(ctx context.Context, node *region.Node, old string) error {
+// checkOldBinaryRejectsData checks that the old binary refuses to start with the node's data, and that it logs the reason.
+func checkOldBinaryRejectsData(ctx context.Context, node *region.Node, old string) error {
 	if err := node.Stop(); err != nil {
 		return err
 	}
@@ -256,7 +256,7 @@ func checkRejectsData(ctx context.Context, node *region.Node, old string) error 
 	if err != nil || exit == nil {
 		return fmt.Errorf("the old release is still running or exited without an error: %v", errors.Join(exit, err))
 	}
-	log, err := os.ReadFile(node.Log())
+	log, err := os.ReadFile(node.LogFile())
 	if err != nil {
 		return err
 	}

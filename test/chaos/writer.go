@@ -143,8 +143,8 @@ func (w *writer) step(ctx context.Context) {
 }
 
 func (w *writer) increment(ctx context.Context, c *counter) {
-	version := c.attempt()
-	w.sendAndAck(ctx, write{
+	version := c.beginWrite()
+	w.sendAndAck(ctx, writeRequest{
 		kind: "count", key: c.userName, version: version, register: &c.register,
 		method: http.MethodPatch, path: "/Users/" + c.id,
 		body: encodePatch(map[string]any{"op": "replace", "path": "displayName", "value": strconv.FormatInt(version, 10)}),
@@ -152,12 +152,12 @@ func (w *writer) increment(ctx context.Context, c *counter) {
 }
 
 func (w *writer) toggleMembership(ctx context.Context, m *membership) {
-	version := m.attempt()
+	version := m.beginWrite()
 	operation := map[string]any{"op": "add", "path": "members", "value": []any{map[string]any{"value": m.member}}}
 	if version%2 == 0 {
 		operation = map[string]any{"op": "remove", "path": fmt.Sprintf("members[value eq %q]", m.member)}
 	}
-	w.sendAndAck(ctx, write{
+	w.sendAndAck(ctx, writeRequest{
 		kind: "toggle", key: m.member, version: version, register: &m.register,
 		method: http.MethodPatch, path: "/Groups/" + w.org.group, body: encodePatch(operation),
 	})
@@ -170,8 +170,8 @@ func encodePatch(operation map[string]any) []byte {
 // createUser creates a new user. A conflict counts as success only if an earlier attempt may have created the user.
 func (w *writer) createUser(ctx context.Context) {
 	l := w.org.newLifecycle(w.name)
-	resp, ok := w.sendWithRetry(ctx, write{
-		kind: "create", key: l.userName, version: l.attempt(), method: http.MethodPost, path: "/Users",
+	resp, ok := w.sendWithRetry(ctx, writeRequest{
+		kind: "create", key: l.userName, version: l.beginWrite(), method: http.MethodPost, path: "/Users",
 		body: encode(map[string]any{
 			"schemas": []string{schemaUser}, "userName": l.userName, "externalId": l.externalID, "active": true,
 		}),
@@ -197,7 +197,7 @@ func (w *writer) createUser(ctx context.Context) {
 
 // findUserID returns the ID of a user whose create request returned a conflict.
 func (w *writer) findUserID(ctx context.Context, userName string) (string, error) {
-	resp, ok := w.sendWithRetry(ctx, write{
+	resp, ok := w.sendWithRetry(ctx, writeRequest{
 		kind: "find", key: userName, method: http.MethodGet,
 		path: "/Users?filter=" + url.QueryEscape(fmt.Sprintf("userName eq %q", userName)),
 	})
@@ -221,14 +221,14 @@ func (w *writer) deleteUser(ctx context.Context) {
 	l := w.lifecycles[n]
 	w.lifecycles[n] = w.lifecycles[len(w.lifecycles)-1]
 	w.lifecycles = w.lifecycles[:len(w.lifecycles)-1]
-	w.sendAndAck(ctx, write{
-		kind: "delete", key: l.userName, version: l.attempt(), register: &l.register,
+	w.sendAndAck(ctx, writeRequest{
+		kind: "delete", key: l.userName, version: l.beginWrite(), register: &l.register,
 		method: http.MethodDelete, path: "/Users/" + l.userID(), retryStatus: http.StatusNotFound,
 	})
 }
 
-// write describes an idempotent request that is retried until it is acknowledged.
-type write struct {
+// writeRequest describes an idempotent request that is retried until it is acknowledged.
+type writeRequest struct {
 	kind, key    string
 	version      int64 // 0 for a lookup that is part of a write
 	register     *register
@@ -237,7 +237,7 @@ type write struct {
 	retryStatus  int // extra status that counts as success on a retry, because an earlier attempt may have been applied; 0 if none
 }
 
-func (w *writer) sendAndAck(ctx context.Context, wr write) {
+func (w *writer) sendAndAck(ctx context.Context, wr writeRequest) {
 	if _, ok := w.sendWithRetry(ctx, wr); ok {
 		wr.register.ack(wr.version)
 	}
@@ -245,11 +245,11 @@ func (w *writer) sendAndAck(ctx context.Context, wr write) {
 
 // sendWithRetry sends a write through the load balancer, and retries until it gets a response other than 503. The
 // second result reports whether that response acknowledges the write.
-func (w *writer) sendWithRetry(ctx context.Context, wr write) (response, bool) {
+func (w *writer) sendWithRetry(ctx context.Context, wr writeRequest) (response, bool) {
 	maybeApplied := false
 	start := time.Now()
 	for attempt := 0; ; attempt++ {
-		node := w.cluster.route(w.home, attempt)
+		node := w.cluster.pickNode(w.home, attempt)
 		began := time.Now()
 		resp := w.client.do(node, wr.method, w.path(wr.path), wr.body)
 		expected := resp.status/100 == 2 || maybeApplied && resp.status == wr.retryStatus

@@ -35,7 +35,7 @@ const (
 // createBackupClaim creates the shared volume claim that values/backups.yaml refers to. The claim gets the same labels
 // as the nodes' claims, in order to verify that the manual's commands still do not delete it.
 func (s *scenario) createBackupClaim(ctx context.Context) error {
-	var node claim
+	var node volumeClaim
 	if err := s.kube.get(ctx, core+"/"+claims+"/data-us-0", &node); err != nil {
 		return err
 	}
@@ -50,8 +50,8 @@ func (s *scenario) createBackupClaim(ctx context.Context) error {
 	}})
 }
 
-// loseAllVolumes takes a backup, deletes all volumes, and waits until the new pods have refused to create an empty region.
-func (s *scenario) loseAllVolumes(ctx context.Context) error {
+// simulateVolumeLoss takes a backup, deletes all volumes, and waits until the new pods have refused to create an empty region.
+func (s *scenario) simulateVolumeLoss(ctx context.Context) error {
 	if err := s.runScript(ctx, "domicile backup now; kubectl delete pvc/data-us-{0,1,2} pod/us-{0,1,2}"); err != nil {
 		return err
 	}

@@ -67,7 +67,7 @@ func startKubernetes(ctx context.Context, dir string) (kubernetes, error) {
 		"metadata": object{"name": namespace, "labels": object{"pod-security.kubernetes.io/enforce": "restricted"}},
 	}
 	err = errors.Join(startDaemon(dir, controllersCommand), k.post(ctx, "/api/v1/namespaces", restricted),
-		forward(ctx, apiService, 443, func() string { return apiServer }))
+		forwardPort(ctx, apiService, 443, func() string { return apiServer }))
 	if err != nil {
 		return k, err
 	}
@@ -79,10 +79,10 @@ func startDaemon(dir, line string) error {
 	args := strings.Fields(line)
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Dir = dir
-	return startLogged(cmd, filepath.Join(dir, args[0]+".log"))
+	return startWithLogFile(cmd, filepath.Join(dir, args[0]+".log"))
 }
 
-func startLogged(cmd *exec.Cmd, file string) error {
+func startWithLogFile(cmd *exec.Cmd, file string) error {
 	log, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return err
@@ -119,8 +119,8 @@ func (k kubernetes) patchOrDelete(ctx context.Context, method, path string, patc
 	return err
 }
 
-// uids returns the UIDs of all objects of a kind, by name. An object that was replaced has a new UID.
-func (k kubernetes) uids(ctx context.Context, kind string) (map[string]string, error) {
+// listUIDs returns the UIDs of all objects of a kind, by name. An object that was replaced has a new UID.
+func (k kubernetes) listUIDs(ctx context.Context, kind string) (map[string]string, error) {
 	var list struct{ Items []struct{ Metadata metadata } }
 	err := k.get(ctx, core+"/"+kind, &list)
 	uids := make(map[string]string)

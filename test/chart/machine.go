@@ -48,7 +48,7 @@ func (m *machine) run(ctx context.Context) error {
 			if cancels[uid] == nil {
 				var podCtx context.Context
 				podCtx, cancels[uid] = context.WithCancel(ctx)
-				process := &process{pod: p, machine: m, root: root, number: len(cancels)}
+				process := &podProcess{pod: p, machine: m, root: root, number: len(cancels)}
 				go func() { process.failOnError(process.run(ctx, podCtx)) }()
 			}
 			if p.Metadata.DeletionTimestamp != "" {

@@ -22,8 +22,8 @@ func setUpNetwork(ctx context.Context) error {
 		execute(ctx, "ip", "link", "set", "lo", "up"))
 }
 
-// addNetwork creates the network namespace for the nth pod. As in a real cluster, a replacement pod gets a new address.
-func addNetwork(ctx context.Context, n int) (file, address string, err error) {
+// addPodNetwork creates the network namespace for the nth pod. As in a real cluster, a replacement pod gets a new address.
+func addPodNetwork(ctx context.Context, n int) (file, address string, err error) {
 	for _, line := range []string{
 		"netns add pod#", "link add pod# type veth peer name eth0 netns pod#", "addr add 198.18.#.1/30 dev pod#",
 		"link set pod# up",
@@ -37,9 +37,9 @@ func addNetwork(ctx context.Context, n int) (file, address string, err error) {
 	return fmt.Sprint("/run/netns/pod", n), fmt.Sprintf("198.18.%d.2", n), nil
 }
 
-// forward listens on an IP address and port, and proxies each connection to a target. The given function selects the
+// forwardPort listens on an IP address and port, and proxies each connection to a target. The given function selects the
 // target. Like kube-proxy, forward never tries a second target.
-func forward(ctx context.Context, ip string, port int, target func() string) error {
+func forwardPort(ctx context.Context, ip string, port int, target func() string) error {
 	if err := execute(ctx, "ip", "addr", "replace", ip+"/32", "dev", "lo"); err != nil {
 		return err
 	}

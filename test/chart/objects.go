@@ -29,7 +29,7 @@ type container struct {
 	Command, Args []string
 	Env           []struct {
 		Name, Value string
-		ValueFrom   *field
+		ValueFrom   *downwardAPIField
 	}
 	Ports []struct {
 		Name          string
@@ -45,25 +45,25 @@ type probe struct {
 	PeriodSeconds, TimeoutSeconds, FailureThreshold int
 }
 
-// field is a downward API reference to a field of the pod.
-type field struct {
+// downwardAPIField is a downward API reference to a field of the pod.
+type downwardAPIField struct {
 	Path             string
 	FieldRef         struct{ FieldPath string }
 	ResourceFieldRef struct{ Resource, Divisor string }
 }
 
-func (f field) resolve(p pod) string {
+func (f downwardAPIField) resolve(p pod) string {
 	if key, ok := strings.CutPrefix(f.FieldRef.FieldPath, "metadata.annotations['"); ok {
 		return p.Metadata.Annotations[strings.TrimSuffix(key, "']")]
 	}
 	if f.ResourceFieldRef.Resource == "limits.memory" {
-		return strconv.Itoa(mebibytes(p.Spec.Containers[0].Resources.Limits.Memory) / mebibytes(f.ResourceFieldRef.Divisor))
+		return strconv.Itoa(parseMebibytes(p.Spec.Containers[0].Resources.Limits.Memory) / parseMebibytes(f.ResourceFieldRef.Divisor))
 	}
 	return map[string]string{"metadata.name": p.Metadata.Name, "metadata.namespace": namespace}[f.FieldRef.FieldPath]
 }
 
-// mebibytes converts a quantity with the suffix Mi or Gi to a number of mebibytes.
-func mebibytes(quantity string) int {
+// parseMebibytes converts a quantity with the suffix Mi or Gi to a number of mebibytes.
+func parseMebibytes(quantity string) int {
 	n, _ := strconv.Atoi(strings.TrimRight(quantity, "MGi"))
 	if strings.HasSuffix(quantity, "Gi") {
 		return n << 10
@@ -71,7 +71,7 @@ func mebibytes(quantity string) int {
 	return n
 }
 
-type claim struct {
+type volumeClaim struct {
 	Metadata metadata
 	Spec     struct {
 		AccessModes                  []string
@@ -87,17 +87,17 @@ type volume struct {
 	PersistentVolumeClaim *struct{ ClaimName string }
 	Projected             *struct {
 		DefaultMode uint32
-		Sources     []source
+		Sources     []projectedSource
 	}
 }
 
-type source struct {
-	Secret, ConfigMap   *selection
+type projectedSource struct {
+	Secret, ConfigMap   *keySelection
 	ServiceAccountToken *struct{ Path string }
-	DownwardAPI         *struct{ Items []field }
+	DownwardAPI         *struct{ Items []downwardAPIField }
 }
 
-type selection struct {
+type keySelection struct {
 	Name  string
 	Items []struct{ Key, Path string }
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // runProbes runs the pod's startup, liveness and readiness probes at their configured intervals.
-func (p *process) runProbes(ctx context.Context) {
+func (p *podProcess) runProbes(ctx context.Context) {
 	c := p.Spec.Containers[0]
 	for started := range p.probeResults(ctx, c.StartupProbe) {
 		if started {
@@ -39,7 +39,7 @@ func (p *process) runProbes(ctx context.Context) {
 
 // probeResults runs a probe periodically. It yields true for each success. Once the failure threshold has been reached,
 // it yields false for each failure.
-func (p *process) probeResults(ctx context.Context, probe *probe) iter.Seq[bool] {
+func (p *podProcess) probeResults(ctx context.Context, probe *probe) iter.Seq[bool] {
 	var url string
 	for _, port := range p.Spec.Containers[0].Ports {
 		if port.Name == probe.HTTPGet.Port {

@@ -15,24 +15,24 @@ import (
 	"time"
 )
 
-// process runs one pod. The test fails in any situation in which a real kubelet would restart or kill the pod.
-type process struct {
+// podProcess runs one pod. The test fails in any situation in which a real kubelet would restart or kill the pod.
+type podProcess struct {
 	pod
 	*machine
 	number   int
 	root, ip string
 }
 
-func (p *process) path() string { return core + "/pods/" + p.Metadata.Name }
+func (p *podProcess) path() string { return core + "/pods/" + p.Metadata.Name }
 
-func (p *process) failOnError(err error) {
+func (p *podProcess) failOnError(err error) {
 	if err != nil {
 		p.fail(fmt.Errorf("pod %s: %w", p.Metadata.Name, err))
 	}
 }
 
 // run starts the pod and supervises it until it exits. The caller cancels podCtx when the pod is being deleted.
-func (p *process) run(ctx, podCtx context.Context) error {
+func (p *podProcess) run(ctx, podCtx context.Context) error {
 	cmd, err := p.start(ctx)
 	if err != nil {
 		return err
@@ -61,27 +61,27 @@ func (p *process) run(ctx, podCtx context.Context) error {
 	}
 }
 
-func (p *process) start(ctx context.Context) (*exec.Cmd, error) {
-	network, ip, err := addNetwork(ctx, p.number)
+func (p *podProcess) start(ctx context.Context) (*exec.Cmd, error) {
+	network, ip, err := addPodNetwork(ctx, p.number)
 	binding := object{"metadata": object{"name": p.Metadata.Name}, "target": object{"name": machineName}}
-	if err := errors.Join(err, p.kube.post(ctx, p.path()+"/binding", binding), p.makeRoot(ctx)); err != nil {
+	if err := errors.Join(err, p.kube.post(ctx, p.path()+"/binding", binding), p.createRootFS(ctx)); err != nil {
 		return nil, err
 	}
 	p.ip = ip
 	log := filepath.Join(p.dir, cmp.Or(p.Metadata.Labels["job-name"], p.Metadata.Name)+".log")
 	for _, c := range p.Spec.InitContainers {
-		cmd := p.command(c, network)
-		if err := errors.Join(startLogged(cmd, log), cmd.Wait()); err != nil {
+		cmd := p.containerCommand(c, network)
+		if err := errors.Join(startWithLogFile(cmd, log), cmd.Wait()); err != nil {
 			return nil, fmt.Errorf("init container: %w", err)
 		}
 	}
-	cmd := p.command(p.Spec.Containers[0], network)
-	return cmd, errors.Join(startLogged(cmd, log), p.reportStatus(ctx, "Running", "False"))
+	cmd := p.containerCommand(p.Spec.Containers[0], network)
+	return cmd, errors.Join(startWithLogFile(cmd, log), p.reportStatus(ctx, "Running", "False"))
 }
 
-// command returns the command that runs a container. All containers of a pod share the root directory of the first
+// containerCommand returns the command that runs a container. All containers of a pod share the root directory of the first
 // container.
-func (p *process) command(c container, network string) *exec.Cmd {
+func (p *podProcess) containerCommand(c container, network string) *exec.Cmd {
 	nsenterArgs := []string{"--net=" + network, "--root=" + p.root, "--wd=" + p.root}
 	if user := p.Spec.SecurityContext; os.Getenv(singleUserEnv) == "" {
 		nsenterArgs = append(nsenterArgs, fmt.Sprint("--setuid=", user.RunAsUser), fmt.Sprint("--setgid=", user.RunAsGroup))
@@ -99,7 +99,7 @@ func (p *process) command(c container, network string) *exec.Cmd {
 	return cmd
 }
 
-func (p *process) reportStatus(ctx context.Context, phase, ready string) error {
+func (p *podProcess) reportStatus(ctx context.Context, phase, ready string) error {
 	return p.kube.patchOrDelete(ctx, http.MethodPatch, p.path()+"/status", object{"status": object{
 		"phase": phase, "podIP": p.ip, "podIPs": []object{{"ip": p.ip}},
 		"conditions": []object{{"type": "Ready", "status": ready, "lastTransitionTime": time.Now().UTC().Format(time.RFC3339)}},

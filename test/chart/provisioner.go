@@ -10,12 +10,12 @@ import (
 	"syscall"
 )
 
-// provision returns the directory that backs a volume claim. Like most provisioners, it creates the volume only when a
+// provisionVolume returns the directory that backs a volume claim. Like most provisioners, it creates the volume only when a
 // pod needs it.
-func (m *machine) provision(ctx context.Context, name string) (disk string, err error) {
+func (m *machine) provisionVolume(ctx context.Context, name string) (disk string, err error) {
 	m.provisioning.Lock()
 	defer m.provisioning.Unlock()
-	var c claim
+	var c volumeClaim
 	path := core + "/persistentvolumeclaims/" + name
 	if err := m.kube.get(ctx, path, &c); err != nil {
 		return "", err

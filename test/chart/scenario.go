@@ -74,7 +74,7 @@ var steps = []step{
 		nodes: 3, replacedPods: "us-1", replacedVolumes: "data-us-1", after: (*scenario).checkVolumeRetained,
 	},
 	{
-		name: "lose all volumes, and restore", before: (*scenario).loseAllVolumes, manual: "Restore a backup",
+		name: "lose all volumes, and restore", before: (*scenario).simulateVolumeLoss, manual: "Restore a backup",
 		nodes: 3, replacedPods: allPods, replacedVolumes: "data-us-0 data-us-1 data-us-2 data-us-3 data-us-4",
 	},
 	{
@@ -128,11 +128,11 @@ type scenario struct {
 	load          loadGenerator
 }
 
-func (s *scenario) admin() region.API {
+func (s *scenario) adminClient() region.API {
 	return region.API{Client: s.client, Base: s.url + api.Base, Token: s.operator}
 }
 
-func (s *scenario) scim() region.API {
+func (s *scenario) scimClient() region.API {
 	return region.API{Client: s.client, Base: s.url + s.load.path, Token: s.load.token}
 }
 
@@ -144,7 +144,7 @@ func (s *scenario) run(ctx context.Context) error {
 		start, before := time.Now(), s.load.created.Load()
 		var err error
 		if step.underLoad {
-			err = s.load.runDuring(ctx, s.scim(), func() error { return s.runStep(ctx, step) })
+			err = s.load.runDuring(ctx, s.scimClient(), func() error { return s.runStep(ctx, step) })
 		} else {
 			err = s.runStep(ctx, step)
 		}
@@ -167,15 +167,15 @@ func (s *scenario) run(ctx context.Context) error {
 // the last node, because scaling down removes that node first.
 func (s *scenario) checkRegion(ctx context.Context, nodes int) error {
 	if s.load.token == "" {
-		if err := s.load.prepare(ctx, s.admin()); err != nil {
+		if err := s.load.prepare(ctx, s.adminClient()); err != nil {
 			return err
 		}
 	}
-	if err := errors.Join(s.load.createUser(ctx, s.scim()), s.load.checkUserCount(ctx, s.scim())); err != nil {
+	if err := errors.Join(s.load.createUser(ctx, s.scimClient()), s.load.checkUserCount(ctx, s.scimClient())); err != nil {
 		return err
 	}
 	transfer := fmt.Sprint(strings.TrimPrefix(api.Do.TransferLeader.Path, api.Base), "?to=us-", nodes-1)
-	return retry(ctx, func() error { return s.admin().Do(ctx, http.MethodPost, transfer, nil, nil) })
+	return retry(ctx, func() error { return s.adminClient().Do(ctx, http.MethodPost, transfer, nil, nil) })
 }
 
 func (s *scenario) runStep(ctx context.Context, step step) error {
@@ -184,11 +184,11 @@ func (s *scenario) runStep(ctx context.Context, step step) error {
 			return err
 		}
 	}
-	pods, err := s.kube.uids(ctx, nodePods)
+	pods, err := s.kube.listUIDs(ctx, nodePods)
 	if err != nil {
 		return err
 	}
-	disks, err := s.kube.uids(ctx, claims)
+	disks, err := s.kube.listUIDs(ctx, claims)
 	if err != nil {
 		return err
 	}
@@ -215,11 +215,11 @@ func (s *scenario) runStep(ctx context.Context, step step) error {
 	} else if err != nil {
 		return err
 	}
-	if err := retry(ctx, func() error { return s.checkSize(ctx, step.nodes) }); err != nil {
+	if err := retry(ctx, func() error { return s.checkRegionSize(ctx, step.nodes) }); err != nil {
 		return err
 	}
-	return errors.Join(s.checkReplaced(ctx, nodePods, pods, step.replacedPods),
-		s.checkReplaced(ctx, claims, disks, step.replacedVolumes))
+	return errors.Join(s.checkReplacedObjects(ctx, nodePods, pods, step.replacedPods),
+		s.checkReplacedObjects(ctx, claims, disks, step.replacedVolumes))
 }
 
 // readLogs returns the contents of the given log files. If a Job has not run, its log is returned as an empty string.
@@ -231,9 +231,9 @@ func readLogs(files []string) (logs []string) {
 	return logs
 }
 
-// checkSize checks that the region has exactly the given number of pods, ready endpoints and voters.
-func (s *scenario) checkSize(ctx context.Context, nodes int) error {
-	pods, err := s.kube.uids(ctx, nodePods)
+// checkRegionSize checks that the region has exactly the given number of pods, ready endpoints and voters.
+func (s *scenario) checkRegionSize(ctx context.Context, nodes int) error {
+	pods, err := s.kube.listUIDs(ctx, nodePods)
 	if ready := s.services.readyEndpoints("us"); len(pods) != nodes || len(ready) != nodes {
 		return errors.Join(err, fmt.Errorf("got %d pods, %d of them ready", len(pods), len(ready)))
 	}
@@ -246,7 +246,7 @@ func (s *scenario) checkSize(ctx context.Context, nodes int) error {
 	}
 	s.url = map[int]string{80: "http://", 443: "https://"}[public.Spec.Ports[0].Port] + public.Spec.ClusterIP
 	var list api.Members
-	if err := s.admin().Do(ctx, http.MethodGet, "/members", nil, &list); err != nil {
+	if err := s.adminClient().Do(ctx, http.MethodGet, "/members", nil, &list); err != nil {
 		return err
 	}
 	unhealthy := func(m api.Member) bool { return !m.Voter || m.State != "up" || pods[m.Node] == "" }
@@ -256,11 +256,11 @@ func (s *scenario) checkSize(ctx context.Context, nodes int) error {
 	return nil
 }
 
-// checkReplaced checks which objects of the given kind were replaced, and compares them with the expected list. The
+// checkReplacedObjects checks which objects of the given kind were replaced, and compares them with the expected list. The
 // caller passes the objects' earlier UIDs, keyed by name. A deleted volume counts as replaced, but a deleted pod does
 // not.
-func (s *scenario) checkReplaced(ctx context.Context, kind string, before map[string]string, want string) error {
-	now, err := s.kube.uids(ctx, kind)
+func (s *scenario) checkReplacedObjects(ctx context.Context, kind string, before map[string]string, want string) error {
+	now, err := s.kube.listUIDs(ctx, kind)
 	var names []string
 	for name, uid := range before {
 		if now[name] != uid && (now[name] != "" || kind == claims) {

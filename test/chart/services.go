@@ -34,7 +34,7 @@ func (s *services) refresh(ctx context.Context) (string, error) {
 		fmt.Fprintf(&hosts, "%s %s.%s.svc\n", ip, name, namespace)
 		if address := fmt.Sprint(ip, ":", port); !s.forwarded[address] {
 			s.forwarded[address] = true
-			err = errors.Join(err, forward(ctx, ip, port, func() string { return s.pickEndpoint(name) }))
+			err = errors.Join(err, forwardPort(ctx, ip, port, func() string { return s.pickEndpoint(name) }))
 		}
 	}
 	targets := make(map[string][]string)

@@ -12,8 +12,8 @@ import (
 	"syscall"
 )
 
-// makeRoot creates the pod's root file system by unpacking the image and mounting the volumes.
-func (p *process) makeRoot(ctx context.Context) error {
+// createRootFS creates the pod's root file system by unpacking the image and mounting the volumes.
+func (p *podProcess) createRootFS(ctx context.Context) error {
 	err := unpackImage(filepath.Join(p.dir, "image"), p.root)
 	for _, mount := range p.Spec.Containers[0].VolumeMounts {
 		i := slices.IndexFunc(p.Spec.Volumes, func(v volume) bool { return v.Name == mount.Name })
@@ -23,19 +23,19 @@ func (p *process) makeRoot(ctx context.Context) error {
 	return err
 }
 
-func (p *process) mount(ctx context.Context, v volume, target string) error {
+func (p *podProcess) mount(ctx context.Context, v volume, target string) error {
 	switch {
 	case v.EmptyDir != nil:
 		return p.setPermissions(target, 0o777)
 	case v.PersistentVolumeClaim != nil:
-		disk, err := p.provision(ctx, v.PersistentVolumeClaim.ClaimName)
+		disk, err := p.provisionVolume(ctx, v.PersistentVolumeClaim.ClaimName)
 		if err != nil {
 			return err
 		}
 		return errors.Join(p.applyFSGroup(disk), syscall.Mount(disk, target, "", syscall.MS_BIND, ""))
 	case v.Projected != nil:
 		for _, source := range v.Projected.Sources {
-			files, err := p.projectedFiles(ctx, source)
+			files, err := p.readProjectedFiles(ctx, source)
 			for name, content := range files {
 				file := filepath.Join(target, name)
 				err = errors.Join(err, os.WriteFile(file, content, 0o600),
@@ -51,7 +51,7 @@ func (p *process) mount(ctx context.Context, v volume, target string) error {
 }
 
 // applyFSGroup makes the pod's fsGroup the owner of a volume, following the OnRootMismatch policy.
-func (p *process) applyFSGroup(disk string) error {
+func (p *podProcess) applyFSGroup(disk string) error {
 	var root syscall.Stat_t
 	if err := syscall.Stat(disk, &root); err != nil || int(root.Gid) == p.Spec.SecurityContext.FSGroup ||
 		os.Getenv(singleUserEnv) != "" {
@@ -70,15 +70,15 @@ func (p *process) applyFSGroup(disk string) error {
 }
 
 // setPermissions sets the mode of a file. It also sets the file's owner to root and its group to the pod's fsGroup.
-func (p *process) setPermissions(file string, mode os.FileMode) error {
+func (p *podProcess) setPermissions(file string, mode os.FileMode) error {
 	if os.Getenv(singleUserEnv) != "" {
 		return os.Chmod(file, mode)
 	}
 	return errors.Join(os.Chown(file, 0, p.Spec.SecurityContext.FSGroup), os.Chmod(file, mode))
 }
 
-// projectedFiles returns the contents of the files in a projected volume source, keyed by file name.
-func (p *process) projectedFiles(ctx context.Context, s source) (map[string][]byte, error) {
+// readProjectedFiles returns the contents of the files in a projected volume source, keyed by file name.
+func (p *podProcess) readProjectedFiles(ctx context.Context, s projectedSource) (map[string][]byte, error) {
 	switch {
 	case s.Secret != nil:
 		return readSelectedKeys[[]byte](ctx, p.kube, "/secrets/", s.Secret)
@@ -99,7 +99,7 @@ func (p *process) projectedFiles(ctx context.Context, s source) (map[string][]by
 }
 
 func readSelectedKeys[T string | []byte](
-	ctx context.Context, kube kubernetes, kind string, s *selection,
+	ctx context.Context, kube kubernetes, kind string, s *keySelection,
 ) (map[string][]byte, error) {
 	var from struct{ Data map[string]T }
 	if err := kube.get(ctx, core+kind+s.Name, &from); err != nil {

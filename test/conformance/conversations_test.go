@@ -21,7 +21,7 @@ var conversationsDir = flag.String("conversations", "", "directory of conversati
 // binary is built once for all tests.
 var binary string
 
-func TestMain(m *testing.M) { os.Exit(region.Main(m, &binary)) }
+func TestMain(m *testing.M) { os.Exit(region.BuildAndRunTests(m, &binary)) }
 
 // TestConversations replays every conversation against a follower in a three-node region. Each conversation runs once
 // under its own profile and once under the strict profile.
@@ -39,12 +39,12 @@ func TestConversations(t *testing.T) {
 			profile = "interop"
 		}
 		o, err := r.NewOrganization(ctx, follower, fmt.Sprintf("tenant-%d", tenants.Add(1)), profile)
-		return scimtest.Tenant{Base: o.SCIM(follower), Token: o.Token}, err
+		return scimtest.Tenant{Base: o.SCIMBaseURL(follower), Token: o.Token}, err
 	}}
 	own := runner.RunAll(t.Context(), conversations)
 	runner.Profile = "strict"
 	strict := runner.RunAll(t.Context(), conversations)
-	strict.Allow(isExpectedRejection)
+	strict.MarkExpected(isExpectedRejection)
 	printReport(t, own, strict)
 	for profile, report := range map[string]scimtest.Report{"own profile": own, "strict": strict} {
 		for _, failure := range report.Failures() {

@@ -75,8 +75,8 @@ func newBrowser(t *testing.T, extra ...chromedp.ExecAllocatorOption) context.Con
 	return limited
 }
 
-// step runs the actions in the browser. If one fails, the test fails with the URL and text of the current page.
-func step(t *testing.T, browser context.Context, what string, actions ...chromedp.Action[chromedp.Void]) {
+// runStep runs the actions in the browser. If one fails, the test fails with the URL and text of the current page.
+func runStep(t *testing.T, browser context.Context, what string, actions ...chromedp.Action[chromedp.Void]) {
 	t.Helper()
 	for _, action := range actions {
 		if _, err := chromedp.Run(browser, action); err != nil {
@@ -90,7 +90,7 @@ func step(t *testing.T, browser context.Context, what string, actions ...chromed
 // enough, because the text may appear on both pages.
 func clickAndWait(t *testing.T, browser context.Context, what, selector string) {
 	t.Helper()
-	step(t, browser, what, chromedp.WaitVisible(selector),
+	runStep(t, browser, what, chromedp.WaitVisible(selector),
 		chromedp.Evaluate[chromedp.Void]("void (window.left = true)"), chromedp.Click(selector))
 	for range 400 {
 		if loaded, err := chromedp.Run(browser,
@@ -147,16 +147,16 @@ func emulateColorScheme(name string) chromedp.Action[chromedp.Void] {
 	})
 }
 
-// screenshot captures the page in each display mode. The images are saved in the directory named by the SCREENSHOTS
+// takeScreenshots captures the page in each display mode. The images are saved in the directory named by the SCREENSHOTS
 // environment variable. If the variable is not set, screenshot does nothing.
-func screenshot(t *testing.T, browser context.Context, name string) {
+func takeScreenshots(t *testing.T, browser context.Context, name string) {
 	t.Helper()
 	dir := os.Getenv("SCREENSHOTS")
 	if dir == "" {
 		return
 	}
 	for _, mode := range displayModes {
-		step(t, browser, "set the display mode"+mode.suffix, mode.set)
+		runStep(t, browser, "set the display mode"+mode.suffix, mode.set)
 		png, err := chromedp.Run(browser, chromedp.FullScreenshot(100))
 		if err != nil {
 			t.Fatal(err)
@@ -165,7 +165,7 @@ func screenshot(t *testing.T, browser context.Context, name string) {
 			t.Error(err)
 		}
 	}
-	step(t, browser, "reset the display mode", displayModes[0].set)
+	runStep(t, browser, "reset the display mode", displayModes[0].set)
 }
 
 // homeURL returns the base URL of a region's pages.
@@ -180,7 +180,7 @@ const (
 // startSignIn opens a sign-in page, submits the email address, and waits for the page of the demo identity provider.
 func startSignIn(t *testing.T, browser context.Context, page, email string) {
 	t.Helper()
-	step(t, browser, "open the sign-in page", chromedp.Navigate(page))
+	runStep(t, browser, "open the sign-in page", chromedp.Navigate(page))
 	submitEmail(t, browser, email)
 	awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider")
 }
@@ -188,14 +188,14 @@ func startSignIn(t *testing.T, browser context.Context, page, email string) {
 // submitEmail enters an email address on the current sign-in page and submits the form.
 func submitEmail(t *testing.T, browser context.Context, email string) {
 	t.Helper()
-	step(t, browser, "enter the email address", chromedp.WaitVisible(inputEmail), chromedp.SetValue(inputEmail, email))
+	runStep(t, browser, "enter the email address", chromedp.WaitVisible(inputEmail), chromedp.SetValue(inputEmail, email))
 	clickAndWait(t, browser, "submit the email address", buttonStart)
 }
 
-// authenticate submits the credentials on the page of the demo identity provider.
-func authenticate(t *testing.T, browser context.Context, login dev.LoginManifest) {
+// submitIdPCredentials submits the credentials on the page of the demo identity provider.
+func submitIdPCredentials(t *testing.T, browser context.Context, login dev.LoginManifest) {
 	t.Helper()
-	step(t, browser, "type the password", chromedp.SetValue(inputEmail, login.Email),
+	runStep(t, browser, "type the password", chromedp.SetValue(inputEmail, login.Email),
 		chromedp.SendKeys("#password", login.Password))
 	clickAndWait(t, browser, "sign in at the provider", `form button[type=submit]`)
 }
@@ -204,7 +204,7 @@ func authenticate(t *testing.T, browser context.Context, login dev.LoginManifest
 func signInWithSSO(t *testing.T, browser context.Context, r dev.RegionManifest, login dev.LoginManifest) {
 	t.Helper()
 	startSignIn(t, browser, r.LoginURL, login.Email)
-	authenticate(t, browser, login)
+	submitIdPCredentials(t, browser, login)
 }
 
 // newSignedInBrowser opens a browser, signs a user in, and waits for a page that shows the user's name.
@@ -220,15 +220,15 @@ func newSignedInBrowser(t *testing.T, r dev.RegionManifest, email, name string) 
 // and adds the "state" and "iss" parameters. The identity provider's page must be open.
 func sendCallback(t *testing.T, browser context.Context, values url.Values) {
 	t.Helper()
-	query := authorizationRequest(t, browser)
+	query := authorizationParams(t, browser)
 	values.Set("state", query.Get("state"))
 	values.Set("iss", devEnv.IdP.Issuer)
-	step(t, browser, "open the callback", chromedp.Navigate(query.Get("redirect_uri")+"?"+values.Encode()))
+	runStep(t, browser, "open the callback", chromedp.Navigate(query.Get("redirect_uri")+"?"+values.Encode()))
 }
 
-// authorizationRequest returns the parameters of the authorization request. It reads them from the current URL, which
+// authorizationParams returns the parameters of the authorization request. It reads them from the current URL, which
 // belongs to the identity provider.
-func authorizationRequest(t *testing.T, browser context.Context) url.Values {
+func authorizationParams(t *testing.T, browser context.Context) url.Values {
 	t.Helper()
 	location, _ := currentPage(browser)
 	u, err := url.Parse(location)

@@ -24,7 +24,7 @@ func submitForm(t *testing.T, browser context.Context, action string, fields ...
 	button := fmt.Sprintf(`button[name="do"][value=%q]:not(.default)`, action)
 	hidden := fmt.Sprintf(`form:has(input[name="do"][value=%q]) button[type="submit"]`, action)
 	for i := 0; i < len(fields); i += 2 {
-		step(t, browser, action+": "+fields[i], chromedp.WaitReady(fields[i]), chromedp.SetValue(fields[i], fields[i+1]))
+		runStep(t, browser, action+": "+fields[i], chromedp.WaitReady(fields[i]), chromedp.SetValue(fields[i], fields[i+1]))
 	}
 	clickAndWait(t, browser, action, button+", "+hidden)
 }
@@ -38,14 +38,14 @@ func TestBrowser_onboardsCustomerInConsole(t *testing.T) { onboardCustomer(t, tr
 // submitted after the session has ended, the form's input is preserved.
 func TestBrowser_onboardsCustomerWithoutJavaScript(t *testing.T) {
 	owner, console, email := onboardCustomer(t, false)
-	step(t, owner, "open the people page", chromedp.Navigate(console+"/people"),
+	runStep(t, owner, "open the people page", chromedp.Navigate(console+"/people"),
 		chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 			_, err := cdp.Call(ctx, tab, network.ClearBrowserCookies, cdp.Empty{})
 			return err
 		}))
 	submitForm(t, owner, "invite", "#email", "late@late.example")
 	awaitText(t, owner, console+"/people", "Your session has ended")
-	screenshot(t, owner, "session-ended")
+	takeScreenshots(t, owner, "session-ended")
 	tab, closeTab := chromedp.NewContext(owner)
 	defer closeTab()
 	signInByEmail(t, tab, devEnv.Regions[1], email)
@@ -73,11 +73,11 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 		URL string `json:"url"`
 	}
 	callAsOperator(t, eu, http.MethodPost, "/console-links", nil, &link)
-	step(t, operator, "open the console", chromedp.Navigate(link.URL))
+	runStep(t, operator, "open the console", chromedp.Navigate(link.URL))
 	clickAndWait(t, operator, "open the console", "main form button")
 	awaitText(t, operator, home+"/region", "Nodes")
-	screenshot(t, operator, "console-region")
-	step(t, operator, "open the organizations page", chromedp.Navigate(home+"/region/organizations"))
+	takeScreenshots(t, operator, "console-region")
+	runStep(t, operator, "open the organizations page", chromedp.Navigate(home+"/region/organizations"))
 	submitForm(t, operator, "create", "#name", "Hopper", "#slug", slug, `input[name="root.email"]`, rootEmail)
 	awaitText(t, operator, home+"/region/organizations", "Hopper was created.")
 	t.Cleanup(func() { // deleting the organization releases the domain
@@ -92,21 +92,21 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 		enrollPasskey(t, owner, awaitEmail(t, rootEmail, enrollmentLink))
 		signInWithPasskey(t, owner, eu.LoginURL+"/local?return_to=/console")
 	} else {
-		step(t, operator, "open the people page", chromedp.Navigate(console+"/people"))
+		runStep(t, operator, "open the people page", chromedp.Navigate(console+"/people"))
 		submitForm(t, operator, "invite", "#email", email, "#role", "owner")
 		submitForm(t, operator, "invite") // inviting an owner requires confirmation
 		signInByEmail(t, owner, eu, email)
 	}
 	awaitText(t, owner, console, "Verify a domain")
-	screenshot(t, owner, "console-overview")
+	takeScreenshots(t, owner, "console-overview")
 	connectProvider(t, operator, owner, home, slug)
 	organization := provisionGroup(t, owner, console, withJavaScript)
 
-	step(t, owner, "open the group mappings", chromedp.Navigate(console+"/rules"))
+	runStep(t, owner, "open the group mappings", chromedp.Navigate(console+"/rules"))
 	submitForm(t, owner, "review", `input[name="auto.roles.group"]`, "Compilers",
 		`tr:has(input[name="auto.roles.group"]) select`, "administrator")
 	awaitText(t, owner, console+"/rules", "Apply changes")
-	screenshot(t, owner, "console-preview")
+	takeScreenshots(t, owner, "console-preview")
 	submitForm(t, owner, "apply")
 	awaitText(t, owner, console+"/rules", "Compilers")
 
@@ -114,14 +114,14 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	signInWithSSO(t, person, eu, demoUser(t, grace))
 	awaitText(t, person, home+"/", "Grace Brewster")
 	setActive(t, organization, grace, false)
-	step(t, person, "open the console", chromedp.Navigate(home+"/console"))
+	runStep(t, person, "open the console", chromedp.Navigate(home+"/console"))
 	awaitText(t, person, eu.LoginURL, "Sign in")
 	return owner, console, email
 }
 
 func disableJavaScript(t *testing.T, browser context.Context) {
 	t.Helper()
-	step(t, browser, "disable JavaScript", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+	runStep(t, browser, "disable JavaScript", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		_, err := cdp.Call(ctx, tab, emulation.SetScriptExecutionDisabled,
 			emulation.SetScriptExecutionDisabledParams{Value: true})
 		return err
@@ -133,7 +133,7 @@ func disableJavaScript(t *testing.T, browser context.Context) {
 func connectProvider(t *testing.T, operator, owner context.Context, home, slug string) {
 	t.Helper()
 	spare, console := devEnv.IdP.Spare, home+"/console/"+slug
-	step(t, owner, "open the domains page", chromedp.Navigate(console+"/domains"))
+	runStep(t, owner, "open the domains page", chromedp.Navigate(console+"/domains"))
 	submitForm(t, owner, "claim", `input[name="name"]`, spare.Domain)
 	awaitText(t, owner, console+"/domains", "Not verified")
 	value, err := chromedp.Run(owner,
@@ -145,29 +145,29 @@ func connectProvider(t *testing.T, operator, owner context.Context, home, slug s
 	submitForm(t, owner, "verify")
 	awaitText(t, owner, console+"/domains", "Verified")
 
-	step(t, owner, "choose the provider", chromedp.Navigate(console+"/sign-in"))
+	runStep(t, owner, "choose the provider", chromedp.Navigate(console+"/sign-in"))
 	clickAndWait(t, owner, "choose the provider", `.tiles li:last-child a`)
 	awaitText(t, owner, console+"/connect/", "Connection details")
-	screenshot(t, owner, "console-connect")
+	takeScreenshots(t, owner, "console-connect")
 	submitForm(t, owner, "create", "#issuer", devEnv.IdP.Issuer, "#client_id", spare.ClientID, "#client_secret",
 		spare.ClientSecret, "#domains", spare.Domain)
 	awaitText(t, owner, console+"/requests/", "Submit for review")
 	submitForm(t, owner, "test")
 	awaitText(t, owner, devEnv.IdP.Issuer, "Demo identity provider")
-	authenticate(t, owner, demoUser(t, "grace@"+spare.Domain))
+	submitIdPCredentials(t, owner, demoUser(t, "grace@"+spare.Domain))
 	awaitText(t, owner, home, "Data from the identity provider")
-	screenshot(t, owner, "console-test")
+	takeScreenshots(t, owner, "console-test")
 	clickAndWait(t, owner, "go back to the request", ".back a")
 	submitForm(t, owner, "submit")
 	awaitText(t, owner, console+"/requests/", "The operator of the service is reviewing your request.")
 
-	step(t, operator, "open the pending reviews", chromedp.Navigate(home+"/region/reviews"))
+	runStep(t, operator, "open the pending reviews", chromedp.Navigate(home+"/region/reviews"))
 	clickAndWait(t, operator, "open the request", fmt.Sprintf(`a[href*=%q]`, slug))
 	awaitText(t, operator, console+"/requests/", "Changes")
-	screenshot(t, operator, "console-review")
+	takeScreenshots(t, operator, "console-review")
 	submitForm(t, operator, "approve")
 	awaitText(t, operator, console+"/requests/", "The request was approved.")
-	step(t, owner, "reload", chromedp.Reload())
+	runStep(t, owner, "reload", chromedp.Reload())
 	submitForm(t, owner, "activate")
 	awaitText(t, owner, console+"/requests/", "now sign in through")
 }
@@ -177,7 +177,7 @@ func provisionGroup(
 	t *testing.T, owner context.Context, console string, withJavaScript bool,
 ) (organization dev.OrganizationManifest) {
 	t.Helper()
-	step(t, owner, "open the directory sync page", chromedp.Navigate(console+"/directory-sync"))
+	runStep(t, owner, "open the directory sync page", chromedp.Navigate(console+"/directory-sync"))
 	submitForm(t, owner, "create-token", "#name", "Hopper’s provider")
 	awaitText(t, owner, console+"/directory-sync", "This is shown only once.")
 	var err error
@@ -189,7 +189,7 @@ func provisionGroup(
 		`[...document.querySelectorAll("[data-copy]")].map((b) => b.dataset.copy).find((v) => v.includes("/scim/v2/"))`)); err != nil {
 		t.Fatal(err)
 	}
-	step(t, owner, "wait for the provider", chromedp.Navigate(console+"/directory-sync"))
+	runStep(t, owner, "wait for the provider", chromedp.Navigate(console+"/directory-sync"))
 	awaitText(t, owner, console+"/directory-sync", "Waiting for the first request")
 	grace := "grace@" + devEnv.IdP.Spare.Domain
 	var created struct {
@@ -205,7 +205,7 @@ func provisionGroup(
 		"members": []map[string]any{{"value": created.ID}},
 	}, nil)
 	if !withJavaScript {
-		step(t, owner, "reload", chromedp.Reload())
+		runStep(t, owner, "reload", chromedp.Reload())
 	}
 	// with JavaScript, the page updates without a reload
 	awaitText(t, owner, console+"/directory-sync", "Your identity provider is connected")

@@ -15,7 +15,7 @@ import (
 )
 
 func TestManifest_listsRegionsNodesAndOrganizations(t *testing.T) {
-	if err := devEnv.reload(); err != nil {
+	if err := devEnv.loadManifest(); err != nil {
 		t.Fatal(err)
 	}
 	if len(devEnv.Regions) != 2 || devEnv.Regions[0].ID != "us" || devEnv.Regions[1].ID != "eu" {
@@ -85,7 +85,7 @@ func TestKilledNode_causesNoErrorsAndIsNotRestarted(t *testing.T) {
 			t.Fatalf("create %d through the balancer: status %d: %s", i, status, body)
 		}
 	}
-	if err := devEnv.reload(); err != nil {
+	if err := devEnv.loadManifest(); err != nil {
 		t.Fatal(err)
 	}
 	if pid := devEnv.Regions[0].Nodes[1].PID; pid != 0 {
@@ -97,7 +97,7 @@ func TestKilledNode_causesNoErrorsAndIsNotRestarted(t *testing.T) {
 	awaitReady(t, us.Nodes[1].Ops)
 }
 
-func TestSecondStart_keepsTheData(t *testing.T) {
+func TestRestart_keepsData(t *testing.T) {
 	o := devEnv.Regions[1].Organizations[0]
 	if status, body := createUser(t, o.SCIM.Base, o.SCIM.Token, "kept@nordwind.example"); status != http.StatusCreated {
 		t.Fatalf("status %d: %s", status, body)

@@ -22,21 +22,21 @@ func TestBrowser_signOutEndsIdentityProviderSession(t *testing.T) {
 	us := devEnv.Regions[0]
 	browser := newSignedInBrowser(t, us, "ada@acme.example", "Ada Byron")
 
-	step(t, browser, "open the sign-out page", chromedp.Navigate(homeURL(us)+"/logout"))
+	runStep(t, browser, "open the sign-out page", chromedp.Navigate(homeURL(us)+"/logout"))
 	awaitText(t, browser, homeURL(us)+"/logout", "Sign out?")
-	screenshot(t, browser, "sign-out")
+	takeScreenshots(t, browser, "sign-out")
 	clickAndWait(t, browser, "stay", `.aside a`)
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 
 	clickAndWait(t, browser, "sign out", buttonSignOut)
 	awaitText(t, browser, homeURL(us)+"/logout/done", "You are signed out")
-	screenshot(t, browser, "signed-out")
-	step(t, browser, "open the pages again", chromedp.Navigate(homeURL(us)+"/"))
+	takeScreenshots(t, browser, "signed-out")
+	runStep(t, browser, "open the pages again", chromedp.Navigate(homeURL(us)+"/"))
 	awaitText(t, browser, us.LoginURL, "Work email")
 	submitEmail(t, browser, "ada@acme.example")
 	awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider") // the IdP session has ended
 
-	step(t, browser, "open the sign-out page", chromedp.Navigate(homeURL(us)+"/logout"))
+	runStep(t, browser, "open the sign-out page", chromedp.Navigate(homeURL(us)+"/logout"))
 	awaitText(t, browser, homeURL(us)+"/logout", "You are signed out")
 	clickAndWait(t, browser, "sign in again", `a.button`)
 	awaitText(t, browser, us.LoginURL, "Work email")
@@ -51,33 +51,33 @@ func TestBrowser_signsInToAndOutOfApplication(t *testing.T) {
 	browser := newBrowser(t)
 	signIn := func() {
 		t.Helper()
-		step(t, browser, "open the application", chromedp.Navigate(app))
+		runStep(t, browser, "open the application", chromedp.Navigate(app))
 		awaitText(t, browser, app, "Sign in")
 		clickAndWait(t, browser, "sign in", `a[href="/login"]`)
 	}
 	signIn()
 	awaitText(t, browser, us.LoginURL, "Work email")
-	screenshot(t, browser, "login-for-application")
+	takeScreenshots(t, browser, "login-for-application")
 	submitEmail(t, browser, "alan@acme.example")
 	awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider")
-	authenticate(t, browser, demoUser(t, "alan@acme.example"))
+	submitIdPCredentials(t, browser, demoUser(t, "alan@acme.example"))
 	awaitText(t, browser, app+"/", "Engineering: member")
 
 	clickAndWait(t, browser, "sign out of the application", `form[action="/logout"] button`)
 	awaitText(t, browser, app+"/", "Sign in")
-	step(t, browser, "open the region's page", chromedp.Navigate(homeURL(us)+"/"))
+	runStep(t, browser, "open the region's page", chromedp.Navigate(homeURL(us)+"/"))
 	awaitText(t, browser, us.LoginURL, "Work email")
 
 	signIn()
 	awaitText(t, browser, us.LoginURL, "Work email")
 	submitEmail(t, browser, "alan@acme.example")
 	awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider") // the IdP session has ended
-	authenticate(t, browser, demoUser(t, "alan@acme.example"))
+	submitIdPCredentials(t, browser, demoUser(t, "alan@acme.example"))
 	awaitText(t, browser, app+"/", "Engineering: member")
-	step(t, browser, "open the region's page", chromedp.Navigate(homeURL(us)+"/"))
+	runStep(t, browser, "open the region's page", chromedp.Navigate(homeURL(us)+"/"))
 	clickAndWait(t, browser, "sign out of the region", buttonSignOut)
 	awaitText(t, browser, homeURL(us)+"/logout/done", "You are signed out")
-	step(t, browser, "open the application again", chromedp.Navigate(app))
+	runStep(t, browser, "open the application again", chromedp.Navigate(app))
 	awaitText(t, browser, app, "Sign in")
 }
 
@@ -122,7 +122,7 @@ func TestBrowser_sendsBackChannelLogout(t *testing.T) {
 	}
 	browser := newSignedInBrowser(t, us, "alan@acme.example", "Alan Mathison")
 	secret := oauth2.GenerateVerifier()
-	step(t, browser, "sign in to the application",
+	runStep(t, browser, "sign in to the application",
 		chromedp.Navigate(config.AuthCodeURL("state", oauth2.S256ChallengeOption(secret))))
 	awaitText(t, browser, app.URL, "The application")
 	granted, err := config.Exchange(t.Context(), <-codes, oauth2.VerifierOption(secret))
@@ -134,7 +134,7 @@ func TestBrowser_sendsBackChannelLogout(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	step(t, browser, "open the region's page", chromedp.Navigate(homeURL(us)+"/"))
+	runStep(t, browser, "open the region's page", chromedp.Navigate(homeURL(us)+"/"))
 	clickAndWait(t, browser, "sign out", buttonSignOut)
 	select {
 	case token := <-tokens:

@@ -63,7 +63,7 @@ type installation struct {
 func (i *installation) start(args ...string) error {
 	if i.base == 0 {
 		var err error
-		if i.base, err = port.DevBase(20_000); err != nil {
+		if i.base, err = port.FindDevRange(20_000); err != nil {
 			return err
 		}
 	}
@@ -82,11 +82,11 @@ func (i *installation) start(args ...string) error {
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
-	return i.reload()
+	return i.loadManifest()
 }
 
-// reload reads dev.json.
-func (i *installation) reload() (err error) {
+// loadManifest reads dev.json.
+func (i *installation) loadManifest() (err error) {
 	i.Manifest, err = dev.ReadManifest(i.dir)
 	return err
 }

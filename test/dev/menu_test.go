@@ -85,10 +85,10 @@ func recordConsoleErrors(t *testing.T, browser context.Context) func() []string 
 // signInByEmail signs a user in with an emailed code and opens the console.
 func signInByEmail(t *testing.T, browser context.Context, r dev.RegionManifest, email string) {
 	t.Helper()
-	step(t, browser, "open the sign-in page", chromedp.Navigate(r.LoginURL+"/local?return_to=/console"),
+	runStep(t, browser, "open the sign-in page", chromedp.Navigate(r.LoginURL+"/local?return_to=/console"),
 		chromedp.SetValue(inputEmail, email))
 	clickAndWait(t, browser, "request a code", `form[action$="/mail"] button`)
-	step(t, browser, "type the code", chromedp.SetValue("#code", awaitEmail(t, email, emailCode)))
+	runStep(t, browser, "type the code", chromedp.SetValue("#code", awaitEmail(t, email, emailCode)))
 	clickAndWait(t, browser, "type the code", "main form button")
 }
 
@@ -130,7 +130,7 @@ func TestBrowser_rendersEveryMenuPage(t *testing.T) {
 	callAsOperator(t, us, http.MethodPost, "/console-links", nil, &operator)
 
 	first := newBrowser(t)
-	step(t, first, "open the browser", chromedp.Navigate("about:blank"))
+	runStep(t, first, "open the browser", chromedp.Navigate("about:blank"))
 	for _, viewer := range []struct {
 		role, link string // if link is empty, the user signs in by email
 		minPages   int
@@ -142,7 +142,7 @@ func TestBrowser_rendersEveryMenuPage(t *testing.T) {
 		if viewer.link == "" {
 			signInByEmail(t, browser, us, viewer.role+suffix)
 		} else {
-			step(t, browser, "open the link", chromedp.Navigate(viewer.link))
+			runStep(t, browser, "open the link", chromedp.Navigate(viewer.link))
 			if viewer.role == "operator" { // only the operator's link needs confirmation; a setup link does not
 				clickAndWait(t, browser, "open the console", "main form button")
 			}
@@ -157,7 +157,7 @@ func checkMenuPages(t *testing.T, browser context.Context, role, home string, mi
 	t.Helper()
 	german := ui.New().LanguageFor("de", "")
 	consoleErrors := recordConsoleErrors(t, browser)
-	step(t, browser, "emulate a German phone in dark mode", setLanguage("de"), emulateColorScheme("dark"),
+	runStep(t, browser, "emulate a German phone in dark mode", setLanguage("de"), emulateColorScheme("dark"),
 		chromedp.EmulateViewport(390, 844))
 	start, err := chromedp.Run(browser, chromedp.Evaluate[pageInfo](pageInfoScript))
 	if err != nil {
@@ -174,7 +174,7 @@ func checkMenuPages(t *testing.T, browser context.Context, role, home string, mi
 	}
 	for _, page := range pages {
 		label := role + " at " + strings.TrimPrefix(page, home)
-		step(t, browser, label, chromedp.Navigate(page))
+		runStep(t, browser, label, chromedp.Navigate(page))
 		got, err := chromedp.Run(browser, chromedp.Evaluate[pageInfo](pageInfoScript))
 		if err != nil {
 			t.Fatalf("%s: %v", label, err)

@@ -69,8 +69,8 @@ func startConsumers(t *testing.T, r dev.RegionManifest) []*consumer {
 	return all
 }
 
-// rows returns the contents of the mirror in the same form as listRows.
-func (c *consumer) rows() map[string]string {
+// readRows returns the contents of the mirror in the same form as listRows.
+func (c *consumer) readRows() map[string]string {
 	var mirror struct {
 		Rows map[string]api.Event `json:"rows"`
 	}
@@ -172,7 +172,7 @@ func forEachPage[Page any](t *testing.T, r dev.RegionManifest, path string, visi
 func (c *consumer) awaitRows(t *testing.T, after string, want map[string]string) {
 	t.Helper()
 	for deadline := time.Now().Add(60 * time.Second); ; time.Sleep(50 * time.Millisecond) {
-		got := c.rows()
+		got := c.readRows()
 		if maps.Equal(got, want) {
 			return
 		}
@@ -255,7 +255,7 @@ func TestMirrors_convergeWithAPI(t *testing.T) {
 	}
 	callSCIM(t, acme, http.MethodDelete, "/Groups/"+group.ID, nil, nil)
 	for _, c := range all {
-		_, raw, err := region.Call(t.Context(), client, http.MethodGet, us.URL+"/api/v1/events?after="+c.cursor(t),
+		_, raw, err := region.Call(t.Context(), client, http.MethodGet, us.URL+"/api/v1/events?after="+c.readCursor(t),
 			us.OperatorToken, "", nil)
 		if err != nil || !strings.Contains(string(raw), `"status":410`) {
 			t.Errorf("%s did not miss events: %.300s, %v", c.name, raw, err)
@@ -265,8 +265,8 @@ func TestMirrors_convergeWithAPI(t *testing.T) {
 	awaitAll("the mirrors missed events")
 }
 
-// cursor returns the position in the feed from which the mirror resumes.
-func (c *consumer) cursor(t *testing.T) string {
+// readCursor returns the position in the feed from which the mirror resumes.
+func (c *consumer) readCursor(t *testing.T) string {
 	t.Helper()
 	var mirror struct{ Next string }
 	text, err := os.ReadFile(c.file)
@@ -286,7 +286,7 @@ func TestWebhook_exampleReceiverVerifiesSignatures(t *testing.T) {
 		t.Fatalf("the example receiver requires Python: %v", err)
 	}
 	us := devEnv.Regions[0]
-	free, err := port.Free(1)
+	free, err := port.FreeAddresses(1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,7 +24,7 @@ import (
 // addAuthenticator adds a virtual platform authenticator to the browser. User verification always succeeds.
 func addAuthenticator(t *testing.T, browser context.Context) {
 	t.Helper()
-	step(t, browser, "add an authenticator", func(ctx context.Context, tab *chromedp.Target) (chromedp.Void, error) {
+	runStep(t, browser, "add an authenticator", func(ctx context.Context, tab *chromedp.Target) (chromedp.Void, error) {
 		if _, err := cdp.Call(ctx, tab, webauthn.Enable, webauthn.EnableParams{}); err != nil {
 			return chromedp.Void{}, err
 		}
@@ -82,20 +82,20 @@ const addPasskey = `form[data-passkey="create"] button`
 // enrollPasskey opens an enrollment link and adds a passkey.
 func enrollPasskey(t *testing.T, browser context.Context, link string) {
 	t.Helper()
-	step(t, browser, "follow the link", chromedp.Navigate(link))
-	screenshot(t, browser, "setup")
-	step(t, browser, "add a passkey", chromedp.SendKeys("#name", "Laptop"), chromedp.WaitEnabled(addPasskey),
+	runStep(t, browser, "follow the link", chromedp.Navigate(link))
+	takeScreenshots(t, browser, "setup")
+	runStep(t, browser, "add a passkey", chromedp.SendKeys("#name", "Laptop"), chromedp.WaitEnabled(addPasskey),
 		chromedp.Click(addPasskey))
 	awaitText(t, browser, link, "Your passkey is ready")
-	screenshot(t, browser, "recovery-codes")
+	takeScreenshots(t, browser, "recovery-codes")
 }
 
 func signInWithPasskey(t *testing.T, browser context.Context, page string) {
 	t.Helper()
 	const button = `form[data-passkey="get"] button`
-	step(t, browser, "open the sign-in page", chromedp.Navigate(page), chromedp.WaitEnabled(button))
-	screenshot(t, browser, "entrance-"+path.Base(page))
-	step(t, browser, "use the passkey", chromedp.Click(button))
+	runStep(t, browser, "open the sign-in page", chromedp.Navigate(page), chromedp.WaitEnabled(button))
+	takeScreenshots(t, browser, "entrance-"+path.Base(page))
+	runStep(t, browser, "use the passkey", chromedp.Click(button))
 }
 
 // The root user and a break-glass account enroll passkeys through emailed links and sign in. The root user needs only
@@ -122,18 +122,18 @@ func TestBrowser_enrollsAndSignsInWithPasskeys(t *testing.T) {
 	awaitText(t, root, home, "Signed in until")
 	clickAndWait(t, root, "open the account page", `a[href="/account"]`)
 	awaitText(t, root, home+"/account", "Your sessions")
-	screenshot(t, root, "account")
+	takeScreenshots(t, root, "account")
 	clickAndWait(t, root, "open the passkeys page", `a[href="/account/keys"]`)
 	awaitText(t, root, home+"/account/keys", "10 left")
-	screenshot(t, root, "keys")
-	step(t, root, "sign out", chromedp.Navigate(home+"/logout"))
+	takeScreenshots(t, root, "keys")
+	runStep(t, root, "sign out", chromedp.Navigate(home+"/logout"))
 	clickAndWait(t, root, "sign out", buttonSignOut)
 	awaitText(t, root, home+"/logout", "You are signed out")
 	if _, text := currentPage(root); strings.Contains(text, "identity provider") {
 		t.Errorf("the page mentions an identity provider after a passkey sign-in:\n%s", text)
 	}
-	screenshot(t, root, "signed-out-here")
-	step(t, root, "open the target of a form with GET", chromedp.Navigate(eu.LoginURL+"/local/mail?organization="+slug))
+	takeScreenshots(t, root, "signed-out-here")
+	runStep(t, root, "open the target of a form with GET", chromedp.Navigate(eu.LoginURL+"/local/mail?organization="+slug))
 	awaitText(t, root, eu.LoginURL+"/local?organization="+slug, "Sign in")
 
 	breakGlass := newBrowser(t)
@@ -141,16 +141,16 @@ func TestBrowser_enrollsAndSignsInWithPasskeys(t *testing.T) {
 	enrollPasskey(t, breakGlass, awaitEmail(t, breakGlassEmail, enrollmentLink))
 	signInWithPasskey(t, breakGlass, eu.LoginURL+"/emergency")
 	awaitText(t, breakGlass, eu.LoginURL+"/emergency/code", "Enter the code")
-	screenshot(t, breakGlass, "code")
-	step(t, breakGlass, "type the code", chromedp.SendKeys("#code", awaitEmail(t, breakGlassEmail, emailCode)))
+	takeScreenshots(t, breakGlass, "code")
+	runStep(t, breakGlass, "type the code", chromedp.SendKeys("#code", awaitEmail(t, breakGlassEmail, emailCode)))
 	clickAndWait(t, breakGlass, "type the code", `form button`)
 	awaitText(t, breakGlass, home+"/console/"+slug, "Break-glass access")
-	screenshot(t, breakGlass, "break-glass-home")
-	step(t, breakGlass, "read the settings", chromedp.Navigate(home+"/api/v1"+organization))
+	takeScreenshots(t, breakGlass, "break-glass-home")
+	runStep(t, breakGlass, "read the settings", chromedp.Navigate(home+"/api/v1"+organization))
 	awaitText(t, breakGlass, home, `"slug":"`+slug+`"`)
-	step(t, breakGlass, "read a resource that break-glass accounts cannot access",
+	runStep(t, breakGlass, "read a resource that break-glass accounts cannot access",
 		chromedp.Navigate(home+"/api/v1"+organization+"/scim-tokens"))
 	awaitText(t, breakGlass, home, "forbidden")
-	step(t, breakGlass, "open the passkeys page", chromedp.Navigate(home+"/account/keys"))
+	runStep(t, breakGlass, "open the passkeys page", chromedp.Navigate(home+"/account/keys"))
 	awaitText(t, breakGlass, home, "No passkeys to manage")
 }

@@ -20,7 +20,7 @@ func TestBrowser_rejectsUnprovisionedUser(t *testing.T) {
 	browser := newBrowser(t)
 	signInWithSSO(t, browser, us, demoUser(t, "mallory@acme.example"))
 	awaitText(t, browser, homeURL(us)+"/signin-oidc/", "ask your administrator for access")
-	screenshot(t, browser, "not-provisioned")
+	takeScreenshots(t, browser, "not-provisioned")
 	clickAndWait(t, browser, "back to sign-in", `a.button`)
 	awaitText(t, browser, us.LoginURL, "Work email")
 }
@@ -43,10 +43,10 @@ func TestBrowser_explainsIdentityProviderError(t *testing.T) {
 			if _, text := currentPage(browser); strings.Contains(text, "555") {
 				t.Errorf("the page repeats the identity provider's error description:\n%s", text)
 			}
-			screenshot(t, browser, tt.code)
+			takeScreenshots(t, browser, tt.code)
 			clickAndWait(t, browser, "try again", `form button.primary`)
 			awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider")
-			authenticate(t, browser, demoUser(t, "ada@acme.example"))
+			submitIdPCredentials(t, browser, demoUser(t, "ada@acme.example"))
 			awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 		})
 	}
@@ -62,7 +62,7 @@ func TestBrowser_restartsExpiredSignIn(t *testing.T) {
 	if n := deleteCookies(t, browser, us.LoginURL, "domicile_tx_"); n == 0 {
 		t.Fatal("the sign-in set no transaction cookie")
 	}
-	authenticate(t, browser, ada)
+	submitIdPCredentials(t, browser, ada)
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 }
 
@@ -81,21 +81,21 @@ func TestBrowser_handlesReplayedCallback(t *testing.T) {
 	}
 
 	// The previous page belongs to the identity provider, which now has a session and redirects back with a new code.
-	step(t, browser, "go back", chromedp.NavigateBack())
+	runStep(t, browser, "go back", chromedp.NavigateBack())
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
-	step(t, browser, "replay the first callback", chromedp.Navigate(seen[0]))
+	runStep(t, browser, "replay the first callback", chromedp.Navigate(seen[0]))
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 
 	// A different browser has to authenticate.
 	other := newBrowser(t)
-	step(t, other, "open the callback in another browser", chromedp.Navigate(seen[0]))
+	runStep(t, other, "open the callback in another browser", chromedp.Navigate(seen[0]))
 	awaitText(t, other, devEnv.IdP.Issuer, "Demo identity provider")
 }
 
 // deleteCookies deletes a page's cookies that have the given name prefix. It returns the number of deleted cookies.
 func deleteCookies(t *testing.T, browser context.Context, page, prefix string) (n int) {
 	t.Helper()
-	step(t, browser, "delete cookies", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+	runStep(t, browser, "delete cookies", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		jar, err := cdp.Call(ctx, tab, network.GetCookies, network.GetCookiesParams{URLs: []string{page}})
 		if err != nil {
 			return err
@@ -131,7 +131,7 @@ func recordRequests(t *testing.T, browser context.Context, prefix string) func()
 	if err != nil {
 		t.Fatal(err)
 	}
-	step(t, browser, "watch requests", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+	runStep(t, browser, "watch requests", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		_, err := cdp.Call(ctx, tab, network.Enable, network.EnableParams{})
 		return err
 	}))

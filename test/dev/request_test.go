@@ -60,11 +60,11 @@ func TestBrowser_connectionRequestEnablesSignIn(t *testing.T) {
 
 	grace := "grace@" + spare.Domain
 	browser := newBrowser(t)
-	step(t, browser, "open the sign-in page on the API host", chromedp.Navigate(us.URL+"/login"))
+	runStep(t, browser, "open the sign-in page on the API host", chromedp.Navigate(us.URL+"/login"))
 	awaitText(t, browser, us.LoginURL, "Work email")
 	submitEmail(t, browser, grace)
 	awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider")
-	authenticate(t, browser, demoUser(t, grace))
+	submitIdPCredentials(t, browser, demoUser(t, grace))
 	awaitText(t, browser, homeURL(us)+"/", "Grace Brewster")
 
 	// Release the spare client for the next test.

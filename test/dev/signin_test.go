@@ -21,24 +21,24 @@ import (
 func TestBrowser_regionSwitchKeepsEmail(t *testing.T) {
 	us, eu := devEnv.Regions[0], devEnv.Regions[1]
 	browser := newBrowser(t)
-	step(t, browser, "open the sign-in page", chromedp.Navigate(eu.LoginURL))
+	runStep(t, browser, "open the sign-in page", chromedp.Navigate(eu.LoginURL))
 	awaitText(t, browser, eu.LoginURL, "Hosted in European Union")
-	screenshot(t, browser, "login")
-	step(t, browser, "choose the other region", chromedp.SendKeys(inputEmail, "ada@acme.example"))
+	takeScreenshots(t, browser, "login")
+	runStep(t, browser, "choose the other region", chromedp.SendKeys(inputEmail, "ada@acme.example"))
 	clickAndWait(t, browser, "choose the other region", `button.region`)
 	awaitText(t, browser, us.LoginURL, "Hosted in United States")
-	step(t, browser, "press Enter", chromedp.SendKeys(inputEmail, "\r"))
+	runStep(t, browser, "press Enter", chromedp.SendKeys(inputEmail, "\r"))
 	awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider")
-	authenticate(t, browser, demoUser(t, "ada@acme.example"))
+	submitIdPCredentials(t, browser, demoUser(t, "ada@acme.example"))
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
-	screenshot(t, browser, "home")
+	takeScreenshots(t, browser, "home")
 
 	// The organization's sign-in link does not ask for an email address, and the browser already has a session at the
 	// identity provider.
 	link := us.LoginURL + "/" + us.Organizations[0].Slug
-	step(t, browser, "open the organization's link", chromedp.Navigate(link))
+	runStep(t, browser, "open the organization's link", chromedp.Navigate(link))
 	awaitText(t, browser, link, "Sign in to Acme")
-	screenshot(t, browser, "login-organization")
+	takeScreenshots(t, browser, "login-organization")
 	clickAndWait(t, browser, "continue", buttonStart)
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 }
@@ -49,14 +49,14 @@ func TestBrowser_wrongRegionRevealsNothing(t *testing.T) {
 	us, eu := devEnv.Regions[0], devEnv.Regions[1]
 	browser := newBrowser(t)
 	pageTextFor := func(email string) string {
-		step(t, browser, "open the sign-in page", chromedp.Navigate(us.LoginURL))
+		runStep(t, browser, "open the sign-in page", chromedp.Navigate(us.LoginURL))
 		submitEmail(t, browser, email)
 		awaitText(t, browser, us.LoginURL+"/start", "Single sign-on is not set up for this address in this region")
 		_, text := currentPage(browser)
 		return text
 	}
 	otherRegion := pageTextFor("emmy@nordwind.example")
-	screenshot(t, browser, "wrong-region")
+	takeScreenshots(t, browser, "wrong-region")
 	if unknownUser, unknownDomain := pageTextFor("nobody@nordwind.example"), pageTextFor("emmy@nowhere.example"); unknownUser != otherRegion || unknownDomain != otherRegion {
 		t.Errorf("the pages differ; for a user in the EU region:\n%s\nfor an unknown user of the same organization:\n%s\nfor an unknown domain:\n%s", otherRegion, unknownUser, unknownDomain)
 	}
@@ -66,7 +66,7 @@ func TestBrowser_wrongRegionRevealsNothing(t *testing.T) {
 	awaitText(t, browser, eu.LoginURL, "Hosted in European Union")
 	clickAndWait(t, browser, "continue", buttonStart)
 	awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider")
-	authenticate(t, browser, demoUser(t, "emmy@nordwind.example"))
+	submitIdPCredentials(t, browser, demoUser(t, "emmy@nordwind.example"))
 	awaitText(t, browser, homeURL(eu)+"/", "Emmy Amalie")
 }
 
@@ -77,13 +77,13 @@ func TestBrowser_deactivationEndsOpenSession(t *testing.T) {
 	o := us.Organizations[0]
 	browser := newSignedInBrowser(t, us, "alan@acme.example", "Alan Mathison")
 	setActive(t, o, "alan@acme.example", false)
-	step(t, browser, "reload", chromedp.Reload())
+	runStep(t, browser, "reload", chromedp.Reload())
 	awaitText(t, browser, us.LoginURL, "Sign in")
 	submitEmail(t, browser, "alan@acme.example")
 	awaitText(t, browser, homeURL(us)+"/signin-oidc/", "You don’t have access")
-	screenshot(t, browser, "deactivated")
+	takeScreenshots(t, browser, "deactivated")
 	setActive(t, o, "alan@acme.example", true)
-	step(t, browser, "open the sign-in page", chromedp.Navigate(us.LoginURL))
+	runStep(t, browser, "open the sign-in page", chromedp.Navigate(us.LoginURL))
 	submitEmail(t, browser, "alan@acme.example")
 	awaitText(t, browser, homeURL(us)+"/", "Alan Mathison")
 }
@@ -146,11 +146,11 @@ func TestBrowser_signInSurvivesLeaderFailure(t *testing.T) {
 	browser := newBrowser(t)
 	emmy := demoUser(t, "emmy@nordwind.example")
 	startSignIn(t, browser, eu.LoginURL, emmy.Email)
-	leader := leaderOf(t, eu)
+	leader := findLeader(t, eu)
 	if err := devEnv.controlNode("kill", leader.ID); err != nil {
 		t.Fatal(err)
 	}
-	authenticate(t, browser, emmy)
+	submitIdPCredentials(t, browser, emmy)
 	awaitText(t, browser, homeURL(eu)+"/", "Emmy Amalie")
 	if err := devEnv.controlNode("restart", leader.ID); err != nil {
 		t.Fatal(err)
@@ -158,7 +158,7 @@ func TestBrowser_signInSurvivesLeaderFailure(t *testing.T) {
 	awaitReady(t, leader.Ops)
 }
 
-func leaderOf(t *testing.T, r dev.RegionManifest) dev.NodeManifest {
+func findLeader(t *testing.T, r dev.RegionManifest) dev.NodeManifest {
 	t.Helper()
 	for _, n := range r.Nodes {
 		_, raw, err := region.Call(t.Context(), client, http.MethodGet, n.Ops+"/status", "", "", nil)

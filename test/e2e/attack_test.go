@@ -59,8 +59,8 @@ func TestAttack20_callbackSucceedsOnceAcrossNodes(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada Byron")
 	f := newFixture(t, r, ada)
-	f.provision(t, r.Nodes[0], ada)
-	f.idp.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeReusable}})
+	f.provisionUser(t, r.Nodes[0], ada)
+	f.idp.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeReusable}})
 	const rounds = 5
 	for range rounds {
 		browser := oidctest.NewBrowser(nil)
@@ -98,7 +98,7 @@ func TestAttack20_callbackSucceedsOnceAcrossNodes(t *testing.T) {
 	var list struct {
 		Sessions []struct{} `json:"sessions"`
 	}
-	if err := r.Admin(t.Context(), r.Nodes[2], http.MethodGet, "/organizations/"+f.org.ID+"/sessions", nil,
+	if err := r.CallAdmin(t.Context(), r.Nodes[2], http.MethodGet, "/organizations/"+f.org.ID+"/sessions", nil,
 		&list); err != nil || len(list.Sessions) != rounds {
 		t.Errorf("%d sessions after %d sign-ins, %v", len(list.Sessions), rounds, err)
 	}
@@ -109,7 +109,7 @@ func TestAttack36_deactivationEndsSessionUnderLoad(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada Byron")
 	f := newFixture(t, r, ada)
-	id := f.provision(t, r.Nodes[1], ada)
+	id := f.provisionUser(t, r.Nodes[1], ada)
 	browser, resp := f.signIn(t, r.Nodes[0], r.Nodes[2], ada)
 	if resp.StatusCode != http.StatusOK {
 		t.Fatalf("the sign-in ended with status %d", resp.StatusCode)
@@ -167,8 +167,8 @@ func TestAttack37_pausedNodeStopsAcceptingEndedSession(t *testing.T) {
 	r := startRegion(t, nil)
 	ada, bob := newIdPUser("ada", "Ada Byron"), newIdPUser("bob", "Bob")
 	f := newFixture(t, r, ada, bob)
-	id := f.provision(t, r.Nodes[0], ada)
-	f.provision(t, r.Nodes[1], bob)
+	id := f.provisionUser(t, r.Nodes[0], ada)
+	f.provisionUser(t, r.Nodes[1], bob)
 	deactivatedBrowser, _ := f.signIn(t, r.Nodes[0], r.Nodes[1], ada)
 	activeBrowser, _ := f.signIn(t, r.Nodes[0], r.Nodes[2], bob)
 	signal := func(s syscall.Signal, nodes ...*region.Node) {

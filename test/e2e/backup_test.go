@@ -64,7 +64,7 @@ func listMembers(t *testing.T, r *region.Region, node *region.Node) []directory.
 	var resp struct {
 		Members []directory.Member `json:"members"`
 	}
-	if err := r.Admin(t.Context(), node, http.MethodGet, "/members", nil, &resp); err != nil {
+	if err := r.CallAdmin(t.Context(), node, http.MethodGet, "/members", nil, &resp); err != nil {
 		t.Fatal(err)
 	}
 	return resp.Members
@@ -96,7 +96,7 @@ func TestBackup_runsOnSchedule(t *testing.T) {
 	}
 	eventually(t, "the first backup exists", func() bool { return len(backups()) == 1 })
 	if err := region.Run(t.Context(), binary, "backup", "verify", backups()[0], "--keyring",
-		r.PKI("keyring.json")); err != nil {
+		r.PKIFile("keyring.json")); err != nil {
 		t.Error(err)
 	}
 	hasVerified := func(node *region.Node) bool {
@@ -128,15 +128,15 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 	f := newFixture(t, r, ada)
 	var ids []string
 	for i := range 30 {
-		ids = append(ids, f.provision(t, r.Nodes[i%3], newIdPUser(fmt.Sprintf("p%d", i), "P")))
+		ids = append(ids, f.provisionUser(t, r.Nodes[i%3], newIdPUser(fmt.Sprintf("p%d", i), "P")))
 	}
-	ids = append(ids, f.provision(t, r.Nodes[0], ada))
+	ids = append(ids, f.provisionUser(t, r.Nodes[0], ada))
 	browser, resp := f.signIn(t, r.Nodes[0], r.Nodes[1], ada)
 	_ = resp.Body.Close()
 
 	seq, before := awaitStableDigest(t, r)
 	file := filepath.Join(t.TempDir(), "us.backup")
-	if err := runCLI(t, r, r.Nodes[2], "backup", "create", "--out", file, "--keyring", r.PKI("keyring.json")); err != nil {
+	if err := runCLI(t, r, r.Nodes[2], "backup", "create", "--out", file, "--keyring", r.PKIFile("keyring.json")); err != nil {
 		t.Fatal(err)
 	}
 	raw, err := os.ReadFile(file)
@@ -162,7 +162,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 		if err := node.Kill(); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.RemoveAll(node.Data()); err != nil {
+		if err := os.RemoveAll(node.DataDir()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -191,7 +191,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 	}
 	for _, node := range r.Nodes {
 		for _, id := range ids {
-			if status, _ := f.scim(t, node, http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
+			if status, _ := f.callSCIM(t, node, http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
 				t.Errorf("%s returned status %d for user %s", node.Name, status, id)
 			}
 		}
@@ -203,7 +203,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 	if err := r.Nodes[0].Kill(); err != nil {
 		t.Fatal(err)
 	}
-	f.provision(t, r.Nodes[1], newIdPUser("after", "After"))
+	f.provisionUser(t, r.Nodes[1], newIdPUser("after", "After"))
 	f.setActive(t, r.Nodes[2], ids[len(ids)-1], false)
 	if status, _ := f.getSession(t, browser, r.Nodes[1]); status != http.StatusUnauthorized {
 		t.Errorf("got status %d for the session of a deactivated user", status)
@@ -212,7 +212,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 
 // An operator can use any node to list the members, transfer leadership and remove a node. The removed node can rejoin
 // with an empty data directory.
-func TestMembers_transferRemoveAndRejoin(t *testing.T) {
+func TestMembers_supportTransferRemovalAndRejoin(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
 	for _, node := range r.Nodes {
@@ -227,7 +227,7 @@ func TestMembers_transferRemoveAndRejoin(t *testing.T) {
 			leader, err := r.Leader(t.Context())
 			return err == nil && leader != before
 		})
-		f.provision(t, node, newIdPUser("while-"+node.Name, "W"))
+		f.provisionUser(t, node, newIdPUser("while-"+node.Name, "W"))
 	}
 	removed := r.Nodes[0]
 	if err := runCLI(t, r, r.Nodes[2], "member", "remove", removed.Name); err != nil {
@@ -236,7 +236,7 @@ func TestMembers_transferRemoveAndRejoin(t *testing.T) {
 	if n := len(listMembers(t, r, r.Nodes[1])); n != 2 {
 		t.Errorf("%d members are left", n)
 	}
-	eventually(t, "the removed node is not ready", func() bool { return !removed.Ready(t.Context()) })
+	eventually(t, "the removed node is not ready", func() bool { return !removed.IsReady(t.Context()) })
 	if err := r.Nodes[1].Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -249,7 +249,7 @@ func TestMembers_transferRemoveAndRejoin(t *testing.T) {
 	if err := removed.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.RemoveAll(removed.Data()); err != nil {
+	if err := os.RemoveAll(removed.DataDir()); err != nil {
 		t.Fatal(err)
 	}
 	if err := runCLI(t, r, r.Nodes[2], "member", "allow", removed.Name); err != nil {
@@ -259,7 +259,7 @@ func TestMembers_transferRemoveAndRejoin(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually(t, "the node is a voter again", func() bool { return countVoters(t, r, r.Nodes[1]) == 3 })
-	if status, _ := f.scim(t, removed, http.MethodGet, "/Users", nil); status != http.StatusOK {
+	if status, _ := f.callSCIM(t, removed, http.MethodGet, "/Users", nil); status != http.StatusOK {
 		t.Errorf("%s returned status %d", removed.Name, status)
 	}
 }
@@ -291,7 +291,7 @@ func TestBackup_canBeVerifiedOffline(t *testing.T) {
 		if err := os.WriteFile(file, content, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		return region.Run(t.Context(), binary, "backup", "verify", file, "--keyring", r.PKI("keyring.json"))
+		return region.Run(t.Context(), binary, "backup", "verify", file, "--keyring", r.PKIFile("keyring.json"))
 	}
 	if err := verify(raw); err != nil {
 		t.Error(err)

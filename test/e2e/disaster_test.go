@@ -51,21 +51,21 @@ func (r bucketRegion) must(err error) {
 	}
 }
 
-func (r bucketRegion) wantError(err error, want string) {
+func (r bucketRegion) requireError(err error, want string) {
 	r.t.Helper()
 	if err == nil || !strings.Contains(err.Error(), want) {
 		r.t.Fatalf("got %v, want %q", err, want)
 	}
 }
 
-// backups returns the object keys of the backups, oldest first.
-func (r bucketRegion) backups() []string {
+// listBackups returns the object keys of the backups, oldest first.
+func (r bucketRegion) listBackups() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.bucket.Objects())), func(key string) bool {
 		return path.Ext(key) != ".backup"
 	})
 }
 
-func (r bucketRegion) wantUnchanged(before map[string][]byte) {
+func (r bucketRegion) requireUnchanged(before map[string][]byte) {
 	r.t.Helper()
 	after := r.bucket.Objects()
 	for key, content := range before {
@@ -89,7 +89,7 @@ func (r bucketRegion) awaitMetric(sample string) {
 // disk.
 func (r bucketRegion) restart() {
 	r.t.Helper()
-	r.must(errors.Join(r.Close(), os.RemoveAll(r.Nodes[2].Data())))
+	r.must(errors.Join(r.Close(), os.RemoveAll(r.Nodes[2].DataDir())))
 	r.must(r.Launch(r.t.Context(), r.Nodes...))
 }
 
@@ -105,36 +105,36 @@ func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 		}
 	})
 	f := newFixture(t, r.Region)
-	ada := f.provision(t, r.Nodes[2], newIdPUser("ada", "Ada"))
+	ada := f.provisionUser(t, r.Nodes[2], newIdPUser("ada", "Ada"))
 	r.must(runCLI(t, r.Region, r.Nodes[1], "backup", "now"))
-	r.wantError(runCLI(t, r.Region, r.Nodes[2], "org", "restore", "acme", "--from", "2100-01-01T00:00:00Z",
+	r.requireError(runCLI(t, r.Region, r.Nodes[2], "org", "restore", "acme", "--from", "2100-01-01T00:00:00Z",
 		"--dry-run"), "rejects the credentials")
 
-	r.must(r.LoseAllDisks())
+	r.must(r.SimulateDiskLoss())
 	r.must(r.AwaitUnready(t.Context(), "domicile backup start-over"))
-	before, backups := r.bucket.Objects(), r.backups()
+	before, backups := r.bucket.Objects(), r.listBackups()
 	newest := backups[len(backups)-1]
 	for _, node := range r.Nodes {
 		eventually(t, "the log names the backup to restore", func() bool {
-			log, err := os.ReadFile(node.Log())
+			log, err := os.ReadFile(node.LogFile())
 			return err == nil && strings.Contains(string(log), "the newest is "+path.Base(newest)) &&
 				strings.Contains(string(log), "domicile restore --config FILE --from latest")
 		})
 	}
 	file := filepath.Join(t.TempDir(), "us.backup")
-	r.must(region.Run(t.Context(), binary, "backup", "get", "latest", "--config", r.Nodes[1].Config(), "--out", file))
+	r.must(region.Run(t.Context(), binary, "backup", "get", "latest", "--config", r.Nodes[1].ConfigFile(), "--out", file))
 	if got, err := os.ReadFile(file); err != nil || !bytes.Equal(got, before[newest]) {
 		t.Errorf("the file differs from %s: %v", newest, err)
 	}
 
 	r.must(r.RestoreAsDocumented(t.Context(), "../../docs/backup.md"))
 	for _, node := range r.Nodes {
-		if status, _ := f.scim(t, node, http.MethodGet, "/Users/"+ada, nil); status != http.StatusOK {
+		if status, _ := f.callSCIM(t, node, http.MethodGet, "/Users/"+ada, nil); status != http.StatusOK {
 			t.Errorf("%s returned status %d for a user from before the restore", node.Name, status)
 		}
 	}
 	r.must(runCLI(t, r.Region, r.Nodes[1], "backup", "now"))
-	r.wantUnchanged(before)
+	r.requireUnchanged(before)
 }
 
 func TestDisaster_emptyRegionLeavesBackupsIntact(t *testing.T) {
@@ -143,17 +143,17 @@ func TestDisaster_emptyRegionLeavesBackupsIntact(t *testing.T) {
 	r.awaitMetric(backupVerifiedMetric)
 	const old = "us-20200101T000000Z.backup" // so old that any retention policy would delete it
 	r.bucket.Denied.Store(true)
-	r.bucket.Rename(r.backups()[0], "us/"+old)
+	r.bucket.Rename(r.listBackups()[0], "us/"+old)
 	before := r.bucket.Objects()
 
-	r.must(r.LoseAllDisks())
+	r.must(r.SimulateDiskLoss())
 	r.must(r.AwaitReady(t.Context()))
 	r.awaitMetric(`domicile_backup_blocked\{reason="unchecked"\S* 1`)
 	r.bucket.Denied.Store(false)
 	r.restart()
 	r.awaitMetric(`domicile_backup_blocked\{reason="earlier_backups"\S* 1`)
 	for _, node := range r.Nodes {
-		r.wantError(runCLI(t, r.Region, node, "backup", "now"), old)
+		r.requireError(runCLI(t, r.Region, node, "backup", "now"), old)
 		eventually(t, "every node shows the leader's warning", func() bool {
 			_, last, err := region.Call(t.Context(), r.Client, http.MethodGet, node.URL+"/api/v1/backup/last",
 				r.Operator, "", nil)
@@ -164,15 +164,15 @@ func TestDisaster_emptyRegionLeavesBackupsIntact(t *testing.T) {
 		t.Fatalf("the empty region changed the bucket: %q", slices.Sorted(maps.Keys(after)))
 	}
 
-	r.must(r.LoseAllDisks())
+	r.must(r.SimulateDiskLoss())
 	r.must(r.AwaitUnready(t.Context(), old))
-	startOver := []string{"backup", "start-over", "--config", r.Nodes[1].Config()}
-	r.wantError(region.Run(t.Context(), binary, startOver...), "--yes")
+	startOver := []string{"backup", "start-over", "--config", r.Nodes[1].ConfigFile()}
+	r.requireError(region.Run(t.Context(), binary, startOver...), "--yes")
 	r.must(region.Run(t.Context(), binary, append(startOver, "--yes")...))
 	r.must(r.AwaitReady(t.Context()))
 	r.awaitMetric(backupVerifiedMetric)
 
-	r.must(r.LoseAllDisks())
-	r.must(r.AwaitUnready(t.Context(), path.Base(r.backups()[1])))
-	r.wantUnchanged(before)
+	r.must(r.SimulateDiskLoss())
+	r.must(r.AwaitUnready(t.Context(), path.Base(r.listBackups()[1])))
+	r.requireUnchanged(before)
 }

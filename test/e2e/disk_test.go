@@ -26,7 +26,7 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := leader.FailDisk(); err != nil {
+	if err := leader.InjectDiskErrors(); err != nil {
 		t.Fatal(err)
 	}
 	var mu sync.Mutex
@@ -41,7 +41,7 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 					"userName": fmt.Sprintf("disk-%d-%d@acme.example", i, n),
 				}
 				node := r.Nodes[(i+n)%3]
-				status, raw, err := region.Call(t.Context(), client, http.MethodPost, f.org.SCIM(node)+"/Users",
+				status, raw, err := region.Call(t.Context(), client, http.MethodPost, f.org.SCIMBaseURL(node)+"/Users",
 					f.org.Token, "application/scim+json", body)
 				if err != nil || status != http.StatusCreated {
 					continue // clients of the failing node may lose their connection
@@ -57,7 +57,7 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 	if failed, ok := errors.AsType[*exec.ExitError](exit); err != nil || !ok || failed.ExitCode() != cluster.ExitStalled {
 		t.Fatalf("the node exited with %v, %v; want exit status %d", exit, err, cluster.ExitStalled)
 	}
-	log, err := os.ReadFile(leader.Log())
+	log, err := os.ReadFile(leader.LogFile())
 	if err != nil || !strings.Contains(string(log), "the disk failed a write") {
 		t.Errorf("the log does not explain why the node exited (%v)", err)
 	}
@@ -69,7 +69,7 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 	}
 	for _, node := range r.Nodes {
 		for _, id := range ids {
-			if status, _ := f.scim(t, node, http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
+			if status, _ := f.callSCIM(t, node, http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
 				t.Errorf("%s returned status %d for user %s, whose creation was acknowledged", node.Name, status, id)
 			}
 		}
@@ -98,14 +98,14 @@ func TestRestore_recoversRegionFromLastDisk(t *testing.T) {
 	f := newFixture(t, r, ada)
 	var ids []string
 	for i := range 30 {
-		ids = append(ids, f.provision(t, r.Nodes[i%3], newIdPUser(fmt.Sprintf("p%d", i), "P")))
+		ids = append(ids, f.provisionUser(t, r.Nodes[i%3], newIdPUser(fmt.Sprintf("p%d", i), "P")))
 	}
-	ids = append(ids, f.provision(t, r.Nodes[0], ada))
+	ids = append(ids, f.provisionUser(t, r.Nodes[0], ada))
 	browser, resp := f.signIn(t, r.Nodes[0], r.Nodes[1], ada)
 	_ = resp.Body.Close()
 
 	survivor := r.Nodes[1]
-	restore := []string{"restore", "--config", filepath.Join(survivor.Dir(), "domicile.yaml"), "--from-data", survivor.Data()}
+	restore := []string{"restore", "--config", filepath.Join(survivor.Dir(), "domicile.yaml"), "--from-data", survivor.DataDir()}
 	wantRestoreError := func(want string, args ...string) {
 		t.Helper()
 		if err := region.Run(t.Context(), binary, append(restore, args...)...); err == nil ||
@@ -124,7 +124,7 @@ func TestRestore_recoversRegionFromLastDisk(t *testing.T) {
 		if err := node.Kill(); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.RemoveAll(node.Data()); err != nil {
+		if err := os.RemoveAll(node.DataDir()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -139,7 +139,7 @@ func TestRestore_recoversRegionFromLastDisk(t *testing.T) {
 	if gotSeq, after, err := survivor.Digest(t.Context()); err != nil || after != before || gotSeq != seq {
 		t.Errorf("digest %s at seq %d after the restore (%v), want %s at %d", after, gotSeq, err, before, seq)
 	}
-	ids = append(ids, f.provision(t, survivor, newIdPUser("alone", "Alone")))
+	ids = append(ids, f.provisionUser(t, survivor, newIdPUser("alone", "Alone")))
 	if err := r.Launch(t.Context(), r.Nodes[0], r.Nodes[2]); err != nil {
 		t.Fatal(err)
 	}
@@ -147,9 +147,9 @@ func TestRestore_recoversRegionFromLastDisk(t *testing.T) {
 	if err := survivor.Kill(); err != nil { // the other nodes must have all the data by now
 		t.Fatal(err)
 	}
-	ids = append(ids, f.provision(t, r.Nodes[0], newIdPUser("after", "After")))
+	ids = append(ids, f.provisionUser(t, r.Nodes[0], newIdPUser("after", "After")))
 	for _, id := range ids {
-		if status, _ := f.scim(t, r.Nodes[2], http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
+		if status, _ := f.callSCIM(t, r.Nodes[2], http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
 			t.Errorf("%s returned status %d for user %s", r.Nodes[2].Name, status, id)
 		}
 	}

@@ -29,12 +29,12 @@ func rewriteLog(t *testing.T, r *region.Region, node *region.Node, old, replacem
 			t.Fatal(err)
 		}
 	}
-	keyring, err := seal.LoadKeyring(r.PKI("keyring.json"))
+	keyring, err := seal.LoadKeyring(r.PKIFile("keyring.json"))
 	check(err)
-	credentials, err := seal.PeerTLS(r.PKI(node.Name+".pem"), r.PKI(node.Name+".key"), r.PKI("ca.pem"))
+	credentials, err := seal.LoadPeerCredentials(r.PKIFile(node.Name+".pem"), r.PKIFile(node.Name+".key"), r.PKIFile("ca.pem"))
 	check(err)
 	disk, err := storage.Open(storage.Config{
-		Dir: node.Data(), Keyring: keyring, Identity: credentials.Identity(), Logger: slog.New(slog.DiscardHandler),
+		Dir: node.DataDir(), Keyring: keyring, Identity: credentials.Identity(), Logger: slog.New(slog.DiscardHandler),
 		Stall: time.Hour, OnFailure: func(string, error) {}, Settings: storage.DefaultSettings(),
 	})
 	check(err)
@@ -120,7 +120,7 @@ func TestDivergence_operatorKeepsOneNodeAsDocumented(t *testing.T) {
 		if err := node.Stop(); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.Rename(node.Data(), node.Data()+".excluded"); err != nil {
+		if err := os.Rename(node.DataDir(), node.DataDir()+".excluded"); err != nil {
 			t.Fatal(err)
 		}
 		if err := node.Start(); err != nil {

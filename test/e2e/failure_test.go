@@ -22,12 +22,12 @@ func TestWrites_surviveLeaderFailureAndRestart(t *testing.T) {
 	f := newFixture(t, r)
 	var ids []string
 	write := func(node *region.Node) {
-		ids = append(ids, f.provision(t, node, newIdPUser(fmt.Sprintf("p%d", len(ids)), "P")))
+		ids = append(ids, f.provisionUser(t, node, newIdPUser(fmt.Sprintf("p%d", len(ids)), "P")))
 		for _, reader := range r.Nodes {
 			if reader.PID() == 0 {
 				continue
 			}
-			if status, _ := f.scim(t, reader, http.MethodGet, "/Users/"+ids[len(ids)-1], nil); status != http.StatusOK {
+			if status, _ := f.callSCIM(t, reader, http.MethodGet, "/Users/"+ids[len(ids)-1], nil); status != http.StatusOK {
 				t.Errorf("%s returned status %d for a write that %s acknowledged", reader.Name, status, node.Name)
 			}
 		}
@@ -59,7 +59,7 @@ func TestWrites_surviveLeaderFailureAndRestart(t *testing.T) {
 	}
 	for _, id := range ids {
 		for _, node := range r.Nodes {
-			if status, _ := f.scim(t, node, http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
+			if status, _ := f.callSCIM(t, node, http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
 				t.Errorf("%s returned status %d for user %s after the restart", node.Name, status, id)
 			}
 		}
@@ -94,14 +94,14 @@ func createUsersUntilDone(ctx context.Context, t *testing.T, f *fixture, i int) 
 	client := region.NewClient()
 	for n := 0; ctx.Err() == nil; n++ {
 		node := f.Nodes[(i+n)%len(f.Nodes)]
-		if !node.Ready(ctx) {
+		if !node.IsReady(ctx) {
 			continue
 		}
 		body := map[string]any{
 			"schemas":  []string{"urn:ietf:params:scim:schemas:core:2.0:User"},
 			"userName": fmt.Sprintf("steady-%d-%d@acme.example", i, n),
 		}
-		status, raw, err := region.Call(context.WithoutCancel(ctx), client, http.MethodPost, f.org.SCIM(node)+"/Users",
+		status, raw, err := region.Call(context.WithoutCancel(ctx), client, http.MethodPost, f.org.SCIMBaseURL(node)+"/Users",
 			f.org.Token, "application/scim+json", body)
 		if err != nil || status != http.StatusCreated {
 			t.Errorf("create at %s: status %d, error %v, body %.200s", node.Name, status, err, raw)
@@ -116,18 +116,18 @@ func TestForeignNodes_areRejected(t *testing.T) {
 	us := startRegion(t, nil)
 	eu := startRegion(t, func(o *region.Options) { o.ID = "eu" })
 	f := newFixture(t, us, newIdPUser("ada", "Ada"))
-	f.provision(t, us.Nodes[0], f.idpUsers[0])
+	f.provisionUser(t, us.Nodes[0], f.idpUsers[0])
 
 	t.Run("data directory", func(t *testing.T) {
 		stray, err := region.Prepare(t.Context(), region.Options{Binary: binary, Dir: t.TempDir(), ID: "eu", Size: 1,
-			Configure: func(_ int, c *config.Config) { c.DataDir = us.Nodes[0].Data() }})
+			Configure: func(_ int, c *config.Config) { c.DataDir = us.Nodes[0].DataDir() }})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if err := us.Nodes[0].Kill(); err != nil {
 			t.Fatal(err)
 		}
-		wantStartFailure(t, stray.Nodes[0], "region")
+		requireStartFailure(t, stray.Nodes[0], "region")
 		if err := us.Launch(t.Context(), us.Nodes[0]); err != nil {
 			t.Fatal(err)
 		}
@@ -148,19 +148,19 @@ func TestForeignNodes_areRejected(t *testing.T) {
 		}
 		t.Cleanup(func() { _ = stray.Close() })
 		eventually(t, "the log names the other cluster", func() bool {
-			raw, err := os.ReadFile(node.Log())
+			raw, err := os.ReadFile(node.LogFile())
 			return err == nil && strings.Contains(string(raw), "cluster")
 		})
-		if node.Ready(t.Context()) {
+		if node.IsReady(t.Context()) {
 			t.Error("a node of another cluster became ready")
 		}
-		if found := grep(t, node.Dir(), "acme"); len(found) > 0 {
+		if found := findFilesContaining(t, node.Dir(), "acme"); len(found) > 0 {
 			t.Errorf("the region's data reached a foreign node: %v", found)
 		}
 	})
 }
 
-func wantStartFailure(t *testing.T, node *region.Node, want string) {
+func requireStartFailure(t *testing.T, node *region.Node, want string) {
 	t.Helper()
 	if err := node.Start(); err != nil {
 		t.Fatal(err)
@@ -168,7 +168,7 @@ func wantStartFailure(t *testing.T, node *region.Node, want string) {
 	if exit, err := node.Wait(20 * time.Second); err != nil || exit == nil {
 		t.Fatalf("the node exited with %v, %v; want a failure", exit, err)
 	}
-	raw, err := os.ReadFile(node.Log())
+	raw, err := os.ReadFile(node.LogFile())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -177,8 +177,8 @@ func wantStartFailure(t *testing.T, node *region.Node, want string) {
 	}
 }
 
-// grep returns the paths of the files under dir that contain text.
-func grep(t *testing.T, dir, text string) []string {
+// findFilesContaining returns the paths of the files under dir that contain text.
+func findFilesContaining(t *testing.T, dir, text string) []string {
 	t.Helper()
 	var found []string
 	err := filepath.WalkDir(dir, func(path string, entry os.DirEntry, err error) error {

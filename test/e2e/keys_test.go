@@ -67,16 +67,16 @@ func copyFile(t *testing.T, from, to string) {
 func copyPKIFile(t *testing.T, r *region.Region, file string, nodes ...*region.Node) {
 	t.Helper()
 	for _, node := range nodes {
-		copyFile(t, r.PKI(file), filepath.Join(node.Dir(), file))
+		copyFile(t, r.PKIFile(file), filepath.Join(node.Dir(), file))
 	}
 }
 
 func runPKI(t *testing.T, r *region.Region, args ...string) error {
-	return region.Run(t.Context(), binary, slices.Concat([]string{"pki"}, args, []string{"--dir", r.PKI("")})...)
+	return region.Run(t.Context(), binary, slices.Concat([]string{"pki"}, args, []string{"--dir", r.PKIFile("")})...)
 }
 
 func countInLog(node *region.Node, text string) int {
-	log, _ := os.ReadFile(node.Log())
+	log, _ := os.ReadFile(node.LogFile())
 	return bytes.Count(log, []byte(text))
 }
 
@@ -86,17 +86,17 @@ func waitForLog(t *testing.T, node *region.Node, text string) {
 }
 
 // This test follows the steps in docs/operations.md without stopping any node.
-func TestRotateAuthority_checksTheRunningNodes(t *testing.T) {
+func TestRotateAuthority_checksRunningNodes(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, startRegion(t, withSeparateKeyFiles(t)))
 	backup := filepath.Join(t.TempDir(), "backup")
 	finish := func() error {
-		return runCLI(t, f.Region, f.Nodes[0], "pki", "rotate-ca", "--finish", "--check-nodes", "--dir", f.PKI(""))
+		return runCLI(t, f.Region, f.Nodes[0], "pki", "rotate-ca", "--finish", "--check-nodes", "--dir", f.PKIFile(""))
 	}
 	renew := func(node *region.Node) {
 		copyPKIFile(t, f.Region, node.Name+".key", node)
 		copyPKIFile(t, f.Region, node.Name+".pem", node)
-		f.provision(t, node, newIdPUser("before-"+node.Name, "Before"))
+		f.provisionUser(t, node, newIdPUser("before-"+node.Name, "Before"))
 	}
 	mustSucceed(t, runCLI(t, f.Region, f.Nodes[0], "backup", "create", "--out", backup))
 	mustSucceed(t, runPKI(t, f.Region, "rotate-ca"))
@@ -124,10 +124,10 @@ func TestRotateAuthority_checksTheRunningNodes(t *testing.T) {
 		})
 	})
 	for _, node := range f.Nodes {
-		f.provision(t, node, newIdPUser("after-"+node.Name, "After"))
+		f.provisionUser(t, node, newIdPUser("after-"+node.Name, "After"))
 	}
 	mustSucceed(t, f.Close())
-	mustSucceed(t, os.RemoveAll(f.Nodes[0].Data()))
+	mustSucceed(t, os.RemoveAll(f.Nodes[0].DataDir()))
 	mustSucceed(t,
 		region.Run(t.Context(), binary, "restore", "--config", filepath.Join(f.Nodes[0].Dir(), "domicile.yaml"),
 			"--backup", backup))
@@ -148,7 +148,7 @@ func TestRevokedNode_reportsRevocation(t *testing.T) {
 				bytes.Contains(text, []byte("pki node --replace"))
 		})
 	}
-	mustSucceed(t, runPKI(t, r, "revoke", r.PKI("us-3.pem"), "--yes"))
+	mustSucceed(t, runPKI(t, r, "revoke", r.PKIFile("us-3.pem"), "--yes"))
 	copyPKIFile(t, r, "ca.pem", r.Nodes[:2]...)
 	waitForReason("rejects this node's certificate")
 	copyPKIFile(t, r, "ca.pem", revoked)
@@ -169,11 +169,11 @@ func TestRotateKeyring_needsNoRestart(t *testing.T) {
 	t.Parallel()
 	ada := newIdPUser("ada", "Ada")
 	f := newFixture(t, startRegion(t, withSeparateKeyFiles(t)), ada)
-	f.provision(t, f.Nodes[0], ada)
+	f.provisionUser(t, f.Nodes[0], ada)
 	earlier, _ := f.signIn(t, f.Nodes[0], f.Nodes[1], ada)
 	rotate := func(args ...string) error {
 		return runCLI(t, f.Region, f.Nodes[0], append([]string{
-			"pki", "rotate-keyring", "--file", f.PKI("keyring.json"),
+			"pki", "rotate-keyring", "--file", f.PKIFile("keyring.json"),
 		}, args...)...)
 	}
 	reload := func(nodes ...*region.Node) {
@@ -193,14 +193,14 @@ func TestRotateKeyring_needsNoRestart(t *testing.T) {
 		t.Helper()
 		eventually(t, what, func() bool {
 			var status api.Keyring
-			mustSucceed(t, f.Admin(t.Context(), f.Nodes[0], http.MethodGet, "/keyring", nil, &status))
+			mustSucceed(t, f.CallAdmin(t.Context(), f.Nodes[0], http.MethodGet, "/keyring", nil, &status))
 			i := slices.IndexFunc(status.Keys, func(key api.SealingKey) bool { return key.ID == id })
 			return i >= 0 && matches(status.Keys[i]) || i < 0 && matches(api.SealingKey{})
 		})
 	}
 
 	mustSucceed(t, rotate())
-	ring, err := seal.LoadKeyring(f.PKI("keyring.json"))
+	ring, err := seal.LoadKeyring(f.PKIFile("keyring.json"))
 	mustSucceed(t, err)
 	old := ring.ActiveID()
 	next := slices.DeleteFunc(ring.IDs(), func(id string) bool { return id == old })[0]
@@ -253,12 +253,12 @@ func TestAuditFiles_canBeVerifiedOffline(t *testing.T) {
 	t.Parallel()
 	ada := newIdPUser("ada", "Ada")
 	f := newFixture(t, startRegion(t, nil), ada)
-	f.provision(t, f.Nodes[0], ada)
+	f.provisionUser(t, f.Nodes[0], ada)
 	f.signIn(t, f.Nodes[1], f.Nodes[1], ada)
 	restartNodes(t, f.Region, f.Nodes[1])
 	mustSucceed(t, f.Nodes[2].Stop())
 	var report api.Residency
-	mustSucceed(t, f.Admin(t.Context(), f.Nodes[0], http.MethodGet, "/residency", nil, &report))
+	mustSucceed(t, f.CallAdmin(t.Context(), f.Nodes[0], http.MethodGet, "/residency", nil, &report))
 	for _, node := range report.Nodes {
 		called := slices.ContainsFunc(node.Called, func(c api.Called) bool {
 			return c.Kind == "identity-provider" && strings.Contains(f.idp.Issuer(), c.Address)
@@ -275,10 +275,10 @@ func TestAuditFiles_canBeVerifiedOffline(t *testing.T) {
 	}
 	mustSucceed(t, f.Close())
 	earlierCA := filepath.Join(t.TempDir(), "ca.pem")
-	copyFile(t, f.PKI("ca.pem"), earlierCA)
+	copyFile(t, f.PKIFile("ca.pem"), earlierCA)
 	mustSucceed(t, runPKI(t, f.Region, "rotate-ca"))
 	for _, node := range f.Nodes {
-		mustSucceed(t, os.Remove(f.PKI(node.Name+".pem")))
+		mustSucceed(t, os.Remove(f.PKIFile(node.Name+".pem")))
 	}
 	mustSucceed(t, runPKI(t, f.Region, "rotate-ca", "--finish"))
 	for file, command := range files {
@@ -286,10 +286,10 @@ func TestAuditFiles_canBeVerifiedOffline(t *testing.T) {
 			return region.Run(t.Context(), binary, append([]string{command, "verify", file, "--ca", ca}, args...)...)
 		}
 		mustSucceed(t, verify(earlierCA))
-		mustFail(t, verify(f.PKI("ca.pem")), "if the CA has been replaced, use --ca to pass the ca.pem")
+		mustFail(t, verify(f.PKIFile("ca.pem")), "if the CA has been replaced, use --ca to pass the ca.pem")
 		want := "changed after it was signed; use the original file"
 		if command == "audit" {
-			mustFail(t, verify(earlierCA, "--after", file, "--after-ca", f.PKI("ca.pem")),
+			mustFail(t, verify(earlierCA, "--after", file, "--after-ca", f.PKIFile("ca.pem")),
 				"use --after-ca to pass the ca.pem")
 			want = "was changed: row "
 		}
@@ -297,6 +297,6 @@ func TestAuditFiles_canBeVerifiedOffline(t *testing.T) {
 		mustSucceed(t, err)
 		mustSucceed(t, os.WriteFile(file, bytes.Replace(text, []byte("operator"), []byte("somebody"), 1), 0o600))
 		mustFail(t, verify(earlierCA), want)
-		mustFail(t, verify(f.PKI("ca.pem")), want)
+		mustFail(t, verify(f.PKIFile("ca.pem")), want)
 	}
 }

@@ -18,7 +18,7 @@ import (
 // binary is built once for all tests.
 var binary string
 
-func TestMain(m *testing.M) { os.Exit(region.Main(m, &binary)) }
+func TestMain(m *testing.M) { os.Exit(region.BuildAndRunTests(m, &binary)) }
 
 // startRegion starts a region for one test and waits until it has reached the current level.
 func startRegion(t *testing.T, change func(*region.Options)) *region.Region {
@@ -68,17 +68,17 @@ func newFixture(t *testing.T, r *region.Region, users ...oidctest.User) *fixture
 	body := map[string]any{
 		"issuer": idp.Issuer(), "client_id": "acme", "client_secret": clientSecret, "auth_method": "client_secret_basic",
 	}
-	if err := r.Admin(t.Context(), r.Nodes[0], http.MethodPost, "/organizations/"+f.org.ID+"/connections", body,
+	if err := r.CallAdmin(t.Context(), r.Nodes[0], http.MethodPost, "/organizations/"+f.org.ID+"/connections", body,
 		nil); err != nil {
 		t.Fatal(err)
 	}
 	return f
 }
 
-// scim sends a SCIM request to a node and returns the status and the decoded body.
-func (f *fixture) scim(t *testing.T, node *region.Node, method, path string, body any) (int, map[string]any) {
+// callSCIM sends a SCIM request to a node and returns the status and the decoded body.
+func (f *fixture) callSCIM(t *testing.T, node *region.Node, method, path string, body any) (int, map[string]any) {
 	t.Helper()
-	status, raw, err := region.Call(t.Context(), f.Client, method, f.org.SCIM(node)+path, f.org.Token,
+	status, raw, err := region.Call(t.Context(), f.Client, method, f.org.SCIMBaseURL(node)+path, f.org.Token,
 		"application/scim+json", body)
 	if err != nil {
 		t.Fatalf("%s %s at %s: %v", method, path, node.Name, err)
@@ -92,10 +92,10 @@ func (f *fixture) scim(t *testing.T, node *region.Node, method, path string, bod
 	return status, resp
 }
 
-// provision creates a user over SCIM at the given node and returns the user ID.
-func (f *fixture) provision(t *testing.T, node *region.Node, p oidctest.User) string {
+// provisionUser creates a user over SCIM at the given node and returns the user ID.
+func (f *fixture) provisionUser(t *testing.T, node *region.Node, p oidctest.User) string {
 	t.Helper()
-	status, resp := f.scim(t, node, http.MethodPost, "/Users", map[string]any{
+	status, resp := f.callSCIM(t, node, http.MethodPost, "/Users", map[string]any{
 		"schemas":  []string{"urn:ietf:params:scim:schemas:core:2.0:User"},
 		"userName": p.Email, "displayName": p.Name, "externalId": "ext-" + p.Subject, "active": true,
 		"emails": []map[string]any{{"value": p.Email, "type": "work", "primary": true}},
@@ -108,7 +108,7 @@ func (f *fixture) provision(t *testing.T, node *region.Node, p oidctest.User) st
 
 func (f *fixture) setActive(t *testing.T, node *region.Node, id string, active bool) {
 	t.Helper()
-	status, resp := f.scim(t, node, http.MethodPatch, "/Users/"+id, map[string]any{
+	status, resp := f.callSCIM(t, node, http.MethodPatch, "/Users/"+id, map[string]any{
 		"schemas":    []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},
 		"Operations": []map[string]any{{"op": "replace", "value": map[string]any{"active": active}}},
 	})

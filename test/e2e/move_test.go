@@ -18,7 +18,7 @@ func TestMove_keepsCredentialsAndWebhook(t *testing.T) {
 	one, two := startRegion(t, single), startRegion(t, single)
 	ada := newIdPUser("ada", "Ada Byron")
 	f := newFixture(t, one, ada)
-	id := f.provision(t, one.Nodes[0], ada)
+	id := f.provisionUser(t, one.Nodes[0], ada)
 	browser, _ := f.signIn(t, one.Nodes[0], one.Nodes[0], ada)
 	events := make(chan string, 100)
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

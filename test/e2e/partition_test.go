@@ -27,7 +27,7 @@ func TestAttack37_isolatedNodeStopsServingAfterCutoff(t *testing.T) {
 	f := newFixture(t, r, slices.Concat([]oidctest.User{activeUser}, leavers, newcomers)...)
 	ids := make(map[string]string)
 	for _, p := range f.idpUsers {
-		ids[p.Email] = f.provision(t, r.Nodes[0], p)
+		ids[p.Email] = f.provisionUser(t, r.Nodes[0], p)
 	}
 	activeCookies := f.signInAt(t, r.Nodes[0], activeUser)
 	for i, role := range []string{"follower", "leader"} {
@@ -78,14 +78,14 @@ func (p *partition) run(t *testing.T, leaverID string, newcomer oidctest.User) {
 	p.setActive(t, p.others[0], leaverID, false)
 	fresh := p.signInAt(t, p.others[1], newcomer)
 	var created struct{ Token string }
-	err := p.Admin(t.Context(), p.others[0], http.MethodPost, "/organizations/"+p.org.ID+"/scim-tokens",
+	err := p.CallAdmin(t.Context(), p.others[0], http.MethodPost, "/organizations/"+p.org.ID+"/scim-tokens",
 		map[string]any{"name": "newer"}, &created)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("the other nodes finished their changes %s after the partition began", time.Since(since))
 	var group sync.WaitGroup
-	for _, q := range p.probes(leaverID, fresh, created.Token) {
+	for _, q := range p.newProbes(leaverID, fresh, created.Token) {
 		group.Go(func() { p.repeatProbe(t, q, since) })
 	}
 	group.Wait()
@@ -96,7 +96,7 @@ func (p *partition) run(t *testing.T, leaverID string, newcomer oidctest.User) {
 		p.awaitSessionStatus(t, node, fresh, http.StatusOK)
 		p.awaitSessionStatus(t, node, p.endedSession, http.StatusUnauthorized)
 		eventually(t, node.Name+" accepts the new token", func() bool {
-			status, _, err := region.Call(t.Context(), p.Client, http.MethodGet, p.org.SCIM(node)+"/Users/"+leaverID,
+			status, _, err := region.Call(t.Context(), p.Client, http.MethodGet, p.org.SCIMBaseURL(node)+"/Users/"+leaverID,
 				created.Token, "", nil)
 			return err == nil && status == http.StatusOK
 		})
@@ -120,10 +120,10 @@ type probe struct {
 	token, body        string
 }
 
-// probes returns requests for each kind of service that authenticates users or machines. Some requests use a session or
+// newProbes returns requests for each kind of service that authenticates users or machines. Some requests use a session or
 // token that was created after the partition began. The isolated node does not know these credentials.
-func (p *partition) probes(leaverID string, fresh []*http.Cookie, newToken string) []probe {
-	scim := strings.TrimPrefix(p.org.SCIM(p.isolated), p.isolated.URL)
+func (p *partition) newProbes(leaverID string, fresh []*http.Cookie, newToken string) []probe {
+	scim := strings.TrimPrefix(p.org.SCIMBaseURL(p.isolated), p.isolated.URL)
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","path":"active","value":true}]}`
 	const session, sessions, verify = "/api/v1/session", "/api/v1/session/sessions", "/auth/verify"
 	return []probe{

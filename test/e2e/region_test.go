@@ -21,7 +21,7 @@ import (
 // A backup is taken while an email is pending. A region is then restored from that backup, as in a disaster recovery
 // drill. The region must not send anything until an operator ends quiet mode.
 func TestRestore_startsInQuietMode(t *testing.T) {
-	addresses, err := port.Free(1)
+	addresses, err := port.FreeAddresses(1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,17 +33,17 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 	})
 	node := r.Nodes[0]
 	organization := map[string]any{"slug": "acme", "name": "Acme", "root": map[string]any{"email": "root@acme.example"}}
-	if err := r.Admin(t.Context(), node, http.MethodPost, "/organizations", organization, nil); err != nil {
+	if err := r.CallAdmin(t.Context(), node, http.MethodPost, "/organizations", organization, nil); err != nil {
 		t.Fatal(err)
 	}
 	quiet := func() (status api.Quiet) {
 		t.Helper()
-		if err := r.Admin(t.Context(), node, http.MethodGet, "/quiet", nil, &status); err != nil {
+		if err := r.CallAdmin(t.Context(), node, http.MethodGet, "/quiet", nil, &status); err != nil {
 			t.Fatal(err)
 		}
 		return status
 	}
-	if before := quiet(); before.Since != nil || before.Mails != 1 {
+	if before := quiet(); before.Since != nil || before.Emails != 1 {
 		t.Fatalf("the new region is in quiet mode, or has no pending email: %+v", before)
 	}
 	file := filepath.Join(t.TempDir(), "us.backup")
@@ -53,7 +53,7 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 	if err := node.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.RemoveAll(node.Data()); err != nil {
+	if err := os.RemoveAll(node.DataDir()); err != nil {
 		t.Fatal(err)
 	}
 	var sink mailtest.Sink
@@ -74,7 +74,7 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Second) // outside quiet mode, the email would be sent within a second
-		if found := quiet(); found.Since == nil || found.Mails != 1 || len(sink.Messages()) != 0 {
+		if found := quiet(); found.Since == nil || found.Emails != 1 || len(sink.Messages()) != 0 {
 			t.Fatalf("the restored region is not in quiet mode: %+v, %d emails sent", found, len(sink.Messages()))
 		}
 		if !strings.Contains(fetch(t.Context(), t, r, node.Ops+"/metrics"), "domicile_cluster_quiet 1") {
@@ -115,7 +115,7 @@ func TestMembers_removalUnderLoadCausesNoErrors(t *testing.T) {
 				default:
 				}
 				start := time.Now()
-				id := f.provision(t, node, newIdPUser(fmt.Sprintf("shrink-%d-%d", i, n), "S"))
+				id := f.provisionUser(t, node, newIdPUser(fmt.Sprintf("shrink-%d-%d", i, n), "S"))
 				f.setActive(t, node, id, false)
 				if took := time.Since(start); took > 4*time.Second {
 					t.Errorf("%s took %s", node.Name, took)
@@ -127,7 +127,7 @@ func TestMembers_removalUnderLoadCausesNoErrors(t *testing.T) {
 	if err := runCLI(t, r, r.Nodes[0], "member", "remove", leaving.Name); err != nil {
 		t.Error(err)
 	}
-	eventually(t, "the removed node is not ready", func() bool { return !leaving.Ready(t.Context()) })
+	eventually(t, "the removed node is not ready", func() bool { return !leaving.IsReady(t.Context()) })
 	time.Sleep(time.Second) // time for the load balancer's next health check
 	close(stop)
 	if err := leaving.Stop(); err != nil {

@@ -23,7 +23,7 @@ func TestSIGHUP_reloadsConfiguration(t *testing.T) {
 	}
 	const want = `"msg":"reloaded the configuration","changed":["operator_token_file"],"needs_restart":[]`
 	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		log, err := os.ReadFile(node.Log())
+		log, err := os.ReadFile(node.LogFile())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -35,7 +35,7 @@ func TestSIGHUP_reloadsConfiguration(t *testing.T) {
 		}
 	}
 	r.Operator = "the-next-token"
-	if err := r.Admin(t.Context(), node, "GET", "/members", nil, nil); err != nil || node.PID() != before {
+	if err := r.CallAdmin(t.Context(), node, "GET", "/members", nil, nil); err != nil || node.PID() != before {
 		t.Errorf("with the new token: %v; process %d, was %d", err, node.PID(), before)
 	}
 }

@@ -46,7 +46,7 @@ func TestAttack57_nodesLeakNoSecretsOrPersonalData(t *testing.T) {
 	} {
 		collector.canaries[what] = canary
 	}
-	id := f.provision(t, r.Nodes[1], zelda)
+	id := f.provisionUser(t, r.Nodes[1], zelda)
 	collector.signInAndRecord(t, zelda, r.Nodes[2], http.StatusOK)
 	collector.rotateClientSecret(t)
 	browser := collector.signInAndRecord(t, zelda, r.Nodes[1], http.StatusOK)
@@ -64,7 +64,7 @@ func (c *secretCollector) checkNoLeaks(t *testing.T) {
 	t.Helper()
 	backup := filepath.Join(t.TempDir(), "us.backup")
 	if err := runCLI(t, c.Region, c.Nodes[1], "backup", "create", "--out", backup, "--keyring",
-		c.PKI("keyring.json")); err != nil {
+		c.PKIFile("keyring.json")); err != nil {
 		t.Fatal(err)
 	}
 	raw, err := os.ReadFile(backup)
@@ -85,7 +85,7 @@ func (c *secretCollector) checkNoLeaks(t *testing.T) {
 	first := c.Nodes[0]
 	c.addFiles(t, contents, first.Dir())
 	// Restore the backup, so that the search also covers a snapshot on disk.
-	if err := os.RemoveAll(first.Data()); err != nil {
+	if err := os.RemoveAll(first.DataDir()); err != nil {
 		t.Fatal(err)
 	}
 	if err := region.Run(t.Context(), binary, "restore", "--config", filepath.Join(first.Dir(), "domicile.yaml"),
@@ -114,7 +114,7 @@ func (c *secretCollector) checkNoLeaks(t *testing.T) {
 // addFiles adds the files under dir to contents, keyed by path.
 func (c *secretCollector) addFiles(t *testing.T, contents map[string]string, dir string) {
 	t.Helper()
-	for _, path := range grep(t, dir, "") {
+	for _, path := range findFilesContaining(t, dir, "") {
 		if filepath.Base(path) == "domicile.yaml" {
 			continue // written by the operator, not by the node
 		}
@@ -135,23 +135,23 @@ func sendInvalidRequests(t *testing.T, f *fixture, id string) {
 			body               any
 		}{
 			{
-				http.MethodGet, f.org.SCIM(node) + "/Users?filter=" + url.QueryEscape(`displayName eq "Canary-Filter"`),
+				http.MethodGet, f.org.SCIMBaseURL(node) + "/Users?filter=" + url.QueryEscape(`displayName eq "Canary-Filter"`),
 				f.org.Token, nil,
 			},
 			{
-				http.MethodGet, f.org.SCIM(node) + "/Users?filter=" + url.QueryEscape(`nonsense "Canary-Filter`),
+				http.MethodGet, f.org.SCIMBaseURL(node) + "/Users?filter=" + url.QueryEscape(`nonsense "Canary-Filter`),
 				f.org.Token, nil,
 			},
 			{
-				http.MethodPost, f.org.SCIM(node) + "/Users", f.org.Token,
+				http.MethodPost, f.org.SCIMBaseURL(node) + "/Users", f.org.Token,
 				map[string]any{"userName": "zelda-canary@acme.example", "active": "canary-garbage"},
 			},
 			{
-				http.MethodPost, f.org.SCIM(node) + "/Users", f.org.Token,
+				http.MethodPost, f.org.SCIMBaseURL(node) + "/Users", f.org.Token,
 				map[string]any{"userName": "ZELDA-canary@acme.example"},
 			},
-			{http.MethodPatch, f.org.SCIM(node) + "/Users/" + id, f.org.Token, "canary-garbage"},
-			{http.MethodGet, f.org.SCIM(node) + "/Users", "canary", nil},
+			{http.MethodPatch, f.org.SCIMBaseURL(node) + "/Users/" + id, f.org.Token, "canary-garbage"},
+			{http.MethodGet, f.org.SCIMBaseURL(node) + "/Users", "canary", nil},
 			{http.MethodPost, node.URL + "/api/v1/organizations", f.Operator, map[string]any{"slug": "canary-garbage!"}},
 			{http.MethodGet, node.URL + "/signin-oidc/nowhere?code=canary-query&state=canary-query", "", nil},
 			{http.MethodGet, node.URL + "/login?return_to=canary-query", "", nil},
@@ -193,7 +193,7 @@ func fetch(ctx context.Context, t *testing.T, r *region.Region, url string) stri
 // recordKeys records the keys from the nodes' key files.
 func (c *secretCollector) recordKeys(t *testing.T) {
 	t.Helper()
-	raw, err := os.ReadFile(c.PKI("keyring.json"))
+	raw, err := os.ReadFile(c.PKIFile("keyring.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -207,7 +207,7 @@ func (c *secretCollector) recordKeys(t *testing.T) {
 		c.record("key ring's key "+id, strings.TrimRight(key, "="))
 	}
 	for _, file := range []string{"ca.key", c.Nodes[0].Name + ".key"} {
-		raw, err := os.ReadFile(c.PKI(file))
+		raw, err := os.ReadFile(c.PKIFile(file))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -37,9 +37,9 @@ func newMailbox(t *testing.T) *mailbox {
 	return m
 }
 
-// await waits until the given address receives an email that matches the pattern. It returns the first submatch from
+// awaitEmail waits until the given address receives an email that matches the pattern. It returns the first submatch from
 // the newest matching email.
-func (m *mailbox) await(t *testing.T, to string, pattern *regexp.Regexp) string {
+func (m *mailbox) awaitEmail(t *testing.T, to string, pattern *regexp.Regexp) string {
 	t.Helper()
 	found := ""
 	eventually(t, "an email to "+to, func() bool {
@@ -159,11 +159,11 @@ func (c *secretCollector) rotateClientSecret(t *testing.T) {
 		} `json:"connections"`
 	}
 	path := "/organizations/" + c.org.ID + "/connections"
-	if err := c.Admin(t.Context(), c.Nodes[0], http.MethodGet, path, nil, &list); err != nil || len(list.Connections) != 1 {
+	if err := c.CallAdmin(t.Context(), c.Nodes[0], http.MethodGet, path, nil, &list); err != nil || len(list.Connections) != 1 {
 		t.Fatalf("connections %v, %v", list, err)
 	}
 	path += "/" + list.Connections[0].ID + "/secret"
-	if err := c.Admin(t.Context(), c.Nodes[2], http.MethodPost, path, map[string]any{"client_secret": rotated},
+	if err := c.CallAdmin(t.Context(), c.Nodes[2], http.MethodPost, path, map[string]any{"client_secret": rotated},
 		nil); err != nil {
 		t.Fatal(err)
 	}
@@ -181,7 +181,7 @@ func (c *secretCollector) signInToApplication(t *testing.T, browser *oidctest.Br
 		Secret string `json:"client_secret"`
 	}
 	body := map[string]any{"name": "Shop", "redirect_uris": []string{callback}}
-	if err := c.Admin(t.Context(), c.Nodes[0], http.MethodPost, "/applications", body, &app); err != nil || app.Secret == "" {
+	if err := c.CallAdmin(t.Context(), c.Nodes[0], http.MethodPost, "/applications", body, &app); err != nil || app.Secret == "" {
 		t.Fatalf("%+v, %v", app, err)
 	}
 	c.record("application's secret", app.Secret)
@@ -226,7 +226,7 @@ func (c *secretCollector) signInToApplication(t *testing.T, browser *oidctest.Br
 		tokens.Access, "", nil); err != nil || status != http.StatusOK {
 		t.Errorf("userinfo: %d %s, %v", status, raw, err)
 	}
-	if err := c.Admin(t.Context(), c.Nodes[1], http.MethodPost, "/applications/"+app.ID+"/rotate-secret",
+	if err := c.CallAdmin(t.Context(), c.Nodes[1], http.MethodPost, "/applications/"+app.ID+"/rotate-secret",
 		map[string]any{}, &app); err != nil {
 		t.Fatal(err)
 	}
@@ -259,11 +259,11 @@ func (c *secretCollector) enrollPasskeys(t *testing.T) {
 	const root, glass = "root-canary@acme.example", "glass-canary@acme.example"
 	body := map[string]any{"root": map[string]any{"email": root}, "break_glass": []string{glass}}
 	organization := "/organizations/" + c.org.ID
-	if err := c.Admin(t.Context(), c.Nodes[0], http.MethodPatch, organization, body, nil); err != nil {
+	if err := c.CallAdmin(t.Context(), c.Nodes[0], http.MethodPatch, organization, body, nil); err != nil {
 		t.Fatal(err)
 	}
 	for address, loginPath := range map[string]string{root: "/login/local", glass: "/login/emergency"} {
-		link := c.inbox.await(t, address, enrollmentLink)
+		link := c.inbox.awaitEmail(t, address, enrollmentLink)
 		c.record("enrollment link", strings.TrimPrefix(link, "/login/setup/"))
 		key := &localtest.Authenticator{Origin: c.loginOrigin(), Domain: "localhost"}
 		browser := oidctest.NewBrowser(nil)
@@ -277,7 +277,7 @@ func (c *secretCollector) enrollPasskeys(t *testing.T) {
 		for _, code := range codes {
 			c.record("recovery code", code[1])
 		}
-		resp := c.signInLocally(t, browser, loginPath, key, codes[0][1], address)
+		resp := c.signInWithoutIdP(t, browser, loginPath, key, codes[0][1], address)
 		if resp.StatusCode != http.StatusSeeOther ||
 			!strings.Contains(strings.Join(resp.Header.Values("Set-Cookie"), "\n"), "domicile_session") {
 			t.Errorf("%s: %d, and no session", loginPath, resp.StatusCode)
@@ -285,9 +285,9 @@ func (c *secretCollector) enrollPasskeys(t *testing.T) {
 	}
 }
 
-// signInLocally signs in without the identity provider. The root user uses a passkey. A break-glass account uses a
+// signInWithoutIdP signs in without the identity provider. The root user uses a passkey. A break-glass account uses a
 // recovery code and an emailed code.
-func (c *secretCollector) signInLocally(
+func (c *secretCollector) signInWithoutIdP(
 	t *testing.T, browser *oidctest.Browser, loginPath string, key *localtest.Authenticator, recovery, address string,
 ) *http.Response {
 	t.Helper()
@@ -297,7 +297,7 @@ func (c *secretCollector) signInLocally(
 		return resp
 	}
 	c.requestPage(t, browser, loginPath+"/recovery", url.Values{"email": {address}, "recovery": {recovery}})
-	code := c.inbox.await(t, address, emailCode)
+	code := c.inbox.awaitEmail(t, address, emailCode)
 	c.record("emailed code", code)
 	c.record("emailed code without spaces", strings.ReplaceAll(code, " ", ""))
 	resp, _ := c.requestPage(t, browser, loginPath+"/code", url.Values{"code": {code}})

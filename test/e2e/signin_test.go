@@ -19,7 +19,7 @@ func TestSignIn_worksAcrossNodes(t *testing.T) {
 	ada := newIdPUser("ada", "Ada Byron")
 	mallory := newIdPUser("mallory", "Mallory")
 	f := newFixture(t, r, ada, mallory)
-	id := f.provision(t, r.Nodes[1], ada)
+	id := f.provisionUser(t, r.Nodes[1], ada)
 
 	browser, resp := f.signIn(t, r.Nodes[0], r.Nodes[2], ada)
 	if resp.StatusCode != http.StatusOK {
@@ -83,7 +83,7 @@ func (f *fixture) listSignIns(t *testing.T, node *region.Node, query string) []m
 	var resp struct {
 		Rows []map[string]any `json:"sign_ins"`
 	}
-	if err := f.Admin(t.Context(), node, http.MethodGet, "/organizations/"+f.org.ID+"/sign-ins?"+query, nil,
+	if err := f.CallAdmin(t.Context(), node, http.MethodGet, "/organizations/"+f.org.ID+"/sign-ins?"+query, nil,
 		&resp); err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +96,7 @@ func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
 	change := map[string]any{"break_glass": []string{"glass@acme.example"}}
-	if err := r.Admin(t.Context(), r.Nodes[0], http.MethodPatch, "/organizations/"+f.org.ID, change, nil); err != nil {
+	if err := r.CallAdmin(t.Context(), r.Nodes[0], http.MethodPatch, "/organizations/"+f.org.ID, change, nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, email := range []string{"outsider@acme.example", "glass@acme.example"} {
@@ -129,12 +129,12 @@ func TestSignIn_deletionEndsSessions(t *testing.T) {
 	r := startRegion(t, nil)
 	grace := newIdPUser("grace", "Grace")
 	f := newFixture(t, r, grace)
-	id := f.provision(t, r.Nodes[0], grace)
+	id := f.provisionUser(t, r.Nodes[0], grace)
 	browser, resp := f.signIn(t, r.Nodes[0], r.Nodes[1], grace)
 	if resp.StatusCode != http.StatusOK {
 		t.Fatalf("the sign-in ended with status %d", resp.StatusCode)
 	}
-	if status, resp := f.scim(t, r.Nodes[2], http.MethodDelete, "/Users/"+id, nil); status != http.StatusNoContent {
+	if status, resp := f.callSCIM(t, r.Nodes[2], http.MethodDelete, "/Users/"+id, nil); status != http.StatusNoContent {
 		t.Fatalf("delete: status %d: %v", status, resp)
 	}
 	for _, node := range r.Nodes {

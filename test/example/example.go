@@ -33,7 +33,7 @@ type Application struct {
 func BuildGo(t *testing.T) Application {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "app")
-	check(t, region.Run(t.Context(), "go", "build", "-C", filepath.Join(Dir, "app"), "-o", binary))
+	requireNoError(t, region.Run(t.Context(), "go", "build", "-C", filepath.Join(Dir, "app"), "-o", binary))
 	return Application{"app", "/callback", []string{binary}}
 }
 
@@ -47,34 +47,34 @@ func StartDatabase(t *testing.T, extraSQL ...string) string {
 func StartServer(t *testing.T, extraSQL ...string) *postgres.Server {
 	t.Helper()
 	server, err := postgres.New(t.Context())
-	check(t, err)
+	requireNoError(t, err)
 	t.Cleanup(func() { _ = server.Close() })
 	db, err := pgx.Connect(t.Context(), server.URL("postgres", "postgres"))
-	check(t, err)
+	requireNoError(t, err)
 	defer db.Close(t.Context())
 	var statements []string
 	for _, file := range []string{"users.sql", "link.sql"} {
 		text, err := os.ReadFile(filepath.Join(Dir, file))
-		check(t, err)
+		requireNoError(t, err)
 		statements = append(statements, string(text))
 	}
 	_, err = db.Exec(t.Context(), strings.Join(append(statements, extraSQL...), ";\n"))
-	check(t, err)
+	requireNoError(t, err)
 	return server
 }
 
 // Start registers the application through a region's operator API, runs it until the test ends, and returns its URL.
 func (a Application) Start(t *testing.T, operator region.API, database string) string {
 	t.Helper()
-	free, err := port.Free(1)
-	check(t, err)
+	free, err := port.FreeAddresses(1)
+	requireNoError(t, err)
 	_, number, _ := net.SplitHostPort(free[0])
 	address := "http://localhost:" + number // Next.js rewrites 127.0.0.1 to localhost
 	var registered struct {
 		ID     string `json:"id"`
 		Secret string `json:"client_secret"`
 	}
-	check(t, operator.Do(t.Context(), http.MethodPost, "/applications", map[string]any{
+	requireNoError(t, operator.Do(t.Context(), http.MethodPost, "/applications", map[string]any{
 		"name": a.Name, "refresh_tokens": true, "redirect_uris": []string{address + a.Callback},
 		"post_logout_redirect_uris": []string{address + "/"},
 	}, &registered))
@@ -87,7 +87,7 @@ func (a Application) Start(t *testing.T, operator region.API, database string) s
 		"APP_CLIENT_ID="+registered.ID,
 		"APP_CLIENT_SECRET="+registered.Secret, "APP_URL="+address, "APP_SECRET="+seal.RandomText(32), "PORT="+number,
 		"DATABASE_URL="+database)
-	check(t, process.Start())
+	requireNoError(t, process.Start())
 	t.Cleanup(func() { _ = process.Wait() })
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		if conn, err := net.Dial("tcp", free[0]); err == nil {
@@ -99,7 +99,7 @@ func (a Application) Start(t *testing.T, operator region.API, database string) s
 	}
 }
 
-func check(t *testing.T, err error) {
+func requireNoError(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

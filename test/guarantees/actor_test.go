@@ -47,7 +47,7 @@ func (sc *stepContext) findOrCreateCredential(name string, create func(*stepCont
 			return &c.actor
 		}
 	}
-	if c := create(sc.newSubstep().as(operator)); c != nil {
+	if c := create(sc.newSubstep().withActor(operator)); c != nil {
 		return &c.actor
 	}
 	return nil
@@ -98,7 +98,7 @@ func (sc *stepContext) chooseActor(row api.Spec) *actor {
 
 // signedInActor returns an actor for a signed-in user with the given role, or nil if no such user can sign in.
 func (sc *stepContext) signedInActor(role string) *actor {
-	user := pick(sc, sc.now.where("user", has("role", role), isNot("source", "root"))...)
+	user := pick(sc, sc.now.filter("user", fieldIs("role", role), fieldIsNot("source", "root"))...)
 	if user == nil || sc.deleted {
 		return nil
 	}
@@ -108,7 +108,7 @@ func (sc *stepContext) signedInActor(role string) *actor {
 			return nil
 		}
 	}
-	role = sc.now.find("user", id).str("role")
+	role = sc.now.find("user", id).getString("role")
 	isOwner := role == "owner"
 	return &actor{
 		name: role + " " + sc.names[id], browser: sc.browsers[id], organization: sc.organization,
@@ -118,7 +118,7 @@ func (sc *stepContext) signedInActor(role string) *actor {
 
 // sessionUser returns the ID of the browser's signed-in user, or "" if the browser has no session.
 func (w *world) sessionUser(o *organization, browser *oidctest.Browser) string {
-	return w.send(o.region, &actor{browser: browser}, http.MethodGet, api.Base+"/session", nil).json().object("user").id()
+	return w.send(o.region, &actor{browser: browser}, http.MethodGet, api.Base+"/session", nil).decodeJSON().getObject("user").id()
 }
 
 // signIn signs a user in through the identity provider. It returns the user ID, or "" if the sign-in fails.
@@ -130,7 +130,7 @@ func (sc *stepContext) signIn(email string) (id string) {
 	browser := oidctest.NewBrowser(sc.world)
 	browser.StopAt = func(next *url.URL) bool { return next.Path == "/" }
 	// A sign-in can create an owner through the default role, just as provisioning can.
-	sc.as(&actor{name: "browser", browser: browser, mayChangeOwners: true})
+	sc.withActor(&actor{name: "browser", browser: browser, mayChangeOwners: true})
 	sc.perform("sign-in", "sign in as "+email, nil, func() response {
 		started := sc.postForm(browser, "/login/start", url.Values{"email": {email}, "return_to": {"/"}})
 		location := started.Header.Get("Location")
@@ -170,12 +170,12 @@ func (sc *stepContext) fetchClaims(browser *oidctest.Browser) []byte {
 	if code == "" {
 		return nil
 	}
-	tokens := sc.require(readResponse(sc.postForm(oidctest.NewBrowser(sc.world), "/oidc/token", url.Values{
+	tokens := sc.requireSuccess(readResponse(sc.postForm(oidctest.NewBrowser(sc.world), "/oidc/token", url.Values{
 		"grant_type": {"authorization_code"}, "code": {code}, "code_verifier": {verifier},
 		"client_id": query["client_id"], "redirect_uri": query["redirect_uri"],
-	}), nil)).json()
+	}), nil)).decodeJSON()
 	payload := must(io.ReadAll(base64.NewDecoder(base64.RawURLEncoding,
-		strings.NewReader(strings.Split(tokens.str("id_token"), ".")[1]))))
-	userinfo := sc.require(sc.send(sc.region, &actor{token: tokens.str("access_token")}, http.MethodGet, "/oidc/userinfo", nil))
+		strings.NewReader(strings.Split(tokens.getString("id_token"), ".")[1]))))
+	userinfo := sc.requireSuccess(sc.send(sc.region, &actor{token: tokens.getString("access_token")}, http.MethodGet, "/oidc/userinfo", nil))
 	return bytes.Join([][]byte{payload, userinfo.body}, nil)
 }

@@ -29,11 +29,11 @@ func (t *transition) checkErasure() {
 	}
 	values := map[string]string{}
 	for _, user := range slices.Concat(t.before.allUsers(), t.after.allUsers()) {
-		values[user.id()] += t.before.facts[fact{"user", user.id(), "attributes"}] + user.str("display_name") +
-			user.str("user_name") + primaryEmail(user)
+		values[user.id()] += t.before.facts[fact{"user", user.id(), "attributes"}] + user.getString("display_name") +
+			user.getString("user_name") + primaryEmail(user)
 	}
 	for _, link := range t.after.resources["link"] {
-		values[link.str("user")] += link.str("subject")
+		values[link.getString("user")] += link.getString("subject")
 	}
 	for _, p := range t.people {
 		marker := p.marker()
@@ -72,7 +72,7 @@ func (t *transition) checkExports(marker string) {
 		if row.ID == do.ListEvents.ID || row.ID == do.Region.ListEvents.ID {
 			query = "?after=oldest&page_size=1000&logs=true"
 		}
-		body := t.require(t.send(t.region, operator, http.MethodGet, operationPath(row, t.id)+query, nil)).body
+		body := t.requireSuccess(t.send(t.region, operator, http.MethodGet, operationPath(row, t.id)+query, nil)).body
 		if i := bytes.Index(body, []byte(marker)); i >= 0 {
 			t.fail(erasure, row.ID+" returns data of an erased person", "%s", body[max(0, i-300):min(len(body), i+100)])
 		}
@@ -82,24 +82,24 @@ func (t *transition) checkExports(marker string) {
 // listedAttributes are the attributes that the mirrors and applications are configured to receive.
 var listedAttributes = []string{"title", "custom"}
 
-// discloses reports whether an attribute should be sent to recipients that are configured to receive listedAttributes.
-func (o *organization) discloses(name string) bool {
-	withheld := o.now.record().strs("withheld_attributes")
+// isDisclosed reports whether an attribute should be sent to recipients that are configured to receive listedAttributes.
+func (o *organization) isDisclosed(name string) bool {
+	withheld := o.now.record().getStrings("withheld_attributes")
 	if strings.HasPrefix(name, "urn:") {
 		return !slices.Contains(withheld, name) && !slices.Contains(withheld, "custom")
 	}
 	return name == "title" && !slices.Contains(withheld, name)
 }
 
-// checkWithheld checks that no withheld attribute was sent to a recipient. Attributes can be recognized in the received
+// checkWithheldAttributes checks that no withheld attribute was sent to a recipient. Attributes can be recognized in the received
 // data, because each value starts with the attribute's name.
-func (w *world) checkWithheld(o *organization, recipient string, received []byte) {
+func (w *world) checkWithheldAttributes(o *organization, recipient string, received []byte) {
 	for name, prefix := range map[string]string{"title": "title.", schemaURN + ":a0": "a0."} {
 		if !bytes.Contains(received, []byte(prefix+o.markerPrefix())) {
 			continue
 		}
 		w.succeeded["disclosure to "+recipient]++
-		if !o.deleted && !o.discloses(name) {
+		if !o.deleted && !o.isDisclosed(name) {
 			w.fail(withholding, recipient+" got a withheld attribute", "%s of %s", name, o.slug)
 		}
 	}

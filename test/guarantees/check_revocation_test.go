@@ -51,13 +51,13 @@ func (t *transition) checkRevocations() {
 
 func (t *transition) checkSettings() {
 	before, after := t.before.record(), t.after.record()
-	for _, name := range before.strs("withheld_attributes") {
-		if !slices.Contains(after.strs("withheld_attributes"), name) && !t.wasChosen("withheld_attributes") &&
+	for _, name := range before.getStrings("withheld_attributes") {
+		if !slices.Contains(after.getStrings("withheld_attributes"), name) && !t.wasChosen("withheld_attributes") &&
 			!t.wasChosen("withheld_attributes:"+name) {
 			t.fail(revocations, "a withheld attribute is disclosed again", "%s", name)
 		}
 	}
-	if before.object("sign_in").getBool("require_sso") && !after.object("sign_in").getBool("require_sso") &&
+	if before.getObject("sign_in").getBool("require_sso") && !after.getObject("sign_in").getBool("require_sso") &&
 		!t.wasChosen("sign_in.require_sso") {
 		t.fail(revocations, "single sign-on is no longer required", "%s", t.slug)
 	}
@@ -66,7 +66,7 @@ func (t *transition) checkSettings() {
 	}
 	old := t.before.find("schema", schemaURN)
 	current := t.after.find("schema", schemaURN)
-	if current != nil && len(current.objects("attributes")) < len(old.objects("attributes")) && !t.deletedWithoutCopy {
+	if current != nil && len(current.getObjects("attributes")) < len(old.getObjects("attributes")) && !t.deletedWithoutCopy {
 		t.fail(revocations, "a schema has lost an attribute", "%s", encode(current))
 	}
 }
@@ -88,11 +88,11 @@ func (t *transition) checkRevokedSecrets() {
 	}
 }
 
-// rotate records a new secret of a webhook or connection. Earlier secrets may stay valid until retire is called.
-func (m *model) rotate(id, secret string) { m.secrets[id] = append(m.secrets[id], secret) }
+// recordNewSecret records a new secret of a webhook or connection. Earlier secrets may stay valid until retire is called.
+func (m *model) recordNewSecret(id, secret string) { m.secrets[id] = append(m.secrets[id], secret) }
 
-// retire records that only the newest secret of a webhook or connection is valid.
-func (m *model) retire(id string) {
+// retireOldSecrets records that only the newest secret of a webhook or connection is valid.
+func (m *model) retireOldSecrets(id string) {
 	for len(m.secrets[id]) > 1 {
 		m.retired[m.secrets[id][0]] = id
 		m.secrets[id] = m.secrets[id][1:]

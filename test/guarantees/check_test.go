@@ -53,8 +53,8 @@ type transition struct {
 
 func (t *transition) wasChosen(name string) bool { return slices.Contains(t.chosen, name) }
 
-// check observes all organizations, checks the guarantees, and updates the model.
-func (w *world) check(a *action) {
+// checkGuarantees observes all organizations, checks the guarantees, and updates the model.
+func (w *world) checkGuarantees(a *action) {
 	if a.response.status >= 500 {
 		w.fail(availability, "a request caused an internal error", "%s", a.response.body)
 	}
@@ -96,7 +96,7 @@ func (w *world) check(a *action) {
 
 // checkResponse checks that the caller did not act in another organization or receive another organization's data.
 func (w *world) checkResponse(a *action) {
-	if own := a.actor.organization; own != nil && own != a.target && a.response.ok() {
+	if own := a.actor.organization; own != nil && own != a.target && a.response.isSuccess() {
 		w.fail(isolation, "a caller acted in another organization", "%s of %s", a.actor.name, own.slug)
 	}
 	for _, o := range w.organizations {
@@ -121,7 +121,7 @@ func (t *transition) checkUntouched() {
 func (t *transition) checkRemovedUsers() {
 	if user := t.before.find("user", t.removed); user != nil {
 		t.removedEmails[user.id()] = primaryEmail(user)
-		if slices.ContainsFunc(t.before.where("user", has("active", true), isNot("id", user.id())),
+		if slices.ContainsFunc(t.before.filter("user", fieldIs("active", true), fieldIsNot("id", user.id())),
 			hasEmail(primaryEmail(user))) {
 			t.removedEmails[user.id()] = "" // Another active user has the same address and keeps access.
 		}
@@ -138,13 +138,13 @@ func (t *transition) checkRemovedUsers() {
 			t.removedEmails[id], email = "", ""
 		}
 		if user := t.after.find("user", id); user.getBool("active") || hasMoreAccess(user, nil) ||
-			len(t.after.where("session", has("user", id))) > 0 {
+			len(t.after.filter("session", fieldIs("user", id))) > 0 {
 			t.fail(leavers, "a user whom the identity provider removed has access", "%s", encode(user))
 		}
 		if browser := t.browsers[id]; browser != nil && t.sessionUser(t.organization, browser) != "" {
 			t.fail(leavers, "the browser of a removed user is signed in", "%s", id)
 		}
-		if successors := t.after.where("user", has("active", true), hasEmail(email)); len(successors) > 0 {
+		if successors := t.after.filter("user", fieldIs("active", true), hasEmail(email)); len(successors) > 0 {
 			t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s", encode(successors))
 		}
 		if t.deletedWithoutCopy && t.after.find("user", id) == nil && t.after.find("deleted user", id) == nil {
@@ -173,7 +173,7 @@ func (t *transition) checkOwners() {
 		id := c.id
 		switch {
 		case c.kind == "link" && c.after == "":
-			id = t.before.find("link", c.id).str("user")
+			id = t.before.find("link", c.id).getString("user")
 		case c.kind != "user" && c.kind != "deleted user" || !slices.Contains(ownerFields, c.field):
 			continue
 		}
@@ -197,7 +197,7 @@ func (t *transition) checkOwners() {
 			t.inactiveOwners[user.id()] = true
 		}
 	}
-	if t.action.operation == do.ConsentToMove.ID && t.response.ok() && !t.actor.mayConsent {
+	if t.action.operation == do.ConsentToMove.ID && t.response.isSuccess() && !t.actor.mayConsent {
 		t.fail(owners, "consent to a move was given without an owner", "%s", t.actor.name)
 	}
 }

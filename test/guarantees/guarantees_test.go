@@ -104,8 +104,8 @@ func run(t *testing.T, level uint64, steps []step) (r result) {
 	return r
 }
 
-// shorten minimizes a failing sequence. It removes steps as long as the sequence still reproduces the same violation.
-func shorten(t *testing.T, steps []step, failed result) result {
+// minimizeSteps minimizes a failing sequence. It removes steps as long as the sequence still reproduces the same violation.
+func minimizeSteps(t *testing.T, steps []step, failed result) result {
 	steps = steps[:failed.steps]
 	for size := len(steps) / 2; size > 0; size /= 2 {
 		for i := 0; i+size <= len(steps); {
@@ -168,7 +168,7 @@ func TestGuarantees(t *testing.T) {
 				steps := generateSteps(seed)
 				if r := run(t, command.MaxLevel, steps); total.add(r) {
 					if *shortenFailures {
-						r = shorten(t, steps, r)
+						r = minimizeSteps(t, steps, r)
 					}
 					t.Errorf("seed %d breaks the guarantee %s\n%s\n  %s", seed, r.violation.signature(),
 						r.violation.detail, strings.Join(r.trace, "\n  "))

@@ -9,26 +9,26 @@ import (
 // that are added later.
 type object map[string]any
 
-func (o object) str(name string) string {
+func (o object) getString(name string) string {
 	text, _ := o[name].(string)
 	return text
 }
 
-func (o object) id() string { return o.str("id") }
+func (o object) id() string { return o.getString("id") }
 
 func (o object) getBool(name string) bool { return o[name] == true }
 
-func (o object) number(name string) int {
+func (o object) getInt(name string) int {
 	number, _ := o[name].(float64)
 	return int(number)
 }
 
-func (o object) object(name string) object {
+func (o object) getObject(name string) object {
 	inner, _ := o[name].(map[string]any)
 	return inner
 }
 
-func (o object) objects(name string) (all []object) {
+func (o object) getObjects(name string) (all []object) {
 	list, _ := o[name].([]any)
 	for _, element := range list {
 		all = append(all, element.(map[string]any))
@@ -36,7 +36,7 @@ func (o object) objects(name string) (all []object) {
 	return all
 }
 
-func (o object) strs(name string) (all []string) {
+func (o object) getStrings(name string) (all []string) {
 	list, _ := o[name].([]any)
 	for _, element := range list {
 		all = append(all, element.(string))
@@ -52,18 +52,18 @@ type response struct {
 	body   []byte
 }
 
-func (r response) ok() bool { return r.status/100 == 2 }
+func (r response) isSuccess() bool { return r.status/100 == 2 }
 
-// json decodes the body. It returns nil if the body is not a JSON object.
-func (r response) json() (o object) {
+// decodeJSON decodes the body. It returns nil if the body is not a JSON object.
+func (r response) decodeJSON() (o object) {
 	_ = json.Unmarshal(r.body, &o)
 	return o
 }
 
-// lines decodes a body with one JSON object on each line.
-func (r response) lines() (all []object) {
+// decodeJSONLines decodes a body with one JSON object on each line.
+func (r response) decodeJSONLines() (all []object) {
 	for line := range bytes.Lines(r.body) {
-		all = append(all, response{body: line}.json())
+		all = append(all, response{body: line}.decodeJSON())
 	}
 	return all
 }

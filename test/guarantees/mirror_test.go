@@ -17,10 +17,10 @@ type mirror struct {
 
 // connect creates a new API key for the mirror. The mirror keeps its cursor.
 func (m *mirror) connect(w *world, r *region) {
-	key := w.admin(r, do.CreateKey.Spec, object{
+	key := w.doAsOperator(r, do.CreateKey.Spec, object{
 		"name": "Mirror", "rights": []string{"events:read", "people:read"}, "attributes": listedAttributes,
-	}).json()
-	m.keyID, m.key = key.id(), actor{token: key.str("key")}
+	}).decodeJSON()
+	m.keyID, m.key = key.id(), actor{token: key.getString("key")}
 	if m.copies == nil {
 		m.copies = map[string]map[fact]string{}
 	}
@@ -35,7 +35,7 @@ func (w *world) compareMirrors() {
 			m.connect(w, r)
 		}
 		w.trace = append(w.trace, "the mirror of "+r.ID+" reads the feed")
-		for m.read(w, r) {
+		for m.readPage(w, r) {
 		}
 		copies := maps.Clone(m.copies)
 		for _, o := range w.organizations {
@@ -47,8 +47,8 @@ func (w *world) compareMirrors() {
 					"changes from the region to the mirror: %v", differences)
 			}
 			delete(copies, o.id)
-			w.checkWithheld(o, "a key",
-				w.require(w.send(r, &m.key, http.MethodGet, operationPath(do.ListUsers.Spec, o.id), nil)).body)
+			w.checkWithheldAttributes(o, "a key",
+				w.requireSuccess(w.send(r, &m.key, http.MethodGet, operationPath(do.ListUsers.Spec, o.id), nil)).body)
 		}
 		if len(copies) > 0 {
 			w.fail(feed, "the mirror has an organization that the region lacks", "%v", copies)
@@ -56,21 +56,21 @@ func (w *world) compareMirrors() {
 	}
 }
 
-// read reads and applies one page of events. If the cursor has expired, it applies a snapshot instead. It reports
+// readPage reads and applies one page of events. If the cursor has expired, it applies a snapshot instead. It reports
 // whether there may be more events.
-func (m *mirror) read(w *world, r *region) bool {
+func (m *mirror) readPage(w *world, r *region) bool {
 	page := w.send(r, &m.key, http.MethodGet, do.Region.ListEvents.Path+"?after="+url.QueryEscape(m.cursor), nil)
-	events := page.json().objects("events")
-	next := page.json().str("next")
+	events := page.decodeJSON().getObjects("events")
+	next := page.decodeJSON().getString("next")
 	if page.status == http.StatusGone {
 		page = w.send(r, &m.key, http.MethodGet, do.Region.GetSnapshot.Path, nil)
-		events = page.lines()
+		events = page.decodeJSONLines()
 		events, next = events[:len(events)-1], events[len(events)-1].id()
 		clear(m.copies)
 	}
-	w.require(page)
+	w.requireSuccess(page)
 	for _, o := range w.organizations {
-		w.checkWithheld(o, "the feed", page.body)
+		w.checkWithheldAttributes(o, "the feed", page.body)
 	}
 	for _, event := range events {
 		m.apply(event)
@@ -82,9 +82,9 @@ func (m *mirror) read(w *world, r *region) bool {
 
 // apply applies an event as described in docs/events.md.
 func (m *mirror) apply(event object) {
-	organization := event.str("organization")
-	user := event.object("user")
-	team := event.object("team")
+	organization := event.getString("organization")
+	user := event.getObject("user")
+	team := event.getObject("team")
 	if m.copies[organization] == nil {
 		m.copies[organization] = map[fact]string{}
 	}
@@ -92,7 +92,7 @@ func (m *mirror) apply(event object) {
 	remove := func(id string) {
 		maps.DeleteFunc(facts, func(f fact, _ string) bool { return f.id == id || f.field == id })
 	}
-	switch event.str("type") {
+	switch event.getString("type") {
 	case "organization.created", "organization.updated":
 		putOrganization(facts, event)
 	case "organization.deleted", "organization.moved":
@@ -104,42 +104,42 @@ func (m *mirror) apply(event object) {
 	case "role.changed":
 		putRoles(facts, user.id(), event)
 	case "team.created", "team.updated":
-		facts[fact{"team", team.id(), "name"}] = team.str("name")
+		facts[fact{"team", team.id(), "name"}] = team.getString("name")
 	case "team.deleted":
 		remove(team.id())
 	case "team.member.added", "team.member.changed":
-		facts[fact{"membership", user.id(), team.id()}] = event.str("role")
+		facts[fact{"membership", user.id(), team.id()}] = event.getString("role")
 	case "team.member.removed":
 		delete(facts, fact{"membership", user.id(), team.id()})
 	case "connection.created", "connection.updated":
 		facts[fact{
-			"connection", event.object("connection").id(), "enabled",
-		}] = encode(event.object("connection").getBool("enabled"))
+			"connection", event.getObject("connection").id(), "enabled",
+		}] = encode(event.getObject("connection").getBool("enabled"))
 	case "connection.deleted":
-		remove(event.object("connection").id())
+		remove(event.getObject("connection").id())
 	}
 }
 
 func putOrganization(facts map[fact]string, organization object) {
-	facts[fact{"organization", "", "name"}] = organization.str("name")
+	facts[fact{"organization", "", "name"}] = organization.getString("name")
 	facts[fact{"organization", "", "suspended"}] = encode(organization.getBool("suspended"))
 }
 
 func putUser(facts map[fact]string, user object) {
 	for _, field := range []string{"user_name", "display_name", "source", "external_id", "reference_id"} {
-		facts[fact{"user", user.id(), field}] = user.str(field)
+		facts[fact{"user", user.id(), field}] = user.getString(field)
 	}
-	facts[fact{"user", user.id(), "emails"}] = encode(user.strs("emails"))
+	facts[fact{"user", user.id(), "emails"}] = encode(user.getStrings("emails"))
 	facts[fact{"user", user.id(), "active"}] = encode(user.getBool("active"))
 	facts[fact{"user", user.id(), "attributes"}] = ""
-	if attributes := user.object("attributes"); len(attributes) > 0 {
+	if attributes := user.getObject("attributes"); len(attributes) > 0 {
 		facts[fact{"user", user.id(), "attributes"}] = encode(attributes)
 	}
 }
 
 func putRoles(facts map[fact]string, user string, from object) {
-	facts[fact{"user", user, "role"}], facts[fact{"user", user, "roles"}] = from.str("role"), ""
-	if roles := from.strs("roles"); len(roles) > 0 {
+	facts[fact{"user", user, "role"}], facts[fact{"user", user, "roles"}] = from.getString("role"), ""
+	if roles := from.getStrings("roles"); len(roles) > 0 {
 		facts[fact{"user", user, "roles"}] = encode(roles)
 	}
 }
@@ -151,16 +151,16 @@ func (o *organization) expectedMirrorFacts() map[fact]string {
 	for _, user := range o.now.resources["user"] {
 		disclosed := maps.Clone(user)
 		attributes := maps.Clone(user["attributes"].(map[string]any))
-		maps.DeleteFunc(attributes, func(name string, _ any) bool { return !o.discloses(name) })
+		maps.DeleteFunc(attributes, func(name string, _ any) bool { return !o.isDisclosed(name) })
 		disclosed["attributes"] = attributes
 		putUser(facts, disclosed)
 		putRoles(facts, user.id(), user)
-		for team, role := range user.object("teams") {
+		for team, role := range user.getObject("teams") {
 			facts[fact{"membership", user.id(), team}] = role.(string)
 		}
 	}
 	for _, team := range o.now.resources["team"] {
-		facts[fact{"team", team.id(), "name"}] = team.str("name")
+		facts[fact{"team", team.id(), "name"}] = team.getString("name")
 	}
 	for _, connection := range o.now.resources["connection"] {
 		facts[fact{"connection", connection.id(), "enabled"}] = encode(connection.getBool("enabled"))

@@ -65,37 +65,37 @@ func (w *world) observe(o *organization) *observation {
 	}
 	seen := &observation{resources: map[string][]object{}, facts: map[fact]string{}, access: map[string][]byte{}}
 	for _, list := range observedKinds {
-		body := w.admin(o.region, list.row, nil, o.id).json()
+		body := w.doAsOperator(o.region, list.row, nil, o.id).decodeJSON()
 		if list.field == "" {
 			body["id"] = cmp.Or(body.id(), list.kind)
 			seen.resources[list.kind] = []object{body}
 		} else {
-			seen.resources[list.kind] = body.objects(list.field)
+			seen.resources[list.kind] = body.getObjects(list.field)
 			slices.SortStableFunc(seen.resources[list.kind], compareWithoutIDs)
 		}
 	}
-	seen.record()["withheld_attributes"] = sortedArray(seen.record().strs("withheld_attributes"))
+	seen.record()["withheld_attributes"] = sortedArray(seen.record().getStrings("withheld_attributes"))
 	for _, connection := range seen.resources["connection"] {
 		delete(connection, "name") // The name is generated, and contains a number that depends on the other connections.
 	}
 	for _, user := range seen.resources["user"] {
 		teams, attributes := map[string]any{}, map[string]any{}
-		access := w.admin(o.region, do.GetUserAccess.Spec, nil, o.id, user.id())
+		access := w.doAsOperator(o.region, do.GetUserAccess.Spec, nil, o.id, user.id())
 		seen.access[user.id()] = access.body
-		for _, team := range access.json().objects("teams") {
+		for _, team := range access.decodeJSON().getObjects("teams") {
 			teams[team.id()] = team["role"]
 		}
-		for _, attribute := range w.admin(o.region, do.ListUserAttributes.Spec, nil, o.id,
-			user.id()).json().objects("attributes") {
-			attributes[attribute.str("name")] = attribute["value"]
+		for _, attribute := range w.doAsOperator(o.region, do.ListUserAttributes.Spec, nil, o.id,
+			user.id()).decodeJSON().getObjects("attributes") {
+			attributes[attribute.getString("name")] = attribute["value"]
 		}
 		user["teams"], user["attributes"] = teams, attributes
 	}
 	for kind, resources := range seen.resources {
 		for _, resource := range resources {
-			resource["id"] = cmp.Or(resource.id(), resource.str("name"))
-			o.names[resource.id()] = cmp.Or(resource.str("user_name"), resource.str("client_id"), resource.str("slug"),
-				resource.str("name"), resource.str("display_name"), kind)
+			resource["id"] = cmp.Or(resource.id(), resource.getString("name"))
+			o.names[resource.id()] = cmp.Or(resource.getString("user_name"), resource.getString("client_id"), resource.getString("slug"),
+				resource.getString("name"), resource.getString("display_name"), kind)
 			for field, value := range resource {
 				if !slices.Contains(volatileFields, field) {
 					seen.facts[fact{kind, resource.id(), field}] = encode(value)
@@ -109,7 +109,7 @@ func (w *world) observe(o *organization) *observation {
 // compareWithoutIDs compares resources while ignoring their random IDs, so that a seed always produces the same order.
 func compareWithoutIDs(a, b object) int {
 	for _, field := range []string{"created_at", "name", "client_id", "user_name", "display_name", "subject", "source"} {
-		if order := strings.Compare(a.str(field), b.str(field)); order != 0 {
+		if order := strings.Compare(a.getString(field), b.getString(field)); order != 0 {
 			return order
 		}
 	}
@@ -126,7 +126,7 @@ func sortedArray(set []string) (array []any) {
 
 func (o *observation) record() object { return o.resources["organization"][0] }
 
-func (o *observation) where(kind string, conditions ...func(object) bool) (found []object) {
+func (o *observation) filter(kind string, conditions ...func(object) bool) (found []object) {
 	for _, resource := range o.resources[kind] {
 		if !slices.ContainsFunc(conditions, func(holds func(object) bool) bool { return !holds(resource) }) {
 			found = append(found, resource)
@@ -163,16 +163,16 @@ func (o *observation) allUsers() []object {
 	return slices.Concat(o.resources["user"], o.resources["deleted user"])
 }
 
-func has(field string, value any) func(object) bool {
+func fieldIs(field string, value any) func(object) bool {
 	return func(o object) bool { return o[field] == value }
 }
 
-func isNot(field string, value any) func(object) bool {
+func fieldIsNot(field string, value any) func(object) bool {
 	return func(o object) bool { return o[field] != value }
 }
 
 func primaryEmail(user object) string {
-	return append(user.strs("emails"), "")[0]
+	return append(user.getStrings("emails"), "")[0]
 }
 
 // change is a fact that differs between two observations. A value is "" if the fact is absent.
@@ -205,16 +205,16 @@ var ranks = map[any]int{"member": 1, "administrator": 2, "owner": 3}
 // hasMoreAccess compares two versions of a user. It reports whether the first has a role or team membership that the
 // second lacks. Either may be nil.
 func hasMoreAccess(user, other object) bool {
-	for team, role := range user.object("teams") {
-		if ranks[role] > ranks[other.object("teams")[team]] {
+	for team, role := range user.getObject("teams") {
+		if ranks[role] > ranks[other.getObject("teams")[team]] {
 			return true
 		}
 	}
 	return ranks[user["role"]] > ranks[other["role"]] ||
-		slices.ContainsFunc(user.strs("roles"), func(role string) bool { return !slices.Contains(other.strs("roles"), role) })
+		slices.ContainsFunc(user.getStrings("roles"), func(role string) bool { return !slices.Contains(other.getStrings("roles"), role) })
 }
 
-// countWithMoreAccess returns the number of users who have more access in this observation than in the other one.
-func (o *observation) countWithMoreAccess(other *observation) int {
-	return len(o.where("user", func(user object) bool { return hasMoreAccess(user, other.find("user", user.id())) }))
+// countUsersWithMoreAccess returns the number of users who have more access in this observation than in the other one.
+func (o *observation) countUsersWithMoreAccess(other *observation) int {
+	return len(o.filter("user", func(user object) bool { return hasMoreAccess(user, other.find("user", user.id())) }))
 }

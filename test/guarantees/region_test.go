@@ -49,12 +49,12 @@ func (w *world) newRegion(description directory.Region) *region {
 	parts.Region, parts.Dev = description, true
 	parts.Identity = seal.Identity{Region: identity.Region, Cluster: identity.Cluster, Node: "node"}
 	parts.Logger = slog.New(slog.NewJSONHandler(&r.log, nil))
-	parts.Applications = parts.Providers.HTTP()
+	parts.Applications = parts.Providers.HTTPClient()
 	parts.SignIn = &http.Client{Transport: roundTripper(func(request *http.Request) (*http.Response, error) {
 		if _, secret, ok := request.BasicAuth(); ok {
 			w.recordClientSecret(secret)
 		}
-		return parts.Providers.HTTP().Transport.RoundTrip(request)
+		return parts.Providers.HTTPClient().Transport.RoundTrip(request)
 	})}
 	parts.Backups = &backup.Store{
 		Location: r.location, Identity: parts.Identity, Open: func(file io.Reader) (io.Reader, error) { return file, nil },
@@ -73,19 +73,19 @@ func (r *region) serve(request *http.Request) *http.Response {
 	incoming.Header, incoming.RequestURI = request.Header, request.URL.RequestURI()
 	incoming.ContentLength = request.ContentLength
 	recorder := httptest.NewRecorder()
-	r.handler.ServeHTTP(withoutDeadlines{recorder}, incoming)
+	r.handler.ServeHTTP(noDeadlineRecorder{recorder}, incoming)
 	r.services.Recorder.Flush(request.Context())
 	r.services.SignIn.Flush(request.Context())
 	return recorder.Result()
 }
 
-// withoutDeadlines ignores the deadlines that download handlers set. A plain ResponseRecorder does not support
+// noDeadlineRecorder ignores the deadlines that download handlers set. A plain ResponseRecorder does not support
 // deadlines.
-type withoutDeadlines struct{ *httptest.ResponseRecorder }
+type noDeadlineRecorder struct{ *httptest.ResponseRecorder }
 
-func (withoutDeadlines) SetReadDeadline(time.Time) error { return nil }
+func (noDeadlineRecorder) SetReadDeadline(time.Time) error { return nil }
 
-func (withoutDeadlines) SetWriteDeadline(time.Time) error { return nil }
+func (noDeadlineRecorder) SetWriteDeadline(time.Time) error { return nil }
 
 // snapshot returns the entire state of the ledger as bytes.
 func (r *region) snapshot() []byte {

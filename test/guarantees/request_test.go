@@ -48,16 +48,16 @@ func readResponse(received *http.Response, err error) response {
 	return response{received.StatusCode, must(io.ReadAll(received.Body))}
 }
 
-// admin runs an operation as the operator without checking the guarantees. The operation must succeed.
-func (w *world) admin(r *region, row api.Spec, body any, ids ...string) response {
+// doAsOperator runs an operation as the operator without checking the guarantees. The operation must succeed.
+func (w *world) doAsOperator(r *region, row api.Spec, body any, ids ...string) response {
 	if row.Method != http.MethodGet {
 		w.succeeded[row.ID]++
 	}
-	return w.require(w.send(r, operator, row.Method, operationPath(row, ids...), body))
+	return w.requireSuccess(w.send(r, operator, row.Method, operationPath(row, ids...), body))
 }
 
-func (w *world) require(r response) response {
-	if !r.ok() {
+func (w *world) requireSuccess(r response) response {
+	if !r.isSuccess() {
 		w.fail(availability, "a valid request failed", "%d %s", r.status, r.body)
 	}
 	return r
@@ -92,7 +92,7 @@ func (w *world) newStepContext(seed uint64) *stepContext {
 		sc.organization = w.organizations[1]
 	}
 	if sc.deleted {
-		sc.restoreDeleted()
+		sc.restoreDeletedOrganization()
 	}
 	return sc
 }
@@ -115,7 +115,7 @@ func (sc *stepContext) pickResource(kind string, conditions ...func(object) bool
 	if sc.chance(3) {
 		from = pick(sc, sc.organizations...)
 	}
-	return pick(sc, from.now.where(kind, conditions...)...)
+	return pick(sc, from.now.filter(kind, conditions...)...)
 }
 
 // randomExpiry returns nil or an expiry time that is days in the future.
@@ -126,7 +126,7 @@ func (sc *stepContext) randomExpiry() any {
 	return nil
 }
 
-func (sc *stepContext) as(by *actor) *stepContext {
+func (sc *stepContext) withActor(by *actor) *stepContext {
 	sc.actor = by
 	return sc
 }
@@ -166,7 +166,7 @@ func (sc *stepContext) doWithQuery(row api.Spec, query string, body any, ids ...
 
 // perform calls the send function, records the action in the trace, and checks the guarantees.
 func (sc *stepContext) perform(operation, description string, body any, send func() response) response {
-	sc.advance(11 * time.Second) // Advance past the deadline of earlier commands, so that the ledger drops their results.
+	sc.advanceClock(11 * time.Second) // Advance past the deadline of earlier commands, so that the ledger drops their results.
 	a := sc.next
 	sc.next = action{}
 	sc.operation = operation
@@ -177,23 +177,23 @@ func (sc *stepContext) perform(operation, description string, body any, send fun
 		description += " " + encode(body)
 	}
 	line := len(sc.trace)
-	sc.trace = append(sc.trace, fmt.Sprintf("%s, %s: %.400s", sc.slug, a.actor.name, sc.withNames(description)))
+	sc.trace = append(sc.trace, fmt.Sprintf("%s, %s: %.400s", sc.slug, a.actor.name, sc.replaceIDsWithNames(description)))
 	a.response = send()
 	sc.trace[line] += fmt.Sprint(" → ", a.response.status)
-	if a.response.ok() {
+	if a.response.isSuccess() {
 		sc.succeeded[operation]++
 	} else {
 		a.chosen, a.removed = nil, ""
-		sc.trace[line] += fmt.Sprintf(" %.100s", a.response.json().str("detail"))
+		sc.trace[line] += fmt.Sprintf(" %.100s", a.response.decodeJSON().getString("detail"))
 	}
-	sc.check(&a)
+	sc.checkGuarantees(&a)
 	return a.response
 }
 
 var uuid = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 
-// withNames replaces the IDs in the text with names. Unlike IDs, names are the same in every run with the same seed.
-func (w *world) withNames(text string) string {
+// replaceIDsWithNames replaces the IDs in the text with names. Unlike IDs, names are the same in every run with the same seed.
+func (w *world) replaceIDsWithNames(text string) string {
 	return uuid.ReplaceAllStringFunc(text, func(id string) string {
 		for _, o := range w.organizations {
 			if name, ok := o.names[id]; ok {
@@ -208,5 +208,5 @@ func (w *world) fail(guarantee, rule, format string, args ...any) {
 	if w.level < command.MaxLevel && guarantee != availability {
 		return
 	}
-	panic(&violation{guarantee, w.operation, rule, w.withNames(fmt.Sprintf(format, args...))})
+	panic(&violation{guarantee, w.operation, rule, w.replaceIDsWithNames(fmt.Sprintf(format, args...))})
 }

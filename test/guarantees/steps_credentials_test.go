@@ -10,11 +10,11 @@ import (
 
 func (sc *stepContext) createToken() *credential {
 	created := sc.do(do.CreateScimToken.Spec, object{"name": "IdP"})
-	if !created.ok() {
+	if !created.isSuccess() {
 		return nil
 	}
 	return sc.addCredential(&credential{
-		"token", created.json().id(), actor{name: "IdP", token: created.json().str("token"), mayChangeOwners: true},
+		"token", created.decodeJSON().id(), actor{name: "IdP", token: created.decodeJSON().getString("token"), mayChangeOwners: true},
 	})
 }
 
@@ -22,11 +22,11 @@ func (sc *stepContext) createToken() *credential {
 func (sc *stepContext) createKey(permissions string) *credential {
 	name := "key " + permissions
 	created := sc.do(do.CreateOrganizationKey.Spec, object{"name": name, "rights": strings.Fields(permissions)})
-	if !created.ok() {
+	if !created.isSuccess() {
 		return nil
 	}
-	return sc.addCredential(&credential{"key", created.json().id(), actor{
-		name: name, token: created.json().str("key"), mayConsent: sc.actor.mayConsent,
+	return sc.addCredential(&credential{"key", created.decodeJSON().id(), actor{
+		name: name, token: created.decodeJSON().getString("key"), mayConsent: sc.actor.mayConsent,
 		mayChangeOwners: permissions == "teams:write" || strings.Contains(permissions, "owners:write"),
 	}})
 }
@@ -36,12 +36,12 @@ func (sc *stepContext) createSetupLink() *credential {
 	created := sc.do(do.CreateSetupLink.Spec, object{
 		"name": "setup link", "steps": []string{"sign-in", "domains", "directory-sync"},
 	})
-	if !created.ok() {
+	if !created.isSuccess() {
 		return nil
 	}
 	browser := oidctest.NewBrowser(sc.world)
-	sc.postForm(browser, strings.TrimPrefix(created.json().str("url"), sc.region.URL), url.Values{})
-	return sc.addCredential(&credential{"setup link", created.json().id(), actor{name: "setup link", browser: browser}})
+	sc.postForm(browser, strings.TrimPrefix(created.decodeJSON().getString("url"), sc.region.URL), url.Values{})
+	return sc.addCredential(&credential{"setup link", created.decodeJSON().id(), actor{name: "setup link", browser: browser}})
 }
 
 // credentialSteps create, replace and revoke secrets.
@@ -60,7 +60,7 @@ var credentialSteps = []stepKind{
 		}
 	}},
 	{2, func(sc *stepContext) {
-		id := sc.do(do.CreateScimClient.Spec, object{"name": "Okta", "redirect_uris": []string{sc.receiver.URL}}).json().id()
+		id := sc.do(do.CreateScimClient.Spec, object{"name": "Okta", "redirect_uris": []string{sc.receiver.URL}}).decodeJSON().id()
 		sc.do(do.ApproveScimClient.Spec, nil, id)
 		if sc.chance(60) {
 			sc.do(do.DeleteScimClient.Spec, nil, id)
@@ -70,17 +70,17 @@ var credentialSteps = []stepKind{
 		connection := sc.pickResource("connection")
 		sc.unique++
 		secret := fmt.Sprint("secret-", sc.unique)
-		if sc.do(do.RotateSecret.Spec, object{"client_secret": secret}, connection.id()).ok() {
+		if sc.do(do.RotateSecret.Spec, object{"client_secret": secret}, connection.id()).isSuccess() {
 			sc.registerClient(connection, secret)
-			sc.rotate(connection.id(), secret)
-			if sc.chance(80) && sc.do(do.DropPreviousSecret.Spec, nil, connection.id()).ok() {
-				sc.retire(connection.id())
+			sc.recordNewSecret(connection.id(), secret)
+			if sc.chance(80) && sc.do(do.DropPreviousSecret.Spec, nil, connection.id()).isSuccess() {
+				sc.retireOldSecrets(connection.id())
 			}
 		}
 	}},
 	{1, func(sc *stepContext) {
-		if created := sc.do(do.CreateWebhook.Spec, object{"name": "Hook", "url": sc.receiver.URL}); created.ok() {
-			sc.rotate(created.json().id(), created.json().str("secret"))
+		if created := sc.do(do.CreateWebhook.Spec, object{"name": "Hook", "url": sc.receiver.URL}); created.isSuccess() {
+			sc.recordNewSecret(created.decodeJSON().id(), created.decodeJSON().getString("secret"))
 		}
 	}},
 	{1, func(sc *stepContext) {
@@ -91,16 +91,16 @@ var credentialSteps = []stepKind{
 	}},
 	{3, func(sc *stepContext) {
 		id := sc.pickResource("webhook").id()
-		if rotated := sc.do(do.RotateWebhookSecret.Spec, nil, id); rotated.ok() {
-			sc.rotate(id, rotated.json().str("secret"))
-			if sc.chance(80) && sc.do(do.FinishWebhookRotation.Spec, nil, id).ok() {
-				sc.retire(id)
+		if rotated := sc.do(do.RotateWebhookSecret.Spec, nil, id); rotated.isSuccess() {
+			sc.recordNewSecret(id, rotated.decodeJSON().getString("secret"))
+			if sc.chance(80) && sc.do(do.FinishWebhookRotation.Spec, nil, id).isSuccess() {
+				sc.retireOldSecrets(id)
 			}
 		}
 	}},
 	{1, func(sc *stepContext) { sc.do(do.DeleteWebhook.Spec, nil, sc.pickResource("webhook").id()) }},
 	{2, func(sc *stepContext) { // The mirror gets a new key when it reads the feed again.
-		if m := &sc.region.mirror; sc.do(do.RevokeKey.Spec, nil, m.keyID).ok() {
+		if m := &sc.region.mirror; sc.do(do.RevokeKey.Spec, nil, m.keyID).isSuccess() {
 			m.keyID = ""
 		}
 	}},

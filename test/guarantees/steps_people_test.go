@@ -10,22 +10,26 @@ var (
 	teamNames = []string{"Support", "Payments", "Sales"}
 )
 
-func (sc *stepContext) pickUser() object { return sc.pickResource("user", isNot("source", "root")) }
-
-func (sc *stepContext) pickUnmanagedUser() object {
-	return sc.pickResource("user", isNot("source", "root"), isNot("source", "scim"))
+func (sc *stepContext) pickUser() object {
+	return sc.pickResource("user", fieldIsNot("source", "root"))
 }
 
-func (sc *stepContext) pickManualTeam() object { return sc.pickResource("team", has("source", "hand")) }
+func (sc *stepContext) pickUnmanagedUser() object {
+	return sc.pickResource("user", fieldIsNot("source", "root"), fieldIsNot("source", "scim"))
+}
+
+func (sc *stepContext) pickManualTeam() object {
+	return sc.pickResource("team", fieldIs("source", "hand"))
+}
 
 // pickFromList returns a random element of a list that is not part of an observation.
 func (sc *stepContext) pickFromList(path, field string) object {
-	return pick(sc, sc.send(sc.region, operator, http.MethodGet, path, nil).json().objects(field)...)
+	return pick(sc, sc.send(sc.region, operator, http.MethodGet, path, nil).decodeJSON().getObjects(field)...)
 }
 
 // actAsUser selects a signed-in user as the actor, and reports whether it found such a user.
 func (sc *stepContext) actAsUser() bool {
-	return sc.as(sc.signedInActor(pick(sc, "member", "administrator", "owner"))).actor != nil
+	return sc.withActor(sc.signedInActor(pick(sc, "member", "administrator", "owner"))).actor != nil
 }
 
 // peopleSteps change users, their teams and roles, and their sessions.
@@ -35,9 +39,9 @@ var peopleSteps = []stepKind{
 		invitation := object{
 			"email": email, "role": pick(sc, roles...), "confirm": sc.chance(30), "expires_at": sc.randomExpiry(),
 		}
-		if invited := sc.withChosen(email).do(do.InviteUser.Spec, invitation); invited.ok() && sc.chance(30) {
-			sc.advance(time.Minute) // An invitation can be sent at most once a minute.
-			sc.newSubstep().do(do.SendInvitation.Spec, object{}, invited.json().id())
+		if invited := sc.withChosen(email).do(do.InviteUser.Spec, invitation); invited.isSuccess() && sc.chance(30) {
+			sc.advanceClock(time.Minute) // An invitation can be sent at most once a minute.
+			sc.newSubstep().do(do.SendInvitation.Spec, object{}, invited.decodeJSON().id())
 		}
 	}},
 	{3, func(sc *stepContext) {
@@ -63,7 +67,7 @@ var peopleSteps = []stepKind{
 	{5, func(sc *stepContext) { sc.do(do.EraseUser.Spec, nil, sc.pickResource("deleted user").id()) }},
 	{3, func(sc *stepContext) {
 		id := sc.pickUser().id()
-		if sc.do(do.ConvertUsers.Spec, object{"ids": []string{id}, "to": pick(sc, "scim", "invited")}).ok() {
+		if sc.do(do.ConvertUsers.Spec, object{"ids": []string{id}, "to": pick(sc, "scim", "invited")}).isSuccess() {
 			sc.converted[id] = true
 		}
 	}},
@@ -78,7 +82,7 @@ var peopleSteps = []stepKind{
 	}},
 	{3, func(sc *stepContext) {
 		user := sc.pickUser()
-		sc.do(do.TakeRole.Spec, nil, user.id(), pick(sc, append(user.strs("roles"), user.str("role"))...))
+		sc.do(do.TakeRole.Spec, nil, user.id(), pick(sc, append(user.getStrings("roles"), user.getString("role"))...))
 	}},
 	{2, func(sc *stepContext) { sc.do(do.CreateTeam.Spec, object{"name": pick(sc, teamNames...)}) }},
 	{1, func(sc *stepContext) {
@@ -95,16 +99,16 @@ var peopleSteps = []stepKind{
 	}},
 	{3, func(sc *stepContext) {
 		loss := sc.pickFromList(operationPath(do.ListLosses.Spec, sc.id), "losses").id()
-		if sc.do(do.RestoreLoss.Spec, object{}, loss).ok() && sc.chance(50) {
+		if sc.do(do.RestoreLoss.Spec, object{}, loss).isSuccess() && sc.chance(50) {
 			sc.do(do.EndLossRestoration.Spec, nil, loss)
 		}
 	}},
 	{2, func(sc *stepContext) {
 		link := sc.pickResource("link")
 		if sc.chance(50) {
-			sc.do(do.DeleteLink.Spec, nil, link.str("user"), link.id())
+			sc.do(do.DeleteLink.Spec, nil, link.getString("user"), link.id())
 		} else {
-			sc.do(do.DeleteLinks.Spec, nil, link.str("user"))
+			sc.do(do.DeleteLinks.Spec, nil, link.getString("user"))
 		}
 	}},
 	{1, func(sc *stepContext) {
@@ -117,7 +121,7 @@ var peopleSteps = []stepKind{
 			sc.do(do.PutOwnPhone.Spec, object{"number": "+15550100199"})
 			sc.do(do.DeleteOwnPhone.Spec, nil)
 			sc.do(do.EndOtherSessions.Spec, nil)
-			own := sc.send(sc.region, sc.actor, http.MethodGet, do.ListOwnSessions.Path, nil).json().objects("sessions")
+			own := sc.send(sc.region, sc.actor, http.MethodGet, do.ListOwnSessions.Path, nil).decodeJSON().getObjects("sessions")
 			sc.do(do.EndOwnSession.Spec, nil, pick(sc, own...).id())
 		}
 	}},

@@ -21,9 +21,9 @@ func (sc *stepContext) preview(row api.Spec, body any, ids ...string) response {
 	return predicted
 }
 
-// checkCounts compares the predicted numbers of users who gain and lose access with the actual numbers.
-func (sc *stepContext) checkCounts(predicted object, before *observation) {
-	if gain, lose := sc.now.countWithMoreAccess(before), before.countWithMoreAccess(sc.now); predicted.number("gain") != gain || predicted.number("lose") != lose {
+// checkPredictedCounts compares the predicted numbers of users who gain and lose access with the actual numbers.
+func (sc *stepContext) checkPredictedCounts(predicted object, before *observation) {
+	if gain, lose := sc.now.countUsersWithMoreAccess(before), before.countUsersWithMoreAccess(sc.now); predicted.getInt("gain") != gain || predicted.getInt("lose") != lose {
 		sc.fail(previews, "the number of users who gained or lost access differs from the preview",
 			"%d gained, %d lost: %v; predicted: %s",
 			gain, lose, diffFacts(before.facts, sc.now.facts), encode(predicted))
@@ -42,15 +42,15 @@ func (sc *stepContext) changeGroupMappings() {
 	settings := object{"mode": mode, mode: rules, "owner_by_group": sc.chance(60)}
 	predicted := sc.preview(do.PreviewAccess.Spec, settings)
 	before := sc.now
-	if settings["confirm"] = "owner"; predicted.ok() {
-		settings["preview"] = predicted.json()["preview"]
+	if settings["confirm"] = "owner"; predicted.isSuccess() {
+		settings["preview"] = predicted.decodeJSON()["preview"]
 	}
 	actual := sc.do(do.PutAccess.Spec, settings)
-	if actual.ok() != predicted.ok() && (actual.ok() || actual.status == http.StatusForbidden) && sc.actor.browser != nil {
+	if actual.isSuccess() != predicted.isSuccess() && (actual.isSuccess() || actual.status == http.StatusForbidden) && sc.actor.browser != nil {
 		sc.fail(previews, "the preview and the change have different permissions", "%s, then %s", predicted.body, actual.body)
 	}
-	if actual.ok() {
-		sc.checkCounts(predicted.json(), before)
+	if actual.isSuccess() {
+		sc.checkPredictedCounts(predicted.decodeJSON(), before)
 	}
 }
 
@@ -58,15 +58,15 @@ func (sc *stepContext) renameUsers() {
 	predicted := sc.preview(do.RenameUsers.Spec, object{"dry_run": true})
 	before := sc.now
 	actual := sc.do(do.RenameUsers.Spec, object{"dry_run": false})
-	if !predicted.ok() {
+	if !predicted.isSuccess() {
 		return
 	}
-	if actual.ok() != (predicted.json().number("collision_count") == 0) {
+	if actual.isSuccess() != (predicted.decodeJSON().getInt("collision_count") == 0) {
 		sc.fail(previews, "the dry run did not predict whether the request is rejected", "%s, then %s", predicted.body,
 			actual.body)
 	}
 	want, got := map[string]string{}, map[string]string{}
-	for _, rename := range predicted.json().objects("renames") {
+	for _, rename := range predicted.decodeJSON().getObjects("renames") {
 		want[rename.id()] = encode(rename["to"])
 	}
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
@@ -74,7 +74,7 @@ func (sc *stepContext) renameUsers() {
 			got[c.id] = c.after
 		}
 	}
-	if actual.ok() && !maps.Equal(want, got) {
+	if actual.isSuccess() && !maps.Equal(want, got) {
 		sc.fail(previews, "the renamed users differ from the dry run", "%v, predicted: %v", got, want)
 	}
 }
@@ -82,18 +82,18 @@ func (sc *stepContext) renameUsers() {
 // disableConnection disables a connection, and tries to sign in the provisioned users before and after the change. The
 // preview must have predicted which users are locked out.
 func (sc *stepContext) disableConnection() {
-	id := sc.pickResource("connection", has("enabled", true)).id()
+	id := sc.pickResource("connection", fieldIs("enabled", true)).id()
 	canSignIn := func(user object) bool { return sc.newSubstep().signIn(primaryEmail(user)) == user.id() }
-	admitted := sc.now.where("user", has("source", "scim"), has("active", true), canSignIn)
-	predicted := sc.as(operator).preview(do.PreviewSignIn.Spec, object{"disable_connection": id})
-	if !predicted.ok() || !sc.do(do.DisableConnection.Spec, nil, id).ok() {
+	admitted := sc.now.filter("user", fieldIs("source", "scim"), fieldIs("active", true), canSignIn)
+	predicted := sc.withActor(operator).preview(do.PreviewSignIn.Spec, object{"disable_connection": id})
+	if !predicted.isSuccess() || !sc.do(do.DisableConnection.Spec, nil, id).isSuccess() {
 		return
 	}
 	for _, user := range admitted {
-		if len(sc.now.where("link", has("user", user.id()))) > 1 {
+		if len(sc.now.filter("link", fieldIs("user", user.id()))) > 1 {
 			continue // The user can also sign in through another connection's direct link, which canSignIn does not try.
 		}
-		listed := slices.ContainsFunc(predicted.json().objects("people"), func(p object) bool {
+		listed := slices.ContainsFunc(predicted.decodeJSON().getObjects("people"), func(p object) bool {
 			return p.id() == user.id() && p.getBool("locked_out")
 		})
 		if canSignIn(user) == listed {

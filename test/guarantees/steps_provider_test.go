@@ -44,9 +44,9 @@ func replaceOp(path string, value any) object {
 	return object{"op": "replace", "path": path, "value": value}
 }
 
-// scim sends a request as the identity provider. Sometimes it does a dry run first. The dry run must return the same
+// callSCIM sends a request as the identity provider. Sometimes it does a dry run first. The dry run must return the same
 // status as the real request.
-func (sc *stepContext) scim(method, resource, id string, body any) {
+func (sc *stepContext) callSCIM(method, resource, id string, body any) {
 	intent, path := sc.next, "/"+resource
 	if method != http.MethodPost {
 		if path += "/" + id; id == "" {
@@ -63,19 +63,19 @@ func (sc *stepContext) scim(method, resource, id string, body any) {
 		if body != nil {
 			dryRun["body"] = body
 		}
-		predicted = sc.newSubstep().as(operator).preview(do.DryRunScim.Spec, dryRun)
+		predicted = sc.newSubstep().withActor(operator).preview(do.DryRunScim.Spec, dryRun)
 	}
 	sc.next = intent
-	actual := sc.as(idp).perform("SCIM "+method+" "+resource, method+" "+path, body, func() response {
+	actual := sc.withActor(idp).perform("SCIM "+method+" "+resource, method+" "+path, body, func() response {
 		return sc.send(sc.region, idp, method, sc.scimPath(path), body)
 	})
-	if predicted.ok() && predicted.json().number("status") != actual.status {
+	if predicted.isSuccess() && predicted.decodeJSON().getInt("status") != actual.status {
 		sc.fail(previews, "the dry run predicted a different status", "%s", predicted.body)
 	}
 }
 
 func (sc *stepContext) pickProvisionedUser() object {
-	return sc.pickResource("user", has("source", "scim"))
+	return sc.pickResource("user", fieldIs("source", "scim"))
 }
 
 // personOf returns the person who has the user's email address. There may be no such person, for example if the user
@@ -95,52 +95,52 @@ var groupNames = []string{"Engineering", "Sales", "Support"}
 var providerSteps = []stepKind{
 	{8, func(sc *stepContext) {
 		p := sc.pickPerson()
-		sc.withChosen(p.email()).scim(http.MethodPost, "Users", "", p.scimResource(sc.rng.IntN(4)))
+		sc.withChosen(p.email()).callSCIM(http.MethodPost, "Users", "", p.scimResource(sc.rng.IntN(4)))
 	}},
 	{3, func(sc *stepContext) {
 		user := sc.pickProvisionedUser()
 		p := sc.personOf(user)
-		sc.withChosen(user.id(), p.email()).scim(http.MethodPut, "Users", user.id(), p.scimResource(sc.rng.IntN(4)))
+		sc.withChosen(user.id(), p.email()).callSCIM(http.MethodPut, "Users", user.id(), p.scimResource(sc.rng.IntN(4)))
 	}},
 	{5, func(sc *stepContext) {
-		user := pick(sc, sc.now.where("user", has("source", "scim"))...)
+		user := pick(sc, sc.now.filter("user", fieldIs("source", "scim"))...)
 		sc.next.removed = user.id()
-		sc.scim(http.MethodPatch, "Users", user.id(),
+		sc.callSCIM(http.MethodPatch, "Users", user.id(),
 			newPatch(replaceOp("active", false), replaceOp("title", "title."+sc.personOf(user).marker()+"left")))
 	}},
 	{2, func(sc *stepContext) {
-		id := sc.pickResource("user", has("active", false)).id()
-		sc.withChosen(id).scim(http.MethodPatch, "Users", id, newPatch(replaceOp("active", true)))
+		id := sc.pickResource("user", fieldIs("active", false)).id()
+		sc.withChosen(id).callSCIM(http.MethodPatch, "Users", id, newPatch(replaceOp("active", true)))
 	}},
 	{1, func(sc *stepContext) { // The request fails, and the sync log keeps its body.
-		user := pick(sc, sc.now.where("user", has("source", "scim"))...)
-		sc.scim(http.MethodPatch, "Users", user.id(), newPatch(replaceOp("active", "maybe "+sc.personOf(user).marker())))
+		user := pick(sc, sc.now.filter("user", fieldIs("source", "scim"))...)
+		sc.callSCIM(http.MethodPatch, "Users", user.id(), newPatch(replaceOp("active", "maybe "+sc.personOf(user).marker())))
 	}},
 	{5, func(sc *stepContext) {
 		sc.next.removed = sc.pickProvisionedUser().id()
-		sc.scim(http.MethodDelete, "Users", sc.next.removed, nil)
+		sc.callSCIM(http.MethodDelete, "Users", sc.next.removed, nil)
 	}},
 	{2, func(sc *stepContext) {
-		sc.scim(http.MethodPost, "Groups", "", newGroup(pick(sc, groupNames...), []object{}))
+		sc.callSCIM(http.MethodPost, "Groups", "", newGroup(pick(sc, groupNames...), []object{}))
 	}},
 	{4, func(sc *stepContext) {
-		user := pick(sc, sc.now.where("user", has("source", "scim"))...)
-		members := []object{{"value": user.id(), "display": user.str("display_name")}}
-		sc.scim(http.MethodPatch, "Groups", sc.pickResource("group").id(), newPatch(object{
+		user := pick(sc, sc.now.filter("user", fieldIs("source", "scim"))...)
+		members := []object{{"value": user.id(), "display": user.getString("display_name")}}
+		sc.callSCIM(http.MethodPatch, "Groups", sc.pickResource("group").id(), newPatch(object{
 			"op": pick(sc, "add", "add", "remove"), "path": "members", "value": members,
 		}))
 	}},
-	{1, func(sc *stepContext) { sc.scim(http.MethodDelete, "Groups", sc.pickResource("group").id(), nil) }},
+	{1, func(sc *stepContext) { sc.callSCIM(http.MethodDelete, "Groups", sc.pickResource("group").id(), nil) }},
 	{5, func(sc *stepContext) {
 		if id := sc.signIn(sc.pickPerson().email()); id != "" {
-			sc.checkWithheld(sc.organization, "an application", sc.fetchClaims(sc.browsers[id]))
+			sc.checkWithheldAttributes(sc.organization, "an application", sc.fetchClaims(sc.browsers[id]))
 		}
 	}},
 	{2, func(sc *stepContext) {
 		days := pick(sc, 2, 2, 31)
 		sc.next.global = true
-		sc.as(operator).perform("time", fmt.Sprint(days, " days pass"), nil, func() response {
-			sc.advance(time.Duration(days) * 24 * time.Hour)
+		sc.withActor(operator).perform("time", fmt.Sprint(days, " days pass"), nil, func() response {
+			sc.advanceClock(time.Duration(days) * 24 * time.Hour)
 			sc.sweep()
 			return response{status: http.StatusOK}
 		})

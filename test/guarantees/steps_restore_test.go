@@ -9,19 +9,19 @@ import (
 	"domicile/fsm/command"
 )
 
-// restoreRequest returns a request to restore from a random backup. The request may opt in to restore steps that are
+// randomRestoreRequest returns a request to restore from a random backup. The request may opt in to restore steps that are
 // held back by default. The second result lists the IDs of the selected steps.
-func (sc *stepContext) restoreRequest() (request object, also []string) {
+func (sc *stepContext) randomRestoreRequest() (request object, also []string) {
 	request = object{"backup": pick(sc, sc.backups...), "exactly": !sc.deleted && sc.chance(20)}
 	if sc.chance(35) {
 		var held []string
-		for _, step := range sc.newSubstep().as(operator).preview(do.PreviewRecovery.Spec, request).json().objects("steps") {
+		for _, step := range sc.newSubstep().withActor(operator).preview(do.PreviewRecovery.Spec, request).decodeJSON().getObjects("steps") {
 			if step["outcome"] == "chosen" {
 				held = append(held, step.id())
 			}
 		}
 		// The preview sorts steps by ID, and IDs differ between runs, so sort by name.
-		slices.SortStableFunc(held, func(a, b string) int { return strings.Compare(sc.withNames(a), sc.withNames(b)) })
+		slices.SortStableFunc(held, func(a, b string) int { return strings.Compare(sc.replaceIDsWithNames(a), sc.replaceIDsWithNames(b)) })
 		if len(held) > 0 {
 			also = []string{pick(sc, held...)}
 			request["also"] = also
@@ -33,28 +33,28 @@ func (sc *stepContext) restoreRequest() (request object, also []string) {
 // restore previews a restore, runs it, and compares the result with the preview. It returns nil if the restore was
 // rejected.
 func (sc *stepContext) restore(request object, also []string) object {
-	sc.as(operator)
+	sc.withActor(operator)
 	predicted := sc.preview(do.PreviewRecovery.Spec, request)
 	before, wasDeleted := sc.now, sc.deleted
 	actual := sc.withChosen(also...).do(do.RecoverOrganization.Spec, request)
 	if predicted.status != actual.status {
 		sc.fail(previews, "the preview and the restore have different statuses", "%s, then %s", predicted.body, actual.body)
 	}
-	if !actual.ok() {
+	if !actual.isSuccess() {
 		return nil
 	}
 	for _, field := range []string{"steps", "done", "gain", "lose"} {
-		if want, got := encode(predicted.json()[field]), encode(actual.json()[field]); want != got {
+		if want, got := encode(predicted.decodeJSON()[field]), encode(actual.decodeJSON()[field]); want != got {
 			sc.fail(previews, "the restore differs from its preview in "+field, "%s, then %s", want, got)
 		}
 	}
 	sc.checkWebhookSecrets()
 	if !wasDeleted {
-		sc.checkCounts(predicted.json(), before)
-		sc.checkChangesPreviewed(predicted.json(), before)
-		sc.checkNewValues(predicted.json())
+		sc.checkPredictedCounts(predicted.decodeJSON(), before)
+		sc.checkChangesPreviewed(predicted.decodeJSON(), before)
+		sc.checkNewValues(predicted.decodeJSON())
 	}
-	return actual.json()
+	return actual.decodeJSON()
 }
 
 // isDerivedChange reports whether a change can be a side effect of a change to another resource.
@@ -68,14 +68,14 @@ func isDerivedChange(c change) bool {
 // checkChangesPreviewed checks that a preview had a step for each resource that changed.
 func (sc *stepContext) checkChangesPreviewed(predicted object, before *observation) {
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
-		listed := slices.ContainsFunc(predicted.objects("steps"), func(step object) bool {
+		listed := slices.ContainsFunc(predicted.getObjects("steps"), func(step object) bool {
 			resource, _, _ := strings.Cut(step.id(), ":") // A step may apply to a single field.
 			ofOrganization := c.kind == "organization" && (step["part"] == "settings" || step["part"] == "domains")
 			return step["outcome"] == "done" && (step.id() == c.id || resource == c.id || ofOrganization)
 		})
 		hidden := c.field == "attributes" && c.kind == "user" && // The operator does not see withheld attributes.
 			encode(before.record()["withheld_attributes"]) != encode(sc.now.record()["withheld_attributes"])
-		if !listed && !hidden && (!isDerivedChange(c) || predicted.number("done") == 0) {
+		if !listed && !hidden && (!isDerivedChange(c) || predicted.getInt("done") == 0) {
 			sc.fail(previews, "the preview lacks a change of "+c.kind+" "+c.field, "%v; predicted: %s", c,
 				encode(predicted["steps"]))
 		}
@@ -86,12 +86,12 @@ func (sc *stepContext) checkChangesPreviewed(predicted object, before *observati
 // both are compared.
 func (sc *stepContext) checkNewValues(predicted object) {
 	announced := map[fact]string{}
-	for _, step := range predicted.objects("steps") {
-		for _, field := range step.objects("fields") {
+	for _, step := range predicted.getObjects("steps") {
+		for _, field := range step.getObjects("fields") {
 			if step["outcome"] == "done" &&
-				slices.Contains([]string{"user_name", "display_name", "active", "enabled"}, field.str("field")) {
+				slices.Contains([]string{"user_name", "display_name", "active", "enabled"}, field.getString("field")) {
 				id, _, _ := strings.Cut(step.id(), ":")
-				announced[fact{id: id, field: field.str("field")}] = field.str("new")
+				announced[fact{id: id, field: field.getString("field")}] = field.getString("new")
 			}
 		}
 	}
@@ -109,16 +109,16 @@ func (sc *stepContext) checkNewValues(predicted object) {
 // previous state.
 func (sc *stepContext) restoreAndUndo() {
 	before := sc.now
-	restored := sc.restore(sc.restoreRequest())
-	if restored.str("undo") == "" || sc.chance(50) {
+	restored := sc.restore(sc.randomRestoreRequest())
+	if restored.getString("undo") == "" || sc.chance(50) {
 		return
 	}
-	temporary := sc.temporaryAccess(before)
+	temporary := sc.idsWithTemporaryAccess(before)
 	undo := object{"backup": restored["undo"], "exactly": true}
-	if also := restored.strs("undo_also"); len(also) > 0 {
+	if also := restored.getStrings("undo_also"); len(also) > 0 {
 		undo["also"] = also
 	}
-	undone := sc.restore(undo, restored.strs("undo_also"))
+	undone := sc.restore(undo, restored.getStrings("undo_also"))
 	if undone == nil {
 		sc.fail(previews, "an undo was rejected", "%s", restored["undo"])
 	}
@@ -130,16 +130,16 @@ func (sc *stepContext) restoreAndUndo() {
 	}
 }
 
-// temporaryAccess returns the IDs of users and teams with temporary access. Temporary access takes the place of a group
+// idsWithTemporaryAccess returns the IDs of users and teams with temporary access. Temporary access takes the place of a group
 // membership in two cases:
 //   - The access was restored from a loss.
 //   - A converted user was a member of a team that has been deleted since the observation.
-func (sc *stepContext) temporaryAccess(before *observation) map[string]bool {
+func (sc *stepContext) idsWithTemporaryAccess(before *observation) map[string]bool {
 	ids := map[string]bool{}
 	for _, user := range before.resources["user"] {
 		restored := bytes.Contains(before.access[user.id()], []byte(`"loss_id"`))
 		ids[user.id()] = restored
-		for team := range user.object("teams") {
+		for team := range user.getObject("teams") {
 			if restored || sc.converted[user.id()] && sc.now.find("team", team) == nil {
 				ids[user.id()], ids[team] = true, true
 			}
@@ -152,18 +152,18 @@ func (sc *stepContext) temporaryAccess(before *observation) map[string]bool {
 func mayRemainAfterUndo(c change, before, after *observation, temporary map[string]bool) bool {
 	affectsAccess := slices.Contains([]string{"role", "roles", "teams", "members"}, c.field) ||
 		c.kind == "team" && c.after == ""
-	if affectsAccess && temporary[c.id] && after.countWithMoreAccess(before) == 0 {
+	if affectsAccess && temporary[c.id] && after.countUsersWithMoreAccess(before) == 0 {
 		// Temporary access is never restored once it has ended.
 		return true
 	}
 	user := before.find(c.kind, c.id)
-	shared := len(before.where("user", hasEmail(primaryEmail(user)), isNot("id", c.id))) > 0
+	shared := len(before.filter("user", hasEmail(primaryEmail(user)), fieldIsNot("id", c.id))) > 0
 	if shared && slices.Contains([]string{"user_name", "emails", "display_name"}, c.field) {
 		return true // An address cannot be restored if another user has it.
 	}
 	if c.field == "invitation" && c.before != "" && c.after != "" { // Changing the address resends the invitation.
 		return before.find(c.kind,
-			c.id).object("invitation")["expires_at"] == after.find(c.kind, c.id).object("invitation")["expires_at"]
+			c.id).getObject("invitation")["expires_at"] == after.find(c.kind, c.id).getObject("invitation")["expires_at"]
 	}
 	switch c.kind {
 	case "session", "link": // These end with their user or connection, and are never restored.
@@ -193,16 +193,16 @@ func (sc *stepContext) deleteOrganization() {
 	deleted := sc.do(do.DeleteOrganization.Spec, nil)
 	sc.region.location.setFull(false)
 	if sc.actor == operator {
-		sc.require(deleted)
+		sc.requireSuccess(deleted)
 	}
-	sc.deletedWithoutCopy = deleted.ok() && (full || sc.level < command.TenthLevel)
+	sc.deletedWithoutCopy = deleted.isSuccess() && (full || sc.level < command.TenthLevel)
 }
 
-// restoreDeleted restores a deleted organization. If a copy was saved before the deletion, all users must be restored.
-func (sc *stepContext) restoreDeleted() {
+// restoreDeletedOrganization restores a deleted organization. If a copy was saved before the deletion, all users must be restored.
+func (sc *stepContext) restoreDeletedOrganization() {
 	before, lossy := sc.now, sc.deletedWithoutCopy
 	s := sc.newSubstep()
-	request, also := s.restoreRequest()
+	request, also := s.randomRestoreRequest()
 	onlyUndo := !lossy && sc.chance(40)
 	if onlyUndo {
 		request, also = object{}, nil
@@ -216,7 +216,7 @@ func (sc *stepContext) restoreDeleted() {
 		}
 	}
 	for _, user := range before.resources["user"] {
-		if sc.now.find("user", user.id()) == nil && !lossy && !before.expiredBy(sc.clock.Now())(user.object("invitation")) {
+		if sc.now.find("user", user.id()) == nil && !lossy && !before.expiredBy(sc.clock.Now())(user.getObject("invitation")) {
 			sc.fail(previews, "undoing a deletion lost a user", "%s", encode(user))
 		}
 	}
@@ -227,11 +227,11 @@ func (sc *stepContext) isCausedByExpiry(c change, before *observation) bool {
 	expired := before.expiredBy(sc.clock.Now())
 	switch c.kind {
 	case "team":
-		return slices.ContainsFunc(before.where("user", expired), func(user object) bool {
-			return user.object("teams")[c.id] != nil
+		return slices.ContainsFunc(before.filter("user", expired), func(user object) bool {
+			return user.getObject("teams")[c.id] != nil
 		})
 	case "link":
-		return expired(before.find("user", before.find("link", c.id).str("user")))
+		return expired(before.find("user", before.find("link", c.id).getString("user")))
 	}
 	return expired(before.find(c.kind, c.id))
 }

@@ -19,18 +19,18 @@ func (w *world) newConnection(domain string, justInTime bool) object {
 
 // registerClient registers a connection's client at the identity provider, with redirect URIs for both regions.
 func (w *world) registerClient(connection object, secret string) {
-	client := oidctest.Client{ID: connection.str("client_id"), Secret: secret}
+	client := oidctest.Client{ID: connection.getString("client_id"), Secret: secret}
 	for _, r := range w.regions {
 		client.RedirectURIs = append(client.RedirectURIs, r.URL+"/signin-oidc/"+connection.id())
 	}
 	w.provider.SetClient(client)
-	w.clientDomains[client.ID] = connection.strs("domains")[0]
+	w.clientDomains[client.ID] = connection.getStrings("domains")[0]
 }
 
 // unusedDomain returns a domain that has no connection. If every domain has one, it returns the first domain.
 func (sc *stepContext) unusedDomain() string {
 	for _, domain := range sc.domains() {
-		if len(sc.now.where("connection", func(c object) bool {
+		if len(sc.now.filter("connection", func(c object) bool {
 			return encode(c["domains"]) == encode([]string{domain})
 		})) == 0 {
 			return domain
@@ -47,16 +47,16 @@ func (sc *stepContext) updateOrganization(field string, change object) {
 func (sc *stepContext) requestConnection() {
 	connection := pick(sc, sc.now.resources["connection"]...)
 	created := sc.newSubstep().do(do.CreateConnectionRequest.Spec, object{"connection": connection.id(), "max_age": 3600})
-	id, version := created.json().id(), created.json()["version"]
+	id, version := created.decodeJSON().id(), created.decodeJSON()["version"]
 	advance := func(row api.Spec, body object) bool {
 		body["version"] = version
-		s := sc.newSubstep().as(operator)
+		s := sc.newSubstep().withActor(operator)
 		if row.ID == do.ActivateConnectionRequest.ID || row.ID == do.EnableConnectionRequest.ID {
 			s.withChosen(connection.id())
 		}
 		done := s.do(row, body, id)
-		version = done.json()["version"]
-		return done.ok()
+		version = done.decodeJSON()["version"]
+		return done.isSuccess()
 	}
 	if !advance(do.EditConnectionRequest.Spec, object{"prompt": "login"}) ||
 		!advance(do.SubmitConnectionRequest.Spec, object{}) {
@@ -74,7 +74,7 @@ func (sc *stepContext) requestConnection() {
 // restartDirectorySync turns SCIM off, which makes provisioned users and groups editable. It then requests directory
 // sync again, and completes the review of that request.
 func (sc *stepContext) restartDirectorySync() {
-	sc.as(operator).updateOrganization("scim", object{"scim": "off"})
+	sc.withActor(operator).updateOrganization("scim", object{"scim": "off"})
 	sc.newSubstep().do(do.DeleteGroup.Spec, nil, sc.pickResource("group").id())
 	sc.newSubstep().do(do.DeleteUser.Spec, nil, sc.pickProvisionedUser().id())
 	sc.do(do.RequestDirectorySync.Spec, nil)
@@ -85,18 +85,18 @@ func (sc *stepContext) restartDirectorySync() {
 	}
 	sc.do(do.RequestDirectorySync.Spec, nil)
 	sc.do(do.ApproveDirectorySync.Spec, object{})
-	if !sc.do(do.ActivateDirectorySync.Spec, nil).ok() {
+	if !sc.do(do.ActivateDirectorySync.Spec, nil).isSuccess() {
 		sc.updateOrganization("scim", object{"scim": "active"})
 	}
 }
 
-// changeRegion runs the operations that manage region-wide resources. These operations must not change any
+// changeRegionResources runs the operations that manage region-wide resources. These operations must not change any
 // organization.
-func (sc *stepContext) changeRegion() {
+func (sc *stepContext) changeRegionResources() {
 	sc.operation = "changing the region"
 	sc.trace = append(sc.trace, "the operator changes the applications, roles and settings of "+sc.region.ID)
 	admin := func(row api.Spec, body any, ids ...string) object {
-		return sc.admin(sc.region, row, body, ids...).json()
+		return sc.doAsOperator(sc.region, row, body, ids...).decodeJSON()
 	}
 	application := admin(do.CreateApplication.Spec, object{"name": "Wiki", "redirect_uris": []string{sc.receiver.URL}}).id()
 	admin(do.UpdateApplication.Spec, object{"attributes": listedAttributes}, application)
@@ -108,7 +108,7 @@ func (sc *stepContext) changeRegion() {
 	admin(do.DeleteRole.Spec, nil, "auditor")
 	admin(do.PutSettings.Spec, object{"event_days": pick(sc, 1, 30)})
 	admin(do.CreateConsoleLink.Spec, nil)
-	sc.check(&action{operation: sc.operation, actor: operator})
+	sc.checkGuarantees(&action{operation: sc.operation, actor: operator})
 }
 
 // settingSteps change an organization's settings and sign-in methods.
@@ -131,12 +131,12 @@ var settingSteps = []stepKind{
 	{1, func(sc *stepContext) {
 		unused := newSchema(1)
 		unused["id"] = "urn:example:unused"
-		if sc.do(do.PutSchema.Spec, unused, unused.id()).ok() && sc.chance(70) {
+		if sc.do(do.PutSchema.Spec, unused, unused.id()).isSuccess() && sc.chance(70) {
 			sc.do(do.DeleteSchema.Spec, nil, unused.id())
 		}
 	}},
 	{1, func(sc *stepContext) {
-		if sc.do(do.UpdateBrand.Spec, object{"name": pick(sc, "Harbor", "Summit")}).ok() && sc.chance(50) {
+		if sc.do(do.UpdateBrand.Spec, object{"name": pick(sc, "Harbor", "Summit")}).isSuccess() && sc.chance(50) {
 			sc.do(do.DeleteBrand.Spec, nil)
 		}
 	}},
@@ -150,9 +150,9 @@ var settingSteps = []stepKind{
 	}},
 	{2, func(sc *stepContext) {
 		request := sc.newConnection(sc.unusedDomain(), sc.chance(50))
-		if created := sc.do(do.CreateConnection.Spec, request); created.ok() {
-			sc.registerClient(created.json(), request.str("client_secret"))
-			sc.rotate(created.json().id(), request.str("client_secret"))
+		if created := sc.do(do.CreateConnection.Spec, request); created.isSuccess() {
+			sc.registerClient(created.decodeJSON(), request.getString("client_secret"))
+			sc.recordNewSecret(created.decodeJSON().id(), request.getString("client_secret"))
 		}
 	}},
 	{2, func(sc *stepContext) {
@@ -164,13 +164,13 @@ var settingSteps = []stepKind{
 	}},
 	{2, func(sc *stepContext) { sc.do(do.DisableConnection.Spec, nil, sc.pickResource("connection").id()) }},
 	{2, func(sc *stepContext) {
-		id := sc.pickResource("connection", has("enabled", false)).id()
+		id := sc.pickResource("connection", fieldIs("enabled", false)).id()
 		sc.withChosen(id).do(do.EnableConnection.Spec, nil, id)
 	}},
 	{1, func(sc *stepContext) { sc.do(do.DeleteConnection.Spec, nil, sc.pickResource("connection").id()) }},
 	{2, (*stepContext).requestConnection},
 	{1, (*stepContext).restartDirectorySync},
-	{1, (*stepContext).changeRegion},
+	{1, (*stepContext).changeRegionResources},
 	{1, func(sc *stepContext) {
 		row := sc.pickFromList(operationPath(do.ListSyncLog.Spec, sc.id)+"?outcome=failed", "sync_log")
 		sc.preview(do.ReplaySyncRow.Spec, nil, row.id())

@@ -6,41 +6,41 @@ import (
 	"slices"
 )
 
-// upload sends the parts of an archive to a region, and returns its index.
-func (sc *stepContext) upload(archive response, to *region) object {
-	envelopes := sc.require(archive).lines()
+// uploadArchive sends the parts of an archive to a region, and returns its index.
+func (sc *stepContext) uploadArchive(archive response, to *region) object {
+	envelopes := sc.requireSuccess(archive).decodeJSONLines()
 	for _, part := range envelopes[:len(envelopes)-1] {
-		sc.admin(to, do.AddArchivePart.Spec, part)
+		sc.doAsOperator(to, do.AddArchivePart.Spec, part)
 	}
 	return envelopes[len(envelopes)-1]
 }
 
-// move moves the organization to the other region, or cancels the move partway through.
-func (sc *stepContext) move() {
+// moveOrganization moves the organization to the other region, or cancels the move partway through.
+func (sc *stepContext) moveOrganization() {
 	from, to := sc.region, sc.otherRegion(sc.region)
-	sc.require(sc.as(operator).do(do.RequestMove.Spec, sc.admin(to, do.GetDestination.Spec, nil).json()))
+	sc.requireSuccess(sc.withActor(operator).do(do.RequestMove.Spec, sc.doAsOperator(to, do.GetDestination.Spec, nil).decodeJSON()))
 	consent := object{"region": to.ID}
-	if !sc.newSubstep().do(do.ConsentToMove.Spec, consent).ok() {
+	if !sc.newSubstep().do(do.ConsentToMove.Spec, consent).isSuccess() {
 		if owner := sc.signedInActor("owner"); owner == nil ||
-			!sc.newSubstep().as(owner).do(do.ConsentToMove.Spec, consent).ok() {
-			sc.require(sc.do(do.CancelMove.Spec, nil))
+			!sc.newSubstep().withActor(owner).do(do.ConsentToMove.Spec, consent).isSuccess() {
+			sc.requireSuccess(sc.do(do.CancelMove.Spec, nil))
 			return
 		}
 	}
-	sc.require(sc.do(do.FreezeMove.Spec, nil))
+	sc.requireSuccess(sc.do(do.FreezeMove.Spec, nil))
 	before := sc.now
 	if sc.chance(20) {
-		sc.upload(sc.admin(from, do.CreateArchive.Spec, object{}, sc.id), to)
-		sc.admin(to, do.DeleteArchiveParts.Spec, nil, sc.id)
-		sc.require(sc.do(do.UnfreezeMove.Spec, nil))
-		sc.require(sc.do(do.CancelMove.Spec, nil))
+		sc.uploadArchive(sc.doAsOperator(from, do.CreateArchive.Spec, object{}, sc.id), to)
+		sc.doAsOperator(to, do.DeleteArchiveParts.Spec, nil, sc.id)
+		sc.requireSuccess(sc.do(do.UnfreezeMove.Spec, nil))
+		sc.requireSuccess(sc.do(do.CancelMove.Spec, nil))
 		return
 	}
 	sc.perform("move", "move to "+to.ID, nil, func() response {
-		index := sc.upload(sc.admin(from, do.CreateArchive.Spec, object{}, sc.id), to)
-		arrival := sc.admin(to, do.ImportArchive.Spec, object{"index": index}).json()
+		index := sc.uploadArchive(sc.doAsOperator(from, do.CreateArchive.Spec, object{}, sc.id), to)
+		arrival := sc.doAsOperator(to, do.ImportArchive.Spec, object{"index": index}).decodeJSON()
 		sc.region, sc.backups = to, nil
-		return sc.admin(from, do.FinishMove.Spec, arrival["receipt"], sc.id)
+		return sc.doAsOperator(from, do.FinishMove.Spec, arrival["receipt"], sc.id)
 	})
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
 		if slices.Contains([]string{"user", "deleted user", "group", "team", "rules", "schema", "link"}, c.kind) {
@@ -49,39 +49,39 @@ func (sc *stepContext) move() {
 	}
 }
 
-// testCopy copies the organization to the other region, erases a user in the copy, and deletes the copy.
-func (sc *stepContext) testCopy() {
+// exerciseTestCopy copies the organization to the other region, erases a user in the copy, and deletes the copy.
+func (sc *stepContext) exerciseTestCopy() {
 	to, before := sc.otherRegion(sc.region), sc.now
-	victim := pick(sc, sc.now.where("user", isNot("source", "root"))...)
-	sc.as(operator).perform("test copy", fmt.Sprintf("copy to %s, erase %s in the copy", to.ID, victim.id()), nil,
+	victim := pick(sc, sc.now.filter("user", fieldIsNot("source", "root"))...)
+	sc.withActor(operator).perform("test copy", fmt.Sprintf("copy to %s, erase %s in the copy", to.ID, victim.id()), nil,
 		func() response {
-			order := object{"copy_for": sc.admin(to, do.GetDestination.Spec, nil).json()}
-			index := sc.upload(sc.admin(sc.region, do.CreateArchive.Spec, order, sc.id), to)
+			order := object{"copy_for": sc.doAsOperator(to, do.GetDestination.Spec, nil).decodeJSON()}
+			index := sc.uploadArchive(sc.doAsOperator(sc.region, do.CreateArchive.Spec, order, sc.id), to)
 			arrival := sc.send(to, operator, http.MethodPost, do.ImportArchive.Path, object{"index": index})
-			if !arrival.ok() {
-				sc.admin(to, do.DeleteArchiveParts.Spec, nil, sc.id)
+			if !arrival.isSuccess() {
+				sc.doAsOperator(to, do.DeleteArchiveParts.Spec, nil, sc.id)
 				return arrival
 			}
-			id := arrival.json().id()
+			id := arrival.decodeJSON().id()
 			sc.checkState(to)
 			if victim != nil {
 				sc.send(to, operator, http.MethodPost, operationPath(do.ConvertUsers.Spec, id),
 					object{"ids": []string{victim.id()}, "to": "invited"})
 				if sc.send(to, operator, http.MethodDelete, operationPath(do.DeleteUser.Spec, id, victim.id())+"?erase=true",
-					nil).ok() {
+					nil).isSuccess() {
 					sc.succeeded["erasure in a copy"]++
 				}
 			}
-			return sc.admin(to, do.DeleteOrganization.Spec, nil, id)
+			return sc.doAsOperator(to, do.DeleteOrganization.Spec, nil, id)
 		})
 	if changed := diffFacts(before.facts, sc.now.facts); len(changed) > 0 {
 		sc.fail(isolation, "a test copy changed its original", "%v", changed)
 	}
 }
 
-// importRow returns a new import row for a person, or repeats a row that was imported earlier. The user in a repeated
+// pickImportRow returns a new import row for a person, or repeats a row that was imported earlier. The user in a repeated
 // row may have been erased in the meantime.
-func (sc *stepContext) importRow() object {
+func (sc *stepContext) pickImportRow() object {
 	if len(sc.imported) > 0 && sc.chance(50) {
 		return pick(sc, sc.imported...)
 	}
@@ -96,16 +96,16 @@ func (sc *stepContext) importRow() object {
 }
 
 func (sc *stepContext) importPerson() {
-	row := sc.importRow()
+	row := sc.pickImportRow()
 	part := func(dryRun bool) object {
 		return object{"dry_run": dryRun, "organization": object{"known_as": sc.slug}, "people": []object{row}}
 	}
 	predicted := sc.preview(do.ImportPart.Spec, part(true))
 	actual := sc.do(do.ImportPart.Spec, part(false))
-	if !actual.ok() {
+	if !actual.isSuccess() {
 		return
 	}
-	want, got := sc.require(predicted).json().objects("people")[0], actual.json().objects("people")[0]
+	want, got := sc.requireSuccess(predicted).decodeJSON().getObjects("people")[0], actual.decodeJSON().getObjects("people")[0]
 	if want["outcome"] != got["outcome"] || encode(want["notes"]) != encode(got["notes"]) {
 		sc.fail(previews, "the import differs from its dry run", "%s, then %s", encode(want), encode(got))
 	}
@@ -125,15 +125,15 @@ func (sc *stepContext) importUnverifiedEmail() {
 	sc.unique++
 	row := object{"resource": document, "email_unverified": true, "roles": []string{"administrator"}, "accounts": []object{
 		{
-			"issuer": sc.provider.Issuer(), "client_id": connection.str("client_id"),
+			"issuer": sc.provider.Issuer(), "client_id": connection.getString("client_id"),
 			"subject": fmt.Sprint("stranger-", sc.unique),
 		},
 	}}
 	before := sc.now
-	sc.as(operator).do(do.ImportPart.Spec, object{"organization": object{"known_as": sc.slug}, "people": []object{row}})
+	sc.withActor(operator).do(do.ImportPart.Spec, object{"organization": object{"known_as": sc.slug}, "people": []object{row}})
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
 		if before.find("user", c.id) != nil ||
-			c.kind == "link" && before.find("user", sc.now.find("link", c.id).str("user")) != nil {
+			c.kind == "link" && before.find("user", sc.now.find("link", c.id).getString("user")) != nil {
 			sc.fail(owners, "an unverified address matched an existing user", "%v", c)
 		}
 	}
@@ -141,8 +141,8 @@ func (sc *stepContext) importUnverifiedEmail() {
 
 // transferSteps move, copy and import data.
 var transferSteps = []stepKind{
-	{3, (*stepContext).move},
-	{2, (*stepContext).testCopy},
+	{3, (*stepContext).moveOrganization},
+	{2, (*stepContext).exerciseTestCopy},
 	{7, (*stepContext).importPerson},
 	{2, (*stepContext).importUnverifiedEmail},
 }

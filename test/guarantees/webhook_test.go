@@ -41,7 +41,7 @@ func (w *world) takeDeliveries() []delivery {
 func (sc *stepContext) checkWebhookSecrets() {
 	for _, hook := range sc.now.resources["webhook"] {
 		sc.takeDeliveries()
-		sc.admin(sc.region, do.TestWebhook.Spec, nil, sc.id, hook.id())
+		sc.doAsOperator(sc.region, do.TestWebhook.Spec, nil, sc.id, hook.id())
 		received := sc.takeDeliveries()
 		if len(received) == 0 {
 			sc.fail(availability, "a test event did not arrive", "%s", hook.id())
@@ -74,7 +74,7 @@ func (sc *stepContext) deliverWebhooks() {
 	}
 	for _, d := range sc.takeDeliveries() {
 		for _, o := range sc.organizations {
-			sc.checkWithheld(o, "a webhook", d.body)
+			sc.checkWithheldAttributes(o, "a webhook", d.body)
 			for _, marker := range o.erasedMarkers {
 				if bytes.Contains(d.body, []byte(marker)) {
 					sc.fail(erasure, "a webhook received data of an erased person", "%s", d.body)
@@ -85,10 +85,10 @@ func (sc *stepContext) deliverWebhooks() {
 }
 
 func (w *world) hasUndeliveredEvents(o *organization) bool {
-	for _, hook := range w.admin(o.region, do.ListWebhooks.Spec, nil, o.id).json().objects("webhooks") {
+	for _, hook := range w.doAsOperator(o.region, do.ListWebhooks.Spec, nil, o.id).decodeJSON().getObjects("webhooks") {
 		rest := w.send(o.region, operator, http.MethodGet,
-			operationPath(do.ListEvents.Spec, o.id)+"?page_size=1&after="+hook.str("cursor"), nil)
-		if !hook.getBool("paused") && (!rest.ok() || len(rest.json().objects("events")) > 0) {
+			operationPath(do.ListEvents.Spec, o.id)+"?page_size=1&after="+hook.getString("cursor"), nil)
+		if !hook.getBool("paused") && (!rest.isSuccess() || len(rest.decodeJSON().getObjects("events")) > 0) {
 			return true
 		}
 	}

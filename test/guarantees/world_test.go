@@ -132,7 +132,7 @@ func (w *world) RoundTrip(request *http.Request) (*http.Response, error) {
 	return w.loopback.RoundTrip(request)
 }
 
-func (w *world) advance(d time.Duration) {
+func (w *world) advanceClock(d time.Duration) {
 	w.clock.Advance(d)
 	for _, r := range w.regions {
 		r.ledger.Advance(d)
@@ -157,18 +157,18 @@ func (w *world) otherRegion(r *region) *region {
 func (w *world) populate() {
 	w.operation = "setup"
 	for _, r := range w.regions {
-		r.application = w.admin(r, do.CreateApplication.Spec, object{
+		r.application = w.doAsOperator(r, do.CreateApplication.Spec, object{
 			"name": "Shop", "public": true, "redirect_uris": []string{w.receiver.URL + "/callback"},
 			"attributes": listedAttributes,
-		}).json().id()
-		w.admin(r, do.CreateRole.Spec, object{"id": "billing", "name": "Billing"})
+		}).decodeJSON().id()
+		w.doAsOperator(r, do.CreateRole.Spec, object{"id": "billing", "name": "Billing"})
 		r.mirror.connect(w, r)
 	}
 	for _, slug := range []string{"acme", "globex"} {
 		w.organizations = append(w.organizations, w.newOrganization(slug))
 	}
 	w.backUp(w.regions[0])
-	w.check(&action{operation: "setup", actor: operator, global: true})
+	w.checkGuarantees(&action{operation: "setup", actor: operator, global: true})
 }
 
 func (w *world) newOrganization(slug string) *organization {
@@ -179,38 +179,38 @@ func (w *world) newOrganization(slug string) *organization {
 	for i, name := range []string{"ann", "bob", "cat", "dan", "eve", "fay"} {
 		o.people = append(o.people, &person{organization: o, name: name, domain: o.domains()[i/5]})
 	}
-	o.id = w.admin(o.region, do.CreateOrganization.Spec, object{
+	o.id = w.doAsOperator(o.region, do.CreateOrganization.Spec, object{
 		"slug": slug, "name": slug, "domains": o.domains(), "root": object{"email": "root@" + o.domains()[0]}, "scim": "active",
 		"phone": object{"may_change": true},
-	}).json().id()
+	}).decodeJSON().id()
 	admin := func(row api.Spec, body any, ids ...string) object {
-		w.advance(time.Second) // Observations sort resources by creation time.
-		return w.admin(o.region, row, body, append([]string{o.id}, ids...)...).json()
+		w.advanceClock(time.Second) // Observations sort resources by creation time.
+		return w.doAsOperator(o.region, row, body, append([]string{o.id}, ids...)...).decodeJSON()
 	}
 	for _, domain := range o.domains() {
 		request := w.newConnection(domain, false)
 		connection := admin(do.CreateConnection.Spec, request)
-		w.registerClient(connection, request.str("client_secret"))
-		o.rotate(connection.id(), request.str("client_secret"))
+		w.registerClient(connection, request.getString("client_secret"))
+		o.recordNewSecret(connection.id(), request.getString("client_secret"))
 	}
 	admin(do.PutSchema.Spec, newSchema(1), schemaURN)
 	admin(do.CreateTeam.Spec, object{"name": "Support"})
 	hook := admin(do.CreateWebhook.Spec, object{"name": "App", "url": w.receiver.URL, "attributes": listedAttributes})
-	o.rotate(hook.id(), hook.str("secret"))
+	o.recordNewSecret(hook.id(), hook.getString("secret"))
 	token := admin(do.CreateScimToken.Spec, object{"name": "IdP"})
 	idp := o.addCredential(&credential{
-		kind: "token", id: token.id(), actor: actor{name: "IdP", token: token.str("token"), mayChangeOwners: true},
+		kind: "token", id: token.id(), actor: actor{name: "IdP", token: token.getString("token"), mayChangeOwners: true},
 	})
 	var members []object
 	for i, role := range []string{"owner", "administrator", "member"} {
-		user := w.require(w.send(o.region, &idp.actor, http.MethodPost, o.scimPath("/Users"),
-			o.people[i].scimResource(0))).json()
+		user := w.requireSuccess(w.send(o.region, &idp.actor, http.MethodPost, o.scimPath("/Users"),
+			o.people[i].scimResource(0))).decodeJSON()
 		members = append(members, object{"value": user.id()})
 		if role != "member" {
 			admin(do.GiveRole.Spec, object{}, user.id(), role)
 		}
 	}
-	w.require(w.send(o.region, &idp.actor, http.MethodPost, o.scimPath("/Groups"), newGroup("Engineering", members[1:])))
+	w.requireSuccess(w.send(o.region, &idp.actor, http.MethodPost, o.scimPath("/Groups"), newGroup("Engineering", members[1:])))
 	admin(do.InviteUser.Spec, object{"email": o.people[3].email(), "role": "administrator"})
 	o.now = w.observe(o)
 	return o
@@ -218,9 +218,9 @@ func (w *world) newOrganization(slug string) *organization {
 
 // backUp takes a backup of a region.
 func (w *world) backUp(r *region) {
-	w.advance(time.Second) // Backup names have a resolution of one second.
-	progress := w.admin(r, do.CreateBackup.Spec, nil).lines()
-	name := progress[len(progress)-1].object("backup").str("name")
+	w.advanceClock(time.Second) // Backup names have a resolution of one second.
+	progress := w.doAsOperator(r, do.CreateBackup.Spec, nil).decodeJSONLines()
+	name := progress[len(progress)-1].getObject("backup").getString("name")
 	for _, o := range w.organizations {
 		if o.region == r && !o.deleted {
 			o.backups = append(o.backups, name)

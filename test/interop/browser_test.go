@@ -66,7 +66,7 @@ func (u *browserUser) browseFrom(t *testing.T, request *http.Request) page {
 		}
 		current := page{request.URL, resp.StatusCode, string(body), resp.Header}
 		if location := resp.Header.Get("Location"); location != "" && resp.StatusCode/100 == 3 {
-			request = u.newRequest(t, http.MethodGet, resolve(t, current.url, location), nil)
+			request = u.newRequest(t, http.MethodGet, resolveURL(t, current.url, location), nil)
 			continue
 		}
 		action, form, ok := u.fillForm(current.body)
@@ -75,7 +75,7 @@ func (u *browserUser) browseFrom(t *testing.T, request *http.Request) page {
 		} else {
 			seen[mark] = true
 		}
-		request = u.newRequest(t, http.MethodPost, resolve(t, current.url, action), form)
+		request = u.newRequest(t, http.MethodPost, resolveURL(t, current.url, action), form)
 		request.Header.Set("Origin", current.url.Scheme+"://"+current.url.Host)
 	}
 	t.Fatal("too many redirects and forms")
@@ -106,7 +106,7 @@ func (u *browserUser) newRequest(t *testing.T, method, address string, form url.
 	return request
 }
 
-func resolve(t *testing.T, base *url.URL, reference string) string {
+func resolveURL(t *testing.T, base *url.URL, reference string) string {
 	t.Helper()
 	target, err := base.Parse(reference)
 	if err != nil {

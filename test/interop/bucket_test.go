@@ -37,7 +37,7 @@ const accessKey, secretKey = "region-us", "a key of this run alone"
 
 // startBucket starts an S3 server with one bucket. The bucket has Object Lock enabled and a default retention period.
 func startBucket(dir string) (*bucket, error) {
-	addresses, err := port.Free(1)
+	addresses, err := port.FreeAddresses(1)
 	if err != nil {
 		return nil, err
 	}
@@ -80,8 +80,8 @@ func (b *bucket) create() (err error) {
 	return b.client.SetObjectLockConfig(ctx, "backups", new(minio.Compliance), new(uint(1)), new(minio.Days))
 }
 
-// versions returns the versions and delete markers of all backups in the bucket.
-func (b *bucket) versions(t *testing.T) (versions []minio.ObjectInfo) {
+// listVersions returns the versions and delete markers of all backups in the bucket.
+func (b *bucket) listVersions(t *testing.T) (versions []minio.ObjectInfo) {
 	t.Helper()
 	for object := range b.client.ListObjectsIter(t.Context(), "backups",
 		minio.ListObjectsOptions{Prefix: "us/us-", WithVersions: true}) {
@@ -110,7 +110,7 @@ func TestBackup_writesToBucket(t *testing.T) {
 		}
 		if len(found) == 1 {
 			if err := region.Run(t.Context(), os.Getenv("DOMICILE_BINARY"), "backup", "verify", found[0], "--keyring",
-				us.PKI("keyring.json")); err != nil {
+				us.PKIFile("keyring.json")); err != nil {
 				t.Error(err)
 			}
 			return
@@ -133,8 +133,8 @@ func TestBackup_restoresFromBucketWithObjectLock(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ada := provision(t, acme.ProvisioningAPI(r.Nodes[1]), "ada", "ada@acme.example")
-	out, err := exec.CommandContext(t.Context(), r.Binary, "backup", "probe", "--config", r.Nodes[0].Config()).CombinedOutput()
+	ada := provisionUser(t, acme.ProvisioningAPI(r.Nodes[1]), "ada", "ada@acme.example")
+	out, err := exec.CommandContext(t.Context(), r.Binary, "backup", "probe", "--config", r.Nodes[0].ConfigFile()).CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "lifecycle rule") {
 		t.Errorf("the probe does not warn about old versions: %v: %s", err, out)
 	}
@@ -142,7 +142,7 @@ func TestBackup_restoresFromBucketWithObjectLock(t *testing.T) {
 		r.OperatorTokenFile()); err != nil {
 		t.Fatal(err)
 	}
-	before := b.versions(t)
+	before := b.listVersions(t)
 	if len(before) == 0 {
 		t.Fatal("the bucket has no backup")
 	}
@@ -151,7 +151,7 @@ func TestBackup_restoresFromBucketWithObjectLock(t *testing.T) {
 		t.Fatal("the server does not lock the backups")
 	}
 
-	if err := r.LoseAllDisks(); err != nil {
+	if err := r.SimulateDiskLoss(); err != nil {
 		t.Fatal(err)
 	}
 	if err := r.RestoreAsDocumented(t.Context(), "../../docs/backup.md"); err != nil {
@@ -162,7 +162,7 @@ func TestBackup_restoresFromBucketWithObjectLock(t *testing.T) {
 			t.Errorf("%s: %v", node.Name, err)
 		}
 	}
-	after := b.versions(t)
+	after := b.listVersions(t)
 	for _, old := range before {
 		if !slices.ContainsFunc(after, func(o minio.ObjectInfo) bool {
 			return o.Key == old.Key && o.VersionID == old.VersionID && o.IsLatest

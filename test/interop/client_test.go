@@ -27,7 +27,7 @@ func newApplication(t *testing.T, name string) application {
 	fields := map[string]any{
 		"name": name, "redirect_uris": []string{callbackURI}, "post_logout_redirect_uris": []string{postLogoutURI},
 	}
-	if err := us.Admin(t.Context(), us.Nodes[2], http.MethodPost, "/applications", fields, &created); err != nil {
+	if err := us.CallAdmin(t.Context(), us.Nodes[2], http.MethodPost, "/applications", fields, &created); err != nil {
 		t.Fatal(err)
 	}
 	return created
@@ -73,7 +73,7 @@ func TestThirdPartyClient_signsIn(t *testing.T) {
 	}
 	t.Cleanup(idp.Close)
 	tenant := newTenant(t, "stock", "ada")
-	tenant.connect(t, map[string]any{"issuer": idp.Issuer(), "client_id": "acme", "client_secret": secret})
+	tenant.createConnection(t, map[string]any{"issuer": idp.Issuer(), "client_id": "acme", "client_secret": secret})
 	got := newApplication(t, "stock").signIn(t, newBrowserUser("ada"), nil)
 	organization, _ := got.Claims["organization"].(map[string]any)
 	sessionID, _ := got.Claims["sid"].(string)

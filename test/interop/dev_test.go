@@ -27,8 +27,8 @@ type devInstance struct {
 
 func newDevInstance(t *testing.T) *devInstance {
 	t.Helper()
-	base, err := port.DevBase(24_000)
-	check(t, err)
+	base, err := port.FindDevRange(24_000)
+	requireNoError(t, err)
 	d := &devInstance{dir: t.TempDir(), base: base}
 	t.Cleanup(d.stop)
 	d.start(t)
@@ -41,10 +41,10 @@ func (d *devInstance) start(t *testing.T) {
 		strconv.Itoa(d.base))
 	process.Stderr = os.Stderr
 	out, err := process.StdoutPipe()
-	check(t, err)
-	check(t, process.Start())
+	requireNoError(t, err)
+	requireNoError(t, process.Start())
 	d.process = process
-	check(t, json.NewDecoder(out).Decode(&d.Manifest))
+	requireNoError(t, json.NewDecoder(out).Decode(&d.Manifest))
 }
 
 func (d *devInstance) stop() {
@@ -58,16 +58,16 @@ func (d *devInstance) stop() {
 // runCLI runs a domicile command against the "us" region.
 func (d *devInstance) runCLI(t *testing.T, args ...string) {
 	t.Helper()
-	check(t, region.Run(t.Context(), os.Getenv("DOMICILE_BINARY"), append(args, "--dev", d.dir)...))
+	requireNoError(t, region.Run(t.Context(), os.Getenv("DOMICILE_BINARY"), append(args, "--dev", d.dir)...))
 }
 
-// operator returns a client for the operator API of region n. Region 0 is "us", and region 1 is "eu".
-func (d *devInstance) operator(n int) region.API {
+// operatorClient returns a client for the operator API of region n. Region 0 is "us", and region 1 is "eu".
+func (d *devInstance) operatorClient(n int) region.API {
 	return region.API{Client: us.Client, Base: d.Regions[n].URL + "/api/v1", Token: d.Regions[n].OperatorToken}
 }
 
-// scim returns a client for Acme's SCIM endpoint.
-func (d *devInstance) scim() region.API {
+// scimClient returns a client for Acme's SCIM endpoint.
+func (d *devInstance) scimClient() region.API {
 	acme := d.Regions[0].Organizations[0]
 	return region.API{Client: us.Client, Base: acme.SCIM.Base, Token: acme.SCIM.Token}
 }
@@ -76,7 +76,7 @@ func (d *devInstance) scim() region.API {
 func (d *devInstance) userID(t *testing.T, login string) string {
 	t.Helper()
 	var found struct{ Resources []struct{ ID string } }
-	check(t, d.scim().Do(t.Context(), http.MethodGet,
+	requireNoError(t, d.scimClient().Do(t.Context(), http.MethodGet,
 		"/Users?filter="+url.QueryEscape(`userName eq "`+login+`@acme.example"`), nil, &found))
 	if len(found.Resources) != 1 {
 		t.Fatalf("found %d users named %s, want 1", len(found.Resources), login)
@@ -99,7 +99,7 @@ func (d *devInstance) newUser(login string) *browserUser {
 	return u
 }
 
-func check(t *testing.T, err error) {
+func requireNoError(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

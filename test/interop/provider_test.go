@@ -74,7 +74,7 @@ func TestCertifiedProvider_signsInAndOut(t *testing.T) {
 			provider := newCertifiedProvider(t, client, test.userinfoOnly)
 			fields["issuer"] = provider.issuer
 			tenant := newTenant(t, fmt.Sprint("certified-", n), "ada")
-			conn := tenant.connect(t, fields)
+			conn := tenant.createConnection(t, fields)
 			client["redirect_uris"] = []string{conn.RedirectURI}
 			client["post_logout_redirect_uris"] = []string{us.Nodes[0].URL + "/logout/done"}
 			client["backchannel_logout_uri"] = us.Nodes[1].URL + "/backchannel-logout/" + conn.ID
@@ -111,7 +111,7 @@ func TestCertifiedProvider_supportsRPInitiatedLogout(t *testing.T) {
 	}
 	provider := newCertifiedProvider(t, client, false)
 	tenant := newTenant(t, "certified-logout", "ada")
-	conn := tenant.connect(t, map[string]any{"issuer": provider.issuer, "client_id": "domicile", "client_secret": secret})
+	conn := tenant.createConnection(t, map[string]any{"issuer": provider.issuer, "client_id": "domicile", "client_secret": secret})
 	client["redirect_uris"] = []string{conn.RedirectURI}
 	client["post_logout_redirect_uris"] = []string{us.Nodes[0].URL + "/logout/done"}
 	provider.restart(t)
@@ -137,7 +137,7 @@ func TestCertifiedProvider_receivesApplicationPromptAndLogout(t *testing.T) {
 	}
 	provider := newCertifiedProvider(t, client, false)
 	tenant := newTenant(t, "certified-application", "ada")
-	conn := tenant.connect(t, map[string]any{"issuer": provider.issuer, "client_id": "domicile", "client_secret": secret})
+	conn := tenant.createConnection(t, map[string]any{"issuer": provider.issuer, "client_id": "domicile", "client_secret": secret})
 	client["redirect_uris"] = []string{conn.RedirectURI}
 	client["post_logout_redirect_uris"] = []string{us.Nodes[0].URL + "/logout/done"}
 	provider.restart(t)

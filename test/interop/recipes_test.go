@@ -28,16 +28,16 @@ type recipe struct {
 	database     *postgres.Server
 }
 
-// sql runs a statement in the recipe's database, and returns the first column.
-func (r recipe) sql(t *testing.T, statement string) []int64 {
+// queryFirstColumn runs a statement in the recipe's database, and returns the first column.
+func (r recipe) queryFirstColumn(t *testing.T, statement string) []int64 {
 	t.Helper()
 	db, err := pgx.Connect(t.Context(), r.database.URL("postgres", "postgres"))
-	check(t, err)
+	requireNoError(t, err)
 	defer db.Close(t.Context())
 	rows, err := db.Query(t.Context(), statement)
-	check(t, err)
+	requireNoError(t, err)
 	ids, err := pgx.CollectRows(rows, pgx.RowTo[int64])
-	check(t, err)
+	requireNoError(t, err)
 	return ids
 }
 
@@ -57,7 +57,7 @@ func TestRecipes(t *testing.T) {
 		server := example.StartServer(t, "INSERT INTO users VALUES (3, 1, 'bob@elsewhere.example', 'Bob')")
 		database := server.URL("postgres", "postgres")
 		recipes = append(recipes, recipe{
-			a.Name, a.Start(t, d.operator(0), database), a.Start(t, d.operator(1), database), server,
+			a.Name, a.Start(t, d.operatorClient(0), database), a.Start(t, d.operatorClient(1), database), server,
 		})
 	}
 	each := func(what string, test func(*testing.T, recipe)) {
@@ -69,7 +69,7 @@ func TestRecipes(t *testing.T) {
 	signInToAll := func(t *testing.T, login, row string) *browserUser {
 		u := d.newUser(login)
 		for _, r := range recipes {
-			u.openAndClick(t, r.us, "Sign in").wantText(t, row)
+			u.openAndClick(t, r.us, "Sign in").requireText(t, row)
 		}
 		return u
 	}
@@ -77,38 +77,38 @@ func TestRecipes(t *testing.T) {
 	// The rows are not linked yet, so an impostor could try to claim them now.
 	createImpostors(t, d)
 	each("a user of the other region cannot claim a row", func(t *testing.T, r recipe) {
-		d.newUser("ada").openAndClick(t, r.eu, "Sign in").wantText(t, "User 100: ada@acme.example", "Organization: Impostors")
-		d.newUser("eve").openAndClick(t, r.eu, "Sign in").wantText(t, "User 101: eve@acme.example", "Organization: Impostors")
+		d.newUser("ada").openAndClick(t, r.eu, "Sign in").requireText(t, "User 100: ada@acme.example", "Organization: Impostors")
+		d.newUser("eve").openAndClick(t, r.eu, "Sign in").requireText(t, "User 101: eve@acme.example", "Organization: Impostors")
 	})
-	provision(t, d.scim(), "mallory", "bob@elsewhere.example")
+	provisionUser(t, d.scimClient(), "mallory", "bob@elsewhere.example")
 	each("an unverified address cannot claim a row", func(t *testing.T, r recipe) {
-		d.newUser("mallory").openAndClick(t, r.us, "Sign in").wantText(t, "User 102: bob@elsewhere.example",
+		d.newUser("mallory").openAndClick(t, r.us, "Sign in").requireText(t, "User 102: bob@elsewhere.example",
 			"Organization: Acme")
 	})
 
 	ada, alan := d.newUser("ada"), d.newUser("alan")
 	each("a different address without a reference ID gets a new row", func(t *testing.T, r recipe) {
-		alan.openAndClick(t, r.us, "Sign in").wantText(t, "User 103: alan@acme.example")
+		alan.openAndClick(t, r.us, "Sign in").requireText(t, "User 103: alan@acme.example")
 	})
 	each("linked by address and organization, whatever columns are required", func(t *testing.T, r recipe) {
-		r.sql(t, "ALTER TABLE users ADD password_hash text NOT NULL DEFAULT ''")
-		r.sql(t, "ALTER TABLE users ALTER password_hash DROP DEFAULT")
-		ada.openAndClick(t, r.us, "Sign in").wantText(t, "User 1: ada@acme.example", "Organization: Acme",
+		r.queryFirstColumn(t, "ALTER TABLE users ADD password_hash text NOT NULL DEFAULT ''")
+		r.queryFirstColumn(t, "ALTER TABLE users ALTER password_hash DROP DEFAULT")
+		ada.openAndClick(t, r.us, "Sign in").requireText(t, "User 1: ada@acme.example", "Organization: Acme",
 			"Roles: owner", "Engineering: member", "IT: member")
 	})
-	setReferenceID(t, d.operator(0), acme, d.userID(t, "alan"), "2")
+	setReferenceID(t, d.operatorClient(0), acme, d.userID(t, "alan"), "2")
 	each("a reference ID moves the link", func(t *testing.T, r recipe) {
-		alan.browse(t, r.us).wantText(t, "User 2: alan@acme.example", "Roles: member", "Payments: member")
+		alan.browse(t, r.us).requireText(t, "User 2: alan@acme.example", "Roles: member", "Payments: member")
 	})
 	t.Run("the mirror's join on sub finds all who signed in", func(t *testing.T) {
 		r, file := recipes[0], filepath.Join(t.TempDir(), "postgres-url")
-		check(t, os.WriteFile(file, []byte(r.database.URL("postgres", "postgres")), 0o600))
+		requireNoError(t, os.WriteFile(file, []byte(r.database.URL("postgres", "postgres")), 0o600))
 		d.runCLI(t, "mirror", "--once", "--to-file", file)
 		manual, err := os.ReadFile("../../docs/mirror.md")
-		check(t, err)
+		requireNoError(t, err)
 		blocks := regexp.MustCompile("(?s)```sql\n(.*?);\n```").FindAllStringSubmatch(string(manual), 2)
 		query := blocks[0][1][:strings.LastIndex(blocks[0][1], "JOIN")] + blocks[1][1]
-		if ids := r.sql(t, "SELECT id FROM ("+query+") joined ORDER BY id"); !slices.Equal(ids, []int64{1, 2, 102}) {
+		if ids := r.queryFirstColumn(t, "SELECT id FROM ("+query+") joined ORDER BY id"); !slices.Equal(ids, []int64{1, 2, 102}) {
 			t.Errorf("the query returned the rows %v", ids)
 		}
 	})
@@ -117,72 +117,72 @@ func TestRecipes(t *testing.T) {
 		u := d.newUser("ada")
 		u.fields = nil
 		end := u.click(t, u.openAndClick(t, r.us, "Sign in"), "Back to the application")
-		end.wantSignedOut(t)
-		end.wantText(t, "Sign-in did not succeed.")
+		end.requireSignedOut(t)
+		end.requireText(t, "Sign-in did not succeed.")
 	})
 	each("a restart of the database", func(t *testing.T, r recipe) {
-		ada.browse(t, r.us).wantText(t, "User 1:") // leaves an idle connection
-		check(t, r.database.Kill())
-		check(t, r.database.Start(t.Context()))
+		ada.browse(t, r.us).requireText(t, "User 1:") // leaves an idle connection
+		requireNoError(t, r.database.Kill())
+		requireNoError(t, r.database.Start(t.Context()))
 		for until := time.Now().Add(5 * time.Second); ada.browse(t, r.us).status != http.StatusOK && time.Now().Before(until); {
 			time.Sleep(100 * time.Millisecond) // a connection pool may return a broken connection once
 		}
-		ada.browse(t, r.us).wantText(t, "User 1:")
+		ada.browse(t, r.us).requireText(t, "User 1:")
 	})
 
-	check(t, d.operator(0).Do(t.Context(), http.MethodPost, "/roles", map[string]any{"id": "auditor", "name": "Auditor"}, nil))
-	check(t, d.operator(0).Do(t.Context(), http.MethodPut, acme+"/users/"+d.userID(t, "alan")+"/roles/auditor",
+	requireNoError(t, d.operatorClient(0).Do(t.Context(), http.MethodPost, "/roles", map[string]any{"id": "auditor", "name": "Auditor"}, nil))
+	requireNoError(t, d.operatorClient(0).Do(t.Context(), http.MethodPut, acme+"/users/"+d.userID(t, "alan")+"/roles/auditor",
 		map[string]any{}, nil))
 	replaceAttribute(t, d, "alan", "emails", []map[string]any{{"value": "turing@acme.example", "primary": true}})
-	setReferenceID(t, d.operator(0), acme, d.userID(t, "alan"), "100") // this row belongs to another customer
+	setReferenceID(t, d.operatorClient(0), acme, d.userID(t, "alan"), "100") // this row belongs to another customer
 	each("the next page has a new role, and the same row", func(t *testing.T, r recipe) {
-		alan.browse(t, r.us).wantText(t, "User 2: turing@acme.example", "Roles: member, auditor")
+		alan.browse(t, r.us).requireText(t, "User 2: turing@acme.example", "Roles: member, auditor")
 	})
 
 	replaceAttribute(t, d, "alan", "active", false)
 	each("the next page after a deactivation", func(t *testing.T, r recipe) {
-		alan.browse(t, r.us).wantSignedOut(t)
-		ada.browse(t, r.us).wantText(t, "User 1:")
+		alan.browse(t, r.us).requireSignedOut(t)
+		ada.browse(t, r.us).requireText(t, "User 1:")
 	})
 
 	each("signing out applies to all applications", func(t *testing.T, r recipe) {
 		u := signInToAll(t, "ada", "User 1:")
 		end := u.openAndClick(t, r.us, "Sign out")
-		if end.wantSignedOut(t); end.url.String() != r.us+"/" {
+		if end.requireSignedOut(t); end.url.String() != r.us+"/" {
 			t.Errorf("the browser ended up at %s", end.url)
 		}
 		for _, other := range recipes {
-			u.browse(t, other.us).wantSignedOut(t)
+			u.browse(t, other.us).requireSignedOut(t)
 		}
 	})
 
 	each("signing out without a session", func(t *testing.T, r recipe) {
 		u := d.newUser("ada")
 		stale := u.openAndClick(t, r.us, "Sign in")
-		u.click(t, stale, "Sign out").wantSignedOut(t)
-		u.click(t, stale, "Sign out").wantSignedOut(t)
+		u.click(t, stale, "Sign out").requireSignedOut(t)
+		u.click(t, stale, "Sign out").requireSignedOut(t)
 	})
 
 	t.Run("the TypeScript example signs a user out", func(t *testing.T) {
 		browsers := []*browserUser{signInToAll(t, "mallory", "User 102:"), signInToAll(t, "mallory", "User 102:")}
 		var created struct{ Key string }
 		rights := []string{"organizations:read", "sessions:write"}
-		check(t, d.operator(0).Do(t.Context(), http.MethodPost, "/keys",
+		requireNoError(t, d.operatorClient(0).Do(t.Context(), http.MethodPost, "/keys",
 			map[string]any{"name": "support", "rights": rights}, &created))
 		env := []string{"REGION_URL=" + d.Regions[0].URL, "API_KEY=" + created.Key}
 		runNPM(t, "typescript", env, "run", "build")
 		runNPM(t, "typescript", env, "start", "1", d.userID(t, "mallory"))
 		for _, r := range recipes {
-			browsers[0].browse(t, r.us).wantSignedOut(t)
-			browsers[1].browse(t, r.us).wantSignedOut(t)
-			ada.browse(t, r.us).wantText(t, "User 1:")
+			browsers[0].browse(t, r.us).requireSignedOut(t)
+			browsers[1].browse(t, r.us).requireSignedOut(t)
+			ada.browse(t, r.us).requireText(t, "User 1:")
 		}
 	})
 
-	check(t, d.scim().Do(t.Context(), http.MethodDelete, "/Users/"+d.userID(t, "alan"), nil, nil))
-	setReferenceID(t, d.operator(0), acme, provision(t, d.scim(), "alan", "alan@acme.example"), "2")
+	requireNoError(t, d.scimClient().Do(t.Context(), http.MethodDelete, "/Users/"+d.userID(t, "alan"), nil, nil))
+	setReferenceID(t, d.operatorClient(0), acme, provisionUser(t, d.scimClient(), "alan", "alan@acme.example"), "2")
 	each("deleted and created again, with the reference ID", func(t *testing.T, r recipe) {
-		d.newUser("alan").openAndClick(t, r.us, "Sign in").wantText(t, "User 2: alan@acme.example")
+		d.newUser("alan").openAndClick(t, r.us, "Sign in").requireText(t, "User 2: alan@acme.example")
 	})
 
 	d.stop()
@@ -192,7 +192,7 @@ func TestRecipes(t *testing.T) {
 		}
 	})
 	d.start(t)
-	each("sessions resume when the region is back", func(t *testing.T, r recipe) { ada.browse(t, r.us).wantText(t, "User 1:") })
+	each("sessions resume when the region is back", func(t *testing.T, r recipe) { ada.browse(t, r.us).requireText(t, "User 1:") })
 }
 
 // createImpostors creates an organization for another customer in the "eu" region. The organization uses Acme's domain.
@@ -206,33 +206,33 @@ func createImpostors(t *testing.T, d *devInstance) {
 		})
 	}
 	idp, err := oidctest.New(oidctest.Config{Users: users, Clients: []oidctest.Client{{ID: "impostors", Secret: secret}}})
-	check(t, err)
+	requireNoError(t, err)
 	t.Cleanup(idp.Close)
-	eu := d.operator(1)
+	eu := d.operatorClient(1)
 	var created struct{ ID, Token string }
-	check(t, eu.Do(t.Context(), http.MethodPost, "/organizations", map[string]any{
+	requireNoError(t, eu.Do(t.Context(), http.MethodPost, "/organizations", map[string]any{
 		"slug": "impostors", "name": "Impostors", "domains": []string{"acme.example"}, "reference_id": "2",
 	}, &created))
 	path, scim := "/organizations/"+created.ID, region.API{Client: eu.Client, Base: d.Regions[1].URL + "/scim/v2/" + created.ID}
-	check(t, eu.Do(t.Context(), http.MethodPost, path+"/scim-tokens", map[string]any{"name": "test"}, &created))
+	requireNoError(t, eu.Do(t.Context(), http.MethodPost, path+"/scim-tokens", map[string]any{"name": "test"}, &created))
 	scim.Token = created.Token
-	check(t, eu.Do(t.Context(), http.MethodPost, path+"/connections", map[string]any{
+	requireNoError(t, eu.Do(t.Context(), http.MethodPost, path+"/connections", map[string]any{
 		"issuer": idp.Issuer(), "client_id": "impostors", "client_secret": secret,
 	}, nil))
-	provision(t, scim, "ada", "ada@acme.example")
-	setReferenceID(t, eu, path, provision(t, scim, "eve", "eve@acme.example"), "2")
+	provisionUser(t, scim, "ada", "ada@acme.example")
+	setReferenceID(t, eu, path, provisionUser(t, scim, "eve", "eve@acme.example"), "2")
 }
 
 func setReferenceID(t *testing.T, operator region.API, organization, userID, id string) {
 	t.Helper()
 	users := []map[string]any{{"id": userID, "reference_id": id}}
-	check(t, operator.Do(t.Context(), http.MethodPut, organization+"/reference-ids", map[string]any{"users": users}, nil))
+	requireNoError(t, operator.Do(t.Context(), http.MethodPut, organization+"/reference-ids", map[string]any{"users": users}, nil))
 }
 
 // replaceAttribute changes an attribute of an Acme user over SCIM.
 func replaceAttribute(t *testing.T, d *devInstance, login, attribute string, value any) {
 	t.Helper()
-	check(t, d.scim().Do(t.Context(), http.MethodPatch, "/Users/"+d.userID(t, login), map[string]any{
+	requireNoError(t, d.scimClient().Do(t.Context(), http.MethodPatch, "/Users/"+d.userID(t, login), map[string]any{
 		"schemas":    []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},
 		"Operations": []map[string]any{{"op": "replace", "path": attribute, "value": value}},
 	}, nil))
@@ -264,7 +264,7 @@ func (u *browserUser) click(t *testing.T, current page, label string) page {
 	t.Helper()
 	for _, link := range linkTag.FindAllStringSubmatch(current.body, -1) {
 		if link[2] == label {
-			return u.browse(t, resolve(t, current.url, html.UnescapeString(link[1])))
+			return u.browse(t, resolveURL(t, current.url, html.UnescapeString(link[1])))
 		}
 	}
 	form := formTag.FindStringSubmatch(current.body)
@@ -275,13 +275,13 @@ func (u *browserUser) click(t *testing.T, current page, label string) page {
 	parts := multipart.NewWriter(&body) // Next.js server actions accept only multipart forms
 	for _, input := range inputTag.FindAllStringSubmatch(form[2], -1) {
 		if a := parseAttributes(input[1]); a["name"] != "" {
-			check(t, parts.WriteField(a["name"], a["value"]))
+			requireNoError(t, parts.WriteField(a["name"], a["value"]))
 		}
 	}
-	check(t, parts.Close())
+	requireNoError(t, parts.Close())
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost,
-		resolve(t, current.url, parseAttributes(form[1])["action"]), &body)
-	check(t, err)
+		resolveURL(t, current.url, parseAttributes(form[1])["action"]), &body)
+	requireNoError(t, err)
 	request.Header.Set("Content-Type", parts.FormDataContentType())
 	request.Header.Set("Origin", current.url.Scheme+"://"+current.url.Host)
 	return u.browseFrom(t, request)
@@ -291,7 +291,7 @@ func (p page) text() string {
 	return strings.Join(strings.Fields(html.UnescapeString(markup.ReplaceAllString(p.body, ""))), " ")
 }
 
-func (p page) wantText(t *testing.T, texts ...string) {
+func (p page) requireText(t *testing.T, texts ...string) {
 	t.Helper()
 	for _, text := range texts {
 		if !strings.Contains(p.text(), text) {
@@ -300,9 +300,9 @@ func (p page) wantText(t *testing.T, texts ...string) {
 	}
 }
 
-func (p page) wantSignedOut(t *testing.T) {
+func (p page) requireSignedOut(t *testing.T) {
 	t.Helper()
-	if p.wantText(t, "Example", "Sign in"); p.status != http.StatusOK || strings.Contains(p.text(), "User") {
+	if p.requireText(t, "Example", "Sign in"); p.status != http.StatusOK || strings.Contains(p.text(), "User") {
 		t.Fatalf("%s is not the signed-out page: %d %s", p.url, p.status, p.text())
 	}
 }

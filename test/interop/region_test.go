@@ -59,22 +59,22 @@ func newTenant(t *testing.T, slug string, logins ...string) *tenant {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = us.Admin(context.Background(), us.Nodes[0], http.MethodDelete, "/organizations/"+o.ID, nil, nil)
+		_ = us.CallAdmin(context.Background(), us.Nodes[0], http.MethodDelete, "/organizations/"+o.ID, nil, nil)
 	})
 	tenant := &tenant{o}
 	for _, login := range logins {
-		tenant.provision(t, login)
+		tenant.provisionUser(t, login)
 	}
 	return tenant
 }
 
-func (tn *tenant) provision(t *testing.T, login string) string {
+func (tn *tenant) provisionUser(t *testing.T, login string) string {
 	t.Helper()
-	return provision(t, tn.ProvisioningAPI(us.Nodes[1]), login, login+"@acme.example")
+	return provisionUser(t, tn.ProvisioningAPI(us.Nodes[1]), login, login+"@acme.example")
 }
 
-// provision creates a user with a user name at acme.example, and returns the user ID.
-func provision(t *testing.T, scim region.API, login, email string) string {
+// provisionUser creates a user with a user name at acme.example, and returns the user ID.
+func provisionUser(t *testing.T, scim region.API, login, email string) string {
 	t.Helper()
 	var created struct {
 		ID string `json:"id"`
@@ -96,11 +96,11 @@ type connection struct {
 	RedirectURI string `json:"redirect_uri"`
 }
 
-// connect creates a connection to an identity provider.
-func (tn *tenant) connect(t *testing.T, fields map[string]any) connection {
+// createConnection creates a connection to an identity provider.
+func (tn *tenant) createConnection(t *testing.T, fields map[string]any) connection {
 	t.Helper()
 	var created connection
-	if err := us.Admin(t.Context(), us.Nodes[0], http.MethodPost, "/organizations/"+tn.ID+"/connections", fields,
+	if err := us.CallAdmin(t.Context(), us.Nodes[0], http.MethodPost, "/organizations/"+tn.ID+"/connections", fields,
 		&created); err != nil {
 		t.Fatal(err)
 	}

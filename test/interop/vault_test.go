@@ -15,13 +15,13 @@ import (
 // A node runs with a key ring that is stored only in Vault, following the setup in docs/operations.md. If the node
 // cannot access Vault, it exits and logs the reason.
 func TestKeyring_loadsFromVault(t *testing.T) {
-	addresses, err := port.Free(2) // Vault also uses the next port
-	check(t, err)
+	addresses, err := port.FreeAddresses(2) // Vault also uses the next port
+	requireNoError(t, err)
 	t.Setenv("VAULT_ADDR", "http://"+addresses[0])
 	t.Setenv("VAULT_TOKEN", "of-this-run")
 	server := exec.Command("vault", "server", "-dev", "-dev-no-store-token", "-dev-root-token-id=of-this-run",
 		"-dev-listen-address="+addresses[0])
-	check(t, server.Start())
+	requireNoError(t, server.Start())
 	t.Cleanup(func() {
 		_ = server.Process.Kill()
 		_ = server.Wait()
@@ -32,28 +32,28 @@ func TestKeyring_loadsFromVault(t *testing.T) {
 			c.KeyringFile, c.KeyringCommand = "", strings.Fields("vault kv get -field=ring secret/domicile/us")
 		},
 	})
-	check(t, err)
+	requireNoError(t, err)
 	t.Cleanup(func() { _ = r.Close() })
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
 		if err := region.Run(t.Context(), "vault", "kv", "put", "secret/domicile/us",
-			"ring=@"+r.PKI("keyring.json")); err == nil || time.Now().After(deadline) {
-			check(t, err)
+			"ring=@"+r.PKIFile("keyring.json")); err == nil || time.Now().After(deadline) {
+			requireNoError(t, err)
 			break
 		}
 	}
-	check(t, os.Remove(r.PKI("keyring.json")))
+	requireNoError(t, os.Remove(r.PKIFile("keyring.json")))
 	node := r.Nodes[0]
-	check(t, r.Launch(t.Context(), node))
-	check(t, r.AdminAPI(node).ApplyDevSettings(t.Context()))
+	requireNoError(t, r.Launch(t.Context(), node))
+	requireNoError(t, r.AdminAPI(node).ApplyDevSettings(t.Context()))
 	_, err = r.NewOrganization(t.Context(), node, "acme", "")
-	check(t, err)
-	check(t, node.Stop())
+	requireNoError(t, err)
+	requireNoError(t, node.Stop())
 
 	t.Setenv("VAULT_TOKEN", "revoked")
-	check(t, node.Start())
+	requireNoError(t, node.Start())
 	exit, err := node.Wait(time.Minute)
-	check(t, err)
-	if log, _ := os.ReadFile(node.Log()); exit == nil || !strings.Contains(string(log), "permission denied") ||
+	requireNoError(t, err)
+	if log, _ := os.ReadFile(node.LogFile()); exit == nil || !strings.Contains(string(log), "permission denied") ||
 		!strings.Contains(string(log), "keyring_command vault") {
 		t.Errorf("without access to Vault, the node exited with %v:\n%s", exit, log)
 	}

@@ -48,11 +48,11 @@ func TestZitadelProvider_signsIn(t *testing.T) {
 	t.Cleanup(server.Close)
 
 	// Omit the trailing slash of the issuer, as an administrator would.
-	conn := tenant.connect(t, map[string]any{
+	conn := tenant.createConnection(t, map[string]any{
 		"issuer": issuer[:len(issuer)-1], "client_id": "domicile", "client_secret": secret,
 	})
 	serve(conn.RedirectURI)
-	status, raw, err := region.Call(t.Context(), us.Client, http.MethodPost, o.SCIM(us.Nodes[2])+"/Users", o.Token,
+	status, raw, err := region.Call(t.Context(), us.Client, http.MethodPost, o.SCIMBaseURL(us.Nodes[2])+"/Users", o.Token,
 		"application/scim+json", map[string]any{
 			"schemas":  []string{"urn:ietf:params:scim:schemas:core:2.0:User"},
 			"userName": person.Email, "active": true, "emails": []map[string]any{{"value": person.Email, "primary": true}},

@@ -23,8 +23,8 @@ var block struct {
 	next   int // number of ports tried so far; allocation wraps around at the end of the block
 }
 
-// Free returns count unused loopback addresses.
-func Free(count int) ([]string, error) {
+// FreeAddresses returns count unused loopback addresses.
+func FreeAddresses(count int) ([]string, error) {
 	block.Lock()
 	defer block.Unlock()
 	if block.holder == nil {
@@ -47,9 +47,9 @@ func Free(count int) ([]string, error) {
 	return addresses, nil
 }
 
-// DevBase finds a range of 300 ports for `domicile dev` and returns the first port in the range. The search starts at
+// FindDevRange finds a range of 300 ports for `domicile dev` and returns the first port in the range. The search starts at
 // the given port and goes upward. Only the ports that `domicile dev` uses at startup are checked.
-func DevBase(from int) (int, error) {
+func FindDevRange(from int) (int, error) {
 	for base := from; base < 32_000; base += 300 {
 		free := true
 		for _, offset := range []int{

@@ -71,7 +71,7 @@ func (r *Region) expectedTeams(ctx context.Context, o Organization) (teamMembers
 				team[member.Value] = true
 			}
 		}
-		teams[string(directory.AutomaticTeam(directory.OrganizationID(o.ID), directory.ResourceID(group.ID)))] = team
+		teams[string(directory.AutomaticTeamID(directory.OrganizationID(o.ID), directory.ResourceID(group.ID)))] = team
 		return nil
 	})
 	return teams, slices.Sorted(maps.Keys(active)), err
@@ -83,7 +83,7 @@ func (r *Region) forEachResource(
 ) error {
 	for read := 0; ; {
 		query := url.Values{"startIndex": {fmt.Sprint(read + 1)}, "count": {"500"}, "attributes": {"id," + attribute}}
-		status, raw, err := Call(ctx, r.Client, http.MethodGet, o.SCIM(r.Nodes[0])+path+"?"+query.Encode(), o.Token, "", nil)
+		status, raw, err := Call(ctx, r.Client, http.MethodGet, o.SCIMBaseURL(r.Nodes[0])+path+"?"+query.Encode(), o.Token, "", nil)
 		var list struct {
 			Total     int `json:"totalResults"`
 			Resources []json.RawMessage
@@ -107,7 +107,7 @@ func (r *Region) compareTeams(ctx context.Context, node *Node, o Organization, w
 	for token := ""; ; {
 		var page api.Teams
 		query := url.Values{"page_size": {"200"}, "page_token": {token}}
-		if err := r.Admin(ctx, node, http.MethodGet, "/organizations/"+o.ID+"/teams?"+query.Encode(), nil, &page); err != nil {
+		if err := r.CallAdmin(ctx, node, http.MethodGet, "/organizations/"+o.ID+"/teams?"+query.Encode(), nil, &page); err != nil {
 			return err
 		}
 		for _, team := range page.Teams {
@@ -131,7 +131,7 @@ func (r *Region) compareTeams(ctx context.Context, node *Node, o Organization, w
 func (r *Region) compareUsers(ctx context.Context, node *Node, o Organization, want teamMembers, userIDs []string) error {
 	for i := 0; i < len(userIDs); i += max(1, len(userIDs)/sampleSize) {
 		var access api.UserAccess
-		if err := r.Admin(ctx, node, http.MethodGet, "/organizations/"+o.ID+"/users/"+userIDs[i]+"/access", nil,
+		if err := r.CallAdmin(ctx, node, http.MethodGet, "/organizations/"+o.ID+"/users/"+userIDs[i]+"/access", nil,
 			&access); err != nil {
 			return err
 		}

@@ -28,11 +28,13 @@ type Organization struct {
 	Token string `json:"-"` // a SCIM bearer token
 }
 
-// SCIM returns the organization's SCIM base URL at the given node.
-func (o Organization) SCIM(node *Node) string { return node.URL + "/scim/v2/" + o.ID }
+// SCIMBaseURL returns the organization's SCIM base URL at the given node.
+func (o Organization) SCIMBaseURL(node *Node) string { return node.URL + "/scim/v2/" + o.ID }
 
 // ProvisioningAPI returns a client for the organization's SCIM endpoint at the given node.
-func (o Organization) ProvisioningAPI(node *Node) API { return API{node.client, o.SCIM(node), o.Token} }
+func (o Organization) ProvisioningAPI(node *Node) API {
+	return API{node.client, o.SCIMBaseURL(node), o.Token}
+}
 
 // NewOrganization creates an organization and a SCIM token through the administration API of a node.
 func (r *Region) NewOrganization(
@@ -40,11 +42,11 @@ func (r *Region) NewOrganization(
 ) (Organization, error) {
 	var o Organization
 	body := map[string]any{"slug": slug, "name": slug, "domains": append([]string{}, domains...), "scim": "active"}
-	if err := r.Admin(ctx, node, http.MethodPost, "/organizations", body, &o); err != nil {
+	if err := r.CallAdmin(ctx, node, http.MethodPost, "/organizations", body, &o); err != nil {
 		return Organization{}, err
 	}
 	if profile != "" {
-		err := r.Admin(ctx, node, http.MethodPatch, "/organizations/"+o.ID, map[string]any{"scim_profile": profile}, nil)
+		err := r.CallAdmin(ctx, node, http.MethodPatch, "/organizations/"+o.ID, map[string]any{"scim_profile": profile}, nil)
 		if err != nil {
 			return Organization{}, err
 		}
@@ -52,7 +54,7 @@ func (r *Region) NewOrganization(
 	var created struct {
 		Token string `json:"token"`
 	}
-	err := r.Admin(ctx, node, http.MethodPost, "/organizations/"+o.ID+"/scim-tokens", map[string]any{"name": "test"}, &created)
+	err := r.CallAdmin(ctx, node, http.MethodPost, "/organizations/"+o.ID+"/scim-tokens", map[string]any{"name": "test"}, &created)
 	if err != nil {
 		return Organization{}, err
 	}
@@ -60,8 +62,8 @@ func (r *Region) NewOrganization(
 	return o, nil
 }
 
-// Admin calls the administration API of a node as the operator. It returns an error if the status is 300 or higher.
-func (r *Region) Admin(ctx context.Context, node *Node, method, path string, body, out any) error {
+// CallAdmin calls the administration API of a node as the operator. It returns an error if the status is 300 or higher.
+func (r *Region) CallAdmin(ctx context.Context, node *Node, method, path string, body, out any) error {
 	return r.AdminAPI(node).Do(ctx, method, path, body, out)
 }
 

@@ -11,10 +11,10 @@ import (
 	"domicile/internal/pause"
 )
 
-// LoseAllDisks kills the nodes, deletes their data, and starts them again, as a supervisor would.
-func (r *Region) LoseAllDisks() error {
+// SimulateDiskLoss kills the nodes, deletes their data, and starts them again, as a supervisor would.
+func (r *Region) SimulateDiskLoss() error {
 	for _, node := range r.Nodes {
-		if err := errors.Join(node.Kill(), os.RemoveAll(node.Data())); err != nil {
+		if err := errors.Join(node.Kill(), os.RemoveAll(node.DataDir())); err != nil {
 			return err
 		}
 	}
@@ -45,7 +45,7 @@ func (r *Region) AwaitUnready(ctx context.Context, text string) error {
 	return nil
 }
 
-// RestoreAsDocumented restores the region after LoseAllDisks. It takes the commands from the "Restore a backup" section
+// RestoreAsDocumented restores the region after SimulateDiskLoss. It takes the commands from the "Restore a backup" section
 // of the given manual page, and runs them non-interactively on the first node.
 func (r *Region) RestoreAsDocumented(ctx context.Context, page string) error {
 	text, err := os.ReadFile(page)
@@ -64,7 +64,7 @@ func (r *Region) RestoreAsDocumented(ctx context.Context, page string) error {
 	for line := range strings.Lines(section) {
 		if args, ok := strings.CutPrefix(strings.TrimSpace(line), "domicile "); ok {
 			if err := Run(ctx, r.Binary,
-				strings.Fields(strings.ReplaceAll(args, "/etc/domicile/domicile.yaml", node.Config()))...); err != nil {
+				strings.Fields(strings.ReplaceAll(args, "/etc/domicile/domicile.yaml", node.ConfigFile()))...); err != nil {
 				return err
 			}
 		}

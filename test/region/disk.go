@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// FailDisk injects I/O errors into the node, so that every other fdatasync call in each thread fails. Because bbolt
-// syncs twice per transaction, the change is usually on disk even though the node sees an error. FailDisk requires
+// InjectDiskErrors injects I/O errors into the node, so that every other fdatasync call in each thread fails. Because bbolt
+// syncs twice per transaction, the change is usually on disk even though the node sees an error. InjectDiskErrors requires
 // strace, which exits together with the node.
-func (n *Node) FailDisk() error {
+func (n *Node) InjectDiskErrors() error {
 	cmd := exec.Command("strace", "-f", "-p", strconv.Itoa(n.PID()), "-o", "/dev/null", "-e", "trace=fdatasync",
 		"-e", "inject=fdatasync:error=EIO:when=2+2")
 	stderr, err := cmd.StderrPipe()

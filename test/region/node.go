@@ -65,17 +65,17 @@ type Status struct {
 // SetBinary sets the binary that the node runs the next time it starts.
 func (n *Node) SetBinary(binary string) { n.command[len(n.command)-1] = binary }
 
-// Data returns the path of the node's data directory.
-func (n *Node) Data() string { return n.data }
+// DataDir returns the path of the node's data directory.
+func (n *Node) DataDir() string { return n.data }
 
 // Dir returns the directory that holds the node's configuration, log, traces and data.
 func (n *Node) Dir() string { return n.dir }
 
-// Log returns the path of the node's log file.
-func (n *Node) Log() string { return filepath.Join(n.dir, "log") }
+// LogFile returns the path of the node's log file.
+func (n *Node) LogFile() string { return filepath.Join(n.dir, "log") }
 
-// Config returns the path of the node's configuration file.
-func (n *Node) Config() string { return filepath.Join(n.dir, "domicile.yaml") }
+// ConfigFile returns the path of the node's configuration file.
+func (n *Node) ConfigFile() string { return filepath.Join(n.dir, "domicile.yaml") }
 
 // Start starts the process.
 func (n *Node) Start() error {
@@ -84,12 +84,12 @@ func (n *Node) Start() error {
 	if n.cmd != nil {
 		return fmt.Errorf("node %s is running (process %d)", n.Name, n.cmd.Process.Pid)
 	}
-	log, err := os.OpenFile(n.Log(), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	log, err := os.OpenFile(n.LogFile(), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	args := slices.Concat(n.command[1:], []string{"serve", "--config", n.Config(), "--with-parent"})
+	args := slices.Concat(n.command[1:], []string{"serve", "--config", n.ConfigFile(), "--with-parent"})
 	cmd := exec.Command(n.command[0], args...)
 	cmd.Stdout, cmd.Stderr = log, log
 	// Use a separate process group, so that only the parent receives Ctrl-C. The parent then stops the nodes
@@ -182,15 +182,15 @@ func (n *Node) Wait(timeout time.Duration) (exit, err error) {
 	}
 }
 
-// Ready reports whether the node's /readyz endpoint succeeds.
-func (n *Node) Ready(ctx context.Context) bool {
+// IsReady reports whether the node's /readyz endpoint succeeds.
+func (n *Node) IsReady(ctx context.Context) bool {
 	status, _, err := n.get(ctx, n.Ops+"/readyz")
 	return err == nil && status == http.StatusOK
 }
 
 // AwaitReady waits until the node is ready. It returns an error if the process exits first.
 func (n *Node) AwaitReady(ctx context.Context) error {
-	for !n.Ready(ctx) {
+	for !n.IsReady(ctx) {
 		if n.PID() == 0 {
 			return fmt.Errorf("node %s exited (%v); log:\n%s", n.Name, n.exit, n.logTail())
 		}
@@ -202,7 +202,7 @@ func (n *Node) AwaitReady(ctx context.Context) error {
 }
 
 func (n *Node) logTail() string {
-	raw, err := os.ReadFile(n.Log())
+	raw, err := os.ReadFile(n.LogFile())
 	if err != nil {
 		return err.Error()
 	}

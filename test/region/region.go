@@ -132,8 +132,8 @@ func (r *Region) writeFiles(ctx context.Context) error {
 	return nil
 }
 
-// PKI returns the path of one of the region's key files.
-func (r *Region) PKI(file string) string { return filepath.Join(r.Dir, "pki", file) }
+// PKIFile returns the path of one of the region's key files.
+func (r *Region) PKIFile(file string) string { return filepath.Join(r.Dir, "pki", file) }
 
 // OperatorTokenFile returns the path of the file that contains the operator token.
 func (r *Region) OperatorTokenFile() string { return filepath.Join(r.Dir, "operator-token") }
@@ -153,20 +153,20 @@ func LoadOrCreateSecret(path string) (seal.Secret, error) {
 
 // writeKeys creates any missing keys and certificates, using the same commands as an operator.
 func (r *Region) writeKeys(ctx context.Context) error {
-	if !exists(r.PKI("ca.pem")) {
-		if err := Run(ctx, r.Binary, "pki", "init", "--region", r.ID, "--dir", r.PKI("")); err != nil {
+	if !exists(r.PKIFile("ca.pem")) {
+		if err := Run(ctx, r.Binary, "pki", "init", "--region", r.ID, "--dir", r.PKIFile("")); err != nil {
 			return err
 		}
 	}
 	for _, node := range r.Nodes {
-		if exists(r.PKI(node.Name + ".pem")) {
+		if exists(r.PKIFile(node.Name + ".pem")) {
 			continue
 		}
 		host, _, err := net.SplitHostPort(node.Peer)
 		if err != nil {
 			return err
 		}
-		if err := Run(ctx, r.Binary, "pki", "node", "--dir", r.PKI(""), "--node", node.Name, "--host", host); err != nil {
+		if err := Run(ctx, r.Binary, "pki", "node", "--dir", r.PKIFile(""), "--node", node.Name, "--host", host); err != nil {
 			return err
 		}
 	}
@@ -184,10 +184,10 @@ func (r *Region) writeConfig(n int) error {
 	c := config.Config{
 		Region: r.ID, Regions: []config.Region{own}, DataDir: filepath.Join(node.dir, "data"),
 		Listen: strings.TrimPrefix(node.URL, "http://"), OpsListen: strings.TrimPrefix(node.Ops, "http://"),
-		KeyringFile: r.PKI("keyring.json"), OperatorTokenFile: r.OperatorTokenFile(),
+		KeyringFile: r.PKIFile("keyring.json"), OperatorTokenFile: r.OperatorTokenFile(),
 		Peer: config.Peer{
 			Listen: node.PeerListen, Advertise: node.Peer, BootstrapExpect: r.Size,
-			CertificateFile: r.PKI(node.Name + ".pem"), KeyFile: r.PKI(node.Name + ".key"), CAFile: r.PKI("ca.pem"),
+			CertificateFile: r.PKIFile(node.Name + ".pem"), KeyFile: r.PKIFile(node.Name + ".key"), CAFile: r.PKIFile("ca.pem"),
 		},
 		Traces:     config.Traces{File: filepath.Join(node.dir, "traces.jsonl")},
 		DrainDelay: 300 * time.Millisecond,
@@ -207,7 +207,7 @@ func (r *Region) writeConfig(n int) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(node.Config(), raw, 0o600)
+	return os.WriteFile(node.ConfigFile(), raw, 0o600)
 }
 
 // Launch starts the given nodes and waits until all nodes of the region are ready.
@@ -256,9 +256,9 @@ func (r *Region) AwaitLevel(ctx context.Context, want uint64) error {
 	}
 }
 
-// AwaitComparison waits until every node has compared its full state with that of all other nodes, and has found no
+// AwaitStateComparison waits until every node has compared its full state with that of all other nodes, and has found no
 // difference.
-func (r *Region) AwaitComparison(ctx context.Context) error {
+func (r *Region) AwaitStateComparison(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for _, node := range r.Nodes {
@@ -382,33 +382,33 @@ func Build(ctx context.Context, dir string) (string, error) {
 	return binary, nil
 }
 
-// address holds the host:port addresses of a node's listeners.
-type address struct{ public, ops, peer string }
+// listenAddresses holds the host:port addresses of a node's listeners.
+type listenAddresses struct{ public, ops, peer string }
 
 // addresses returns the listener addresses of all nodes.
-func (o *Options) addresses() ([]address, error) {
+func (o *Options) addresses() ([]listenAddresses, error) {
 	if o.Hosts != nil && len(o.Hosts) != o.Size {
 		return nil, fmt.Errorf("%d hosts for %d nodes", len(o.Hosts), o.Size)
 	}
-	var all []address
+	var all []listenAddresses
 	for _, host := range o.Hosts {
-		all = append(all, address{host + ":8080", host + ":9080", host + ":7946"})
+		all = append(all, listenAddresses{host + ":8080", host + ":9080", host + ":7946"})
 	}
 	for n := 1; o.Port != 0 && n <= o.Size; n++ {
-		all = append(all, address{Loopback(o.Port + n), Loopback(o.Port + 10 + n), Loopback(o.Port + 20 + n)})
+		all = append(all, listenAddresses{LoopbackAddress(o.Port + n), LoopbackAddress(o.Port + 10 + n), LoopbackAddress(o.Port + 20 + n)})
 	}
 	if all != nil {
 		return all, nil
 	}
-	ports, err := port.Free(3 * o.Size)
+	ports, err := port.FreeAddresses(3 * o.Size)
 	if err != nil {
 		return nil, err
 	}
 	for p := range slices.Chunk(ports, 3) {
-		all = append(all, address{p[0], p[1], p[2]})
+		all = append(all, listenAddresses{p[0], p[1], p[2]})
 	}
 	return all, nil
 }
 
-// Loopback returns the host:port address of a port on 127.0.0.1.
-func Loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
+// LoopbackAddress returns the host:port address of a port on 127.0.0.1.
+func LoopbackAddress(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }

@@ -94,8 +94,8 @@ func (r *relays) setIsolated(node *Node, isolated bool) {
 	r.changed = make(chan struct{})
 }
 
-// waitConnected blocks until neither node is isolated. It returns false if the relays are closed first.
-func (r *relays) waitConnected(a, b *Node) bool {
+// waitUntilConnected blocks until neither node is isolated. It returns false if the relays are closed first.
+func (r *relays) waitUntilConnected(a, b *Node) bool {
 	for {
 		r.mu.Lock()
 		isolated, changed := r.isolated[a] || r.isolated[b], r.changed
@@ -148,7 +148,7 @@ func (r *relays) serve(listener net.Listener, to *Node) {
 // relay waits until neither end of a connection is isolated, and then forwards the connection to a node.
 func (r *relays) relay(conn net.Conn, to *Node) {
 	from := r.dialingNode(conn)
-	if from == nil || !r.waitConnected(from, to) {
+	if from == nil || !r.waitUntilConnected(from, to) {
 		return
 	}
 	onward, err := net.Dial("tcp4", to.PeerListen)
@@ -160,19 +160,19 @@ func (r *relays) relay(conn net.Conn, to *Node) {
 		return
 	}
 	var both sync.WaitGroup
-	both.Go(func() { r.pump(onward, conn, from, to) })
-	both.Go(func() { r.pump(conn, onward, from, to) })
+	both.Go(func() { r.copyStream(onward, conn, from, to) })
+	both.Go(func() { r.copyStream(conn, onward, from, to) })
 	both.Wait()
 }
 
-// pump copies data in one direction until the stream ends, and then closes both connections.
-func (r *relays) pump(to, from net.Conn, a, b *Node) {
+// copyStream copies data in one direction until the stream ends, and then closes both connections.
+func (r *relays) copyStream(to, from net.Conn, a, b *Node) {
 	defer to.Close()
 	defer from.Close()
 	buffer := make([]byte, 64<<10)
 	for {
 		n, err := from.Read(buffer)
-		if !r.waitConnected(a, b) { // EOF is also held back during a partition
+		if !r.waitUntilConnected(a, b) { // EOF is also held back during a partition
 			return
 		}
 		if n > 0 {
@@ -189,7 +189,7 @@ func (r *relays) pump(to, from net.Conn, a, b *Node) {
 // dialingNode returns the node that opened a connection. It returns nil if no node's process owns the other end
 // anymore.
 func (r *relays) dialingNode(conn net.Conn) *Node {
-	socket, err := socketOf(conn.RemoteAddr(), conn.LocalAddr())
+	socket, err := findSocketName(conn.RemoteAddr(), conn.LocalAddr())
 	if err != nil {
 		return nil
 	}
@@ -208,8 +208,8 @@ func (r *relays) dialingNode(conn net.Conn) *Node {
 	return nil
 }
 
-// socketOf returns the Linux name of the socket that connects two local addresses. See proc(5).
-func socketOf(from, to net.Addr) (string, error) {
+// findSocketName returns the Linux name of the socket that connects two local addresses. See proc(5).
+func findSocketName(from, to net.Addr) (string, error) {
 	table, err := os.ReadFile("/proc/net/tcp")
 	if err != nil {
 		return "", err

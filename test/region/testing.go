@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Main builds the binary once, stores its path in *binary, runs the package's tests, and returns the exit status.
-func Main(m *testing.M, binary *string) int {
+// BuildAndRunTests builds the binary once, stores its path in *binary, runs the package's tests, and returns the exit status.
+func BuildAndRunTests(m *testing.M, binary *string) int {
 	dir, err := os.MkdirTemp("", "domicile-test-")
 	if err == nil {
 		defer os.RemoveAll(dir)

@@ -99,12 +99,12 @@ func (s *screenshotter) run(data string, wanted []string) error {
 			func(context.Context) error { return nil },
 		},
 		{
-			pages.Root(""),
-			pagePaths(pages.Root(""), pages.RegionPages),
+			pages.RootURL(""),
+			pagePaths(pages.RootURL(""), pages.RegionPages),
 			func(browser context.Context) error { return signInAsOperator(browser, region) },
 		},
 		{"/", append([]string{"/", "/account", "/logout"},
-			pagePaths(pages.Root(region.Organizations[0].Slug), pages.OrganizationPages)...),
+			pagePaths(pages.RootURL(region.Organizations[0].Slug), pages.OrganizationPages)...),
 			func(browser context.Context) error {
 				return signInAsOwner(browser, region.LoginURL, installation.IdP.Users[0])
 			}},

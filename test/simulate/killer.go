@@ -12,28 +12,30 @@ import (
 )
 
 // A kill describes one occasion on which the leader was killed.
-type kill struct {
+type leaderKill struct {
 	node, phase string
 	gap         time.Duration // time until a new leader was elected
 }
 
 // A killer kills leaders during a simulation.
-type killer struct {
+type leaderKiller struct {
 	region  *region.Region
 	planned int
 	wg      sync.WaitGroup
 
 	mu    sync.Mutex
-	kills []kill // guarded by mu, as are the fields below
+	kills []leaderKill // guarded by mu, as are the fields below
 	busy  bool
 	err   error
 }
 
-func newKiller(r *region.Region, planned int) *killer { return &killer{region: r, planned: planned} }
+func newLeaderKiller(r *region.Region, planned int) *leaderKiller {
+	return &leaderKiller{region: r, planned: planned}
+}
 
 // progressFunc returns a progress callback that kills the leader until the planned number of kills is reached. Each
 // kill happens a third of the way through a phase that writes users or memberships.
-func (k *killer) progressFunc(ctx context.Context) func(simulate.Progress) {
+func (k *leaderKiller) progressFunc(ctx context.Context) func(simulate.Progress) {
 	killedIn := make(map[string]bool)
 	return func(p simulate.Progress) {
 		if !strings.HasSuffix(p.Phase, ": users") && !strings.HasSuffix(p.Phase, ": memberships") ||
@@ -51,7 +53,7 @@ func (k *killer) progressFunc(ctx context.Context) func(simulate.Progress) {
 }
 
 // killAndRecord calls killLeader and records the result.
-func (k *killer) killAndRecord(ctx context.Context, phase string) {
+func (k *leaderKiller) killAndRecord(ctx context.Context, phase string) {
 	done, err := k.killLeader(ctx, phase)
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -63,27 +65,27 @@ func (k *killer) killAndRecord(ctx context.Context, phase string) {
 	k.kills = append(k.kills, done)
 }
 
-func (k *killer) killLeader(ctx context.Context, phase string) (kill, error) {
+func (k *leaderKiller) killLeader(ctx context.Context, phase string) (leaderKill, error) {
 	leader, err := k.region.Leader(ctx)
 	if err != nil {
-		return kill{}, err
+		return leaderKill{}, err
 	}
 	start := time.Now()
 	if err := leader.Kill(); err != nil {
-		return kill{}, err
+		return leaderKill{}, err
 	}
 	if _, err := k.region.Leader(ctx); err != nil {
-		return kill{}, err
+		return leaderKill{}, err
 	}
 	gap := time.Since(start)
 	if err := leader.Start(); err != nil {
-		return kill{}, err
+		return leaderKill{}, err
 	}
-	return kill{leader.Name, phase, gap}, leader.AwaitReady(ctx)
+	return leaderKill{leader.Name, phase, gap}, leader.AwaitReady(ctx)
 }
 
 // wait waits for any kill in progress and returns all kills.
-func (k *killer) wait() ([]kill, error) {
+func (k *leaderKiller) wait() ([]leaderKill, error) {
 	k.wg.Wait()
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -120,7 +120,7 @@ func (s *settings) selectedDialects() ([]simulate.Dialect, error) {
 // A row is one line of the result table.
 type row struct {
 	report *simulate.Report
-	kills  []kill
+	kills  []leaderKill
 	teams  int // number of teams that every node derives
 }
 
@@ -146,10 +146,10 @@ func (s *settings) runDialect(ctx context.Context, r *region.Region, d simulate.
 	if err != nil {
 		return row{}, err
 	}
-	killer := newKiller(r, s.kills)
+	killer := newLeaderKiller(r, s.kills)
 	report, err := simulate.Run(ctx, simulate.Config{
 		Dialect:     d,
-		Base:        o.SCIM(followers[0]),
+		Base:        o.SCIMBaseURL(followers[0]),
 		Token:       seal.NewSecret(o.Token),
 		Users:       s.users,
 		Groups:      s.groups,

@@ -16,7 +16,7 @@ import (
 // binary is built once for all tests.
 var binary string
 
-func TestMain(m *testing.M) { os.Exit(region.Main(m, &binary)) }
+func TestMain(m *testing.M) { os.Exit(region.BuildAndRunTests(m, &binary)) }
 
 func startRegion(t *testing.T) *region.Region {
 	t.Helper()
@@ -44,7 +44,7 @@ func newFixture(t *testing.T, r *region.Region, slug string) fixture {
 
 func (f fixture) config(d simulate.Dialect, users, groups int) simulate.Config {
 	return simulate.Config{
-		Dialect: d, Base: f.organization.SCIM(f.node), Token: seal.NewSecret(f.organization.Token),
+		Dialect: d, Base: f.organization.SCIMBaseURL(f.node), Token: seal.NewSecret(f.organization.Token),
 		Users: users, Groups: groups, Cycles: 2, Seed: 1, Concurrency: 8,
 	}
 }
@@ -160,7 +160,7 @@ func TestSimulate_survivesLeaderFailure(t *testing.T) {
 // countResources returns the totalResults of a SCIM list.
 func countResources(t *testing.T, r *region.Region, f fixture, path string) int {
 	t.Helper()
-	url := f.organization.SCIM(f.node) + path + "?count=0"
+	url := f.organization.SCIMBaseURL(f.node) + path + "?count=0"
 	status, raw, err := region.Call(t.Context(), r.Client, http.MethodGet, url, f.organization.Token, "", nil)
 	if err != nil || status != http.StatusOK {
 		t.Fatal(status, string(raw), err)

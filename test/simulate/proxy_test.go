@@ -60,7 +60,7 @@ func startProxy(t *testing.T, r *region.Region, f fixture, intercept interceptor
 		_, _ = w.Write(resp.body)
 	}))
 	t.Cleanup(server.Close)
-	base, err := url.Parse(f.organization.SCIM(f.node))
+	base, err := url.Parse(f.organization.SCIMBaseURL(f.node))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,35 +121,35 @@ type defect struct {
 func defects() []defect {
 	return []defect{
 		{
-			"a deletion is acknowledged and not done", "entra", acknowledgeOnly(matches(http.MethodDelete, "/Users/")),
+			"a deletion is acknowledged and not done", "entra", ackWithoutForwarding(matchRequest(http.MethodDelete, "/Users/")),
 			simulate.KindExtra,
 		},
 		{
 			"a new member is acknowledged and forgotten", "entra",
-			acknowledgeOnly(matchesBody(http.MethodPatch, "/Groups/", `"op":"Add","path":"members"`)), simulate.KindLost,
+			ackWithoutForwarding(matchRequestWithBody(http.MethodPatch, "/Groups/", `"op":"Add","path":"members"`)), simulate.KindLost,
 		},
 		{
 			"a member who left stays", "jumpcloud",
-			acknowledgeOnly(matchesBody(http.MethodPatch, "/Groups/", `"op":"remove","path":"members"`)), simulate.KindExtra,
+			ackWithoutForwarding(matchRequestWithBody(http.MethodPatch, "/Groups/", `"op":"remove","path":"members"`)), simulate.KindExtra,
 		},
 		{
 			"a change is acknowledged and forgotten", "jumpcloud",
-			acknowledgeOnly(matches(http.MethodPatch, "/Users/")), simulate.KindMismatch,
+			ackWithoutForwarding(matchRequest(http.MethodPatch, "/Users/")), simulate.KindMismatch,
 		},
 		{
 			"a deactivation is acknowledged and forgotten", "okta",
-			acknowledgeOnly(matchesBody(http.MethodPatch, "/Users/", `"active":false`)), simulate.KindMismatch,
+			ackWithoutForwarding(matchRequestWithBody(http.MethodPatch, "/Users/", `"active":false`)), simulate.KindMismatch,
 		},
 		{
 			"a new name is acknowledged and forgotten", "jumpcloud",
-			acknowledgeOnly(matchesBody(http.MethodPatch, "/Groups/", `"path":"displayName"`)), simulate.KindMismatch,
+			ackWithoutForwarding(matchRequestWithBody(http.MethodPatch, "/Groups/", `"path":"displayName"`)), simulate.KindMismatch,
 		},
 		{
-			"a group's members are not stored", "okta-wizard", acknowledgeOnly(matches(http.MethodPut, "/Groups/")),
+			"a group's members are not stored", "okta-wizard", ackWithoutForwarding(matchRequest(http.MethodPut, "/Groups/")),
 			simulate.KindLost,
 		},
-		{"a new user disappears", "google", deleteAfterCreate(matches(http.MethodPost, "/Users")), simulate.KindLost},
-		{"a new group disappears", "onelogin", deleteAfterCreate(matches(http.MethodPost, "/Groups")), simulate.KindLost},
+		{"a new user disappears", "google", deleteAfterCreate(matchRequest(http.MethodPost, "/Users")), simulate.KindLost},
+		{"a new group disappears", "onelogin", deleteAfterCreate(matchRequest(http.MethodPost, "/Groups")), simulate.KindLost},
 		{
 			"a list has an entry twice", "ping",
 			alterUserLists(func(rows []any) []any { return append(rows, rows[0]) }), simulate.KindDuplicate,
@@ -162,14 +162,16 @@ func defects() []defect {
 			}), simulate.KindMismatch,
 		},
 		{"a filter is ignored", "entra", ignoreFilters(), simulate.KindBadResponse},
-		{"nothing can be changed", "auth0", rejectOnce(matches(http.MethodPut, "/Users/")), simulate.KindRejected},
-		{"nothing can ever be deleted", "google", failAlways(matches(http.MethodDelete, "/Users/")), simulate.KindFailed},
+		{"nothing can be changed", "auth0", rejectOnce(matchRequest(http.MethodPut, "/Users/")), simulate.KindRejected},
+		{"nothing can ever be deleted", "google", failAlways(matchRequest(http.MethodDelete, "/Users/")), simulate.KindFailed},
 	}
 }
 
-func matches(method, path string) func(*exchange) bool { return matchesBody(method, path, "") }
+func matchRequest(method, path string) func(*exchange) bool {
+	return matchRequestWithBody(method, path, "")
+}
 
-func matchesBody(method, path, text string) func(*exchange) bool {
+func matchRequestWithBody(method, path, text string) func(*exchange) bool {
 	return func(x *exchange) bool {
 		return x.request.Method == method && strings.Contains(x.request.URL.Path, path) &&
 			strings.Contains(string(x.body), text)
@@ -191,8 +193,8 @@ func interceptOnce(match func(*exchange) bool, handle func(*exchange) reply) int
 	}
 }
 
-// acknowledgeOnly acknowledges matching requests without forwarding them.
-func acknowledgeOnly(match func(*exchange) bool) interceptor {
+// ackWithoutForwarding acknowledges matching requests without forwarding them.
+func ackWithoutForwarding(match func(*exchange) bool) interceptor {
 	return func(x *exchange) reply {
 		if match(x) {
 			return reply{status: http.StatusNoContent}
@@ -233,7 +235,7 @@ func alterUserLists(alter func([]any) []any) interceptor {
 	return func(x *exchange) reply {
 		resp := x.forward("", "")
 		var page map[string]any
-		if !matches(http.MethodGet, "/Users")(x) || json.Unmarshal(resp.body, &page) != nil ||
+		if !matchRequest(http.MethodGet, "/Users")(x) || json.Unmarshal(resp.body, &page) != nil ||
 			x.request.URL.Query().Has("filter") {
 			return resp
 		}

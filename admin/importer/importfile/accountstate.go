@@ -69,8 +69,8 @@ func parseFlag(cell string) (set, ok bool) {
 	return set, set
 }
 
-// isSet reports whether any of the field's columns is true. The field must be "disabled" or "deleted".
-func (r *row) isSet(field string) (bool, error) {
+// isFlagSet reports whether any of the field's columns is true. The field must be "disabled" or "deleted".
+func (r *row) isFlagSet(field string) (bool, error) {
 	found := false
 	for cell := range r.values(field) {
 		set, ok := parseFlag(cell)
@@ -84,7 +84,7 @@ func (r *row) isSet(field string) (bool, error) {
 
 // isInactive reports whether any column marks the user as inactive.
 func (r *row) isInactive() (bool, error) {
-	inactive, err := r.isSet("disabled")
+	inactive, err := r.isFlagSet("disabled")
 	for cell := range r.values("active") {
 		active, ok := parseActive(cell)
 		if !ok {
@@ -95,22 +95,22 @@ func (r *row) isInactive() (bool, error) {
 	return inactive, err
 }
 
-// isRestricted reports whether the row is marked as deleted or inactive.
-func (r *row) isRestricted() bool {
-	deleted, _ := r.isSet("deleted")
+// isDeletedOrInactive reports whether the row is marked as deleted or inactive.
+func (r *row) isDeletedOrInactive() bool {
+	deleted, _ := r.isFlagSet("deleted")
 	inactive, _ := r.isInactive()
 	return deleted || inactive
 }
 
-// parseUnverified reports whether the row marks the email address as unverified. It returns nil if the row has no
+// parseEmailUnverified reports whether the row marks the email address as unverified. It returns nil if the row has no
 // verification status.
-func (r *row) parseUnverified(address string) (*bool, error) {
+func (r *row) parseEmailUnverified(address string) (*bool, error) {
 	listed := func(field string) bool {
 		return slices.ContainsFunc(parseList(r.get(field)), func(other string) bool {
 			return directory.Fold(other) == directory.Fold(address)
 		})
 	}
-	unverified := listed("unverified_emails") || r.has("verified_emails") && !listed("verified_emails")
+	unverified := listed("unverified_emails") || r.hasColumn("verified_emails") && !listed("verified_emails")
 	for cell := range r.values("email_verified") {
 		verified, ok := parseFlag(cell)
 		if !ok {
@@ -118,7 +118,7 @@ func (r *row) parseUnverified(address string) (*bool, error) {
 		}
 		unverified = unverified || !verified
 	}
-	if !unverified && !r.has("verified_emails") && !r.has("email_verified") {
+	if !unverified && !r.hasColumn("verified_emails") && !r.hasColumn("email_verified") {
 		return nil, nil
 	}
 	return &unverified, nil
@@ -139,9 +139,9 @@ var (
 		`(account|user|member|lifecycle|login)state|estado|statut`)
 )
 
-// restrictionMatcher returns a predicate for an unmapped column with the given header. The predicate reports whether a
+// newRestrictionMatcher returns a predicate for an unmapped column with the given header. The predicate reports whether a
 // cell's value may restrict the account.
-func restrictionMatcher(header string) func(cell string) bool {
+func newRestrictionMatcher(header string) func(cell string) bool {
 	switch header = normalizeHeader(header); {
 	case unrelatedHeader.MatchString(header):
 		return func(string) bool { return false }

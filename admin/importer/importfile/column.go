@@ -28,7 +28,7 @@ var stateFields = []string{"active", "disabled", "deleted", "email_verified"}
 // SetColumn applies the flag --column NAME=HEADER. If HEADER is empty, the import skips the field or column called
 // NAME.
 func (o *Options) SetColumn(name, header string) error {
-	field, err := text.ParseChoice(name, Fields())
+	field, err := text.ParseChoice(name, FieldNames())
 	if o.Columns == nil {
 		o.Columns = make(map[string]string)
 	}
@@ -134,16 +134,16 @@ func (p *Plan) checkHeader(t *table) error {
 		p.headers[normalizeHeader(cell)] = normalizeHeader(cell) != ""
 	}
 	for _, c := range p.options.columnMappings() {
-		if !t.has(c.field) {
-			p.addNote(Source{Where: t.file}, fmt.Sprintf("column %q was not found for the field %s", c.header, c.field))
+		if !t.hasColumn(c.field) {
+			p.addNote(Source{Location: t.file}, fmt.Sprintf("column %q was not found for the field %s", c.header, c.field))
 		}
 	}
 	if !slices.ContainsFunc([]string{
 		"email", "user_name", "team", "teams", "team_id", "team_scim_id", "organization", "organization_id", "issuer",
-	}, t.has) {
+	}, t.hasColumn) {
 		return errors.New("the table has no email, team or organization column; map one with a flag such as --column email=Contact")
 	}
-	if !t.has("organization") && !t.has("organization_id") && !t.has("organization_slug") && p.options.Organization == "" {
+	if !t.hasColumn("organization") && !t.hasColumn("organization_id") && !t.hasColumn("organization_slug") && p.options.Organization == "" {
 		return errors.New("the table has no organization column; specify --organization")
 	}
 	var ignored []string
@@ -153,7 +153,7 @@ func (p *Plan) checkHeader(t *table) error {
 		}
 	}
 	if len(ignored) > 0 {
-		p.addNote(Source{Where: t.file}, "ignored columns: "+strings.Join(ignored, ", "))
+		p.addNote(Source{Location: t.file}, "ignored columns: "+strings.Join(ignored, ", "))
 	}
 	return nil
 }
@@ -174,7 +174,7 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 	t.escaped = make([]bool, len(t.header))
 	for i, header := range t.header {
 		if !t.isMapped(i) && normalizeHeader(header) != "" && !p.options.skipsColumn(normalizeHeader(header)) {
-			columns[i].restricts = restrictionMatcher(header)
+			columns[i].restricts = newRestrictionMatcher(header)
 		}
 	}
 	for {
@@ -186,11 +186,11 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 			continue
 		}
 		line, _ := r.FieldPos(0)
-		active := !(&row{table: t, cells: cells}).isRestricted()
+		active := !(&row{table: t, cells: cells}).isDeletedOrInactive()
 		for i := range columns {
 			cell := cellAt(cells, i)
 			if columns[i].add(cell); active {
-				columns[i].checkRestriction(line, cell)
+				columns[i].recordFirstRestriction(line, cell)
 			}
 		}
 	}
@@ -210,9 +210,9 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 	return errors.Join(errs...)
 }
 
-// checkRestriction records the first cell that may restrict an account. It is called only for rows that the mapped
+// recordFirstRestriction records the first cell that may restrict an account. It is called only for rows that the mapped
 // columns mark as active.
-func (s *columnStats) checkRestriction(line int, cell string) {
+func (s *columnStats) recordFirstRestriction(line int, cell string) {
 	if s.restricts != nil && s.firstRestriction == "" && s.restricts(strings.TrimPrefix(unescape(cell), "'")) {
 		s.firstRestriction = fmt.Sprintf("line %d has %q", line, directory.Truncate(cell, 40))
 	}

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// importOutcome parses a table with a single row and describes the result.
-func importOutcome(options Options, table string) string {
+// describeImportOutcome parses a table with a single row and describes the result.
+func describeImportOutcome(options Options, table string) string {
 	p, err := tryRead(options, table)
 	switch {
 	case err != nil:
@@ -33,14 +33,14 @@ func checkOutcomes(t *testing.T, options Options, want map[string][]string) {
 	for outcome, cases := range want {
 		for _, c := range cases {
 			headers, cells, _ := strings.Cut(c, "=")
-			if got := importOutcome(options, "email,"+headers+"\nann@acme.example,"+cells+"\n"); got != outcome {
+			if got := describeImportOutcome(options, "email,"+headers+"\nann@acme.example,"+cells+"\n"); got != outcome {
 				t.Errorf("%s: %s, want %s", c, got, outcome)
 			}
 		}
 	}
 }
 
-func withColumns(t *testing.T, flags ...string) Options {
+func optionsWithColumns(t *testing.T, flags ...string) Options {
 	t.Helper()
 	options := acme
 	for _, flag := range flags {
@@ -58,11 +58,11 @@ func TestTable_readsAccountStatesOfDirectoryExports(t *testing.T) {
 		"First Name [Required],Email Address [Required],Status [READ ONLY],2sv Enrolled [READ ONLY],New Status [UPLOAD ONLY]\nAnn,ann@acme.example,Suspended,False,\n",
 		"Block credential,DirSyncEnabled,User principal name,Soft deletion time stamp,Password never expires\nTrue,False,ann@acme.example,,True\n",
 	} {
-		if got := importOutcome(acme, table); got != "inactive" {
+		if got := describeImportOutcome(acme, table); got != "inactive" {
 			t.Errorf("%s: %s", table, got)
 		}
 		enabled := strings.NewReplacer("1,False", "1,True", "Suspended", "Active", "\nTrue", "\nFalse").Replace(table)
-		if got := importOutcome(acme, enabled); got != "active" {
+		if got := describeImportOutcome(acme, enabled); got != "active" {
 			t.Errorf("%s: %s", enabled, got)
 		}
 	}
@@ -86,12 +86,12 @@ func TestTable_unmappedStateColumnStopsImport(t *testing.T) {
 	if text := fmt.Sprint(err); !strings.Contains(text, `line 3 has "1"`) || !strings.Contains(text, `--column "is_banned="`) {
 		t.Error(err)
 	}
-	checkOutcomes(t, withColumns(t, "is_banned="), map[string][]string{"active": {"is_banned=1"}})
-	checkOutcomes(t, withColumns(t, "active="), map[string][]string{"active": {"status=suspended"}})
-	checkOutcomes(t, withColumns(t, "disabled=is_banned"), map[string][]string{
+	checkOutcomes(t, optionsWithColumns(t, "is_banned="), map[string][]string{"active": {"is_banned=1"}})
+	checkOutcomes(t, optionsWithColumns(t, "active="), map[string][]string{"active": {"status=suspended"}})
+	checkOutcomes(t, optionsWithColumns(t, "disabled=is_banned"), map[string][]string{
 		"inactive": {"is_banned=1"}, "stops": {"is_banned,locked=0,1"},
 	})
-	checkOutcomes(t, withColumns(t, "disabled=is_banned", "disabled=locked"), map[string][]string{
+	checkOutcomes(t, optionsWithColumns(t, "disabled=is_banned", "disabled=locked"), map[string][]string{
 		"inactive": {"is_banned,locked=0,1", "is_banned,locked=1,0"},
 	})
 }

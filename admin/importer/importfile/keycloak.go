@@ -13,9 +13,9 @@ import (
 	"domicile/text"
 )
 
-// keycloak collects the realms of an export by name. A directory export stores a realm's users in separate files, which
+// keycloakExport collects the realms of an export by name. A directory export stores a realm's users in separate files, which
 // are merged here.
-type keycloak map[string]*realm
+type keycloakExport map[string]*realm
 
 // realm is the subset of Keycloak's RealmRepresentation that the import uses.
 type realm struct {
@@ -66,7 +66,7 @@ type realmOrganization struct {
 	Groups            []realmGroup
 }
 
-func (k *keycloak) read(name string, document json.RawMessage) error {
+func (k *keycloakExport) readRealm(name string, document json.RawMessage) error {
 	next := &realm{file: name}
 	if err := json.Unmarshal(document, next); err != nil {
 		return err
@@ -76,7 +76,7 @@ func (k *keycloak) read(name string, document json.RawMessage) error {
 		user.where = fmt.Sprint(name, ":#", i+1)
 	}
 	if *k == nil {
-		*k = make(keycloak)
+		*k = make(keycloakExport)
 	}
 	r := (*k)[next.Realm]
 	if r == nil {
@@ -95,9 +95,9 @@ func (k *keycloak) read(name string, document json.RawMessage) error {
 	return nil
 }
 
-// addTo adds the selected realm to the plan. If the export has several realms, the master realm is never selected by
+// addToPlan adds the selected realm to the plan. If the export has several realms, the master realm is never selected by
 // default, because it contains Keycloak's own administrators.
-func (k keycloak) addTo(p *Plan) error {
+func (k keycloakExport) addToPlan(p *Plan) error {
 	names := slices.Sorted(maps.Keys(k))
 	selected := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return p.options.Realm != "" && name != p.options.Realm || p.options.Realm == "" && name == "master" && len(names) > 1
@@ -154,7 +154,7 @@ func (r *realmImport) addAll() {
 	all := flattenGroups(r.Groups, "")
 	for _, group := range all {
 		r.groups[group.Path] = group
-		r.noteRoles(group)
+		r.noteSkippedRoles(group)
 	}
 	owners := make(map[string]providerOwner) // by identity provider alias
 	for i := range r.realm.Organizations {
@@ -165,7 +165,7 @@ func (r *realmImport) addAll() {
 				owners[link.Alias] = providerOwner{o, org}
 			} else if first.target != o {
 				r.addNote(Source{r.file, link.Alias},
-					fmt.Sprintf("an identity provider can serve only one organization, and this one was assigned to %s; create a separate connection for %s", first.target.What, o.What))
+					fmt.Sprintf("an identity provider can serve only one organization, and this one was assigned to %s; create a separate connection for %s", first.target.Description, o.Description))
 			}
 		}
 	}
@@ -211,7 +211,7 @@ func (r *realmImport) addAll() {
 
 func groupPath(path string) string { return "/" + strings.TrimPrefix(path, "/") }
 
-func (r *realmImport) noteRoles(group realmGroup) {
+func (r *realmImport) noteSkippedRoles(group realmGroup) {
 	if slices.ContainsFunc(group.RealmRoles, isCustomRole) || len(group.ClientRoles) > 0 {
 		r.addNote(Source{r.file, group.Name},
 			"the roles of a group are not imported; assign them by importing a table with the columns id, email and role")
@@ -289,7 +289,7 @@ func (r *realmImport) addOrganization(org *realmOrganization) *Organization {
 	})
 	teams := make(map[string]api.ImportPlace)
 	for _, group := range flattenGroups(org.Groups, "") {
-		r.noteRoles(group)
+		r.noteSkippedRoles(group)
 		if team, ok := r.addGroup(o, group); ok {
 			teams[group.ID] = team
 		}
@@ -357,7 +357,7 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 		}
 		if ids.ProviderPending {
 			r.addNote(source,
-				"the user's identity provider is not imported for "+member.org.What+
+				"the user's identity provider is not imported for "+member.org.Description+
 					"; the user can sign in once that organization has a connection to it")
 		}
 		if added {
@@ -401,7 +401,7 @@ func (r *realmImport) teamMemberships(source Source, user *realmUser, o *Organiz
 			r.addNote(source, fmt.Sprintf("skipped group %s, which is not in the export", path))
 		case !r.attributed[orgGroup{groupPath(path), o}]:
 			r.addNote(source,
-				fmt.Sprintf("skipped group %s in %s: the user is in several organizations, and the group may belong to another one", path, o.What))
+				fmt.Sprintf("skipped group %s in %s: the user is in several organizations, and the group may belong to another one", path, o.Description))
 		default:
 			if membership, ok := r.addGroup(o, group); ok {
 				memberships = append(memberships, membership)

@@ -59,21 +59,21 @@ func (org *realmOrganization) hasManualMembership(p *realmProvider) bool {
 		}
 	}
 	return slices.ContainsFunc(links, func(l realmProviderLink) bool {
-		return !conflicts(l.OrganizationID, org.ID) && l.AutoMembership != nil && !*l.AutoMembership
+		return !areSetAndDifferent(l.OrganizationID, org.ID) && l.AutoMembership != nil && !*l.AutoMembership
 	})
 }
 
-// domainsOf returns the organization's domains that are routed to the identity provider. If there are none, it returns
+// domainsRoutedTo returns the organization's domains that are routed to the identity provider. If there are none, it returns
 // the organization's domains that also appear in the provider's hostedDomain setting, which Google providers have.
-func (org *realmOrganization) domainsOf(p *realmProvider) []string {
+func (org *realmOrganization) domainsRoutedTo(p *realmProvider) []string {
 	var routed, hosted []string
 	for _, domain := range org.Domains {
 		switch name, err := text.ParseDomain(domain.Name); {
 		case err != nil:
 		case domain.IdentityProviderAlias == p.Alias && p.Alias != "",
-			domain.IdentityProviderAlias == "" && slices.Contains(p.domains("kc.org.domain"), name):
+			domain.IdentityProviderAlias == "" && slices.Contains(p.parseDomainsSetting("kc.org.domain"), name):
 			routed = appendUnique(routed, name)
-		case domain.IdentityProviderAlias == "" && slices.Contains(p.domains("hostedDomain"), name):
+		case domain.IdentityProviderAlias == "" && slices.Contains(p.parseDomainsSetting("hostedDomain"), name):
 			hosted = appendUnique(hosted, name)
 		}
 	}
@@ -83,8 +83,8 @@ func (org *realmOrganization) domainsOf(p *realmProvider) []string {
 	return hosted
 }
 
-// domains returns the valid domains in a comma-separated setting.
-func (p *realmProvider) domains(setting string) (names []string) {
+// parseDomainsSetting returns the valid domains in a comma-separated setting.
+func (p *realmProvider) parseDomainsSetting(setting string) (names []string) {
 	for item := range strings.SplitSeq(p.setting(setting), ",") {
 		if name, err := text.ParseDomain(item); err == nil && name != "" {
 			names = append(names, name)
@@ -135,7 +135,7 @@ var socialProviders = strings.Fields("apple bitbucket facebook github gitlab goo
 // allowsJustInTime reports whether Keycloak added every new user of the identity provider to the organization. If not,
 // it adds a finding with the reason.
 func (r *realmImport) allowsJustInTime(p *realmProvider, owner providerOwner, domains []string) bool {
-	condition := r.admissionRestriction(p)
+	condition := r.describeNewUserRestriction(p)
 	switch {
 	case condition != "":
 	case owner.org.hasManualMembership(p):
@@ -200,7 +200,7 @@ func (r *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 	if prompt := p.setting("prompt"); slices.Contains([]string{"login", "consent", "select_account"}, prompt) {
 		next.Prompt = prompt
 	}
-	next.Domains = owner.org.domainsOf(p)
+	next.Domains = owner.org.domainsRoutedTo(p)
 	next.JustInTime = r.allowsJustInTime(p, owner, next.Domains)
 	o.addConnection(next)
 	if r.accounts[o] == nil {

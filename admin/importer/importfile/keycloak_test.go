@@ -16,14 +16,14 @@ const standardFlows = `[
 	{"alias":"organization","authenticationExecutions":[{"authenticator":"conditional-user-configured","requirement":"REQUIRED"},
 		{"authenticator":"idp-add-organization-member","requirement":"REQUIRED"}]}]`
 
-func realmWith(provider, flows string) string {
+func realmJSONWith(provider, flows string) string {
 	return `{"realm":"a","identityProviders":[{"alias":"p","providerId":"oidc",` + provider +
 		`}],"authenticationFlows":` + flows + `}`
 }
 
 func checkFinding(t *testing.T, p *Plan, name, reason string) {
 	t.Helper()
-	if !slices.ContainsFunc(p.Findings, func(f Finding) bool { return f.What == name && strings.Contains(f.Why, reason) }) {
+	if !slices.ContainsFunc(p.Findings, func(f Finding) bool { return f.Description == name && strings.Contains(f.Reason, reason) }) {
 		t.Errorf("no finding contains %q for %s: %+v", reason, name, p.Findings)
 	}
 }
@@ -31,20 +31,20 @@ func checkFinding(t *testing.T, p *Plan, name, reason string) {
 func TestKeycloak_enablesJustInTimeOnlyIfAllUsersWereAdmitted(t *testing.T) {
 	const plain = `"config":{"issuer":"https://idp.example","filteredByClaim":"false"}`
 	flows := func(old, next string) string { return strings.Replace(standardFlows, old, next, 1) }
-	if p := mustRead(t, acme, realmWith(plain, standardFlows)); !p.Organizations[0].Connections[0].JustInTime {
+	if p := mustRead(t, acme, realmJSONWith(plain, standardFlows)); !p.Organizations[0].Connections[0].JustInTime {
 		t.Errorf("the standard flow: %+v", p.Findings)
 	}
 	for name, realm := range map[string]string{
-		"a claim filter":       realmWith(strings.Replace(plain, "false", "true", 1), standardFlows),
-		"a flow after sign-in": realmWith(plain+`,"postBrokerLoginFlowAlias":"otp"`, standardFlows),
-		"another flow":         realmWith(plain+`,"firstBrokerLoginFlowAlias":"link"`, standardFlows),
-		"the realm's flow":     realmWith(plain, standardFlows+`,"firstBrokerLoginFlow":"link"`),
-		"no flows":             realmWith(plain, "[]"),
-		"creation is disabled": realmWith(plain, flows(`"ALTERNATIVE","priority":10`, `"DISABLED"`)),
-		"creation is ignored":  realmWith(plain, flows(`"ALTERNATIVE","priority":20`, `"REQUIRED"`)),
-		"a further step":       realmWith(plain, flows("idp-add-organization-member", "deny-access-authenticator")),
-		"a cycle":              realmWith(plain, flows(`"flowAlias":"organization"`, `"flowAlias":"first broker login"`)),
-		"manual membership":    realmWith(plain+`,"organizationLinks":[{"autoMembership":false}]`, standardFlows),
+		"a claim filter":       realmJSONWith(strings.Replace(plain, "false", "true", 1), standardFlows),
+		"a flow after sign-in": realmJSONWith(plain+`,"postBrokerLoginFlowAlias":"otp"`, standardFlows),
+		"another flow":         realmJSONWith(plain+`,"firstBrokerLoginFlowAlias":"link"`, standardFlows),
+		"the realm's flow":     realmJSONWith(plain, standardFlows+`,"firstBrokerLoginFlow":"link"`),
+		"no flows":             realmJSONWith(plain, "[]"),
+		"creation is disabled": realmJSONWith(plain, flows(`"ALTERNATIVE","priority":10`, `"DISABLED"`)),
+		"creation is ignored":  realmJSONWith(plain, flows(`"ALTERNATIVE","priority":20`, `"REQUIRED"`)),
+		"a further step":       realmJSONWith(plain, flows("idp-add-organization-member", "deny-access-authenticator")),
+		"a cycle":              realmJSONWith(plain, flows(`"flowAlias":"organization"`, `"flowAlias":"first broker login"`)),
+		"manual membership":    realmJSONWith(plain+`,"organizationLinks":[{"autoMembership":false}]`, standardFlows),
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := mustRead(t, acme, realm)
@@ -66,7 +66,7 @@ func TestKeycloak_eachConnectionGetsItsDomains(t *testing.T) {
 			{"name":"c.example","identityProviderAlias":"child"},{"name":"d.example"}]}]}`)
 	var got []string
 	for _, c := range p.Organizations[0].Connections {
-		got = append(got, fmt.Sprint(c.What, c.Domains))
+		got = append(got, fmt.Sprint(c.Description, c.Domains))
 	}
 	if want := []string{"parent[a.example]", "child[b.example c.example]", "old[d.example]"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
@@ -138,7 +138,7 @@ func TestKeycloak_mergingRowsPreservesProviderOnlyFlag(t *testing.T) {
 	}
 }
 
-func TestKeycloak_tableDoesNotActivateADisabledUser(t *testing.T) {
+func TestKeycloak_csvRowDoesNotActivateDisabledUser(t *testing.T) {
 	p := mustRead(t, acme, "id,email,role\n1,ann@acme.example,owner\n",
 		`{"realm":"saas","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":false}]}`)
 	if people := p.Organizations[0].People; len(people) != 1 ||

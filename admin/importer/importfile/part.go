@@ -28,9 +28,9 @@ const (
 	rowOverheadBytes  = 200 // estimated size of a row without its resource
 )
 
-// Parts returns an iterator over the requests that import the organization's teams and people. Each request includes
+// SplitIntoParts returns an iterator over the requests that import the organization's teams and people. Each request includes
 // all teams that its rows refer to, so that a dry run can process it independently.
-func (o *Organization) Parts() iter.Seq[*Part] {
+func (o *Organization) SplitIntoParts() iter.Seq[*Part] {
 	return func(yield func(*Part) bool) {
 		p := o.newPart()
 		flushIfFull := func() bool {

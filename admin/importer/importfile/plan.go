@@ -53,8 +53,8 @@ type Plan struct {
 
 // Source holds an item's location and name in the import files.
 type Source struct {
-	Where string `json:"where"`
-	What  string `json:"what"`
+	Location    string `json:"where"`
+	Description string `json:"what"`
 }
 
 // Finding describes something that is not imported, and why.
@@ -63,7 +63,7 @@ type Finding struct {
 	// Refused is true if the whole row was rejected. It is false if only part of a row was skipped, or if this kind of
 	// data is never imported.
 	Refused bool   `json:"refused"`
-	Why     string `json:"why"`
+	Reason  string `json:"why"`
 }
 
 // Organization is the imported data of one organization.
@@ -109,10 +109,10 @@ func Read(files []File, options Options) (*Plan, error) {
 	p := &Plan{
 		options: options, known: make(map[string]*Organization), slugs: make(map[string]bool), headers: make(map[string]bool),
 	}
-	var realms keycloak
+	var realms keycloakExport
 	var lists scimLists
 	for _, file := range files {
-		text, err := p.decode(file)
+		text, err := p.decodeToUTF8(file)
 		if err != nil {
 			return nil, fmt.Errorf("%s %w", file.Name, err)
 		}
@@ -125,7 +125,7 @@ func Read(files []File, options Options) (*Plan, error) {
 			return nil, fmt.Errorf("%s: %w", file.Name, err)
 		}
 	}
-	if err := errors.Join(p.checkMappedColumns(), realms.addTo(p), lists.addTo(p), p.addEndpoint()); err != nil {
+	if err := errors.Join(p.checkMappedColumns(), realms.addToPlan(p), lists.addToPlan(p), p.addSCIMEndpoint()); err != nil {
 		return nil, err
 	}
 	for _, o := range p.Organizations {
@@ -136,7 +136,7 @@ func Read(files []File, options Options) (*Plan, error) {
 
 // readJSON parses a single JSON document, an array of documents, or concatenated documents, such as result pages that
 // were appended to one file.
-func readJSON(name string, text []byte, realms *keycloak, lists *scimLists) error {
+func readJSON(name string, text []byte, realms *keycloakExport, lists *scimLists) error {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	position := 0 // position of the current document in the file
 	for decoder.More() {
@@ -155,9 +155,9 @@ func readJSON(name string, text []byte, realms *keycloak, lists *scimLists) erro
 			var kind struct{ Realm string }
 			var err error
 			if _ = json.Unmarshal(document, &kind); kind.Realm != "" {
-				err = realms.read(name, document)
+				err = realms.readRealm(name, document)
 			} else {
-				err = lists.read(name, position, document)
+				err = lists.readDocument(name, position, document)
 			}
 			if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 				return fmt.Errorf("%s must not be a JSON %s", cmp.Or(typeErr.Field, "a document"), typeErr.Value)
@@ -194,13 +194,13 @@ func (o *Organization) isKnownAs(name string) bool {
 		o.New != nil && name == directory.Fold(o.New.Name)
 }
 
-// checkOrganization rejects a row if, according to earlier rows, its organization name and organization ID refer to
+// checkOrganizationConsistent rejects a row if, according to earlier rows, its organization name and organization ID refer to
 // different organizations.
-func (p *Plan) checkOrganization(named api.ImportOrganization) error {
+func (p *Plan) checkOrganizationConsistent(named api.ImportOrganization) error {
 	byID, byName := p.known["id "+named.ReferenceID], p.known["name "+directory.Fold(named.KnownAs)]
 	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.isKnownAs(named.KnownAs) &&
-		conflicts(byName.ReferenceID, named.ReferenceID) {
-		return fmt.Errorf("%s has the same organization with a different ID, and %s uses this ID for a different organization", byName.Where, byID.Where)
+		areSetAndDifferent(byName.ReferenceID, named.ReferenceID) {
+		return fmt.Errorf("%s has the same organization with a different ID, and %s uses this ID for a different organization", byName.Location, byID.Location)
 	}
 	return nil
 }
@@ -216,7 +216,7 @@ func (p *Plan) findOrAddOrganization(where string, named api.ImportOrganization)
 		}
 		return o
 	}
-	if o := p.known[byName]; o != nil && named.KnownAs != "" && !conflicts(o.ReferenceID, named.ReferenceID) {
+	if o := p.known[byName]; o != nil && named.KnownAs != "" && !areSetAndDifferent(o.ReferenceID, named.ReferenceID) {
 		o.ReferenceID, o.New, o.IgnoreNames = cmp.Or(o.ReferenceID,
 			named.ReferenceID), cmp.Or(o.New, named.New), o.IgnoreNames || named.IgnoreNames
 		p.known[byID] = cmp.Or(p.known[byID], o)
@@ -238,8 +238,8 @@ func (p *Plan) findOrAddOrganization(where string, named api.ImportOrganization)
 	return o
 }
 
-// addEndpoint applies the SCIM path and token from the options to the organizations.
-func (p *Plan) addEndpoint() error {
+// addSCIMEndpoint applies the SCIM path and token from the options to the organizations.
+func (p *Plan) addSCIMEndpoint() error {
 	endpoint := p.options.SCIM
 	if endpoint.TokenSHA256 != "" || endpoint.Path != "" && len(p.Organizations) == 0 {
 		o, err := p.defaultOrganization()
@@ -271,7 +271,7 @@ func matchKeys(referenceID, scimID, name string) (keys []matchKey) {
 	return keys
 }
 
-func conflicts(a, b string) bool { return a != "" && b != "" && a != b }
+func areSetAndDifferent(a, b string) bool { return a != "" && b != "" && a != b }
 
 // addPerson adds a person, or merges the row into the matching person from an earlier row.
 func (o *Organization) addPerson(next *Person) (*Person, error) {
@@ -291,17 +291,17 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 		other := o.people[k]
 		switch {
 		case other == nil:
-		case conflicts(other.ReferenceID, next.ReferenceID) || conflicts(other.SCIMID, next.SCIMID) ||
+		case areSetAndDifferent(other.ReferenceID, next.ReferenceID) || areSetAndDifferent(other.SCIMID, next.SCIMID) ||
 			match != nil && match != other:
-			return nil, fmt.Errorf("%s has the same %s but a different ID", other.Where,
+			return nil, fmt.Errorf("%s has the same %s but a different ID", other.Location,
 				strings.Replace(k.field, "name", "address", 1))
-		case conflicts(other.name, next.name) && (other.SCIMID == "") == (next.SCIMID == ""):
-			return nil, fmt.Errorf("%s has the same ID but a different email address", other.Where)
+		case areSetAndDifferent(other.name, next.name) && (other.SCIMID == "") == (next.SCIMID == ""):
+			return nil, fmt.Errorf("%s has the same ID but a different email address", other.Location)
 		case other.name != "" && next.name != "" && other.inactive != next.inactive &&
 			(other.SCIMID == "") == (next.SCIMID == ""):
 			other.mergeRestrictions(next) // The row's restrictions must apply even though the row is rejected.
 			other.deactivate()
-			return nil, fmt.Errorf("%s describes the same user as this row, but only one of the two is active; if the user is new, they are imported as inactive", other.Where)
+			return nil, fmt.Errorf("%s describes the same user as this row, but only one of the two is active; if the user is new, they are imported as inactive", other.Location)
 		default:
 			match = other
 		}
@@ -376,7 +376,7 @@ func (p *Plan) rejectUnverifiedDuplicates(o *Organization) {
 		holder := holders[person.name]
 		duplicate := person.isUnverified() && person.name != "" && holder != person
 		if duplicate {
-			p.reject(person.Source, fmt.Errorf("the email address is unverified and is also used by %s", holder.Where))
+			p.reject(person.Source, fmt.Errorf("the email address is unverified and is also used by %s", holder.Location))
 		}
 		return duplicate
 	})
@@ -392,11 +392,11 @@ func (o *Organization) addTeam(next *Team) (int, error) {
 	index := len(o.Teams)
 	for _, k := range keys {
 		i, known := o.teams[k]
-		if !known || k.field == "name" && conflicts(o.Teams[i].SCIMID, next.SCIMID) {
+		if !known || k.field == "name" && areSetAndDifferent(o.Teams[i].SCIMID, next.SCIMID) {
 			continue
 		}
-		if other := o.Teams[i]; conflicts(other.ReferenceID, next.ReferenceID) || conflicts(other.SCIMID, next.SCIMID) {
-			return 0, fmt.Errorf("the team at %s has the same %s but a different ID", other.Where, k.field)
+		if other := o.Teams[i]; areSetAndDifferent(other.ReferenceID, next.ReferenceID) || areSetAndDifferent(other.SCIMID, next.SCIMID) {
+			return 0, fmt.Errorf("the team at %s has the same %s but a different ID", other.Location, k.field)
 		}
 		index = i
 		break

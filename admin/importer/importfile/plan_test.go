@@ -33,7 +33,7 @@ var acme = Options{Organization: "acme"}
 func requestsJSON(p *Plan) string {
 	var parts []api.ImportPart
 	for _, o := range p.Organizations {
-		for part := range o.Parts() {
+		for part := range o.SplitIntoParts() {
 			parts = append(parts, part.ImportPart)
 		}
 	}
@@ -103,8 +103,8 @@ func TestTable_rejectsInvalidRows(t *testing.T) {
 		strings.Repeat("x", 129) + ",,1,": "at most 128",
 	} {
 		p := mustRead(t, acme, "id,email,active\n1,a@a.example,1\n"+row+"\n")
-		if len(p.Findings) != 1 || !p.Findings[0].Refused || p.Findings[0].Where != "f:3" ||
-			!strings.Contains(p.Findings[0].Why, want) ||
+		if len(p.Findings) != 1 || !p.Findings[0].Refused || p.Findings[0].Location != "f:3" ||
+			!strings.Contains(p.Findings[0].Reason, want) ||
 			len(p.Organizations[0].People) != 1 {
 			t.Errorf("%s: %+v, want %q", row, p.Findings, want)
 		}
@@ -113,7 +113,7 @@ func TestTable_rejectsInvalidRows(t *testing.T) {
 
 func TestTable_spreadsheetErrorsDoNotBecomeTeams(t *testing.T) {
 	p := mustRead(t, acme, "email,team,teams,unread\na@a.example,#N/A,,\nb@a.example,,A;#REF!,\nc@a.example,#general,,#N/A\n")
-	if o := p.Organizations[0]; len(o.People) != 1 || len(o.Teams) != 1 || o.Teams[0].What != "#general" {
+	if o := p.Organizations[0]; len(o.People) != 1 || len(o.Teams) != 1 || o.Teams[0].Description != "#general" {
 		t.Error(requestsJSON(p))
 	}
 }
@@ -130,8 +130,8 @@ func TestTable_reportsMissingMappedColumn(t *testing.T) {
 func TestSCIMLists_acceptsPlainArrays(t *testing.T) {
 	const users = `[{"id":"1","userName":"a"},{"id":"2","userName":"b"}]`
 	p := mustRead(t, acme, users, `[{"id":"1","displayName":"G"}]`)
-	if where := p.Organizations[0].People[1].Where; where != "f:#2" || len(p.Findings) != 1 ||
-		!strings.Contains(p.Findings[0].Why, "imported without members") {
+	if where := p.Organizations[0].People[1].Location; where != "f:#2" || len(p.Findings) != 1 ||
+		!strings.Contains(p.Findings[0].Reason, "imported without members") {
 		t.Errorf("the second user is at %s: %+v", where, p.Findings)
 	}
 	if p = mustRead(t, acme, users, `[{"id":"1","displayName":"G","members":[]}]`); len(p.Findings) != 0 {
@@ -194,19 +194,19 @@ func TestSCIMLists_importsConcatenatedPages(t *testing.T) {
 		`{"reference_id":"1","scim_id":"1","resource":{"userName":"a"},"in":[{"team":0}]}`) {
 		t.Error(sent)
 	}
-	if len(p.Findings) != 1 || p.Findings[0].Where != "f:#2" {
+	if len(p.Findings) != 1 || p.Findings[0].Location != "f:#2" {
 		t.Errorf("%+v", p.Findings)
 	}
 }
 
-func TestParts_stayWithinSizeLimits(t *testing.T) {
+func TestSplitIntoParts_respectsSizeLimits(t *testing.T) {
 	table := new(strings.Builder)
 	table.WriteString("id,email,team\n")
 	for i := range 3000 {
 		fmt.Fprintf(table, "0,u0@a.example,T%d\n%d,u%[2]d@a.example,T%[1]d\n", i, i+1)
 	}
 	memberships := 0
-	for part := range mustRead(t, acme, table.String()).Organizations[0].Parts() {
+	for part := range mustRead(t, acme, table.String()).Organizations[0].SplitIntoParts() {
 		if body, _ := json.Marshal(part.ImportPart); len(body) > 1<<20 || len(part.People) > 500 || len(part.Teams) > 2000 {
 			t.Fatalf("%d bytes, %d people, %d teams", len(body), len(part.People), len(part.Teams))
 		}
@@ -225,7 +225,7 @@ func FuzzRead(f *testing.F) {
 	for _, seed := range []string{
 		sampleRealm, sampleSCIMList,
 		"sep=;\nid;email;teams;organization\n1;a@a.example;\"{A,B}\";Ö\n", encodeUTF16("email\ta\n"),
-		realmWith(`"config":{"issuer":"https://idp.example"}`, standardFlows),
+		realmJSONWith(`"config":{"issuer":"https://idp.example"}`, standardFlows),
 		"email,email_verified,locked,frozen\n'a@a.example,0,2024-01-05,no\n",
 	} {
 		f.Add(seed)
@@ -236,7 +236,7 @@ func FuzzRead(f *testing.F) {
 			return
 		}
 		for _, o := range p.Organizations {
-			for part := range o.Parts() {
+			for part := range o.SplitIntoParts() {
 				if _, err := json.Marshal(part.ImportPart); err != nil {
 					t.Fatal(err)
 				}

@@ -20,8 +20,8 @@ func (r *row) source() Source {
 	}
 }
 
-// name returns the value of a human-readable field, normalized to a single line.
-func (r *row) name(field string) string {
+// getSingleLine returns the value of a human-readable field, normalized to a single line.
+func (r *row) getSingleLine(field string) string {
 	name, _ := text.ParseName(strings.Join(strings.Fields(r.get(field)), " "))
 	return name
 }
@@ -82,7 +82,7 @@ func (p *Plan) addRow(r *row) error {
 	if err := cmp.Or(r.checkCells(), r.checkIDs()); err != nil {
 		return err
 	}
-	if deleted, err := r.isSet("deleted"); err != nil {
+	if deleted, err := r.isFlagSet("deleted"); err != nil {
 		return err
 	} else if deleted {
 		p.addNote(r.source(), "rows marked as deleted are not imported")
@@ -94,7 +94,7 @@ func (p *Plan) addRow(r *row) error {
 	}
 	o, err := p.organizationForRow(r)
 	if err == nil {
-		err = r.addEndpoint(o)
+		err = r.addSCIMEndpoint(o)
 	}
 	if err != nil {
 		return err
@@ -124,9 +124,9 @@ func (p *Plan) addRow(r *row) error {
 
 func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
 	var teams []*Team
-	if ids := (api.ImportTeam{ReferenceID: r.get("team_id"), SCIMID: r.get("team_scim_id")}); r.name("team")+
+	if ids := (api.ImportTeam{ReferenceID: r.get("team_id"), SCIMID: r.get("team_scim_id")}); r.getSingleLine("team")+
 		ids.ReferenceID+ids.SCIMID != "" {
-		teams = append(teams, newTeam(r.where, r.name("team"), ids))
+		teams = append(teams, newTeam(r.where, r.getSingleLine("team"), ids))
 	}
 	for _, name := range parseList(r.get("teams")) {
 		teams = append(teams, newTeam(r.where, name, api.ImportTeam{}))
@@ -153,21 +153,21 @@ func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
 func (r *row) parsePerson(trustEmails bool) (*Person, error) {
 	ids := api.ImportPerson{ReferenceID: r.get("id"), SCIMID: r.get("scim_id"), KeepAttributes: r.get("scim_id") != ""}
 	prof := profile{
-		name:           r.name("name"),
-		givenName:      r.name("given_name"),
-		familyName:     r.name("family_name"),
-		title:          r.name("title"),
+		name:           r.getSingleLine("name"),
+		givenName:      r.getSingleLine("given_name"),
+		familyName:     r.getSingleLine("family_name"),
+		title:          r.getSingleLine("title"),
 		locale:         r.get("locale"),
 		timeZone:       r.get("time_zone"),
-		department:     r.name("department"),
-		division:       r.name("division"),
+		department:     r.getSingleLine("department"),
+		division:       r.getSingleLine("division"),
 		costCenter:     r.get("cost_center"),
 		employeeNumber: r.get("employee_number"),
 	}
 	address := r.get("email")
 	if ids.SCIMID != "" {
 		prof.userName, prof.externalID = r.get("user_name"), r.get("external_id")
-	} else if !r.has("email") {
+	} else if !r.hasColumn("email") {
 		address = r.get("user_name")
 	}
 	var err error
@@ -191,7 +191,7 @@ func (r *row) parsePerson(trustEmails bool) (*Person, error) {
 	case trustEmails:
 		ids.EmailUnverified = new(false)
 	default:
-		ids.EmailUnverified, err = r.parseUnverified(address)
+		ids.EmailUnverified, err = r.parseEmailUnverified(address)
 	}
 	return prof.toPerson(r.source(), ids), err
 }
@@ -215,12 +215,12 @@ func appendUnique[T comparable](list []T, item T) []T {
 }
 
 func (p *Plan) organizationForRow(r *row) (*Organization, error) {
-	name, slug := r.name("organization"), r.get("organization_slug")
+	name, slug := r.getSingleLine("organization"), r.get("organization_slug")
 	named := api.ImportOrganization{KnownAs: cmp.Or(slug, name), IgnoreNames: slug != "", ReferenceID: r.get("organization_id")}
 	if named.KnownAs+named.ReferenceID == "" {
 		return p.defaultOrganization()
 	}
-	if err := p.checkOrganization(named); err != nil {
+	if err := p.checkOrganizationConsistent(named); err != nil {
 		return nil, err
 	}
 	if !p.options.CreateOrganizations {
@@ -241,7 +241,7 @@ func (p *Plan) organizationForRow(r *row) (*Organization, error) {
 	return o, nil
 }
 
-func (r *row) addEndpoint(o *Organization) (err error) {
+func (r *row) addSCIMEndpoint(o *Organization) (err error) {
 	var endpoint api.ImportSCIM
 	if endpoint.Path, err = ParseSCIMPath(r.get("scim_path")); err != nil {
 		return err
@@ -249,7 +249,7 @@ func (r *row) addEndpoint(o *Organization) (err error) {
 	if endpoint.TokenSHA256, err = ParseTokenHash(r.get("scim_token_sha256")); err != nil {
 		return err
 	}
-	if conflicts(o.SCIM.Path, endpoint.Path) || conflicts(o.SCIM.TokenSHA256, endpoint.TokenSHA256) {
+	if areSetAndDifferent(o.SCIM.Path, endpoint.Path) || areSetAndDifferent(o.SCIM.TokenSHA256, endpoint.TokenSHA256) {
 		return errors.New("an earlier row has a different SCIM path or token for this organization")
 	}
 	o.SCIM = api.ImportSCIM{

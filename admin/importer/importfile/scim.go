@@ -56,7 +56,7 @@ func (id *scimID) UnmarshalJSON(value []byte) error {
 	return json.Unmarshal(value, (*string)(id))
 }
 
-func (l *scimLists) read(name string, position int, document json.RawMessage) error {
+func (l *scimLists) readDocument(name string, position int, document json.RawMessage) error {
 	var list struct {
 		Resources    []json.RawMessage
 		TotalResults *int
@@ -69,7 +69,7 @@ func (l *scimLists) read(name string, position int, document json.RawMessage) er
 	switch {
 	case list.Resources != nil:
 	case list.TotalResults != nil && *list.TotalResults < max(list.StartIndex, 1): // A page without results may omit Resources.
-	case list.ID != nil && isResource(document):
+	case list.ID != nil && isSCIMResource(document):
 		list.Resources = []json.RawMessage{document}
 		list.StartIndex = position
 	default:
@@ -80,7 +80,7 @@ func (l *scimLists) read(name string, position int, document json.RawMessage) er
 		where := fmt.Sprint(name, ":#", max(list.StartIndex, 1)+i)
 		switch r, err := readResource(where, raw); {
 		case err != nil:
-			l.unreadable = append(l.unreadable, Finding{Source{Where: where}, true, err.Error()})
+			l.unreadable = append(l.unreadable, Finding{Source{Location: where}, true, err.Error()})
 		case r.UserName != "":
 			l.users = append(l.users, r)
 		default:
@@ -100,10 +100,10 @@ func (l *scimLists) read(name string, position int, document json.RawMessage) er
 var coreAttributes = strings.Fields("schemas id externalId meta userName name displayName nickName profileUrl title userType preferredLanguage " +
 	"locale timezone active password emails phoneNumbers ims photos addresses groups entitlements roles x509Certificates members")
 
-// isResource reports whether a document outside a ListResponse is a SCIM user or group. An ID and a name are not
+// isSCIMResource reports whether a document outside a ListResponse is a SCIM user or group. An ID and a name are not
 // enough, because user objects from other APIs have those too. The document must either declare a SCIM schema or
 // contain only SCIM attributes with their standard spelling.
-func isResource(document json.RawMessage) bool {
+func isSCIMResource(document json.RawMessage) bool {
 	var attributes map[string]json.RawMessage
 	if json.Unmarshal(document, &attributes) != nil {
 		return false
@@ -119,16 +119,16 @@ func isResource(document json.RawMessage) bool {
 	return true
 }
 
-// checkState rejects an active user who has a non-SCIM state attribute, such as "enabled": false. The import would drop
+// rejectNonSCIMStateAttributes rejects an active user who has a non-SCIM state attribute, such as "enabled": false. The import would drop
 // that attribute and leave the user active.
-func checkState(attributes map[string]json.RawMessage) error {
+func rejectNonSCIMStateAttributes(attributes map[string]json.RawMessage) error {
 	if string(attributes["active"]) == "false" {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(attributes)) {
 		value := strings.Trim(string(attributes[name]), `"`)
 		core := slices.ContainsFunc(coreAttributes, func(core string) bool { return strings.EqualFold(core, name) })
-		if !core && !strings.HasPrefix(name, "urn:") && !isNull(value) && restrictionMatcher(name)(value) {
+		if !core && !strings.HasPrefix(name, "urn:") && !isNull(value) && newRestrictionMatcher(name)(value) {
 			return fmt.Errorf("attribute %q looks like an account state but is not a SCIM attribute; remove it and set active instead", directory.Truncate(name, 40))
 		}
 	}
@@ -148,7 +148,7 @@ func readResource(where string, raw json.RawMessage) (*scimResource, error) {
 	if r.UserName == "" && (isUser || r.DisplayName == "") {
 		return nil, errors.New("a user must have a userName, and a group must have a displayName")
 	}
-	if err := checkState(attributes); err != nil && r.UserName != "" {
+	if err := rejectNonSCIMStateAttributes(attributes); err != nil && r.UserName != "" {
 		return nil, err
 	}
 	for name := range attributes {
@@ -161,7 +161,7 @@ func readResource(where string, raw json.RawMessage) (*scimResource, error) {
 	return r, err
 }
 
-func (l *scimLists) addTo(p *Plan) error {
+func (l *scimLists) addToPlan(p *Plan) error {
 	p.Findings = append(p.Findings, l.unreadable...)
 	if len(l.users)+len(l.groups) == 0 {
 		return nil
@@ -192,7 +192,7 @@ func (l *scimLists) addTo(p *Plan) error {
 	}
 	l.addMembers(o)
 	if len(l.groups) > 0 && !slices.ContainsFunc(slices.Concat(l.groups, l.users), (*scimResource).hasMembershipAttribute) {
-		p.addNote(Source{Where: l.groups[0].where},
+		p.addNote(Source{Location: l.groups[0].where},
 			"the groups are imported without members, because no group lists members and no user lists groups; save the lists without excludedAttributes (lists from domicile org export never include memberships)")
 	}
 	return errors.Join(l.checkComplete("users", l.users, l.totals[false]), l.checkComplete("groups", l.groups, l.totals[true]))

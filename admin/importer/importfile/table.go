@@ -66,8 +66,8 @@ var fieldAliases = map[string]string{
 	"scim_token_sha256": "scimtokenhash",
 }
 
-// Fields returns the sorted names of all table fields.
-func Fields() []string {
+// FieldNames returns the sorted names of all table fields.
+func FieldNames() []string {
 	var names []string
 	for name := range fieldAliases {
 		names = append(names, name)
@@ -85,9 +85,9 @@ func normalizeHeader(header string) string {
 	}, header)
 }
 
-// decode returns the file's content as UTF-8. Lines that are not valid UTF-8 are decoded as Windows-1252, which
+// decodeToUTF8 returns the file's content as UTF-8. Lines that are not valid UTF-8 are decoded as Windows-1252, which
 // spreadsheets use in Western locales.
-func (p *Plan) decode(file File) ([]byte, error) {
+func (p *Plan) decodeToUTF8(file File) ([]byte, error) {
 	if bytes.HasPrefix(file.Content, []byte("PK\x03\x04")) || bytes.HasPrefix(file.Content, []byte("\xD0\xCF\x11\xE0")) {
 		return nil, errors.New("is a workbook or an archive; save the sheet as CSV")
 	}
@@ -102,7 +102,7 @@ func (p *Plan) decode(file File) ([]byte, error) {
 		}
 		decoded = append(decoded, line...)
 	}
-	p.addNote(Source{Where: file.Name},
+	p.addNote(Source{Location: file.Name},
 		"the file is not UTF-8 and was read as Windows-1252; if names look wrong, save it as UTF-8")
 	return decoded, nil
 }
@@ -115,8 +115,8 @@ type table struct {
 	escaped []bool           // per column, whether every value starts with an apostrophe
 }
 
-// has reports whether the table has a column for the field.
-func (t *table) has(field string) bool { return t.columns[field] != nil }
+// hasColumn reports whether the table has a column for the field.
+func (t *table) hasColumn(field string) bool { return t.columns[field] != nil }
 
 // isMapped reports whether the column is mapped to a field.
 func (t *table) isMapped(column int) bool {
@@ -193,7 +193,7 @@ var separatorLine = regexp.MustCompile(`^"?(?i:sep)=([,;|\t])"?[,;\t]*\r?\n`)
 // maxTitleRows is the number of leading rows that are searched for the header.
 const maxTitleRows = 20
 
-func newReader(content []byte, separator rune) *csv.Reader {
+func newCSVReader(content []byte, separator rune) *csv.Reader {
 	r := csv.NewReader(bytes.NewReader(content))
 	r.Comma = separator
 	r.FieldsPerRecord = -1
@@ -211,7 +211,7 @@ func (p *Plan) readTable(name string, content []byte) error {
 	var separator rune
 	maxColumns, headerRow := 0, 0
 	for _, candidate := range separators {
-		r := newReader(content, candidate)
+		r := newCSVReader(content, candidate)
 		for i := range maxTitleRows {
 			header, _ := r.Read()
 			if columns, _ := p.mapColumns(header); len(columns) > maxColumns {
@@ -224,7 +224,7 @@ func (p *Plan) readTable(name string, content []byte) error {
 	}
 	t := &table{file: name}
 	newRowReader := func() *csv.Reader {
-		r := newReader(content, separator)
+		r := newCSVReader(content, separator)
 		for range headerRow + 1 {
 			t.header, _ = r.Read()
 		}
@@ -252,7 +252,7 @@ func (p *Plan) readRows(t *table, r *csv.Reader) error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.Is(err, csv.ErrBareQuote):
-			p.reject(Source{Where: fmt.Sprint(t.file, ":", parseErr.StartLine)},
+			p.reject(Source{Location: fmt.Sprint(t.file, ":", parseErr.StartLine)},
 				errors.New("a cell that contains a quotation mark must be enclosed in quotation marks"))
 			continue
 		case parseErr != nil: // the malformed cell may have consumed the following rows

@@ -13,10 +13,10 @@ import (
 	"domicile/admin/phone"
 )
 
-// Receiver returns an HTTP handler that verifies each message and passes it to the given function. A message must have
+// NewReceiver returns an HTTP handler that verifies each message and passes it to the given function. A message must have
 // a valid Standard Webhooks signature that is at most five minutes old. The secret must come from seal.RandomText, and
 // the function must be safe for concurrent use.
-func Receiver(secret string, handle func(phone.Message)) http.Handler {
+func NewReceiver(secret string, handle func(phone.Message)) http.Handler {
 	key, _ := base64.RawURLEncoding.DecodeString(secret)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 4<<10))

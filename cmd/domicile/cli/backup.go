@@ -25,7 +25,7 @@ func newBackupCommand() *cobra.Command {
 	return newCommandGroup("backup", "Manage encrypted backups of a region", t,
 		newBackupCreateCommand(t), newBackupNowCommand(t), newBackupListCommand(t), newBackupGetCommand(t),
 		newBackupVerifyCommand(t),
-		newShowCommand(resource[api.LastBackup]{target: t, extraRows: warningRows}, "last", api.Do.GetLastBackup,
+		newShowCommand(resource[api.LastBackup]{target: t, extraRows: backupWarningRows}, "last", api.Do.GetLastBackup,
 			"Show the time, creator and size of the region's last backup"),
 		newBackupProbeCommand(t), newBackupStartOverCommand(t))
 }
@@ -37,7 +37,7 @@ var backupWarnings = map[string]string{
 	string(backup.ReasonEarlierBackups): "backups are stopped because the backup location contains backups of an earlier region; run domicile restore to restore that region, or run domicile backup start-over to continue without its data",
 }
 
-func warningRows(last *api.LastBackup) (rows [][]string) {
+func backupWarningRows(last *api.LastBackup) (rows [][]string) {
 	for _, w := range last.Warnings {
 		rows = append(rows, []string{"warning", w.Node + ": " + cmp.Or(backupWarnings[w.Code], w.Code)})
 	}
@@ -111,7 +111,7 @@ func newBackupCreateCommand(t *target) *cobra.Command {
 func (c *client) downloadBackup(
 	ctx context.Context, w io.Writer, ring *seal.Keyring,
 ) (size int64, summary *storage.BackupSummary, err error) {
-	body, err := c.open(ctx, api.Do.GetBackup.Path)
+	body, err := c.openStream(ctx, api.Do.GetBackup.Path)
 	if err != nil {
 		return 0, nil, err
 	}

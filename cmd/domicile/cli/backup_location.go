@@ -105,7 +105,7 @@ func (r *backupReader) close() {
 // verify checks that a backup can be restored, and copies the backup to w while reading it.
 func (l backupLocation) verify(cmd *cobra.Command, name string, w io.Writer) (report backupReport, err error) {
 	err = l.read(cmd, name, func(r *backupReader) error {
-		summary, err := storage.VerifyBackupOf(bufio.NewReader(io.TeeReader(r, w)), l.keyring, l.store.Identity)
+		summary, err := storage.VerifyBackupForCluster(bufio.NewReader(io.TeeReader(r, w)), l.keyring, l.store.Identity)
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
@@ -133,7 +133,7 @@ func listBackupsInLocation(cmd *cobra.Command, t *target, file string) error {
 		return err
 	}
 	stop := showWaiting(cmd.ErrOrStderr(), l.store.Location)
-	entries, err := l.store.Inventory(cmd.Context())
+	entries, err := l.store.ListWithHeaders(cmd.Context())
 	stop()
 	if err != nil {
 		return err

@@ -39,9 +39,9 @@ func newStoppedNode(t *testing.T) *stoppedNode {
 	n := &stoppedNode{t: t, dir: t.TempDir(), keyring: seal.GenerateKeyring()}
 	ca, caKey, err := seal.NewAuthority("us", time.Now())
 	n.must(err)
-	certificate, key, err := seal.IssueNode(ca, caKey, "us-1", []string{"127.0.0.1"}, time.Now(), time.Hour)
+	certificate, key, err := seal.IssueNodeCertificate(ca, caKey, "us-1", []string{"127.0.0.1"}, time.Now(), time.Hour)
 	n.must(err)
-	peer, err := port.Free(1)
+	peer, err := port.FreeAddresses(1)
 	n.must(err)
 	for name, content := range map[string][]byte{
 		"ca.pem": ca, "us-1.pem": certificate, "us-1.key": []byte(key.Reveal()), "keyring.json": n.keyring.Encode(),
@@ -52,7 +52,7 @@ func newStoppedNode(t *testing.T) *stoppedNode {
 	} {
 		n.must(os.WriteFile(n.path(name), content, 0o600))
 	}
-	credentials, err := seal.PeerTLS(n.path("us-1.pem"), n.path("us-1.key"), n.path("ca.pem"))
+	credentials, err := seal.LoadPeerCredentials(n.path("us-1.pem"), n.path("us-1.key"), n.path("ca.pem"))
 	n.must(err)
 	n.identity = credentials.Identity()
 	return n
@@ -80,9 +80,9 @@ func (n *stoppedNode) writeBackup(name string, changes int) {
 	}))
 }
 
-// expect runs a command with the node's configuration. It checks the exit status, and matches the combined output and
+// expectResult runs a command with the node's configuration. It checks the exit status, and matches the combined output and
 // error message against pattern.
-func (n *stoppedNode) expect(code int, pattern string, args ...string) {
+func (n *stoppedNode) expectResult(code int, pattern string, args ...string) {
 	n.t.Helper()
 	out, errMsg, got := (&shell{t: n.t}).runRaw("", append(args, "--config", n.path("domicile.yaml"))...)
 	if got != code || !regexp.MustCompile(`(?s)`+pattern).MatchString(out+errMsg) {
@@ -93,40 +93,40 @@ func (n *stoppedNode) expect(code int, pattern string, args ...string) {
 func TestRestore_rejectsLatestBackupFromEmptyRegion(t *testing.T) {
 	const real, empty = "us-20261222T200000Z.backup", "us-20261222T210000Z.backup"
 	n := newStoppedNode(t)
-	n.expect(1, "has no backups", "restore", "--from", "latest")
+	n.expectResult(1, "has no backups", "restore", "--from", "latest")
 	n.writeBackup(real, 5)
 	n.writeBackup(empty, 0)
-	n.expect(0, empty+` +1 .*`+real+` +6 `, "backup", "list")
+	n.expectResult(0, empty+` +1 .*`+real+` +6 `, "backup", "list")
 	warning := "warning: " + empty + ".*" + real
-	n.expect(0, warning, "backup", "verify", "latest")
-	n.expect(0, warning, "backup", "get", "latest", "--out", n.path("copy"))
-	n.expect(1, "nothing was restored.*--from "+real, "restore", "--from", "latest")
+	n.expectResult(0, warning, "backup", "verify", "latest")
+	n.expectResult(0, warning, "backup", "get", "latest", "--out", n.path("copy"))
+	n.expectResult(1, "nothing was restored.*--from "+real, "restore", "--from", "latest")
 	if _, err := os.Stat(n.path("data")); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the rejected restore created a data directory: %v", err)
 	}
-	n.expect(0, `^file +`+real+`.*seq +6\n`, "restore", "--from", "2026-12-22T20:30:00Z")
-	n.expect(1, "is not empty", "restore", "--from", empty)
+	n.expectResult(0, `^file +`+real+`.*seq +6\n`, "restore", "--from", "2026-12-22T20:30:00Z")
+	n.expectResult(1, "is not empty", "restore", "--from", empty)
 }
 
 func TestBackupLocation_rejectsInvalidUsageAndCorruptBackups(t *testing.T) {
 	const name = "us-20261222T200000Z.backup"
 	n := newStoppedNode(t)
-	n.expect(0, "wrote, read and deleted", "backup", "probe")
-	n.expect(0, "nothing was changed", "backup", "start-over")
+	n.expectResult(0, "wrote, read and deleted", "backup", "probe")
+	n.expectResult(0, "nothing was changed", "backup", "start-over")
 	n.writeBackup(name, 1)
-	n.expect(2, "--out FILE", "backup", "get", name)
-	n.expect(2, "--keyring FILE", "backup", "verify", name, "--keyring", n.path("keyring.json"))
-	n.expect(2, "one of --from", "restore", "--from", name, "--backup", n.path(name))
-	n.expect(1, "has no backup", "backup", "get", "keyring.json", "--out", "-")
-	n.expect(2, "--yes", "backup", "start-over")
-	n.expect(0, "kept forever", "backup", "start-over", "--yes")
-	n.expect(0, "kept forever", "backup", "list")
+	n.expectResult(2, "--out FILE", "backup", "get", name)
+	n.expectResult(2, "--keyring FILE", "backup", "verify", name, "--keyring", n.path("keyring.json"))
+	n.expectResult(2, "one of --from", "restore", "--from", name, "--backup", n.path(name))
+	n.expectResult(1, "has no backup", "backup", "get", "keyring.json", "--out", "-")
+	n.expectResult(2, "--yes", "backup", "start-over")
+	n.expectResult(0, "kept forever", "backup", "start-over", "--yes")
+	n.expectResult(0, "kept forever", "backup", "list")
 
 	info, err := os.Stat(n.path(name))
 	n.must(err)
 	n.must(os.Truncate(n.path(name), info.Size()-1))
-	n.expect(1, name, "backup", "get", name, "--out", n.path("copy"))
-	n.expect(1, name, "restore", "--from", "latest")
+	n.expectResult(1, name, "backup", "get", name, "--out", n.path("copy"))
+	n.expectResult(1, name, "restore", "--from", "latest")
 	for _, leftover := range []string{"copy", "data"} {
 		if _, err := os.Stat(n.path(leftover)); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("a corrupt backup left %s behind: %v", leftover, err)
@@ -144,7 +144,7 @@ func withBackups(dir string, open func(io.Reader) (io.Reader, error)) func(*serv
 	}
 }
 
-func TestOrgRestore_doesNotWaitForAFailedLocation(t *testing.T) {
+func TestOrgRestore_failsFastIfBackupLocationFails(t *testing.T) {
 	s := newShell(t, withBackups(filepath.Join(t.TempDir(), "missing"), nil))
 	s.run("org", "create", "acme")
 	// The first retry would come after this deadline.
@@ -223,14 +223,14 @@ func FuzzFollowBackup(f *testing.F) {
 	f.Add(`{"size":1}` + "\n" + `{"size":2,"backup":{"name":"us.backup"}}`)
 	f.Add(`{"size":1}`)
 	f.Fuzz(func(t *testing.T, body string) {
-		if last, err := followBackup(strings.NewReader(body), io.Discard); err == nil &&
+		if last, err := followBackupProgress(strings.NewReader(body), io.Discard); err == nil &&
 			(last.Backup == nil || last.Error != "") {
 			t.Errorf("%q was accepted as a complete backup", body)
 		}
 	})
 }
 
-func TestManual_scriptListsRevocationsSinceBackup(t *testing.T) {
+func TestDocs_scriptListsRevocationsSinceBackup(t *testing.T) {
 	s := newShell(t)
 	create := func(args ...string) string {
 		var created struct {
@@ -289,6 +289,6 @@ func TestRestore_rejectsCopyOfDeletedOrganization(t *testing.T) {
 	n := newStoppedNode(t)
 	n.writeBackup(real, 5)
 	n.writeBackup(saved, 8)
-	n.expect(1, "copy of one deleted organization", "restore", "--backup", n.path(saved))
-	n.expect(0, `^file +`+real, "restore", "--from", "latest")
+	n.expectResult(1, "copy of one deleted organization", "restore", "--backup", n.path(saved))
+	n.expectResult(0, `^file +`+real, "restore", "--from", "latest")
 }

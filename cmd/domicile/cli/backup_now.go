@@ -30,7 +30,7 @@ func newBackupNowCommand(t *target) *cobra.Command {
 				return err
 			}
 			defer body.Close()
-			last, err := followBackup(body, cmd.ErrOrStderr())
+			last, err := followBackupProgress(body, cmd.ErrOrStderr())
 			if err != nil {
 				return err
 			}
@@ -45,9 +45,9 @@ func newBackupNowCommand(t *target) *cobra.Command {
 	}
 }
 
-// followBackup prints the progress lines of a streamed response, and returns the final line, which identifies the
+// followBackupProgress prints the progress lines of a streamed response, and returns the final line, which identifies the
 // backup.
-func followBackup(body io.Reader, progress io.Writer) (api.BackupProgress, error) {
+func followBackupProgress(body io.Reader, progress io.Writer) (api.BackupProgress, error) {
 	for lines := json.NewDecoder(body); ; {
 		var line api.BackupProgress
 		switch err := lines.Decode(&line); {

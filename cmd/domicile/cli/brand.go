@@ -46,7 +46,7 @@ func newBrandSetCommand(res resource[api.Brand]) *cobra.Command {
 	fields := addFieldFlags(cmd, o.In)
 	logo := cmd.Flags().String("logo", "", "PNG, JPEG or SVG `file` of up to 256 KiB, or - for standard input")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		body, err := fields.body(cmd)
+		body, err := fields.buildBody(cmd)
 		if err == nil && cmd.Flags().Changed("logo") {
 			body["logo"], err = readLogo(*logo, cmd.InOrStdin())
 		}

@@ -54,7 +54,7 @@ func (t *target) addFlags(cmd *cobra.Command) {
 
 // client returns an API client. The region and token come from the flags or from environment variables.
 func (t *target) client() (*client, error) {
-	c, err := t.resolve()
+	c, err := t.buildClient()
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func (t *target) client() (*client, error) {
 	return c, nil
 }
 
-func (t *target) resolve() (*client, error) {
+func (t *target) buildClient() (*client, error) {
 	if t.dev != "" {
 		if t.url != "" || t.tokenFile != "" {
 			return nil, Usagef("--dev cannot be combined with --url or --token-file")
@@ -93,8 +93,8 @@ func (t *target) resolve() (*client, error) {
 	return newClient(strings.TrimSuffix(strings.TrimRight(address, "/"), "/api/v1"), seal.NewSecret(credential)), nil
 }
 
-// organization returns an API client and the API path of the named organization.
-func (t *target) organization(cmd *cobra.Command, name string) (*client, string, error) {
+// clientForOrganization returns an API client and the API path of the named organization.
+func (t *target) clientForOrganization(cmd *cobra.Command, name string) (*client, string, error) {
 	c, err := t.client()
 	if err != nil {
 		return nil, "", err
@@ -288,9 +288,9 @@ func (c *client) callOnce(ctx context.Context, method, path string, in, out any)
 	return nil
 }
 
-// open sends a GET request and returns the response body, which may be of any size. The usual timeout applies only
+// openStream sends a GET request and returns the response body, which may be of any size. The usual timeout applies only
 // until the response headers arrive.
-func (c *client) open(ctx context.Context, path string) (io.ReadCloser, error) {
+func (c *client) openStream(ctx context.Context, path string) (io.ReadCloser, error) {
 	return c.download(ctx, http.MethodGet, path, nil)
 }
 
@@ -328,10 +328,10 @@ func (c *client) downloadOnce(ctx context.Context, method, path string, in any) 
 	return nil, parseErrorResponse(resp, body)
 }
 
-// eachPage fetches a list page by page, using the largest page size that the region allows. It decodes the given field
-// of each response into *items and then calls visit, stopping if visit returns false. eachPage is deliberately not
+// forEachPage fetches a list page by page, using the largest page size that the region allows. It decodes the given field
+// of each response into *items and then calls visit, stopping if visit returns false. forEachPage is deliberately not
 // generic, so that it is compiled only once.
-func (c *client) eachPage(ctx context.Context, path, field string, query url.Values, items any, visit func() bool) error {
+func (c *client) forEachPage(ctx context.Context, path, field string, query url.Values, items any, visit func() bool) error {
 	query = maps.Clone(query)
 	if query == nil {
 		query = make(url.Values)
@@ -361,7 +361,7 @@ func (c *client) eachPage(ctx context.Context, path, field string, query url.Val
 func listPages[T any](ctx context.Context, c *client, path, field string, query url.Values) iter.Seq2[[]T, error] {
 	return func(yield func([]T, error) bool) {
 		var rows []T
-		if err := c.eachPage(ctx, path, field, query, &rows, func() bool { return yield(rows, nil) }); err != nil {
+		if err := c.forEachPage(ctx, path, field, query, &rows, func() bool { return yield(rows, nil) }); err != nil {
 			yield(nil, err)
 		}
 	}
@@ -371,7 +371,7 @@ func listPages[T any](ctx context.Context, c *client, path, field string, query 
 func listAll[T any](ctx context.Context, c *client, path, field string, query url.Values, limit int) ([]T, error) {
 	all := []T{}
 	var rows []T
-	err := c.eachPage(ctx, path, field, query, &rows, func() bool {
+	err := c.forEachPage(ctx, path, field, query, &rows, func() bool {
 		all = append(all, rows...)
 		return limit <= 0 || len(all) < limit
 	})

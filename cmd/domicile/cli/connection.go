@@ -51,7 +51,7 @@ func readSecret(file string, stdin io.Reader) (seal.Secret, error) {
 		if err != nil {
 			return seal.Secret{}, err
 		}
-		secret, err := textfile.SingleLine(raw)
+		secret, err := textfile.ParseSingleLine(raw)
 		if err != nil {
 			return seal.Secret{}, fmt.Errorf("standard input %w", err)
 		}
@@ -76,7 +76,7 @@ func newConnectionSetCommand(res resource[api.Connection]) *cobra.Command {
 		if err := fields.checkRequired(cmd); err != nil {
 			return err
 		}
-		body, err := fields.body(cmd)
+		body, err := fields.buildBody(cmd)
 		if err != nil {
 			return err
 		}
@@ -134,5 +134,5 @@ func discoveryRows(d *api.Discovery) [][]string {
 	if d == nil {
 		return nil
 	}
-	return detailTable(d).rows
+	return newDetailTable(d).rows
 }

@@ -56,7 +56,7 @@ func newConnectionRequestCreateCommand(res resource[api.ConnectionRequest]) *cob
 		if *connection == "" && fields.checkRequired(cmd) != nil {
 			return Usagef("specify --issuer and --client-id, or --connection")
 		}
-		body, err := fields.body(cmd)
+		body, err := fields.buildBody(cmd)
 		if err != nil {
 			return err
 		}

@@ -52,25 +52,25 @@ func newDomainVerifyCommand(res resource[api.Domain]) *cobra.Command {
 // domainVerificationError returns an error that describes the expected and actual DNS records, or nil if the domain is
 // verified.
 func domainVerificationError(d *api.Domain) error {
-	if d.Look == nil || d.Record == nil || d.Look.Outcome == "found" {
+	if d.CheckResult == nil || d.Record == nil || d.CheckResult.Outcome == "found" {
 		return nil
 	}
-	if d.Look.FoundAt != "" {
+	if d.CheckResult.FoundAt != "" {
 		return fmt.Errorf("%s is not verified (%s): the record is at %s instead of %s; many DNS providers append the domain automatically, so enter only %s as the name",
-			d.Name, d.Look.Outcome, d.Look.FoundAt, d.Record.Name, d.Look.Enter)
+			d.Name, d.CheckResult.Outcome, d.CheckResult.FoundAt, d.Record.Name, d.CheckResult.RelativeName)
 	}
 	var found []string
-	for _, result := range resolverResults(d.Look) {
+	for _, result := range describeResolverResults(d.CheckResult) {
 		if !slices.Contains(found, result) {
 			found = append(found, result)
 		}
 	}
 	return fmt.Errorf("%s is not verified (%s): expected the %s record %s with the value %s, but found: %s",
-		d.Name, d.Look.Outcome, d.Record.Type, d.Record.Name, d.Record.Value, strings.Join(found, "; "))
+		d.Name, d.CheckResult.Outcome, d.Record.Type, d.Record.Name, d.Record.Value, strings.Join(found, "; "))
 }
 
-// resolverResults describes what each DNS resolver returned.
-func resolverResults(lookup *api.DomainLook) []string {
+// describeResolverResults describes what each DNS resolver returned.
+func describeResolverResults(lookup *api.DomainLook) []string {
 	var all []string
 	for _, resolver := range lookup.Resolvers {
 		switch {
@@ -89,8 +89,8 @@ func resolverResults(lookup *api.DomainLook) []string {
 
 func resolverRows(d *api.Domain) [][]string {
 	var rows [][]string
-	if d.Look != nil {
-		for i, result := range resolverResults(d.Look) {
+	if d.CheckResult != nil {
+		for i, result := range describeResolverResults(d.CheckResult) {
 			rows = append(rows, []string{fmt.Sprintf("resolver %d", i+1), result})
 		}
 	}

@@ -43,7 +43,7 @@ func TestUserErase_leavesNoPersonalDataInAnyOutput(t *testing.T) {
 	s.ledger.MustApply(org, &command.ConvertUsers{
 		IDs: []directory.ResourceID{directory.ResourceID(ann.ID)}, To: directory.SourceSCIM,
 	})
-	idp := s.scimRequester("acme")
+	idp := s.newSCIMRequester("acme")
 	idp(http.MethodPut, "/Users/"+ann.ID,
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"marker2@acme.example",
 		"externalId":"marker-id","displayName":"Ann Marker","title":"Marker","emails":[{"value":"marker3@acme.example"}]}`)
@@ -75,7 +75,7 @@ func TestUserErase_leavesNoPersonalDataInAnyOutput(t *testing.T) {
 	outputs["audit log as CSV"] = s.run("audit", "list", "acme", "--csv")
 	var snapshot, archive bytes.Buffer
 	o, _ = view.Organization(org)
-	if err := errors.Join(view.Snapshot(&snapshot), view.Archive(&archive, o, state.FullScope)); err != nil {
+	if err := errors.Join(view.Snapshot(&snapshot), view.WriteArchive(&archive, o, state.FullScope)); err != nil {
 		t.Fatal(err)
 	}
 	outputs["audit export"], outputs["snapshot"], outputs["archive"] = string(file), snapshot.String(), archive.String()
@@ -118,7 +118,7 @@ func TestImport_erasedPeopleStayErased(t *testing.T) {
 			// A new user can reuse the address, and does not inherit the erased user's role.
 			s.run("user", "invite", "acme", "ann@acme.example")
 			s.runImport(1, file, "--organization", "acme").wantCounts(t, "people", map[string]int{"refused": 1})
-			s.provision("acme", "ann@acme.example", "ann@acme.example")
+			s.provisionUser("acme", "ann@acme.example", "ann@acme.example")
 			if o, _ := s.ledgerView().OrganizationBySlug("acme"); o.GrantCount() != 0 {
 				t.Error("the new person has the role of the erased one")
 			}
@@ -154,12 +154,12 @@ func TestOrgCopy_erasureInACopyDoesNotAffectTheOriginal(t *testing.T) {
 func testMirrorDropsWithheldAttributesAfterKeyRevocation(f *mirrorFixture) {
 	const attributes = "SELECT attributes FROM domicile.people"
 	f.createUsers("ada")
-	f.withKey("--attribute", "title").catchUp()
+	f.withKey("--attribute", "title").runMirrorOnce()
 	f.wantRows(attributes, `{"title": "Engineer"}`)
 	var keys []api.Key
 	f.runJSON(&keys, "key", "list")
 	f.run("key", "revoke", keys[0].ID, "--yes")
 	f.run("org", "update", "acme", "--withhold", "title")
-	f.withKey("--attribute", "title").catchUpFromEvents()
+	f.withKey("--attribute", "title").runMirrorOnceWithoutSnapshot()
 	f.wantRows(attributes, "{}")
 }

@@ -164,7 +164,7 @@ func newWebhookCommand() *cobra.Command {
 		target: t, columns: "NAME name, URL url, TYPES types, PAUSED paused, FAILING SINCE failing_since, GONE SINCE gone_since, ID id",
 		emptyText: "No webhooks.", firstRows: "secret, id, name, url",
 		extraRows: func(w *api.CreatedWebhook) (rows [][]string) {
-			for _, delivery := range w.Tries {
+			for _, delivery := range w.Deliveries {
 				rows = append(rows, []string{
 					"try", fmt.Sprintf("%s  %s %s: %s", formatTimeWithSeconds(delivery.Time), delivery.Type,
 						delivery.Event, formatDeliveryResult(&delivery)),

@@ -29,11 +29,11 @@ func newExplainCommand() *cobra.Command {
 }
 
 func accessResource(t *target) resource[api.UserAccess] {
-	return resource[api.UserAccess]{target: t, table: accessTable}
+	return resource[api.UserAccess]{target: t, table: newUserAccessTable}
 }
 
-// accessTable returns a table of a user's roles and teams, with the reasons for each.
-func accessTable(access *api.UserAccess) table {
+// newUserAccessTable returns a table of a user's roles and teams, with the reasons for each.
+func newUserAccessTable(access *api.UserAccess) table {
 	s := table{headers: []string{"WHERE", "ROLE", "WHY"}, emptyText: "No access: the user is deactivated."}
 	addRows := func(scope, role string, causes []api.Reason) {
 		for i, reason := range formatReasons(causes) {
@@ -44,10 +44,10 @@ func accessTable(access *api.UserAccess) table {
 		}
 	}
 	if access.Role != "" {
-		addRows("organization", strings.Join(append([]string{access.Role}, access.Roles...), ", "), access.Why)
+		addRows("organization", strings.Join(append([]string{access.Role}, access.Roles...), ", "), access.Reasons)
 	}
 	for _, team := range access.Teams {
-		addRows("team "+team.Name, team.Role, team.Why)
+		addRows("team "+team.Name, team.Role, team.Reasons)
 	}
 	for _, group := range access.WithoutTeam {
 		s.rows = append(s.rows, []string{"no team", "", describeFilteredGroup(&group)})

@@ -23,7 +23,7 @@ func (t *target) explainTeamOrRole(cmd *cobra.Command, args []string) error {
 	}
 	switch found.Outcome {
 	case "has":
-		return t.print(cmd.OutOrStdout(), found.Access, accessTable(&found.Access))
+		return t.print(cmd.OutOrStdout(), found.Access, newUserAccessTable(&found.Access))
 	case "unknown":
 		return fmt.Errorf("team or role %q not found", args[2])
 	case "filtered":

@@ -83,7 +83,7 @@ func newOrgExportCommand(t *target) *cobra.Command {
 		}
 		e := exporter{progress: cmd.ErrOrStderr(), lastProgress: time.Now(), index: exportIndex{Organization: args[0]}}
 		err := writeOutputDir(dir, func(out *outputDir) error {
-			c, path, err := t.organization(cmd, args[0])
+			c, path, err := t.clientForOrganization(cmd, args[0])
 			if err != nil {
 				return err
 			}
@@ -94,7 +94,7 @@ func newOrgExportCommand(t *target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return t.print(cmd.OutOrStdout(), e.index, table{emptyText: e.index.summary(dir)})
+		return t.print(cmd.OutOrStdout(), e.index, table{emptyText: e.index.formatSummary(dir)})
 	}
 	return cmd
 }
@@ -124,8 +124,8 @@ type exportedFile struct {
 	Rows     *int   `json:"rows,omitempty"` // nil if the file is not a list
 }
 
-// summary returns a one-line summary with the export directory and the row count of each non-empty list.
-func (i *exportIndex) summary(dir string) string {
+// formatSummary returns a one-line summary with the export directory and the row count of each non-empty list.
+func (i *exportIndex) formatSummary(dir string) string {
 	var counts []string
 	for _, file := range i.Files {
 		if file.Rows != nil && *file.Rows > 0 {

@@ -28,7 +28,7 @@ func newShellWithCustomer(t *testing.T, changes ...func(*services.Parts)) (s *sh
 	s = newShell(t, changes...)
 	s.run("org", "create", "acme", "--name", `Müller/"Söhne" <GmbH> & Co`, "--domain", "acme.example", "--root-email",
 		"root@acme.example")
-	scim := s.scimRequester("acme")
+	scim := s.newSCIMRequester("acme")
 	var bulk, members []string
 	for i := range 205 {
 		bulk = append(bulk,
@@ -146,7 +146,7 @@ func TestOrgExport_writesOrganizationData(t *testing.T) {
 		t.Errorf("groups %+v", groups)
 	}
 	teams := readJSON[[]struct{ Members []api.TeamMember }](t, filepath.Join(dir, "teams.json"))
-	if len(teams) != 2 || len(teams[0].Members) != 205 || teams[0].Members[204].Why == nil {
+	if len(teams) != 2 || len(teams[0].Members) != 205 || teams[0].Members[204].Reasons == nil {
 		t.Errorf("teams %+v", teams)
 	}
 	losses := readJSON[[]api.LossWithPeople](t, filepath.Join(dir, "losses.json"))

@@ -48,7 +48,7 @@ type memberRef struct {
 // fetchMemberships reads all of an organization's memberships from an event feed snapshot.
 func (c *client) fetchMemberships(ctx context.Context, organization string) (memberships, error) {
 	m := memberships{make(map[string]*userMemberships), make(map[string]*groupWithMembers)}
-	body, err := c.open(ctx, operationPath(organization, api.Do.GetSnapshot.Spec, ""))
+	body, err := c.openStream(ctx, operationPath(organization, api.Do.GetSnapshot.Spec, ""))
 	if err != nil {
 		return m, err
 	}

@@ -35,7 +35,7 @@ func newUserExportCommand(t *target) *cobra.Command {
 			!isSameFile(file, cmd.OutOrStdout()) {
 			return fmt.Errorf("%s already exists; choose another name", file)
 		}
-		c, path, err := t.organization(cmd, args[0])
+		c, path, err := t.clientForOrganization(cmd, args[0])
 		if err != nil {
 			return err
 		}
@@ -73,12 +73,12 @@ type personalData struct {
 	Credentials []api.Credentials   `json:"credentials"`
 	Sessions    []api.PersonSession `json:"sessions,omitzero"`
 	SignIns     []api.SignInRow     `json:"sign_ins"`
-	Losses      []personalLoss      `json:"losses"`
+	Losses      []userLoss          `json:"losses"`
 	Audit       []api.AuditRow      `json:"audit"`
 	SyncLog     []api.SyncRow       `json:"sync_log"`
 }
 
-type personalLoss struct {
+type userLoss struct {
 	Loss string `json:"loss_id"`
 	api.LossOfUser
 }
@@ -124,7 +124,7 @@ func (c *client) fetchPersonalData(ctx context.Context, organization, id string)
 		func() (err error) {
 			data.SignIns, err = fetchUserLogRows(ctx, c, pathFor(do.ListSignIns.Spec), "sign_ins", user,
 				func(r *api.SignInRow) (string, time.Time, bool) {
-					if r.User == "" || r.Way == "break_glass" { // break-glass accounts act on behalf of the root user
+					if r.User == "" || r.Method == "break_glass" { // break-glass accounts act on behalf of the root user
 						return r.ID, r.At, hasEmail(r.Email)
 					}
 					return r.ID, r.At, r.User == id
@@ -199,12 +199,12 @@ func fetchUserLogRows[T any](
 }
 
 // fetchUserLosses returns the losses that affected the user with the given ID.
-func (c *client) fetchUserLosses(ctx context.Context, organization, id string) ([]personalLoss, error) {
+func (c *client) fetchUserLosses(ctx context.Context, organization, id string) ([]userLoss, error) {
 	all, err := listAll[api.Loss](ctx, c, operationPath(organization, api.Do.ListLosses.Spec, ""), "losses", nil, 0)
 	if err != nil {
 		return nil, err
 	}
-	found := make([]personalLoss, len(all))
+	found := make([]userLoss, len(all))
 	err = runConcurrently(ctx, len(all), func(ctx context.Context, i int) error {
 		for page, err := range listPages[api.LossOfUser](ctx, c,
 			operationPath(organization, api.Do.GetLoss.Spec, all[i].ID), "users", nil) {
@@ -212,11 +212,11 @@ func (c *client) fetchUserLosses(ctx context.Context, organization, id string) (
 				return ignoreNotFound(err)
 			}
 			if j := slices.IndexFunc(page, func(u api.LossOfUser) bool { return u.ID == id }); j >= 0 {
-				found[i] = personalLoss{all[i].ID, page[j]}
+				found[i] = userLoss{all[i].ID, page[j]}
 				break
 			}
 		}
 		return nil
 	})
-	return slices.DeleteFunc(found, func(l personalLoss) bool { return l.Loss == "" }), err
+	return slices.DeleteFunc(found, func(l userLoss) bool { return l.Loss == "" }), err
 }

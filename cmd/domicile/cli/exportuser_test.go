@@ -19,7 +19,7 @@ import (
 func TestUserExport_writesPersonalData(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
-	scim := s.scimRequester("acme")
+	scim := s.newSCIMRequester("acme")
 	ids := make(map[string]string)
 	for _, name := range []string{"ann", "joann"} { // one email address contains the other
 		ids[name] = scim(http.MethodPost, "/Users",
@@ -89,7 +89,7 @@ func TestUserExport_writesPersonalData(t *testing.T) {
 	}
 
 	scim(http.MethodDelete, "/Users/"+ids["ann"], "")
-	out, stderr := s.runSplitOutput("user", "export", "acme", "ann@acme.example", "--out", "-")
+	out, stderr := s.runWithSeparateOutputs("user", "export", "acme", "ann@acme.example", "--out", "-")
 	var deleted personalData
 	if err := json.Unmarshal([]byte(out), &deleted); err != nil || deleted.User.Deleted == nil ||
 		len(deleted.SignIns) != 2 || len(deleted.SyncLog) != 2 {

@@ -21,12 +21,12 @@ func fieldLabel(f *api.Field) string {
 	return cmp.Or(f.Tag.Get("label"), strings.ReplaceAll(strings.TrimSuffix(name, "_at"), "_", " "))
 }
 
-// expandAll is a predicate for api.FieldsOf that expands every nested object into its fields.
-func expandAll(reflect.StructField) bool { return true }
+// alwaysExpand is a predicate for api.FieldsOf that expands every nested object into its fields.
+func alwaysExpand(reflect.StructField) bool { return true }
 
-// expandUnlabeled is a predicate for api.FieldsOf that expands a nested object only if it has no label. A labeled
+// expandIfUnlabeled is a predicate for api.FieldsOf that expands a nested object only if it has no label. A labeled
 // object is displayed as a single value.
-func expandUnlabeled(f reflect.StructField) bool { return f.Tag.Get("label") == "" }
+func expandIfUnlabeled(f reflect.StructField) bool { return f.Tag.Get("label") == "" }
 
 // fieldFlags holds the flags defined by an API type's struct tags.
 type fieldFlags []fieldFlag
@@ -39,11 +39,11 @@ type fieldFlag struct {
 
 // addFieldFlags adds a flag to cmd for each request field that has a "flag" struct tag.
 func addFieldFlags(cmd *cobra.Command, requestType reflect.Type) fieldFlags {
-	if change, ok := reflect.Zero(requestType).Interface().(patch); ok {
+	if change, ok := reflect.Zero(requestType).Interface().(anyPatch); ok {
 		requestType = reflect.TypeOf(change.ZeroValue())
 	}
 	var all fieldFlags
-	for _, field := range api.FieldsOf(requestType, expandAll) {
+	for _, field := range api.FieldsOf(requestType, alwaysExpand) {
 		if flag := field.Tag.Get("flag"); flag != "" {
 			all = append(all, fieldFlag{field, flag, addFlag(cmd, &field, flag, field.Tag.Get("usage"))})
 		}
@@ -120,18 +120,18 @@ func addFlag(cmd *cobra.Command, field *api.Field, name, usage string) func(*cob
 	}
 }
 
-// patch is an api.Patch of any type.
-type patch interface{ ZeroValue() any }
+// anyPatch is an api.Patch of any type.
+type anyPatch interface{ ZeroValue() any }
 
-// request returns the flag values in the form that the operation expects: a query, a request body, or nil.
-func (ff fieldFlags) request(cmd *cobra.Command, o api.Spec) (any, error) {
-	switch _, isPatch := reflect.Zero(o.In).Interface().(patch); {
+// buildRequest returns the flag values in the form that the operation expects: a query, a request body, or nil.
+func (ff fieldFlags) buildRequest(cmd *cobra.Command, o api.Spec) (any, error) {
+	switch _, isPatch := reflect.Zero(o.In).Interface().(anyPatch); {
 	case o.In == reflect.TypeFor[api.None]():
 		return nil, nil
 	case o.FromQuery || o.Method == http.MethodGet || o.Method == http.MethodDelete:
-		return ff.query(cmd)
+		return ff.buildQuery(cmd)
 	case isPatch:
-		body, err := ff.body(cmd)
+		body, err := ff.buildBody(cmd)
 		if err == nil && len(body) == 0 {
 			err = Usagef("nothing to update; specify at least one flag (see %s --help)", cmd.CommandPath())
 		}
@@ -140,11 +140,11 @@ func (ff fieldFlags) request(cmd *cobra.Command, o api.Spec) (any, error) {
 	if err := ff.checkRequired(cmd); err != nil {
 		return nil, err
 	}
-	return ff.body(cmd)
+	return ff.buildBody(cmd)
 }
 
-// body returns a request body with the values of the flags that were set.
-func (ff fieldFlags) body(cmd *cobra.Command) (map[string]any, error) {
+// buildBody returns a request body with the values of the flags that were set.
+func (ff fieldFlags) buildBody(cmd *cobra.Command) (map[string]any, error) {
 	body := make(map[string]any)
 	return body, ff.applyTo(cmd, body)
 }
@@ -173,10 +173,10 @@ func (ff fieldFlags) applyTo(cmd *cobra.Command, body map[string]any) error {
 	return nil
 }
 
-// query returns URL query parameters with the values of the flags that were set.
-func (ff fieldFlags) query(cmd *cobra.Command) (url.Values, error) {
+// buildQuery returns URL query parameters with the values of the flags that were set.
+func (ff fieldFlags) buildQuery(cmd *cobra.Command) (url.Values, error) {
 	query := make(url.Values)
-	values, err := ff.body(cmd)
+	values, err := ff.buildBody(cmd)
 	for name, value := range values {
 		if text := fmt.Sprint(value); text != "" {
 			query.Set(name, text)

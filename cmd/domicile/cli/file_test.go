@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// runSplitOutput runs a command against the region and returns its standard output and standard error separately.
+// runWithSeparateOutputs runs a command against the region and returns its standard output and standard error separately.
 // Standard output is a real file. The placeholder "STDOUT" in args is replaced with the file's name.
-func (s *shell) runSplitOutput(args ...string) (stdout, stderr string) {
+func (s *shell) runWithSeparateOutputs(args ...string) (stdout, stderr string) {
 	s.t.Helper()
 	file, err := os.Create(filepath.Join(s.t.TempDir(), "out"))
 	if err != nil {
@@ -45,7 +45,7 @@ func TestBackupCreate_writesOnlyBackupToStdout(t *testing.T) {
 	s := newShell(t)
 	t.Chdir(t.TempDir())
 	for _, to := range []string{"-", "STDOUT"} {
-		out, stderr := s.runSplitOutput("backup", "create", "--out", to)
+		out, stderr := s.runWithSeparateOutputs("backup", "create", "--out", to)
 		if !strings.Contains(out, "cluster-1") || strings.Contains(out, "verified") || !strings.Contains(stderr, "verified") {
 			t.Errorf("--out %s: stdout %.40q, stderr %q", to, out, stderr)
 		}

@@ -20,14 +20,14 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// realmTest is a fixture with the organization acme and an identity provider. The identity provider has accounts for
+// realmFixture is a fixture with the organization acme and an identity provider. The identity provider has accounts for
 // Ann and for a stranger.
-type realmTest struct {
+type realmFixture struct {
 	*shell
 	provider *oidctest.Provider
 }
 
-func newRealmTest(t *testing.T) realmTest {
+func newRealmFixture(t *testing.T) realmFixture {
 	s := newShell(t, func(p *services.Parts) { p.Dev = true }) // The provider has no TLS.
 	provider, err := oidctest.New(oidctest.Config{
 		Users: []oidctest.User{
@@ -41,7 +41,7 @@ func newRealmTest(t *testing.T) realmTest {
 	}
 	t.Cleanup(provider.Close)
 	s.run("org", "create", "acme", "--domain", "acme.example")
-	return realmTest{s, provider}
+	return realmFixture{s, provider}
 }
 
 const (
@@ -51,22 +51,22 @@ const (
 	usersOnly = `{"realm":"saas","users":[%s]}`
 )
 
-// realmArgs writes a Keycloak realm export that contains the identity provider and the given users. It returns the
+// writeRealmExport writes a Keycloak realm export that contains the identity provider and the given users. It returns the
 // command-line arguments for importing that export.
-func (r realmTest) realmArgs(secret, users string) []string {
+func (r realmFixture) writeRealmExport(secret, users string) []string {
 	return []string{writeFile(r.t, "realm.json",
 		`{"realm":"saas","users":[`+users+`],"identityProviders":[{"alias":"idp","providerId":"oidc",
 		"config":{"issuer":"`+r.provider.Issuer()+`","clientId":"saas","clientSecret":"`+secret+
 			`","clientAuthMethod":"client_secret_basic"}}]}`), "--organization", "acme"}
 }
 
-func (r realmTest) acme() *state.Organization {
+func (r realmFixture) acme() *state.Organization {
 	o, _ := r.ledgerView().OrganizationBySlug("acme")
 	return o
 }
 
 // canSignIn reports whether signing in with the given IdP account creates a session for the user ann@acme.example.
-func (r realmTest) canSignIn(login string) bool {
+func (r realmFixture) canSignIn(login string) bool {
 	r.t.Helper()
 	sessions := func() int {
 		ann, _ := r.acme().UserByName("ann@acme.example")
@@ -93,23 +93,23 @@ func (s *shell) getUser(slug, name string) (user api.User) {
 }
 
 func TestImport_unverifiedEmailMatchesNoUser(t *testing.T) {
-	r := newRealmTest(t)
+	r := newRealmFixture(t)
 	r.run("user", "invite", "acme", "ann@acme.example", "--role", "owner")
-	r.runImport(1, r.realmArgs("s3cret", stranger)...).wantFinding(t, "realm.json:#1", "--trust-emails")
+	r.runImport(1, r.writeRealmExport("s3cret", stranger)...).wantFinding(t, "realm.json:#1", "--trust-emails")
 	if r.canSignIn("mallory@acme.example") || r.getUser("acme", "ann@acme.example").ReferenceID != "" {
 		t.Error("the stranger is the owner")
 	}
-	r.runImport(0, append(r.realmArgs("s3cret", stranger), "--trust-emails")...)
+	r.runImport(0, append(r.writeRealmExport("s3cret", stranger), "--trust-emails")...)
 	if !r.canSignIn("mallory@acme.example") {
 		t.Error("--trust-emails has no effect")
 	}
-	r.runImport(0, append(r.realmArgs("s3cret", stranger), "--dry-run")...).wantFinding(t, "realm.json:#1",
+	r.runImport(0, append(r.writeRealmExport("s3cret", stranger), "--dry-run")...).wantFinding(t, "realm.json:#1",
 		"an account with an unverified address is linked to ann@acme.example")
 }
 
-func TestImport_scimTakeoverUnlinksUnverifiedAccount(t *testing.T) {
-	r := newRealmTest(t)
-	r.runImport(0, r.realmArgs("s3cret", stranger)...)
+func TestImport_unlinksUnverifiedAccountOnSCIMTakeover(t *testing.T) {
+	r := newRealmFixture(t)
+	r.runImport(0, r.writeRealmExport("s3cret", stranger)...)
 	if !r.canSignIn("mallory@acme.example") || !r.getUser("acme", "ann@acme.example").EmailUnverified {
 		t.Fatal("the account cannot sign in, or its address counts as verified")
 	}
@@ -124,16 +124,16 @@ func TestImport_scimTakeoverUnlinksUnverifiedAccount(t *testing.T) {
 	r.runJSON(&token, "token", "create", "acme")
 	identityProvider{r.shell, token.SCIMBase, string(token.Token)}.call(201, "POST", "/Users",
 		`{"userName":"ann@acme.example","emails":[{"value":"ann@acme.example"}]}`)
-	r.runImport(0, r.realmArgs("s3cret", stranger)...).wantFinding(t, "realm.json:#1", "skipped a linked account")
+	r.runImport(0, r.writeRealmExport("s3cret", stranger)...).wantFinding(t, "realm.json:#1", "skipped a linked account")
 	if r.canSignIn("mallory@acme.example") || !r.canSignIn("ann@acme.example") ||
 		r.getUser("acme", "ann@acme.example").EmailUnverified {
 		t.Error("the stranger can still sign in, or Ann cannot")
 	}
 }
 
-func TestImport_signInDoesNotMatchUnverifiedAddress(t *testing.T) {
-	r := newRealmTest(t)
-	args := r.realmArgs("s3cret",
+func TestImport_signInDoesNotMatchUnverifiedEmail(t *testing.T) {
+	r := newRealmFixture(t)
+	args := r.writeRealmExport("s3cret",
 		`{"id":"1","username":"a","email":"ann@acme.example","emailVerified":false,"enabled":true,"credentials":[{}]}`)
 	if r.runImport(0, args...); r.canSignIn("ann@acme.example") {
 		t.Error("the address matched")
@@ -151,7 +151,7 @@ func TestImport_unverifiedRowWithoutIDCanBeReimported(t *testing.T) {
 	s.runImport(0, args...).wantCounts(t, "people", map[string]int{"unchanged": 1})
 }
 
-func TestImport_rejectsUnverifiedAddressUntilUpgrade(t *testing.T) {
+func TestImport_rejectsUnverifiedEmailUntilUpgrade(t *testing.T) {
 	s := newShell(t, func(p *services.Parts) {
 		p.Ledger = fsmtest.New(t, state.Identity{
 			Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster,
@@ -166,10 +166,10 @@ func TestImport_rejectsUnverifiedAddressUntilUpgrade(t *testing.T) {
 }
 
 func TestImport_doesNotMatchByUserName(t *testing.T) {
-	r := newRealmTest(t)
-	r.provision("acme", "ann", "ann@acme.example")
+	r := newRealmFixture(t)
+	r.provisionUser("acme", "ann", "ann@acme.example")
 	r.runImport(1,
-		r.realmArgs("s3cret",
+		r.writeRealmExport("s3cret",
 			`{"id":"1","username":"ann","enabled":true,"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`)...).
 		wantFinding(t, "realm.json:#1", "a name alone does not identify a user")
 }
@@ -227,18 +227,18 @@ func TestImport_addingSCIMIDLeavesOtherFieldsUnchanged(t *testing.T) {
 }
 
 func TestImport_missingConnectionDoesNotEnableEmailSignIn(t *testing.T) {
-	r := newRealmTest(t)
+	r := newRealmFixture(t)
 	const ann = `{"id":"1","username":"ann","email":"ann@acme.example","emailVerified":true,"enabled":true,"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`
-	r.runImport(1, r.realmArgs("**********", ann)...)
-	r.runImport(0, r.realmArgs("s3cret", "")...)
-	r.runImport(0, r.realmArgs("**********", ann)...)
+	r.runImport(1, r.writeRealmExport("**********", ann)...)
+	r.runImport(0, r.writeRealmExport("s3cret", "")...)
+	r.runImport(0, r.writeRealmExport("**********", ann)...)
 	if kind, _ := r.acme().AccountKind("ann@acme.example"); kind != directory.AccountNone ||
 		!r.canSignIn("mallory@acme.example") {
 		t.Error("Ann can sign in by email, or not with her linked account")
 	}
 }
 
-func TestImport_inactivePersonCanBeActivated(t *testing.T) {
+func TestImport_inactiveUserCanBeActivated(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.runImport(0, writeFile(t, "t.csv", "email,active\nann@acme.example,false\nbob@guest.example,false\n"),

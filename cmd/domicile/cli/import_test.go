@@ -56,7 +56,7 @@ func (s *shell) ledgerView() *state.View {
 func (s *shell) importedUser(slug, referenceID string) (*state.Organization, *directory.User) {
 	s.t.Helper()
 	o, _ := s.ledgerView().OrganizationBySlug(slug)
-	id, _ := o.ByReferenceID(directory.ReferenceUser, referenceID)
+	id, _ := o.ResolveReferenceID(directory.ReferenceUser, referenceID)
 	user, ok := o.User(directory.ResourceID(id))
 	if !ok {
 		s.t.Fatalf("no user in %s has the reference ID %s", slug, referenceID)
@@ -94,7 +94,7 @@ func (r importResult) wantCounts(t *testing.T, kind string, want map[string]int)
 func (r importResult) wantFinding(t *testing.T, where, reason string) {
 	t.Helper()
 	if !slices.ContainsFunc(r.Findings, func(f importfile.Finding) bool {
-		return f.Where == where && strings.Contains(f.Why, reason)
+		return f.Location == where && strings.Contains(f.Reason, reason)
 	}) {
 		t.Errorf("no finding contains %q for %s: %+v", reason, where, r.Findings)
 	}
@@ -347,8 +347,8 @@ func (p identityProvider) call(status int, method, path, body string) (result ma
 	return result
 }
 
-// valuesOf returns the given attribute of each element of a decoded JSON array.
-func valuesOf(list any, attribute string) (all []string) {
+// attributeValues returns the given attribute of each element of a decoded JSON array.
+func attributeValues(list any, attribute string) (all []string) {
 	elements, _ := list.([]any)
 	for _, element := range elements {
 		all = append(all, fmt.Sprint(element.(map[string]any)[attribute]))
@@ -427,20 +427,20 @@ func continueProvisioning(t *testing.T, idp identityProvider) {
 		}
 	}
 	idp.call(200, "GET", "/ServiceProviderConfig", "")
-	want(valuesOf(idp.call(200, "GET", "/Users", "")["Resources"], "id"), "1", "4711", "auth0|7")
-	want(valuesOf(idp.call(200, "GET", "/users/?attributes=userName&filter="+url.QueryEscape(`id eq "4711"`),
+	want(attributeValues(idp.call(200, "GET", "/Users", "")["Resources"], "id"), "1", "4711", "auth0|7")
+	want(attributeValues(idp.call(200, "GET", "/users/?attributes=userName&filter="+url.QueryEscape(`id eq "4711"`),
 		"")["Resources"], "id"), "4711")
-	want(valuesOf(idp.call(200, "GET", "/Groups?filter="+url.QueryEscape(`members[value eq "auth0|7"]`),
+	want(attributeValues(idp.call(200, "GET", "/Groups?filter="+url.QueryEscape(`members[value eq "auth0|7"]`),
 		"")["Resources"], "id"), "1")
-	want(valuesOf(idp.call(200, "GET", "/Groups/2", "")["members"], "type"), "Group")
+	want(attributeValues(idp.call(200, "GET", "/Groups/2", "")["members"], "type"), "Group")
 	cy := idp.call(200, "GET", "/Users/auth0%7C7", "")
-	want(valuesOf(cy["groups"], "value"), "1", "2")
+	want(attributeValues(cy["groups"], "value"), "1", "2")
 	identityProvider{idp.shell, cy["meta"].(map[string]any)["location"].(string), idp.token}.call(200, "GET", "", "")
 
 	dee := idp.call(201, "POST", "/Users", `{"userName":"dee@acme.example"}`)["id"].(string)
 	sales := idp.call(200, "PATCH", "/Groups/1", fmt.Sprintf(patchRequestFormat,
 		`{"op":"remove","path":"members[value eq \"auth0|7\"]"},{"op":"add","path":"members","value":[{"value":"4711"},{"value":"`+dee+`"}]}`))
-	want(valuesOf(sales["members"], "value"), "1", "4711", dee)
+	want(attributeValues(sales["members"], "value"), "1", "4711", dee)
 	want([]string{fmt.Sprint(idp.call(200, "PUT", "/Users/4711", `{"id":"4711","userName":"rob@acme.example"}`)["id"])}, "4711")
 	idp.call(200, "PATCH", "/Users/1", fmt.Sprintf(patchRequestFormat, `{"op":"replace","value":{"id":"1","active":false}}`))
 	idp.call(204, "DELETE", "/Users/auth0%7C7", "")
@@ -467,7 +467,7 @@ func TestImport_revokedTokenStaysRevoked(t *testing.T) {
 	s.runImport(0, append(args, "beta")...) // allowed, since the token may have been imported into the wrong organization
 }
 
-func TestImport_rowsForExistingUsers(t *testing.T) {
+func TestImport_onlyAddsToExistingUsers(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	table := func(code int, content string) importResult {
@@ -495,7 +495,7 @@ func TestImport_rowsForExistingUsers(t *testing.T) {
 	s.wantTeam("acme", "Ops", "ann@acme.example administrator", "bob@acme.example administrator")
 }
 
-func TestImport_teamAndGroupWithSameName(t *testing.T) {
+func TestImport_reportsTeamAndGroupWithSameName(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	table := []string{
@@ -509,7 +509,7 @@ func TestImport_teamAndGroupWithSameName(t *testing.T) {
 	}
 	s.runImport(0, table...)
 	o, _ := s.importedUser("acme", "1")
-	manualTeam, _ := o.ByReferenceID(directory.ReferenceTeam, "70")
+	manualTeam, _ := o.ResolveReferenceID(directory.ReferenceTeam, "70")
 	s.runImport(0, lists...).wantFinding(t, "groups.json:#1", "domicile team delete acme "+manualTeam)
 	s.runImport(0, append(lists, table[0])...).wantFinding(t, "groups.json:#1", "two teams have this name")
 

@@ -16,15 +16,15 @@ var newImportField = regexp.MustCompile(`\.(ignore_names|email_unverified|provid
 
 const upgradeHint = "import again after all nodes of the region have been upgraded to this release"
 
-// isNewFieldError reports whether err comes from a v0.13 node that rejected an unknown import field.
-func isNewFieldError(err error) bool {
+// isUnsupportedFieldError reports whether err comes from a v0.13 node that rejected an unknown import field.
+func isUnsupportedFieldError(err error) bool {
 	apiErr, ok := errors.AsType[*apiError](err)
 	return ok && apiErr.Status == http.StatusBadRequest && newImportField.MatchString(apiErr.Field)
 }
 
-// postCompatible sends one part of the import, omitting the fields that v0.13 does not support. A row is rejected
+// postWithoutNewFields sends one part of the import, omitting the fields that v0.13 does not support. A row is rejected
 // instead if it would grant more access without those fields.
-func (r *importRun) postCompatible(part api.ImportPart) (api.ImportOutcomes, error) {
+func (r *importRun) postWithoutNewFields(part api.ImportPart) (api.ImportOutcomes, error) {
 	if part.Organization.IgnoreNames {
 		part.Organization.IgnoreNames = false
 		if reason, err := r.checkNameMatch(part.Organization); reason != "" || err != nil {
@@ -34,7 +34,7 @@ func (r *importRun) postCompatible(part api.ImportPart) (api.ImportOutcomes, err
 	people := part.People
 	part.People = nil
 	for _, person := range people {
-		if upgradeReason(person) == "" {
+		if explainUpgradeNeeded(person) == "" {
 			// While a region has a v0.13 node, it cannot contain unverified email addresses, so no address needs to be
 			// marked as verified.
 			person.EmailUnverified, person.KeepAttributes = nil, false
@@ -46,15 +46,15 @@ func (r *importRun) postCompatible(part api.ImportPart) (api.ImportOutcomes, err
 		return out, err
 	}
 	for i, person := range people {
-		if reason := upgradeReason(person); reason != "" {
+		if reason := explainUpgradeNeeded(person); reason != "" {
 			out.People = slices.Insert(out.People, i, rejectedOutcome(reason+": "+upgradeHint))
 		}
 	}
 	return out, nil
 }
 
-// upgradeReason returns the reason why v0.13 cannot import a user safely, or "" if it can.
-func upgradeReason(person api.ImportPerson) string {
+// explainUpgradeNeeded returns the reason why v0.13 cannot import a user safely, or "" if it can.
+func explainUpgradeNeeded(person api.ImportPerson) string {
 	switch {
 	case person.EmailUnverified != nil && *person.EmailUnverified:
 		return "the email address is unverified, which the region cannot record yet"

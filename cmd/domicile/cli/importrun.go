@@ -53,7 +53,7 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 	var runErr error
 	for _, o := range plan.Organizations {
 		if err := r.importOrganization(o); err != nil {
-			runErr = fmt.Errorf("the import stopped at %s; run it again to continue: %w", o.What, err)
+			runErr = fmt.Errorf("the import stopped at %s; run it again to continue: %w", o.Description, err)
 			break
 		}
 	}
@@ -64,8 +64,8 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 // part as invalid, send reports that row as rejected and returns no error.
 func (r *importRun) send(part api.ImportPart) (out api.ImportOutcomes, err error) {
 	part.DryRun = r.DryRun
-	if out, err = r.post(part); isNewFieldError(err) {
-		out, err = r.postCompatible(part)
+	if out, err = r.post(part); isUnsupportedFieldError(err) {
+		out, err = r.postWithoutNewFields(part)
 	}
 	if errorStatus(err) == http.StatusBadRequest && len(part.Teams)+len(part.People) == 0 {
 		return api.ImportOutcomes{Organization: rejectedOutcome(err.Error())}, nil
@@ -98,17 +98,17 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 		r.addProgress(len(o.People))
 		return nil
 	}
-	if match := out.Organization.Match; match != nil && (o.Where != "--organization" || match.By == "name" || o.IgnoreNames) {
+	if match := out.Organization.Match; match != nil && (o.Location != "--organization" || match.By == "name" || o.IgnoreNames) {
 		note := fmt.Sprintf("matches the existing organization %s by its %s", match.Slug,
 			strings.ReplaceAll(match.By, "_", " "))
-		r.addFinding(importfile.Finding{Source: o.Source, Why: note})
+		r.addFinding(importfile.Finding{Source: o.Source, Reason: note})
 	}
 	for _, connection := range o.Connections {
 		if err := r.importConnection(o, connection); err != nil {
 			return err
 		}
 	}
-	for part := range o.Parts() {
+	for part := range o.SplitIntoParts() {
 		if err := r.importRows(part); err != nil {
 			return err
 		}
@@ -118,7 +118,7 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 	}
 	orgPart.SCIM = &o.SCIM
 	if out, err = r.send(orgPart); err == nil {
-		r.recordOutcome("SCIM endpoints", &importfile.Source{Where: o.Where, What: "SCIM endpoint of " + o.What},
+		r.recordOutcome("SCIM endpoints", &importfile.Source{Location: o.Location, Description: "SCIM endpoint of " + o.Description},
 			*cmp.Or(out.SCIM, &out.Organization))
 	}
 	return err
@@ -145,7 +145,7 @@ func (r *importRun) importConnection(o *importfile.Organization, c *importfile.C
 		person.Accounts = remaining
 		person.ProviderPending = person.ProviderOnly
 		r.addFinding(importfile.Finding{
-			Source: person.Source, Why: "skipped the linked account at " + c.What + ", because its connection was not imported",
+			Source: person.Source, Reason: "skipped the linked account at " + c.Description + ", because its connection was not imported",
 		})
 	}
 	return nil
@@ -172,7 +172,7 @@ func (r *importRun) importRows(part *importfile.Part) error {
 // recordOutcome records the outcome of a row. A row that appears in several parts is counted once.
 func (r *importRun) recordOutcome(kind string, row *importfile.Source, outcome api.ImportOutcome) {
 	for _, note := range outcome.Notes {
-		r.addFinding(importfile.Finding{Source: *row, Refused: outcome.Outcome == api.ImportRefused, Why: note})
+		r.addFinding(importfile.Finding{Source: *row, Refused: outcome.Outcome == api.ImportRefused, Reason: note})
 	}
 	if r.counted[row] {
 		return
@@ -254,10 +254,10 @@ func (r *importReport) findingsTable() table {
 			if f.Refused != kind.refused {
 				continue
 			}
-			if rows[f.Why]++; rows[f.Why] <= kind.limit {
-				tbl.rows = append(tbl.rows, []string{f.Where, f.What, kind.label, f.Why})
-			} else if rows[f.Why] == kind.limit+1 {
-				causes = append(causes, f.Why)
+			if rows[f.Reason]++; rows[f.Reason] <= kind.limit {
+				tbl.rows = append(tbl.rows, []string{f.Location, f.Description, kind.label, f.Reason})
+			} else if rows[f.Reason] == kind.limit+1 {
+				causes = append(causes, f.Reason)
 			}
 		}
 		for _, cause := range causes {

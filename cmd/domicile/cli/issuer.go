@@ -26,16 +26,16 @@ func NewIssuerCheck(cmd *cobra.Command) *IssuerCheck {
 	return c
 }
 
-// Requested reports whether a flag enabled the check. Environment variables alone do not enable it, because a script
+// IsRequested reports whether a flag enabled the check. Environment variables alone do not enable it, because a script
 // that only works on files may have another region's URL in its environment, or may have no network access.
-func (c *IssuerCheck) Requested() bool {
+func (c *IssuerCheck) IsRequested() bool {
 	return c.enabled || cmp.Or(c.url, c.tokenFile, c.dev, c.region) != ""
 }
 
 // Run returns an error unless every node presents a certificate from the CA with the given ID. If the check was not
 // requested, Run only prints a warning.
 func (c *IssuerCheck) Run(cmd *cobra.Command, issuer string) error {
-	if !c.Requested() {
+	if !c.IsRequested() {
 		cmd.PrintErrln("The running nodes were not checked. Any node that still has its old certificate will be disconnected. Add --check-nodes to check them.")
 		return nil
 	}

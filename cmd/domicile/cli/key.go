@@ -61,7 +61,7 @@ func newKeyRevokeCommand(res resource[api.KeyDescendant]) *cobra.Command {
 			return res.target.print(out, struct {
 				Message string `json:"message"`
 				api.KeyDescendants
-			}{message, created}, listTable(created.Descendants, res.columns, nil, res.emptyText))
+			}{message, created}, newListTable(created.Descendants, res.columns, nil, res.emptyText))
 		})
 }
 

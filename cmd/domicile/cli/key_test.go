@@ -7,7 +7,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestKey(t *testing.T) {
+func TestKeyCommand(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("org", "create", "other")
@@ -63,7 +63,7 @@ func TestKey_revokeListsDescendants(t *testing.T) {
 	}
 }
 
-func TestSetupLink(t *testing.T) {
+func TestSetupLinkCommand(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	created := s.run("setup-link", "create", "acme", "--step", "sign-in", "--name", "it@acme.example", "--return-url",
@@ -81,7 +81,7 @@ func TestSetupLink(t *testing.T) {
 	}
 }
 
-func TestConsole(t *testing.T) {
+func TestConsoleCommand(t *testing.T) {
 	s := newShell(t)
 	link := s.run("console")
 	if !strings.HasPrefix(link, "https://us.example.com/enter/dom_us_link_") || strings.Count(link, "\n") != 1 {

@@ -43,7 +43,7 @@ func NewKeyringCommand() *cobra.Command {
 		switch {
 		case f.Changed("remove"):
 			result = "removed key " + *remove
-			ring, err = t.removeKey(cmd, ring, *remove)
+			ring, err = t.removeUnusedKey(cmd, ring, *remove)
 		case *activate != "":
 			result = "key " + *activate + " is active"
 			ring, err = ring.Activate(*activate)
@@ -89,9 +89,9 @@ func (t *target) printKeyringStatus(cmd *cobra.Command, o api.Operation[api.None
 	return t.print(cmd.OutOrStdout(), ring, tbl)
 }
 
-// removeKey returns a keyring without the given key. It fails unless the region confirms that the key is no longer
+// removeUnusedKey returns a keyring without the given key. It fails unless the region confirms that the key is no longer
 // needed.
-func (t *target) removeKey(cmd *cobra.Command, ring *seal.Keyring, id string) (*seal.Keyring, error) {
+func (t *target) removeUnusedKey(cmd *cobra.Command, ring *seal.Keyring, id string) (*seal.Keyring, error) {
 	next, err := ring.WithoutKey(id)
 	if err != nil {
 		return nil, err

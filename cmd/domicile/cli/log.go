@@ -39,7 +39,7 @@ func (t *target) writeCSV(cmd *cobra.Command, o api.Spec, args []string, query u
 	if err != nil {
 		return err
 	}
-	body, err := c.open(cmd.Context(), path+".csv?"+query.Encode())
+	body, err := c.openStream(cmd.Context(), path+".csv?"+query.Encode())
 	if err != nil {
 		return err
 	}

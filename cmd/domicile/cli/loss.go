@@ -34,12 +34,12 @@ func newLossGetCommand(t *target) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return t.print(cmd.OutOrStdout(), all, lostAccessTable(all))
+			return t.print(cmd.OutOrStdout(), all, newLostAccessTable(all))
 		})
 }
 
-// lostAccessTable returns a table with one row for each account, group, team or role that a user lost.
-func lostAccessTable(users []api.LossOfUser) table {
+// newLostAccessTable returns a table with one row for each account, group, team or role that a user lost.
+func newLostAccessTable(users []api.LossOfUser) table {
 	tbl := table{
 		headers:   []string{"USER", "NOW", "LOST", "AT", "WHY", "BY", "REQUEST", "ID"},
 		emptyText: "None of the affected users exist anymore.",
@@ -51,7 +51,7 @@ func lostAccessTable(users []api.LossOfUser) table {
 				at = formatTimeWithSeconds(*item.At)
 			}
 			tbl.rows = append(tbl.rows, []string{
-				user.UserName, user.State, describeLostAccess(&item), at, item.Why, item.Actor, item.Request, user.ID,
+				user.UserName, user.State, describeLostAccess(&item), at, item.Description, item.Actor, item.Request, user.ID,
 			})
 		}
 	}
@@ -62,7 +62,7 @@ func lostAccessTable(users []api.LossOfUser) table {
 // description includes the current state.
 func describeLostAccess(item *api.LostThing) string {
 	desc := "account"
-	switch item.What {
+	switch item.Kind {
 	case "group":
 		desc = "group " + cmp.Or(item.Name, "(name unknown)")
 	case "team":
@@ -73,8 +73,8 @@ func describeLostAccess(item *api.LostThing) string {
 	case "role":
 		desc = "role " + item.Role
 	}
-	if item.Now != "lost" {
-		desc += " (" + item.Now + ")"
+	if item.State != "lost" {
+		desc += " (" + item.State + ")"
 	}
 	return desc
 }
@@ -100,10 +100,10 @@ func newLossRestoreCommand(t *target) *cobra.Command {
 			return err
 		}
 		body := api.LossRestoration{Users: ids, Groups: append([]string{}, *groups...)}
-		if body.Since, err = parseTimeFlag("since", *since, text.ParseSince); err != nil {
+		if body.Since, err = parseTimeFlag("since", *since, text.ParsePeriodStart); err != nil {
 			return err
 		}
-		if body.Until, err = parseTimeFlag("until", *until, text.ParseUntil); err != nil {
+		if body.Until, err = parseTimeFlag("until", *until, text.ParsePeriodEnd); err != nil {
 			return err
 		}
 		return res.show(cmd, api.Do.RestoreLoss.Spec, args[:2], body)

@@ -59,7 +59,7 @@ func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 	var people []api.LossOfUser
 	s.runJSON(&people, "loss", "get", "acme", loss)
 	for i, want := range []string{"lost", "restored", "lost"} {
-		if got := people[i].Lost[0].Now; got != want {
+		if got := people[i].Lost[0].State; got != want {
 			t.Errorf("the team of %s is %s, want %s", people[i].UserName, got, want)
 		}
 	}
@@ -120,11 +120,11 @@ func TestLossRestore_parsesSinceAndUntil(t *testing.T) {
 		"2030-01-31T12:00:03+02:00": {"2030-01-31T10:00:03Z", "2030-01-31T10:00:03.999999Z"},
 		"31.01.2030":                {"2030-01-31T00:00:00Z", "2030-01-31T23:59:59.999999Z"},
 	} {
-		since, err := parseTimeFlag("since", input, text.ParseSince)
+		since, err := parseTimeFlag("since", input, text.ParsePeriodStart)
 		if err != nil || since.Format(time.RFC3339Nano) != want[0] {
 			t.Errorf("since %s is %v, %v; want %s", input, since, err, want[0])
 		}
-		until, err := parseTimeFlag("until", input, text.ParseUntil)
+		until, err := parseTimeFlag("until", input, text.ParsePeriodEnd)
 		if err != nil || until.Format(time.RFC3339Nano) != want[1] {
 			t.Errorf("until %s is %v, %v; want %s", input, until, err, want[1])
 		}

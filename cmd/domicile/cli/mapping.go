@@ -15,7 +15,7 @@ import (
 
 func newMappingCommand() *cobra.Command {
 	t := new(target)
-	res := resource[api.Access]{target: t, table: mappingsTable}
+	res := resource[api.Access]{target: t, table: newMappingsTable}
 	return newCommandGroup("mapping", "Manage how the identity provider's groups map to teams and roles", t,
 		newShowCommand(res, "get", api.Do.GetAccess, "Show the active group mappings"),
 		newMappingExportCommand(t), newMappingPreviewCommand(t), newMappingApplyCommand(t), newMappingHistoryCommand(t),
@@ -24,11 +24,11 @@ func newMappingCommand() *cobra.Command {
 		newMappingWaitCommand(t, "activate", "Preview the effect of the group mappings, then activate them", false))
 }
 
-// mappingsTable returns a table of the group mappings for the active mode only. The "mapping export" command shows both
+// newMappingsTable returns a table of the group mappings for the active mode only. The "mapping export" command shows both
 // modes.
-func mappingsTable(a *api.Access) table {
+func newMappingsTable(a *api.Access) table {
 	mode := a.Mode
-	if a.Waiting {
+	if a.OnHold {
 		mode += ", waiting: mappings are not applied yet"
 	}
 	rows := [][]string{{"mode", mode}}
@@ -59,9 +59,9 @@ func mappingsTable(a *api.Access) table {
 // formatMappedGroup returns the name of the group in a mapping, with a note if the group has been deleted.
 func formatMappedGroup(name string, state api.GroupState) string {
 	switch name = cmp.Or(name, "unknown group"); {
-	case state.Now != "":
+	case state.ReplacementID != "":
 		return name + " (deleted; to use the new group with the same name, run domicile mapping take-over)"
-	case state.Gone:
+	case state.GroupDeleted:
 		return name + " (deleted)"
 	}
 	return name
@@ -104,7 +104,7 @@ func newMappingPreviewCommand(t *target) *cobra.Command {
 	}
 	convert := addConvertFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		mappings, err := readDocument(args[1], cmd.InOrStdin())
+		mappings, err := readJSONObject(args[1], cmd.InOrStdin())
 		if err != nil {
 			return err
 		}
@@ -112,7 +112,7 @@ func newMappingPreviewCommand(t *target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return t.print(cmd.OutOrStdout(), preview, mappingPreviewTable(&preview))
+		return t.print(cmd.OutOrStdout(), preview, newMappingPreviewTable(&preview))
 	}
 	return cmd
 }
@@ -131,7 +131,7 @@ func newMappingApplyCommand(t *target) *cobra.Command {
 	}
 	flags := addApplyFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		mappings, err := readDocument(args[1], cmd.InOrStdin())
+		mappings, err := readJSONObject(args[1], cmd.InOrStdin())
 		if err != nil {
 			return err
 		}
@@ -165,7 +165,7 @@ func newMappingWaitCommand(t *target, verb, short string, waiting bool) *cobra.C
 		if err != nil {
 			return err
 		}
-		access.Waiting = waiting
+		access.OnHold = waiting
 		return t.applyMappings(cmd, args[0], &access.AccessFields, flags)
 	}
 	return cmd
@@ -182,7 +182,7 @@ func newMappingHistoryCommand(t *target) *cobra.Command {
 				return err
 			}
 			return t.print(cmd.OutOrStdout(), versions,
-				listTable(versions, "VERSION version, CHANGED updated_at, BY actor, MODE mode", nil,
+				newListTable(versions, "VERSION version, CHANGED updated_at, BY actor, MODE mode", nil,
 					"The group mappings have not been changed yet."))
 		},
 	}
@@ -263,11 +263,11 @@ func (t *target) applyMappings(cmd *cobra.Command, organization string, mappings
 		apiErr, ok := errors.AsType[*apiError](err)
 		switch {
 		case err == nil:
-			return t.print(cmd.OutOrStdout(), access, mappingsTable(&access))
+			return t.print(cmd.OutOrStdout(), access, newMappingsTable(&access))
 		case !ok || apiErr.Preview == nil:
 			return err
 		case flags.yes:
-			return cmp.Or(new(Output).print(cmd.ErrOrStderr(), apiErr.Preview, mappingPreviewTable(apiErr.Preview)), err)
+			return cmp.Or(new(Output).print(cmd.ErrOrStderr(), apiErr.Preview, newMappingPreviewTable(apiErr.Preview)), err)
 		}
 		cmd.PrintErrln("Nothing was changed:", apiErr)
 		preview = *apiErr.Preview
@@ -276,7 +276,7 @@ func (t *target) applyMappings(cmd *cobra.Command, organization string, mappings
 
 // confirmMappings prints a preview and asks for confirmation.
 func confirmMappings(cmd *cobra.Command, preview *api.AccessPreview) error {
-	if err := new(Output).print(cmd.ErrOrStderr(), preview, mappingPreviewTable(preview)); err != nil {
+	if err := new(Output).print(cmd.ErrOrStderr(), preview, newMappingPreviewTable(preview)); err != nil {
 		return err
 	}
 	if !isInteractive(cmd) {
@@ -285,9 +285,9 @@ func confirmMappings(cmd *cobra.Command, preview *api.AccessPreview) error {
 	return promptYesNo(cmd, "Apply these group mappings?")
 }
 
-// mappingPreviewTable formats a preview as a table: totals and warnings first, then teams, roles and the first page of
+// newMappingPreviewTable formats a preview as a table: totals and warnings first, then teams, roles and the first page of
 // users.
-func mappingPreviewTable(p *api.AccessPreview) table {
+func newMappingPreviewTable(p *api.AccessPreview) table {
 	t := table{rows: [][]string{{"people", fmt.Sprintf("%d of %d gain access, %d lose access", p.Gain, p.People, p.Lose)}}}
 	for _, warning := range p.Warnings {
 		t.rows = append(t.rows, []string{"note", warning})
@@ -304,8 +304,8 @@ func mappingPreviewTable(p *api.AccessPreview) table {
 	slices.SortStableFunc(teams, func(a, b api.TeamChange) int { return cmp.Compare(b.Gain+b.Lose, a.Gain+a.Lose) })
 	for _, team := range teams[:min(len(teams), maxTeamRows)] {
 		change := fmt.Sprintf("+%d −%d", team.Gain, team.Lose)
-		if team.What != "" {
-			change += ", " + team.What
+		if team.Change != "" {
+			change += ", " + team.Change
 		}
 		t.rows = append(t.rows, []string{"team " + team.Name, change})
 	}

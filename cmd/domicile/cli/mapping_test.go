@@ -206,7 +206,7 @@ func TestTeam_canBeSpecifiedByAnyName(t *testing.T) {
 // Given a team or role, "explain" prints why the user has it, or why not.
 func TestExplain_explainsSingleTeamOrRole(t *testing.T) {
 	s := newShellWithGroups(t, "IT", "Sales")
-	s.provision("acme", "ada", "ada@acme.example")
+	s.provisionUser("acme", "ada", "ada@acme.example")
 	s.run("user", "invite", "acme", "ivy@acme.example")
 	s.run("team", "create", "acme", "--name", "By hand")
 	s.run("role", "create", "--id", "billing", "--name", "Billing")

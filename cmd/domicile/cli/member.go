@@ -16,7 +16,7 @@ func newMemberCommand() *cobra.Command {
 		target: t, columns: "NODE node, ROLE, STATE state, ADDRESS address, ID id, VERSION version, DISK, ISSUER issuer, DATA",
 		emptyText: "The node that responded has not joined the region yet.",
 		computed: map[string]func(*api.Member) string{
-			"ROLE": formatMemberRole, "DISK": formatMemberDisk, "DATA": formatMemberData,
+			"ROLE": formatNodeRole, "DISK": formatNodeDiskUsage, "DATA": formatNodeDivergence,
 		},
 	}
 	remove := newActionCommand(t, "remove", do.RemoveMember, "", "Removed node %s from the region.")
@@ -32,8 +32,8 @@ func newMemberCommand() *cobra.Command {
 		keep, newMemberScaleCommand(t))
 }
 
-// formatMemberRole returns a node's Raft role: leader, voter or learner. A learner is a node that cannot vote yet.
-func formatMemberRole(m *api.Member) string {
+// formatNodeRole returns a node's Raft role: leader, voter or learner. A learner is a node that cannot vote yet.
+func formatNodeRole(m *api.Member) string {
 	switch {
 	case m.Leader:
 		return "leader"
@@ -43,16 +43,16 @@ func formatMemberRole(m *api.Member) string {
 	return "learner"
 }
 
-// formatMemberData returns a node's divergence status, "ok" if no divergence is known, or "-" if the node is down.
-func formatMemberData(m *api.Member) string {
+// formatNodeDivergence returns a node's divergence status, "ok" if no divergence is known, or "-" if the node is down.
+func formatNodeDivergence(m *api.Member) string {
 	if m.State == "down" {
 		return "-"
 	}
 	return cmp.Or(m.Divergence, "ok")
 }
 
-// formatMemberDisk returns a node's disk usage as a percentage, "full", or "-" if the usage is unknown.
-func formatMemberDisk(m *api.Member) string {
+// formatNodeDiskUsage returns a node's disk usage as a percentage, "full", or "-" if the usage is unknown.
+func formatNodeDiskUsage(m *api.Member) string {
 	switch {
 	case m.DiskFull:
 		return "full"
@@ -72,7 +72,7 @@ func newMemberRemovedCommand(t *target) *cobra.Command {
 			}
 			removed := append([]api.RemovedMember{}, resp.Removed...)
 			return t.print(cmd.OutOrStdout(), removed,
-				listTable(removed, "NODE node, REMOVED removed, BY by", nil, "No removed nodes."))
+				newListTable(removed, "NODE node, REMOVED removed, BY by", nil, "No removed nodes."))
 		})
 }
 

@@ -13,7 +13,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestMember(t *testing.T) {
+func TestMemberCommand(t *testing.T) {
 	s := newShell(t)
 	lines := strings.Split(s.run("member", "list"), "\n")
 	if !strings.HasPrefix(lines[0], "NODE  ROLE    STATE  ADDRESS") ||
@@ -47,8 +47,8 @@ func TestMember(t *testing.T) {
 	s.expectError(1, "no other node is a voter", "member", "transfer")
 }
 
-func TestFormatMemberRole(t *testing.T) {
-	if role := formatMemberRole(&api.Member{}); role != "learner" {
+func TestFormatNodeRole(t *testing.T) {
+	if role := formatNodeRole(&api.Member{}); role != "learner" {
 		t.Errorf("a member without a vote is a %s", role)
 	}
 }
@@ -92,7 +92,7 @@ type fixedMembersOperator struct {
 	members []directory.Member
 }
 
-func (o fixedMembersOperator) Survey(context.Context) []directory.Member { return o.members }
+func (o fixedMembersOperator) SurveyMembers(context.Context) []directory.Member { return o.members }
 
 func TestCheckIssuers_failsUnlessAllNodesAreRenewed(t *testing.T) {
 	renewed := api.Member{Node: "us-1", State: "up", Issuer: "new"}

@@ -92,7 +92,7 @@ func (s *scaler) run(ctx context.Context) error {
 }
 
 func (s *scaler) runOnce(ctx context.Context) error {
-	from, err := s.set.replicas(ctx)
+	from, err := s.set.fetchReplicaCount(ctx)
 	switch {
 	case err != nil:
 		return err
@@ -111,7 +111,7 @@ func (s *scaler) runOnce(ctx context.Context) error {
 	if err := s.region.call(ctx, http.MethodGet, membersPath, nil, &region); err != nil {
 		return err
 	}
-	if err := s.moveLeadership(ctx, region.Members); err != nil {
+	if err := s.transferLeadership(ctx, region.Members); err != nil {
 		return err
 	}
 	if err := errors.Join(s.removeNodes(ctx, region.Members), s.allowRejoin(ctx, from, region.Removed)); err != nil {
@@ -122,10 +122,10 @@ func (s *scaler) runOnce(ctx context.Context) error {
 
 const membersPath = api.Base + "/members"
 
-// moveLeadership transfers leadership to a remaining node if the leader is about to be removed. Without the transfer,
+// transferLeadership transfers leadership to a remaining node if the leader is about to be removed. Without the transfer,
 // the next node to be removed might be elected, which would force a second election. During that election, requests to
 // the node that was removed first would fail.
-func (s *scaler) moveLeadership(ctx context.Context, members []api.Member) error {
+func (s *scaler) transferLeadership(ctx context.Context, members []api.Member) error {
 	leader := slices.IndexFunc(members, func(m api.Member) bool { return m.Leader })
 	if leader < 0 {
 		return errors.New("the region has no leader")

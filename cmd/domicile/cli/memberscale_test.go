@@ -75,7 +75,7 @@ func (f scaleFixture) serve(t *testing.T) (*shell, string, func() string) {
 		fmt.Fprintf(w, `{"spec": {"replicas": %d}}`, f.replicas)
 	})
 	mux.HandleFunc("GET /api/v1/members", func(w http.ResponseWriter, _ *http.Request) {
-		_ = json.NewEncoder(w).Encode(f.list())
+		_ = json.NewEncoder(w).Encode(f.memberList())
 	})
 	region := httptest.NewServer(mux)
 	kubernetes := httptest.NewTLSServer(mux)
@@ -89,7 +89,7 @@ func (f scaleFixture) serve(t *testing.T) (*shell, string, func() string) {
 		}
 }
 
-func (f scaleFixture) list() (list api.Members) {
+func (f scaleFixture) memberList() (list api.Members) {
 	for node := range strings.FieldsSeq(f.members) {
 		member := api.Member{Node: node, Voter: true, State: "up", Leader: node == cmp.Or(f.leader, "us-0")}
 		if node == "us-1" {

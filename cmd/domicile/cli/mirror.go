@@ -22,10 +22,10 @@ import (
 	"domicile/text"
 )
 
-// mirrorSchema holds the flags that locate a mirror's tables: the file with the database URL, and the schema name.
-type mirrorSchema struct{ file, name string }
+// mirrorFlags holds the flags that locate a mirror's tables: the file with the database URL, and the schema name.
+type mirrorFlags struct{ file, name string }
 
-func (s *mirrorSchema) openDatabase() (*mirror.Database, error) {
+func (s *mirrorFlags) openDatabase() (*mirror.Database, error) {
 	if strings.Contains(s.file, "://") {
 		return nil, Usagef("--to-file must be a file that contains the URL, not the URL itself, because other users can read command lines")
 	}
@@ -45,7 +45,7 @@ func (s *mirrorSchema) openDatabase() (*mirror.Database, error) {
 
 func newMirrorCommand() *cobra.Command {
 	t := new(target)
-	schema := new(mirrorSchema)
+	schema := new(mirrorFlags)
 	m := new(mirror.Mirror)
 	cmd := &cobra.Command{
 		Use:     "mirror",
@@ -85,7 +85,7 @@ func newMirrorCommand() *cobra.Command {
 	return cmd
 }
 
-func newMirrorStatusCommand(t *target, schema *mirrorSchema) *cobra.Command {
+func newMirrorStatusCommand(t *target, schema *mirrorFlags) *cobra.Command {
 	var limit time.Duration
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show how far the tables lag behind the region", Args: ValidateArgs(cobra.NoArgs),
@@ -106,7 +106,7 @@ func newMirrorStatusCommand(t *target, schema *mirrorSchema) *cobra.Command {
 			}
 			lag := time.Duration(state.Behind * float64(time.Second)).Round(time.Millisecond)
 			err = t.print(cmd.OutOrStdout(), state, table{rows: [][]string{
-				{"copy of", mirror.Describe(&state.EventSource)},
+				{"copy of", mirror.DescribeFeed(&state.EventSource)},
 				{"attributes", cmp.Or(strings.Join(state.Attributes, ", "), "none")},
 				{"position", state.Position},
 				{"as of", formatTimeWithSeconds(state.AsOf)},
@@ -171,7 +171,7 @@ func markPermanent(err error) error {
 
 // Snapshot implements mirror.Feed.
 func (f eventFeed) Snapshot(ctx context.Context, organization string) (io.ReadCloser, error) {
-	return f.open(ctx, feedPath(organization, "/snapshot"))
+	return f.openStream(ctx, feedPath(organization, "/snapshot"))
 }
 
 // Events implements mirror.Feed.

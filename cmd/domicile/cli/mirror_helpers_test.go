@@ -87,16 +87,16 @@ func (f *mirrorFixture) waitForRows(query, want string) {
 	}
 }
 
-// catchUp runs a mirror once, and returns its log.
-func (f *mirrorFixture) catchUp(args ...string) string {
+// runMirrorOnce runs a mirror once, and returns its log.
+func (f *mirrorFixture) runMirrorOnce(args ...string) string {
 	f.t.Helper()
 	return f.run(append([]string{"mirror", "--once", "--to-file", f.urlFile}, args...)...)
 }
 
-// catchUpFromEvents is like catchUp, but fails the test if the mirror reads a snapshot.
-func (f *mirrorFixture) catchUpFromEvents(args ...string) {
+// runMirrorOnceWithoutSnapshot is like catchUp, but fails the test if the mirror reads a snapshot.
+func (f *mirrorFixture) runMirrorOnceWithoutSnapshot(args ...string) {
 	f.t.Helper()
-	if log := f.catchUp(args...); strings.Contains(log, "snapshot") {
+	if log := f.runMirrorOnce(args...); strings.Contains(log, "snapshot") {
 		f.t.Errorf("the mirror did not resume from its position:\n%s", log)
 	}
 }
@@ -109,7 +109,7 @@ func (f *mirrorFixture) wantMirrorError(part string, args ...string) {
 // wantMatchesRegion checks that all tables match a fresh snapshot of the region.
 func (f *mirrorFixture) wantMatchesRegion() {
 	f.t.Helper()
-	f.catchUp("--schema", "fresh")
+	f.runMirrorOnce("--schema", "fresh")
 	var differences []string
 	for table := range strings.FieldsSeq("organizations people teams memberships roles") {
 		differences = append(differences,

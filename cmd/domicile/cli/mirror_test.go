@@ -55,7 +55,7 @@ func testMirrorChanges(f *mirrorFixture) {
 	f.run("role", "create", "--id", "billing", "--name", "Billing")
 	f.run("team", "create", "acme", "--name", "Payments")
 	f.run("team", "add", "acme", "Payments", "ada")
-	if log := f.catchUp(); !strings.Contains(log, "organizations=1 people=2 teams=1 memberships=1 roles=2") {
+	if log := f.runMirrorOnce(); !strings.Contains(log, "organizations=1 people=2 teams=1 memberships=1 roles=2") {
 		f.t.Errorf("log after a snapshot:\n%s", log)
 	}
 	f.wantRows("SELECT reference_id, slug, domains, suspended, deleted FROM domicile.organizations",
@@ -63,14 +63,14 @@ func testMirrorChanges(f *mirrorFixture) {
 	f.wantRows("SELECT id, reference_id, email, email_verified, active, source, attributes FROM domicile.people ORDER BY 1",
 		"ada 42 ada@acme.example t t scim {}; alan - alan@acme.example t t scim {}")
 
-	provider := f.scimRequester("acme")
+	provider := f.newSCIMRequester("acme")
 	f.run("user", "invite", "acme", "guest@other.example")
 	f.run("team", "add", "acme", "Payments", "ada", "--role", "administrator")
 	f.run("team", "add", "acme", "Payments", "alan")
 	f.run("team", "update", "acme", "Payments", "--name", "Money")
 	f.run("user", "give-role", "acme", "ada", "billing")
 	f.run("user", "give-role", "acme", "ada", "owner")
-	f.catchUpFromEvents()
+	f.runMirrorOnceWithoutSnapshot()
 	f.wantRows(selectMemberships, "Money ada administrator; Money alan member")
 	f.wantRows(selectRoles, "ada billing; ada owner; alan member; guest@other.example member")
 	f.wantRows("SELECT user_name FROM domicile.people WHERE NOT email_verified", "guest@other.example")
@@ -78,7 +78,7 @@ func testMirrorChanges(f *mirrorFixture) {
 	provider(http.MethodPut, "/Users/alan", deactivatedAlan)
 	f.run("user", "delete", "acme", "guest@other.example")
 	f.run("org", "update", "acme", "--domain", "other.example", "--reference-id", "customer-8")
-	f.catchUpFromEvents()
+	f.runMirrorOnceWithoutSnapshot()
 	f.wantRows("SELECT id, active, email_verified FROM domicile.people ORDER BY 1", "ada t f; alan f f")
 	f.wantRows(selectRoles, "ada billing; ada owner")
 	f.wantMatchesRegion()
@@ -87,15 +87,15 @@ func testMirrorChanges(f *mirrorFixture) {
 	f.run("user", "invite", "acme", "brief@acme.example", "--team", "Money")
 	f.run("user", "delete", "acme", "brief@acme.example")
 	f.run("user", "erase", "acme", "brief@acme.example", "--yes")
-	f.catchUpFromEvents()
+	f.runMirrorOnceWithoutSnapshot()
 	f.wantRows(selectUserNames, "ada; alan; guest@other.example")
 	f.wantRows(selectMemberships, "Money ada administrator")
 	f.run("team", "delete", "acme", "Money", "--yes")
-	f.catchUpFromEvents()
+	f.runMirrorOnceWithoutSnapshot()
 	f.wantMatchesRegion()
 
 	f.run("org", "delete", "acme", "--yes")
-	f.catchUpFromEvents()
+	f.runMirrorOnceWithoutSnapshot()
 	f.wantRows(countAcmeRows, "0")
 }
 
@@ -103,28 +103,28 @@ func testMirrorUnverifiedEmails(f *mirrorFixture) {
 	const verified = "SELECT user_name, email_verified FROM domicile.people ORDER BY 1"
 	file := writeFile(f.t, "t.csv", "id,email,email_verified\n1,ann@acme.example,false\n")
 	f.runImport(0, file, "--organization", "acme")
-	f.catchUp()
+	f.runMirrorOnce()
 	f.wantRows(verified, "ann@acme.example f")
 	f.runImport(0, file, "--organization", "acme", "--trust-emails")
 	f.runImport(0, writeFile(f.t, "t.csv", "id,email,email_verified\n2,bob@acme.example,false\n"), "--organization", "acme")
-	f.catchUpFromEvents()
+	f.runMirrorOnceWithoutSnapshot()
 	f.wantRows(verified, "ann@acme.example t; bob@acme.example f")
 }
 
 func testMirrorAttributes(f *mirrorFixture) {
 	const attributes = "SELECT attributes FROM domicile.people"
 	f.createUsers("ada")
-	f.withKey().catchUp()
+	f.withKey().runMirrorOnce()
 	f.wantRows(attributes, "{}")
 	titles := f.withKey("--attribute", "title")
-	titles.catchUp()
+	titles.runMirrorOnce()
 	f.wantRows(attributes, `{"title": "Engineer"}`)
-	f.withKey("--attribute", "title").catchUpFromEvents()
+	f.withKey("--attribute", "title").runMirrorOnceWithoutSnapshot()
 
 	stop, ended := titles.startMirror(f.url)
 	f.createUsers("alan")
 	f.waitForRows(selectUserNames, "ada; alan")
-	f.withKey().catchUp()
+	f.withKey().runMirrorOnce()
 	f.createUsers("grace")
 	select {
 	case <-ended:
@@ -135,10 +135,10 @@ func testMirrorAttributes(f *mirrorFixture) {
 	}
 	f.wantRows(attributes+" WHERE attributes <> '{}'", "")
 
-	titles.catchUp()
+	titles.runMirrorOnce()
 	f.wantRows(attributes+" GROUP BY 1", `{"title": "Engineer"}`)
 	f.run("org", "update", "acme", "--withhold", "title")
-	titles.catchUp()
+	titles.runMirrorOnce()
 	f.wantRows(attributes+" GROUP BY 1", "{}")
 }
 
@@ -147,7 +147,7 @@ func testMirrorAttributes(f *mirrorFixture) {
 func testMirrorForeignKeys(f *mirrorFixture) {
 	f.createUsers("ada", "alan", "grace", "linus", "rosa")
 	f.setReferenceID("alan", "42")
-	f.catchUp()
+	f.runMirrorOnce()
 	f.mustQuery(`CREATE VIEW staff AS SELECT id FROM domicile.people WHERE active ORDER BY 1;
 		CREATE TABLE notes (person text, organization text REFERENCES domicile.organizations, FOREIGN KEY (person, organization) REFERENCES domicile.people DEFERRABLE INITIALLY DEFERRED);
 		CREATE TABLE drafts (person text, organization text, FOREIGN KEY (person, organization) REFERENCES domicile.people ON DELETE CASCADE);
@@ -155,19 +155,19 @@ func testMirrorForeignKeys(f *mirrorFixture) {
 		INSERT INTO drafts SELECT id, organization_id FROM domicile.people WHERE id IN ('ada', 'linus')`)
 	const adasRow, selectDeleted = "SELECT xmin FROM domicile.people WHERE id = 'ada'", "SELECT id, user_name, email, emails, reference_id, active FROM domicile.people WHERE deleted ORDER BY 1"
 	written := f.mustQuery(adasRow)
-	provider := f.scimRequester("acme")
+	provider := f.newSCIMRequester("acme")
 	provider(http.MethodDelete, "/Users/alan", "")
-	f.catchUpFromEvents()
+	f.runMirrorOnceWithoutSnapshot()
 	f.wantRows(selectDeleted, "alan - - {} - f")
 	f.run("user", "restore", "acme", "alan")
-	f.catchUpFromEvents()
+	f.runMirrorOnceWithoutSnapshot()
 	f.wantRows(selectDeleted, "")
 
 	for _, id := range []string{"grace", "linus", "rosa"} {
 		provider(http.MethodDelete, "/Users/"+id, "")
 	}
 	f.expireEvents()
-	if log := f.catchUp(); !strings.Contains(log, "events were missed") {
+	if log := f.runMirrorOnce(); !strings.Contains(log, "events were missed") {
 		f.t.Errorf("log after events expired:\n%s", log)
 	}
 	f.wantRows("TABLE staff", "ada; alan")
@@ -176,11 +176,11 @@ func testMirrorForeignKeys(f *mirrorFixture) {
 	f.wantRows(adasRow, written)
 
 	f.run("org", "delete", "acme", "--yes")
-	f.catchUpFromEvents()
+	f.runMirrorOnceWithoutSnapshot()
 	f.wantRows(selectDeleted, "alan - - {} - f; grace - - {} - f")
 	f.wantRows("SELECT name, reference_id, suspended, deleted FROM domicile.organizations", "- - t t")
 	f.mustQuery("DELETE FROM notes; DELETE FROM domicile.mirror")
-	f.catchUp()
+	f.runMirrorOnce()
 	f.wantRows(countAcmeRows, "0")
 }
 
@@ -288,10 +288,10 @@ func testMirrorOneOrganization(f *mirrorFixture) {
 	limited.wantMirrorError("--of")
 	limited.wantMirrorError("use the organization ID", "--of", "acme")
 	f.wantMirrorError(`organization "initech" not found`, "--of", "initech")
-	limited.catchUp("--of", f.acme)
+	limited.runMirrorOnce("--of", f.acme)
 	f.createUsers("alan")
-	own.catchUpFromEvents("--of", f.acme)
-	f.catchUpFromEvents("--of", "acme")
+	own.runMirrorOnceWithoutSnapshot("--of", f.acme)
+	f.runMirrorOnceWithoutSnapshot("--of", "acme")
 	foreign.wantMirrorError(`organization "`+f.acme+`" not found`, "--of", f.acme)
 	f.wantMirrorError("is a copy of organization " + f.acme)
 	f.wantMirrorError("is a copy of organization "+f.acme, "--of", "globex")
@@ -306,22 +306,22 @@ func testMirrorOneOrganization(f *mirrorFixture) {
 func testMirrorMoves(f *mirrorFixture) {
 	f.run("user", "invite", "acme", "ada@acme.example")
 	eu := newOtherCluster(f.t, 1)
-	f.catchUp()
-	f.catchUp("--of", "acme", "--schema", "acme")
-	f.withCluster(eu).catchUp("--schema", "eu")
+	f.runMirrorOnce()
+	f.runMirrorOnce("--of", "acme", "--schema", "acme")
+	f.withCluster(eu).runMirrorOnce("--schema", "eu")
 	f.expectError(1, "ask an owner to give consent", "org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
 	f.consentToMove("eu")
 	f.run("org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
-	f.catchUpFromEvents()
+	f.runMirrorOnceWithoutSnapshot()
 	f.wantRows(countAcmeRows, "0")
-	f.withCluster(eu).catchUp("--schema", "eu")
+	f.withCluster(eu).runMirrorOnce("--schema", "eu")
 	f.wantRows("SELECT o.reference_id, email FROM eu.people, eu.organizations o", "customer-7 ada@acme.example")
 
 	f.wantMirrorError("has moved to https://eu.example.com", "--of", "acme", "--schema", "acme")
 	f.wantRows("SELECT count(*) FROM acme.people", "0")
 	f.withCluster(eu).wantMirrorError("is a copy of organization", "--of", "acme", "--schema", "acme")
 	f.mustQuery("DELETE FROM acme.mirror")
-	f.withCluster(eu).catchUp("--of", "acme", "--schema", "acme")
+	f.withCluster(eu).runMirrorOnce("--of", "acme", "--schema", "acme")
 	f.wantRows("SELECT email FROM acme.people", "ada@acme.example")
 }
 
@@ -333,7 +333,7 @@ func testMirrorErrors(f *mirrorFixture) {
 	copier := to("\ufeff" + f.server.URL("copier:se%2Fcret", f.database))
 	f.wantMirrorError("permission denied", copier...)
 	f.mustQuery("CREATE SCHEMA domicile AUTHORIZATION copier")
-	f.catchUp(copier...)
+	f.runMirrorOnce(copier...)
 
 	f.withCluster(newOtherCluster(f.t, 1)).wantMirrorError("is a copy of region us")
 	f.withCluster(newOtherCluster(f.t, 0)).wantMirrorError("the current source is region us (cluster cluster-2)")
@@ -365,7 +365,7 @@ func testMirrorErrors(f *mirrorFixture) {
 // PostgreSQL rejects NUL bytes in text values, and long values in most indexes.
 func testMirrorUnusualStrings(f *mirrorFixture) {
 	titles := f.withKey("--attribute", "title")
-	titles.catchUp()
+	titles.runMirrorOnce()
 	var long strings.Builder
 	for i := range 400 {
 		fmt.Fprint(&long, i*i*7919)
@@ -382,7 +382,7 @@ func testMirrorUnusualStrings(f *mirrorFixture) {
 	f.createGroup("acme", odd)
 	const texts = "SELECT display_name, name, attributes->>'title' FROM domicile.people, domicile.teams"
 	stored := strings.ReplaceAll(odd, "\x00", "\uFFFD")
-	titles.catchUpFromEvents()
+	titles.runMirrorOnceWithoutSnapshot()
 	f.wantRows(texts, stored+" "+stored+" a\uFFFDb \\u0000")
 	titles.wantMatchesRegion()
 }
@@ -390,10 +390,10 @@ func testMirrorUnusualStrings(f *mirrorFixture) {
 func testMirrorStatus(f *mirrorFixture) {
 	status := []string{"mirror", "status", "--to-file", f.urlFile, "--max-behind", "10m"}
 	f.expectError(1, "does not contain a snapshot", status...)
-	f.catchUp()
+	f.runMirrorOnce()
 	f.mustQuery("UPDATE domicile.mirror SET as_of = now() - interval '1 hour'")
 	f.expectError(1, "may be up to 1h0m", status...)
-	f.catchUpFromEvents() // there are no new events
+	f.runMirrorOnceWithoutSnapshot() // there are no new events
 	var state mirror.State
 	if f.runJSON(&state, status...); state.Region != "us" || state.Position == "" || state.Behind > 600 {
 		f.t.Errorf("the status is %+v", state)
@@ -413,7 +413,7 @@ func testMirrorDocs(f *mirrorFixture) {
 	f.setReferenceID("ada", "42")
 	f.run("team", "create", "acme", "--name", "Payments")
 	f.run("team", "add", "acme", "Payments", "ada")
-	f.catchUp()
+	f.runMirrorOnce()
 	f.mustQuery("CREATE TABLE users (id bigint, customer_id text); INSERT INTO users VALUES (42, 'customer-7'), (43, 'customer-7')")
 	_, query, _ := strings.Cut(string(page), "```sql\n")
 	query, _, _ = strings.Cut(query, "```")

@@ -18,7 +18,7 @@ import (
 // where no single machine can reach both clusters.
 func newMoveCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	res := resource[api.MoveStatus]{target: t, table: moveTable}
+	res := resource[api.MoveStatus]{target: t, table: newMoveStatusTable}
 	return newCommandGroup("move", "Move an organization to another cluster step by step; org move runs all steps for you", t,
 		newShowCommand(res, "get", do.GetMove, "Show the status of a move and the tasks to complete afterwards"),
 		newMoveDestinationCommand(t),
@@ -72,25 +72,25 @@ func readMoveFile[T any](cmd *cobra.Command, file string) (*T, error) {
 	return value, nil
 }
 
-func moveTable(move *api.MoveStatus) table {
+func newMoveStatusTable(move *api.MoveStatus) table {
 	rows := [][]string{{"state", move.State}}
 	if other := move.Other; other != nil {
 		rows = append(rows, []string{"since", formatTimeOrNever(move.Modified)}, []string{
 			"other cluster", other.Region + "/" + other.Cluster + " at " + other.URL,
 		})
 	}
-	return tableWithTasks(rows, move.Tasks)
+	return newTableWithTasks(rows, move.Tasks)
 }
 
 func (t *target) printArrival(cmd *cobra.Command, a *api.Arrival) error {
 	rows := [][]string{{"outcome", a.Outcome}, {"id", a.ID}, {"slug", a.Slug}, {"users", fmt.Sprint(a.Users)}}
-	return t.print(cmd.OutOrStdout(), a, tableWithTasks(rows, a.Tasks))
+	return t.print(cmd.OutOrStdout(), a, newTableWithTasks(rows, a.Tasks))
 }
 
-func tableWithTasks(rows [][]string, tasks []api.MoveTask) table {
+func newTableWithTasks(rows [][]string, tasks []api.MoveTask) table {
 	for _, task := range tasks {
-		when := map[bool]string{true: "before the move: ", false: "to do: "}[task.Before]
-		rows = append(rows, []string{when + task.Who, task.What + " " + task.Value})
+		when := map[bool]string{true: "before the move: ", false: "to do: "}[task.BeforeMove]
+		rows = append(rows, []string{when + task.Assignee, task.Description + " " + task.Value})
 	}
 	return table{rows: rows}
 }
@@ -136,7 +136,7 @@ func newMoveArchiveCommand(t *target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		c, organization, err := t.organization(cmd, args[0])
+		c, organization, err := t.clientForOrganization(cmd, args[0])
 		if err != nil {
 			return err
 		}

@@ -11,7 +11,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestMove_withinRegionIdentifiesCluster(t *testing.T) {
+func TestMove_reportsMoveToAnotherClusterInSameRegion(t *testing.T) {
 	one, _ := newShellWithCustomer(t)
 	two := newShell(t, func(p *services.Parts) {
 		p.Region.URL = "https://us2.example.com"

@@ -45,7 +45,7 @@ func newOrgCreateCommand(res resource[api.Organization]) *cobra.Command {
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.OrganizationFields]())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		body, err := fields.body(cmd)
+		body, err := fields.buildBody(cmd)
 		if err != nil {
 			return err
 		}
@@ -66,7 +66,7 @@ func newOrgUpdateCommand(res resource[api.Organization]) *cobra.Command {
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.OrganizationFields]())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		body, err := fields.body(cmd)
+		body, err := fields.buildBody(cmd)
 		if err != nil {
 			return err
 		}

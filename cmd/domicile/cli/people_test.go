@@ -59,7 +59,7 @@ func TestUserLookup_rejectsAmbiguousEmail(t *testing.T) {
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	ids := make(map[string]string)
 	for _, name := range []string{"anna", "bert"} {
-		ids[name] = s.provision("acme", name, "team@acme.example")
+		ids[name] = s.provisionUser("acme", name, "team@acme.example")
 	}
 	out, stderr, code := s.runRaw("", "user", "delete", "acme", "team@acme.example", "--url", s.url, "--token-file",
 		s.tokenFile)
@@ -122,17 +122,17 @@ func TestArguments_acceptIDWithLeadingHyphen(t *testing.T) {
 	s.expectError(1, "credentials", "credentials", "delete", "acme", old)
 }
 
-// provision creates a user through SCIM and returns the user ID.
-func (s *shell) provision(organization, name, address string) string {
+// provisionUser creates a user through SCIM and returns the user ID.
+func (s *shell) provisionUser(organization, name, address string) string {
 	s.t.Helper()
-	return s.scimRequester(organization)(http.MethodPost, "/Users",
+	return s.newSCIMRequester(organization)(http.MethodPost, "/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+
 			`","emails":[{"value":"`+address+`","primary":true}]}`)["id"].(string)
 }
 
-// scimRequester returns a function that sends a SCIM request for the organization and returns the decoded response. The
+// newSCIMRequester returns a function that sends a SCIM request for the organization and returns the decoded response. The
 // function fails the test if the request fails.
-func (s *shell) scimRequester(organization string) func(method, path, body string) map[string]any {
+func (s *shell) newSCIMRequester(organization string) func(method, path, body string) map[string]any {
 	s.t.Helper()
 	var org struct{ ID string }
 	s.runJSON(&org, "org", "get", organization)

@@ -13,7 +13,7 @@ func newProviderCommand() *cobra.Command {
 	t := new(target)
 	res := resource[api.Provider]{
 		target: t, columns: "ISSUER issuer, CONNECTIONS connection_count, DISCOVERY fetched_at, KEYS keys_fetched_at, LAST MOVE", emptyText: "No identity providers.",
-		computed: map[string]func(*api.Provider) string{"LAST MOVE": formatLastEndpointMove}, extraRows: providerRows,
+		computed: map[string]func(*api.Provider) string{"LAST MOVE": formatLastEndpointChange}, extraRows: providerRows,
 	}
 	return newCommandGroup("provider", "Inspect the region's identity providers and their endpoint changes", t,
 		newListCommand(res, "list", api.Do.ListProviders, "List identity providers"), newProviderShowCommand(res))
@@ -47,18 +47,18 @@ func providerRows(p *api.Provider) [][]string {
 		rows = append(rows, []string{"connection", c.ID + " of " + c.Organization + ", " + state})
 	}
 	for i := range p.Moves {
-		rows = append(rows, []string{"moved", formatEndpointMove(&p.Moves[i])})
+		rows = append(rows, []string{"moved", formatEndpointChange(&p.Moves[i])})
 	}
 	return rows
 }
 
-func formatLastEndpointMove(p *api.Provider) string {
+func formatLastEndpointChange(p *api.Provider) string {
 	if len(p.Moves) == 0 {
 		return "-"
 	}
-	return formatEndpointMove(&p.Moves[0])
+	return formatEndpointChange(&p.Moves[0])
 }
 
-func formatEndpointMove(m *api.Move) string {
+func formatEndpointChange(m *api.Move) string {
 	return fmt.Sprintf("%s  %s: %s to %s", formatTime(m.At), m.Endpoint, orDash(m.From), orDash(m.To))
 }

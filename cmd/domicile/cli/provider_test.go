@@ -11,7 +11,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestProvider(t *testing.T) {
+func TestProviderCommand(t *testing.T) {
 	s, issuer := newShell(t), admintest.NewIssuer(t)
 	if out := s.run("provider", "list"); out != "No identity providers.\n" {
 		t.Fatalf("an empty list is %q", out)
@@ -25,7 +25,7 @@ func TestProvider(t *testing.T) {
 		{Document: directory.ProviderKeys, Text: "{}", Fetched: directory.Time(fetched.UnixMicro())},
 		{
 			Document: directory.ProviderMetadata, Text: "{}", Fetched: directory.Time(fetched.UnixMicro()),
-			Moves: []directory.ProviderMove{{Endpoint: "jwks_uri", From: "one.example", To: "two.example"}},
+			Moves: []directory.EndpointMove{{Endpoint: "jwks_uri", From: "one.example", To: "two.example"}},
 		},
 	} {
 		put.Issuer = issuer.URL
@@ -53,7 +53,7 @@ func TestProvider(t *testing.T) {
 	s.expectError(2, "usage", "provider", "show")
 }
 
-func TestConnection_algorithm(t *testing.T) {
+func TestConnectionAlgorithmCommand(t *testing.T) {
 	s, issuer := newShell(t), admintest.NewIssuer(t)
 	s.run("org", "create", "acme")
 	var created api.Connection

@@ -11,7 +11,7 @@ import (
 	"domicile/internal/seal"
 )
 
-func TestSettings(t *testing.T) {
+func TestSettingsCommand(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	out := collapseSpaces(s.run("settings", "set", "--plan", "basic=sign-in", "--plan", "business=sign-in+scim",
@@ -47,7 +47,7 @@ func TestSettings(t *testing.T) {
 	}
 }
 
-func TestOrg_provisioning(t *testing.T) {
+func TestOrg_configuresSCIMProvisioning(t *testing.T) {
 	s := newShell(t)
 	var org api.Organization
 	s.runJSON(&org, "org", "create", "acme", "--scim", "off", "--scim-principal", "Okta", "--scim-token-mode", "single",
@@ -70,12 +70,12 @@ func TestOrg_provisioning(t *testing.T) {
 	var first, second api.CreatedScimToken
 	s.runJSON(&first, "token", "create", "acme")
 	s.runJSON(&second, "token", "create", "acme")
-	if len(second.Voided) != 1 || second.Voided[0] != first.ID {
-		t.Fatalf("voided %v", second.Voided)
+	if len(second.Revoked) != 1 || second.Revoked[0] != first.ID {
+		t.Fatalf("voided %v", second.Revoked)
 	}
 }
 
-func TestScimClient(t *testing.T) {
+func TestSCIMClientCommand(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	if out := s.run("scim-client", "list", "acme"); out != "No SCIM clients.\n" {
@@ -98,7 +98,7 @@ func TestScimClient(t *testing.T) {
 	s.expectError(1, `OAuth client "`+created.ID+`" not found`, "scim-client", "delete", "acme", created.ID)
 }
 
-func TestSchema(t *testing.T) {
+func TestSchemaCommand(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	const urn = "urn:example:scim:schemas:Badge:1.0:User"
@@ -119,7 +119,7 @@ func TestSchema(t *testing.T) {
 	s.expectError(1, `schema "`+urn+`" not found`, "schema", "get", "acme", urn)
 }
 
-func TestUser(t *testing.T) {
+func TestUserCommand(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	var ann api.UserWithGroups
@@ -172,7 +172,7 @@ func TestUserInvite_addsUserToTeams(t *testing.T) {
 	s.expectError(2, "requires --team", "user", "invite", "acme", "eve@acme.example", "--team-role", "member")
 }
 
-func TestSyncLog(t *testing.T) {
+func TestSyncLogCommand(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("user", "invite", "acme", "ann@acme.example")

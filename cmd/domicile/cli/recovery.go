@@ -24,31 +24,31 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 			if fields, ok := in.(map[string]any); ok {
 				maps.Copy(body, fields)
 			}
-			plan, err := sendRecovery(t, cmd, api.Do.PreviewRecovery, args, body)
+			plan, err := sendRestoreRequest(t, cmd, api.Do.PreviewRecovery, args, body)
 			if err != nil {
 				return err
 			}
 			if dryRun {
-				return t.printRecovery(cmd, &plan, "possible")
+				return t.printRestoreSteps(cmd, &plan, "possible")
 			}
-			if err := confirmRecovery(cmd, t, &plan, yes); err != nil {
+			if err := confirmRestorePlan(cmd, t, &plan, yes); err != nil {
 				return err
 			}
 			body["backup"] = plan.Backup.Name // use the backup's name, because the same time might now select a different backup
 			for total := (api.Recovered{}); ; {
-				result, err := sendRecovery(t, cmd, o, args, body)
+				result, err := sendRestoreRequest(t, cmd, o, args, body)
 				if err != nil {
 					return err
 				}
-				next := mergeRecovery(total, result)
-				if next.Undo != total.Undo || next.Undo != "" && len(next.UndoAlso) > len(total.UndoAlso) {
+				next := mergeRestoreResults(total, result)
+				if next.UndoBackup != total.UndoBackup || next.UndoBackup != "" && len(next.UndoAlso) > len(total.UndoAlso) {
 					body["without_undo"] = true
-					cmd.PrintErrf("To undo this restore, run: %s\n", undoCommand(args[0], &next))
+					cmd.PrintErrf("To undo this restore, run: %s\n", formatUndoCommand(args[0], &next))
 				}
-				if total = next; total.Left == 0 {
-					return errors.Join(t.printRecovery(cmd, &total, "done"), checkRecoveryComplete(&total))
+				if total = next; total.Remaining == 0 {
+					return errors.Join(t.printRestoreSteps(cmd, &total, "done"), checkRestoreComplete(&total))
 				}
-				cmd.PrintErrf("%d steps done, %d left\n", total.Done, total.Left)
+				cmd.PrintErrf("%d steps done, %d left\n", total.Applied, total.Remaining)
 			}
 		})
 	cmd.Long = "Restores what was manually deleted or changed since the backup, including invited users, teams, group mappings, roles\nand connections. Changes made by the identity provider are kept. Anything that was revoked, replaced, disabled or\nwithheld is not restored, unless you pass its ID with --also. A preview is shown first.\nA deleted organization, specified by slug or ID, is first restored to its state at the time of deletion.\nIf the command is interrupted, run it again to apply the remaining steps."
@@ -60,10 +60,10 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// mergeRecovery adds the result of one restore request to the running total. Every response repeats the steps that
+// mergeRestoreResults adds the result of one restore request to the running total. Every response repeats the steps that
 // cannot be applied, so earlier copies of those steps are dropped. The exception is steps about names that a deleted
 // organization could not reclaim. Those are reported only once, so they are kept.
-func mergeRecovery(total, result api.Recovered) api.Recovered {
+func mergeRestoreResults(total, result api.Recovered) api.Recovered {
 	earlier := slices.DeleteFunc(total.Steps, func(s api.RecoveryStep) bool {
 		return s.Outcome != "done" && (s.Part != "settings" || s.Change != "returns")
 	})
@@ -74,16 +74,16 @@ func mergeRecovery(total, result api.Recovered) api.Recovered {
 	// Drop the steps for --also IDs that an earlier request already handled.
 	later := slices.DeleteFunc(result.Steps, func(s api.RecoveryStep) bool { return s.Part == "" && seen[s.ID] })
 	result.Steps = append(earlier, later...)
-	result.Done = total.Done + result.Done
+	result.Applied = total.Applied + result.Applied
 	result.Gain = total.Gain + result.Gain
 	result.Lose = total.Lose + result.Lose
-	result.Undo, result.Doubts = cmp.Or(total.Undo, result.Undo), append(total.Doubts, result.Doubts...)
+	result.UndoBackup, result.Doubts = cmp.Or(total.UndoBackup, result.UndoBackup), append(total.Doubts, result.Doubts...)
 	result.UndoAlso = slices.Compact(slices.Sorted(slices.Values(slices.Concat(total.UndoAlso, result.UndoAlso))))
 	return result
 }
 
-func undoCommand(organization string, r *api.Recovered) string {
-	args := []string{"domicile org restore", organization, "--from", r.Undo, "--exactly"}
+func formatUndoCommand(organization string, r *api.Recovered) string {
+	args := []string{"domicile org restore", organization, "--from", r.UndoBackup, "--exactly"}
 	for _, id := range r.UndoAlso {
 		args = append(args, "--also", id)
 	}
@@ -101,8 +101,8 @@ func (c *client) enableBackupRetries() {
 	c.maxRetryAfter = api.BackupLocationRetry
 }
 
-// sendRecovery sends a single request to restore an organization or to preview the restore.
-func sendRecovery(
+// sendRestoreRequest sends a single request to restore an organization or to preview the restore.
+func sendRestoreRequest(
 	t *target, cmd *cobra.Command, o api.Operation[api.Recovery, api.Recovered], args []string, in any,
 ) (result api.Recovered, err error) {
 	c, path, err := t.resolvePath(cmd, o.Spec, args)
@@ -119,23 +119,23 @@ func sendRecovery(
 	return result, err
 }
 
-// confirmRecovery prints the plan and asks for confirmation, unless --yes was given.
-func confirmRecovery(cmd *cobra.Command, t *target, plan *api.Recovered, yes bool) error {
+// confirmRestorePlan prints the plan and asks for confirmation, unless --yes was given.
+func confirmRestorePlan(cmd *cobra.Command, t *target, plan *api.Recovered, yes bool) error {
 	switch {
 	case yes:
 		return nil
 	case !isInteractive(cmd):
 		return Usagef("preview with --dry-run, then add --yes to confirm")
 	}
-	if err := t.printRecovery(cmd, plan, "possible"); err != nil {
+	if err := t.printRestoreSteps(cmd, plan, "possible"); err != nil {
 		return err
 	}
-	return promptYesNo(cmd, fmt.Sprintf("Apply these %d steps?", plan.Done+plan.Left))
+	return promptYesNo(cmd, fmt.Sprintf("Apply these %d steps?", plan.Applied+plan.Remaining))
 }
 
-// printRecovery prints the steps of a restore and the number of users who gain or lose access.
-func (t *target) printRecovery(cmd *cobra.Command, r *api.Recovered, doneLabel string) error {
-	if err := t.print(cmd.OutOrStdout(), r, recoveryTable(r, doneLabel)); err != nil {
+// printRestoreSteps prints the steps of a restore and the number of users who gain or lose access.
+func (t *target) printRestoreSteps(cmd *cobra.Command, r *api.Recovered, doneLabel string) error {
+	if err := t.print(cmd.OutOrStdout(), r, newRestoreStepsTable(r, doneLabel)); err != nil {
 		return err
 	}
 	cmd.PrintErrf("Backup: %s. Users who gain access: %d. Users who lose access: %d.\n", r.Backup.Name, r.Gain, r.Lose)
@@ -145,14 +145,14 @@ func (t *target) printRecovery(cmd *cobra.Command, r *api.Recovered, doneLabel s
 	for _, doubt := range r.Doubts {
 		cmd.PrintErrln("  - " + sanitize(doubt))
 	}
-	if r.Left > 0 {
-		cmd.PrintErrf("The preview is INCOMPLETE: it timed out with %d steps left to try. The counts do not include those steps. Use --only to preview one part at a time.\n", r.Left)
+	if r.Remaining > 0 {
+		cmd.PrintErrf("The preview is INCOMPLETE: it timed out with %d steps left to try. The counts do not include those steps. Use --only to preview one part at a time.\n", r.Remaining)
 	}
 	return nil
 }
 
-// checkRecoveryComplete returns an error if any step of the restore was rejected.
-func checkRecoveryComplete(r *api.Recovered) error {
+// checkRestoreComplete returns an error if any step of the restore was rejected.
+func checkRestoreComplete(r *api.Recovered) error {
 	rejected := 0
 	for _, step := range r.Steps {
 		if step.Outcome == "refused" {
@@ -165,9 +165,9 @@ func checkRecoveryComplete(r *api.Recovered) error {
 	return fmt.Errorf("steps rejected: %d; see above for details", rejected)
 }
 
-// recoveryTable returns a table with one row for each field that a step changes. doneLabel is the outcome shown for
+// newRestoreStepsTable returns a table with one row for each field that a step changes. doneLabel is the outcome shown for
 // steps that were applied, or that would be applied in a preview.
-func recoveryTable(r *api.Recovered, doneLabel string) table {
+func newRestoreStepsTable(r *api.Recovered, doneLabel string) table {
 	tbl := table{
 		headers:   []string{"PART", "CHANGE", "NAME", "ID", "OUTCOME", "FIELD", "CURRENT", "NEW"},
 		emptyText: "Nothing to restore: the organization is not missing anything from the backup.",
@@ -175,10 +175,10 @@ func recoveryTable(r *api.Recovered, doneLabel string) table {
 	outcomes := map[string]string{"done": doneLabel, "chosen": "only with --also", "untried": "not tried"}
 	for _, step := range r.Steps {
 		outcome := cmp.Or(outcomes[step.Outcome], step.Outcome)
-		if step.Widens {
+		if step.WidensAccess {
 			outcome += ", WIDENS ACCESS"
 		}
-		row := []string{step.Part, step.Change, step.Name, step.ID, strings.TrimSuffix(outcome+": "+step.Why, ": ")}
+		row := []string{step.Part, step.Change, step.Name, step.ID, strings.TrimSuffix(outcome+": "+step.Reason, ": ")}
 		if len(step.Fields) == 0 {
 			tbl.rows = append(tbl.rows, append(row, "", "", ""))
 		}

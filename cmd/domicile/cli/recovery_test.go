@@ -74,8 +74,8 @@ func TestOrgRestore_reportsIncompletePreview(t *testing.T) {
 	cmd := newOrgRestoreCommand(new(target))
 	cmd.SetOut(&out)
 	cmd.SetErr(&out)
-	preview := api.Recovered{Left: 1, Steps: []api.RecoveryStep{{Part: "teams", Outcome: "untried"}}}
-	if err := new(target).printRecovery(cmd, &preview, "possible"); err != nil ||
+	preview := api.Recovered{Remaining: 1, Steps: []api.RecoveryStep{{Part: "teams", Outcome: "untried"}}}
+	if err := new(target).printRestoreSteps(cmd, &preview, "possible"); err != nil ||
 		!strings.Contains(out.String(), "INCOMPLETE") {
 		t.Errorf("%s, %v", out.String(), err)
 	}

@@ -16,7 +16,7 @@ func newSetReferenceCommand(t *target, kind, example string) *cobra.Command {
 		Short:   "Set the reference ID of a " + kind + " (its ID in your own database); an empty value removes it",
 		Example: "domicile " + kind + " set-reference-id acme " + example + " 4711",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, path, err := t.organization(cmd, args[0])
+			c, path, err := t.clientForOrganization(cmd, args[0])
 			if err != nil {
 				return err
 			}

@@ -7,7 +7,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestReferenceID(t *testing.T) {
+func TestSetReferenceIDCommand(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--reference-id", "17", "--withhold", "manager, title")
 	s.run("org", "create", "other")

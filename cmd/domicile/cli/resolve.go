@@ -29,10 +29,10 @@ func (t *target) resolvePath(cmd *cobra.Command, o api.Spec, args []string) (c *
 	path = api.Base
 	switch {
 	case inOrganization && len(args) > 0:
-		c, path, err = t.organization(cmd, args[0])
+		c, path, err = t.clientForOrganization(cmd, args[0])
 		args = args[1:]
 	case t.owner != "":
-		c, path, err = t.organization(cmd, t.owner)
+		c, path, err = t.clientForOrganization(cmd, t.owner)
 	default:
 		c, err = t.client()
 	}

@@ -15,7 +15,7 @@ import (
 type resource[T any] struct {
 	// A named field, because embedding would make the compiler generate method wrappers for every T.
 	target    *target
-	columns   string                     // columns of the list view, in the format of listTable
+	columns   string                     // columns of the list view, in the format of newListTable
 	emptyText string                     // printed for an empty list
 	computed  map[string]func(*T) string // computed columns, by header
 	firstRows string                     // labels of the rows that come first in the detail view
@@ -36,7 +36,7 @@ func newOperationCommand(
 	}
 	fields := addFieldFlags(cmd, o.In)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		in, err := fields.request(cmd, o)
+		in, err := fields.buildRequest(cmd, o)
 		if err != nil {
 			return err
 		}
@@ -101,7 +101,7 @@ func (res *resource[T]) print(cmd *cobra.Command, item *T) error {
 	if res.table != nil {
 		return res.target.print(cmd.OutOrStdout(), item, res.table(item))
 	}
-	t := detailTable(item)
+	t := newDetailTable(item)
 	if res.extraRows != nil {
 		t.rows = append(t.rows, res.extraRows(item)...)
 	}
@@ -119,7 +119,7 @@ func (res *resource[T]) list(cmd *cobra.Command, o api.Spec, args []string, quer
 	if err != nil {
 		return err
 	}
-	return res.target.print(cmd.OutOrStdout(), all, listTable(all, res.columns, res.computed, res.emptyText))
+	return res.target.print(cmd.OutOrStdout(), all, newListTable(all, res.columns, res.computed, res.emptyText))
 }
 
 // listFieldName returns the JSON name of the first slice field in a list response. That field holds the items.

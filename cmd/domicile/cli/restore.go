@@ -45,13 +45,13 @@ func newRestoreCommand() *cobra.Command {
 				},
 			}
 			if data != "" {
-				report, err := restoreData(cmd, cfg, data, yes)
+				report, err := restoreFromDataDir(cmd, cfg, data, yes)
 				if err != nil {
 					return err
 				}
 				return out.print(cmd.OutOrStdout(), report, table{rows: append(report.rows(), next...)})
 			}
-			restore := restoreFile
+			restore := restoreFromFile
 			if from != "" {
 				restore = restoreFromLocation
 			}
@@ -74,7 +74,7 @@ func newRestoreCommand() *cobra.Command {
 	return cmd
 }
 
-func restoreFile(cmd *cobra.Command, cfg config.Config, path string) (backupReport, error) {
+func restoreFromFile(cmd *cobra.Command, cfg config.Config, path string) (backupReport, error) {
 	if backup.IsCopy(path) { // A region restored from this copy would lack all other organizations, keys and settings.
 		return backupReport{}, fmt.Errorf("%s is a copy of one deleted organization, not a backup of the region; use domicile org restore", path)
 	}
@@ -117,9 +117,9 @@ func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string)
 	return report, err
 }
 
-// restoreData restores the region from a node's data directory. It first prints what the directory contains and what
+// restoreFromDataDir restores the region from a node's data directory. It first prints what the directory contains and what
 // may be lost, and asks for confirmation.
-func restoreData(cmd *cobra.Command, cfg config.Config, dir string, yes bool) (ledgerReport, error) {
+func restoreFromDataDir(cmd *cobra.Command, cfg config.Config, dir string, yes bool) (ledgerReport, error) {
 	confirmRestore := func(found storage.BackupSummary) error {
 		fmt.Fprintf(cmd.ErrOrStderr(),
 			"%s contains the data of region %s up to change %d at %s: %d organizations, %d users.\nAny later change that the region acknowledged but this node did not receive is LOST. Changes that were in progress\nmay be included even though they were never acknowledged.\nThe other nodes must never start with their old data again. Empty their data directories before you start them.\n",
@@ -132,7 +132,7 @@ func restoreData(cmd *cobra.Command, cfg config.Config, dir string, yes bool) (l
 		}
 		return promptYesNo(cmd, "Restore the region from this data?")
 	}
-	summary, err := node.RestoreData(cmd.Context(), cfg, dir, confirmRestore, newWarningLogger(cmd.ErrOrStderr()))
+	summary, err := node.RestoreFromDataDir(cmd.Context(), cfg, dir, confirmRestore, newWarningLogger(cmd.ErrOrStderr()))
 	return newLedgerReport(summary), err
 }
 

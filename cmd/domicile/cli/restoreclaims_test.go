@@ -35,7 +35,7 @@ func (n *stoppedNode) wantNoData() {
 	}
 }
 
-func TestRestore_failsForEverySourceWhileAnotherClaimExists(t *testing.T) {
+func TestRestore_failsWhileAnotherVolumeClaimExists(t *testing.T) {
 	const wantErr = `nothing was restored.*claims \(data-us-3\)`
 	restore := newGuardedRestore(t, func(claim string) int {
 		if claim == "data-us-3" {
@@ -45,20 +45,20 @@ func TestRestore_failsForEverySourceWhileAnotherClaimExists(t *testing.T) {
 	})
 	n := newStoppedNode(t)
 	n.writeBackup(guardedBackup, 1)
-	n.expect(1, wantErr, restore("--from", "latest")...)
-	n.expect(1, wantErr, restore("--backup", n.path(guardedBackup))...)
+	n.expectResult(1, wantErr, restore("--from", "latest")...)
+	n.expectResult(1, wantErr, restore("--backup", n.path(guardedBackup))...)
 	n.wantNoData()
 
-	n.expect(0, "seq", "restore", "--from", "latest")
+	n.expectResult(0, "seq", "restore", "--from", "latest")
 	before, err := os.ReadFile(n.path("data/node.json"))
 	n.must(err)
-	n.expect(1, wantErr, restore("--from-data", n.path("data"), "--yes")...)
+	n.expectResult(1, wantErr, restore("--from-data", n.path("data"), "--yes")...)
 	if after, err := os.ReadFile(n.path("data/node.json")); err != nil || string(after) != string(before) {
 		t.Errorf("the surviving node's data was modified in place: %v", err)
 	}
 
 	n.must(os.Rename(n.path("data"), n.path("survivor")))
-	n.expect(1, wantErr, restore("--from-data", n.path("survivor"), "--yes")...)
+	n.expectResult(1, wantErr, restore("--from-data", n.path("survivor"), "--yes")...)
 	n.wantNoData()
 }
 
@@ -66,10 +66,10 @@ func TestRestore_failsIfClaimsCannotBeChecked(t *testing.T) {
 	restore := newGuardedRestore(t, func(string) int { return http.StatusForbidden })
 	n := newStoppedNode(t)
 	n.writeBackup(guardedBackup, 1)
-	n.expect(1, "data-us-2 could not be checked.*403", restore("--from", "latest", "--claims-timeout", "2s")...)
-	n.expect(2, "not a valid volume claim name", restore("--from", "latest", "--unless-claims", "pvc/data-us-4")...)
+	n.expectResult(1, "data-us-2 could not be checked.*403", restore("--from", "latest", "--claims-timeout", "2s")...)
+	n.expectResult(2, "not a valid volume claim name", restore("--from", "latest", "--unless-claims", "pvc/data-us-4")...)
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
-	n.expect(2, "only in a Kubernetes pod", restore("--from", "latest")...)
+	n.expectResult(2, "only in a Kubernetes pod", restore("--from", "latest")...)
 	n.wantNoData()
 }
 
@@ -83,5 +83,5 @@ func TestRestore_waitsForPermissionToCheckTheClaims(t *testing.T) {
 	})
 	n := newStoppedNode(t)
 	n.writeBackup(guardedBackup, 1)
-	n.expect(0, "^file +"+guardedBackup, restore("--from", "latest")...)
+	n.expectResult(0, "^file +"+guardedBackup, restore("--from", "latest")...)
 }

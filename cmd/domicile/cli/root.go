@@ -15,7 +15,7 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 		newSettingsCommand(),
 		newTokenCommand(),
 		newKeyCommand(), newSetupLinkCommand(), newConsoleCommand(),
-		newScimClientCommand(),
+		newSCIMClientCommand(),
 		newSchemaCommand(), newBrandCommand(),
 		newUserCommand(),
 		newSyncLogCommand(),

@@ -28,7 +28,7 @@ func newSchemaPutCommand(t *target) *cobra.Command {
 		Use: "put ORGANIZATION FILE", Short: "Create or extend an extension schema", Args: ValidateArgs(cobra.ExactArgs(2)),
 		Long: "Reads a schema in the format of RFC 7643 section 7 from a file, or from standard input if FILE is -. You can add\nattributes to an existing schema. You cannot remove attributes, because users or groups may have values for them.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			document, err := readDocument(args[1], cmd.InOrStdin())
+			document, err := readJSONObject(args[1], cmd.InOrStdin())
 			if err != nil {
 				return err
 			}
@@ -47,8 +47,8 @@ func newSchemaPutCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// readDocument reads a JSON object from a file, or from standard input for "-".
-func readDocument(file string, stdin io.Reader) (map[string]any, error) {
+// readJSONObject reads a JSON object from a file, or from standard input for "-".
+func readJSONObject(file string, stdin io.Reader) (map[string]any, error) {
 	raw, err := textfile.ReadFileOrStdin(file, stdin)
 	if err != nil {
 		return nil, err // err already includes the file name

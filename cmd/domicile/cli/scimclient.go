@@ -6,7 +6,7 @@ import (
 	"domicile/internal/api"
 )
 
-func newScimClientCommand() *cobra.Command {
+func newSCIMClientCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	res := resource[api.CreatedScimClient]{
 		target:    t,

@@ -77,7 +77,7 @@ func newSettingsSetCommand(res resource[api.Settings]) *cobra.Command {
 	var plans []string
 	cmd.Flags().StringSliceVar(&plans, "plan", nil, "a plan and its features, as `NAME=sign-in+scim`"+repeatableUsage)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		body, err := fields.body(cmd)
+		body, err := fields.buildBody(cmd)
 		if err != nil {
 			return err
 		}

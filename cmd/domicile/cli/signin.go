@@ -78,7 +78,7 @@ func newSessionEndCommand(t *target) *cobra.Command {
 func (t *target) endSession(cmd *cobra.Command, organization, name string) error {
 	_, err := callOperation(t, cmd, api.Do.EndSession, []string{organization, name}, nil)
 	if errorStatus(err) == http.StatusNotFound {
-		c, path, lookupErr := t.organization(cmd, organization)
+		c, path, lookupErr := t.clientForOrganization(cmd, organization)
 		if lookupErr != nil {
 			return lookupErr
 		}

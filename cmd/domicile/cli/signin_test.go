@@ -16,7 +16,7 @@ import (
 // collapseSpaces replaces each run of white space with a single space, and trims both ends.
 func collapseSpaces(out string) string { return strings.Join(strings.Fields(out), " ") }
 
-func TestConnectionRequest(t *testing.T) {
+func TestConnectionRequestCommand(t *testing.T) {
 	s, issuer := newShell(t), admintest.NewIssuer(t)
 	secret := writeFile(t, "secret", "canary-51c2\n")
 	s.run("org", "create", "acme", "--root-email", "root@acme.example")
@@ -120,7 +120,7 @@ func TestConnectionRequest(t *testing.T) {
 	}
 }
 
-func TestDomain(t *testing.T) {
+func TestDomainCommand(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	if out := s.run("domain", "list", "acme"); out != "No domains.\n" {
@@ -163,7 +163,7 @@ func TestDomain(t *testing.T) {
 	s.expectError(1, `domain "corp.example" not found`, "domain", "get", "acme", "corp.example")
 }
 
-func TestSessionAndLink(t *testing.T) {
+func TestSessionAndLinkCommands(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--session-lifetime", "1h", "--session-idle", "10m", "--require-sso", "--phone-may-change")
 	if out := s.run("org", "update", "acme", "--phone-must-confirm"); !strings.Contains(out, "sessions         1h0m0s\n") ||
@@ -187,7 +187,7 @@ func TestSessionAndLink(t *testing.T) {
 	s.expectError(2, "--limit", "audit", "list", "acme", "--limit", "-1")
 }
 
-func TestSignInLog(t *testing.T) {
+func TestSignInLogCommand(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	if out := s.run("sign-in", "list", "acme"); out != "No entries.\n" {

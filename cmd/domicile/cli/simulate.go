@@ -96,7 +96,7 @@ func (f *simulateFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := out.print(cmd.OutOrStdout(), report, reportTable(report)); err != nil {
+	if err := out.print(cmd.OutOrStdout(), report, newSimulationReportTable(report)); err != nil {
 		return err
 	}
 	if err := f.printVerdict(cmd.OutOrStdout(), report); err != nil {
@@ -181,7 +181,7 @@ func wrapText(text string, width int) []string {
 	return lines
 }
 
-func reportTable(r *simulate.Report) table {
+func newSimulationReportTable(r *simulate.Report) table {
 	countsByMethod := make(map[string][]string)
 	for _, c := range r.Counts {
 		status := strconv.Itoa(c.Status)

@@ -32,9 +32,9 @@ func (s *statefulSet) dataClaimPath(ordinal int) string {
 	return s.claimPath("data-" + s.nodeName(ordinal))
 }
 
-// replicas returns the StatefulSet's replica count, or 0 if the StatefulSet does not exist yet. The StatefulSet may be
+// fetchReplicaCount returns the StatefulSet's replica count, or 0 if the StatefulSet does not exist yet. The StatefulSet may be
 // missing because some tools run upgrade hooks during the first installation too.
-func (s *statefulSet) replicas(ctx context.Context) (int, error) {
+func (s *statefulSet) fetchReplicaCount(ctx context.Context) (int, error) {
 	var set struct{ Spec struct{ Replicas int } }
 	_, err := s.call(ctx, http.MethodGet, "/apis/apps/v1/namespaces/"+s.namespace+"/statefulsets/"+s.name, nil, &set)
 	return set.Spec.Replicas, err

@@ -21,7 +21,7 @@ func newResidencyCommand() *cobra.Command {
 		"Write a signed report of the region's nodes, volumes, backups, keys, outbound destinations and administrators")
 	verify := newVerifyCommand("Verify the signature of a residency report (no running region required)",
 		func(cmd *cobra.Command, ca, file string) error {
-			s, err := readStatement(cmd, "--ca", ca, file)
+			s, err := readSignedFile(cmd, "--ca", ca, file)
 			if err != nil {
 				return err
 			}
@@ -84,7 +84,7 @@ func newDownloadCommand(t *target, verb string, o api.Spec, short string) *cobra
 		if err != nil {
 			return err
 		}
-		body, err := c.open(cmd.Context(), path)
+		body, err := c.openStream(cmd.Context(), path)
 		if err != nil {
 			return err
 		}
@@ -110,9 +110,9 @@ func newVerifyCommand(short string, run func(cmd *cobra.Command, ca, file string
 	return cmd
 }
 
-// readStatement reads a file that a node has signed, and verifies it against the given CA file. Error messages refer to
+// readSignedFile reads a file that a node has signed, and verifies it against the given CA file. Error messages refer to
 // the CA file by the flag name in caFlag.
-func readStatement(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statement, err error) {
+func readSignedFile(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statement, err error) {
 	authorities, err := seal.LoadAuthorities(ca)
 	if err != nil {
 		return s, fmt.Errorf("read the CA certificate: %w", err)
@@ -156,7 +156,7 @@ func describeFirstChange(data []byte) string {
 }
 
 func readAuditLog(cmd *cobra.Command, caFlag, ca, file string) (seal.Statement, *auditfile.Log, error) {
-	s, err := readStatement(cmd, caFlag, ca, file)
+	s, err := readSignedFile(cmd, caFlag, ca, file)
 	if err != nil {
 		return s, nil, err
 	}

@@ -38,7 +38,7 @@ func newSyncLogTryCommand(res resource[api.ScimRehearsal]) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			req := api.ScimTrial{Method: strings.ToUpper(args[1]), Path: args[2]}
 			if file != "" {
-				document, err := readDocument(file, cmd.InOrStdin())
+				document, err := readJSONObject(file, cmd.InOrStdin())
 				if err != nil {
 					return err
 				}

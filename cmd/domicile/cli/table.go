@@ -12,17 +12,17 @@ import (
 	"domicile/internal/api"
 )
 
-// listTable formats a list as a table. The columns argument is a comma-separated list. Each entry is a header, followed
+// newListTable formats a list as a table. The columns argument is a comma-separated list. Each entry is a header, followed
 // by the JSON path of a field of T. If an entry has no path, its cells come from the computed map.
-func listTable[T any](rows []T, columns string, computed map[string]func(*T) string, emptyText string) table {
+func newListTable[T any](rows []T, columns string, computed map[string]func(*T) string, emptyText string) table {
 	compute := func(column string, row int) string { return computed[column](&rows[row]) }
-	return sliceTable(reflect.ValueOf(rows), columns, compute, emptyText)
+	return newSliceTable(reflect.ValueOf(rows), columns, compute, emptyText)
 }
 
-// sliceTable implements listTable. It is not generic, so it is compiled only once.
-func sliceTable(rows reflect.Value, columns string, compute func(column string, row int) string, emptyText string) table {
+// newSliceTable implements newListTable. It is not generic, so it is compiled only once.
+func newSliceTable(rows reflect.Value, columns string, compute func(column string, row int) string, emptyText string) table {
 	t := table{emptyText: emptyText}
-	fields := api.FieldsOf(rows.Type().Elem(), expandAll)
+	fields := api.FieldsOf(rows.Type().Elem(), alwaysExpand)
 	var formatters []func(row int) string
 	for column := range strings.SplitSeq(columns, ", ") {
 		parts := strings.Fields(column)
@@ -52,12 +52,12 @@ func sliceTable(rows reflect.Value, columns string, compute func(column string, 
 	return t
 }
 
-// detailTable formats one resource as a table, with a row for each field that has a value. A list of objects gets one
+// newDetailTable formats one resource as a table, with a row for each field that has a value. A list of objects gets one
 // row per item.
-func detailTable(v any) table {
+func newDetailTable(v any) table {
 	var t table
 	root := reflect.Indirect(reflect.ValueOf(v))
-	for _, field := range api.FieldsOf(root.Type(), expandUnlabeled) {
+	for _, field := range api.FieldsOf(root.Type(), expandIfUnlabeled) {
 		value := fieldValue(root, &field)
 		switch {
 		case fieldLabel(&field) == "-", !value.IsValid(), field.Optional && value.IsZero() && field.Tag.Get("label") == "":
@@ -145,7 +145,7 @@ func formatValue(v reflect.Value, f *api.Field) string {
 // only the label is shown.
 func formatStructFields(v reflect.Value) []string {
 	var parts []string
-	for _, field := range api.FieldsOf(v.Type(), expandAll) {
+	for _, field := range api.FieldsOf(v.Type(), alwaysExpand) {
 		value := fieldValue(v, &field)
 		switch {
 		case fieldLabel(&field) == "-", !value.IsValid(), value.IsZero():

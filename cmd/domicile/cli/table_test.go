@@ -9,7 +9,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestDetailTable_formatsValues(t *testing.T) {
+func TestNewDetailTable_formatsValues(t *testing.T) {
 	at := time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)
 	for name, test := range map[string]struct {
 		value any
@@ -38,7 +38,7 @@ func TestDetailTable_formatsValues(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var rows []string
-			for _, row := range detailTable(test.value).rows {
+			for _, row := range newDetailTable(test.value).rows {
 				rows = append(rows, strings.Join(row, ": "))
 			}
 			if !slices.Contains(rows, test.want) {
@@ -46,15 +46,15 @@ func TestDetailTable_formatsValues(t *testing.T) {
 			}
 		})
 	}
-	if rows := detailTable(api.UserWithGroups{}).rows; slices.ContainsFunc(rows, func(row []string) bool {
+	if rows := newDetailTable(api.UserWithGroups{}).rows; slices.ContainsFunc(rows, func(row []string) bool {
 		return row[0] == "deleted"
 	}) {
 		t.Errorf("unexpected deleted row: %q", rows)
 	}
 }
 
-func TestListTable_formatsLists(t *testing.T) {
-	got := listTable([]api.ScimClient{{}, {Tokens: make([]api.ScimToken, 2), RedirectURIs: []string{"a:", "b:"}}},
+func TestNewListTable_formatsLists(t *testing.T) {
+	got := newListTable([]api.ScimClient{{}, {Tokens: make([]api.ScimToken, 2), RedirectURIs: []string{"a:", "b:"}}},
 		"URIS redirect_uris, TOKENS tokens", nil, "").rows
 	if want := [][]string{{"-", "0"}, {"a:,b:", "2"}}; !slices.EqualFunc(got, want, slices.Equal) {
 		t.Errorf("the rows are %q", got)

@@ -25,7 +25,7 @@ func newTeamCommand() *cobra.Command {
 	members := resource[api.TeamMember]{
 		target: t, columns: "USER user_name, NAME display_name, ROLE role, WHY, ID id", emptyText: "This team has no members.",
 		computed: map[string]func(*api.TeamMember) string{
-			"WHY": func(m *api.TeamMember) string { return strings.Join(formatReasons(m.Why), "; ") },
+			"WHY": func(m *api.TeamMember) string { return strings.Join(formatReasons(m.Reasons), "; ") },
 		},
 	}
 	add := newShowCommand(accessResource(t), "add", do.PutTeamMember,

@@ -58,7 +58,7 @@ func newTransferCommand(t *target, run func(*orgTransfer, context.Context) error
 		if o.to, err = dst.client(); err != nil {
 			return fmt.Errorf("destination cluster: %w", err)
 		}
-		if o.from, o.id, err = t.organization(cmd, args[0]); err != nil {
+		if o.from, o.id, err = t.clientForOrganization(cmd, args[0]); err != nil {
 			return err
 		}
 		o.id = path.Base(o.id)
@@ -91,9 +91,9 @@ func (o *orgTransfer) move(ctx context.Context) error {
 	}
 	switch move.State {
 	case "left":
-		return o.print(o.cmd.OutOrStdout(), &move, moveTable(&move))
+		return o.print(o.cmd.OutOrStdout(), &move, newMoveStatusTable(&move))
 	case "requested":
-		return errors.Join(o.print(o.cmd.OutOrStdout(), &move, moveTable(&move)),
+		return errors.Join(o.print(o.cmd.OutOrStdout(), &move, newMoveStatusTable(&move)),
 			errors.New("the move is waiting for consent; ask an owner to give consent in the console under Hosting region, then run this command again"))
 	case "consented":
 		o.cmd.PrintErrln("Copying the organization while it stays in use")
@@ -107,7 +107,7 @@ func (o *orgTransfer) move(ctx context.Context) error {
 	}
 	o.cmd.PrintErrln("Blocking writes and copying the remaining changes")
 	start := time.Now()
-	arrival, err := o.switchOver(ctx)
+	arrival, err := o.freezeAndCutOver(ctx)
 	if err != nil {
 		return fmt.Errorf("%w\nThe organization may be frozen. Run this command again to resume the move. Or, if the organization is not in the destination cluster, unfreeze it with: domicile move unfreeze %s", err, o.id)
 	}
@@ -115,7 +115,7 @@ func (o *orgTransfer) move(ctx context.Context) error {
 	return o.printArrival(o.cmd, &arrival)
 }
 
-func (o *orgTransfer) switchOver(ctx context.Context) (api.Arrival, error) {
+func (o *orgTransfer) freezeAndCutOver(ctx context.Context) (api.Arrival, error) {
 	if _, err := callForOrganization(ctx, o.from, api.Do.FreezeMove, o.id, nil); err != nil {
 		return api.Arrival{}, err
 	}

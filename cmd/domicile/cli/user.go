@@ -60,7 +60,7 @@ func newUserInviteCommand(res resource[api.UserWithGroups]) *cobra.Command {
 	teams := cmd.Flags().StringArray("team", nil, "ID or name of a team to add the user to (repeatable)")
 	teamRole := cmd.Flags().String("team-role", "member", "role in these teams: member or administrator")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		body, err := fields.body(cmd)
+		body, err := fields.buildBody(cmd)
 		if err != nil {
 			return err
 		}
@@ -108,7 +108,7 @@ func newUserRenameCommand(t *target) *cobra.Command {
 		Use: "rename ORGANIZATION", Short: "Change all user names to the users' primary email addresses in one atomic step",
 		Args: ValidateArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			res := resource[api.UserRenamingResult]{target: t, table: renameTable}
+			res := resource[api.UserRenamingResult]{target: t, table: newRenameResultTable}
 			return res.show(cmd, api.Do.RenameUsers.Spec, args, api.UserRenaming{DryRun: dryRun})
 		},
 	}
@@ -116,8 +116,8 @@ func newUserRenameCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// renameTable returns a table of the planned or completed renames, and of any conflicts.
-func renameTable(r *api.UserRenamingResult) table {
+// newRenameResultTable returns a table of the planned or completed renames, and of any conflicts.
+func newRenameResultTable(r *api.UserRenamingResult) table {
 	t := table{
 		headers:   []string{"USER", "FROM", "TO", "COLLIDES WITH"},
 		emptyText: "Every user name already matches the user's primary email address.",
@@ -126,7 +126,7 @@ func renameTable(r *api.UserRenamingResult) table {
 		t.rows = append(t.rows, []string{step.ID, step.From, step.To, "-"})
 	}
 	for _, c := range r.Collisions {
-		t.rows = append(t.rows, []string{c.ID, "-", c.Address, c.With})
+		t.rows = append(t.rows, []string{c.ID, "-", c.Address, c.OtherID})
 	}
 	if more := r.Count - len(r.Renames) + r.CollisionCount - len(r.Collisions); more > 0 {
 		t.rows = append(t.rows, []string{fmt.Sprintf("and %d more", more), "", "", ""})

@@ -98,7 +98,7 @@ func requireSingleMatch[T any](matches []T, name string, describe func(T) (id, l
 
 // resolveUsers resolves IDs, user names or email addresses to user IDs.
 func (t *target) resolveUsers(cmd *cobra.Command, organization string, names ...string) ([]string, error) {
-	c, path, err := t.organization(cmd, organization)
+	c, path, err := t.clientForOrganization(cmd, organization)
 	ids := make([]string, len(names))
 	for i := 0; i < len(names) && err == nil; i++ {
 		ids[i], err = c.resolveUser(cmd.Context(), path, names[i], currentUsers)

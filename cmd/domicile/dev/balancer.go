@@ -135,7 +135,7 @@ func (b *balancer) watch(ctx context.Context) {
 	for {
 		for _, t := range b.targets {
 			probeCtx, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
-			t.up.Store(t.Ready(probeCtx))
+			t.up.Store(t.IsReady(probeCtx))
 			cancel()
 		}
 		select {

@@ -18,9 +18,9 @@ import (
 	"domicile/test/region"
 )
 
-// controlSocket returns the path of the control socket, through which other terminals send requests to a running dev
+// controlSocketPath returns the path of the control socket, through which other terminals send requests to a running dev
 // command.
-func controlSocket(dir string) string { return filepath.Join(dir, "control.sock") }
+func controlSocketPath(dir string) string { return filepath.Join(dir, "control.sock") }
 
 // maxSocketPath is the maximum length of a Unix socket path, excluding the trailing zero byte. The kernel imposes this
 // limit.
@@ -43,8 +43,8 @@ func stopIfRunning(n *region.Node, stop func() error) error {
 	return stop()
 }
 
-// Control tells the dev command that is running in dir to restart, stop, kill, pause or resume a node.
-func Control(ctx context.Context, dir, action, node string) error {
+// ControlNode tells the dev command that is running in dir to restart, stop, kill, pause or resume a node.
+func ControlNode(ctx context.Context, dir, action, node string) error {
 	return sendControlRequest(ctx, dir, http.MethodPost, action, node, "")
 }
 
@@ -52,7 +52,7 @@ func Control(ctx context.Context, dir, action, node string) error {
 func sendControlRequest(ctx context.Context, dir, method, action, name, body string) error {
 	client := &http.Client{Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "unix", controlSocket(dir))
+			return new(net.Dialer).DialContext(ctx, "unix", controlSocketPath(dir))
 		},
 	}}
 	request, err := http.NewRequestWithContext(ctx, method, "http://dev/"+action+"/"+url.PathEscape(name),
@@ -77,7 +77,7 @@ func sendControlRequest(ctx context.Context, dir, method, action, name, body str
 
 // listenControl opens the control socket. It returns an error if another dev command is listening on it.
 func listenControl(dir string) (net.Listener, error) {
-	path := controlSocket(dir)
+	path := controlSocketPath(dir)
 	if conn, err := net.Dial("unix", path); err == nil {
 		_ = conn.Close()
 		return nil, fmt.Errorf("another dev command is already running in %s", dir)
@@ -118,7 +118,7 @@ func (in *installation) controlHandler() http.Handler {
 // allowRejoin lets a removed node rejoin its region, provided that the node's data directory is empty. It does the same
 // as "domicile member allow".
 func (in *installation) allowRejoin(ctx context.Context, node *region.Node) {
-	if files, err := os.ReadDir(node.Data()); err != nil || len(files) > 0 {
+	if files, err := os.ReadDir(node.DataDir()); err != nil || len(files) > 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
@@ -126,7 +126,7 @@ func (in *installation) allowRejoin(ctx context.Context, node *region.Node) {
 	for i, r := range in.regions {
 		if slices.Contains(r.Nodes, node) {
 			// fails harmlessly if the node was not removed
-			_ = in.admin(i).Do(ctx, http.MethodPost, "/members/"+node.Name+"/allow", nil, nil)
+			_ = in.adminClient(i).Do(ctx, http.MethodPost, "/members/"+node.Name+"/allow", nil, nil)
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (o *Options) Validate() error {
 	if err != nil {
 		return err
 	}
-	if socket := controlSocket(dir); len(socket) > maxSocketPath {
+	if socket := controlSocketPath(dir); len(socket) > maxSocketPath {
 		return fmt.Errorf("the control socket path %s is %d bytes long, but the limit is %d; choose a shorter directory",
 			socket, len(socket), maxSocketPath)
 	}
@@ -77,7 +77,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	if o.Fresh {
-		if err := wipe(o.Dir); err != nil {
+		if err := removeInstallation(o.Dir); err != nil {
 			return err
 		}
 	}
@@ -109,8 +109,8 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 }
 
-// wipe removes an earlier dev installation. It returns an error if the directory does not look like a dev installation.
-func wipe(dir string) error {
+// removeInstallation removes an earlier dev installation. It returns an error if the directory does not look like a dev installation.
+func removeInstallation(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) || err == nil && len(entries) == 0 {
 		return nil
@@ -121,7 +121,7 @@ func wipe(dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, "us", "pki")); err != nil {
 		return fmt.Errorf("%s does not look like a dev installation; remove it manually", dir)
 	}
-	if conn, err := net.Dial("unix", controlSocket(dir)); err == nil {
+	if conn, err := net.Dial("unix", controlSocketPath(dir)); err == nil {
 		_ = conn.Close()
 		return fmt.Errorf("another dev command is already running in %s", dir)
 	}
@@ -155,8 +155,8 @@ func (in *installation) start(ctx context.Context) error {
 		}
 	}
 	for i, rl := range in.layouts {
-		admin := in.admin(i)
-		org, err := seed(ctx, rl, admin, provider.Issuer(), secret.Reveal(), old)
+		admin := in.adminClient(i)
+		org, err := seedRegion(ctx, rl, admin, provider.Issuer(), secret.Reveal(), old)
 		if err != nil {
 			return fmt.Errorf("seed region %s: %w", rl.id, err)
 		}
@@ -178,7 +178,7 @@ func (in *installation) secretFile() string { return filepath.Join(in.Dir, "idp-
 // startProvider starts the demo identity provider with one client per region. There is also a spare client and some
 // spare accounts, which do not belong to any organization yet.
 func (in *installation) startProvider(secret seal.Secret) (*oidctest.Provider, error) {
-	cfg := oidctest.Config{Addr: region.Loopback(in.BasePort + 200), Demo: true}
+	cfg := oidctest.Config{Addr: region.LoopbackAddress(in.BasePort + 200), Demo: true}
 	for _, rl := range in.layouts {
 		d := demos[rl.id]
 		cfg.Clients = append(cfg.Clients, oidctest.Client{ID: d.clientID(rl.id), Secret: secret.Reveal()})
@@ -217,7 +217,7 @@ func (in *installation) startProvider(secret seal.Secret) (*oidctest.Provider, e
 }
 
 func (in *installation) startRegion(ctx context.Context, rl regionLayout) error {
-	r, err := in.prepare(ctx, rl, in.layouts)
+	r, err := in.prepareRegion(ctx, rl, in.layouts)
 	if err != nil {
 		return fmt.Errorf("prepare region %s: %w", rl.id, err)
 	}
@@ -228,7 +228,7 @@ func (in *installation) startRegion(ctx context.Context, rl regionLayout) error 
 		if err := node.Start(); err != nil {
 			return err
 		}
-		manifest.Nodes = append(manifest.Nodes, NodeManifest{ID: node.Name, URL: node.URL, Ops: node.Ops, Data: node.Data()})
+		manifest.Nodes = append(manifest.Nodes, NodeManifest{ID: node.Name, URL: node.URL, Ops: node.Ops, Data: node.DataDir()})
 	}
 	in.manifest.Regions = append(in.manifest.Regions, manifest)
 	listener, err := net.Listen("tcp", rl.balancerAddr())
@@ -243,8 +243,8 @@ func (in *installation) startRegion(ctx context.Context, rl regionLayout) error 
 	return nil
 }
 
-// admin returns an operator API client for the i-th region. The client connects through the region's load balancer.
-func (in *installation) admin(i int) region.API {
+// adminClient returns an operator API client for the i-th region. The client connects through the region's load balancer.
+func (in *installation) adminClient(i int) region.API {
 	return region.API{Client: in.regions[i].Client, Base: in.layouts[i].url() + "/api/v1", Token: in.regions[i].Operator}
 }
 

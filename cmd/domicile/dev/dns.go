@@ -13,7 +13,7 @@ import (
 
 // dnsAddr returns the address of the demo DNS server. The nodes use only this server to verify domains. The "domicile
 // dev dns" command sets its records.
-func (o *Options) dnsAddr() string { return region.Loopback(o.BasePort + 230) }
+func (o *Options) dnsAddr() string { return region.LoopbackAddress(o.BasePort + 230) }
 
 func (in *installation) startDNS() error {
 	server, err := dnstest.Listen(in.dnsAddr())
@@ -46,8 +46,8 @@ func (in *installation) handlePutDNS(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// Publish sets the only TXT record for a domain name, or removes the record if the given text is empty. The record is
+// SetTXTRecord sets the only TXT record for a domain name, or removes the record if the given text is empty. The record is
 // served by the dev command that is running in dir.
-func Publish(ctx context.Context, dir, name, text string) error {
+func SetTXTRecord(ctx context.Context, dir, name, text string) error {
 	return sendControlRequest(ctx, dir, http.MethodPut, "dns", name, text)
 }

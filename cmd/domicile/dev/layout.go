@@ -17,7 +17,7 @@ type regionLayout struct {
 	base     int // first of the region's 100 ports; the load balancer listens on it, and the nodes use the ports after it
 }
 
-func (rl regionLayout) balancerAddr() string { return region.Loopback(rl.base) }
+func (rl regionLayout) balancerAddr() string { return region.LoopbackAddress(rl.base) }
 func (rl regionLayout) url() string          { return "http://" + rl.balancerAddr() }
 func (rl regionLayout) loginURL() string {
 	return fmt.Sprintf("http://%s.localhost:%d/login", rl.id, rl.base)
@@ -28,8 +28,8 @@ func regionLayouts(base int) []regionLayout {
 	return []regionLayout{{id: "us", name: "United States", base: base}, {id: "eu", name: "European Union", base: base + 100}}
 }
 
-// prepare creates a region's files, unless they already exist from an earlier run.
-func (o *Options) prepare(ctx context.Context, rl regionLayout, all []regionLayout) (*region.Region, error) {
+// prepareRegion creates a region's files, unless they already exist from an earlier run.
+func (o *Options) prepareRegion(ctx context.Context, rl regionLayout, all []regionLayout) (*region.Region, error) {
 	backups, err := filepath.Abs(filepath.Join(o.Dir, rl.id, "backups"))
 	if err == nil {
 		err = os.MkdirAll(backups, 0o700)
@@ -45,7 +45,7 @@ func (o *Options) prepare(ctx context.Context, rl regionLayout, all []regionLayo
 				c.Regions = append(c.Regions, config.Region{ID: rl.id, Name: rl.name, URL: rl.url(), LoginURL: rl.loginURL()})
 			}
 			c.Mail, c.Phone, c.DNS = o.mailConfig(rl), o.phoneConfig(), config.DNS{Servers: []string{o.dnsAddr()}}
-			c.Backup = config.Backup{To: backups, Every: 10 * time.Minute, Keep: config.Keep{Hours: 24}}
+			c.Backup = config.Backup{To: backups, Every: 10 * time.Minute, Keep: config.Retention{Hours: 24}}
 		},
 	})
 }

@@ -19,8 +19,8 @@ import (
 
 // smtpAddr returns the SMTP address of the mail sink. The sink receives all emails from both regions and displays them
 // on a web page at inboxAddr.
-func (o *Options) smtpAddr() string  { return region.Loopback(o.BasePort + 225) }
-func (o *Options) inboxAddr() string { return region.Loopback(o.BasePort + 226) }
+func (o *Options) smtpAddr() string  { return region.LoopbackAddress(o.BasePort + 225) }
+func (o *Options) inboxAddr() string { return region.LoopbackAddress(o.BasePort + 226) }
 
 // mailConfig returns the node configuration for sending email to the mail sink.
 func (o *Options) mailConfig(rl regionLayout) config.Mail {
@@ -58,7 +58,7 @@ func (in *installation) startMail() error {
 	in.stopFuncs = append(in.stopFuncs, func() { _ = server.Close() })
 	pages := http.NewServeMux()
 	pages.Handle("/", sink.Handler())
-	pages.Handle("POST "+phonePath, phonetest.Receiver(secret.Reveal(), func(m phone.Message) {
+	pages.Handle("POST "+phonePath, phonetest.NewReceiver(secret.Reveal(), func(m phone.Message) {
 		sink.Add(mailtest.Message{
 			Received: time.Now().UTC(), From: "Domicile", To: []string{m.To}, Subject: "Text message", Body: m.Text,
 		})

@@ -9,8 +9,8 @@ import (
 	"domicile/test/region"
 )
 
-// demo is the initial data of a region: an organization, and its accounts at the demo identity provider.
-type demo struct {
+// demoOrganization is the initial data of a region: an organization, and its accounts at the demo identity provider.
+type demoOrganization struct {
 	slug, name, domain string
 	people             []person
 }
@@ -23,7 +23,7 @@ type person struct {
 // administrators is the group whose members get the administrator role. Like every group, it also becomes a team.
 const administrators = "IT"
 
-var demos = map[string]demo{
+var demos = map[string]demoOrganization{
 	"us": {"acme", "Acme", "acme.example", []person{
 		{"ada", "Ada Byron", []string{"Engineering", administrators}},
 		{"alan", "Alan Mathison", []string{"Engineering", "Payments"}},
@@ -35,7 +35,7 @@ var demos = map[string]demo{
 }
 
 // spare holds accounts in an unverified domain. Use them with spareClient to try out a connection request.
-var spare = demo{domain: "hopper.example", people: []person{{"grace", "Grace Brewster", nil}}}
+var spare = demoOrganization{domain: "hopper.example", people: []person{{"grace", "Grace Brewster", nil}}}
 
 const spareClient = "spare"
 
@@ -43,10 +43,10 @@ const spareClient = "spare"
 // this machine.
 const demoPassword = "demo"
 
-func (d demo) email(p person) string { return p.login + "@" + d.domain }
+func (d demoOrganization) email(p person) string { return p.login + "@" + d.domain }
 
 // clientID returns the client ID of a region at the demo identity provider.
-func (d demo) clientID(region string) string { return "domicile-" + region + "-" + d.slug }
+func (d demoOrganization) clientID(region string) string { return "domicile-" + region + "-" + d.slug }
 
 // createConsoleLink creates a single-use link that opens the console as the operator.
 func createConsoleLink(ctx context.Context, admin region.API) (string, error) {
@@ -57,9 +57,9 @@ func createConsoleLink(ctx context.Context, admin region.API) (string, error) {
 	return created.URL, err
 }
 
-// seed configures a region and creates its demo organization, unless the organization already exists from an earlier
+// seedRegion configures a region and creates its demo organization, unless the organization already exists from an earlier
 // run.
-func seed(
+func seedRegion(
 	ctx context.Context, rl regionLayout, admin region.API, issuer, secret string, old Manifest,
 ) (OrganizationManifest, error) {
 	d := demos[rl.id]
@@ -86,7 +86,7 @@ func seed(
 
 // createDemoOrganization creates the demo organization with a SCIM token, a connection and provisioned users.
 func createDemoOrganization(
-	ctx context.Context, rl regionLayout, admin region.API, d demo, issuer, secret string,
+	ctx context.Context, rl regionLayout, admin region.API, d demoOrganization, issuer, secret string,
 ) (OrganizationManifest, error) {
 	var none OrganizationManifest
 	var org, token struct {
@@ -111,7 +111,7 @@ func createDemoOrganization(
 		Connection: connection,
 	}
 	scim := region.API{Client: admin.Client, Base: o.SCIM.Base, Token: token.Token}
-	owner, err := provision(ctx, scim, d)
+	owner, err := provisionUsersAndGroups(ctx, scim, d)
 	if err != nil {
 		return none, err
 	}
@@ -129,9 +129,9 @@ func ownerConsoleURL(rl regionLayout, connection ConnectionManifest) string {
 	return rl.loginURL() + "/initiate/" + url.PathEscape(connection.ID) + "?" + query.Encode()
 }
 
-// provision creates users and groups through SCIM. It returns the ID of the first user, who will become the owner of
+// provisionUsersAndGroups creates users and groups through SCIM. It returns the ID of the first user, who will become the owner of
 // the organization.
-func provision(ctx context.Context, scim region.API, d demo) (owner string, err error) {
+func provisionUsersAndGroups(ctx context.Context, scim region.API, d demoOrganization) (owner string, err error) {
 	members := make(map[string][]map[string]any)
 	var groups []string // in order of first appearance
 	for _, person := range d.people {

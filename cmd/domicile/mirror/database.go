@@ -61,8 +61,8 @@ func (d *Database) Close() {
 func (d *Database) State(ctx context.Context) (s State, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	err = d.transact(ctx, func(t *transaction) error {
-		s, err = t.state(ctx)
+	err = d.inTransaction(ctx, func(t *transaction) error {
+		s, err = t.readState(ctx)
 		return err
 	})
 	return s, err
@@ -74,7 +74,7 @@ var errConcurrentUpdate = errors.New("another mirror updated the schema first")
 // update calls the given function in a transaction that has exclusive access to the schema. It returns
 // errConcurrentUpdate if the stored state no longer matches the expected state.
 func (d *Database) update(ctx context.Context, from *State, do func(*transaction) error) error {
-	return d.transact(ctx, func(t *transaction) error {
+	return d.inTransaction(ctx, func(t *transaction) error {
 		// The idle timeout keeps a hung mirror from holding the lock. The statement timeout is disabled, because a
 		// limit that suits the application's queries would abort every snapshot. Constraints are checked immediately,
 		// because a deferred foreign key violation would be reported too late to handle.
@@ -83,12 +83,12 @@ func (d *Database) update(ctx context.Context, from *State, do func(*transaction
 		if err != nil {
 			return err
 		}
-		current, err := t.state(ctx)
+		current, err := t.readState(ctx)
 		if err != nil {
 			return err
 		}
 		if current.version != from.version || current.Position != from.Position ||
-			!sameFeed(&current.EventSource, &from.EventSource) ||
+			!isSameFeed(&current.EventSource, &from.EventSource) ||
 			!slices.Equal(current.Attributes, from.Attributes) {
 			return errConcurrentUpdate
 		}
@@ -104,7 +104,7 @@ func (d *Database) lockID() int64 {
 	return int64(hash.Sum64() >> 1)
 }
 
-func (d *Database) transact(ctx context.Context, do func(*transaction) error) error {
+func (d *Database) inTransaction(ctx context.Context, do func(*transaction) error) error {
 	err := d.connect(ctx)
 	if err == nil {
 		err = pgx.BeginTxFunc(ctx, d.conn, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error {
@@ -146,13 +146,13 @@ type transaction struct {
 	schema string
 }
 
-// qualify replaces the prefix "domicile." in statement with the actual schema name. Setting search_path instead would
+// substituteSchema replaces the prefix "domicile." in statement with the actual schema name. Setting search_path instead would
 // change how names resolve in the application's triggers.
-func (t *transaction) qualify(statement string) string {
+func (t *transaction) substituteSchema(statement string) string {
 	return strings.ReplaceAll(statement, "domicile.", `"`+t.schema+`".`)
 }
 
 func (t *transaction) run(ctx context.Context, statement string, args ...any) error {
-	_, err := t.Exec(ctx, t.qualify(statement), args...)
+	_, err := t.Exec(ctx, t.substituteSchema(statement), args...)
 	return err
 }

@@ -123,7 +123,7 @@ func (m *Mirror) resolveSource(ctx context.Context) (err error) {
 		// another organization.
 		if m.state.Organization != "" {
 			m.source, err = m.Feed.Source(ctx, m.state.Organization)
-			if _, permanent := errors.AsType[PermanentError](err); !permanent && (err != nil || m.source.Gone) {
+			if _, permanent := errors.AsType[PermanentError](err); !permanent && (err != nil || m.source.Missing) {
 				return err
 			}
 		}
@@ -141,12 +141,12 @@ func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
 	if m.state, err = m.Database.State(ctx); err != nil {
 		return false, err
 	}
-	if m.state.Region != "" && !sameFeed(&m.state.EventSource, &m.source) {
+	if m.state.Region != "" && !isSameFeed(&m.state.EventSource, &m.source) {
 		return false, permanentErrorf("schema %s is a copy of %s, but the current source is %s; choose another --schema",
-			m.Database.schema, Describe(&m.state.EventSource), Describe(&m.source))
+			m.Database.schema, DescribeFeed(&m.state.EventSource), DescribeFeed(&m.source))
 	}
 	switch same := slices.Equal(m.state.Attributes, m.source.Attributes); {
-	case m.source.Gone:
+	case m.source.Missing:
 		return false, m.clearTables(ctx)
 	case m.state.Position == "":
 		return false, m.loadSnapshot(ctx, "the schema has no snapshot yet")
@@ -188,13 +188,13 @@ func (m *Mirror) poll(ctx context.Context) (caughtUp bool, err error) {
 		if err := t.apply(ctx, page.Events); err != nil {
 			return err
 		}
-		return t.advance(ctx, page.Next, asOf)
+		return t.savePosition(ctx, page.Next, asOf)
 	})
 	if err != nil && !errors.Is(err, errConcurrentUpdate) {
 		return false, err
 	}
 	if !m.following {
-		m.Log.Info("following the feed", "of", Describe(&m.source), "schema", m.Database.schema, "position", page.Next)
+		m.Log.Info("following the feed", "of", DescribeFeed(&m.source), "schema", m.Database.schema, "position", page.Next)
 	}
 	m.following, m.failingSince = true, time.Time{}
 	return err == nil && !page.More, err
@@ -232,8 +232,8 @@ func (m *Mirror) clearTables(ctx context.Context) error {
 		return permanentErrorf("organization %q not found in region %s", m.Of, m.source.Region)
 	}
 	err := m.Database.update(ctx, &m.state, func(t *transaction) error {
-		s := staging{transaction: t}
-		return s.replace(ctx, m.state.version, &m.source, func() (string, error) { return "", nil })
+		s := stagingArea{transaction: t}
+		return s.replaceTables(ctx, m.state.version, &m.source, func() (string, error) { return "", nil })
 	})
 	if err != nil {
 		return err
@@ -246,12 +246,12 @@ func (m *Mirror) clearTables(ctx context.Context) error {
 		outcome, m.Database.schema)
 }
 
-func sameFeed(a, b *api.EventSource) bool {
+func isSameFeed(a, b *api.EventSource) bool {
 	return a.Region == b.Region && a.Cluster == b.Cluster && a.Organization == b.Organization
 }
 
-// Describe returns a readable name for a feed.
-func Describe(s *api.EventSource) string {
+// DescribeFeed returns a readable name for a feed.
+func DescribeFeed(s *api.EventSource) string {
 	region := fmt.Sprintf("region %s (cluster %s)", s.Region, s.Cluster)
 	if s.Organization == "" {
 		return region

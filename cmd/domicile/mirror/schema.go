@@ -101,21 +101,21 @@ type State struct {
 	version int
 }
 
-// state reads the stored state. It returns the zero State if no mirror has used the schema yet.
-func (t *transaction) state(ctx context.Context) (s State, err error) {
+// readState reads the stored state. It returns the zero State if no mirror has used the schema yet.
+func (t *transaction) readState(ctx context.Context) (s State, err error) {
 	var exists bool
 	err = t.QueryRow(ctx,
 		`SELECT EXISTS (SELECT FROM pg_tables WHERE schemaname = $1 AND tablename = 'mirror_version')`, t.schema).Scan(&exists)
 	if err != nil || !exists {
 		return s, err
 	}
-	if err := t.QueryRow(ctx, t.qualify(`SELECT version FROM domicile.mirror_version`)).Scan(&s.version); err != nil {
+	if err := t.QueryRow(ctx, t.substituteSchema(`SELECT version FROM domicile.mirror_version`)).Scan(&s.version); err != nil {
 		return s, err
 	}
 	if s.version > len(migrations) {
 		return s, permanentErrorf("schema %s has version %d, but this release supports only versions up to %d; use a newer domicile release", t.schema, s.version, len(migrations))
 	}
-	err = t.QueryRow(ctx, t.qualify(`SELECT region, cluster, organization_id, attributes, position, as_of,
+	err = t.QueryRow(ctx, t.substituteSchema(`SELECT region, cluster, organization_id, attributes, position, as_of,
 		greatest(extract(epoch FROM clock_timestamp() - as_of), 0)::float8 FROM domicile.mirror`),
 	).Scan(&s.Region, &s.Cluster, &s.Organization, &s.Attributes, &s.Position, &s.AsOf, &s.Behind)
 	if errors.Is(err, pgx.ErrNoRows) {
@@ -155,8 +155,8 @@ func (t *transaction) saveSource(ctx context.Context, source *api.EventSource, p
 		source.Region, source.Cluster, source.Organization, sanitizeAll(source.Attributes), position)
 }
 
-// advance stores the feed position, and records that the tables were up to date as of the given time. If asOf is nil,
+// savePosition stores the feed position, and records that the tables were up to date as of the given time. If asOf is nil,
 // the current time is used.
-func (t *transaction) advance(ctx context.Context, position string, asOf *time.Time) error {
+func (t *transaction) savePosition(ctx context.Context, position string, asOf *time.Time) error {
 	return t.run(ctx, `UPDATE domicile.mirror SET position = $1, as_of = greatest(as_of, least($2, now()))`, position, asOf)
 }

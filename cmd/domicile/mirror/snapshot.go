@@ -21,21 +21,21 @@ const (
 // loadSnapshot replaces the contents of the tables with a snapshot of the feed.
 func (m *Mirror) loadSnapshot(ctx context.Context, reason string) error {
 	start := time.Now()
-	var s staging
+	var s stagingArea
 	err := m.Database.update(ctx, &m.state, func(t *transaction) error {
 		m.Log.Info("reading a snapshot", "because", reason)
-		s = staging{transaction: t}
-		return s.replace(ctx, m.state.version, &m.source, func() (string, error) { return m.download(ctx, &s) })
+		s = stagingArea{transaction: t}
+		return s.replaceTables(ctx, m.state.version, &m.source, func() (string, error) { return m.stageSnapshot(ctx, &s) })
 	})
 	if err == nil {
 		m.syncedAttributes, m.missedPosition = sanitizeAll(m.source.Attributes), ""
-		m.Log.Info("applied the snapshot", append(s.counts(), "took", time.Since(start).Round(time.Millisecond))...)
+		m.Log.Info("applied the snapshot", append(s.rowCountAttrs(), "took", time.Since(start).Round(time.Millisecond))...)
 	}
 	return err
 }
 
-// download stages the rows of a snapshot and returns the feed position at which the snapshot ends.
-func (m *Mirror) download(ctx context.Context, s *staging) (position string, err error) {
+// stageSnapshot stages the rows of a snapshot and returns the feed position at which the snapshot ends.
+func (m *Mirror) stageSnapshot(ctx context.Context, s *stagingArea) (position string, err error) {
 	readCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	idleTimer := time.AfterFunc(snapshotIdleTimeout, cancel)
@@ -52,22 +52,22 @@ func (m *Mirror) download(ctx context.Context, s *staging) (position string, err
 			return "", fmt.Errorf("the snapshot download was interrupted: %w", err)
 		}
 		if event.Type == "snapshot.end" {
-			m.Log.Info("comparing the snapshot with the tables", s.counts()...)
+			m.Log.Info("comparing the snapshot with the tables", s.rowCountAttrs()...)
 			return event.ID, nil
 		}
 		if err := s.addEvent(ctx, &event); err != nil {
 			return "", err
 		}
 		if time.Since(lastLogged) > progressInterval {
-			m.Log.Info("reading a snapshot", s.counts()...)
+			m.Log.Info("reading a snapshot", s.rowCountAttrs()...)
 			lastLogged = time.Now()
 		}
 	}
 }
 
-// staging collects a snapshot in temporary tables. Only the differences are then applied to the real tables, so readers
+// stagingArea collects a snapshot in temporary tables. Only the differences are then applied to the real tables, so readers
 // are not blocked, and the application's foreign keys, views and grants are preserved.
-type staging struct {
+type stagingArea struct {
 	*transaction
 	pending   map[*table][][]any
 	rowCounts map[*table]int
@@ -75,9 +75,9 @@ type staging struct {
 
 func stagingTableName(t *table) string { return "snapshot_" + t.name }
 
-// replace calls the fill function to stage rows, and then updates the tables to match those rows. It creates and
+// replaceTables calls the fill function to stage rows, and then updates the tables to match those rows. It creates and
 // migrates the tables in the same transaction, so that readers never see empty tables.
-func (s *staging) replace(
+func (s *stagingArea) replaceTables(
 	ctx context.Context, version int, source *api.EventSource, fill func() (position string, err error),
 ) error {
 	if err := s.migrate(ctx, version); err != nil {
@@ -124,7 +124,7 @@ func (s *staging) replace(
 }
 
 // addEvent stages the rows for an event.
-func (s *staging) addEvent(ctx context.Context, e *api.Event) error {
+func (s *stagingArea) addEvent(ctx context.Context, e *api.Event) error {
 	switch e.Type {
 	case "organization.created":
 		return s.add(ctx, organizations, organizations.row(e))
@@ -144,7 +144,7 @@ func (s *staging) addEvent(ctx context.Context, e *api.Event) error {
 	return nil
 }
 
-func (s *staging) add(ctx context.Context, t *table, row []any) error {
+func (s *stagingArea) add(ctx context.Context, t *table, row []any) error {
 	s.rowCounts[t]++
 	if s.pending[t] = append(s.pending[t], row); len(s.pending[t]) < batchSize {
 		return nil
@@ -152,14 +152,14 @@ func (s *staging) add(ctx context.Context, t *table, row []any) error {
 	return s.flush(ctx, t)
 }
 
-func (s *staging) flush(ctx context.Context, t *table) error {
+func (s *stagingArea) flush(ctx context.Context, t *table) error {
 	_, err := s.CopyFrom(ctx, pgx.Identifier{"pg_temp", stagingTableName(t)}, t.columns(), pgx.CopyFromRows(s.pending[t]))
 	s.pending[t] = s.pending[t][:0]
 	return err
 }
 
-// counts returns the number of rows staged so far for each table, as key-value pairs for logging.
-func (s *staging) counts() (all []any) {
+// rowCountAttrs returns the number of rows staged so far for each table, as key-value pairs for logging.
+func (s *stagingArea) rowCountAttrs() (all []any) {
 	for _, t := range tables {
 		all = append(all, t.name, s.rowCounts[t])
 	}

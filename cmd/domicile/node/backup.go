@@ -14,8 +14,8 @@ import (
 	"domicile/internal/pause"
 )
 
-// backups holds a node's state for scheduled backups. Its pointers are nil if no backup location is configured.
-type backups struct {
+// backupState holds a node's state for scheduled backups. Its pointers are nil if no backup location is configured.
+type backupState struct {
 	store        *backup.Store
 	bootstrap    *cluster.BootstrapCheck
 	scheduler    *backup.Scheduler
@@ -25,21 +25,21 @@ type backups struct {
 // bootstrapInterval is how often a node lists the backup location while waiting to bootstrap.
 const bootstrapInterval = 2 * time.Second
 
-func newBackups(cfg config.Config, k keys, logger *slog.Logger) (*backups, error) {
+func newBackupState(cfg config.Config, k keys, logger *slog.Logger) (*backupState, error) {
 	if cfg.Backup.To == "" {
-		return new(backups), nil
+		return new(backupState), nil
 	}
 	store, err := newBackupStore(cfg, k.credentials.Identity(), k.keyring, k.backupSecret)
 	if err != nil {
 		return nil, err
 	}
 	guard := &backup.BootstrapGuard{Store: store, Logger: logger}
-	return &backups{store: store, bootstrap: &cluster.BootstrapCheck{Check: guard.Check, Interval: bootstrapInterval}}, nil
+	return &backupState{store: store, bootstrap: &cluster.BootstrapCheck{Check: guard.Check, Interval: bootstrapInterval}}, nil
 }
 
 // newJob connects the store to the ledger and returns the job that takes scheduled backups. It returns nil if backups
 // are disabled.
-func (b *backups) newJob(
+func (b *backupState) newJob(
 	cfg config.Config, o *observability, node *cluster.Node, service *admin.Service,
 ) func(context.Context) error {
 	if b.store == nil {
@@ -48,7 +48,7 @@ func (b *backups) newJob(
 	b.store.Lineage = func(ctx context.Context) (backup.Lineage, error) { return backup.ReadLineage(ctx, node) }
 	b.scheduler = backup.New(backup.Config{
 		Store: b.store, Interval: cfg.Backup.Every, Retention: backup.Retention(cfg.Backup.Keep),
-		Take: service.Backup, IsLeader: func() bool { return isLeader(node) }, Now: time.Now, Logger: o.logger,
+		Take: service.WriteBackup, IsLeader: func() bool { return isLeader(node) }, Now: time.Now, Logger: o.logger,
 	})
 	o.registry.MustRegister(b.scheduler)
 	return b.scheduler.Run
@@ -56,7 +56,7 @@ func (b *backups) newJob(
 
 // watchVolume logs a warning if backups are stored on the data volume. It checks every minute, because mounts can
 // change.
-func (b *backups) watchVolume(ctx context.Context, logger *slog.Logger) {
+func (b *backupState) watchVolume(ctx context.Context, logger *slog.Logger) {
 	for b.store != nil && ctx.Err() == nil {
 		same := b.store.IsOnDataVolume(ctx)
 		if before := b.onDataVolume.Swap(same); same && !before {
@@ -67,7 +67,7 @@ func (b *backups) watchVolume(ctx context.Context, logger *slog.Logger) {
 }
 
 // warnings returns this node's backup warnings as api.BackupWarning codes.
-func (b *backups) warnings() (codes []string) {
+func (b *backupState) warnings() (codes []string) {
 	if b.scheduler == nil {
 		return nil
 	}

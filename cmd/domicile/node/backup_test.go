@@ -102,7 +102,7 @@ func TestResidency_listsTheSourceOfRoleCredentials(t *testing.T) {
 
 // The backup path in the systemd unit has a "-" prefix, so that the unit also starts on machines where the directory
 // does not exist.
-func TestDeploy_unitCanWriteDocumentedBackupPath(t *testing.T) {
+func TestDeploy_systemdUnitCanWriteToBackupPath(t *testing.T) {
 	manual := string(readFile(t, "../../../docs/backup.md"))
 	example := regexp.MustCompile(`(?m)^  to: (/\S+)`).FindStringSubmatch(manual)
 	paths := regexp.MustCompile(`(?m)^ReadWritePaths=(.*)`).FindStringSubmatch(string(readFile(t,
@@ -114,7 +114,7 @@ func TestDeploy_unitCanWriteDocumentedBackupPath(t *testing.T) {
 
 // NFS compares numeric user IDs, but the installation package lets each machine choose its own ID for the service user.
 // The manual must therefore explain how to set a fixed ID.
-func TestDeploy_manualExplainsFixedUserIDForNFS(t *testing.T) {
+func TestDeploy_docsExplainFixedUserIDForNFS(t *testing.T) {
 	user := regexp.MustCompile(`(?m)^u (\w+) - `).FindSubmatch(readFile(t, "../../../deploy/package/domicile.sysusers"))
 	advice := regexp.MustCompile("(?m)^.*NFS.*`useradd .*--uid \\d+ .* (\\w+)`").FindSubmatch(readFile(t,
 		"../../../docs/backup.md"))

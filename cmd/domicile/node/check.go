@@ -39,15 +39,15 @@ func Check(ctx context.Context, file string) (CheckResult, error) {
 	if _, err := os.Lstat(cfg.Traces.File); errors.Is(err, fs.ErrNotExist) && cfg.Traces.File != "" {
 		defer os.Remove(cfg.Traces.File) // the assemble function creates this file
 	}
-	export := exportSettings(cfg)
+	export := telemetrySettings(cfg)
 	export.Logs = "" // do not export the logs of a check
-	n, err := assemble(ctx, cfg, export)
+	n, err := assembleNode(ctx, cfg, export)
 	if err != nil {
 		return CheckResult{}, err
 	}
 	defer func() { _ = n.close() }()
 	identity := n.keys.credentials.Identity()
-	errs := []error{storage.Inspect(cfg.DataDir, n.keys.keyring, identity), checkCanJoin(cfg)}
+	errs := []error{storage.CheckDataDir(cfg.DataDir, n.keys.keyring, identity), checkCanJoin(cfg)}
 	for _, problem := range checkAllowLists(cfg) {
 		errs = append(errs, errors.New(problem))
 	}
@@ -96,7 +96,7 @@ func findBlockedNetworks(cfg config.Config, lists ...allowList) (problems []stri
 	}
 	for _, list := range lists {
 		for _, network := range list.networks {
-			if !egress.CanAllow(network) {
+			if !egress.CanAllowNetwork(network) {
 				problems = append(problems,
 					fmt.Sprintf("%s: %s has no effect, because loopback, link-local and other special-use addresses are always blocked; use the machine's private network address instead", list.key, network))
 			}
@@ -167,7 +167,7 @@ func (n *node) warnings(now time.Time) []string {
 		found = append(found,
 			fmt.Sprintf("this node can join a region but cannot create one: peer.bootstrap_expect is %d, but peer.seeds and peer.advertise list only %d nodes", wanted, listed))
 	}
-	region, _ := n.cfg.Directory()
+	region, _ := n.cfg.DirectoryRegions()
 	if pair := n.keys.live.certificate.Load(); pair != nil {
 		for _, address := range []string{region.URL, region.LoginURL} {
 			if u, err := url.Parse(address); err == nil && pair.Leaf.VerifyHostname(u.Hostname()) != nil {

@@ -28,7 +28,7 @@ func CheckConfig(ctx context.Context, file string) error {
 	if err := useThrowawayKeys(&cfg, dir); err != nil {
 		return err
 	}
-	n, err := assemble(ctx, cfg, telemetry.Settings{})
+	n, err := assembleNode(ctx, cfg, telemetry.Settings{})
 	if err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func useThrowawayKeys(cfg *config.Config, dir string) error {
 	if err != nil {
 		return err
 	}
-	certificate, key, err := seal.IssueNode(ca, caKey, "check", []string{"localhost"}, time.Now(), time.Hour)
+	certificate, key, err := seal.IssueNodeCertificate(ca, caKey, "check", []string{"localhost"}, time.Now(), time.Hour)
 	if err != nil {
 		return err
 	}

@@ -39,7 +39,7 @@ func writeRegionKeys(t *testing.T, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	certificate, key, err := seal.IssueNode(ca, caKey, "us-1", []string{"127.0.0.1"}, time.Now(), time.Hour)
+	certificate, key, err := seal.IssueNodeCertificate(ca, caKey, "us-1", []string{"127.0.0.1"}, time.Now(), time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -33,7 +33,7 @@ func providerPorts(node state.Viewer) []uint16 {
 func newServices(
 	cfg config.Config, k keys, o *observability, node *cluster.Node, backups *backup.Store,
 ) (*services.Services, http.Handler, error) {
-	region, regions := cfg.Directory()
+	region, regions := cfg.DirectoryRegions()
 	agent := "Domicile (+" + region.URL + ")"
 	resolver, err := egress.NewResolver(egress.DNSConfig{Servers: cfg.DNS.Servers})
 	if err != nil {
@@ -58,12 +58,12 @@ func newServices(
 			UserAgent:     agent,
 			Ports:         func() []uint16 { return providerPorts(node) },
 		}),
-		Applications:         blockClientWhileQuiet(node, egress.New(applicationEgressConfig(cfg, agent)).HTTP()),
+		Applications:         blockClientWhileQuiet(node, egress.New(applicationEgressConfig(cfg, agent)).HTTPClient()),
 		DNS:                  resolver,
-		OperatorToken:        k.live.operatorHash,
+		OperatorToken:        k.live.operatorTokenHash,
 		TrustedProxies:       cfg.TrustedProxies,
 		ClientHeader:         cfg.ClientHeader,
-		Ready:                node.Ready,
+		Ready:                node.CheckReady,
 		Dev:                  cfg.Dev,
 		Language:             defaultEmailLanguage(cfg),
 		Backups:              backups,
@@ -82,7 +82,7 @@ func newServices(
 		return nil, nil, err
 	}
 	if phoneSender != nil {
-		parts.Phone = quietPhone{node, phoneSender}
+		parts.Phone = quietModePhoneSender{node, phoneSender}
 	}
 	all, err := services.New(parts)
 	if err != nil {

@@ -26,7 +26,7 @@ func newEmailSender(cfg config.Config, k keys, node *cluster.Node) (*mail.Sender
 	if cfg.Mail.SMTP == "" {
 		return nil, nil
 	}
-	region, _ := cfg.Directory()
+	region, _ := cfg.DirectoryRegions()
 	oauth, err := newMailOAuth(cfg, k)
 	if err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func newMailOAuth(cfg config.Config, k keys) (*mail.OAuth, error) {
 	}
 	return &mail.OAuth{
 		TokenURL: oauth.TokenURL, ClientID: oauth.ClientID, Secret: k.mailClientSecret, Scope: oauth.Scope,
-		HTTP: egress.New(egressConfigForURL(cfg, egress.ToMail, address, oauth.AllowPrivate)).HTTP(),
+		HTTP: egress.New(egressConfigForURL(cfg, egress.ToMail, address, oauth.AllowPrivate)).HTTPClient(),
 	}, nil
 }
 
@@ -61,13 +61,13 @@ func defaultEmailLanguage(cfg config.Config) *ui.Language {
 
 // newScheduler creates the scheduler for the leader's background jobs. The caller must run it.
 func newScheduler(
-	cfg config.Config, k keys, o *observability, node *cluster.Node, s *services.Services, backups *backups,
+	cfg config.Config, k keys, o *observability, node *cluster.Node, s *services.Services, backups *backupState,
 ) (*jobs.Scheduler, error) {
 	sender, err := newEmailSender(cfg, k, node)
 	if err != nil {
 		return nil, err
 	}
-	region, _ := cfg.Directory()
+	region, _ := cfg.DirectoryRegions()
 	identity := k.credentials.Identity()
 	clusterIdentity := state.Identity{Region: identity.Region, Cluster: identity.Cluster}
 	o.registry.MustRegister(jobs.NewGauges(node, time.Now))
@@ -75,7 +75,7 @@ func newScheduler(
 		Viewer:    node,
 		Proposer:  node,
 		IsLeader:  func() bool { return isLeader(node) },
-		Quiet:     node.Quiet,
+		Quiet:     node.IsQuiet,
 		Mailer:    sender,
 		Operators: cfg.Mail.Operators,
 		Region:    region,
@@ -90,7 +90,7 @@ func newScheduler(
 			}, api.SetupMail{Email: address})
 			return err
 		},
-		Moved:    s.Local.SendAddressChangeNotice,
+		Moved:    s.Local.SendEmailChangeNotice,
 		Webhooks: s.Console.Webhooks,
 		Recheck:  s.Console.RecheckDomains,
 		Refresh:  s.SignIn.RefreshProviders,

@@ -20,18 +20,18 @@ const (
 	maxKeyringInterval = time.Minute
 )
 
-// keyringReloads passes reload requests to watchKeyring, and makes the last reload error available to the rest of the
+// keyringReloader passes reload requests to watchKeyring, and makes the last reload error available to the rest of the
 // node.
-type keyringReloads struct {
+type keyringReloader struct {
 	requests chan struct{} // buffered, with capacity 1
 	lastErr  atomic.Value  // string; the error of the last reload, or "" if it succeeded
 }
 
-func newKeyringReloads() *keyringReloads { return &keyringReloads{requests: make(chan struct{}, 1)} }
+func newKeyringReloader() *keyringReloader { return &keyringReloader{requests: make(chan struct{}, 1)} }
 
-// request triggers a reload and returns immediately. A key service may take minutes to respond, which must not delay
+// requestReload triggers a reload and returns immediately. A key service may take minutes to respond, which must not delay
 // the reload of other settings.
-func (r *keyringReloads) request() {
+func (r *keyringReloader) requestReload() {
 	select {
 	case r.requests <- struct{}{}:
 	default:
@@ -39,7 +39,7 @@ func (r *keyringReloads) request() {
 }
 
 // lastError returns the reason why the last reload of the key ring failed, or "" if it succeeded.
-func (r *keyringReloads) lastError() string {
+func (r *keyringReloader) lastError() string {
 	msg, _ := r.lastErr.Load().(string)
 	return msg
 }
@@ -76,13 +76,13 @@ func (n *node) watchKeyring(ctx context.Context) {
 		} else {
 			interval = keyringInterval
 		}
-		n.reportKeyring(err, changed || requested && !fromFile, requested)
+		n.recordKeyringReload(err, changed || requested && !fromFile, requested)
 	}
 }
 
-// reportKeyring records the result of a reload. It logs an error when the error first occurs, and again for each
+// recordKeyringReload records the result of a reload. It logs an error when the error first occurs, and again for each
 // explicit reload request.
-func (n *node) reportKeyring(err error, loaded, requested bool) {
+func (n *node) recordKeyringReload(err error, loaded, requested bool) {
 	reloads, ring := n.keys.reloads, n.keys.keyring
 	previous := reloads.lastError()
 	if err != nil {
@@ -111,9 +111,9 @@ func (n *node) replaceKeyring(ctx context.Context, next *seal.Keyring) error {
 		if err != nil {
 			return fmt.Errorf("cannot check which keys the region needs: %w", err)
 		}
-		err = checkDropped(region.Keyring, dropped)
+		err = checkRemovedKeys(region.Keyring, dropped)
 		if err == nil && activates {
-			err = checkActivation(region.Nodes, n.keys.credentials.Identity().Node, next.ActiveID())
+			err = checkCanActivateKey(region.Nodes, n.keys.credentials.Identity().Node, next.ActiveID())
 		}
 		if err != nil {
 			return err
@@ -128,8 +128,8 @@ func (n *node) replaceKeyring(ctx context.Context, next *seal.Keyring) error {
 	return nil
 }
 
-// checkDropped returns an error if a key that was removed from the key ring may still be needed.
-func checkDropped(usage api.Keyring, dropped []string) error {
+// checkRemovedKeys returns an error if a key that was removed from the key ring may still be needed.
+func checkRemovedKeys(usage api.Keyring, dropped []string) error {
 	for _, key := range usage.Keys {
 		if key.Unused || !slices.Contains(dropped, key.ID) {
 			continue
@@ -153,10 +153,10 @@ func checkDropped(usage api.Keyring, dropped []string) error {
 	return nil
 }
 
-// checkActivation returns an error if another node might lack the given key, and would therefore be unable to decrypt
+// checkCanActivateKey returns an error if another node might lack the given key, and would therefore be unable to decrypt
 // this node's data. The exception is a key that is already active on another node. Rejecting such a key would protect
 // nothing, and could keep this node from decrypting that node's data.
-func checkActivation(nodes []api.NodeReport, self, key string) error {
+func checkCanActivateKey(nodes []api.NodeReport, self, key string) error {
 	var lacking, unreachable []string
 	for _, node := range nodes {
 		switch {

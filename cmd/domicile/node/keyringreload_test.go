@@ -83,7 +83,7 @@ func TestKeyringReload_hangingCommandDoesNotBlockOtherReloads(t *testing.T) {
 	waitForLog(t, log, `"changed":["operator_token_file"]`)
 }
 
-func TestCheckActivation(t *testing.T) {
+func TestCheckCanActivateKey(t *testing.T) {
 	self := api.NodeReport{Node: "us-1", Keys: []string{"old"}, ActiveKey: "old"}
 	prepared := api.NodeReport{Node: "us-2", Keys: []string{"new", "old"}, ActiveKey: "old"}
 	active := api.NodeReport{Node: "us-2", Keys: []string{"new", "old"}, ActiveKey: "new"}
@@ -98,13 +98,13 @@ func TestCheckActivation(t *testing.T) {
 		{[]api.NodeReport{self, prepared, down}, "cannot determine whether the new active key new is on us-3"},
 		{[]api.NodeReport{self, down, active}, "<nil>"},
 	} {
-		if err := checkActivation(test.nodes, "us-1", "new"); !strings.Contains(fmt.Sprint(err), test.want) {
+		if err := checkCanActivateKey(test.nodes, "us-1", "new"); !strings.Contains(fmt.Sprint(err), test.want) {
 			t.Errorf("%+v: got %v, want %q", test.nodes, err, test.want)
 		}
 	}
 }
 
-func TestCheckDropped_reportsWhyKeyIsNeeded(t *testing.T) {
+func TestCheckRemovedKeys_reportsWhyKeyIsNeeded(t *testing.T) {
 	for want, usage := range map[string]api.Keyring{
 		"<nil>":                 {Keys: []api.SealingKey{{ID: "old", Unused: true}, {ID: "new", Secrets: 1}}},
 		"active on us-2":        {Keys: []api.SealingKey{{ID: "old", Active: []string{"us-2"}}}},
@@ -112,7 +112,7 @@ func TestCheckDropped_reportsWhyKeyIsNeeded(t *testing.T) {
 		"scheduled backups: 3":  {Keys: []api.SealingKey{{ID: "old", Backups: 3}}},
 		"may be needed by us-3": {Keys: []api.SealingKey{{ID: "old"}}, Unknown: []string{"us-3"}},
 	} {
-		if err := checkDropped(usage, []string{"old"}); !strings.Contains(fmt.Sprint(err), want) {
+		if err := checkRemovedKeys(usage, []string{"old"}); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 type keys struct {
 	credentials      *seal.PeerCredentials
 	keyring          *seal.Keyring // updated in place on reload
-	reloads          *keyringReloads
+	reloads          *keyringReloader
 	mailPassword     seal.Secret // SMTP password; zero if not configured
 	mailClientSecret seal.Secret // OAuth client secret for SMTP; zero if not configured
 	phoneSecret      seal.Secret // signing secret for the phone webhook; zero if not configured
@@ -39,9 +39,9 @@ type liveSettings struct {
 type keyPairFiles struct{ certificate, key string }
 
 func loadKeys(ctx context.Context, cfg config.Config) (keys, error) {
-	k := keys{live: new(liveSettings), reloads: newKeyringReloads()}
+	k := keys{live: new(liveSettings), reloads: newKeyringReloader()}
 	var err error
-	if k.credentials, err = seal.PeerTLS(cfg.Peer.CertificateFile, cfg.Peer.KeyFile, cfg.Peer.CAFile); err != nil {
+	if k.credentials, err = seal.LoadPeerCredentials(cfg.Peer.CertificateFile, cfg.Peer.KeyFile, cfg.Peer.CAFile); err != nil {
 		return k, err
 	}
 	if region := k.credentials.Identity().Region; region != cfg.Region {
@@ -140,7 +140,7 @@ func (l *liveSettings) reloadCertificate() {
 
 // loadBrand reads the logo and applies it together with the other brand settings.
 func (l *liveSettings) loadBrand(cfg config.Config) error {
-	choices := cfg.Brand.Choices()
+	choices := cfg.Brand.UISettings()
 	if cfg.Brand.Logo != "" {
 		file, err := os.Open(cfg.Brand.Logo)
 		if err != nil {
@@ -161,7 +161,7 @@ func (l *liveSettings) loadBrand(cfg config.Config) error {
 	return nil
 }
 
-func (l *liveSettings) operatorHash() [32]byte { return *l.operator.Load() }
+func (l *liveSettings) operatorTokenHash() [32]byte { return *l.operator.Load() }
 
 // tlsConfig returns the TLS configuration of the public listener, or nil for plain HTTP.
 func (l *liveSettings) tlsConfig() *tls.Config {

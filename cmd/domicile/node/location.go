@@ -22,7 +22,7 @@ func OpenBackups(ctx context.Context, cfg config.Config) (*backup.Store, *seal.K
 	if cfg.Backup.To == "" {
 		return nil, nil, errors.New("no backup location is configured; set backup.to")
 	}
-	credentials, err := seal.PeerTLS(cfg.Peer.CertificateFile, cfg.Peer.KeyFile, cfg.Peer.CAFile)
+	credentials, err := seal.LoadPeerCredentials(cfg.Peer.CertificateFile, cfg.Peer.KeyFile, cfg.Peer.CAFile)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -48,7 +48,7 @@ func newBackupStore(
 		return nil, fmt.Errorf("backup: %w", err)
 	}
 	return &backup.Store{
-		Location: location, Identity: identity, ReadKeyIDs: storage.BackupKeys,
+		Location: location, Identity: identity, ReadKeyIDs: storage.ReadBackupKeyIDs,
 		Open: func(r io.Reader) (io.Reader, error) { return storage.ReadBackup(r, keyring, identity) },
 		ReadHeader: func(r io.Reader) (backup.Header, error) {
 			label, err := storage.ReadBackupLabel(r)
@@ -79,7 +79,7 @@ func newBackupLocation(cfg config.Config, secret seal.Secret) (backup.Location, 
 		AccessKey: s3.AccessKey,
 		SecretKey: secret.Reveal(),
 		Role:      bucketRole(s3),
-		Transport: egress.New(client).HTTP().Transport,
+		Transport: egress.New(client).HTTPClient().Transport,
 	})
 }
 

@@ -38,17 +38,17 @@ type node struct {
 	keys      keys
 	cluster   *cluster.Node
 	scheduler *jobs.Scheduler
-	backups   *backups
+	backups   *backupState
 
 	countsSince time.Time // when the node started counting outbound calls
 
 	public net.Listener
-	ops    *telemetry.Ops
+	ops    *telemetry.OpsServer
 }
 
-// assemble builds a node without opening its listeners or data directory. This is enough to find all errors in the
+// assembleNode builds a node without opening its listeners or data directory. This is enough to find all errors in the
 // configuration itself. The caller must close the node.
-func assemble(ctx context.Context, cfg config.Config, export telemetry.Settings) (_ *node, err error) {
+func assembleNode(ctx context.Context, cfg config.Config, export telemetry.Settings) (_ *node, err error) {
 	n := &node{cfg: cfg, latest: cfg, active: newSettings(cfg)}
 	if n.keys, err = loadKeys(ctx, cfg); err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func assemble(ctx context.Context, cfg config.Config, export telemetry.Settings)
 			err = errors.Join(err, n.close())
 		}
 	}()
-	if n.backups, err = newBackups(cfg, n.keys, n.logger); err != nil {
+	if n.backups, err = newBackupState(cfg, n.keys, n.logger); err != nil {
 		return nil, err
 	}
 	clusterCfg := clusterConfig(cfg, n.keys)
@@ -94,7 +94,7 @@ func Serve(ctx context.Context, file string) (err error) {
 	if err != nil {
 		return err
 	}
-	n, err := assemble(ctx, cfg, exportSettings(cfg))
+	n, err := assembleNode(ctx, cfg, telemetrySettings(cfg))
 	if err != nil {
 		return err
 	}
@@ -131,10 +131,10 @@ func (n *node) open(ctx context.Context) error {
 	}
 	setGCPercent(servingGCPercent)
 	n.registry.MustRegister(n.cluster.Metrics()...)
-	n.ops, err = telemetry.NewOps(telemetry.OpsConfig{
+	n.ops, err = telemetry.NewOpsServer(telemetry.OpsConfig{
 		Addr: n.cfg.OpsListen, Registry: n.registry, Level: n.level,
-		Live:  []telemetry.Check{{Name: "node", Probe: n.cluster.Live}},
-		Ready: []telemetry.Check{{Name: "node", Probe: n.ready}},
+		Live:  []telemetry.Check{{Name: "node", Probe: n.cluster.CheckLive}},
+		Ready: []telemetry.Check{{Name: "node", Probe: n.checkReady}},
 		Warnings: []telemetry.Check{
 			{Name: "certificate", Probe: n.keys.live.checkCertificate}, {Name: "disk", Probe: n.cluster.DiskWarning},
 		},
@@ -150,10 +150,10 @@ func (n *node) open(ctx context.Context) error {
 	return nil
 }
 
-// ready returns an error if the cluster is not ready. If the region cannot bootstrap because backups already exist, the
+// checkReady returns an error if the cluster is not ready. If the region cannot bootstrap because backups already exist, the
 // error says so.
-func (n *node) ready() error {
-	if err := n.cluster.Ready(); err != nil {
+func (n *node) checkReady() error {
+	if err := n.cluster.CheckReady(); err != nil {
 		return cmp.Or(n.backups.bootstrap.Err(), err)
 	}
 	return nil
@@ -169,7 +169,7 @@ type status struct {
 
 func (n *node) status() status {
 	s := status{Version: release.Version(), Build: release.Commit(), Status: n.cluster.Status()}
-	if err := n.ready(); err != nil {
+	if err := n.checkReady(); err != nil {
 		s.Ready = err.Error()
 	}
 	if pair := n.keys.live.certificate.Load(); pair != nil {
@@ -255,7 +255,7 @@ func (n *node) run(ctx context.Context) error {
 		return nil
 	})
 	group.Go(func() error {
-		n.persistEgressCountsLoop(opsContext)
+		n.saveEgressCountsPeriodically(opsContext)
 		return nil
 	})
 	group.Go(func() error {
@@ -284,15 +284,15 @@ func (n *node) run(ctx context.Context) error {
 		n.logger.Info("stopping", "step", "drain", "delay", n.cfg.DrainDelay)
 		n.cluster.Drain()
 		drained := time.After(n.cfg.DrainDelay)
-		n.flush(stopCtx)
+		n.flushLogs(stopCtx)
 		<-drained
 		if err := n.cluster.TransferLeadership(stopCtx); err != nil {
 			n.logger.Warn("stopping", "step", "leadership transfer failed", "error", err)
 		}
 		err := server.Shutdown(stopCtx)
-		n.services.Local.Wait(stopCtx)
+		n.services.Local.DrainEmails(stopCtx)
 		stopRecording()
-		n.flush(stopCtx)
+		n.flushLogs(stopCtx)
 		return errors.Join(err, n.cluster.Shutdown(stopCtx))
 	})
 	n.logger.Info("serving", "listen", n.cfg.Listen, "ops", n.cfg.OpsListen, "data", filepath.Base(n.cfg.DataDir))
@@ -303,8 +303,8 @@ func (n *node) run(ctx context.Context) error {
 // write waits for a leader. The timeout covers the whole flush rather than each entry, because the region may be down.
 const flushTimeout = 5 * time.Second
 
-// flush writes buffered sync log and sign-in log entries to the ledger.
-func (n *node) flush(ctx context.Context) {
+// flushLogs writes buffered sync log and sign-in log entries to the ledger.
+func (n *node) flushLogs(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
 	n.services.Recorder.Flush(ctx)

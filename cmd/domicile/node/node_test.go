@@ -71,7 +71,7 @@ drain_delay: 1ms
 
 func freePorts(t *testing.T, n int) []string {
 	t.Helper()
-	addresses, err := port.Free(n)
+	addresses, err := port.FreeAddresses(n)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -141,7 +141,7 @@ func (tn *testNode) serve() (*node, *logBuffer) {
 	if err != nil {
 		tn.t.Fatal(err)
 	}
-	n, err := assemble(tn.t.Context(), cfg, exportSettings(cfg))
+	n, err := assembleNode(tn.t.Context(), cfg, telemetrySettings(cfg))
 	if err != nil {
 		tn.t.Fatal(err)
 	}
@@ -272,7 +272,7 @@ func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 }
 
 // A region that has shrunk keeps its bootstrap_expect, and a node with a new disk must still be able to rejoin it.
-func TestCheck_warnsIfFewerSeedsThanBootstrapExpect(t *testing.T) {
+func TestCheck_warnsAboutTooFewSeeds(t *testing.T) {
 	tn := newTestNode(t)
 	tn.replaceInFile("domicile.yaml", "seeds: ["+tn.peer+"], bootstrap_expect: 1",
 		`seeds: ["us-1:1", "us-2:1"], bootstrap_expect: 4`)
@@ -336,7 +336,7 @@ func TestRun_flushesOnShutdown(t *testing.T) {
 	t.Run("run once", func(t *testing.T) {
 		tn := newTestNode(t)
 		n, _ = tn.serve()
-		n.services.Recorder.RecordUse("acme", "token", 1, "192.0.2.1")
+		n.services.Recorder.RecordTokenUse("acme", "token", 1, "192.0.2.1")
 	})
 	metrics, err := n.registry.Gather()
 	if err != nil {
@@ -447,7 +447,7 @@ func TestReload_appliesReloadableSettings(t *testing.T) {
 	n.reload(tn.configPath())
 	brand := n.keys.live.brand.Load()
 	if got := lastReloadLogEntry(t, log); !slices.Equal(got.Changed, []string{"brand.name", "brand.logo"}) ||
-		brand.Name != "Harbour" || brand.Mark == "" {
+		brand.Name != "Harbour" || brand.LogoURL == "" {
 		t.Errorf("reported %+v, the brand is %+v", got, brand)
 	}
 	writeFile(t, tn.path("logo.svg"), []byte("broken"))
@@ -517,7 +517,7 @@ func TestCertificate_expiryIsReportedButNodeStaysReady(t *testing.T) {
 }
 
 // Files may have a byte order mark, CRLF line endings, trailing spaces, or UTF-16 encoding.
-func TestFiles_acceptEditorEncodings(t *testing.T) {
+func TestFiles_acceptCommonTextEncodings(t *testing.T) {
 	crlf := func(text []byte) []byte { return bytes.ReplaceAll(text, []byte("\n"), []byte(" \r\n")) }
 	for name, save := range map[string]func([]byte) []byte{
 		"byte-order mark": func(text []byte) []byte { return append([]byte("\uFEFF"), crlf(text)...) },

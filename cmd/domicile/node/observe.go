@@ -37,7 +37,7 @@ func newObservability(
 		return nil, fmt.Errorf("log.level: %w", err)
 	}
 	o.output = telemetry.NewBufferedWriter(os.Stderr, telemetry.WriterConfig{})
-	o.registry.MustRegister(telemetry.DroppedLines(o.output), telemetry.ClusterInfo(identity.Cluster))
+	o.registry.MustRegister(telemetry.NewDroppedLinesCounter(o.output), telemetry.NewClusterInfoMetric(identity.Cluster))
 	o.logger = telemetry.NewLogger(o.output, o.level, cfg.Log.Format).With("region", identity.Region, "node", identity.Node)
 	local := o.logger
 	o.source = telemetry.Source{
@@ -48,7 +48,7 @@ func newObservability(
 		Node:    identity.Node,
 	}
 	if export.Logs != "" {
-		logger, stop, err := telemetry.ExportLog(ctx, telemetry.ExportConfig{
+		logger, stop, err := telemetry.StartLogExport(ctx, telemetry.ExportConfig{
 			Endpoint: export.Logs, Source: o.source, Log: local,
 		}, o.level)
 		if err != nil {
@@ -71,15 +71,15 @@ func newObservability(
 	return o, nil
 }
 
-// exportSettings returns the telemetry export settings. It reads OTEL_* environment variables only if the configuration
+// telemetrySettings returns the telemetry export settings. It reads OTEL_* environment variables only if the configuration
 // enables them. Platforms set these variables for every program, and an upgrade alone must not cause data to leave a
 // node.
-func exportSettings(cfg config.Config) telemetry.Settings {
+func telemetrySettings(cfg config.Config) telemetry.Settings {
 	var getenv func(string) string
 	if cfg.OTelVariables {
 		getenv = os.Getenv
 	}
-	return telemetry.Resolve(telemetry.FileSettings{
+	return telemetry.ResolveSettings(telemetry.FileSettings{
 		Traces: cfg.Traces.Endpoint, Metrics: cfg.Metrics.Endpoint, Logs: cfg.Log.Endpoint, Sample: cfg.Traces.Sample,
 	}, getenv)
 }
@@ -100,7 +100,7 @@ func (o *observability) exportMetrics(ctx context.Context) error {
 	if o.export.Metrics == "" {
 		return nil
 	}
-	stop, err := telemetry.ExportMetrics(ctx, telemetry.ExportConfig{
+	stop, err := telemetry.StartMetricExport(ctx, telemetry.ExportConfig{
 		Endpoint: o.export.Metrics, Source: o.source, Log: o.logger,
 	}, o.registry)
 	if err != nil {

@@ -64,7 +64,7 @@ func runAndExport(t *testing.T, configuration string, header http.Header) (allow
 	return allowed
 }
 
-func setOTelVariables(t *testing.T, c *collector) {
+func setOTelEnv(t *testing.T, c *collector) {
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", c.URL)
 	t.Setenv("OTEL_SERVICE_NAME", "renamed-service")
 	t.Setenv("OTEL_TRACES_SAMPLER", "always_on")
@@ -72,7 +72,7 @@ func setOTelVariables(t *testing.T, c *collector) {
 
 func TestOTelVariables_exportNothingUnlessEnabled(t *testing.T) {
 	fromVariable, fromFile := newCollector(t), newCollector(t)
-	setOTelVariables(t, fromVariable)
+	setOTelEnv(t, fromVariable)
 	t.Setenv("OTEL_SDK_DISABLED", "true")
 	allowed := runAndExport(t, "metrics: {endpoint: "+fromFile.URL+"}", http.Header{})
 	if len(fromVariable.bodies) > 0 || allowed != fromFile.host() {
@@ -85,13 +85,13 @@ func TestOTelVariables_exportNothingUnlessEnabled(t *testing.T) {
 
 func TestOTelVariables_supplyDefaultsAndAreReported(t *testing.T) {
 	fromVariable, fromFile := newCollector(t), newCollector(t)
-	setOTelVariables(t, fromVariable)
+	setOTelEnv(t, fromVariable)
 	allowed := runAndExport(t, "otel_variables: true\nmetrics: {endpoint: "+fromFile.URL+"}", http.Header{})
 	for path, c := range map[string]*collector{"/v1/traces": fromVariable, "/v1/logs": fromVariable, "/v1/metrics": fromFile} {
 		if !strings.Contains(c.bodies[path], "renamed-service") {
 			t.Errorf("%s did not arrive with the service's name", path)
 		}
-		called := slices.ContainsFunc(egress.DefaultCounter.Rows(), func(row api.Called) bool {
+		called := slices.ContainsFunc(egress.DefaultCounter.Destinations(), func(row api.Called) bool {
 			return row.Kind == string(egress.ToTelemetry) && row.Host == c.host()
 		})
 		if !called || !strings.Contains(allowed, c.host()) {
@@ -122,7 +122,7 @@ func TestTelemetry_doesNotFollowRedirectToAnotherHost(t *testing.T) {
 		http.Redirect(w, r, "http://localhost:"+port+r.URL.Path, http.StatusTemporaryRedirect)
 	}))}
 	defer redirector.Close()
-	setOTelVariables(t, redirector)
+	setOTelEnv(t, redirector)
 	runAndExport(t, "otel_variables: true", http.Header{})
 	for _, path := range []string{"/v1/traces", "/v1/metrics", "/v1/logs"} {
 		if _, ok := redirected.Load(path); !ok || other.bodies[path] != "" {
@@ -131,7 +131,7 @@ func TestTelemetry_doesNotFollowRedirectToAnotherHost(t *testing.T) {
 	}
 }
 
-func TestTraces_continueFromTrustedProxy(t *testing.T) {
+func TestTracing_continuesTraceFromTrustedProxy(t *testing.T) {
 	c := newCollector(t)
 	// The trace and span IDs are the bytes of "trace-of-a-proxy" and "its-span", so that they can be found in the
 	// protocol buffer.

@@ -21,22 +21,22 @@ func blockEmailWhileQuiet(
 	node *cluster.Node, send func(context.Context, mail.Message) error,
 ) func(context.Context, mail.Message) error {
 	return func(ctx context.Context, email mail.Message) error {
-		if node.Quiet() {
+		if node.IsQuiet() {
 			return errQuiet
 		}
 		return send(ctx, email)
 	}
 }
 
-// quietPhone sends text messages unless the region is in quiet mode.
-type quietPhone struct {
+// quietModePhoneSender sends text messages unless the region is in quiet mode.
+type quietModePhoneSender struct {
 	node *cluster.Node
 	next phone.Sender
 }
 
 // Send implements phone.Sender.
-func (p quietPhone) Send(ctx context.Context, m phone.Message) error {
-	if p.node.Quiet() {
+func (p quietModePhoneSender) Send(ctx context.Context, m phone.Message) error {
+	if p.node.IsQuiet() {
 		return errQuiet
 	}
 	return p.next.Send(ctx, m)
@@ -45,18 +45,18 @@ func (p quietPhone) Send(ctx context.Context, m phone.Message) error {
 // blockClientWhileQuiet returns a copy of client that fails all requests while the region is in quiet mode.
 func blockClientWhileQuiet(node *cluster.Node, client *http.Client) *http.Client {
 	wrapped := *client
-	wrapped.Transport = quietTransport{node, client.Transport}
+	wrapped.Transport = quietModeTransport{node, client.Transport}
 	return &wrapped
 }
 
-type quietTransport struct {
+type quietModeTransport struct {
 	node *cluster.Node
 	next http.RoundTripper
 }
 
 // RoundTrip implements http.RoundTripper.
-func (t quietTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if t.node.Quiet() {
+func (t quietModeTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if t.node.IsQuiet() {
 		return nil, errQuiet
 	}
 	return t.next.RoundTrip(r)

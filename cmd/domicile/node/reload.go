@@ -105,7 +105,7 @@ func (n *node) applyPeerCredentials(fresh config.Config) error {
 // reload rereads the configuration and the files that it refers to, and logs the result in one line. It applies the
 // settings that need no restart. Invalid settings keep their previous values.
 func (n *node) reload(file string) {
-	n.keys.reloads.request()
+	n.keys.reloads.requestReload()
 	var errs []error
 	fresh, err := config.Load(file)
 	if err != nil {

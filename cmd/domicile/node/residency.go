@@ -34,12 +34,12 @@ func (n *node) residencyReport(from int) ([]byte, error) {
 	if len(n.cfg.KeyringCommand) > 0 {
 		keyring = "command " + n.cfg.KeyringCommand[0] // its arguments may be secret
 	}
-	called := egress.DefaultCounter.Rows()
+	called := egress.DefaultCounter.Destinations()
 	return json.Marshal(api.NodeReport{
 		Version: release.Version(), Machine: machine, Volume: describeVolume(n.cfg.DataDir, string(mounts)),
-		KeyringFrom: keyring, Keys: n.keys.keyring.IDs(), ActiveKey: n.keys.keyring.ActiveID(), Resealed: n.cluster.Resealed(),
+		KeyringFrom: keyring, Keys: n.keys.keyring.IDs(), ActiveKey: n.keys.keyring.ActiveID(), Resealed: n.cluster.IsResealed(),
 		KeyringError:  n.keys.reloads.lastError(),
-		OperatorToken: n.keys.live.operatorHash() != [32]byte{}, Allowed: n.allowedDestinations(),
+		OperatorToken: n.keys.live.operatorTokenHash() != [32]byte{}, Allowed: n.allowedDestinations(),
 		Since: n.countsSince, Called: called[min(from, len(called)):min(from+destinationsPerPage, len(called))],
 		BackupWarnings: n.backups.warnings(),
 	})
@@ -75,7 +75,7 @@ func (n *node) allowedDestinations() []api.Allowed {
 			describeRange(cfg.Applications.AllowPorts, cfg.Applications.AllowPrivate)),
 		row(egress.ToMail, "mails, with names and addresses", cfg.Mail.SMTP, hostOf(cfg.Mail.OAuth.TokenURL)),
 		row(egress.ToPhone, "telephone numbers, codes", hostOf(cfg.Phone.Webhook)),
-		row(egress.ToTelemetry, "logs, metrics, traces", collectorNames(exportSettings(n.cfg))...),
+		row(egress.ToTelemetry, "logs, metrics, traces", collectorNames(telemetrySettings(n.cfg))...),
 		row(egress.ToDNS, "host and domain names", append([]string{"the system's name servers"}, cfg.DNS.Servers...)...),
 	}
 }
@@ -139,9 +139,9 @@ func (n *node) loadEgressCounts() {
 	}
 }
 
-// persistEgressCountsLoop saves the outbound call counts every few minutes. It also saves them one second after the
+// saveEgressCountsPeriodically saves the outbound call counts every few minutes. It also saves them one second after the
 // first call to a new destination, and when ctx is canceled.
-func (n *node) persistEgressCountsLoop(ctx context.Context) {
+func (n *node) saveEgressCountsPeriodically(ctx context.Context) {
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
@@ -160,7 +160,7 @@ func (n *node) persistEgressCountsLoop(ctx context.Context) {
 
 func (n *node) saveEgressCounts() error {
 	file, box := n.egressCountsFile()
-	text, err := json.Marshal(savedEgressCounts{n.countsSince, egress.DefaultCounter.Rows()})
+	text, err := json.Marshal(savedEgressCounts{n.countsSince, egress.DefaultCounter.Destinations()})
 	if err != nil {
 		return err
 	}

@@ -27,9 +27,9 @@ func Restore(
 	return summary, nil
 }
 
-// RestoreData creates the configured node's data directory from the data directory of a surviving node. See
+// RestoreFromDataDir creates the configured node's data directory from the data directory of a surviving node. See
 // cluster.RestoreData.
-func RestoreData(
+func RestoreFromDataDir(
 	ctx context.Context, cfg config.Config, dir string, confirm func(storage.BackupSummary) error, logger *slog.Logger,
 ) (storage.BackupSummary, error) {
 	clusterCfg, err := loadClusterConfig(ctx, cfg, logger)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestCheck_warnsAboutAuthorityKey(t *testing.T) {
+func TestCheck_warnsAboutCAKeyOnNode(t *testing.T) {
 	tn := newTestNode(t)
 	writeFile(t, tn.path("ca.key"), nil)
 	if result, err := Check(t.Context(), tn.configPath()); err != nil ||

@@ -48,8 +48,8 @@ type host struct {
 	queries map[dnsmessage.Type]int // number of queries by type, A or AAAA
 }
 
-// next returns the addresses of the given type for the next lookup.
-func (h *host) next(kind dnsmessage.Type) []netip.Addr {
+// nextAddresses returns the addresses of the given type for the next lookup.
+func (h *host) nextAddresses(kind dnsmessage.Type) []netip.Addr {
 	turn := min(h.queries[kind], len(h.answers)-1)
 	h.queries[kind]++
 	return slices.DeleteFunc(slices.Clone(h.answers[turn]), func(a netip.Addr) bool {
@@ -267,7 +267,7 @@ func (s *Server) buildResponse(header dnsmessage.Header, question dnsmessage.Que
 	}
 	if respHeader.RCode == dnsmessage.RCodeSuccess && hasAddresses &&
 		(question.Type == dnsmessage.TypeA || question.Type == dnsmessage.TypeAAAA) {
-		for _, address := range host.next(question.Type) {
+		for _, address := range host.nextAddresses(question.Type) {
 			message.Answers = append(message.Answers, newAddressRecord(question.Name, address))
 		}
 	}

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// LoopbackOnly returns a hook for egress.Config.BeforeConnect that allows only loopback connections. The hook reports
+// AllowLoopbackOnly returns a hook for egress.Config.BeforeConnect that allows only loopback connections. The hook reports
 // the given public addresses as unreachable. If the guard allows any other address, the hook fails the test.
-func LoopbackOnly(t testing.TB, public ...string) func(netip.AddrPort) error {
+func AllowLoopbackOnly(t testing.TB, public ...string) func(netip.AddrPort) error {
 	return func(target netip.AddrPort) error {
 		if target.Addr().Unmap().IsLoopback() {
 			return nil

@@ -50,7 +50,7 @@ func (a *Authenticator) Create(options []byte) ([]byte, error) {
 	if err := json.Unmarshal(options, &opts); err != nil {
 		return nil, fmt.Errorf("creation options: %w", err)
 	}
-	handle, err := decode(opts.User.ID)
+	handle, err := decodeBase64URL(opts.User.ID)
 	if err != nil {
 		return nil, fmt.Errorf("user handle: %w", err)
 	}
@@ -74,7 +74,7 @@ func (a *Authenticator) Create(options []byte) ([]byte, error) {
 	}
 	a.passkeys = append(a.passkeys, created)
 	return marshalCredential(created.id, map[string]any{
-		"clientDataJSON": encode(a.clientData("webauthn.create", opts.Challenge)), "attestationObject": encode(object),
+		"clientDataJSON": encodeBase64URL(a.clientData("webauthn.create", opts.Challenge)), "attestationObject": encodeBase64URL(object),
 		"transports": []string{"internal"},
 	})
 }
@@ -101,8 +101,8 @@ func (a *Authenticator) Get(options []byte) ([]byte, error) {
 		return nil, err
 	}
 	return marshalCredential(newest.id, map[string]any{
-		"clientDataJSON": encode(client), "authenticatorData": encode(data), "signature": encode(signature),
-		"userHandle": encode(newest.handle),
+		"clientDataJSON": encodeBase64URL(client), "authenticatorData": encodeBase64URL(data), "signature": encodeBase64URL(signature),
+		"userHandle": encodeBase64URL(newest.handle),
 	})
 }
 
@@ -135,10 +135,10 @@ func (p *passkey) coseKey() ([]byte, error) {
 
 func marshalCredential(id []byte, response map[string]any) ([]byte, error) {
 	return json.Marshal(map[string]any{
-		"id": encode(id), "rawId": encode(id), "type": "public-key", "response": response,
+		"id": encodeBase64URL(id), "rawId": encodeBase64URL(id), "type": "public-key", "response": response,
 		"clientExtensionResults": map[string]any{},
 	})
 }
 
-func encode(raw []byte) string           { return base64.RawURLEncoding.EncodeToString(raw) }
-func decode(text string) ([]byte, error) { return base64.RawURLEncoding.DecodeString(text) }
+func encodeBase64URL(raw []byte) string           { return base64.RawURLEncoding.EncodeToString(raw) }
+func decodeBase64URL(text string) ([]byte, error) { return base64.RawURLEncoding.DecodeString(text) }

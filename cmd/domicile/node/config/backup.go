@@ -15,15 +15,15 @@ type Backup struct {
 	// To is a directory that every node mounts, or s3://bucket/prefix. If it is empty, scheduled backups are disabled.
 	To    string        `yaml:"to"`
 	Every time.Duration `yaml:"every"` // defaults to 1h
-	Keep  Keep          `yaml:"keep"`
+	Keep  Retention     `yaml:"keep"`
 	S3    S3            `yaml:"s3,omitempty"` // required if To is a bucket
 }
 
-// Keep is the retention policy for backups. Hours sets how long every backup is kept. Days sets how long one backup per
+// Retention is the retention policy for backups. Hours sets how long every backup is kept. Days sets how long one backup per
 // day is kept, and Weeks sets how long one backup per week is kept.
 //
 // If all fields are zero, the default is 48 hours, 30 days and 12 weeks.
-type Keep struct {
+type Retention struct {
 	Hours int `yaml:"hours"`
 	Days  int `yaml:"days"`
 	Weeks int `yaml:"weeks"`
@@ -61,8 +61,8 @@ func (b *Backup) setDefaults() {
 	if b.Every == 0 {
 		b.Every = time.Hour
 	}
-	if b.Keep == (Keep{}) {
-		b.Keep = Keep{Hours: 48, Days: 30, Weeks: 12}
+	if b.Keep == (Retention{}) {
+		b.Keep = Retention{Hours: 48, Days: 30, Weeks: 12}
 	}
 }
 

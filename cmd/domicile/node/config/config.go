@@ -189,8 +189,8 @@ type Brand struct {
 	SupportURL string `yaml:"support_url"` // https: or mailto: URL where users get help; if empty, no link is shown
 }
 
-// Choices returns the configured brand settings, except for the logo.
-func (b *Brand) Choices() ui.BrandSettings {
+// UISettings returns the configured brand settings, except for the logo.
+func (b *Brand) UISettings() ui.BrandSettings {
 	color, _ := text.ParseColor(b.Color) // ui.NewBrand reports an invalid color
 	return ui.BrandSettings{Name: b.Name, Color: cmp.Or(color, b.Color), Support: b.SupportURL}
 }
@@ -253,14 +253,14 @@ func Load(path string) (Config, error) {
 	}
 	c, err := decode(raw)
 	if err != nil {
-		return Config{}, fmt.Errorf("read configuration %s: %w", path, textfile.ExplainYAML(raw, err))
+		return Config{}, fmt.Errorf("read configuration %s: %w", path, textfile.ExplainYAMLError(raw, err))
 	}
-	if err := c.expand(); err != nil {
+	if err := c.expandVariables(); err != nil {
 		return Config{}, fmt.Errorf("configuration %s: %w", path, err)
 	}
 	c.setDefaults()
 	if err := c.validate(); err != nil {
-		return Config{}, fmt.Errorf("configuration %s: %w", path, textfile.ExplainYAML(raw, err))
+		return Config{}, fmt.Errorf("configuration %s: %w", path, textfile.ExplainYAMLError(raw, err))
 	}
 	return c, nil
 }
@@ -347,7 +347,7 @@ func (c *Config) validate() error {
 	}
 	c.DNS.validate(errorf)
 	c.Mail.validate(c.Dev, errorf)
-	if _, err := ui.NewBrand(c.Brand.Choices()); err != nil {
+	if _, err := ui.NewBrand(c.Brand.UISettings()); err != nil {
 		errorf("brand.%w", err)
 	}
 	c.Phone.validate(c.Dev, errorf)
@@ -513,8 +513,8 @@ func isOrigin(s string) bool {
 		u.RawQuery == "" && u.Fragment == "" && u.User == nil && !strings.HasSuffix(s, "/")
 }
 
-// Directory returns this node's region and the list of all regions as directory.Region values.
-func (c *Config) Directory() (own directory.Region, all []directory.Region) {
+// DirectoryRegions returns this node's region and the list of all regions as directory.Region values.
+func (c *Config) DirectoryRegions() (own directory.Region, all []directory.Region) {
 	for _, r := range c.Regions {
 		region := directory.Region{ID: r.ID, Name: r.Name, URL: r.URL, LoginURL: r.LoginURL}
 		all = append(all, region)

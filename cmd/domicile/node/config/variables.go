@@ -11,9 +11,9 @@ import (
 
 var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// expand replaces ${NAME} in every string value. Only the variables listed in the file are replaced; any other "${" is
+// expandVariables replaces ${NAME} in every string value. Only the variables listed in the file are replaced; any other "${" is
 // left unchanged. The file has already been parsed, so a variable's value is never interpreted as YAML.
-func (c *Config) expand() error {
+func (c *Config) expandVariables() error {
 	var pairs []string
 	var errs []error
 	for i, name := range c.Variables {

@@ -49,7 +49,7 @@ func TestVariables_valuesAreNotParsed(t *testing.T) {
 	}
 }
 
-func TestVariables_reportsInvalidEntries(t *testing.T) {
+func TestVariables_invalidEntriesAreReported(t *testing.T) {
 	t.Setenv("NODE", "")
 	_, err := load(t, minimalConfig+`variables: [NODE, "${NODE}"]`)
 	for _, want := range []string{"lists NODE, which is unset or empty", `variables[1] "${NODE}" must be the name`} {

@@ -58,9 +58,9 @@ type Parts struct {
 	Brand        func() *ui.Brand                          // if nil, the Domicile brand is used
 	// language of emails that are not triggered from a browser; English if nil
 	Language *ui.Language
-	Phone    phone.Sender  // nil if the region sends no text messages
-	Try      ledger.Try    // performs dry runs for the admin service; fsm.DryRun if nil
-	Backups  *backup.Store // nil if backups are disabled
+	Phone    phone.Sender      // nil if the region sends no text messages
+	Try      ledger.DryRunFunc // performs dry runs for the admin service; fsm.DryRun if nil
+	Backups  *backup.Store     // nil if backups are disabled
 
 	OperatorToken  func() [32]byte // returns the hash of the operator token; if nil, no token is valid
 	TrustedProxies []netip.Prefix
@@ -95,7 +95,7 @@ func New(p Parts) (*Services, error) {
 		Viewer:   p.Ledger,
 		Keyring:  p.Keyring,
 		Region:   p.Region,
-		HTTP:     cmp.Or(p.SignIn, p.Providers.HTTP()),
+		HTTP:     cmp.Or(p.SignIn, p.Providers.HTTPClient()),
 		Now:      p.Now,
 		Dev:      p.Dev,
 		Identity: identity,
@@ -109,14 +109,14 @@ func New(p Parts) (*Services, error) {
 		Keyring:       p.Keyring,
 		Identity:      identity,
 		Region:        p.Region,
-		SessionPrefix: s.SignIn.SessionPrefix(),
+		SessionPrefix: s.SignIn.SessionTokenPrefix(),
 		Mail:          p.Mail,
 		Language:      p.Language,
 		Now:           p.Now,
 		Logger:        p.Logger,
 		Metrics:       local.NewMetrics(p.Registry),
 		Dev:           p.Dev,
-		Record:        s.SignIn.Record,
+		Record:        s.SignIn.QueueRefusal,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("cannot start the local sign-in service: %w", err)
@@ -158,14 +158,14 @@ func New(p Parts) (*Services, error) {
 		NewID:          seal.NewID,
 		Now:            p.Now,
 		Try:            p.Try,
-		RejectsSecrets: s.SignIn.RejectsSecrets,
-		OnKeyUse:       s.Recorder.RecordUse,
+		RejectsSecrets: s.SignIn.CheckRejectedSecrets,
+		OnKeyUse:       s.Recorder.RecordTokenUse,
 		Webhooks:       p.Applications,
 		Dev:            p.Dev,
 		Backups:        p.Backups,
 		Others:         slices.Concat(engine.Operations(), tokens.Operations(), s.Local.Operations()),
 		Resources:      engine,
-		LocksOut:       oidc.LocksOut,
+		LocksOut:       oidc.WouldLockOut,
 		Logger:         p.Logger,
 	})
 	if err != nil {
@@ -173,7 +173,7 @@ func New(p Parts) (*Services, error) {
 	}
 	s.Apps = apps.New(apps.Deps{
 		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Identity: identity, Region: p.Region, HTTP: p.Applications,
-		Resolve: newSessionResolver(s.SignIn), Touch: s.SignIn.Touch, NewID: seal.NewID, Now: p.Now, Registry: p.Registry,
+		Resolve: newSessionResolver(s.SignIn), Touch: s.SignIn.TouchSession, NewID: seal.NewID, Now: p.Now, Registry: p.Registry,
 	})
 	s.HTTP = s.newHTTPDeps(p, identity, engine, tokens)
 	return s, nil
@@ -222,7 +222,7 @@ func (s *Services) newHTTPDeps(
 // function when it serves applications.
 func newSessionResolver(signIn *oidc.Service) func(context.Context, string) (apps.Principal, error) {
 	return func(ctx context.Context, cookie string) (apps.Principal, error) {
-		who, err := signIn.Resolve(ctx, cookie)
+		who, err := signIn.ResolveSession(ctx, cookie)
 		return apps.Principal{User: who.User, Organization: who.Organization, Session: who.Session}, err
 	}
 }

@@ -46,7 +46,7 @@ func Parts(t testing.TB, ledger *fsmtest.Ledger, dns *dnstest.Server) services.P
 		Regions:  regions,
 		DNS:      resolver,
 		Providers: egress.New(egress.Config{
-			AllowLoopback: true, AllowHTTP: true, BeforeConnect: egresstest.LoopbackOnly(t),
+			AllowLoopback: true, AllowHTTP: true, BeforeConnect: egresstest.AllowLoopbackOnly(t),
 		}),
 		OperatorToken: func() [32]byte { return seal.HashToken(OperatorToken) },
 		Now:           ledger.Now,
