@@ -74,7 +74,7 @@ var importTable = map[string][]string{
 	"scim/patch":    {"scim/schema", "scim/filter"},
 	"scim/simulate": {"internal/pause", "internal/seal"},
 	"oidc":          append([]string{"oidc/..."}, serviceImports...),
-	// scim/schema describes the resources that are handed over to the IdP
+	// admin needs scim/schema to describe the resources that it hands over to the IdP
 	"admin": append([]string{"admin/...", "fsm/feed", "scim/schema"}, serviceImports...),
 
 	"admin/importer/importfile": {"fsm/directory", "internal/...", "text"}, // also used by the CLI
@@ -143,8 +143,8 @@ var libraries = []struct {
 	{"github.com/chromedp/chromedp", nil, "browsers are for black-box tests"},
 }
 
-// deterministic lists the packages that must be deterministic (invariant 2), with the third-party libraries that each
-// one may use.
+// deterministic lists the packages that must be deterministic (invariant 2) and the third-party libraries that each
+// package may use.
 var deterministic = map[string][]string{
 	"fsm/directory":    {"golang.org/x/text"},
 	"internal/idp":     {},
@@ -208,7 +208,8 @@ func TestArchitecture(t *testing.T) {
 	}
 }
 
-// walk calls visit for each regular file in the tree. It skips hidden directories, build output and nested modules.
+// walk calls the visit function for each regular file in the tree. It skips hidden directories, build output and nested
+// modules.
 func (c codebase) walk(visit func(name string)) {
 	c.Helper()
 	err := fs.WalkDir(os.DirFS("."), ".", func(name string, entry fs.DirEntry, err error) error {
@@ -491,7 +492,7 @@ func (l lenientImporter) Import(name string) (*types.Package, error) {
 	p := types.NewPackage(name, path.Base(name))
 	if len(files) > 0 {
 		config := types.Config{Importer: l, Error: func(error) {}}
-		// errors from the missing libraries do not affect this module's map types
+		// Ignore the errors caused by missing libraries. They do not affect this module's map types.
 		p, _ = config.Check(name, l.codebase.fset, files, l.info)
 	}
 	p.MarkComplete()
@@ -551,8 +552,8 @@ func (c codebase) checkSizeLimits() {
 	}
 }
 
-// checkBannedFunctions reports init functions and calls that skip a test. Init functions hide wiring that should be
-// visible in cmd, and skipped tests cannot catch bugs.
+// checkBannedFunctions reports init functions and test skips. Init functions hide wiring that should be visible in cmd,
+// and skipped tests cannot catch bugs.
 func (c codebase) checkBannedFunctions() {
 	for _, f := range c.files {
 		ast.Inspect(f.tree, func(n ast.Node) bool {

@@ -65,7 +65,7 @@ func hasHeading(page, id string) bool {
 	return false
 }
 
-// The manual must explain every reason for refusing a sign-in.
+// The manual must explain every reason why a sign-in can be refused.
 func TestDocumentation_explainsRefusalReasons(t *testing.T) {
 	reason := regexp.MustCompile(`Reason = "(\w+)"`)
 	for source, page := range map[string]string{

@@ -39,7 +39,7 @@ func setApplicationFields(call api.Call, a *directory.Application, in *api.Appli
 	a.ApplicationFields = directory.ApplicationFields(*in)
 	a.Name, a.Description = strings.TrimSpace(a.Name), strings.TrimSpace(a.Description)
 	if a.Algorithm == directory.AlgorithmEC {
-		a.Algorithm = "" // older releases store this algorithm as an empty string
+		a.Algorithm = "" // older releases store the EC algorithm as an empty string
 	}
 	return cmp.Or(directory.ValidateText("name", a.Name), directory.ValidateText("description", a.Description), a.Validate())
 }

@@ -65,7 +65,7 @@ func (s *Service) exportAudit(ctx context.Context, call api.Call, _ api.None) (a
 type auditLog struct {
 	view         *state.View
 	o            *state.Organization // nil for the region's log
-	deletedTeams map[string]string   // names by team ID; see deletedTeamNames
+	deletedTeams map[string]string   // maps team IDs to names; see deletedTeamNames
 	oldest       *time.Time          // time of the oldest row; nil if the log is empty
 }
 
@@ -125,8 +125,8 @@ func (l *auditLog) newUserFilter(query string, rows iter.Seq[*directory.AuditRow
 		func(row *directory.AuditRow) bool { return matchesActorOrSubject(row, partial.matchesPartially) })
 }
 
-// rowContains reports whether any name, address, value or change in a row contains the search key. The key must be
-// case-folded.
+// rowContains reports whether the search key appears in a row's fields, in its changes, or in the names of the
+// resources that it mentions. The key must be case-folded.
 func (l *auditLog) rowContains(row *directory.AuditRow, key string) bool {
 	values := []string{row.Actor, row.Event, row.Subject, row.Detail, string(row.Organization)}
 	for _, c := range row.Changes {

@@ -42,8 +42,8 @@ func (s *Service) AuthenticateKey(ctx context.Context, secret, ip string) (api.C
 	return newKeyCaller(key), nil
 }
 
-// AuthenticateCookie authenticates a link session's cookie and returns the caller. A browser receives this cookie when it
-// opens a link. The error is KindUnauthenticated if the cookie is not valid.
+// AuthenticateCookie authenticates a session cookie and returns the caller. A browser receives this cookie when it opens a
+// console link or a setup link. The error is KindUnauthenticated if the cookie is not valid.
 func (s *Service) AuthenticateCookie(ctx context.Context, cookie, ip string) (api.Caller, error) {
 	if len(cookie) > maxCredentialLength {
 		return api.Caller{}, invalidKeyError()
@@ -105,8 +105,8 @@ func (s *Service) findKeyBySecret(ctx context.Context, secret string) (*director
 	return s.findKeyByHash(ctx, seal.HashToken(secret))
 }
 
-// findKeyByHash returns the unexpired key with the given hash. It checks the local view first. A key that another node
-// has just created may be missing there, so it falls back to a more expensive lookup in a confirmed view.
+// findKeyByHash returns the unexpired key with the given hash. It checks the local view first and then falls back to a
+// confirmed view, which is more expensive. The fallback finds keys that another node has just created.
 func (s *Service) findKeyByHash(ctx context.Context, hash directory.Hash) (*directory.Key, error) {
 	now := directory.Time(s.deps.Now().UnixMicro())
 	for _, freshness := range []state.Freshness{state.Local(), state.Confirmed()} {
@@ -128,8 +128,8 @@ func invalidKeyError() error {
 
 // Link describes a console link or a setup link.
 type Link struct {
-	Once         bool   // true for a console link, which works in only one browser and has the permissions of the link's creator
-	Organization string // slug of the organization that a guest sets up; "" for the region
+	Once         bool   // true for a console link, which works in only one browser and grants its creator's permissions
+	Organization string // slug of the organization to set up; empty if the link is for the region
 	Caller       api.Caller
 }
 

@@ -6,8 +6,9 @@ import (
 	"domicile/internal/api"
 )
 
-// Authorize implements api.Runner. It checks the permissions of every caller, including API requests, console pages and
-// background jobs. The error is KindForbidden, or KindNotFound if the caller has no access to the organization.
+// Authorize implements api.Runner. It checks the caller's permissions on every call, whether the call comes from the
+// API, a console page or a background job. The error is KindForbidden, or KindNotFound if the caller has no access to
+// the organization.
 func (s *Service) Authorize(operation api.Spec, call api.Call) (api.Handler, error) {
 	if err := CheckPermission(call, operation.Permission); err != nil {
 		return api.Handler{}, err

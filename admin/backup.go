@@ -55,7 +55,7 @@ func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api
 	}}, nil
 }
 
-// WriteBackup writes a backup that the region itself initiates, such as a scheduled backup.
+// WriteBackup writes a backup on the region's own behalf, such as a scheduled backup.
 func (s *Service) WriteBackup(ctx context.Context, to io.WriteCloser) error {
 	download, err := s.getBackup(ctx, api.Call{Caller: api.Caller{Actor: "jobs", Authority: api.Operator}}, api.None{})
 	if err != nil {
@@ -97,7 +97,7 @@ func (s *Service) getLastBackup(ctx context.Context, _ api.Call, _ api.None) (ap
 	}, nil
 }
 
-// warningsTimeout is how long a node has to report its warnings.
+// warningsTimeout is how long to wait for a node to report its warnings.
 const warningsTimeout = 500 * time.Millisecond
 
 // collectBackupWarnings collects backup warnings from every node that responds.

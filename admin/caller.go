@@ -56,7 +56,7 @@ func (s *Service) findSessionOrganization(ctx context.Context, session *director
 	return nil, ledger.OrganizationNotFoundError(session.Organization)
 }
 
-// userAuthority returns the authority that a user has in the console, or 0 if the user has no access.
+// userAuthority returns a user's level of authority in the console, or 0 if the user has no access.
 func userAuthority(o *state.Organization, user *directory.User, now directory.Time) api.Authority {
 	if user.Source == directory.SourceRoot && o.Record().AccountKind(user.Email()) != directory.AccountRoot ||
 		o.IsLockedOut(user, now) {

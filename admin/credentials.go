@@ -33,8 +33,8 @@ func (s *Service) listCredentials(ctx context.Context, call api.Call, in api.Pag
 	}, nil
 }
 
-// toAPICredentials converts local credentials to their API form. The kind parameter is the type of the account that
-// currently has the credentials' email address.
+// toAPICredentials converts local credentials to their API form. The kind parameter is the type of account that their
+// email address currently belongs to.
 func toAPICredentials(c *directory.Credentials, kind directory.AccountKind) api.Credentials {
 	return api.Credentials{
 		ID:          c.Handle,

@@ -105,6 +105,6 @@ func isNonCanonicalNumber(text string) bool {
 	if err != nil && !errors.Is(err, strconv.ErrRange) {
 		return false
 	}
-	const digits = 15 // precision of a spreadsheet
+	const digits = 15 // number of significant digits that a spreadsheet keeps
 	return math.IsInf(n, 0) || len(text) > digits || strconv.FormatFloat(n, 'f', -1, 64) != text
 }

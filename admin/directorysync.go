@@ -80,8 +80,8 @@ const (
 	reviewDirectorySync = "directory_sync"
 )
 
-// listPendingReviews returns a page of the requests that await the operator's review, sorted by organization. An
-// organization's standalone directory sync request comes before its connection requests.
+// listPendingReviews returns a page of the requests that await the operator's review, sorted by organization. Within an
+// organization, a standalone request for directory sync comes before any connection requests.
 func (s *Service) listPendingReviews(ctx context.Context, _ api.Call, in api.Paging) (api.Reviews, error) {
 	size, after, err := paging.Parse(in)
 	if err != nil {

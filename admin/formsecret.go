@@ -9,9 +9,9 @@ import (
 // formSecretLifetime is how long a secret from a rejected form can be reused when the form is resubmitted.
 const formSecretLifetime = time.Hour
 
-// SealFormSecret encrypts a secret that was entered in a form, so that the page can hold the secret until the form is
-// resubmitted. The scope identifies the caller, the page and the field. The same scope is required to decrypt the
-// result.
+// SealFormSecret encrypts a secret that a user entered in a form, so that the page can hold it until the form is
+// resubmitted. The scope identifies the caller, the page and the field. The result can be decrypted only with the same
+// scope.
 func (s *Service) SealFormSecret(secret string, scope ...string) string {
 	// the Unix time is never negative
 	expiry := binary.BigEndian.AppendUint64(nil, uint64(s.deps.Now().Add(formSecretLifetime).Unix()))

@@ -39,7 +39,7 @@ func (s *Service) importPart(ctx context.Context, call api.Call, in api.ImportPa
 	return out, err
 }
 
-// withDraft returns a Service that reads from and writes to a draft instead of the ledger.
+// withDraft returns a Service that operates on a draft instead of the ledger.
 func (s *Service) withDraft(draft *importer.Draft) *Service {
 	deps := s.deps
 	deps.Proposer, deps.Viewer = draft, draft
@@ -171,8 +171,9 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 // never is a time that the ledger will never reach.
 const never directory.Time = 1 << 62
 
-// importSCIMEndpoint imports a SCIM endpoint. The endpoint is already in use, so it is activated even if single sign-on is
-// not set up yet. The token is imported last, because the endpoint accepts requests as soon as it has a token.
+// importSCIMEndpoint imports a SCIM endpoint. Because the IdP is already using the endpoint, it is activated even if single
+// sign-on is not set up yet. The token is imported last, because the endpoint accepts requests as soon as it has a
+// token.
 func (s *Service) importSCIMEndpoint(ctx context.Context, call api.Call, in *api.ImportSCIM, row *api.ImportOutcome) error {
 	o, err := s.findOrganizationWithSCIM(ctx, call)
 	if err != nil {

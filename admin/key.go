@@ -22,8 +22,8 @@ const (
 	// consoleLinkLifetime is how long a console link can be redeemed.
 	consoleLinkLifetime = 10 * time.Minute
 
-	// maxCreators limits the length of a key's list of creators. Keys form a chain when each key creates the next one.
-	// The limit is higher than the number of keys in a chain that can exist at the same time.
+	// maxCreators limits the length of a key's creator list, which records the key's creator, that creator's creator,
+	// and so on. The limit is higher than the number of such keys that can exist at the same time.
 	maxCreators = 2*directory.MaxKeys + 2
 )
 
@@ -63,9 +63,11 @@ func (s *Service) createKey(ctx context.Context, call api.Call, in api.NewRegion
 	return api.CreatedKey{Key: s.toAPIKey(view, key), Secret: api.Secret(secret)}, nil
 }
 
-// mintKey fills in the remaining fields of a new key and stores the key in the ledger. It returns the view that was
-// used for validation, and the key's secret. The new key cannot have permissions that the caller lacks. If the caller
-// is itself a key, the new key cannot expire later than the caller.
+// mintKey fills in the remaining fields of a new key and stores the key in the ledger. It returns the view used for
+// validation and the key's secret.
+//
+// The new key cannot have permissions that the caller lacks. If the caller is itself a key, the new key cannot outlive
+// it.
 func (s *Service) mintKey(
 	ctx context.Context, call api.Call, key *directory.Key, expires *time.Time, lifetime time.Duration,
 ) (*state.View, string, error) {
@@ -124,9 +126,9 @@ func (s *Service) mintKey(
 	return view, plaintext, err
 }
 
-// inheritedCreators returns the list of creators for a new key, based on the key that creates it. The creator may be
-// nil. When the list reaches maxCreators, the oldest revoked key is dropped. Otherwise, repeated key rotation would
-// make the list grow without limit.
+// inheritedCreators returns the creator list that a new key inherits from the key that creates it. The creator may be
+// nil. When the list reaches maxCreators, the oldest revoked key is dropped, so that repeated key rotation cannot grow
+// the list without limit.
 func inheritedCreators(view *state.View, creator *directory.Key) []string {
 	if creator == nil {
 		return nil

@@ -18,11 +18,11 @@ import (
 // during the revocation.
 const maxCascadeRounds = 10
 
-// revokeKey revokes a key of any kind. As soon as a node has applied the command, the node rejects the key and any
-// browser sessions that were opened with the key.
+// revokeKey revokes a key of any kind. Once a node has applied the command, it rejects both the key and any browser
+// sessions opened with it.
 //
 // If the key does not exist, the error is KindNotFound. With Cascade, a missing key is not an error if its descendants
-// still exist. This allows a partially failed cascade to be retried.
+// still exist, so a cascade that failed partway can be retried.
 func (s *Service) revokeKey(ctx context.Context, call api.Call, in api.KeyRevocation) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.DeleteKey{ID: directory.KeyID(call.ID)})
 	if in.Cascade && directory.KindOf(err) == directory.KindNotFound {
@@ -113,8 +113,8 @@ func keyExistsAnywhere(view *state.View, id string) bool {
 // findDescendants returns the unexpired keys that descend from any of the given ancestors. Each key is listed after its
 // creator. If the call is for an organization, only that organization's keys are returned.
 //
-// If an organization has moved to another region, its keys are omitted. A request with such a key only receives the
-// organization's new address.
+// The keys of organizations that have moved to another region are omitted. Such a key can only be used to learn the
+// organization's new location.
 func (s *Service) findDescendants(view *state.View, call api.Call, ancestors map[string]bool) []*directory.Key {
 	candidates := view.AllKeys()
 	if call.Organization != "" {

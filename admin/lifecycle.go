@@ -13,8 +13,8 @@ import (
 	"domicile/internal/collections"
 )
 
-// convertUsers atomically transfers the management of users to or from the organization's IdP. The error is KindInvalid
-// if a user is unknown or is the root user, and KindTooLarge for more than directory.MaxConvert users.
+// convertUsers atomically converts users from manually managed to IdP-managed, or the reverse. The error is KindInvalid
+// if a user is unknown or is the root user, and KindTooLarge if there are more than directory.MaxConvert users.
 func (s *Service) convertUsers(ctx context.Context, call api.Call, in api.UserConversion) (api.UserConversionResult, error) {
 	if len(in.IDs) == 0 {
 		return api.UserConversionResult{}, directory.Errorf(directory.KindInvalid, "ids", "select at least one user")

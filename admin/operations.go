@@ -7,7 +7,7 @@ import (
 	"domicile/internal/api"
 )
 
-// Operations returns the handlers for all API operations of this package, including those of the access, connection,
+// Operations returns the handlers for all of this package's API operations, including those of the access, connection,
 // event and webhook services.
 func (s *Service) Operations() []api.Handler {
 	return slices.Concat(s.access.Operations(), s.connections.Operations(), s.Events.Operations(),

@@ -21,8 +21,8 @@ type Operator interface {
 	HandOver(ctx context.Context, to string) error
 	// Remove removes the node with the given ID or name from the region, on behalf of the given actor.
 	Remove(ctx context.Context, id, actor string) error
-	// KeepDataOf resolves a divergence by keeping the data of the node with the given ID or name. It is needed when no
-	// version of the data is held by a majority of the nodes.
+	// KeepDataOf resolves a divergence between nodes by keeping the data from the node with the given ID or name. It is
+	// needed when there is no majority of nodes with the same data.
 	KeepDataOf(ctx context.Context, id, actor string) error
 	// WriteBackup writes an encrypted copy of view to w.
 	WriteBackup(w io.Writer, view *state.View) error
@@ -60,7 +60,7 @@ func (s *Service) keepMemberData(ctx context.Context, call api.Call, _ api.None)
 }
 
 // transferLeader transfers leadership to the node with the given ID or name. If neither is given, it picks any other
-// node. The error is KindNotFound if the node is unknown, and KindConflict if there is no eligible node to transfer to.
+// node. The error is KindNotFound if the node is unknown, and KindConflict if no node can take over.
 func (s *Service) transferLeader(ctx context.Context, _ api.Call, in api.LeaderTransfer) (api.None, error) {
 	if in.To == nil {
 		return api.None{}, s.deps.Operator.HandOver(ctx, "")

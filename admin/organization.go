@@ -195,8 +195,8 @@ func (s *Service) listOrganizations(ctx context.Context, call api.Call, in api.O
 	return api.Organizations{NextPage: next, Organizations: collections.Map(page, s.toAPIOrganization)}, nil
 }
 
-// organizationMatches reports whether an organization's name, slug or domains contain the query, or its reference ID
-// equals the query. The query must be case-folded.
+// organizationMatches reports whether an organization matches the query, which must be case-folded. The name, slug and
+// domains match if they contain the query. The reference ID must equal the query.
 func organizationMatches(o *directory.Organization, query string) bool {
 	return query == "" || strings.Contains(directory.Fold(o.Name), query) || strings.Contains(o.Slug, query) ||
 		directory.Fold(o.ReferenceID) == query ||
@@ -208,8 +208,8 @@ var organizationIDPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0
 
 // updateOrganization applies a patch to an organization. Owners can change only some of the fields.
 //
-// It returns the same errors as createOrganization. It also returns KindConflict if directory.ProvisioningState.May
-// forbids the requested change of SCIM state, or if single sign-on must be set up before the change.
+// It returns the same errors as createOrganization. In addition, the error is KindConflict if the requested SCIM state
+// transition is not allowed (see directory.ProvisioningState.May), or if single sign-on must be set up first.
 func (s *Service) updateOrganization(
 	ctx context.Context, call api.Call, in api.Patch[api.OrganizationChange],
 ) (api.Organization, error) {

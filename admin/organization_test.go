@@ -189,5 +189,5 @@ func TestDeleteOrganization(t *testing.T) {
 	apitest.Run(t, h, api.Do.DeleteOrganization, apitest.AsOperator(org))
 	apitest.WantRejected(t, h, api.Do.DeleteOrganization, apitest.AsOperator(org), directory.KindNotFound, "")
 	apitest.WantRejected(t, h, api.Do.GetOrganization, apitest.AsOperator(org), directory.KindNotFound, "")
-	h.CreateOrganization(t, "acme") // the slug is free again
+	h.CreateOrganization(t, "acme") // the slug is available again
 }

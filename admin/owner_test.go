@@ -205,7 +205,7 @@ func TestOwners_administratorsCanManageOtherUsers(t *testing.T) {
 			newRequest(api.Do.DeleteTeam, api.None{}, team),
 			newRequest(api.Do.DeleteGroup, api.None{}, "staff"),
 			newRequest(api.Do.RestoreUser, api.None{}, "gone-id"),
-			// The owner is already an invited user, so only the member changes.
+			// The owner ("invited-id") is already an invited user, so only "member-id" is converted.
 			newConvertUsersRequest("invited", "member-id", "invited-id"),
 			newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "administrator"),
 			newRequest(api.Do.DeleteUser, api.UserDeletion{}, "member-id"),

@@ -27,7 +27,7 @@ func grantablePermissions(t *testing.T) []string {
 // operation.
 func TestPermissions_matchOperations(t *testing.T) {
 	grantable := grantablePermissions(t)
-	used := map[string]bool{"owners:write": true} // No operation requires this permission by itself; it extends other permissions.
+	used := map[string]bool{"owners:write": true} // no operation requires this permission; it only widens what other permissions allow
 	for _, o := range protectedOperations() {
 		subject, action, _ := strings.Cut(o.Scope, ":")
 		if !slices.Contains([]string{"read", "set-up", "write"}, action) ||

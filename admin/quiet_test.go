@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-// A restored region stays in quiet mode until the operator ends that mode. Meanwhile, the region reports what is
+// A restored region stays in quiet mode until the operator turns it off. In the meantime, the region reports what is
 // waiting to be sent.
 func TestQuietMode_lastsUntilOperatorEndsIt(t *testing.T) {
 	h := newHarness(t)

@@ -14,8 +14,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// toAPISchema converts an extension schema to its API form. This is the schema document from RFC 7643 §7, with the
-// fields "resource" and "meta" added at the start. The result can be passed to putSchema unchanged.
+// toAPISchema converts an extension schema to its API form. The result is the schema document defined in RFC 7643 §7,
+// with "resource" and "meta" fields added at the start. It can be passed to putSchema unchanged.
 func toAPISchema(s *directory.Schema) api.ExtensionSchema {
 	head, err := json.Marshal(struct {
 		Resource string         `json:"resource"`

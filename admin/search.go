@@ -14,18 +14,18 @@ import (
 	"domicile/text"
 )
 
-// userMatcher finds the log rows about one user. The query can be a user ID, or all or part of a user name or email
-// address. A deleted user is found if the name is still stored in the row or in the directory.
+// userMatcher finds the log rows that refer to one user. The query can be a user ID, or all or part of a username or
+// email address. Deleted users are also found if their name is still stored in the row or in the directory.
 type userMatcher struct {
 	o     *state.Organization
 	query string
 	key   string                        // case-folded query
-	cache map[directory.ResourceID]bool // match results by user ID
+	cache map[directory.ResourceID]bool // cached results, keyed by user ID
 }
 
 func newUserMatcher(o *state.Organization, query string) *userMatcher {
 	query = strings.TrimSpace(query)
-	if address, err := text.ParseEmail(query); err == nil && address != "" { // normalize addresses such as kim@bücher.example
+	if address, err := text.ParseEmail(query); err == nil && address != "" { // normalize email addresses such as kim@bücher.example
 		query = address
 	}
 	return &userMatcher{o, query, directory.Fold(query), make(map[directory.ResourceID]bool)}
@@ -43,8 +43,8 @@ func findUserIncludingDeleted(o *state.Organization, id directory.ResourceID) *d
 	return nil
 }
 
-// matchesExactly reports whether the query equals the user's ID, name or email address. It also compares the query with
-// the names argument, which comes from the log row.
+// matchesExactly reports whether the query equals the user's ID, name or email address, or one of the given names. The
+// given names come from the log row.
 func (m *userMatcher) matchesExactly(id directory.ResourceID, names ...string) bool {
 	if id != "" && string(id) == m.query {
 		return true
@@ -83,8 +83,8 @@ func (m *userMatcher) matchCached(id directory.ResourceID, matches func(*directo
 	return found
 }
 
-// newUserRowFilter returns a predicate that matches the rows about one user. If any row matches the query exactly by ID,
-// name or email address, only exact matches count. Otherwise, every name that contains the query matches.
+// newUserRowFilter returns a predicate that matches the rows that refer to one user. If the query exactly matches an ID,
+// name or email address in any row, only exact matches count. Otherwise, partial matches on names count too.
 func newUserRowFilter[T any](
 	o *state.Organization, query string, rows iter.Seq[T], identify func(T) (directory.ResourceID, []string),
 ) func(T) bool {
@@ -128,7 +128,7 @@ func parsePeriodTime(field, value string, end bool) (directory.Time, error) {
 		return 0, directory.Errorf(directory.KindInvalid, field, "%s", err)
 	}
 	at, err := time.Parse(time.RFC3339, value)
-	if err != nil { // the value is empty
+	if err != nil { // parsing fails only if the value is empty
 		return 0, nil
 	}
 	return directory.Time(at.UnixMicro()), nil

@@ -45,8 +45,8 @@ type Deps struct {
 	NewID     func() string    // usually seal.NewID
 	Try       ledger.DryRunFunc
 	Resources importer.Resources // parses imported resources; nil disables imports
-	// RejectsSecrets reports which of a connection's client secrets the identity provider rejects. The first result
-	// refers to the newest secret, and the second to all secrets.
+	// RejectsSecrets reports whether the identity provider rejects a connection's newest client secret, and whether it
+	// rejects all of the connection's secrets.
 	RejectsSecrets func(context.Context, *directory.Connection) (newest, all bool)
 	Webhooks       *http.Client // delivers webhooks; nil uses Egress
 	Dev            bool         // allows http webhook URLs
@@ -73,7 +73,7 @@ type Service struct {
 	cookies     *seal.Box  // seals the session cookies for console links and setup links
 	backupMu    sync.Mutex // held while a backup is being written
 
-	operations map[string]api.Handler // by operation ID
+	operations map[string]api.Handler // keyed by operation ID
 }
 
 // New validates deps and returns a Service.

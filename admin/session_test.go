@@ -14,7 +14,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// signInLocally signs in the given email address without using an identity provider, and returns the session ID.
+// signInLocally signs in as the user with the given email address, without an identity provider. It returns the session
+// ID.
 func (h *harness) signInLocally(t *testing.T, org, email string) string {
 	t.Helper()
 	id := seal.NewID()

@@ -15,7 +15,7 @@ import (
 
 const (
 	defaultSetupLinkLifetime = 14 * 24 * time.Hour
-	setupPermissionSuffix    = ":set-up" // a setup step's permission is its name plus this suffix
+	setupPermissionSuffix    = ":set-up" // appended to a setup step's name to form the step's permission
 )
 
 // createSetupLink creates a link that lets an outside administrator configure the organization's identity provider. The

@@ -86,8 +86,8 @@ func (s *Service) querySyncLog(
 }
 
 // toAPISyncRow converts a sync log row to its API form, without the request document. If the actor was a SCIM token or
-// client, the principal is the organization's name for its identity provider. If the request had only the ID of a user
-// or group, the current name is added.
+// client, Principal is set to the name that the organization gave its identity provider. If the row identifies a user
+// or group only by ID, the current name is filled in.
 func toAPISyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
 	out := api.SyncRow{
 		ID:         directory.FormatPair(row.Seq, row.Ordinal),
@@ -140,8 +140,8 @@ func newSyncRowFilter(q *api.SyncQuery, o *state.Organization) func(*directory.S
 	}
 }
 
-// newGroupRowFilter returns a predicate that matches the rows about the group with the given ID or name. If no row matches
-// exactly, partial names match too.
+// newGroupRowFilter returns a predicate that matches the rows that refer to the group with the given ID or name. If no row
+// matches exactly, it falls back to partial matches on the name.
 func newGroupRowFilter(o *state.Organization, query string) func(*directory.SyncRow) bool {
 	key := directory.Fold(strings.TrimSpace(query))
 	return collections.ChooseMatcher(o.SyncLog(), func(row *directory.SyncRow) bool {

@@ -161,7 +161,7 @@ func TestSendInvitation(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.SendInvitation, apitest.AsOperator(org, boss.ID), directory.KindConflict, "")
 	h.Ledger.Advance(2 * time.Hour)
 	apitest.WantRejected(t, h, api.Do.DeleteUser, apitest.AsOperator(org, "nobody"), directory.KindNotFound, "")
-	// the first invitation has expired, so the address is free
+	// the first invitation has expired, so the email address is available again
 	apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"})
 }
 

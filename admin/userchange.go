@@ -13,7 +13,7 @@ import (
 
 // updateUser changes a user's display name, email address or active state. The error is KindForbidden if the user is an
 // owner and the caller may not change owners. It is KindConflict if the identity provider manages the user, or if the
-// address belongs to another user.
+// email address belongs to another user.
 func (s *Service) updateUser(ctx context.Context, call api.Call, in api.Patch[api.UserChange]) (api.UserWithGroups, error) {
 	id := directory.ResourceID(call.ID)
 	err := s.ReadAndChange(ctx, call, func(_ *state.View, o *state.Organization) error {
@@ -49,7 +49,7 @@ func (s *Service) buildUserChange(
 	name := strings.TrimSpace(in.DisplayName)
 	address := strings.TrimSpace(in.Email)
 	emailChanged := directory.Fold(address) != u.Email()
-	if emailChanged && directory.Fold(name) == u.Email() { // the display name is just the old address, so update it too
+	if emailChanged && directory.Fold(name) == u.Email() { // the display name is just the old email address, so update it too
 		name = address
 	}
 	if emailChanged {
@@ -81,7 +81,7 @@ func (s *Service) buildUserChange(
 		return nil, err
 	}
 	if err := s.access.CheckNotLastOwner(o, call, u.ID); err != nil {
-		// a typo in the last owner's address would leave no owner who can sign in
+		// a typo in the last owner's email address would lock out all owners
 		return nil, err
 	}
 	next.Emails, next.Attributes = []string{directory.Fold(address)}, directory.WithEmail(next.Attributes, address)

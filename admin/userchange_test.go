@@ -92,7 +92,7 @@ func TestUpdateUser_rejectsInvalidEmailChanges(t *testing.T) {
 		parseUserPatch(t, `{"email":"chief@acme.example"}`))
 }
 
-// If several users concurrently change to the same email address, exactly one succeeds.
+// If several users are given the same email address concurrently, exactly one update succeeds.
 func TestUpdateUser_oneConcurrentEmailChangeWins(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")

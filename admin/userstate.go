@@ -20,8 +20,8 @@ func (s *Service) checkCanSetActive(o *state.Organization, call api.Call, u *dir
 	case u.Active:
 		return s.access.CheckNotLastOwner(o, call, u.ID)
 	}
-	// If the identity provider deactivated a user, activating another user with the same address would bypass that
-	// deactivation.
+	// If the identity provider deactivated a user, activating another user with the same email address would bypass
+	// that deactivation.
 	for other := range o.UsersByEmail(u.Email()) {
 		if !other.Active && isManagedByIdP(o, other.Source) {
 			return directory.Errorf(directory.KindConflict, "active",

@@ -34,7 +34,7 @@ const (
 // usually with KindUnavailable.
 type Error struct {
 	Code   Code
-	Detail string // a sentence for the client's developer; printable ASCII without quotation marks and backslashes
+	Detail string // a sentence for the client's developer, in printable ASCII with no quotation marks or backslashes
 	// Redirect is the URL that returns the error to the client through the browser. It is empty unless the redirect URI
 	// is known to belong to the client. If it is empty, the error must be shown to the user instead (RFC 6749
 	// §4.1.2.1).

@@ -13,16 +13,16 @@ import (
 	"domicile/fsm/wire"
 )
 
-// Remove permanently removes a node from the cluster. The id argument is a node name or a Member.ID. The actor is
-// recorded in the ledger as the requester. The node's name stays blocked until command.AllowNode is applied. After
-// that, a node can join under that name, but only with an empty data directory.
+// Remove permanently removes a node from the cluster. The id argument is a node name or a Member.ID. The ledger records
+// the given actor as the requester. The node's name stays blocked until command.AllowNode is applied. After that, a
+// node can join under the same name, but only with an empty data directory.
 //
 // Remove fails with KindConflict if the remaining voters could not form a working majority, and with KindNotFound if
 // the node does not exist.
 func (n *Node) Remove(ctx context.Context, id, actor string) error {
 	var w wire.Writer
 	w.Text(id)
-	if n.members.removals.isSupported() { // A leader with an older release rejects additional fields.
+	if n.members.removals.isSupported() { // A leader that runs an older release rejects additional fields.
 		w.Text(actor)
 	}
 	local := func(ctx context.Context) error { return n.members.remove(ctx, id, actor) }
@@ -38,8 +38,8 @@ func (n *Node) Remove(ctx context.Context, id, actor string) error {
 
 // WriteBackup writes an encrypted copy of view to w. It can be called on any node.
 func (n *Node) WriteBackup(w io.Writer, view *state.View) error {
-	// Clone the key ring, because it may be reloaded during the write. The backup's label must name the key that
-	// encrypted the backup.
+	// Clone the keyring, because it may be reloaded during the write. The backup's label must name the key that was
+	// used to encrypt it.
 	if err := storage.WriteBackup(w, view, n.config.Keyring.Clone(), n.identity); err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}

@@ -99,7 +99,7 @@ func TestAttack60_skewedFollowerReportsSkew(t *testing.T) {
 }
 
 // The ledger uses the leader's clock. If that clock is off by 90 seconds, both followers report the skew and the region
-// keeps working. A new leader corrects the time, except that the ledger's time never goes backwards.
+// keeps working. A new leader corrects the ledger's time, but never moves it backward.
 func TestAttack60_regionSurvivesSkewedLeader(t *testing.T) {
 	t.Run("behind", func(t *testing.T) {
 		c := newSkewedCluster(t, -clockSkew)

@@ -23,12 +23,12 @@ type backlog struct {
 }
 
 const (
-	// snapshotCostRatio sets the thresholds for taking a snapshot. A busy node takes a snapshot when the replay time
-	// reaches cost*snapshotCostRatio, which limits the time spent on snapshots. An idle node takes one much earlier, at
-	// cost/snapshotCostRatio.
+	// snapshotCostRatio sets the thresholds for taking a snapshot. A busy node takes one when the replay time reaches
+	// the snapshot cost times this ratio, which limits the time spent on snapshots. An idle node takes one much
+	// earlier, at the cost divided by this ratio.
 	snapshotCostRatio = 4
-	// A node is idle if it spends less than 1/idleRatio of its time applying entries for idleIntervals consecutive
-	// intervals.
+	// A node is idle after idleIntervals consecutive intervals in which it spent less than 1/idleRatio of the time
+	// applying entries.
 	idleRatio     = 500
 	idleIntervals = 2
 	// maxSnapshotCost caps the measured cost, so that a single disk stall does not distort the estimate for the next
@@ -111,8 +111,8 @@ type throttledSink struct {
 // Write implements io.Writer.
 func (s throttledSink) Write(p []byte) (int, error) { return s.throttled.Write(p) }
 
-// throttledWriter sleeps after each write to minimize the impact on requests. Each sleep lasts twice as long as it took
-// to produce and write the data. Once the node stops, the writer no longer sleeps.
+// throttledWriter sleeps after each write to minimize the impact on requests. It sleeps for twice the time spent
+// producing and writing the data. It no longer sleeps once the node is stopping.
 type throttledWriter struct {
 	writer    io.Writer
 	stopped   <-chan struct{}

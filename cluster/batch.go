@@ -20,9 +20,9 @@ import (
 	"domicile/internal/seal"
 )
 
-// maxInFlight is the maximum number of Raft entries in flight. Every entry costs disk flushes and tree copies on every
-// node, so commands accumulate for the next entry while one is in flight. An additional entry is started only if enough
-// commands are queued to fill it.
+// maxInFlight is the maximum number of Raft entries in flight. Every entry requires disk flushes and tree copies on
+// every node. While an entry is in flight, new commands therefore wait in the queue. Another entry is started only if
+// there are enough commands to fill it.
 const maxInFlight = 4
 
 // These errors mean that this node could not commit a command. After errNotLeader or errUnknown, the node that received
@@ -63,7 +63,7 @@ type batcher struct {
 
 	wake          chan struct{} // capacity 1
 	inFlight      atomic.Int64  // number of entries in flight
-	pending       atomic.Int64  // number of accepted commands without a result yet
+	pending       atomic.Int64  // number of accepted commands that have no result yet
 	lastTimestamp atomic.Int64  // latest timestamp assigned to an entry
 
 	mu     sync.Mutex
@@ -191,8 +191,8 @@ func (b *batcher) encode(batch []*proposal) []byte {
 	return entry.Encode()
 }
 
-// assignTimestamp returns the timestamp for the next entry. It is the current time, adjusted to be later than every
-// earlier entry, including those of previous leaders. It must only be called from run.
+// assignTimestamp returns the timestamp for the next entry. This is the current time, adjusted to be later than the
+// timestamps of all earlier entries, including entries from previous leaders. Only run may call this method.
 func (b *batcher) assignTimestamp() directory.Time {
 	at := b.ledgerTime()
 	b.lastTimestamp.Store(int64(at))

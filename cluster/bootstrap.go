@@ -10,20 +10,21 @@ import (
 	"domicile/fsm/directory"
 )
 
-// objectionKind is the error kind with which a node objects to bootstrapping. A node without data returns such an error
-// in response to callHello.
+// objectionKind is the kind of error that a node returns to prevent bootstrapping. A node that has no data sends the
+// error in response to callHello.
 const objectionKind = directory.KindConflict
 
 var errNotChecked = errors.New("the node is still checking whether the region can be bootstrapped")
 
-// A BootstrapCheck lets a node that has no data prevent a new cluster from being bootstrapped. A single founder is
-// enough to bootstrap, because Raft lets the other nodes vote without a configuration. Every seed therefore runs the
-// check, and an objection from any seed stops all founders. A node skips the check if it has data or finds a cluster to
-// join.
+// A BootstrapCheck lets a node that has no data object to bootstrapping a new cluster. A single founder (see
+// Config.BootstrapExpect) can bootstrap the cluster, because Raft lets the other nodes vote without a configuration.
+// For this reason every seed runs the check, and an objection from any seed stops all founders. A node skips the check
+// if it has data or finds a cluster to join.
 //
 // A nil *BootstrapCheck never objects.
 type BootstrapCheck struct {
-	// Check returns the objection, or nil. It must return within seconds, and is never called concurrently.
+	// Check returns an error to prevent bootstrapping, or nil to allow it. It must return within seconds, and is never
+	// called concurrently.
 	Check func(context.Context) error
 	// Interval is the pause between two calls of Check.
 	Interval time.Duration
@@ -31,11 +32,11 @@ type BootstrapCheck struct {
 	mu        sync.Mutex
 	checked   time.Time // when Check last returned; zero before the first call
 	objection error     // Check's last result
-	blocked   error     // see Err
+	blocked   error     // the error that Err returns
 }
 
-// Err returns the objection of this node or a seed, if that objection is the only thing that prevents the bootstrap.
-// Otherwise it returns nil.
+// Err returns the objection raised by this node or by a seed, if nothing else prevents bootstrapping. Otherwise it
+// returns nil.
 func (c *BootstrapCheck) Err() error {
 	if c == nil {
 		return nil

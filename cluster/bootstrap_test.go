@@ -61,7 +61,8 @@ func TestBootstrap_oneObjectionStopsAllFounders(t *testing.T) {
 	}
 }
 
-// The founder without a check represents a node of an earlier release.
+// No node bootstraps the cluster while one node's check is still running. The founder that has no check simulates a
+// node running an earlier release.
 func TestBootstrap_waitsForASlowCheck(t *testing.T) {
 	var calls atomic.Int64
 	slow := &cluster.BootstrapCheck{Check: func(ctx context.Context) error {

@@ -21,8 +21,8 @@ import (
 func (n *Node) hasChecksum() bool { return n.fsm.View().Level() >= command.NinthLevel }
 
 // appendMarker appends a marker, which is an entry without commands. Unlike Raft's barrier, a marker reaches the state
-// machine, so all nodes can compare checksums at its index. If the marker names a release, the nodes that run that
-// release also compare their full state.
+// machine, so all nodes can compare checksums at its index. If release is not empty, the nodes running that release
+// also compare their full state.
 func appendMarker(r *raft.Raft, release string) raft.Future {
 	return r.ApplyLog(raft.Log{Extensions: []byte(release)}, 0)
 }
@@ -56,8 +56,8 @@ func (n *Node) verifyChecksum(ctx context.Context, leader agreement.Checkpoint) 
 		}
 		sum, ok = d.history.At(leader.Index)
 	}
-	// A node that has just installed a later snapshot has no checksum for this index. The comparison then waits until
-	// the next read is confirmed.
+	// A node that has just installed a later snapshot has no checksum for this index. In that case, the comparison is
+	// postponed until the next read is confirmed.
 	if differs := sum != leader.Sum; ok && d.differsFromLeader.Swap(differs) != differs && differs {
 		n.logger.Error(errDiffers.Error(), "entry", leader.Index)
 	}

@@ -30,8 +30,8 @@ const (
 	digestInterval = time.Second
 )
 
-// comparisons holds the latest full-state comparison. It is not persisted, so a leader starts a new comparison after a
-// restart, for example during an upgrade.
+// comparisons holds the latest full-state comparison. The comparison is not persisted, so a leader starts a new one
+// after every restart, such as during an upgrade.
 type comparisons struct {
 	release string // Snapshots of different releases may differ, and so may their digests.
 	// replayed is the last log index at startup. Markers up to this index are ignored, because the other nodes have
@@ -109,7 +109,7 @@ func (n *Node) scheduleComparisons(ctx context.Context) {
 	}
 }
 
-// listParticipants returns all nodes, with their state and health, except those that are known to be excluded.
+// listParticipants returns the state and health of every node that is not known to be excluded.
 func (n *Node) listParticipants(ctx context.Context) []directory.Member {
 	return slices.DeleteFunc(n.surveyHealth(ctx), func(m directory.Member) bool {
 		return m.Divergence == directory.DivergenceExcluded

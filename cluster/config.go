@@ -22,15 +22,15 @@ type Config struct {
 	DataDir string
 	// Listen is the address of the peer port, host:port.
 	Listen string
-	// Advertise is the host:port at which other nodes reach the peer port. A DNS name is resolved on every dial, and
-	// its last known address is tried in parallel. The default is the address that Listen was bound to.
+	// Advertise is the host:port that other nodes use to reach the peer port. A DNS name is resolved on every dial, and
+	// its last known IP address is tried in parallel. The default is the address that the node listens on.
 	Advertise string
 	// Seeds lists the peer addresses that this node contacts to bootstrap or join the cluster. The list may include
 	// Advertise.
 	Seeds []string
-	// BootstrapExpect is the number of founders, which are the nodes that bootstrap a new cluster. Founders wait until
-	// every seed has confirmed that it has no data. The founders are the nodes whose addresses sort first among Seeds
-	// and Advertise, and they must all have the same seeds.
+	// BootstrapExpect is the number of founders, which are the nodes that bootstrap a new cluster. The founders are the
+	// nodes whose addresses sort first among Seeds and Advertise. They must all have the same seeds, and they wait
+	// until every seed has confirmed that it has no data.
 	//
 	// If the value is 1, a single node bootstraps the cluster. If it is 0 (the default), the node only joins an
 	// existing cluster. A node that has data ignores this field.
@@ -62,8 +62,8 @@ type Config struct {
 	Exit   func(code int) // terminates the process after a fatal error; defaults to os.Exit
 	// Now is the clock for deadlines and entry timestamps. The default is time.Now.
 	Now func() time.Time
-	// Describe returns the report that this node provides to other nodes. The report is paginated. The argument is the
-	// position of the first item, and a page must be smaller than 1 MiB. By default, the node provides no report.
+	// Describe returns one page of the report that this node provides to other nodes. The argument is the position of
+	// the page's first item. A page must be smaller than 1 MiB. By default, the node provides no report.
 	Describe func(from int) ([]byte, error)
 	// Dial opens a TCP connection to a peer's IP address and port. The default is egress.Dial. Tests replace it to
 	// inject faults.
@@ -76,13 +76,13 @@ type Config struct {
 
 // Timing holds the node's timeouts and intervals. Zero fields get defaults that suit nodes within one region.
 type Timing struct {
-	// A follower starts an election after 1–2 times this duration without contact with the leader. The default is 200
-	// ms.
+	// Heartbeat is the heartbeat timeout. A follower starts an election if it has not heard from the leader for 1–2
+	// times this duration. The default is 200 ms.
 	Heartbeat time.Duration
 	Election  time.Duration // a candidate without a majority retries after 1–2 times this duration; default 200 ms
 	Lease     time.Duration // how long a leader may lack a majority before it steps down; not used for reads; defaults to Heartbeat
 	Commit    time.Duration // an idle leader sends a new commit index after 1–2 times this duration; default 1 ms
-	Cutoff    time.Duration // local views are rejected after this long without a confirmation; default 5 s
+	Cutoff    time.Duration // how long a node serves local views after its state was last confirmed; default 5 s
 	WriteWait time.Duration // maximum time a write waits for a leader and its response; default 5 s
 	ReadWait  time.Duration // maximum time a read waits for confirmation and for the state to catch up; default 5 s
 	DiskStall time.Duration // if a disk operation takes longer, the node disconnects from its peers and exits; default 10 s
@@ -97,11 +97,11 @@ type Limits struct {
 	QueueBytes    int // default 16 MiB
 }
 
-// requestLifetime is the time from sending a command until its deadline. It exceeds WriteWait, so that every retry of a
-// request still finds the stored result of the first attempt.
+// requestLifetime is the time between sending a command and the command's deadline. It is longer than WriteWait, so
+// that every retry can still find the stored result of the first attempt.
 const requestLifetime = 10 * time.Second
 
-// maxLag is how many entries the state may lag behind the commit index before writes are rejected.
+// maxLag is the number of committed entries that may be waiting to be applied. Beyond this limit, writes are rejected.
 const maxLag = 5_000
 
 // withDefaults validates the configuration and fills in defaults for zero fields.

@@ -19,11 +19,11 @@ import (
 
 // The crash watch replaces a killed leader within milliseconds, without waiting for an election timeout. Every follower
 // keeps an idle connection to the leader. When the leader's process is killed, the kernel resets that connection, and
-// the follower redials. If the new connection is refused and another voter confirms this, the follower sends TimeoutNow
-// to itself, which starts an election immediately.
+// the follower redials. If the new connection is refused and another voter confirms the crash, the follower sends
+// TimeoutNow to itself, which starts an election immediately.
 //
-// Raft's voting rules still decide the outcome, so a false alarm causes an extra election but never affects safety. A
-// power loss, a partition or a pause does not reset connections, so Raft's normal timeouts apply in those cases.
+// Raft's voting rules still decide the outcome, so a false alarm causes an extra election but never affects safety.
+// Power losses, partitions and pauses do not reset connections, so Raft's normal timeouts apply in those cases.
 
 const (
 	// watchGoodbye is the byte that a node writes to its watchers when it shuts down gracefully.
@@ -53,12 +53,12 @@ type crashWatch struct {
 // would cost an election timeout.
 const electionStagger = 50 * time.Millisecond
 
-// startFirstElection starts an election shortly after startup, unless a leader is known. After all nodes restart, there
-// is no leader, and Raft would otherwise wait for a heartbeat timeout first. An existing leader is not disrupted,
+// startFirstElection starts an election shortly after startup, unless a leader is known. This saves Raft from waiting
+// for a heartbeat timeout when all nodes have restarted and there is no leader. An existing leader is not disrupted,
 // because the other nodes reject the pre-vote.
 //
-// Any reduction of the heartbeat timeout makes Raft check its timer, so the method triggers the election by shortening
-// that timeout by 1 ns.
+// To trigger the election, the method shortens the heartbeat timeout by 1 ns. Raft checks its timer whenever that
+// timeout is reduced.
 func (w *crashWatch) startFirstElection(ctx context.Context) {
 	rank := time.Duration(0)
 	for _, server := range w.raft.GetConfiguration().Configuration().Servers {
@@ -145,8 +145,8 @@ func (w *crashWatch) waitForCrash(ctx context.Context, leader *leader) bool {
 	}
 }
 
-// isProcessDown reports whether an address refuses connections, which means that the machine is up but the process is
-// not.
+// isProcessDown reports whether connections to a peer are refused, which means that its machine is up but its process
+// is not.
 func (w *crashWatch) isProcessDown(ctx context.Context, to peer.Address) bool {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -214,7 +214,7 @@ func (w *crashWatch) startElection() {
 
 // crashPoll is the result of polling the other voters about a crashed leader.
 type crashPoll struct {
-	confirmed bool // another voter confirms the crash, which rules out that this node is merely cut off
+	confirmed bool // another voter confirms the crash, so this node is not merely cut off
 	ahead     int  // number of voters that are better candidates
 	rank      int  // number of voters with a smaller ID
 }
@@ -255,9 +255,9 @@ func (w *crashWatch) pollVoters(ctx context.Context, lost *leader) crashPoll {
 	return poll
 }
 
-// lastIndex returns the index of this node's last log entry. It first waits for Raft's main loop to store the entries
-// that it is processing. The last entries from the crashed leader may still be arriving, and the index must not change
-// while the voters compare their logs.
+// lastIndex returns the index of this node's last log entry, after waiting for Raft's main loop to store any pending
+// entries. The wait is needed because entries from the crashed leader may still be arriving, and the index must not
+// change while the voters compare their logs.
 func (w *crashWatch) lastIndex(ctx context.Context) uint64 {
 	_ = await(ctx, pingRaft(w.raft))
 	return w.raft.LastIndex()

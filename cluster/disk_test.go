@@ -97,8 +97,8 @@ func TestDisk_failedSyncLosesNothing(t *testing.T) {
 	writers.Wait()
 	c.Kill(faulty)
 
-	// Isolate the next leader while it has an uncommitted entry. It then misses the write that the other two nodes
-	// acknowledge.
+	// Isolate the new leader while it has an uncommitted entry, so that it misses the next write, which the other two
+	// nodes acknowledge.
 	behind := c.WaitForLeader()
 	ahead := 3 - faulty - behind
 	c.Kill(ahead)
@@ -162,7 +162,8 @@ func setFull(t *testing.T, node *cluster.Node, disk *cluster.FaultyDisk, full bo
 	}, nil)
 }
 
-// Only one node has free space at a time. It must become the leader, no matter how many transfers came before.
+// Only one node has free space at a time. That node must become the leader, no matter how often leadership has already
+// been transferred.
 func TestDisk_nodeWithFreeSpaceBecomesLeader(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	for round := range 5 {

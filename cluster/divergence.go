@@ -22,8 +22,8 @@ import (
 // disputeInterval is the time between polls of the running checksum.
 const disputeInterval = 100 * time.Millisecond
 
-// disputedKey is the key under which disputedAt is saved in the stable store. Saving the value ensures that a restarted
-// leader accepts no writes before its first poll.
+// disputedKey is the stable store's key for disputedAt. The value is saved so that a restarted leader accepts no writes
+// before its first poll.
 var disputedKey = []byte("DomicileDisputed")
 
 var (
@@ -38,10 +38,10 @@ type divergence struct {
 	history      agreement.History
 	pollRequests chan struct{} // capacity 1; triggers a poll of the running checksum
 
-	differsFromLeader atomic.Bool // result of the last checksum comparison with the leader; reads are rejected while it is set
+	differsFromLeader atomic.Bool // the checksum differed from the leader's at the last comparison; reads are rejected while this is true
 	// Each of these fields holds the index at which a poll found no majority. Zero means that there is no such index.
-	disputedAt   atomic.Uint64 // for the running checksum; writes are rejected
-	mismatchedAt atomic.Uint64 // for the full state; only raises an alert
+	disputedAt   atomic.Uint64 // poll of the running checksum; writes are rejected while this is nonzero
+	mismatchedAt atomic.Uint64 // poll of the full state; a nonzero value only raises an alert
 	exclusion    atomic.Pointer[storage.Exclusion]
 }
 
@@ -154,9 +154,9 @@ func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
 
 var subjectNames = map[pollSubject]string{subjectEntries: "running checksum", subjectState: "full state"}
 
-// findDivergenceIndex returns the lowest index at which all of the given voters are known to differ from this node. The caller
-// passes an index at which a difference has already been found. Any node whose log reaches the returned index has one
-// of the conflicting versions.
+// findDivergenceIndex returns the lowest log index at which all of the given voters are known to differ from this node. The last
+// argument is an index where a difference has already been found. Any node whose log extends to the returned index
+// holds one of the conflicting versions of the data.
 func (n *Node) findDivergenceIndex(ctx context.Context, last uint64, differing []string) uint64 {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
@@ -217,8 +217,8 @@ func (n *Node) stopAfterExclusion() {
 	n.stopRaft()
 }
 
-// exclusionError returns an error that explains why this node is excluded and how to replace it, or nil if the node is
-// not excluded.
+// exclusionError returns an error that explains why this node is excluded and how to replace the node. It returns nil
+// if the node is not excluded.
 func (n *Node) exclusionError() error {
 	exclusion := n.divergence.exclusion.Load()
 	if exclusion == nil {

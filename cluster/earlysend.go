@@ -7,14 +7,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// earlySender lets followers write new entries to disk in parallel with the leader. Raft sends entries only after they
-// are on the leader's disk, so a write would take two consecutive flushes. earlySender sends the entries as soon as
-// Raft starts to store them. When Raft later tries to send the same entries, earlySender returns the response to the
-// early request.
+// earlySender lets followers write new entries to disk in parallel with the leader. On its own, Raft sends entries only
+// after they are on the leader's disk, so each write needs two consecutive flushes. earlySender sends the entries as
+// soon as Raft starts to store them. When Raft later tries to send the same entries, it gets the response to the early
+// request instead.
 //
 // Raft counts the followers' writes only after the leader's own write has finished. A follower may end up with entries
 // that the leader lost in a crash or a failed write. Such entries are as safe as any others that were sent before a
-// crash: no other node creates entries in that term, and a leader steps down if it fails to store its own entries.
+// crash. No other node creates entries in that term, and a leader steps down if it fails to store its own entries.
 //
 // While reads are being served, earlySender also notifies followers of commits immediately; see announce.
 type earlySender struct {
@@ -161,11 +161,12 @@ func (s *earlySender) recordRead() {
 // create operations about 10% more expensive.
 const announceWindow = 25 * time.Millisecond
 
-// sendCommitIndex sends the commit index to a follower immediately. Raft itself sends the index only on a timer or with the
-// next entries, which the follower must first write to disk. Both delays would slow down reads and revocations.
+// sendCommitIndex sends the commit index to a follower immediately. Raft itself sends the index either on a timer or along
+// with the next entries, which the follower must first write to disk. Either delay would slow down reads and
+// revocations.
 //
-// A commit is announced only if it has the same term as the follower's acknowledgment, because a later leader may have
-// replaced the acknowledged entries. The caller must hold mu.
+// A commit is announced only if it is from the same term as the follower's acknowledgment, because a later leader may
+// have replaced the acknowledged entries. The caller must hold mu.
 func (s *earlySender) sendCommitIndex(id raft.ServerID, f *followerLog) {
 	index := min(s.committed.index, f.next.PrevLogEntry)
 	if s.committed.term != f.next.Term || index <= f.next.LeaderCommitIndex || time.Since(s.lastRead) > announceWindow {

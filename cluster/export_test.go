@@ -24,7 +24,7 @@ type FaultyDisk struct {
 
 	mu   sync.Mutex
 	hang chan struct{} // open while the disk is hung; guarded by mu
-	fail error         // returned after the next write has completed; guarded by mu
+	fail error         // error to return from the next write, after performing it; guarded by mu
 }
 
 // FailOnce makes the next log write return err even though the write is performed. This simulates a failed sync.

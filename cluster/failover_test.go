@@ -64,8 +64,8 @@ func (l *writeLoad) write(ctx context.Context, writer int) {
 	}
 }
 
-// finish stops the writers, and checks that every node has each acknowledged write. It also detects commands that were
-// applied twice, because the second attempt would have failed with a conflict.
+// finish stops the writers, and checks that every node has all acknowledged writes. It also detects a command that was
+// applied twice, because the second application fails with a conflict.
 func (l *writeLoad) finish(t *testing.T, mayFail bool) {
 	t.Helper()
 	close(l.stop)

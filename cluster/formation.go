@@ -34,8 +34,8 @@ type helloResponse struct {
 	addresses []string // known addresses of other nodes; not sent by early releases
 }
 
-// wantAddresses is sent with callHello to request the addresses of other nodes. Without it, the response uses the
-// format of early releases, which reject additional fields.
+// wantAddresses is sent with callHello to request the addresses of other nodes. Early releases reject additional
+// fields, so a request without this value gets a response in the old format.
 const wantAddresses = 1
 
 func (s *peerSession) handleHello(_ context.Context, r *wire.Reader, w *wire.Writer) error {
@@ -116,8 +116,8 @@ func (m *membership) isRemoved() bool {
 }
 
 // isDetached reports whether this node was removed from its cluster and no longer has a leader. A removed node that is
-// still in the Raft configuration is not considered detached until Timing.Leave has passed. Load balancers may still
-// send requests to it during that time, so it waits for elections like any other node.
+// still in the Raft configuration is not considered detached until Timing.Leave has passed. During that time, load
+// balancers may still send requests to the node, so it waits out elections like any other node.
 func (m *membership) isDetached() bool {
 	if m.leadership.current.Load().isKnown() || !m.isRemoved() {
 		return false
@@ -126,7 +126,7 @@ func (m *membership) isDetached() bool {
 	return !member || m.config.Now().Sub(m.removals.removedAt(m.self.ID).UTC()) >= m.config.Timing.Leave
 }
 
-// rejoinHint returns instructions for letting a removed node rejoin.
+// rejoinHint returns instructions on how a removed node can rejoin the cluster.
 func (m *membership) rejoinHint() string {
 	return "to let it join again, run domicile member allow " + peer.NodeName(m.self.ID) + " and empty its data directory"
 }
@@ -152,8 +152,8 @@ func (m *membership) clearJoining() {
 // bootstrapOrJoin bootstraps a cluster or joins one, and returns when this node is a member. It does nothing on a
 // removed node, which can rejoin only with an empty data directory.
 func (m *membership) bootstrapOrJoin(ctx context.Context) {
-	// Clear the objection on return. Another founder can make this node a member at any time, and the objection's
-	// advice to restore the region is then obsolete.
+	// Clear the objection on return. It advises the operator to restore the region, but another founder can make this
+	// node a member at any time, which makes that advice obsolete.
 	defer m.config.BootstrapCheck.setBlocked(nil, m.logger)
 	level := slog.LevelInfo
 	for ctx.Err() == nil && !m.isRemoved() {
@@ -174,8 +174,8 @@ func (m *membership) bootstrapOrJoin(ctx context.Context) {
 	}
 }
 
-// tryBootstrapOrJoin contacts the seeds and the known members once, and bootstraps or joins depending on their
-// responses. An existing member also calls it after its address has changed.
+// tryBootstrapOrJoin contacts the seeds and the known members once. Depending on their responses, it bootstraps a
+// cluster or joins one. It also runs on an existing member whose peer address has changed.
 func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 	responses, objection, callErr := m.broadcastHello(ctx)
 	clusterExists := len(m.servers()) > 0
@@ -275,9 +275,9 @@ func (m *membership) sendHello(ctx context.Context, host string) (helloResponse,
 	return hello, nil
 }
 
-// bootstrap bootstraps Raft once every seed, and therefore every founder, has confirmed that it has no data. This
-// prevents wiped nodes from creating a second cluster while the original one is down or has been restored from a
-// backup. Every founder writes the same configuration, so it does not matter which one is first.
+// bootstrap bootstraps Raft after every seed, and therefore every founder, has confirmed that it has no data. This
+// keeps wiped nodes from creating a second cluster when the original cluster is down or has been restored from a
+// backup. All founders write the same configuration, so it does not matter which of them goes first.
 func (m *membership) bootstrap(ctx context.Context, responses map[string]helloResponse) error {
 	founders := m.founders()
 	if !slices.Contains(founders, m.self.Host) {

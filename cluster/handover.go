@@ -24,8 +24,9 @@ const (
 // HandOver transfers leadership to another voter. Unlike TransferLeadership, it can be called on any node. The next
 // leader is specified by name or Member.ID. An empty string selects any voter.
 //
-// The error is a *directory.Error. Its kind is KindNotFound if the member does not exist, KindConflict if the member is
-// not a voter or there is no other voter, and KindUnavailable if there is no leader or no node took over in time.
+// Any error is a *directory.Error. KindNotFound means that the node does not exist. KindConflict means that the node is
+// not a voter, or that there is no other voter. KindUnavailable means that there is no leader, or that no node took
+// over in time.
 func (n *Node) HandOver(ctx context.Context, to string) error {
 	var w wire.Writer
 	w.Text(to)
@@ -107,7 +108,7 @@ func (m *membership) handOver(ctx context.Context, to string) error {
 	return err
 }
 
-// successorCandidates returns the voters that may take over. It returns none if the requested node is already the leader.
+// successorCandidates returns the voters that may take over. The result is empty if the requested node is already the leader.
 func (m *membership) successorCandidates(to string) ([]raft.Server, error) {
 	if to == "" {
 		others := slices.DeleteFunc(m.voters(), func(s raft.Server) bool { return s.ID == m.self.ID })

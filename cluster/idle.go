@@ -10,11 +10,13 @@ import (
 
 // idleSuppressor keeps an idle leader from sending redundant AppendEntries requests. Raft sends the commit index to
 // each follower at intervals of 1–2 times CommitTimeout, even if the index has not changed. That timeout must be short,
-// or reads on followers would wait a long time after a write. A request that only repeats the previous one is therefore
-// held until the log or the commit index changes. Raft then receives a synthetic success response, and immediately
-// sends the new request. If nothing changes within maxHold, the held request is sent as is.
+// or reads on followers would wait a long time after a write.
 //
-// The synthetic response tells Raft that the follower still follows this leader and has the leader's log. That
+// idleSuppressor holds back any request that only repeats the previous one. When the log or the commit index changes,
+// it gives Raft a synthetic success response, and Raft immediately sends a new request. If nothing changes within
+// maxHold, the held request is sent as is.
+//
+// The synthetic response tells Raft that the follower still accepts this leader and has the leader's log. That
 // information is no older than maxResponseAge. Every heartbeat response confirms it, because no other node changes the
 // follower's log within a term. Raft commits nothing based on the synthetic response, since the request has no entries.
 // Heartbeats are always sent, and they maintain the lease.
@@ -40,8 +42,8 @@ type followerAck struct {
 type requestKey struct{ term, entry, entryTerm, commit uint64 }
 
 const (
-	// maxHold limits how long a follower receives only heartbeats. If the follower restarts during that time, it does
-	// not learn the commit index until the hold ends. A failed heartbeat ends the hold early.
+	// maxHold limits how long a request is held. During a hold, the follower receives only heartbeats, so if it
+	// restarts, it does not learn the commit index until the hold ends. A failed heartbeat ends the hold early.
 	maxHold        = 500 * time.Millisecond
 	maxResponseAge = 100 * time.Millisecond
 )
@@ -121,10 +123,10 @@ func (s *idleSuppressor) recordResponse(id raft.ServerID, args *raft.AppendEntri
 	}
 }
 
-// beginRemoval ensures that a follower learns of its own removal. If a request to the follower is in progress when it
-// is removed, Raft stops replicating without sending the removal. Holding requests would make that almost certain.
-// beginRemoval therefore stops holding this follower's requests, and lets only a few be sent. Call the returned
-// function when the removal is complete.
+// beginRemoval ensures that a follower learns of its own removal. If a request to the follower is in progress at the
+// time of the removal, Raft stops replicating and never notifies the follower. With held requests, this would almost
+// always happen. beginRemoval therefore stops holding requests for this follower, and lets only a few of them through.
+// Call the returned function when the removal is complete.
 func (s *idleSuppressor) beginRemoval(id raft.ServerID) (done func()) {
 	setLeaving := func(leaving raft.ServerID) {
 		s.mu.Lock()

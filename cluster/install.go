@@ -9,9 +9,9 @@ import (
 	"domicile/fsm"
 )
 
-// installCounter counts the snapshots that are being received or restored. Raft's main loop does not respond during an
-// installation, which can take a long time with a large ledger. The counter keeps the loop from being considered hung
-// during that time.
+// installCounter counts the snapshots that are being received or restored. Raft's main loop does not respond while it
+// installs a snapshot, which can take a long time with a large ledger. The counter prevents this pause from being
+// mistaken for a hang.
 type installCounter struct{ count atomic.Int32 }
 
 // countingFSM counts the restores in progress.

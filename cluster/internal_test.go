@@ -98,7 +98,7 @@ func TestCheckApplyLag_rejectsWritesAboveLimit(t *testing.T) {
 		{5_001, 0, 0, true},
 		{90_000, 85_000, 0, false},
 		{90_000, 84_999, 0, true},
-		{90_000, 10, 89_999, false}, // the only entries since the snapshot restore are barriers
+		{90_000, 10, 89_999, false}, // only barriers have been written since the snapshot was restored
 	}
 	for _, test := range tests {
 		err := checkApplyLag(test.commit, test.applied, test.barrierIndex)

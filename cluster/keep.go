@@ -16,13 +16,14 @@ import (
 	"domicile/internal/pause"
 )
 
-// catchUpTimeout is how long Keep waits for a running voter to copy the log. The timeout applies only if there can be a
-// majority without that voter.
+// catchUpTimeout is how long Keep waits for a running voter to copy the log. The timeout applies only if a majority is
+// possible without that voter.
 const catchUpTimeout = 3 * time.Second
 
-// KeepDataOf selects which voter's data to keep when nodes have diverged and no version has a majority. The id argument is a
-// node name or a Member.ID. The selected node becomes the leader and demotes other voters until its version has a
-// majority. The nodes with different data then exclude themselves, and the remaining nodes become voters again.
+// KeepDataOf selects the voter whose data is kept when nodes have diverged and no version of the data has a majority. The id
+// argument is a node name or a Member.ID. The selected node becomes the leader and demotes other voters until its
+// version has a majority. The nodes with different data then exclude themselves, and the remaining nodes become voters
+// again.
 //
 // Keep fails with KindNotFound if the node does not exist. It fails with KindConflict if there is no divergence to
 // resolve or the node's data cannot be kept.
@@ -135,8 +136,8 @@ func (n *Node) snapshotAndTruncateLog(ctx context.Context) error {
 	}
 }
 
-// runResolutionStep performs one step of resolveDivergence. It waits for a node, demotes a voter, or ends the dispute if this
-// node has a majority.
+// runResolutionStep performs one step of resolveDivergence. If a majority has this node's data, it ends the dispute. Otherwise
+// it waits for a node to catch up or demotes a voter.
 func (n *Node) runResolutionStep(ctx context.Context, s pollSubject, catchUpDeadline time.Time) error {
 	own, ok := n.checkpointForPoll(s)
 	if term, _ := n.leadership.establishedTerm(); term == 0 || !ok {

@@ -61,8 +61,8 @@ type leadership struct {
 	self    peer.Address
 	logger  *slog.Logger
 	metrics *metrics
-	// transfers watches for rejected barriers, which reveal a stuck leadership transfer. Watching writes is not enough.
-	// Without a barrier, no read is confirmed, so requests fail before they attempt a write.
+	// transfers watches for rejected barriers, which reveal a stuck leadership transfer. Watching only writes would
+	// miss the problem: no read is confirmed without a barrier, so requests fail before they get to a write.
 	transfers   *raftfix.TransferWatch
 	hasChecksum func() bool
 
@@ -70,7 +70,8 @@ type leadership struct {
 	// if there is no such term. The value may be stale, so establishedTerm compares it with Raft's current term.
 	// Writers must hold mu.
 	established atomic.Uint64
-	// barrierIndex is an index up to which all entries had been applied when this node last established its leadership.
+	// barrierIndex is a log index that is recorded whenever this node establishes its leadership. All entries up to
+	// this index have been applied.
 	barrierIndex atomic.Uint64
 	current      atomic.Pointer[leader]
 
@@ -144,7 +145,7 @@ func (l *leadership) refresh() {
 }
 
 // establish commits a barrier in the new leader's term. No read is confirmed until the barrier is applied, because the
-// state may still lack acknowledged entries of earlier terms.
+// state may still be missing entries that were acknowledged in earlier terms.
 func (l *leadership) establish(ctx context.Context) {
 	for ctx.Err() == nil {
 		term, last := l.raft.CurrentTerm(), l.raft.LastIndex()
@@ -170,7 +171,7 @@ func (l *leadership) establish(ctx context.Context) {
 // is a marker. The marker lets nodes compare checksums after a leadership change, even if nothing else is written.
 func (l *leadership) commitBarrier(ctx context.Context) error {
 	if !l.hasChecksum() {
-		// The entries before the barrier may raise the level.
+		// The entries before the barrier may raise the level and enable the checksum, so check again afterward.
 		if err := await(ctx, l.raft.Barrier(0)); err != nil || !l.hasChecksum() {
 			return err
 		}
@@ -178,8 +179,8 @@ func (l *leadership) commitBarrier(ctx context.Context) error {
 	return await(ctx, appendMarker(l.raft, ""))
 }
 
-// setEstablished sets the established term. It does nothing if ctx is done, so that a term that has ended cannot
-// overwrite a later one.
+// setEstablished sets the established term. It does nothing if ctx is done, so that an old term cannot overwrite a
+// newer one.
 func (l *leadership) setEstablished(ctx context.Context, term uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -45,8 +45,8 @@ func (n *Node) raiseLevelLoop(ctx context.Context) {
 	}
 }
 
-// supportedLevel returns the highest level that every node supports. If this binary supports a higher level, laggard is
-// the name of a node that holds the level back.
+// supportedLevel returns the highest level that every node supports. If this binary supports a higher level, laggard
+// names one of the nodes that do not.
 func (n *Node) supportedLevel(ctx context.Context) (level uint64, laggard string) {
 	level = command.MaxLevel
 	for _, server := range n.members.servers() {
@@ -64,8 +64,8 @@ func (n *Node) supportedLevel(ctx context.Context) (level uint64, laggard string
 	return level, laggard
 }
 
-// awaitLevel waits until the ledger has the level that a command needs. In a newly bootstrapped region, the wait is
-// short. During an upgrade, it lasts until every node runs the new release.
+// awaitLevel waits until the ledger reaches the level that a command requires. In a newly bootstrapped region, the wait
+// is short. During an upgrade, it lasts until every node runs the new release.
 func (n *Node) awaitLevel(ctx context.Context, level uint64) error {
 	for n.fsm.View().Level() < level {
 		select {

@@ -25,8 +25,8 @@ func TestLevel_waitsForEveryMember(t *testing.T) {
 	}
 	clustertest.Eventually(t, "the level rises", risen, nil)
 
-	// A later release must not raise the level while a node is down. This binary supports no higher level, so the test
-	// calls SupportedLevel directly.
+	// The level must not be raised while a node is down. The ledger is already at this binary's highest level, so the
+	// test calls SupportedLevel directly to check what a later release would do.
 	leader, down := c.WaitForLeader(), c.Followers()[0]
 	c.Kill(down)
 	if level, laggard := c.Node(leader).SupportedLevel(t.Context()); level >= command.MaxLevel || laggard != c.Name(down) {
@@ -39,7 +39,7 @@ func TestLevel_waitsForEveryMember(t *testing.T) {
 	}, nil)
 }
 
-// A command that needs a higher level waits for it, and is rejected after a timeout.
+// A command that needs a higher level waits for the level to be raised, and is rejected after a timeout.
 func TestLevel_commandsWaitForTheirLevel(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()

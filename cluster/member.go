@@ -44,7 +44,7 @@ type membership struct {
 	stable       raft.StableStore
 	leadership   *leadership
 	removals     *removalRecords
-	disputedAt   func() uint64 // nonzero during a dispute, when a new voter would tip the vote by copying the leader's data
+	disputedAt   func() uint64 // nonzero during a dispute, when a new voter would copy the leader's data and sway the vote
 	logger       *slog.Logger
 
 	joining  atomic.Bool // this node has never been a member
@@ -86,9 +86,9 @@ func (s *peerSession) handleJoin(ctx context.Context, r *wire.Reader, _ *wire.Wr
 	return s.node.members.admit(ctx, joiner)
 }
 
-// admit adds a node as a non-voter. A node that lost its data directory joins as a new incarnation, and its previous
-// incarnation is removed first. If the previous incarnation still responds, two machines share a certificate, and admit
-// returns an error.
+// admit adds a node as a non-voter. A node that has lost its data directory joins as a new incarnation, that is, with a
+// new server ID. Its previous incarnation is removed first. If the previous incarnation still responds, two machines
+// must be sharing a certificate, and admit returns an error.
 func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 	term, _ := m.leadership.establishedTerm()
 	if term == 0 {
@@ -204,9 +204,9 @@ func (m *membership) syncConfiguration() {
 	m.removalLogged = removed
 }
 
-// updateAddress finds one node whose address has changed, and writes the new address to the Raft configuration. It
-// reports whether it found such a node. Until the configuration is updated, the node can be reached only by peers that
-// have been in contact with it.
+// updateAddress finds one node whose peer address has changed, and writes the new address to the Raft configuration. It
+// reports whether it found such a node. Until the configuration is updated, only peers that have been in contact with
+// the node can reach it.
 func (m *membership) updateAddress(ctx context.Context) bool {
 	for _, server := range m.servers() {
 		host := m.link.LastAddress(server.ID)
@@ -292,7 +292,7 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 		step = func() error {
 			m.advanceRemoval(ctx)
 			return nil
-		} // reconcileLoop does the remaining steps.
+		} // reconcileLoop completes the removal.
 	}
 	if err := step(); err != nil {
 		return fmt.Errorf("remove %q: %w", id, err)
@@ -302,8 +302,8 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 }
 
 // checkQuorumWithout returns an error if the cluster cannot afford to lose the given voter. A majority of the remaining
-// voters must be reachable and caught up. Otherwise nothing could be committed anymore, not even a configuration change
-// to repair the cluster.
+// voters must be reachable and caught up. Otherwise the cluster could no longer commit anything, not even a
+// configuration change to repair itself.
 func (m *membership) checkQuorumWithout(ctx context.Context, leaving raft.Server) error {
 	others := slices.DeleteFunc(m.voters(), func(s raft.Server) bool { return s.ID == leaving.ID })
 	if len(others) == 0 {

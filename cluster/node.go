@@ -29,8 +29,8 @@ const (
 	// ExitStalled means that the disk hung, a disk write failed, or the Raft library is in a state that only a restart
 	// can fix.
 	ExitStalled = 75
-	// ExitHalted means that this node must not apply a log entry, because the entry belongs to another region or
-	// requires a newer release.
+	// ExitHalted means that this node found a log entry that it must not apply, because the entry belongs to another
+	// region or requires a newer release.
 	ExitHalted = 78
 )
 
@@ -230,8 +230,8 @@ func (n *Node) raftConfig() *raft.Config {
 	config.LocalID = n.self.ID
 	config.HeartbeatTimeout = n.config.Timing.Heartbeat
 	config.ElectionTimeout = n.config.Timing.Election
-	// Subtract 1 ns, so that the lease does not exceed the heartbeat timeout after startFirstElection shortens that
-	// timeout.
+	// Subtract 1 ns, because startFirstElection shortens the heartbeat timeout by that much, and the lease must not
+	// exceed the heartbeat timeout.
 	config.LeaderLeaseTimeout = n.config.Timing.Lease - 1
 	config.CommitTimeout = n.config.Timing.Commit
 	config.SnapshotThreshold = n.config.SnapshotThreshold
@@ -242,7 +242,8 @@ func (n *Node) raftConfig() *raft.Config {
 	config.NoSnapshotRestoreOnStart = true // storage.Open has already restored the snapshot.
 	config.NotifyCh = n.notify
 	config.Logger = newRaftLogger(n.logger)
-	// RestoreCommittedLogs stays off: it hangs NewRaft when more than 8,192 entries follow the snapshot.
+	// Leave RestoreCommittedLogs off, because it makes NewRaft hang if there are more than 8,192 entries after the
+	// snapshot.
 	return config
 }
 
@@ -357,7 +358,7 @@ func (n *Node) refreshLoop(ctx context.Context) {
 	for {
 		if n.reads.age() >= interval/2 && !n.signedOff.Load() && !n.divergence.isExcluded() {
 			confirmCtx, cancel := context.WithTimeout(ctx, 2*time.Second)
-			_, _ = n.confirmedView(confirmCtx, 0) // A failure shows up in reads.age.
+			_, _ = n.confirmedView(confirmCtx, 0) // A failure is reflected in reads.age, which keeps growing.
 			cancel()
 		}
 		select {
@@ -401,7 +402,7 @@ type gate struct {
 	mu     sync.Mutex
 	active int
 	closed bool
-	empty  chan struct{} // created when the gate closes; the channel is closed once no operation is active
+	empty  chan struct{} // created when the gate closes, and closed when the last operation finishes
 }
 
 func (g *gate) enter() bool {

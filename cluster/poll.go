@@ -23,8 +23,8 @@ const (
 
 const (
 	pollTimeout = 500 * time.Millisecond
-	// pollWait is how long a polled node waits to reach the requested index. It is shorter than pollTimeout, to leave
-	// time for the response.
+	// pollWait is how long a polled node waits for its state to reach the requested index. It is shorter than
+	// pollTimeout, to leave time for the response.
 	pollWait = pollTimeout - 100*time.Millisecond
 )
 

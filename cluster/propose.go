@@ -24,7 +24,7 @@ const (
 	forwardMargin = 100 * time.Millisecond
 )
 
-// Causes of a KindUnavailable error.
+// These errors can be the cause of a KindUnavailable error.
 var (
 	errNoLeader = errors.New("the region has no leader")
 	errDraining = errors.New("this node is shutting down")
@@ -34,11 +34,11 @@ var (
 // Propose implements command.Proposer. It sets RequestID and Deadline if they are zero, and replicates the command
 // through the current leader. If there is no leader or a response is lost, it retries the same request until
 // Timing.WriteWait has passed or ctx's deadline is reached. Canceling ctx does not stop a write. If the command revokes
-// access, Propose waits until no node can grant that access anymore; see awaitRevocation.
+// access, Propose waits until no node can still grant that access; see awaitRevocation.
 //
-// If the ledger rejects the command, the refusal is both returned as the error and included in the result. Other errors
-// have KindTooLarge or KindUnavailable. After a KindUnavailable error, the command may still be applied at any time
-// before its deadline.
+// If the ledger rejects the command, Propose returns the refusal as its error and also includes it in the result. Other
+// errors are of kind KindTooLarge or KindUnavailable. After a KindUnavailable error, the command may still be applied
+// at any time before its deadline.
 func (n *Node) Propose(ctx context.Context, c command.Command) (command.Result, error) {
 	start := time.Now()
 	until := start.Add(n.config.Timing.WriteWait)
@@ -94,7 +94,7 @@ type request struct {
 	until        time.Time     // when Propose stops retrying
 	lifetime     time.Duration // how far in the future the command's deadline is set
 	setsDeadline bool          // true if this node sets the deadline because the caller did not
-	maybeApplied bool          // an attempt got no response, so it may have been applied
+	maybeApplied bool          // an attempt got no response, so the command may have been applied
 	expirations  int           // number of times the ledger rejected the deadline for being in the past or too far ahead
 }
 
@@ -106,8 +106,8 @@ func (n *Node) encodeRequest(r *request) {
 	r.encoded, r.level = r.command.EncodeWithLevel()
 }
 
-// ledgerTime estimates the timestamp that the leader would assign now. It corrects this node's clock by the last known
-// offset to the leader, so that deadlines work despite clock skew.
+// ledgerTime estimates the timestamp that the leader would assign now. It adjusts this node's time by the last known
+// offset from the leader's clock, so that deadlines work despite clock skew.
 func (n *Node) ledgerTime() directory.Time {
 	if n.leadership.current.Load().self {
 		return n.batcher.ledgerTime()
@@ -149,14 +149,15 @@ func (n *Node) proposeWithRetry(ctx context.Context, r *request) (command.Result
 	}
 }
 
-// isDeadlineRejected reports whether the ledger rejected this node's deadline as being in the past or too far ahead.
-// This happens when a new leader has a different clock.
+// isDeadlineRejected reports whether the ledger rejected the deadline that this node set, because it was in the past or
+// too far ahead. This happens when a new leader's clock differs from the previous leader's.
 func (r *request) isDeadlineRejected(result command.Result) bool {
 	return r.setsDeadline && result.Error != nil && result.Error.Kind == directory.KindExpired
 }
 
 // renewDeadline sets a new deadline based on the new leader's time. It fails if the request may already have been
-// applied. The ledger forgets a result once its deadline has passed, so it would apply such a request twice.
+// applied. Retrying such a request could apply it twice, because the ledger forgets a request's result once the
+// deadline has passed.
 func (n *Node) renewDeadline(ctx context.Context, r *request) error {
 	const maxRenewals = 2
 	if r.expirations++; r.maybeApplied || r.expirations > maxRenewals {
@@ -169,7 +170,7 @@ func (n *Node) renewDeadline(ctx context.Context, r *request) error {
 	return nil
 }
 
-// asPermanentError returns the error to report if err must not be retried, or nil if a retry may succeed.
+// asPermanentError returns nil if a retry may succeed after err. Otherwise it returns the error to report to the caller.
 func asPermanentError(err error) error {
 	if dirErr, ok := errors.AsType[*directory.Error](err); ok {
 		return dirErr
@@ -250,8 +251,8 @@ func (n *Node) enqueue(p *proposal, forwarded bool) error {
 	return n.batcher.enqueue(p)
 }
 
-// checkWritable returns an error if this leader cannot accept writes. The possible causes are a dispute, a disk
-// problem, and a state that lags behind the log.
+// checkWritable returns an error if this leader cannot accept writes. This happens during a dispute, when the disk has
+// a problem, or when the state lags behind the log.
 func (n *Node) checkWritable() error {
 	if n.divergence.isDisputed() {
 		return newUnavailableError(nil, "%s", errDisputed)
@@ -263,8 +264,8 @@ func (n *Node) checkWritable() error {
 }
 
 // checkApplyLag returns an error if the state lags too far behind the commit index, since more writes would only
-// increase the delay. Raft's internal entries do not advance the applied index, so all entries up to barrierIndex count
-// as applied. That index was recorded when this leader was elected.
+// increase the delay. Raft's internal entries do not advance the applied index. To allow for them, all entries up to
+// barrierIndex, which was recorded when this leader was elected, count as applied.
 func checkApplyLag(commit, applied, barrierIndex uint64) error {
 	if reached := max(applied, barrierIndex); commit > reached+maxLag {
 		return newUnavailableError(nil, "the leader has a backlog of %d entries to apply; try again later", commit-reached)

@@ -35,7 +35,7 @@ func TestQuorum_lossIsLoggedOnce(t *testing.T) {
 	}, func() any { return lines.find(back) })
 }
 
-// If a new node becomes unreachable, the outage is not reported as starting before the node joined.
+// If a new node becomes unreachable, the reported outage does not include any time before the node joined.
 func TestLiveness_unreachableTimeStartsAfterJoining(t *testing.T) {
 	var lines logRecorder
 	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})

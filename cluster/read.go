@@ -18,9 +18,9 @@ import (
 	"domicile/internal/pause"
 )
 
-// View implements state.Viewer. A confirmed view costs at most one round trip, which concurrent callers share. A local
-// view needs no round trip, but fails unless this node's state was confirmed within Timing.Cutoff. The error is a
-// *directory.Error of kind KindUnavailable.
+// View implements state.Viewer. A confirmed view requires at most one round trip, which is shared by concurrent
+// callers. A local view requires none, but fails unless this node's state was confirmed within Timing.Cutoff. Any error
+// is a *directory.Error of kind KindUnavailable.
 func (n *Node) View(ctx context.Context, f state.Freshness) (*state.View, error) {
 	seq := f.Seq()
 	if n.members.isDetached() {
@@ -79,11 +79,13 @@ func (n *Node) waitForView(ctx context.Context, seq uint64) (*state.View, error)
 // readConfirmer implements linearizable reads. It determines the seq that this node's state must reach to reflect every
 // acknowledged write.
 //
-// Once a leader has applied an entry of its own term T, it has every write that was acknowledged in T or earlier. A
-// follower may apply an entry and serve it to a reader before the leader applies it. The leader therefore responds with
-// the seq of a view that contains every committed entry. That seq is sufficient unless a later term has a leader.
-// Electing such a leader requires a majority of the voters to enter the later term. So if a majority is still in T
-// after the read began, no later leader existed when it began.
+// Once a leader has applied an entry from its own term T, it has every write that was acknowledged in T or earlier.
+// However, a follower may apply an entry and serve it to a reader before the leader has applied it. The leader
+// therefore responds with the seq of a view that contains every committed entry.
+//
+// That seq is sufficient unless there is a leader in a later term. Such a leader can be elected only after a majority
+// of the voters has entered that term. If a majority is still in T after the read has begun, there was no newer leader
+// at the start of the read.
 //
 // Raft's VerifyLeader is not sufficient, because it may count an acknowledgment that was sent before the read began.
 // The lease is not sufficient either, because it is only a timer.
@@ -93,7 +95,7 @@ type readConfirmer struct {
 	self       peer.Address
 	leadership *leadership
 	callers    *peer.Client
-	hasPending func() bool // reports whether this node's batcher has commands without a result
+	hasPending func() bool // reports whether any command in this node's batcher is still waiting for its result
 	onRead     func()      // called when this node receives a read index request
 	ledgerTime func() directory.Time
 	checkpoint func() agreement.Checkpoint
@@ -108,10 +110,10 @@ type readConfirmer struct {
 	mu          sync.Mutex
 	running     bool               // a round is in progress; guarded by mu
 	next        *confirmationRound // round for callers that arrive during the current one; guarded by mu
-	confirmedAt time.Duration      // start of the last round that the state reflects, as an offset from the started field; guarded by mu
+	confirmedAt time.Duration      // start time of the last round that the state has caught up with, relative to the started field; guarded by mu
 }
 
-// confirmationRound is one confirmation, shared by all callers that requested it before it started.
+// confirmationRound is a single confirmation. It is shared by all callers that were waiting when it started.
 type confirmationRound struct {
 	done      chan struct{}
 	requested time.Time // time of the first request; the round's timeout starts then, so callers need no timer of their own
@@ -169,7 +171,7 @@ func (r *readConfirmer) run() {
 const neverConfirmed = 365 * 24 * time.Hour
 
 // age returns how long ago this node's state was last confirmed. The time is measured from the start of the last round
-// that the state reflects.
+// that the state has caught up with.
 func (r *readConfirmer) age() time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -179,7 +181,7 @@ func (r *readConfirmer) age() time.Duration {
 	return time.Since(r.started) - r.confirmedAt
 }
 
-// markCaughtUp records that the state reflects a completed round.
+// markCaughtUp records that the state has caught up with a completed round.
 func (r *readConfirmer) markCaughtUp(done *confirmationRound) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -204,8 +206,8 @@ func (r *readConfirmer) confirmWithRetry(ctx context.Context) (readIndex, error)
 	}
 }
 
-// readIndex is the leader's response to a read index request. It holds the leader's term, the seq of its view, its
-// ledger time and the voters.
+// readIndex is the leader's response to a read index request. It holds the leader's term, current seq and ledger time,
+// and the list of voters.
 type readIndex struct {
 	term   uint64
 	seq    uint64
@@ -256,13 +258,13 @@ func (r *readConfirmer) tryLocalReadIndex() (readIndex, bool) {
 
 // hasAppliedAllCommits reports whether this leader's view contains every committed command. The view can be behind the
 // commit index and still be complete, because Raft's internal entries never reach the state machine. If no command is
-// pending, only such entries can be missing.
+// pending, any missing entries must be internal ones.
 func (r *readConfirmer) hasAppliedAllCommits() bool {
 	commit := r.raft.CommitIndex()
 	return r.fsm.Index() >= commit || !r.hasPending()
 }
 
-// applyInterval is the time between checks of whether the leader has applied all committed commands.
+// applyInterval is how often the leader checks whether it has applied all committed commands.
 const applyInterval = 200 * time.Microsecond
 
 // waitForLocalReadIndex is like tryLocalReadIndex, but waits until the read index is available. It returns errNotLeader if
@@ -324,8 +326,9 @@ func (r *readConfirmer) fetchReadIndex(ctx context.Context, from *leader) (readI
 // errNewerTerm means that a voter is no longer in the leader's term.
 var errNewerTerm = errors.New("a voter's term differs from the leader's")
 
-// verifyQuorum returns nil once a majority of the voters is known to be in the leader's term. The leader's response
-// counts, and so does this node's own term. In a cluster of three voters, a follower therefore needs no further calls.
+// verifyQuorum returns nil once a majority of the voters is known to be in the leader's term. Both the leader and this
+// node can count toward that majority without a further call. In a cluster of three voters, a follower therefore needs
+// no calls at all.
 func (r *readConfirmer) verifyQuorum(ctx context.Context, from *leader, index readIndex) error {
 	need := len(index.voters)/2 + 1
 	var others []peer.Address

@@ -47,9 +47,9 @@ func (n *Node) trackReadiness(ctx context.Context) {
 	}
 }
 
-// awaitSupportedLevel waits until the ledger has the highest level that all nodes support, and reports whether that
-// happened in time. The wait matters because writes at a lower level would omit data that later levels record. If a
-// node is down, the wait ends immediately.
+// awaitSupportedLevel waits until the ledger reaches the highest level that all nodes support, and reports whether that
+// happened in time. Waiting is necessary because writes at a lower level omit data that higher levels record. If a node
+// is down, the wait ends immediately.
 func (n *Node) awaitSupportedLevel(ctx context.Context) bool {
 	deadline := time.Now().Add(maxLevelWait)
 	for n.fsm.View().Level() < command.MaxLevel {

@@ -68,7 +68,8 @@ func TestReady_newRegionHasTheHighestLevel(t *testing.T) {
 	}
 }
 
-// The full disks prevent the leader from raising the level before the test kills a node.
+// A new region becomes ready even if a node is down. Full disks keep the leader from raising the level before the test
+// kills that node.
 func TestReady_stoppedNodeDoesNotBlockNewRegion(t *testing.T) {
 	c := newFullDiskCluster(t)
 	clustertest.Eventually(t, "a node waits for the level", func() bool {

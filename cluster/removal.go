@@ -16,8 +16,8 @@ import (
 
 // When an operator removes a node, the ledger blocks the node's name, so that the removal survives disk replacements,
 // restarts and restores. The node is demoted and immediately reports that it is not ready. It keeps following the log
-// for Timing.Leave, because load balancers may still send requests to it. When that time has passed or the node has
-// stopped, the node is removed from the Raft configuration. Its certificate is then no longer accepted.
+// for Timing.Leave, because load balancers may still send requests to it. After that time, or as soon as the node
+// stops, it is removed from the Raft configuration. From then on, its certificate is rejected.
 
 // removalRecords reads and writes the ledger's records of removed nodes.
 type removalRecords struct {
@@ -39,7 +39,7 @@ func (r *removalRecords) removedAt(id raft.ServerID) directory.Time {
 	return 0
 }
 
-// recordRemoval records in the ledger that the server's node name is removed from the region.
+// recordRemoval records the server's removal in the ledger, which blocks its node name in this region.
 func (r *removalRecords) recordRemoval(ctx context.Context, id raft.ServerID, actor string) error {
 	_, err := r.propose(ctx, command.Command{Actor: actor, Payload: &command.RemoveNode{Name: peer.NodeName(id)}})
 	return err

@@ -83,7 +83,7 @@ func TestRemove_blocksRejoinUntilAllowed(t *testing.T) {
 	c.WaitReady()
 }
 
-// Shrinking a region loses no request, whether the node is removed first or stopped first.
+// No requests are lost when a region shrinks, whether the node is removed before or after it is stopped.
 func TestRemove_losesNoRequest(t *testing.T) {
 	for _, order := range []string{"remove, then stop", "stop, then remove"} {
 		t.Run(order, func(t *testing.T) {

@@ -25,16 +25,16 @@ import (
 //
 // Restore fails without writing anything if:
 //   - the data directory is not empty;
-//   - the backup belongs to another region or cluster, is corrupt, or is encrypted with a key that is not in the key
-//     ring;
-//   - the node is not among its own seeds, because the empty nodes could then bootstrap a second cluster without
+//   - the backup belongs to another region or cluster, is corrupt, or is encrypted with a key that is not in the
+//     keyring;
+//   - the node is not one of its own seeds, which would let the empty nodes bootstrap a second cluster without
 //     contacting it; or
-//   - a seed still holds data of the region.
+//   - a seed still holds the region's data.
 //
 // If a restore is interrupted, the directory cannot be used to start a node.
 //
-// The restored region is in quiet mode (see state.View.QuietSince), because the restore may be a drill while the real
-// region is still running.
+// The restored region is in quiet mode (see state.View.QuietSince), because the restore may be a drill, with the real
+// region still running.
 func Restore(ctx context.Context, config Config, backup io.ReadSeeker) (storage.BackupSummary, error) {
 	config, err := config.withDefaults()
 	if err != nil {
@@ -83,8 +83,8 @@ func (c Config) checkNotRemoved(view *state.View) error {
 	return nil
 }
 
-// checkDataDirEmpty returns an error if the data directory contains data. Files left by a node that was stopped before
-// it joined a cluster do not count as data.
+// checkDataDirEmpty returns an error if the data directory contains data. It ignores files from a node that was stopped
+// before it joined a cluster.
 func (c Config) checkDataDirEmpty() error {
 	if storage.IsUnused(c.DataDir, c.Credentials.Identity()) {
 		return nil
@@ -181,8 +181,8 @@ func (c Config) openDisk(dir string) (*storage.Storage, error) {
 }
 
 // initFromLedger stores a ledger as the first snapshot of a new cluster. The only member of that cluster is a new
-// incarnation of this node. The snapshot supersedes all earlier data, and has a term in which no node can have voted.
-// The log is left empty, so every joining node receives the snapshot.
+// incarnation of this node. The snapshot supersedes all earlier data, and its term is one in which no node can have
+// voted. The log is left empty, so every joining node receives the snapshot.
 //
 // initFromLedger returns the contents of node.json. The caller must write that file last, so that no node can start
 // with an incomplete directory.

@@ -40,8 +40,8 @@ func killAll(c *clustertest.Cluster) {
 	}
 }
 
-// All nodes are lost and one is restored. The others are configured to bootstrap a cluster, but they wait for the
-// restored node and join it.
+// All nodes are lost, and one is restored from a backup. The others are configured to bootstrap a cluster, but they
+// wait for the restored node and join it instead.
 func TestRestore_recoversTheRegion(t *testing.T) {
 	c, backup, digest := newClusterWithBackup(t, 3, clustertest.Options{})
 	killAll(c)
@@ -89,7 +89,7 @@ func TestRestore_recoversTheRegion(t *testing.T) {
 	}
 }
 
-// Two empty nodes must not bootstrap a cluster while a seed is unreachable, even if two founders are enough.
+// Two empty nodes must not bootstrap a cluster while a seed is unreachable, even if only two founders are required.
 func TestRestore_foundersWaitForEverySeed(t *testing.T) {
 	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{
 		Configure: func(_ int, config *cluster.Config) { config.BootstrapExpect = 2 },

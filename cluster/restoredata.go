@@ -14,15 +14,15 @@ import (
 	"domicile/fsm/state"
 )
 
-// RestoreData recovers a region from the data directory of one of its nodes after a majority is permanently lost. It
-// works like Restore and performs the same checks, but reads dir instead of a backup. If dir is the configured data
-// directory, it is converted in place. Otherwise dir is left unchanged, and the configured directory must be empty. The
-// node that wrote dir can be a voter or a non-voter, and must not be running.
+// RestoreData recovers a region from one node's data directory after a majority of the voters has been permanently
+// lost. It works like Restore and performs the same checks, but reads dir instead of a backup. If dir is the configured
+// data directory, it is converted in place. Otherwise dir is left unchanged, and the configured directory must be
+// empty. The node that wrote dir can be a voter or a non-voter, and must not be running.
 //
 // All entries in the log are applied, including uncommitted ones, because they cannot be distinguished from
-// acknowledged writes. Before anything is written, the confirm function is called with a summary of the data. It can
-// abort the restore by returning an error. If a restore is interrupted, it must be repeated before a node can start
-// with the directory.
+// acknowledged writes. Before anything is written, the confirm function is called with a summary of the data. That
+// function can abort the restore by returning an error. If a restore is interrupted, it must be repeated before a node
+// can start with the directory.
 func RestoreData(
 	ctx context.Context, config Config, dir string, confirm func(storage.BackupSummary) error,
 ) (storage.BackupSummary, error) {
@@ -83,8 +83,8 @@ func restoreData(
 	return summary, nodeFile.Write(dir)
 }
 
-// withOnlyCopyWarning adds a warning to an error that the directory must not be emptied. Storage errors may advise
-// emptying the directory, which is safe only while other nodes still have the data.
+// withOnlyCopyWarning wraps err with a warning not to empty the directory. Storage errors may advise emptying it, but
+// that is safe only while other nodes still have the data.
 func withOnlyCopyWarning(dir string, err error) error {
 	return fmt.Errorf("%s may be the only copy of the region's data; do not empty it: %w", dir, err)
 }

@@ -184,10 +184,10 @@ func TestRestoreData_canBeRepeatedAfterInterruption(t *testing.T) {
 			t.Errorf("start: %v", err)
 		}
 	}
-	suspend() // interrupted before the first write
+	suspend() // Simulate an interruption before the first write.
 	if _, err := cluster.RestoreData(t.Context(), c.Config(0), dir, confirmRestore); err != nil {
 		t.Fatal(err)
 	}
-	suspend() // interrupted before the last write
+	suspend() // Simulate an interruption before the last write.
 	recoverRegion(t, c, 0, dir, 5)
 }

@@ -49,8 +49,9 @@ func (n *Node) awaitRevocationOnMember(ctx context.Context, member peer.Address,
 	}
 }
 
-// hasApplied reports whether a node has applied the command with the given seq. It calls the node unless an earlier
-// response already confirms this. Only one call per node is in flight, and concurrent waiters share its result.
+// hasApplied reports whether a node has applied the command with the given seq. It asks the node, unless the answer is
+// known from an earlier response. Only one call per node is in flight at a time, and concurrent waiters share its
+// result.
 func (n *Node) hasApplied(ctx context.Context, member peer.Address, seq uint64) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*appliedWait)
 	defer cancel()
@@ -85,10 +86,10 @@ type appliedTracker struct {
 	members map[raft.ServerID]*appliedSeq
 }
 
-// appliedSeq is the highest seq that one node is known to have applied. For the leader, the value is also updated from
-// every command result that the leader returns.
+// appliedSeq is the highest seq that a particular node is known to have applied. If that node is the leader, every
+// command result that it returns also updates the value.
 type appliedSeq struct {
-	calling chan struct{} // full while a call is in flight
+	calling chan struct{} // semaphore that is held while a call is in flight
 	seq     atomic.Uint64
 }
 
@@ -109,7 +110,8 @@ func (a *appliedTracker) forMember(member raft.ServerID) *appliedSeq {
 	return a.members[member]
 }
 
-// fetchConfirmationAge asks the leader how long ago it last confirmed a node's state. It returns 0 if that is unknown.
+// fetchConfirmationAge asks the leader for the time since it last confirmed a node's state. The result is 0 if the time
+// is unknown.
 func (n *Node) fetchConfirmationAge(ctx context.Context, member raft.ServerID) time.Duration {
 	leader := n.leadership.current.Load()
 	if leader.self {
@@ -142,7 +144,7 @@ func (s *peerSession) handleConfirmationAge(_ context.Context, r *wire.Reader, w
 	return nil
 }
 
-// confirmationTracker records when this node, as the leader, last confirmed each other node's state. The records cover a
+// confirmationTracker records when each of the other nodes last had its state confirmed by this leader. The records cover a
 // single term.
 type confirmationTracker struct {
 	mu   sync.Mutex
@@ -156,9 +158,9 @@ func (c *confirmationTracker) record(term uint64, member raft.ServerID) {
 	c.forTerm(term)[member] = time.Now()
 }
 
-// age returns the time since a node was last confirmed. A node with no confirmation in this term may have been
-// confirmed by the previous leader just before the term began. The age of such a node is therefore counted from the
-// first call to this method.
+// age returns the time since a node was last confirmed. If the node has not been confirmed in this term, the previous
+// leader may have confirmed it just before the term began. In that case, the age is measured from the first call to
+// this method.
 func (c *confirmationTracker) age(term uint64, member raft.ServerID) time.Duration {
 	if term == 0 {
 		return 0 // This node is not the leader.

@@ -93,8 +93,8 @@ func TestRead_waitsUntilMinimumSeqIsApplied(t *testing.T) {
 	}
 }
 
-// Invariant 9: a partitioned node rejects local views. The node waits for Timing.Cutoff first, so that local views stay
-// available during an election.
+// A partitioned node rejects local views, but only after Timing.Cutoff, so that they stay available during an election
+// (invariant 9 in ARCHITECTURE.md).
 func TestRead_partitionedNodeRejectsLocalViews(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
 		config.Timing.Cutoff = time.Second
@@ -291,9 +291,9 @@ func TestMembership_supportsFullNodeLifecycle(t *testing.T) {
 	propose(t, c.Node(0), clustertest.CreateOrganizationCommand(2))
 }
 
-// A follower may apply a committed entry and serve it to a reader before the leader applies it. The leader must
-// therefore not return a read index from a state that lacks the entry. The leader waits only while a command may still
-// be pending.
+// A follower may apply a committed entry and serve it to a reader before the leader has applied it. The leader must
+// therefore wait until its own state has the entry before it returns a read index. It waits only while a command may
+// still be pending.
 func TestReadIndex_waitsForLeaderToApplyCommits(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()
@@ -363,7 +363,7 @@ func TestMembership_leaderCanBeRemoved(t *testing.T) {
 	}
 }
 
-// Invariant 8: a node of another region is rejected, regardless of its seeds.
+// A node from another region is rejected, regardless of its seeds (invariant 8 in ARCHITECTURE.md).
 func TestRegion_rejectsNodeOfAnotherRegion(t *testing.T) {
 	eu := clustertest.New(t, 1, clustertest.Options{Region: "eu"})
 	eu.WaitReady()

@@ -17,7 +17,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-// These are the kinds of calls between nodes. Each comment has the form "request → response". Released versions depend
+// These are the kinds of calls between nodes. Each comment has the form "request → response". Existing releases depend
 // on these values, so add new kinds only at the end.
 const (
 	callHello           peer.Kind = 1  // identify the node and its cluster → helloResponse
@@ -32,7 +32,7 @@ const (
 	callConfirmationAge peer.Kind = 10 // server ID → nanoseconds since that node was last confirmed
 	callSignOff         peer.Kind = 11 // the caller has stopped serving requests → empty
 	callDescribe        peer.Kind = 12 // position → result of Config.Describe
-	callChecksum        peer.Kind = 13 // subject, the caller's checkpoint → whether known, checksum at that index
+	callChecksum        peer.Kind = 13 // subject, the caller's checkpoint → whether the checksum at that index is known, the checksum
 	callKeep            peer.Kind = 14 // server ID, actor → empty
 )
 

@@ -18,8 +18,8 @@ func (n *Node) Drain() { n.draining.Store(true) }
 // Shutdown stops the node gracefully. It stops accepting forwarded writes, transfers leadership, finishes writes in
 // flight, notifies its peers, stops Raft and closes the disk. The node remains a member of the cluster.
 //
-// Steps are skipped once ctx is done. If ctx is already done, the node drops all connections immediately, as if its
-// process had been killed, and only closes its files.
+// Once ctx is done, the remaining waits are skipped. If ctx is done before the call, the node drops all connections
+// immediately, as if its process had been killed, and then just closes its files.
 func (n *Node) Shutdown(ctx context.Context) error {
 	n.Drain()
 	n.leaving.Store(true)

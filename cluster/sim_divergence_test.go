@@ -19,7 +19,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// forkLog performs one write through the leader, but makes each group of followers receive a different entry at that
+// forkLog performs one write through the leader, but each group of followers receives a different entry at that write's
 // index. All nodes keep the same seq, as in hashicorp/raft issue 695.
 func (w *world) forkLog(groups ...[]*machine) {
 	w.t.Helper()
@@ -166,8 +166,8 @@ func TestDivergence_leaderIsExcludedWithinASecond(t *testing.T) {
 	})
 }
 
-// One node has a command at an index where the other nodes have the no-op entry that Raft writes in a new term. Nothing
-// is written afterwards.
+// At the same index, one node has a command, while the other nodes have the no-op entry that Raft writes at the start
+// of a term. Nothing is written afterward.
 func TestDivergence_extraCommandIsFoundInAnIdleRegion(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.expectDivergence.Store(true)
@@ -251,7 +251,8 @@ func TestDivergence_tieStopsWritesUntilTheOperatorDecides(t *testing.T) {
 		}
 		w.retire(joiner)
 
-		// The returning voter never had the entry. It must not side with whichever node happens to be the leader.
+		// The voter that comes back never received the disputed entry. It must not side with whichever node happens to
+		// be the leader.
 		w.faults.clear()
 		if err := leader.node().HandOver(context.Background(), diverged.name); err != nil {
 			w.t.Fatal(err)
@@ -301,7 +302,8 @@ func TestDivergence_slowVoterWithTheEntryBreaksTheTie(t *testing.T) {
 	})
 }
 
-// The diverged node is down. The node that the operator chooses forms a majority with a node that never had the entry.
+// The diverged node is down. The node chosen by the operator forms a majority together with a node that never received
+// the disputed entry.
 func TestDivergence_resolutionNeedsOnlyAMajority(t *testing.T) {
 	for _, test := range []struct{ restart, swap bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
 		simulate(t, 1, func(w *world) {
@@ -401,7 +403,8 @@ func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 	})
 }
 
-// Two of five voters are down. The operator keeps a version that only one of the three running voters has.
+// Two of five voters are down. The operator keeps a version of the data that is on only one of the three running
+// voters.
 func TestDivergence_operatorKeepsTheMinorityWhileVotersAreDown(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.bootstrap(5)

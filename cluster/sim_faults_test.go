@@ -94,7 +94,7 @@ func (w *world) holdMessages(match func(message) bool) (release func()) {
 	return release
 }
 
-// slowDisk delays each disk flush on the given machines by d. bbolt flushes twice for each write.
+// slowDisk adds the given delay to each disk flush on the given machines. Note that bbolt flushes twice for each write.
 func slowDisk(d time.Duration, machines ...*machine) fault {
 	return fault{write: func(p *process, _ string, write func() error) error {
 		if slices.Contains(machines, p.machine) {

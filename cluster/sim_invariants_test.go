@@ -23,8 +23,8 @@ type invariants struct {
 
 	mu        sync.Mutex
 	recorded  []string
-	committed map[uint64]entryID // by index
-	leaders   map[uint64]string  // by term
+	committed map[uint64]entryID // keyed by log index
+	leaders   map[uint64]string  // keyed by term
 	disks     map[*machine]diskState
 }
 

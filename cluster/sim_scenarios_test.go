@@ -160,8 +160,8 @@ func TestSimulation_interruptedTransferDoesNotStopTheRegion(t *testing.T) {
 	})
 }
 
-// checkDisk verifies the stored vote after each write. Storing a vote takes two writes, so this also covers a crash
-// between them (hashicorp/raft issue 746).
+// The test relies on checkDisk, which verifies the stored vote after each write. Storing a vote takes two writes, so
+// this also covers a crash between the two (hashicorp/raft issue 746).
 func TestSimulation_voteIsNeverPartiallyStored(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		_, second, third := w.startThreeNodes()

@@ -68,7 +68,7 @@ type process struct {
 	node    atomic.Pointer[cluster.Node] // nil while the node is starting
 	killed  atomic.Bool
 
-	// Progress of the invariant checks, guarded by invariants.mu.
+	// These fields track the progress of the invariant checks. They are guarded by invariants.mu.
 	checked, restores, seq uint64
 }
 
@@ -222,7 +222,8 @@ func (w *world) start(m *machine) {
 		if p.killed.Load() {
 			return
 		}
-		// A stuck transfer or a stale log requires a restart. Both are rare, so only two such exits are allowed.
+		// A node exits in order to restart after a stuck transfer or a stale log. Both are rare, so only two such exits
+		// are allowed.
 		if exits := m.exits.Add(1); code != cluster.ExitStalled || exits > 2 {
 			w.reportViolation("exit %d of %s has status %d", exits, m.name, code)
 		}

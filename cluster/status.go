@@ -88,8 +88,8 @@ func (n *Node) Status() Status {
 	return s
 }
 
-// IsQuiet reports whether the region is in quiet mode, in which it sends nothing to other systems. A region enters this
-// mode when it is restored from a backup, and leaves it when an operator confirms that it is the real region.
+// IsQuiet reports whether the region is in quiet mode, meaning that it sends nothing to other systems. A region enters
+// this mode when it is restored from a backup. The mode ends when an operator confirms that this is the real region.
 func (n *Node) IsQuiet() bool { return n.fsm.View().QuietSince() != 0 }
 
 // ledgerClockOffset returns how far the ledger's time is ahead of this node's clock, as of the leader's last response.
@@ -176,9 +176,9 @@ func addressOf(m *directory.Member) peer.Address {
 	return peer.Address{ID: raft.ServerID(m.ID), Host: m.Address}
 }
 
-// Digest returns the seq of this node's state and the hex-encoded SHA-256 hash of the entire state. Nodes that have
-// applied the same log have equal digests. Compare digests only if both the seq and Status.At are equal, because a
-// repeated request advances the ledger's time but not its seq. Digest reads the whole ledger.
+// Digest returns this node's current seq and the hex-encoded SHA-256 hash of its entire state. Nodes that have applied
+// the same log have equal digests. Compare digests only if both the seq and Status.At are equal, because a repeated
+// request advances the ledger's time but not its seq. Digest reads the whole ledger.
 func (n *Node) Digest() (seq uint64, digest string) {
 	view := n.fsm.View()
 	sum := view.Digest()
@@ -210,7 +210,7 @@ func (n *Node) CheckReady() error {
 	if err := n.checkRecentlyConfirmed(); err != nil {
 		return err
 	}
-	if n.members.joining.Load() { // see clearJoining
+	if n.members.joining.Load() { // The node is not ready until clearJoining has cleared this flag.
 		return errNotCaughtUp
 	}
 	if level := n.fsm.View().Level(); level < command.MaxLevel && !n.readiness.levelSettled.Load() {

@@ -41,7 +41,7 @@ func TestTrace_propagatesToLeader(t *testing.T) {
 		t.Fatalf("the receiving node has %d traces", len(received))
 	}
 	if leaderTraces := readTraceIDs(t, path(leader), "cluster.commit"); !slices.Contains(leaderTraces, received[0]) {
-		// The leader also proposes its own commands.
+		// The leader also has traces for its own commands, so only one trace has to match.
 		t.Errorf("the leader's spans belong to traces %v, want one with trace %s", leaderTraces, received[0])
 	}
 }

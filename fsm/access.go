@@ -44,8 +44,8 @@ func changeGrants(tx *txn, o *state.Organization, g *command.ChangeGrants) (comm
 	return tx.changedResult(tx.now), nil
 }
 
-// auditGrants records a change of grants in the audit log. The row lists at most two grants, all for the first user,
-// and counts the rest.
+// auditGrants records changed grants in the audit log. The row lists at most two of the first user's grants, followed
+// by the number of remaining grants.
 func (tx *txn) auditGrants(g *command.ChangeGrants) {
 	const maxListed = 2
 	all := slices.Concat(g.Put, g.Drop)
@@ -177,12 +177,12 @@ func (tx *txn) validateGrant(o *state.Organization, user *directory.User, grant 
 	return nil
 }
 
-// putAccess replaces the organization's access settings. It does not change memberships or overrides, so going back to
+// putAccess replaces the organization's access settings. It does not change memberships or overrides, so reverting to
 // the previous settings restores all access.
 //
-// If the new settings remove a user from a team, the user's override for that team becomes inactive. Going back to the
-// previous settings reactivates the override. However, if the user's memberships change in the meantime, the override
-// is deleted.
+// If the new settings remove a user from a team, the user's override for that team becomes inactive. Reverting the
+// settings reactivates the override. However, if the user's memberships change in the meantime, the override is
+// deleted.
 func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Result, *directory.Error) {
 	old := o.Rules().Settings()
 	if p.ExpectVersion != old.Version {
@@ -246,8 +246,8 @@ func (tx *txn) convertGroupAccess(o *state.Organization, user *directory.User) {
 	}
 }
 
-// dropConvertedGrants removes the grants that convertGroupAccess created for a user, once the user's groups provide the
-// same access again.
+// dropConvertedGrants removes the grants that convertGroupAccess created for a user. It is called once the user's
+// groups provide the same access again.
 func (tx *txn) dropConvertedGrants(o *state.Organization, user *directory.User) {
 	for _, grant := range tx.grantsFromGroups(o, user) {
 		if old, ok := o.Grant(grant); ok {
@@ -280,9 +280,9 @@ func (tx *txn) grantsFromGroups(o *state.Organization, user *directory.User) (gr
 	return grants
 }
 
-// migrateConvertedUsers runs when the ledger reaches level 4. From that level on, converting a user to manual
-// management turns the user's group access into grants. migrateConvertedUsers creates those grants for users who were
-// converted earlier.
+// migrateConvertedUsers runs when the ledger reaches level 4. From that level on, switching a user to manual management
+// converts the user's group access into grants. migrateConvertedUsers creates those grants for users who were switched
+// before the upgrade.
 func (tx *txn) migrateConvertedUsers() {
 	for _, found := range slices.Collect(tx.state.Organizations()) {
 		o, _ := tx.state.WritableOrganization(found.Record().ID)

@@ -11,8 +11,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// maxDeadline is the maximum time (one minute) by which a command's deadline may exceed the leader's timestamp. It also
-// limits how long results are remembered for retries.
+// maxDeadline limits a command's deadline to one minute after the leader's timestamp. It also limits how long results
+// are remembered for retries.
 const maxDeadline = directory.Time(60_000_000)
 
 // A txn is the context in which one command is applied. It holds the state, the command's header, and the data that the
@@ -32,10 +32,10 @@ type txn struct {
 	auditRow      *directory.AuditRow // pending audit row; nil if the command is not audited
 	auditInRegion bool                // also write auditRow, with its details, to the region's log
 
-	cause directory.LossStep // reason why users lose access; set only if the command's kind does not imply the reason
-	lost  []directory.Number // users whose loss of a membership or account has already been recorded
+	cause directory.LossStep // why users lose access; set only if this cannot be inferred from the command's kind
+	lost  []directory.Number // users for whom a lost membership or account has already been recorded
 
-	signInUser *directory.User // user whose invitation, credentials or linked account the command changes
+	signInUser *directory.User // user whose invitation, credentials or linked account is being changed
 }
 
 func newTxn(s *state.State, c *command.Command) *txn {
@@ -252,8 +252,8 @@ func checkVersion(expected, current uint64) *directory.Error {
 }
 
 // checkUpsertVersion is like checkVersion, but for a resource that may not exist yet. An expected version of 0 means
-// that the caller expects the resource not to exist. If the resource has been created in the meantime, the command is
-// rejected. Below level 3, such a command overwrites the resource.
+// that the resource must not exist. If it has been created in the meantime, the command is rejected. Below level 3,
+// such a command overwrites the resource instead.
 func (tx *txn) checkUpsertVersion(expected, current uint64) *directory.Error {
 	if expected == 0 && current != 0 && tx.state.Level() >= command.ThirdLevel {
 		return directory.Errorf(directory.KindStale, "",
@@ -272,8 +272,8 @@ func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Erro
 	if tx.state.Level() < command.FourthLevel && r.Level >= command.FourthLevel {
 		tx.migrateConvertedUsers()
 	}
-	// Record the bootstrap time only for a new ledger, which jumps from level 1 to this level in one step. An upgraded
-	// ledger starts at the level of its previous release, and its bootstrap time is unknown.
+	// Record the bootstrap time only for a new ledger, which jumps from level 1 to level 9 or higher in one step. An
+	// upgraded ledger starts at the level of its previous release, and its bootstrap time is unknown.
 	if tx.state.Level() == command.FirstLevel && r.Level >= command.NinthLevel {
 		tx.state.SetBootstrappedAt(tx.now)
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 func stagePart(tx *txn, p *command.StagePart) (command.Result, *directory.Error) {
-	if tx.checkOrganizationAbsent() != nil { // the import is being repeated; its outcome is reported when the archive's index is sent
+	if tx.checkOrganizationAbsent() != nil { // this is a repeated import; the request that sends the archive's index reports the outcome
 		return command.Result{}, nil
 	}
 	_, exists := tx.state.ArchivePart(tx.organizationID, p.ID)
@@ -126,7 +126,7 @@ func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.Arrival, *direc
 }
 
 // validateArrival rejects an arriving organization that conflicts with an existing one. It also rejects an organization
-// that uses a role or plan that this region lacks.
+// whose roles or plan do not exist in this region.
 func (tx *txn) validateArrival(a *state.Arrival, kind directory.ArrivalKind) *directory.Error {
 	if arrivalEvents[kind] == "" {
 		return directory.Errorf(directory.KindInvalid, "", "unknown arrival kind %d", kind)

@@ -54,8 +54,8 @@ func archiveFrames(archive []byte) (frames []string) {
 	return frames
 }
 
-// An organization that is archived, deleted and imported again has the same data, byte for byte. A node that restores a
-// snapshot at any step stays in sync with the others.
+// After an organization is archived, deleted and imported again, its data is byte-for-byte identical. A node that
+// restores a snapshot at any step stays in sync with the other nodes.
 func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 	for seed := range uint64(8) {
 		f, gen := newRandomRegion(t, seed, 200)
@@ -114,7 +114,7 @@ func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 	}
 }
 
-// dryRunArrival imports an archive into an empty region as a dry run.
+// dryRunArrival performs a dry run of importing an archive into an empty region.
 func dryRunArrival(t testing.TB, id directory.OrganizationID, archive []byte) (result command.Result, view *state.View) {
 	_, view = DryRun(newFSM(t).View(), command.Command{Payload: &command.RaiseLevel{Level: command.MaxLevel}})
 	for _, p := range arrivalCommands(archive) {

@@ -41,7 +41,7 @@ func tooManyAttemptsError() *directory.Error {
 	return directory.Errorf(directory.KindTooLarge, "attempts", "too many attempts")
 }
 
-// validateAttempt checks the number of keys, their limits and the expiry time, and rejects duplicate keys.
+// validateAttempt checks the expiry time, the number of keys and each key's limit. It also rejects duplicate keys.
 func validateAttempt(tx *txn, cmd *command.CountAttempt) *directory.Error {
 	if len(cmd.Counts) < 1 || len(cmd.Counts) > directory.MaxAttemptCounts {
 		return directory.Errorf(directory.KindInvalid, "counts",

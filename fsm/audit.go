@@ -64,7 +64,7 @@ func (tx *txn) chainAuditRow(row *directory.AuditRow, last func(directory.AuditC
 	return row
 }
 
-// fieldChanges lists fields and whether each of them changed.
+// fieldChanges records whether each field in a list has changed.
 type fieldChanges []struct {
 	field   string
 	changed bool

@@ -52,7 +52,7 @@ func diffValues(before, after []auditValue) []directory.AuditChange {
 		old, next := find(before, v.field).items, find(after, v.field).items
 		if both := slices.Concat(old, next); slices.Equal(old, next) ||
 			len(both) == 1 && (both[0] == "false" || both[0] == "0") {
-			continue // the field is unchanged, or is zero in a record that was created or deleted
+			continue // the field is unchanged, or it is a zero field of a created or deleted record
 		}
 		if change := (directory.AuditChange{Field: v.field}); v.secret {
 			all = append(all, change)

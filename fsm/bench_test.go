@@ -309,8 +309,8 @@ func BenchmarkSession(b *testing.B) {
 	}
 }
 
-// BenchmarkFeedHeap reports how much memory the feed uses for each MiB of its size limit. In this benchmark, the
-// records are kept alive only by their events.
+// BenchmarkFeedHeap reports how much memory the feed uses for each MiB of its size limit. In this benchmark, only the
+// events keep the records alive.
 func BenchmarkFeedHeap(b *testing.B) {
 	for b.Loop() {
 		l := newBenchLedger(b, 500)
@@ -334,8 +334,8 @@ func BenchmarkFeedHeap(b *testing.B) {
 	}
 }
 
-// BenchmarkPutAccess switches the group mappings for 100,000 users, each of whom is in two of 50 groups. This single
-// command produces events for every user.
+// BenchmarkPutAccess changes the group mappings of an organization with 100,000 users and 50 groups. Each user is in
+// two groups. This single command produces events for every user.
 func BenchmarkPutAccess(b *testing.B) {
 	const people, groups = 100_000, 50
 	l := newBenchLedger(b, people)

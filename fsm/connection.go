@@ -67,7 +67,8 @@ func findOwnConnection(tx *txn, id directory.ConnectionID) (*directory.Connectio
 }
 
 // checkConnectionUnique checks a connection for conflicts. Its combination of issuer and client ID must be unique in
-// the region, and its name must be unique in the organization. No other enabled connection may use any of its domains.
+// the region, and its name must be unique in the organization. Its domains must not be used by another enabled
+// connection.
 func checkConnectionUnique(tx *txn, o *state.Organization, next *directory.Connection) *directory.Error {
 	if holder, taken := tx.state.ConnectionByClient(next.Issuer, next.ClientID); taken && holder.ID != next.ID {
 		return directory.Errorf(directory.KindConflict, "client_id",
@@ -103,7 +104,7 @@ func checkConnectionDomains(tx *txn, o *state.Organization, next *directory.Conn
 	return nil
 }
 
-// writeConnection stores a connection, and deletes any sessions and links that are no longer valid as a result. The old
+// writeConnection stores a connection, and deletes any sessions and account links that the change invalidates. The old
 // record is nil if the connection is new.
 func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connection) {
 	next.Organization = tx.organizationID
@@ -126,8 +127,8 @@ func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connec
 }
 
 // invalidateSessionsAndLinks ends a connection's sessions if the connection is disabled, or if its issuer or client ID
-// changes. A change of issuer or client ID also deletes the connection's links, because their subjects are valid only
-// for the old client.
+// changes. Changing the issuer or client ID also deletes the connection's account links, because their subject
+// identifiers are valid only for the old client.
 func invalidateSessionsAndLinks(tx *txn, o *state.Organization, old, next *directory.Connection) {
 	clientChanged := !old.HasSameClient(next)
 	if clientChanged {

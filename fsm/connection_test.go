@@ -53,7 +53,7 @@ func TestConnection_domainsAreExclusive(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// describeAlgorithmState returns a string with the connection's pinned algorithm, its offered algorithm, and whether its
+// describeAlgorithmState returns a string that shows the connection's pinned algorithm, its offered algorithm, and whether its
 // version differs from *seen. It then stores the current version in *seen.
 func (l *ledger) describeAlgorithmState(seen *uint64) string {
 	l.Helper()

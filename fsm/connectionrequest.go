@@ -64,8 +64,8 @@ func checkRequestConnection(tx *txn, o *state.Organization, p *command.PutConnec
 	return nil
 }
 
-// prepareConnectionRequest checks that the request can be created or edited. For an edit, it copies the fields that
-// must be preserved to the new record.
+// prepareConnectionRequest checks that the request can be created or edited. For an edit, it copies the note, the
+// reviewer and the creation time from the old record.
 func prepareConnectionRequest(
 	o *state.Organization, p *command.PutConnectionRequest, next *directory.ConnectionRequest,
 ) *directory.Error {
@@ -144,8 +144,8 @@ func transitionConnectionRequest(
 	return tx.changedResult(old.Created), nil
 }
 
-// activateRequest applies a request's settings to its connection. The client secret is moved, not copied, to the
-// connection. Otherwise, reactivating the request later would bring back an outdated secret.
+// activateRequest applies a request's settings to its connection. It moves the client secret to the connection instead
+// of copying it. Otherwise, reactivating the request later would bring back an outdated secret.
 func activateRequest(tx *txn, o *state.Organization, request *directory.ConnectionRequest) *directory.Error {
 	old, refusal := findOwnConnection(tx, request.Connection)
 	if refusal != nil {
@@ -198,8 +198,7 @@ func carryOverSecret(old, next *directory.Connection) {
 	}
 }
 
-// isSuperseded reports whether another request is now active for the same connection, or the connection has been
-// deleted.
+// isSuperseded reports whether the request's connection has been deleted or now has a different active request.
 func isSuperseded(o *state.Organization, request *directory.ConnectionRequest) bool {
 	for other := range o.ConnectionRequests() {
 		if other.Connection == request.Connection && other.State == directory.ConnectionRequestActive {
@@ -233,7 +232,7 @@ func disableConnection(tx *txn, o *state.Organization, id directory.ConnectionID
 	writeConnection(tx, o, old, &next)
 }
 
-// disableActiveRequest marks the active request of a connection, if any, as disabled.
+// disableActiveRequest marks a connection's active request as disabled, if there is one.
 func disableActiveRequest(tx *txn, o *state.Organization, id directory.ConnectionID) {
 	for _, old := range slices.Collect(o.ConnectionRequests()) {
 		if old.Connection == id && old.State == directory.ConnectionRequestActive {

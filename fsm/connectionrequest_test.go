@@ -41,8 +41,8 @@ func assertList(t *testing.T, label string, got []string, want ...string) {
 	}
 }
 
-// putConnectionRequestCommand returns a command that requests a connection with a client secret and a break-glass
-// address.
+// putConnectionRequestCommand returns a command that creates a connection request with a client secret and a
+// break-glass address.
 func putConnectionRequestCommand(
 	id, connection string, change ...func(*command.PutConnectionRequest),
 ) *command.PutConnectionRequest {
@@ -103,7 +103,8 @@ func TestPutConnectionRequest_validatesAndEnforcesLimit(t *testing.T) {
 	}
 	l.TB = t
 	l.mustReject("other", putConnectionRequestCommand("request", "connection"), directory.KindConflict)
-	// Another organization can use the same request ID, and the same ID for a connection that does not exist yet.
+	// Another organization can use the same request ID. It can also use the same connection ID, as long as that
+	// connection does not exist yet.
 	l.mustApply("other", putConnectionRequestCommand("request", "new"))
 	first := l.mustApply("acme", putConnectionRequestCommand("request", "new"))
 	l.mustReject("acme", putConnectionRequestCommand("request", "new"), directory.KindConflict)
@@ -246,7 +247,7 @@ func TestStepConnectionRequest_newerRequestReplacesActiveOne(t *testing.T) {
 	}
 	off, _ := l.organization("acme").Connection("connection")
 	l.mustApply("acme", &command.PutConnection{ID: off.ID, Issuer: off.Issuer, ClientID: off.ClientID, ClientSecret: off.ClientSecret})
-	// the request enables a connection that was disabled manually
+	// reactivating the request enables a connection that was disabled manually
 	l.advanceConnectionRequest("fourth", directory.ConnectionRequestDisabled, directory.ConnectionRequestActive)
 	if c, _ := l.organization("acme").Connection("connection"); !c.Enabled {
 		t.Error("reactivating the request did not enable its connection")
@@ -334,7 +335,7 @@ func TestPutConnection_resetsRemindersForNewExpiry(t *testing.T) {
 		"connection.changed connection secret_expires")
 }
 
-// When a break-glass address or the root address is removed, its sessions end immediately.
+// When a break-glass address or the root user's email address is removed, its sessions end immediately.
 func TestUpdateOrganization_endsSessionsOfRemovedEmails(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	fields := command.OrganizationFields{
@@ -365,7 +366,7 @@ func TestUpdateOrganization_endsSessionsOfRemovedEmails(t *testing.T) {
 	if got := sessionIDs(); got != "2" {
 		t.Errorf("sessions after removing the root address: %q", got)
 	}
-	fields.Domains = nil // existing addresses are kept even though their domain is removed
+	fields.Domains = nil // existing break-glass addresses are kept even though their domain is removed
 	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: fields})
 	bad := fields
 	bad.BreakGlass = []string{"c@acme.example"}

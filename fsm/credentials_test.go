@@ -109,7 +109,8 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// Deleting the last passkey deletes the whole credentials record, so that its handle and address can be reused.
+// Deleting the last passkey deletes the whole credentials record, so that its user handle and email address can be
+// reused.
 func TestCredentials_areDeletedWhenEmpty(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	l.invite("a", "a@acme.example")
@@ -283,7 +284,7 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 	}
 }
 
-// Deleting the credentials of an address ends its sessions, but not those of other addresses.
+// Deleting the credentials for an email address ends only the sessions that were opened with that address.
 func TestDeleteCredentials_endsSessions(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
@@ -357,7 +358,7 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// An attempt for an unknown address is validated like any other, but is not stored.
+// An attempt for an unknown email address is validated like any other, but is not stored.
 func TestCountAttempt_doesNotStoreAttemptsForUnknownAddress(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	cmd := &command.CountAttempt{

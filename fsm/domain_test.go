@@ -101,13 +101,13 @@ func TestDomains_belongToOneOrganization(t *testing.T) {
 	l.mustReject("acme", &command.CheckDomain{Name: "new.example"}, directory.KindNotFound)
 	l.mustReject("acme", &command.DeleteDomain{Name: "new.example"}, directory.KindNotFound)
 
-	// Two organizations claim the same domain. The first to verify it gets it.
+	// Two organizations claim the same domain. Whichever verifies the domain first becomes its owner.
 	put := &command.PutDomain{Name: "new.example", Challenge: "challenge"}
 	l.mustApply("acme", put)
 	l.mustApply("other", put)
 	l.mustApply("other", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true})
 	l.mustReject("acme", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true}, directory.KindConflict)
-	l.reportDNSCheck(false) // the other organization's claim is still checked
+	l.reportDNSCheck(false) // acme's claim is still checked
 	l.mustApply("other", &command.DeleteDomain{Name: "new.example"})
 	l.reportDNSCheck(true)
 	if holder, _ := l.fsm.View().OrganizationByDomain("new.example"); holder.Record().ID != "acme" {

@@ -6,8 +6,8 @@ import (
 	"domicile/fsm/command"
 )
 
-// dropErasuresOfTestCopies removes the erasure records that test copies left behind before level 10. Below that level,
-// an erasure applied to every organization with the same IDs.
+// dropErasuresOfTestCopies removes the erasure records that test copies left behind. Below level 10, erasing a user
+// marked that user ID as erased in every organization.
 func (tx *txn) dropErasuresOfTestCopies() {
 	for _, o := range slices.Collect(tx.state.Organizations()) {
 		if tx.state.Tombstone(o.Record().ID).Arrived != 0 {
@@ -18,7 +18,8 @@ func (tx *txn) dropErasuresOfTestCopies() {
 }
 
 // encodeForRetry encodes a result so that it can be returned if the request is retried. From level 10 on, quoted values
-// are removed from the error. They might identify a person who is erased before the stored result expires.
+// are removed from the error message. They might identify a person, who could be erased while the result is still
+// stored.
 func (tx *txn) encodeForRetry(result command.Result) string {
 	if result.Error != nil && tx.state.Level() >= command.TenthLevel {
 		result.Error = result.Error.WithoutValues()

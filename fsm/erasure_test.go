@@ -33,7 +33,8 @@ func personFields(address, externalID, name string) command.UserFields {
 	}
 }
 
-// applyAsSCIMRequest advances the clock by one second and applies a command with a sync log note, like a SCIM request.
+// applyAsSCIMRequest advances the clock by one second and applies a command. It attaches a sync log note, as a SCIM
+// request does.
 func (l *ledger) applyAsSCIMRequest(p command.Payload, operations string) {
 	l.Helper()
 	l.now += 1_000_000

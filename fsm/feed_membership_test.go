@@ -9,7 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// eventsAfter returns the events after a position. It omits the events for created or updated users and groups.
+// eventsAfter returns the events after a position. It omits events that report the creation or update of a user or
+// group.
 func (l *ledger) eventsAfter(after directory.EventPosition) (list []string) {
 	for row := range l.fsm.View().Events(after) {
 		switch row.Kind {

@@ -84,8 +84,8 @@ func (f *FSM) publish(index uint64) {
 	f.mu.Unlock()
 }
 
-// ApplyResult is what ApplyBatch returns for one entry. It holds either one result per command, in order, or the error that
-// halted the node.
+// ApplyResult is the response that ApplyBatch returns for one entry. It holds either one result per command, in order, or
+// the error that halted the node.
 type ApplyResult struct {
 	Results  []command.Result
 	Checksum state.Checksum // running checksum after the entry
@@ -114,7 +114,7 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 		}
 		responses[i] = ApplyResult{Results: results, Checksum: f.state.Checksum(), Err: f.halted}
 	}
-	// After a halt the node is shutting down, so the entries applied earlier in the batch are not published.
+	// A halted node is shutting down, so the entries applied earlier in the batch are not published.
 	if len(logs) > 0 && f.halted == nil {
 		f.publish(logs[len(logs)-1].Index)
 	}

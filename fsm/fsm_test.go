@@ -28,8 +28,8 @@ func TestHandlers_coverEveryKind(t *testing.T) {
 	}
 }
 
-// A repeated request is applied only once, and every repetition gets the same result. This also holds on a node that
-// was restored after the first request.
+// A retried request is applied only once, and every retry gets the same result. This also holds on a node that restored
+// a snapshot after the first attempt.
 func TestRetry_returnsFirstResult(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	first := l.newCommand("acme", createUserCommand(1))

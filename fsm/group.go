@@ -183,15 +183,15 @@ func (tx *txn) recordFormerGroup(o *state.Organization, group *directory.Group, 
 		former.Group.Modified = 0
 		former.Group.Version = 0
 		o.PutFormerGroup(&former, tx.now, func(old *directory.FormerGroup) bool {
-			// Keep a deleted group while the mappings still display its name.
+			// Keep a deleted group as long as the group mappings need to display its name.
 			return tx.state.Level() >= command.SixthLevel && old.Successor == 0 &&
 				o.Rules().Settings().ReferencesGroup(old.Group.Origin())
 		})
 	}
 }
 
-// membershipStart returns the start time of a new membership in Unix seconds, or 0 below level 4. The time is shown
-// when a user's access is explained.
+// membershipStart returns the start time of a new membership in Unix seconds, or 0 below level 4. The time appears in
+// explanations of a user's access.
 func (tx *txn) membershipStart() uint32 {
 	if tx.state.Level() < command.FourthLevel {
 		return 0
@@ -212,9 +212,9 @@ type memberChange struct {
 	staged      *directory.StagedChange // staged change that the command consumes, or nil
 }
 
-// resolveMemberChange resolves the members that a command lists, and merges them with the members of its staged change.
-// If the command adds an unknown ID, the returned error names that ID. Staged members that have since been deleted are
-// skipped.
+// resolveMemberChange resolves the members that a command lists, and merges them with the members in the command's
+// staged change. If the command adds an unknown ID, the returned error includes that ID. Staged members that have since
+// been deleted are skipped.
 func resolveMemberChange(
 	o *state.Organization, add, remove []directory.ResourceID, staged directory.ChangeID,
 ) (memberChange, *directory.Error) {
@@ -247,7 +247,7 @@ func lookupExistingNumbers(o *state.Organization, ids []directory.ResourceID) []
 }
 
 // resolveMemberNumbers maps resource IDs to their internal numbers, sorted and without duplicates. If an ID is unknown, the
-// returned error names it.
+// returned error includes that ID.
 func resolveMemberNumbers(o *state.Organization, ids []directory.ResourceID) ([]directory.Number, *directory.Error) {
 	numbers, unknown := o.ResolveNumbers(ids)
 	if len(unknown) > 0 {

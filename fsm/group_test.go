@@ -9,7 +9,7 @@ import (
 )
 
 // From level 3 on, groups may share a name if their externalId values differ. Below level 3, a duplicate name is
-// rejected, because a node that runs an older release would apply the same entry differently.
+// rejected, because nodes that run an older release would otherwise apply the same entry differently.
 func TestGroups_mayShareNameIfExternalIDsDiffer(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	salesFields := func(externalID string) command.GroupFields {

@@ -11,8 +11,8 @@ import (
 )
 
 // findReplacedUsers returns the existing users that a new user would replace. A provisioned user replaces invited users
-// who never signed in. An invited user can replace a deactivated, provisioned user with the same name, but only if an
-// owner confirms this.
+// who never signed in. An invited user can replace a provisioned user who has the same name and is deactivated, but
+// only if an owner confirms this.
 func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) ([]*directory.User, *directory.Error) {
 	if tx.state.Level() < command.FourthLevel {
 		return nil, nil
@@ -34,8 +34,8 @@ func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) (
 	return nil, nil
 }
 
-// findInvitedUsers returns the users with a pending invitation who match the given name or any of the given addresses.
-// User names are compared after case folding. Each user is returned only once.
+// findInvitedUsers returns the users who have a pending invitation and match the given name or any of the given email
+// addresses. User names are compared after case folding. Each user is returned only once.
 func findInvitedUsers(o *state.Organization, name string, addresses []string) []*directory.User {
 	if state.Invitations.Count(o) == 0 {
 		return nil
@@ -102,7 +102,7 @@ func (tx *txn) cancelInvitations(o *state.Organization, deprovisioned *directory
 	}
 }
 
-// createInvitation stores the invitation of a new user. It does nothing unless the user was invited.
+// createInvitation stores a new user's invitation. It does nothing unless the user was invited.
 func (tx *txn) createInvitation(o *state.Organization, user *directory.User, expires directory.Time) {
 	if user.Source != directory.SourceInvited || tx.state.Level() < command.FourthLevel {
 		return

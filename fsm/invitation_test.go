@@ -30,7 +30,7 @@ func createUserWithEmailCommand(id directory.ResourceID, source directory.Source
 	}}
 }
 
-// invitationCommand returns a command that invites a user to the team payments. The invitation expires in an hour.
+// invitationCommand returns a command that invites a user to the "payments" team. The invitation expires in an hour.
 func (l *ledger) invitationCommand(id directory.ResourceID, address string, grants ...command.Grant) *command.CreateUser {
 	c := createUserWithEmailCommand(id, directory.SourceInvited, address)
 	c.Expires, c.Grants = l.now+60*minute, append(grants, command.Grant{Team: "payments", Role: directory.RoleAdministrator})
@@ -68,7 +68,7 @@ func (l *ledger) hasPendingInvitation(id directory.ResourceID) bool {
 	return open
 }
 
-// When an invitation expires, the invited person is removed if they never signed in, and stays if they did.
+// When an invitation expires, the invited user is removed only if they never signed in.
 func TestInvitations_expiryRemovesOnlyUsersWhoDidNotAccept(t *testing.T) {
 	accept := map[string]func(l *ledger){
 		"signed in": func(l *ledger) {
@@ -138,8 +138,8 @@ func TestInvitations_areUnusableAsSoonAsTheyExpire(t *testing.T) {
 	}
 }
 
-// A user's invitation survives when the user is deleted and restored. Once the invitation has expired, the user cannot
-// be restored.
+// An invitation is preserved when its user is deleted and restored. Once the invitation has expired, the user cannot be
+// restored.
 func TestInvitations_surviveDeleteAndRestore(t *testing.T) {
 	l := newInvitationLedger(t)
 	l.mustApply("acme", l.invitationCommand("ada", "ada@acme.example"))
@@ -338,8 +338,8 @@ func TestInvitations_needConfirmationAfterDeprovisioning(t *testing.T) {
 	}
 }
 
-// Users who were invited below level 4 have no invitation record. A provisioned user therefore does not replace them,
-// and their names stay in use.
+// Users who were invited before the ledger reached level 4 have no invitation record. A provisioned user therefore does
+// not replace them, and their user names remain taken.
 func TestInvitations_doNotExistBelowLevel4(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.mustApply("acme", createUserWithEmailCommand("ada", directory.SourceInvited, "ada@acme.example"))

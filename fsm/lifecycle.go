@@ -130,7 +130,7 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 		tx.state.DropInvitation(o, user.ID)
 		preventProviderTakeover(o, user.ID)
 		tx.releaseFormerNames(o, user)
-		touchGroupsOf(tx, o, user.Number) // SCIM lists only provisioned members, so the groups change too
+		touchGroupsOf(tx, o, user.Number) // SCIM lists only provisioned users as members, so the user's groups change too
 		converted++
 	}
 	return converted

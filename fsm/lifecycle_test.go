@@ -36,7 +36,7 @@ func TestRestoreUser(t *testing.T) {
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 
 	taken := createUserCommand(0)
-	l.mustReject("acme", taken, directory.KindConflict) // the ID stays taken
+	l.mustReject("acme", taken, directory.KindConflict) // a deleted user's ID cannot be reused
 	taken.ID = "other"
 	l.mustApply("acme", taken)
 	l.mustReject("acme", &command.RestoreUser{ID: userID(0)}, directory.KindConflict) // another user has taken the name

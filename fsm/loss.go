@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// The code in this file records the access that a command removes from users, so that an owner can restore that access.
-// It also sends an alert if many users are affected at once. It never rejects a command.
+// The code in this file records which access users lose through a command, so that an owner can restore it. It also
+// sends an alert if many users are affected at once. It never rejects a command.
 
 // recordProviderLoss records that the identity provider removed users from a group, or deactivated or deleted them. The
 // target argument is a group number or one of the special values documented on directory.LossFact.
@@ -70,7 +70,7 @@ func (tx *txn) appendToLoss(o *state.Organization, step directory.LossStep, targ
 		fact := directory.LossFact{User: user.Number, Group: target, Step: step.Number}
 		o.AddLossFact(&loss, fact)
 		if !loss.Notified && user.Active && !(fact.IsMembership() && o.Rules().Settings().Waiting) {
-			// count only users who really lose access
+			// count only users who actually lose access
 			o.AddRecentLoss(user.Number, target == directory.LostAccount, tx.now)
 		}
 	}

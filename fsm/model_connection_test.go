@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// expectWelcomeEmails queues an email to the new root address and to each new break-glass address.
+// expectWelcomeEmails queues an email to the root user's new email address and to each new break-glass address.
 func (m *model) expectWelcomeEmails(id directory.OrganizationID, old, next directory.Organization) {
 	fresh := slices.DeleteFunc(slices.Clone(next.BreakGlass), func(a string) bool { return slices.Contains(old.BreakGlass, a) })
 	if next.RootEmail != "" && next.RootEmail != old.RootEmail {
@@ -43,8 +43,8 @@ func (m *model) writeOrganization(id directory.OrganizationID, o *modelOrg, next
 	})
 }
 
-// modelDomainsValid is a simplified check of a domain list. It assumes that every invalid domain that the generator
-// produces contains a space.
+// modelDomainsValid is a simplified check of a domain list. It assumes that the generator puts a space in every invalid
+// domain.
 func modelDomainsValid(list []string) bool {
 	for i, domain := range list {
 		if strings.Contains(domain, " ") || slices.Contains(list[:i], domain) {
@@ -54,8 +54,8 @@ func modelDomainsValid(list []string) bool {
 	return true
 }
 
-// modelBreakGlassValid is a simplified check of break-glass addresses. It assumes that every malformed address that the
-// generator produces lacks an @.
+// modelBreakGlassValid is a simplified check of break-glass addresses. It assumes that the generator omits the @ from
+// every malformed address.
 func modelBreakGlassValid(list, domains []string) bool {
 	for i, address := range list {
 		_, domain, ok := strings.Cut(address, "@")

@@ -65,7 +65,7 @@ func (m *model) applyAndLog(c command.Command) command.Result {
 	return result
 }
 
-// syncRowFor returns a sync log row that describes the current state of the command's resource.
+// syncRowFor returns a sync log row that describes the current state of the resource that the command affects.
 func (m *model) syncRowFor(c command.Command) (row directory.SyncRow) {
 	o := m.orgs[c.Organization]
 	if o == nil {

@@ -15,7 +15,7 @@ import (
 
 // regionModel models the region's outbox messages and applications.
 type regionModel struct {
-	messages     []directory.Message // unordered within a seq; see compareMessages
+	messages     []directory.Message // messages with the same seq are unordered; see compareMessages
 	applications map[directory.ApplicationID]directory.Application
 }
 
@@ -263,8 +263,8 @@ func (m *model) applyCredentialsCommand(id directory.OrganizationID, o *modelOrg
 	return m.changedResult(c.Created)
 }
 
-// lookupAddress reports whether an address belongs to the root user, a break-glass account or an invited user. For an
-// invited user, it also returns the user ID. The root and break-glass addresses take precedence.
+// lookupAddress reports whether an email address belongs to the root user, a break-glass account or an invited user.
+// For an invited user, it also returns the user ID. The root user and break-glass accounts take precedence.
 func (o *modelOrg) lookupAddress(email string) (invited directory.ResourceID, known bool) {
 	if email != "" && email == o.record.RootEmail || slices.Contains(o.record.BreakGlass, email) {
 		return "", true
@@ -277,8 +277,8 @@ func (o *modelOrg) lookupAddress(email string) (invited directory.ResourceID, kn
 	return "", false
 }
 
-// dropOrphanedRecords deletes credentials whose address no longer has an account, or now belongs to a different invited
-// user. It also drops the sign-ins of unknown users.
+// dropOrphanedRecords deletes credentials whose email address no longer has an account, or now belongs to a different
+// invited user. It also drops the sign-ins of unknown users.
 func (m *model) dropOrphanedRecords() {
 	for _, o := range m.orgs {
 		o.dropSignInsOfUnknownUsers()
@@ -400,7 +400,7 @@ func (o *modelOrg) oldestRootUser() (root directory.User, ok bool) {
 	return root, ok
 }
 
-// ensureRootUser creates the root user, or updates it to the organization's current root address.
+// ensureRootUser creates the root user, or updates the root user's email address to match the organization's record.
 func (m *model) ensureRootUser(o *modelOrg, root directory.User, id directory.ResourceID) directory.User {
 	if root.Number > 0 && root.Email() == o.record.RootEmail {
 		return root

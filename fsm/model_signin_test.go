@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// signInLogModel models an organization's sign-in log, including refusals, oldest first.
+// signInLogModel models an organization's sign-in log, including refusals. The oldest row comes first.
 type signInLogModel struct{ signIns []directory.SignIn }
 
 func (m *model) recordSignIn(o *modelOrg, s directory.Session, email string, linked bool) {

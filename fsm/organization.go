@@ -50,7 +50,8 @@ func updateOrganization(tx *txn, o *state.Organization, u *command.UpdateOrganiz
 		}
 	}
 	if next.RootEmail == old.RootEmail {
-		// If the operator changes the root address, its history is dropped, so that the change cannot be reverted.
+		// If the operator changes the root user's email address, the history of addresses is dropped so that the change
+		// cannot be reverted.
 		next.RootMoves = old.RootMoves
 	}
 	changed := changedOrganizationFields(old, next)
@@ -117,8 +118,8 @@ func writeOrganization(tx *txn, old, next *directory.Organization) {
 	}
 }
 
-// republishAffectedUsers adds feed events for users whose data now looks different to applications. That happens if the
-// list of withheld attributes changes, or if an email address becomes verified or unverified.
+// republishAffectedUsers adds feed events for users whose data, as applications see it, has changed. That happens if
+// the list of withheld attributes changes, or if an email address becomes verified or unverified.
 func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
 	affectsRecipient := !slices.Equal(old.Withheld, next.Withheld) &&
 		slices.ContainsFunc(tx.state.Recipients(next.ID), func(r state.Recipient) bool {
@@ -154,7 +155,8 @@ func isDisclosedDifferently(user *directory.User, old, next *directory.Organizat
 	return false
 }
 
-// sendEnrollmentLinks emails an enrollment link to a new root address and to each new break-glass address.
+// sendEnrollmentLinks emails an enrollment link to the root user if their email address has changed, and to each new
+// break-glass address.
 func sendEnrollmentLinks(tx *txn, old, next *directory.Organization) {
 	if tx.state.Level() < command.SecondLevel {
 		return
@@ -169,8 +171,8 @@ func sendEnrollmentLinks(tx *txn, old, next *directory.Organization) {
 	}
 }
 
-// signOutRemovedAddresses handles email addresses that are no longer the root address or a break-glass address. It ends
-// their sessions and deletes their credentials.
+// signOutRemovedAddresses ends the sessions and deletes the credentials of email addresses that no longer belong to the
+// root user or to a break-glass account.
 func signOutRemovedAddresses(tx *txn, old, next *directory.Organization) {
 	if old.RootEmail == next.RootEmail && slices.Equal(old.BreakGlass, next.BreakGlass) {
 		return
@@ -240,6 +242,6 @@ func changedOrganizationFields(a, b *directory.Organization) (names []string) {
 	return slices.Compact(names)
 }
 
-// legacyAuditNames holds the exceptions to the naming rule of changedOrganizationFields. Earlier releases wrote these names
-// to audit rows, so they cannot change.
+// legacyAuditNames holds the field names that do not follow the naming rule in changedOrganizationFields. Earlier releases
+// wrote these names to audit rows, so they cannot change.
 var legacyAuditNames = map[string]string{"root.email": "root.email", "scim_principal": "principal"}

@@ -99,7 +99,7 @@ func touchedUsers(before, after *state.Organization) (ids []directory.ResourceID
 }
 
 // manualRoles returns a user's manually assigned roles in the organization. Team memberships are excluded, because
-// administrators may manage them for owners too.
+// administrators are allowed to manage an owner's teams.
 func manualRoles(o *state.Organization, user *directory.User) []*directory.Grant {
 	return slices.DeleteFunc(slices.Collect(o.GrantsOf(user.Number)), func(g *directory.Grant) bool { return g.Team != "" })
 }
@@ -119,8 +119,8 @@ func wasOwnerGroupDeleted(before, after *state.Organization) bool {
 	return false
 }
 
-// haveSameOwnerMappings reports whether two access settings have the same default role and map the same groups to the owner
-// role. It compares the automatic mappings, the manual mappings, and the mappings currently in effect.
+// haveSameOwnerMappings reports whether a and b have the same default role and map the same groups to the owner role. It
+// compares the automatic mappings, the manual mappings, and the mappings currently in effect.
 func haveSameOwnerMappings(a, b *directory.AccessSettings) bool {
 	same := func(a, b *directory.AccessRules) bool {
 		return cmp.Or(a.DefaultRole, directory.RoleMember) == cmp.Or(b.DefaultRole, directory.RoleMember) &&

@@ -120,7 +120,7 @@ func TestProtectOwners_allowsDeletionAtDeletedUserLimit(t *testing.T) {
 	}
 }
 
-// An administrator can change any access setting except the default role and the settings that grant the owner role.
+// An administrator can change any access setting except those that set the default role or grant the owner role.
 // Explicitly setting a field to its default value does not count as a change.
 func TestSameOwnerRules(t *testing.T) {
 	owners := []directory.GroupRole{{Group: "board", Role: directory.RoleOwner}}

@@ -76,7 +76,7 @@ func TestConfirmPhone_challengeIsSingleUse(t *testing.T) {
 	}
 }
 
-// Restoring a deleted user restores the phone number. Erasing a user removes it.
+// A user's phone number is restored along with the user, and is removed when the user is erased.
 func TestPhone_isRestoredAndErasedWithUser(t *testing.T) {
 	l := newLedger(t).withAcme(2)
 	l.setPhonePolicy(directory.PhonePolicy{MayChange: true})

@@ -31,8 +31,8 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 		return command.Result{}, refusal
 	}
 	if textChanged {
-		// The document that did not change may share a buffer (from a command or snapshot) with the one that was
-		// replaced. Clone the text so that the buffer can be freed.
+		// The unchanged document may share a command or snapshot buffer with the replaced document. Clone the text so
+		// that the buffer can be freed.
 		next.Metadata.Text, next.Keys.Text = strings.Clone(next.Metadata.Text), strings.Clone(next.Keys.Text)
 		cached.Text = p.Text
 		next.Moves = appendProviderMoves(next.Moves, p.Moves, at)
@@ -70,8 +70,8 @@ func validateProviderDocument(p *command.PutProvider) *directory.Error {
 	return nil
 }
 
-// makeRoomForProvider ensures that a new issuer fits in the cache. If the cache is full, it evicts the issuers that no
-// connection uses, and returns an error if that is not enough.
+// makeRoomForProvider ensures that a new issuer fits in the cache. If the cache is full, it evicts unused issuers. It
+// returns an error if the cache is still full.
 func makeRoomForProvider(tx *txn, exists bool) *directory.Error {
 	if exists || state.Providers.Count(tx.state) < directory.MaxProviders {
 		return nil

@@ -34,7 +34,7 @@ func (tx *txn) setProvisioningState(old *directory.Organization, to directory.Pr
 	tx.state.PutOrganization(&next)
 }
 
-// notifyProvisioningState queues an email saying that a request for SCIM has reached a new state.
+// notifyProvisioningState queues an email about the new state of a request to enable SCIM.
 func (tx *txn) notifyProvisioningState(to directory.ProvisioningState) {
 	detail := to.String()
 	if to == directory.SCIMOff {

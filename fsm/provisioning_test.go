@@ -49,7 +49,8 @@ func TestStepProvisioning(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// A connection request can include directory sync. Only the first activation of the request approves directory sync.
+// A connection request can also ask for directory sync. Directory sync is approved only the first time that the request
+// is activated.
 func TestStepConnectionRequest_firstActivationApprovesSync(t *testing.T) {
 	l := newLedger(t).raiseToFourthLevel().withAcme(0)
 	l.mustApply("acme", &command.PutConnectionRequest{

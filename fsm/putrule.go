@@ -11,8 +11,8 @@ type putRule struct {
 }
 
 // check validates a command that creates or replaces a record. An expected version of 0 creates the record; any other
-// version replaces it. The remaining arguments say whether the record exists, what its current version is, and how many
-// records there are.
+// version replaces it. The last three arguments are whether the record exists, its current version, and the total
+// number of records.
 func (r putRule) check(id string, expected uint64, found bool, current uint64, count int) *directory.Error {
 	switch {
 	case found && expected == 0:

@@ -40,7 +40,7 @@ func (gen *generator) accessCommand(org directory.OrganizationID) command.Payloa
 	}
 }
 
-// restoreLossCommand returns a command that either restores some recently lost access or revokes access that was restored.
+// restoreLossCommand returns a command that either restores recently lost access or revokes previously restored access.
 func (gen *generator) restoreLossCommand(org directory.OrganizationID) command.Payload {
 	r := new(command.RestoreLoss)
 	o, ok := gen.view.Organization(org)
@@ -128,7 +128,8 @@ func (gen *generator) putTeam(org directory.OrganizationID) *command.PutTeam {
 	return p
 }
 
-// randomGrant returns a grant that is usually valid. It favors a few users, so that their grants get replaced and overridden.
+// randomGrant returns a grant that is usually valid. It picks the same few users most of the time, so that their grants get
+// replaced and overridden.
 func (gen *generator) randomGrant(org directory.OrganizationID) command.Grant {
 	g := command.Grant{User: gen.randomResourceID(), Role: gen.randomRoleID()}
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(20) > 0 {

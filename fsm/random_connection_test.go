@@ -99,7 +99,7 @@ func (gen *generator) randomDomains() (list []string) {
 	return list
 }
 
-// randomBreakGlassAddresses returns a few addresses in the given domains, and sometimes an invalid address.
+// randomBreakGlassAddresses returns a few email addresses in the given domains. Sometimes it includes an invalid one.
 func (gen *generator) randomBreakGlassAddresses(domains ...string) (list []string) {
 	for range max(0, gen.IntN(4)-1) {
 		if len(domains) > 0 {
@@ -131,7 +131,7 @@ func (gen *generator) randomSecret() seal.Sealed {
 	return seal.Sealed(gen.randomName("sealed", 9))
 }
 
-// randomSecretExpiry returns one of only three times, so that updates often leave the expiry unchanged.
+// randomSecretExpiry returns one of only three timestamps, so that updates often leave the expiry time unchanged.
 func (gen *generator) randomSecretExpiry() directory.Time {
 	return testEpoch * directory.Time(gen.IntN(3)) / 2
 }

@@ -115,8 +115,8 @@ func (gen *generator) randomEmail(org directory.OrganizationID) string {
 	return gen.randomName("mail", 6) + "@d0.example"
 }
 
-// randomSetup returns a command.Setup that usually refers to an enrollment link for the given address. Sometimes the link is
-// unknown or missing.
+// randomSetup returns a command.Setup that usually refers to an enrollment link for the given email address. Sometimes the
+// link is unknown or missing.
 func (gen *generator) randomSetup(org directory.OrganizationID, email string) (by command.Setup) {
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(3) > 0 {
 		if credentials, ok := o.Credentials(email); ok && len(credentials.Links) > 0 {

@@ -31,7 +31,7 @@ type generator struct {
 	past []command.Command
 
 	level            uint64                // target level of the ledger
-	favorConnections bool                  // take about half of the commands from connectionCommand
+	favorConnections bool                  // whether about half of the commands come from connectionCommand
 	without          map[command.Kind]bool // kinds that are never generated
 }
 
@@ -45,7 +45,7 @@ func (gen *generator) nextEntry(view *state.View) ([]byte, []command.Command) {
 	gen.now += directory.Time(gen.IntN(4_000_000))
 	entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: gen.now}
 	if gen.IntN(10) == 0 {
-		entry.At -= 5_000_000 // a new leader whose clock is behind
+		entry.At -= 5_000_000 // simulate a new leader whose clock is behind
 	}
 	commands := make([]command.Command, 1+gen.IntN(8))
 	for i := range commands {
@@ -88,8 +88,8 @@ func (gen *generator) randomHash(n int) directory.Hash {
 	return directory.Hash{0: byte(gen.IntN(n)), 31: 1}
 }
 
-// randomSubject returns an identity provider subject for the user. Each user has two possible subjects. Sometimes another
-// user's subject is returned instead.
+// randomSubject returns a subject that identifies the user at the identity provider. Each user has two possible subjects.
+// Sometimes another user's subject is returned instead.
 func (gen *generator) randomSubject(user directory.ResourceID) string {
 	if gen.IntN(10) == 0 {
 		user = gen.randomResourceID()

@@ -75,7 +75,7 @@ func validateReferences(o *state.Organization, p *command.PutReferences) *direct
 	return nil
 }
 
-// inheritReferenceID passes the reference ID of a replaced user to the new user, unless the new user already has one.
+// inheritReferenceID transfers a replaced user's reference ID to the new user, unless the new user already has one.
 func inheritReferenceID(o *state.Organization, old, next *directory.User) {
 	if value := o.ReferenceID(directory.ReferenceUser, string(old.ID)); value != "" &&
 		o.ReferenceID(directory.ReferenceUser, string(next.ID)) == "" {

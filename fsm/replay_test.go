@@ -19,8 +19,8 @@ var update = flag.Bool("update", false, "regenerate the unreleased golden replay
 // replay is a recorded log that is checked into the repository. It consists of hex-encoded entries, one per line, and
 // the expected digest after each entry.
 //
-// The log starts with a scenario, which is a sequence of golden commands from package command. The commands are ordered
-// so that their expected versions match.
+// The log starts with a scenario: a sequence of golden commands from the command package. The commands are ordered so
+// that each one finds the version that it expects.
 type replay struct {
 	name     string
 	released bool // if true, -update does not regenerate the files

@@ -46,7 +46,7 @@ func changeRootAddress(tx *txn, o *state.Organization, r *command.MoveRoot) (com
 		append(moves, directory.RootEmailChange{Seq: tx.seq, From: old.RootEmail, At: tx.now}))
 	tx.state.PutCredentials(o, &nextCreds)
 	if next.AccountKind(old.RootEmail) == directory.AccountBreakGlass {
-		// the old address is now a break-glass account without credentials
+		// the old email address is now a break-glass address and has no credentials
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: old.RootEmail})
 	}
 	tx.enqueueMessage(directory.Message{Kind: directory.MessageRootEmailChanged, Subject: old.RootEmail, Detail: r.To})
@@ -54,9 +54,9 @@ func changeRootAddress(tx *txn, o *state.Organization, r *command.MoveRoot) (com
 	return tx.changedResult(old.Created), nil
 }
 
-// checkRootAddressReserved rejects a command that gives the root user's email address to another user, who would not be
-// able to sign in with it. A user who already has the address can still be updated, so that the identity provider can
-// deactivate that user. The old record is nil if the user is new.
+// checkRootAddressReserved rejects a command that gives the root user's email address to another user, because that
+// user could not sign in with it. A user who already has the address can still be updated, so that the identity
+// provider can deactivate that user. The old record is nil if the user is new.
 func (tx *txn) checkRootAddressReserved(o *state.Organization, old, next *directory.User) *directory.Error {
 	root := o.Record().RootEmail
 	if tx.state.Level() < command.TenthLevel || next.Source == directory.SourceRoot || !next.HasAddress(root) ||
@@ -67,9 +67,10 @@ func (tx *txn) checkRootAddressReserved(o *state.Organization, old, next *direct
 }
 
 // revertRootAddress reverts the change with the given seq, restoring the root user's previous email address. It also
-// deletes all credentials, because whoever made the change may have added passkeys first. Access to the mailbox alone
-// must not unlock the account. A new enrollment link must therefore be sent by someone who can vouch for the account
-// holder.
+// deletes all credentials, because whoever made the change may have added passkeys first.
+//
+// Access to the mailbox alone must not unlock the account. Someone who can vouch for the account holder must therefore
+// send a new enrollment link.
 func revertRootAddress(tx *txn, o *state.Organization, seq uint64) (command.Result, *directory.Error) {
 	old := o.Record()
 	moves := o.Record().RevertibleRootEmailChanges(tx.now)
@@ -78,7 +79,7 @@ func revertRootAddress(tx *txn, o *state.Organization, seq uint64) (command.Resu
 		return command.Result{}, directory.Errorf(directory.KindStale, "",
 			"this change cannot be reverted because it is more than a week old or no longer applies")
 	}
-	// End the sessions even if the revert leaves the address unchanged.
+	// End the sessions even if reverting does not change the email address.
 	endLocalSessions(tx, o, &directory.Credentials{Email: old.RootEmail})
 	clearCredentials(tx, o, old.RootEmail, moves[i].From)
 	setRootAddress(tx, old, moves[i].From, moves[:i])

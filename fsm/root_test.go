@@ -25,7 +25,7 @@ func newRootUserLedger(t *testing.T) *ledger {
 	return l
 }
 
-// setRootEmail changes the root user's address on behalf of the operator.
+// setRootEmail changes the root user's email address on behalf of the operator.
 func (l *ledger) setRootEmail(address string) {
 	l.Helper()
 	org := l.organization("acme").Record()
@@ -47,8 +47,8 @@ func (l *ledger) moveRootCommand(from, to string, n int) *command.MoveRoot {
 	return &command.MoveRoot{From: from, To: to, Challenge: testHash(300 + n), ChallengeExpiry: l.now + 600_000_000}
 }
 
-// A company's founder changes the root user's email to a shared address. The root user keeps its credentials but is
-// signed out. The identity provider can then provision a regular user with the founder's personal address.
+// A company's founder changes the root user's email address to a shared mailbox. The root user keeps its credentials
+// but is signed out. The identity provider can then provision a regular user with the founder's personal email address.
 func TestMoveRoot(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.mustApply("acme", l.moveRootCommand(founder, shared, 1))
@@ -76,7 +76,7 @@ func TestMoveRoot(t *testing.T) {
 	l.mustApply("acme", &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: founder, UserNameKey: founder, Emails: []string{founder}, Attributes: "{}",
 	}})
-	// moving back would lock out the user who now has the address
+	// changing the email address back would lock out the user who now has it
 	l.mustReject("acme", l.moveRootCommand(shared, founder, 2), directory.KindConflict)
 	l.checkAndRestore()
 }
@@ -115,8 +115,8 @@ func TestMoveRoot_rejectsInvalidMoves(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// If an attacker changes the root user's address, the owner of the old address can revert the change. The attacker then
-// loses all credentials and sessions, regardless of any changes made in the meantime.
+// If an attacker changes the root user's email address, the owner of the old address can revert the change. The
+// attacker then loses all credentials and sessions, regardless of any changes made in the meantime.
 func TestMoveRoot_revertLocksOutNewAddress(t *testing.T) {
 	l := newRootUserLedger(t)
 	first := l.mustApply("acme", l.moveRootCommand(founder, "eve@evil.example", 1)).Seq
@@ -135,11 +135,11 @@ func TestMoveRoot_revertLocksOutNewAddress(t *testing.T) {
 		t.Errorf("messages %q", messages)
 	}
 	l.mustReject("acme", &command.MoveRoot{RevertSeq: first}, directory.KindStale)  // already reverted
-	l.mustReject("acme", &command.MoveRoot{RevertSeq: second}, directory.KindStale) // discarded along with the first move
+	l.mustReject("acme", &command.MoveRoot{RevertSeq: second}, directory.KindStale) // discarded when the first change was reverted
 	l.checkAndRestore()
 }
 
-// Reverting also signs out an attacker who changed the address and then changed it back.
+// Reverting also signs out an attacker who changed the email address and then changed it back.
 func TestMoveRoot_revertEndsSessionsEvenIfEmailIsUnchanged(t *testing.T) {
 	l := newRootUserLedger(t)
 	first := l.mustApply("acme", l.moveRootCommand(founder, "eve@evil.example", 1)).Seq

@@ -48,7 +48,8 @@ func TestRootAddress_cannotBeAssignedToUsers(t *testing.T) {
 	}
 }
 
-// The operator can make an existing user's address the root address, for example when the root user's mailbox is lost.
+// The operator can give the root user an email address that another user already has, for example when the root user's
+// mailbox is lost.
 func TestRootAddress_doesNotBlockUpdatesToExistingUser(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})

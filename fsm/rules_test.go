@@ -117,7 +117,7 @@ func TestOpenSession_rejectsInvalidSignIns(t *testing.T) {
 	l.mustApply("acme", l.signInCommand(1, 1))
 }
 
-// A refused sign-in does not consume its transaction, so the user can try again.
+// A refused sign-in does not consume the sign-in transaction, so the user can try again.
 func TestOpenSession_refusalConsumesNothing(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	cmd := l.signInCommand(0, 0)

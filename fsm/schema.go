@@ -88,8 +88,8 @@ func deleteSchema(tx *txn, o *state.Organization, s *command.DeleteSchema) (comm
 }
 
 // findResourceUsingSchema returns a user or group that has values for a schema. A substring search for the quoted URN
-// is enough. Quotes inside JSON strings are escaped, and the URN itself is never escaped, so a match is always an
-// object key.
+// is enough: a match is always an object key, because quotes inside JSON strings are escaped and the URN itself never
+// is.
 func findResourceUsingSchema(o *state.Organization, schema *directory.Schema) (directory.ResourceID, bool) {
 	key := `"` + schema.URN + `":{`
 	if schema.Resource == "Group" {

@@ -151,7 +151,7 @@ func endSessions(tx *txn, o *state.Organization, e *command.EndSessions) (comman
 }
 
 // auditEndedSessions writes an audit row that says whose sessions were ended and why. No row is written when users sign
-// out on their own, whether in Domicile or at their identity provider. Such rows would crowd out all others.
+// out on their own, whether in Domicile or at their identity provider. Such rows would flood the audit log.
 func (tx *txn) auditEndedSessions(e *command.EndSessions) {
 	subject := "all"
 	switch {
@@ -231,8 +231,8 @@ func touchSessions(tx *txn, s *command.TouchSessions) (command.Result, *director
 	return command.Result{Changed: changed}, nil
 }
 
-// touchSession records that a session was used, and reports whether this is its most recent use. The timestamp is
-// capped at the ledger's time, because the service's clock may be ahead. Any use after the session has expired is
+// touchSession records that a session was used, and reports whether the session's last-used time changed. The timestamp
+// is capped at the ledger's time, because the service's clock may be ahead. Any use after the session has expired is
 // ignored.
 func touchSession(tx *txn, use *command.SessionUse) bool {
 	session, ok := tx.state.Session(use.Hash)

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// rootKey is the case-folded user name of the root user. No email address can match this value. If another user already
-// has this name, the root user's ID, which is unpredictable, is appended to make it unique.
+// rootKey is the root user's case-folded user name. No email address can match this value. If another user already has
+// this name, the root user's unpredictable ID is appended to make it unique.
 const rootKey = "\x00root"
 
 func openLocalSession(tx *txn, o *state.Organization, cmd *command.OpenLocalSession) (command.Result, *directory.Error) {
@@ -65,8 +65,8 @@ func uniqueRootKey(o *state.Organization, id directory.ResourceID) string {
 	return rootKey
 }
 
-// authorizeLocalSignIn returns the kind of account that the email address belongs to. It rejects unknown addresses. It
-// also rejects invited users who must sign in through the identity provider.
+// authorizeLocalSignIn returns the kind of account that the email address belongs to. It rejects unknown email
+// addresses, and invited users who must sign in through the identity provider.
 func authorizeLocalSignIn(
 	tx *txn, o *state.Organization, cmd *command.OpenLocalSession,
 ) (directory.AccountKind, *directory.Error) {
@@ -117,8 +117,8 @@ func useCredentials(tx *txn, o *state.Organization, cmd *command.OpenLocalSessio
 	return &next, nil
 }
 
-// ensureRootUser returns the organization's root user, updated to the current root address. If the user does not exist
-// yet, it is created with the given ID.
+// ensureRootUser returns the organization's root user, after bringing the user's email address up to date. If the user
+// does not exist yet, it is created with the given ID.
 func ensureRootUser(tx *txn, o *state.Organization, id directory.ResourceID) (*directory.User, *directory.Error) {
 	address := o.Record().RootEmail
 	old, exists := o.RootUser()

@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// newSessionLedger returns a ledger at level 2 with the organization acme, a root address and two applications. Only
-// the first application has a back-channel logout URI.
+// newSessionLedger returns a ledger at level 2 with two applications and the organization acme, which has a root email
+// address. Only the first application has a back-channel logout URI.
 func newSessionLedger(t testing.TB, users int) *ledger {
 	l := newLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: 2})
@@ -244,8 +244,8 @@ func TestTouchSessions(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// A session is extended if it was used before its idle timeout, even if that use is recorded after the timeout. A use
-// after the timeout does not extend the session.
+// Using a session before its idle timeout extends the session, even if the use is recorded after the timeout. Using it
+// after the timeout does not.
 func TestTouchSessions_extendsOnlyIfUsedBeforeIdleTimeout(t *testing.T) {
 	for at, want := range map[directory.Time]bool{599_999_999: true, 600_000_000: false} {
 		l := newSessionLedger(t, 1)

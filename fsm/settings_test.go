@@ -79,7 +79,7 @@ func TestPut_rejectsSecondWriteWithoutVersion(t *testing.T) {
 	}
 }
 
-// The ledger requires the steps for activating SCIM to be taken in order. The services decide who may take each step.
+// The ledger enforces the order of the steps for activating SCIM. The services decide who may take each step.
 func TestOrganizations_enforceOrderOfProvisioningSteps(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	put := func(state directory.ProvisioningState) *command.UpdateOrganization {

@@ -119,7 +119,7 @@ func TestRecordRefusals(t *testing.T) {
 }
 
 // An erased user is removed from the sign-in log, regardless of what caused the erasure. A deleted user stays in the
-// log for as long as the user can be restored.
+// log until the user can no longer be restored.
 func TestSignIns_areRemovedOnErasure(t *testing.T) {
 	for name, erase := range map[string]func(l *ledger){
 		"at once": func(l *ledger) { l.mustApply("acme", &command.DeleteUser{ID: userID(0), Erase: true}) },

@@ -134,7 +134,7 @@ func TestStageMembers_limitsParts(t *testing.T) {
 	l.mustReject("acme", &command.StageMembers{Change: testChangeID(1)}, directory.KindTooLarge)
 }
 
-// A staged change expires if no part is added to it for a fixed period.
+// A staged change expires a fixed time after its last part was added.
 func TestStagedChange_expires(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	l.mustApply("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(0, 1)})
@@ -177,7 +177,7 @@ func TestStageMembers_limitsMembers(t *testing.T) {
 	l.mustApply("acme", &command.StageMembers{Change: testChangeID(4), Add: userIDs(0, 1)})
 }
 
-// BenchmarkStagedGroup stages 100,000 members in parts and then creates their group with one command.
+// BenchmarkStagedGroup stages 100,000 members in parts and then creates the group with one command.
 func BenchmarkStagedGroup(b *testing.B) {
 	const size, part = 100_000, directory.MaxStagedIDs
 	l := newBenchLedger(b, size)

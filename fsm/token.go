@@ -137,8 +137,8 @@ func touchTokens(tx *txn, cmd *command.TouchTokens) (command.Result, *directory.
 	return command.Result{Changed: changed}, nil
 }
 
-// touchToken records that a token was used, and reports whether this is its most recent use. The timestamp is capped at
-// the ledger's time, because the service's clock may be ahead.
+// touchToken records that a token was used, and reports whether the token's last-used time changed. The timestamp is
+// capped at the ledger's time, because the service's clock may be ahead.
 func touchToken(tx *txn, use *command.TokenUse) bool {
 	o, ok := tx.state.Organization(use.Organization)
 	if !ok {
@@ -154,7 +154,7 @@ func touchToken(tx *txn, use *command.TokenUse) bool {
 	}
 	next := *token
 	next.LastUsed = at
-	next.LastIP = strings.Clone(use.IP) // avoid keeping the buffer of the whole batch alive
+	next.LastIP = strings.Clone(use.IP) // avoid keeping the whole batch's buffer alive
 	state.Tokens.Put(o, &next)
 	return true
 }

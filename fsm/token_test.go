@@ -13,7 +13,8 @@ func bearerTokenCommand(id directory.TokenID, n int) *command.CreateToken {
 	return &command.CreateToken{Tokens: []command.NewToken{{ID: id, Hash: testHash(n), Name: "n", Hint: "h"}}}
 }
 
-// tokenPairCommand returns a command that creates an access token and a refresh token for the client "client".
+// tokenPairCommand returns a command that creates an access token and a refresh token for the OAuth client with the ID
+// "client".
 func tokenPairCommand(n int) *command.CreateToken {
 	id := func(prefix string) directory.TokenID { return directory.TokenID(fmt.Sprintf("%s-%d", prefix, n)) }
 	return &command.CreateToken{Tokens: []command.NewToken{

@@ -52,8 +52,8 @@ func TestFSM_isDeterministic(t *testing.T) {
 }
 
 // replay applies the history to a new FSM. The batch argument is the maximum number of entries per batch. If the
-// restores argument is positive, it is the average number of batches between snapshots. After each snapshot, replay
-// continues with an FSM restored from that snapshot.
+// restores argument is positive, it is the average number of batches between snapshots. Each snapshot is restored into
+// a new FSM, which applies the remaining entries.
 func (h history) replay(t *testing.T, batch, restores int, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 2))
 	f := newFSM(t)

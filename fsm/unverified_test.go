@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// newUnverifiedEmailLedger returns a ledger with an imported user (user 1) who has an unverified address and two identity
-// links. Only one link is marked as unverified, and the user has signed in through that link.
+// newUnverifiedEmailLedger returns a ledger with an imported user (user 1) who has an unverified email address and two
+// identity links. Only one link is marked as unverified, and the user has signed in through that link.
 func newUnverifiedEmailLedger(t *testing.T) *ledger {
 	l := newLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})

@@ -60,8 +60,8 @@ func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.
 	return tx.changedResult(tx.now), nil
 }
 
-// auditUserCreated records a new user in the audit log. A user created by the identity provider is recorded only if the
-// new user replaces existing ones.
+// auditUserCreated records a new user in the audit log. Users that the identity provider creates are recorded only if
+// they replace existing users.
 func (tx *txn) auditUserCreated(user *directory.User, replaced []*directory.User) {
 	var ids []string
 	for _, old := range replaced {
@@ -150,7 +150,7 @@ func moveUser(tx *txn, o *state.Organization, u *command.MoveUser) (command.Resu
 	next.EmailUnverified = isEmailUnverified(o, old, next.Email())
 	o.PutUser(old, next)
 	tx.releaseFormerNames(o, old)
-	tx.state.DeleteSessionsOf(o, old.Number, nil) // the previous address may belong to someone else
+	tx.state.DeleteSessionsOf(o, old.Number, nil) // the previous email address may belong to someone else
 	if invitation, pending := o.Invitation(u.ID); pending {
 		resent := *invitation
 		resent.Sent = tx.now
@@ -232,7 +232,7 @@ func (tx *txn) removeUser(o *state.Organization, user *directory.User, erase boo
 }
 
 // touchGroupsOf updates the version of every group that contains the given member. Call it when the member leaves those
-// groups, or when the member's visibility in their member lists changes.
+// groups, or becomes visible or hidden in their member lists.
 func touchGroupsOf(tx *txn, o *state.Organization, member directory.Number) {
 	for _, number := range slices.Collect(o.GroupsOf(member)) {
 		if group, ok := o.GroupByNumber(number); ok {

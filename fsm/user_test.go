@@ -21,8 +21,8 @@ func newMoveUserLedger(t *testing.T) *ledger {
 	return l
 }
 
-// A pending invitation and its grants move to the new address. Afterward, only enrollment links for the new address are
-// valid.
+// A pending invitation and its grants move to the new email address. Afterward, only enrollment links for the new
+// address are valid.
 func TestMoveUser_movesPendingInvitation(t *testing.T) {
 	l := newMoveUserLedger(t)
 	link := func(address string, n int) *command.PutSetupLink {
@@ -47,7 +47,7 @@ func TestMoveUser_movesPendingInvitation(t *testing.T) {
 	}
 }
 
-// The old address can no longer be used to access the account. Existing sessions and passkeys are revoked.
+// The old email address can no longer be used to access the account. Existing sessions and passkeys are revoked.
 func TestMoveUser_revokesAccessOfOldAddress(t *testing.T) {
 	l := newMoveUserLedger(t)
 	l.mustApply("acme", &command.PutPasskey{

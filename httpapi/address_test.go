@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The client address is read from the configured header, in any format that trusted proxies use. Other headers are
+// The client's IP address is read from the configured header, in any format that trusted proxies use. Other headers are
 // ignored. Throttling one client does not affect others, and a client cannot evade the limit by sending its own header.
 func TestClientAddress_comesOnlyFromConfiguredHeader(t *testing.T) {
 	env := newRateLimitedEnv(t)

@@ -143,7 +143,7 @@ func TestApplications_rejectInvalidRequests(t *testing.T) {
 	}
 	env.t = t
 	path := applicationsPath + "/" + created["id"].(string)
-	// the field is immutable
+	// the "public" field is immutable
 	env.wantProblem(adminRequest{method: "PUT", path: path, body: with(`"public":true`)}, http.StatusBadRequest, "public")
 	env.wantProblem(adminRequest{method: "POST", path: path + "/rotate-secret", body: `{"client_secret":"mine"}`},
 		http.StatusBadRequest, "")

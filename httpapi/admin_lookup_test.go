@@ -55,7 +55,7 @@ func TestLookUpDomain(t *testing.T) {
 	want("acme.example", api.DomainLookup{Name: "acme.example", MovedTo: "https://eu.example.com"})
 }
 
-// Only an API key for the whole region may look up domains, because the result reveals who the customers are.
+// Only a region-wide API key may look up domains, because the result reveals who the customers are.
 func TestLookUpDomain_requiresRegionWideAPIKey(t *testing.T) {
 	t.Parallel()
 	env := newAdminEnv(t)

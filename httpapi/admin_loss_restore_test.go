@@ -218,7 +218,7 @@ func TestRestoreLoss_skipsChangesBeforeStartTime(t *testing.T) {
 	}
 }
 
-// The console page of a loss explains what happened, and can restore a single step or selected users.
+// The console's loss page explains what happened. It can be used to restore a single step or selected users.
 func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	p := newProvisionedOrg(t, 4)
 	staff := p.createGroup("Staff", p.users)

@@ -405,7 +405,7 @@ func TestConnections_includeCertificateURL(t *testing.T) {
 	}
 }
 
-// A user who was created by just-in-time provisioning is listed like any other user.
+// A user created by just-in-time provisioning is listed like any other user.
 func TestListUsers_includesJustInTimeUsers(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

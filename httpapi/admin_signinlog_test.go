@@ -13,7 +13,7 @@ import (
 // This test queries the sign-in log with each filter, and then checks which callers may read it.
 func TestSignInLog_appliesFiltersAndChecksPermissions(t *testing.T) {
 	env := newAdminEnv(t)
-	// each organization has sessions for the root user, a break-glass account and an invited user
+	// each organization has three sessions: the root user's, a break-glass account's and an invited user's
 	f, other := env.newOrgFixture("acme"), env.newOrgFixture("other")
 	f.propose(&command.RecordRefusals{Rows: []directory.SignIn{
 		{

@@ -14,8 +14,8 @@ import (
 	"github.com/gin-gonic/gin"
 )
 
-// streamWriteTimeout is how long a client may take to read one chunk of a streamed response. A chunk is as much data as
-// fits in the connection's buffers.
+// streamWriteTimeout is how long a client may take to read one chunk of a streamed response. The chunk size is
+// determined by the connection's buffers.
 const streamWriteTimeout = time.Minute
 
 // sendDownload streams a download to the client while the content is being generated.
@@ -51,8 +51,8 @@ func (srv *server) sendDownload(c *gin.Context, media string, download *api.Down
 	return err
 }
 
-// startStream starts a response that may take a long time. The server's timeouts for the whole request no longer apply.
-// Instead, each write has its own timeout.
+// startStream starts a response that may take a long time. It replaces the server's per-request timeouts with a timeout
+// for each write.
 func startStream(c *gin.Context, contentType string) (streamWriter, error) {
 	if err := clearReadDeadline(c); err != nil {
 		return streamWriter{}, err

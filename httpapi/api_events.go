@@ -77,7 +77,7 @@ func (srv *server) eventStreamHandler(r *openapi.Route, page openapi.Handler) op
 			if events, err = api.Run(ctx, srv.Console, list, call, api.EventQuery{
 				After: events.Next, Wait: streamWait, Logs: query.Logs,
 			}); err != nil {
-				return nil // the client gets the error when it reconnects
+				return nil // the client will see the error when it reconnects
 			}
 			if openapi.Reauthorize(c) != nil {
 				return nil

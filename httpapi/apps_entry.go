@@ -16,9 +16,9 @@ import (
 // organization is not in this region.
 const fieldUnknown = "unknown"
 
-// signInURL returns a URL that starts a sign-in for the given target. After the sign-in, the browser continues to
-// returnTo. The URL always points to this service, even if no page will be shown. This ensures that the sign-in rate
-// limits apply and that cookies are set on the right host.
+// signInURL returns a URL that starts a sign-in for the given target. After the sign-in, the browser is redirected to
+// the returnTo URL. The result always points to this service, even if the user will be redirected without seeing a
+// page. This ensures that the sign-in rate limits apply and that cookies are set on the right host.
 func (srv *server) signInURL(e apps.SignInTarget, returnTo string) string {
 	path, query := pathLogin, url.Values{"return_to": {returnTo}}
 	switch {
@@ -69,9 +69,9 @@ func (srv *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResul
 	return srv.render(c, http.StatusOK, page)
 }
 
-// appSignInURL returns the URL at which an application restarts a sign-in in another region. The returnTo URL
-// identifies the application's pending request. The other region cannot read that request, so the application must send
-// a new one. The result is "" if no request is pending or the application has no such URL.
+// appSignInURL returns an application URL that restarts the sign-in in another region. The other region cannot read the
+// application's pending request, so the application must send a new one. The returnTo URL identifies the pending
+// request. The result is "" if no request is pending or the application has no such URL.
 func (srv *server) appSignInURL(c *gin.Context, region directory.Region, returnTo string) string {
 	id, _ := srv.pendingApplication(c, returnTo)
 	if id == "" {

@@ -99,8 +99,7 @@ func TestAppLogout_continuesAtIdPAfterConfirmation(t *testing.T) {
 }
 
 // The browser is redirected to the application even if the identity provider omits our state parameter. It is not
-// redirected if the state belongs to another logout. The same applies if the cookie is forged or left over from an
-// earlier logout.
+// redirected if the state belongs to another logout, or if the cookie is forged or left over from an earlier logout.
 func TestAppLogout_validatesCallbackFromIdP(t *testing.T) {
 	t.Run("no state", func(t *testing.T) {
 		env, b, hint := newAppLogoutEnv(t)

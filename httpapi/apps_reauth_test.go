@@ -36,8 +36,8 @@ func (env *appEnv) wantSignInRedirect(a reply) string {
 	return returnTo
 }
 
-// startSignInReturningTo starts a sign-in that ends at returnTo, and returns the URL of the authorization request to
-// the identity provider.
+// startSignInReturningTo starts a sign-in with the given return URL, and returns the identity provider's authorization
+// URL.
 func (env *appEnv) startSignInReturningTo(b *oidctest.Browser, returnTo string) *url.URL {
 	env.testEnv.t.Helper()
 	idpURL, page := env.startSignIn(b, url.Values{"email": {appUserEmail}, "return_to": {returnTo}})
@@ -238,7 +238,7 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 // not stranded on a Google page.
 func TestApps_reportsThatGoogleCannotReauthenticate(t *testing.T) {
 	for name, test := range map[string]struct {
-		connPrompt string // prompt setting of the connection
+		connPrompt string // the connection's prompt setting
 		pairs      []string
 		prompts    []string // prompt that the identity provider receives in each round trip
 	}{

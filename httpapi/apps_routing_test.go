@@ -270,8 +270,8 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 	}
 }
 
-// The identity provider may return a different user than the one in the login hint. In that case, the user is always
-// asked which account to use. The sign-in never continues automatically.
+// If the identity provider returns a different user than the login hint named, the user is always asked which account
+// to use. The sign-in never continues automatically.
 func TestAccountChoice_appearsIfProviderReturnsAnotherUser(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
@@ -380,7 +380,7 @@ func TestRegionSwitch_restartsSignInThroughApplication(t *testing.T) {
 	}
 	env.setInitiateURI(shopLogin, false)
 	for _, candidate := range []string{returnTo, "/login/back/x?app=shop"} {
-		// the second candidate is the return URL after a refused sign-in
+		// the second candidate is the return URL that is used after a refused sign-in
 		if location := choose(candidate); location != shopLoginEU {
 			t.Errorf("%.30s: %s", candidate, location)
 		}

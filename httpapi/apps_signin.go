@@ -23,9 +23,9 @@ const (
 	fieldConfirm = "confirm"
 	resumePath   = apps.PathAuthorize + "?" + fieldResume + "="
 
-	// requestCookie is the prefix for cookie names in the v0.2 format. That format stores an application's request in a
-	// cookie, and puts only a short cookie name in the URL. It is still needed during an upgrade from v0.2, when a
-	// browser may reach both old and new nodes.
+	// requestCookie is the name prefix of the cookies that v0.2 uses. That release stores an application's request in a
+	// cookie, and puts only a short cookie name in the URL. The format is still needed during an upgrade from v0.2,
+	// when a browser may reach both old and new nodes.
 	requestCookie  = "domicile_request_"
 	maxRequestName = 16
 
@@ -94,9 +94,9 @@ func (srv *server) pendingRequest(c *gin.Context, text string) string {
 	return cookieValue(c.Request, srv.cookieName(requestCookie+text))
 }
 
-// redirectPostToGet returns a handler that redirects a POST to an equivalent GET request for path (OpenID Connect Core
-// §3.1.2.1, RP-Initiated Logout §2). The POST may come from another site, in which case browsers omit the session
-// cookie.
+// redirectPostToGet returns a handler that redirects a POST request to an equivalent GET request at the given path
+// (OpenID Connect Core §3.1.2.1, RP-Initiated Logout §2). The redirect is needed because browsers omit the session
+// cookie from cross-site POST requests.
 func (srv *server) redirectPostToGet(path string) handler {
 	return func(c *gin.Context) error {
 		if err := c.Request.ParseForm(); err != nil || len(c.Request.PostForm.Encode()) > maxRedirectQuery {
@@ -110,7 +110,7 @@ func (srv *server) redirectPostToGet(path string) handler {
 
 const maxRedirectQuery = 16 << 10 // in bytes; half of the size limit for request headers
 
-// redirectExternal redirects the browser to location, which may be on another site, such as an application.
+// redirectExternal redirects the browser to a URL that may be on another site, such as an application's.
 func redirectExternal(c *gin.Context, location string) error {
 	c.Writer.Header().Set("Location", location)
 	c.Writer.WriteHeader(http.StatusSeeOther)
@@ -202,7 +202,7 @@ func (srv *server) postAppLogout(c *gin.Context) error {
 	case logout.Location != "":
 		return redirectExternal(c, logout.Location)
 	}
-	// The usual page would claim that this browser is signed out, but it may still have another user's session.
+	// Do not show the usual signed-out page, because another user may still be signed in on this browser.
 	return srv.render(c, http.StatusOK, ui.Message{
 		Frame: srv.frame("Signed out"), Tone: ui.ToneCalm, Heading: "The application’s session has ended",
 		Text: "Anyone who is signed in on this browser remains signed in.", Action: "Your applications", Link: "/",

@@ -145,7 +145,7 @@ func TestApps_codeIsRedeemedOnceAcrossNodes(t *testing.T) {
 	}
 }
 
-// The token endpoint returns the JSON errors of RFC 6749 §5.2, and forbids caching them.
+// The token endpoint returns JSON errors as defined in RFC 6749 §5.2. These responses must not be cacheable.
 func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
 	env := newAppEnv(t, false)
 	b := env.newSignedInBrowser(appUserEmail)
@@ -398,7 +398,7 @@ func TestApps_publishesNewKeyBeforeUsingIt(t *testing.T) {
 	if check(provider.Verifier(config)) != old {
 		t.Error("the new key was used for signing immediately")
 	}
-	fetched := provider.Verifier(config) // its key set contains both keys
+	fetched := provider.Verifier(config) // this verifier's key set contains both keys
 	env.ledger.Advance(time.Hour + time.Minute)
 	if check(fetched) == old {
 		t.Error("the old key is still used for signing")

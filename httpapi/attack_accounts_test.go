@@ -42,7 +42,8 @@ func (e *testEnv) sessionUserID(b *oidctest.Browser) directory.ResourceID {
 }
 
 // An attacker tries to set up an account with the victim's email address before the victim first signs in. The attacker
-// must not control that account afterward. A self-asserted name must never be enough to link an identity to an account.
+// must not control that account afterward. A name that users can choose themselves must never be enough to link an
+// identity to an account.
 func TestAttack30_accountCannotBePreHijacked(t *testing.T) {
 	const address = "victim@acme.example"
 	attackAsOutsider := func(t *testing.T, e *testEnv) {
@@ -180,7 +181,7 @@ func (tn *tenant) provisionUser(token, jsonFields string) string {
 }
 
 // An externalId is an opaque string that belongs to the identity provider. It is never treated as a number or as one of
-// our IDs, and no ID gives access to another organization.
+// our IDs. An ID can never be used to access another organization.
 func TestAttack34_externalIDsAreOpaqueAndScopedToOrganization(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -244,8 +245,8 @@ func TestAttack34_externalIDsAreOpaqueAndScopedToOrganization(t *testing.T) {
 	}
 }
 
-// SCIM cannot read or change an invited user who has accepted the invitation. Assigning another user's email address to
-// a SCIM user does not take over that user's account.
+// SCIM cannot read or change an invited user who has accepted the invitation. Giving a SCIM user someone else's email
+// address does not take over that person's account.
 func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -320,8 +321,8 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 	}
 }
 
-// An attacker who has stolen a user's session, but not the credentials, cannot link another identity to that user. Only
-// a sign-in creates a link, and only for the user that the identity provider authenticated.
+// An attacker who has stolen a user's session, but not the credentials, cannot link another identity to that user.
+// Identities are linked only during sign-in, and only to the user that the identity provider authenticated.
 func TestAttack56_stolenSessionCannotLinkIdentity(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

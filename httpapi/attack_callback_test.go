@@ -27,10 +27,10 @@ func (tn *tenant) countTokenAndUserinfoCalls() int {
 	return tn.provider.CountRequests(oidctest.EndpointToken) + tn.provider.CountRequests(oidctest.EndpointUserinfo)
 }
 
-// Two organizations, "acme" and "evil", use the shared redirect URI. A victim starts a sign-in with "evil". Its
-// authorization endpoint forwards the victim to acme's identity provider, using acme's client ID. That identity
-// provider returns a code and identifies itself in the iss parameter. The sign-in was started with a different issuer,
-// so the code must not be sent to "evil" or anywhere else.
+// Two organizations, "acme" and "evil", use the shared redirect URI. A victim starts a sign-in with "evil", whose
+// authorization endpoint forwards the victim to acme's identity provider with acme's client ID. That identity provider
+// returns a code and identifies itself in the iss parameter. Because the sign-in was started with a different issuer,
+// the code must not be sent to "evil" or anywhere else.
 func TestAttack15_mixUpAtSharedRedirectURIFails(t *testing.T) {
 	for name, test := range map[string]struct {
 		advertisedIss bool // whether the malicious provider advertised the iss parameter when its connection was created
@@ -144,8 +144,8 @@ func (e *testEnv) plantCookie(b *oidctest.Browser, name, value string) {
 	b.SetCookies(e.serverURL(), []*http.Cookie{{Name: name, Value: value, Path: "/", Secure: true}})
 }
 
-// The attacker starts a sign-in and obtains its cookie, callback URL and code. The attacker then plants some of these
-// in the victim's browser. The victim must end up either in their own account or signed out.
+// The attacker starts a sign-in, and plants some combination of its cookie, callback URL and code in the victim's
+// browser. The victim must end up either in their own account or signed out.
 func TestAttack46_plantedCookieCannotHijackSignIn(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

@@ -65,8 +65,8 @@ func (m *maliciousIdP) wantSignInFailure(want oidc.Reason, secrets ...string) {
 	}
 }
 
-// wantSignInSuccess resets the identity provider and checks that a sign-in succeeds. This shows that failures were
-// caused by the attack and not by the test setup.
+// wantSignInSuccess resets the identity provider and checks that a sign-in succeeds. This proves that earlier failures
+// were caused by the attack, not by the test setup.
 func (m *maliciousIdP) wantSignInSuccess() {
 	m.testEnv.t.Helper()
 	m.resetBehavior()
@@ -104,9 +104,9 @@ func (m *maliciousIdP) resetForNextSignIn() {
 	}
 }
 
-// The attacker uses DNS rebinding to point a working identity provider's host name to an internal address. This happens
-// either before the sign-in or after one of the identity provider's responses. The node must resolve and check the name
-// again for every network connection.
+// The attacker uses DNS rebinding to point the host name of a working identity provider at an internal IP address. This
+// happens either before the sign-in or after one of the identity provider's responses. The node must resolve and check
+// the name again for every network connection.
 func TestAttack40_rebindingDuringSignInIsBlocked(t *testing.T) {
 	m := newMaliciousIdP(t)
 	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {

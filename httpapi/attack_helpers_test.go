@@ -38,8 +38,8 @@ func (e *testEnv) useHostRewriter(h *hostRewriter) {
 	e.replaceNodes(2)
 }
 
-// knownIdPEnv is a test region with a fake identity provider that uses a real provider's host name, such as that of
-// Google or Entra ID.
+// knownIdPEnv is a test region whose fake identity provider uses the host name of a real one, such as Google or Entra
+// ID.
 type knownIdPEnv struct {
 	*testEnv
 	*tenant

@@ -11,7 +11,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// forgedHeaderSets lists sets of headers that forge a request's host or client address. Both evil.example and
+// forgedHeaderSets lists sets of headers that forge a request's host or client IP address. Both evil.example and
 // 198.51.100.66 are reserved for documentation.
 var forgedHeaderSets = map[string]map[string]string{
 	"Host":             {"Host": "evil.example"},
@@ -75,9 +75,9 @@ func (e *testEnv) checkNoForgedHost(a reply, what string) {
 	}
 }
 
-// A client must not be able to change generated URLs or its own address by sending headers. URLs are built from the
-// configuration. The client address comes from the network connection. Behind a trusted proxy, it is the last forwarded
-// address.
+// A client must not be able to change generated URLs or spoof its IP address by sending headers. URLs are built from
+// the configuration. The client's IP address comes from the network connection or, behind a trusted proxy, from the
+// last entry in the forwarding header.
 func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
 	for setup, proxies := range map[string][]netip.Prefix{
 		"directly":               nil,
@@ -90,7 +90,7 @@ func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
 			t.Run(setup+"/"+name, func(t *testing.T) {
 				env.testEnv.t = t
 				clientIP := "127.0.0.1"
-				if proxies != nil { // the proxy appends the client address to X-Forwarded-For
+				if proxies != nil { // the proxy appends the client's IP address to X-Forwarded-For
 					proxied := map[string]string{}
 					for header, value := range headers {
 						proxied[header] = value
@@ -106,7 +106,7 @@ func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
 }
 
 // checkFlowWithForgedHeaders signs in, fetches several pages and documents, and signs out. Every request includes the
-// given headers. The session must record clientIP as its address.
+// given headers. The IP address recorded for the session must be clientIP.
 func (env *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientIP string) {
 	e := env.testEnv
 	e.t.Helper()

@@ -114,7 +114,7 @@ type maliciousIdP struct {
 	issuer    string
 	key       *ecdsa.PrivateKey
 	ca        *testCA
-	validCert tls.Certificate // for maliciousIdPHost
+	validCert tls.Certificate // certificate for maliciousIdPHost
 
 	conns atomic.Int32
 
@@ -307,7 +307,8 @@ func newTestCA(t *testing.T) *testCA {
 	return c
 }
 
-// issueCertificate returns a certificate for the host. The certificate is valid for 15 minutes before and after the given time.
+// issueCertificate returns a certificate for the host. The certificate is valid from 15 minutes before the given time until 15
+// minutes after it.
 func (c *testCA) issueCertificate(t *testing.T, host string, around time.Time) tls.Certificate {
 	t.Helper()
 	key := newECDSAKey(t)

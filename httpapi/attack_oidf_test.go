@@ -35,7 +35,7 @@ type oidfEnv struct {
 	*tenant
 
 	mu          sync.Mutex
-	idpRequests []*http.Request // use GetBody to read their bodies
+	idpRequests []*http.Request // requests sent to the identity provider; use GetBody to read their bodies
 }
 
 func newOIDFEnv(t *testing.T, mode directory.ResponseMode) *oidfEnv {

@@ -16,8 +16,8 @@ import (
 	"domicile/oidc"
 )
 
-// A client secret is sent only to the identity provider that it was configured for, no matter what an owner or operator
-// changes. This applies to both the current and the previous secret.
+// No matter what an owner or operator changes, a client secret is sent only to the identity provider that it was
+// configured for. This applies to both the current and the previous secret.
 func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 	env := newAdminEnv(t)
 	f, thief := env.newOrgFixture("acme"), admintest.NewIssuer(t)
@@ -215,9 +215,9 @@ func parseURLOrEmpty(address string) *url.URL {
 	return u
 }
 
-// runAndFingerprint calls the given function and returns the fingerprint of the response. The result includes the number of ledger
-// writes and identity provider requests. Two probes with equal results did the same work, so an attacker cannot tell
-// them apart by timing.
+// runAndFingerprint calls the given function and returns the fingerprint of the response, along with the number of ledger writes
+// and identity provider requests. If two probes have equal results, the server did the same work for both, so an
+// attacker cannot tell them apart by timing.
 func (e *testEnv) runAndFingerprint(tn *tenant, try func() reply) string {
 	e.t.Helper()
 	seq := e.ledger.FSM.View().Seq()
@@ -287,7 +287,7 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 		try := post("/login/start", url.Values{"email": {address}})
 		add("email in a domain without SSO", func() reply {
 			page := try()
-			// the form repeats the address so that the user can correct it
+			// the form echoes the email address so that the user can correct it
 			page.body = strings.Replace(page.body, `value="`+address+`"`, "", 1)
 			return page
 		})

@@ -34,10 +34,10 @@ func rewriteQuery(u *url.URL, pairs ...string) string {
 	return changed.String()
 }
 
-// A malicious organization, "evil", forwards a victim from its authorization endpoint to acme's identity provider. The
-// forwarded request uses the code challenge and nonce of a sign-in that the attacker started. Acme's identity provider
-// does not send the iss parameter, so the code could end up at the attacker's token endpoint. The attack fails because
-// acme's identity provider does not accept the redirect URI of "evil".
+// The authorization endpoint of a malicious organization, "evil", forwards a victim to acme's identity provider. The
+// forwarded request uses the code challenge and nonce from a sign-in that the attacker started. Acme's identity
+// provider does not send the iss parameter, so the code could end up at the attacker's token endpoint. The attack fails
+// because acme's identity provider rejects the redirect URI that belongs to "evil".
 func TestAttack16_mixUpWithoutIssuerFails(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -145,8 +145,8 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 	}
 }
 
-// An identity provider uses the shared redirect URI and advertises the iss parameter. If it later stops advertising the
-// parameter, the parameter must still be required.
+// An identity provider uses the shared redirect URI and advertises the iss parameter. The parameter must remain
+// required even if the identity provider later stops advertising it.
 func TestAttack16_sharedRedirectURIKeepsRequiringIssuerParameter(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

@@ -19,9 +19,9 @@ import (
 // returnURLInput is one place where the server accepts a return URL.
 type returnURLInput struct {
 	name string
-	// submit returns the final redirect target, or the return URL that the resulting page contains.
+	// submit returns the final redirect target, or the return URL embedded in the resulting page.
 	submit       func(b *oidctest.Browser, target string) string
-	stripsOrigin bool // absolute URLs of our own origin are reduced to their path
+	stripsOrigin bool // whether absolute URLs on our own origin are reduced to their path
 	maxLen       int  // maximum URL length in bytes; 0 means unlimited
 }
 

@@ -151,8 +151,8 @@ func TestAttack41_endlessResponsesAreCutOff(t *testing.T) {
 }
 
 const (
-	// Each node lets at most maxWaitingSignIns sign-ins wait for one identity provider. The test exceeds that limit by
-	// excessSignIns.
+	// On each node, at most maxWaitingSignIns sign-ins may wait for the same identity provider. The test exceeds that
+	// limit by excessSignIns.
 	maxWaitingSignIns, excessSignIns = 64, 8
 	hangTimeout                      = 10 * time.Second
 )

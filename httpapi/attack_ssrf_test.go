@@ -42,11 +42,11 @@ const (
 	addressNotAllowedError = discoveryErrorPrefix + "address is not allowed"
 )
 
-// unallocatedIP is a public address from a range that has not been allocated.
+// unallocatedIP is a public IP address from a range that has not been allocated.
 const unallocatedIP = "3000::1"
 
-// The issuer's host name resolves first to a public address and later to an internal one, or to both at once. The error
-// tells the owner only that the address is not allowed.
+// The issuer's host name resolves first to a public IP address and later to an internal one, or to both at once. The
+// error tells the owner only that the address is not allowed.
 func TestAttack40_rebindingAtRegistrationIsBlocked(t *testing.T) {
 	env := newAdminEnv(t)
 	f, trap := env.newOrgFixture("acme"), newTrapListener(t)
@@ -78,7 +78,7 @@ func TestAttack40_rebindingAtRegistrationIsBlocked(t *testing.T) {
 			}
 		})
 	}
-	// acceptable errors while the name still resolves to the public address
+	// errors that are acceptable while the name still resolves to the public IP address
 	first := []string{
 		addressNotAllowedError, discoveryErrorPrefix + "host cannot be reached", discoveryErrorPrefix + "no answer in time",
 	}

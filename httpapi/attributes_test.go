@@ -131,7 +131,7 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 	}
 }
 
-// Applications that match users by email address need to know whether the organization owns the address's domain.
+// Applications that match users by email address need to know whether the organization owns the email domain.
 func TestEvents_emailVerifiedReflectsDomainOwnership(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

@@ -46,12 +46,12 @@ func (srv *server) authorizeRequest(c *gin.Context, permission api.Permission) e
 	return admin.CheckPermission(api.Call{Caller: caller, Organization: c.Param("id")}, permission)
 }
 
-// authenticateCaller identifies the caller by a bearer token (the operator token or an API key), a link cookie, or a
-// user's session.
+// authenticateCaller identifies the caller by a bearer token (the operator token or an API key), a user's session, or
+// the cookie from a setup link or console link.
 //
 // A bearer token takes precedence, because clients send it deliberately. A link cookie is less trustworthy, because
-// anyone can send a link to a user. The link cookie therefore overrides the session only if the link grants access to
-// the requested resource, as reported by linkApplies.
+// anyone can send a link to a user. It therefore overrides the session only if the linkApplies function reports that
+// the link grants access to the requested resource.
 func (srv *server) authenticateCaller(c *gin.Context, linkApplies func(api.Caller) bool) (api.Caller, error) {
 	if token, ok := bearerToken(c.Request); ok {
 		return srv.authenticateToken(c, token)
@@ -95,8 +95,8 @@ func missingTokenError() error {
 		"an operator token or API key is required; send it as Authorization: Bearer <token>")
 }
 
-// checkCSRF protects against cross-site request forgery. It applies to write requests that are authenticated by a
-// cookie. They must come from our own origin, and must have a content type that HTML forms cannot send.
+// checkCSRF protects against cross-site request forgery. A write request that is authenticated by a cookie must come
+// from our own origin, and must have a content type that HTML forms cannot send.
 func (srv *server) checkCSRF(r *http.Request) error {
 	if _, ok := bearerToken(r); ok || r.Method == http.MethodGet || r.Method == http.MethodHead {
 		return nil

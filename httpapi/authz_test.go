@@ -242,8 +242,8 @@ func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
 	}
 }
 
-// An owner requests another organization's resource, using a path under the owner's own organization. Every route must
-// respond with 404.
+// An owner requests another organization's resource through a path in their own organization. Every route must respond
+// with 404.
 func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 	env := newAdminEnv(t)
 	mine := env.newOrgFixture("mine")
@@ -373,7 +373,7 @@ func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 		}
 	}
 	for field := range ownerFields {
-		// includes the break-glass list, so that a one-hour session cannot grant itself permanent access
+		// The fields include the break-glass list. Otherwise a one-hour session could grant itself permanent access.
 		if got := change(f.breakGlass, field, ownerFields[field]); got.status != http.StatusForbidden {
 			t.Errorf("break-glass, %s: status %d: %s", field, got.status, got.body)
 		}

@@ -43,7 +43,7 @@ func (srv *server) brandOrganization(c *gin.Context) string {
 	return cmp.Or(named, c.GetString(keySessionOrganization))
 }
 
-// applyBrand applies the brand of the request's organization to a page and returns the result.
+// applyBrand returns the page with the branding of the request's organization.
 func (srv *server) applyBrand(c *gin.Context, page ui.Page) ui.Page {
 	if login, ok := page.(ui.SignIn); ok { // the general sign-in page has no slug and shows no organization's brand
 		setBrandOrganization(c, login.Slug)

@@ -214,7 +214,7 @@ func TestBrand_isEditableInConsole(t *testing.T) {
 	wantBrand(t, "removed", do("do=remove&sure=yes"), false)
 }
 
-// The stored logo is not validated again, because a logo that an earlier release accepted may fail the current checks.
+// The stored logo is not validated again, because it may predate the current checks and fail them.
 func TestBrand_storedLogoDoesNotBlockOtherChanges(t *testing.T) {
 	t.Parallel()
 	env := newAdminEnv(t)

@@ -113,8 +113,7 @@ func TestConsole_flagsUnusedConnection(t *testing.T) {
 	}, nil)
 }
 
-// The log and the test sign-in both report the specific reason for a refusal, for example that the email address is a
-// break-glass address.
+// The log and the test sign-in both report the specific reason for a refusal, such as the use of a break-glass address.
 func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 	e, tn, _ := newTenantWithOwner(t)
 	sub := tn.addSubsidiary("sub.example") // has just-in-time provisioning enabled
@@ -169,7 +168,7 @@ func TestConsole_hidesBreakGlassStatusFromSetupLinks(t *testing.T) {
 
 // The warning about a rejected client secret stays until the secret is replaced. If the most recent sign-in was
 // refused, the overview shows a red status and the reason. The overview also shows a warning if the operator has
-// returned a request after a review.
+// reviewed a connection request and sent it back.
 func TestConsole_warningsStayUntilResolved(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	const secretWarning, red = "rejects the new", `<span class="dot bad">`
@@ -241,7 +240,8 @@ func (tn *tenant) storedConnection() *directory.Connection {
 	return c
 }
 
-// The connection form offers the same settings as the API, and the sign-in page links to the setup links.
+// The connection form offers the same settings as the API. The console's sign-in page points to the page for setup
+// links.
 func TestConsole_connectionFormAcceptsAdvancedSettings(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	tn.checkConsolePage(b, "/sign-in", []string{`href="keys#links"`}, nil)
@@ -288,9 +288,9 @@ func TestConsole_connectionFormShowsAllErrors(t *testing.T) {
 	}
 }
 
-// A connection without domains covers all of the organization's domains. The form for a second connection therefore
-// does not prefill a domain, so that submitting the defaults does not move any users to the new connection. The page
-// then reports that the new connection is unused.
+// A connection without domains covers all of the organization's domains. If the form for a second connection prefilled
+// a domain, submitting the defaults would move users to the new connection. The form therefore prefills none, and the
+// page then reports that the new connection is unused.
 func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	form := defaultFormValues(t, reply{body: e.get(b, "/console/acme/connect/generic").body}, "create")
@@ -307,8 +307,8 @@ func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
 	tn.checkConsolePage(b, "/sign-in", []string{"all verified domains that no other connection uses"}, nil)
 }
 
-// If a connection has a pending change request, the console links to that request. A user may have opened the form
-// before the request was created. Submitting that form shows an error page with the same link.
+// If a connection has a pending change request, the console links to that request. Submitting a form that was opened
+// before the request existed shows an error page with the same link.
 func TestConsole_linksToPendingConnectionChange(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	page := "/connect/generic?connection=" + string(tn.connection)

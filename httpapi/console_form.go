@@ -86,8 +86,8 @@ func (srv *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *p
 		srv.withLayout(c, all, page, req, ui.Console{File: page.File, Submitted: req.Form, Data: data}))
 }
 
-// restoreFormSecrets fills in the secrets from an earlier submission of the form that was rejected. Newly entered
-// secrets take precedence.
+// restoreFormSecrets fills in the form's secrets from an earlier, rejected submission. Newly entered secrets take
+// precedence.
 func (srv *server) restoreFormSecrets(c *gin.Context, req *pages.Request) {
 	for _, entry := range req.Form[ui.FieldKept] {
 		field, sealed, _ := strings.Cut(entry, " ")
@@ -99,7 +99,7 @@ func (srv *server) restoreFormSecrets(c *gin.Context, req *pages.Request) {
 	req.Form.Del(ui.FieldKept)
 }
 
-// formSecretScope returns the actor, page and field that a sealed form secret is bound to.
+// formSecretScope returns the values that a sealed form secret is bound to: the actor, the page and the field.
 func formSecretScope(c *gin.Context, req *pages.Request, field string) []string {
 	return []string{req.Caller.Actor, c.Request.URL.Path, field}
 }

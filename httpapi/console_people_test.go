@@ -124,7 +124,7 @@ func TestConsole_changesUserEmail(t *testing.T) {
 		`{"email":"a@b@c"}`: http.StatusBadRequest,
 		`{"email":null}`:    http.StatusBadRequest,
 		`{"email":"` + strings.Repeat("a", 300) + `@b.example"}`: http.StatusBadRequest,
-		`{"email":"lee@acme.example"}`:                           http.StatusOK, // unchanged address
+		`{"email":"lee@acme.example"}`:                           http.StatusOK, // the email address is unchanged
 	} {
 		if got := env.do(adminRequest{
 			method: "PATCH", path: f.path + "/users/" + strings.TrimPrefix(lee, "/people/"), body: body,

@@ -80,7 +80,7 @@ func TestConsole_runsTestSignInWithoutWritingToLedger(t *testing.T) {
 	}
 }
 
-// ledgerSeq returns the ledger's current seq, which increases with every command.
+// ledgerSeq returns the ledger's current sequence number, which increases with every command.
 func (e *testEnv) ledgerSeq() uint64 {
 	view, err := e.ledger.View(e.t.Context(), state.Confirmed())
 	if err != nil {
@@ -125,8 +125,8 @@ func TestConsole_managesDirectorySync(t *testing.T) {
 	}
 }
 
-// A break-glass address cannot be used until it has a passkey or recovery codes. The console shows the owner which
-// addresses are ready.
+// A break-glass address cannot be used until it has a passkey or recovery codes. The console shows the owner which of
+// these addresses are ready to use.
 func TestConsole_showsBreakGlassReadiness(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

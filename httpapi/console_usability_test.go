@@ -49,8 +49,8 @@ func TestConsole_requiresConfirmationToAddOwner(t *testing.T) {
 	}
 }
 
-// The confirmation page for suspending an organization is accurate even if the organization is empty. A secret's expiry
-// date is shown as it was entered, and is not converted to the user's time zone.
+// The page that confirms a suspension is accurate even if the organization is empty. A secret's expiry date is shown as
+// it was entered, and is not converted to the user's time zone.
 func TestConsole_showsAccurateConfirmationAndExpiryDate(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
@@ -69,7 +69,7 @@ func TestConsole_showsAccurateConfirmationAndExpiryDate(t *testing.T) {
 
 	f.propose(&command.PutConnection{
 		ID: "dated", Issuer: entraIssuer(tenantA), ClientID: "dated", Enabled: true,
-		SecretExpires: directory.Time(time.Date(2031, 5, 8, 0, 0, 0, 0, time.UTC).UnixMicro()), // the 7th is the last day
+		SecretExpires: directory.Time(time.Date(2031, 5, 8, 0, 0, 0, 0, time.UTC).UnixMicro()), // the secret is valid through May 7
 	})
 	if page := f.openPage("/sign-in").body; !strings.Contains(page, "May 7, 2031") || strings.Contains(page, "2031-05-08") {
 		t.Errorf("the page shows the wrong expiry date\n%s", page)
@@ -163,8 +163,7 @@ func TestConsole_searchesGroupsAndTeams(t *testing.T) {
 	}
 }
 
-// The holder of a setup link sees only the actions that the link allows. Lists include visible text that explains the
-// lock icon.
+// The holder of a setup link sees only the actions that the link allows. Lists explain the lock icon in visible text.
 func TestConsole_hidesForbiddenActionsAndExplainsLockIcon(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

@@ -9,7 +9,8 @@ import (
 	"domicile/oidc"
 )
 
-// cookieName adds the __Host- prefix to name. Development mode uses plain HTTP, where the prefix is not allowed.
+// cookieName adds the __Host- prefix to a cookie name. It omits the prefix in development mode, because the prefix is
+// not allowed over plain HTTP.
 func (srv *server) cookieName(name string) string {
 	if srv.Dev {
 		return name

@@ -32,8 +32,9 @@ import (
 // testIdentity identifies the region and the cluster of a testEnv's ledger.
 var testIdentity = state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}
 
-// testEnv is a test region with two nodes that share an in-memory ledger and a single address. It uses HTTPS, except in
-// development mode. Other test types, such as adminEnv and tenant, add helpers for a particular kind of caller.
+// testEnv is a test region with two nodes that share an in-memory ledger and a single listen address. It uses HTTPS,
+// except in development mode. Other test types, such as adminEnv and tenant, add helpers for a particular kind of
+// caller.
 type testEnv struct {
 	t           testing.TB
 	ledger      *fsmtest.Ledger

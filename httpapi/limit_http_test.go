@@ -92,8 +92,8 @@ func checkRateLimited(t *testing.T, path string, got reply) {
 	}
 }
 
-// All operations that contact other hosts share one rate limit for an organization's owner. That limit does not affect
-// the operator or other organizations.
+// For an organization's owner, all operations that contact other hosts count toward the same rate limit. That limit
+// does not affect the operator or other organizations.
 func TestAPI_limitsOutboundRequests(t *testing.T) {
 	env := newRateLimitedEnv(t)
 	mine, other := env.newOrgFixture("mine"), env.newOrgFixture("other")

@@ -97,8 +97,8 @@ func (srv *server) startPasskeyPrompt(c *gin.Context, prompt local.PasskeyPrompt
 	return string(prompt.Options)
 }
 
-// parseForm checks that a form was submitted from our own origin, and parses the form. If the form is rejected, handled
-// is true, and the caller must return err immediately.
+// parseForm checks that a form was submitted from our own origin, and parses the form. If it rejects the form, it sets
+// the handled result to true. The caller must then return the error immediately.
 func (srv *server) parseForm(c *gin.Context) (formValue func(string) string, handled bool, err error) {
 	if !srv.isSameOrigin(c.Request) {
 		return nil, true, srv.rejectCrossOriginForm(c)
@@ -226,12 +226,12 @@ func (srv *server) signInWithCode(p *localSignInPage) handler {
 	}
 }
 
-// finishLocalSignIn replaces the browser's previous session with the new one, and redirects to returnTo. A break-glass
-// user goes to our home page instead, because a break-glass session is only for repairing sign-in and grants no access
-// to applications.
+// finishLocalSignIn replaces the browser's previous session with the new one, and redirects to the returnTo URL. A
+// break-glass user goes to our home page instead, because a break-glass session is only for repairing sign-in and
+// grants no access to applications.
 func (srv *server) finishLocalSignIn(c *gin.Context, done local.SignedIn, returnTo string) error {
 	if oldToken := srv.sessionToken(c.Request); oldToken != "" {
-		// An error is harmless: the cookie is replaced anyway, and the old session eventually expires.
+		// Ignore errors, because the cookie is replaced anyway and the old session eventually expires.
 		_ = srv.SignIn.Close(c.Request.Context(), oldToken)
 	}
 	srv.deleteCookiesIfSet(c, done.ClearCookie, srv.SignIn.HintCookieName(), srv.linkCookieName())

@@ -12,7 +12,8 @@ import (
 
 const pathAddress = "/account/address"
 
-// emailChangeNotices maps refusal reasons to notices that explain why the root user's email address cannot be changed.
+// emailChangeNotices maps each refusal reason to a notice. The notice explains why the root user's email address cannot
+// be changed.
 var emailChangeNotices = map[local.Reason]string{
 	local.ReasonForm:           "This email address is not supported. It must contain exactly one @ followed by a domain, and use only ASCII characters.",
 	local.ReasonAddressTaken:   "This address already belongs to someone in your organization, or is a break-glass address. The root account needs its own address.",

@@ -12,8 +12,8 @@ import (
 
 var undoLinkPattern = regexp.MustCompile(`(?m)^ +http\S+(/account/address/\S+)$`)
 
-// A company's founder changes the root account's email address to a shared mailbox. This frees the founder's own
-// address for provisioning by the identity provider. The old address receives a link that undoes the change.
+// A company's founder changes the root account's email address to a shared mailbox. The identity provider can then
+// provision a user with the founder's own email address. A link to undo the change is sent to the old address.
 func TestLocal_rootEmailCanBeChangedAndReverted(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()

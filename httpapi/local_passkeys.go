@@ -94,7 +94,7 @@ func (srv *server) credentialFormHandler(
 		}
 		err = change(c, p, formValue)
 		if localRefusalClass(err) == local.ClassNotFresh {
-			return redirect(c, pathKeys) // that page asks the user to sign in again
+			return redirect(c, pathKeys) // the passkeys page asks the user to sign in again
 		}
 		if _, ok := err.(*local.Refusal); ok {
 			return srv.renderLocalRefusal(c, err, pathKeys, "")

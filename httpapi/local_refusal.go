@@ -17,7 +17,7 @@ const (
 	noticeNotHere             = "The application requested an organization that is not in this region. Choose another region, or sign in with your email address."
 	noticeUnknownOrganization = "The name must match exactly one organization that uses single sign-on in this region. Check the name, use your email address instead, or choose another region."
 
-	pageRetrySeconds = "5" // seconds that the browser waits before it reloads an unavailable page
+	pageRetrySeconds = "5" // how long the browser waits before it reloads a 503 page
 
 	noticeRecovery = "Enter an email address and a recovery code. A recovery code has 20 letters and digits in four groups."
 	noticeEmail    = "Enter a valid email address and organization."
@@ -27,8 +27,8 @@ const (
 )
 
 // renderLocalRefusal renders the page for a refused local sign-in or credential change. The page shows a reference ID
-// and a fixed message for the class of the refusal. The back argument is the path where the user can start over. After
-// a successful retry, the user continues to returnTo.
+// and a fixed message that depends on the class of the refusal. It links to the path given in back, where the user can
+// start over. After a successful retry, the user continues to returnTo.
 func (srv *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo string) error {
 	refusal, ok := errors.AsType[*local.Refusal](err)
 	if !ok {

@@ -140,8 +140,8 @@ func TestLocal_invitationWorksWithoutJavaScript(t *testing.T) {
 	env.wantPage(env.post(env.newBrowser(), root+"/mail", nil), http.StatusForbidden, "not valid, or no longer valid")
 }
 
-// Responses must not reveal which users exist. They are identical for known and unknown addresses, and for correct and
-// wrong recovery codes.
+// Responses must not reveal which users exist. They are identical for known and unknown email addresses, and for
+// correct and incorrect recovery codes.
 func TestAttack54_localResponsesAreIdentical(t *testing.T) {
 	env := newLocalEnv(t)
 	codes := env.enroll(rootEmail, env.newAuthenticator())
@@ -187,8 +187,7 @@ func TestAttack54_localResponsesAreIdentical(t *testing.T) {
 	}
 }
 
-// A code becomes invalid after five wrong guesses, counted across both nodes. The number of emails that can be
-// requested is limited too.
+// A code becomes invalid after five incorrect guesses, counted across both nodes. Requests for emails are limited too.
 func TestAttack55_codesCannotBeBruteForced(t *testing.T) {
 	env := newLocalEnv(t)
 	b := env.newBrowser()
@@ -380,7 +379,8 @@ func TestAttack56_ssoSessionCannotChangeLocalCredentials(t *testing.T) {
 	}
 }
 
-// An address that was removed from the break-glass list cannot sign in, even with a passkey that it enrolled earlier.
+// An email address that was removed from the break-glass list cannot be used to sign in, even with a passkey that was
+// enrolled earlier.
 func TestAttack55_removedBreakGlassAddressIsRefused(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()

@@ -138,7 +138,7 @@ func TestOIDF_passesBackchannelLogoutPlan(t *testing.T) {
 	t.Run("oidcc-client-test-rp-backchannel-rpinitlogout", func(t *testing.T) {
 		e.t = t
 		b := acme.signInWithNewBrowser("alice@acme.example")
-		other := e.newBrowser() // opens a second local session from the same IdP session
+		other := e.newBrowser() // this browser gets a second local session from the same IdP session
 		other.SetCookies(e.serverURL(), e.cookiesMatching(b, "oidctest_"))
 		if done := e.signIn(other, "alice@acme.example"); done.status != http.StatusSeeOther {
 			t.Fatalf("second sign-in %d", done.status)
@@ -324,7 +324,7 @@ func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
 			left++
 		}
 	}
-	// Only the user whose token arrived first is signed out. Requests with the other token must not report success.
+	// Only the user whose token arrived first is signed out. Requests with the other user's token must not succeed.
 	if left != 1 || counts[http.StatusOK] != 10 || counts[http.StatusBadRequest] != 10 {
 		t.Errorf("two tokens with the same jti: status counts are %v, and %d sessions remain", counts, left)
 	}
@@ -540,7 +540,7 @@ func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
 	if len(hint) != 1 || len(hint[0].Value) > 3500 || strings.Contains(hint[0].Value, ".") {
 		t.Fatalf("hint %v", hint)
 	}
-	// An attacker plants the hint cookie of another session.
+	// An attacker plants the logout hint cookie from another session.
 	second.SetCookies(e.serverURL(), []*http.Cookie{{Name: hint[0].Name, Value: hint[0].Value, Path: "/", Secure: true}})
 	location := mustParseURL(t, e.do(second, http.MethodPost, "/logout", nil).header.Get("Location"))
 	if location.Query().Has("id_token_hint") || location.Query().Get("client_id") != "client-acme" {

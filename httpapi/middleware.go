@@ -38,7 +38,7 @@ type header struct {
 
 // newRouteHandler returns the gin handler for a route.
 func (srv *server) newRouteHandler(r route) gin.HandlerFunc {
-	if r.doc != nil && r.doc.IsPublic() { // other API routes check the query after authentication; see apiRoutes
+	if r.doc != nil && r.doc.IsPublic() { // other API routes validate the query string after authentication; see apiRoutes
 		r.handler = handler(openapi.RejectUnknownParameters(r.doc, nil, openapi.Handler(r.handler)))
 	}
 	rh := &routeHandler{
@@ -179,8 +179,8 @@ func (srv *server) registerUnmatchedHandlers(engine *gin.Engine) {
 	engine.NoMethod(newHandler(http.StatusMethodNotAllowed))
 }
 
-// isConsolePathWithSlash reports whether r is a GET request for a console page whose path ends in a slash. Users often
-// type such URLs.
+// isConsolePathWithSlash reports whether r is a GET request for a console path with a trailing slash. Users often type
+// such URLs.
 func isConsolePathWithSlash(r *http.Request) bool {
 	path := r.URL.Path
 	return r.Method == http.MethodGet && strings.HasSuffix(path, "/") &&

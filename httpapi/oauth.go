@@ -142,8 +142,8 @@ func (srv *server) newConsentPage(q *oauth.ConsentRequest, notice string) ui.OAu
 	return page
 }
 
-// handleConsentError reports an error to the client, provided that its redirect URI has been validated. Otherwise the
-// error is shown to the user (RFC 6749 §4.1.2.1).
+// handleConsentError sends an error to the OAuth client if the client's redirect URI has been validated. Otherwise it
+// shows the error to the user (RFC 6749 §4.1.2.1).
 func (srv *server) handleConsentError(c *gin.Context, err error) error {
 	authErr, ok := errors.AsType[*authserver.Error](err)
 	if !ok {

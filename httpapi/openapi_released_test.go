@@ -12,7 +12,7 @@ import (
 	"domicile/internal/release"
 )
 
-// releasedContract returns the API contract of a release, based on the OpenAPI document that was saved for it.
+// releasedContract returns the API contract of a release, based on that release's saved OpenAPI document.
 func releasedContract(t *testing.T, version string) contract {
 	t.Helper()
 	file := "testdata/openapi-" + version + ".json"
@@ -77,7 +77,7 @@ func TestOpenAPI_isBackwardCompatible(t *testing.T) {
 type contract struct {
 	schemas  map[string]contractSchema
 	provided map[string]bool   // facts that clients may rely on, such as "get /api/v1/members: response 200.members[].id is string"
-	required map[string]string // maps a required input, such as "post /api/v1/organizations: request.slug", to its parent
+	required map[string]string // maps each required input, such as "post /api/v1/organizations: request.slug", to the object that contains it
 }
 
 // contractSchema holds the parts of a JSON schema that a contract covers.
@@ -137,8 +137,8 @@ func readContract(t *testing.T, text []byte) contract {
 	return c
 }
 
-// addSchema adds the facts from a schema and its nested schemas to the contract. The location identifies the value that the
-// schema describes.
+// addSchema records the facts from a schema and its nested schemas in the contract. The location argument identifies the
+// value that the schema describes.
 func (c contract) addSchema(location string, schema contractSchema) {
 	if schema.Reference != "" {
 		schema = c.schemas[path.Base(schema.Reference)]

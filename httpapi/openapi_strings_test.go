@@ -22,7 +22,7 @@ type stringInput struct {
 
 // findStringInputs returns the string fields in a schema, including nested ones.
 func findStringInputs(operation string, s *openapi.Schema, path []string) (all []stringInput) {
-	if s.Open { // the fields of an open object are checked elsewhere
+	if s.Open { // objects that allow unknown fields are checked elsewhere
 		return nil
 	}
 	for name, property := range s.Properties {
@@ -65,7 +65,7 @@ func allStringInputs(t *testing.T) []stringInput {
 	return all
 }
 
-// decode decodes a request in which this field has the given value. It returns the normalized value, or
+// decode parses a request in which this field has the given value. It returns the normalized value, or
 // texttest.Rejected if the value is rejected.
 func (s *stringInput) decode(t *testing.T, input string) string {
 	t.Helper()
@@ -116,8 +116,8 @@ func collectStrings(v any, out *[]string) {
 	}
 }
 
-// Every string field in a request body or query must declare what kind of text it holds. For each kind, the common
-// input formats must be normalized correctly.
+// Every string field in a request body or query must declare what kind of text it holds. Common ways of writing each
+// kind must be normalized correctly.
 func TestAPI_everyStringInputIsNormalized(t *testing.T) {
 	kinds := make(map[string]int)
 	for _, s := range allStringInputs(t) {

@@ -64,7 +64,7 @@ func TestOpenAPI_matchesRegisteredRoutes(t *testing.T) {
 	}
 }
 
-// The manual lists every path with its methods.
+// The manual must list every API path and its methods.
 func TestOpenAPI_matchesManual(t *testing.T) {
 	page, err := os.ReadFile("../docs/api.md")
 	if err != nil {

@@ -36,10 +36,10 @@ func (srv *server) allowedFormSchemes() []string {
 
 // pageCSP returns the Content Security Policy for a specific page.
 //
-// After a sign-in or sign-out form, the browser may be redirected to a mobile or desktop application with a custom URL
-// scheme. If the region has such an application, the form-action directive is omitted, except on console pages. The
-// alternative of listing every scheme could exceed the header size limit. It would also add no security, because
-// "https:" is already allowed.
+// Submitting a sign-in or sign-out form may redirect the browser to a native application that uses a custom URL scheme.
+// If the region has such an application, the form-action directive is omitted, except on console pages. Listing every
+// scheme instead could exceed the header size limit. It would also add no security, because "https:" is already
+// allowed.
 func (srv *server) pageCSP(c *gin.Context, page ui.Page) string {
 	policy := srv.defaultPageCSP()
 	if _, isConsole := page.(ui.Console); isConsole {
@@ -111,7 +111,7 @@ func (srv *server) isSameOrigin(r *http.Request) bool {
 		return true
 	}
 	u, err := url.Parse(origin)
-	return err == nil && u.Host == r.Host // the page was loaded under an alternative host name, such as a node's own address
+	return err == nil && u.Host == r.Host // the page was loaded from another host name, such as that of a single node
 }
 
 // loginOrigin returns the public origin (scheme, host and port) of the sign-in page.

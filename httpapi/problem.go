@@ -22,7 +22,7 @@ type httpError struct {
 	title      string
 	field      string
 	detail     string
-	message    message.Message    // translatable version of the detail field; zero if it has no format string
+	message    message.Message    // translatable form of the detail; zero if the detail has no format string
 	others     []*directory.Error // additional errors in the same request
 	retryAfter time.Duration
 	scimType   string // set only for SCIM errors
@@ -39,7 +39,7 @@ func (httpErr *httpError) Unwrap() error { return httpErr.cause }
 
 // translate returns the detail as a sentence in the reader's language.
 func (httpErr *httpError) translate(l *ui.Language) string {
-	if httpErr.message.String() != httpErr.detail { // The detail has no format string, or it was replaced.
+	if httpErr.message.String() != httpErr.detail { // The detail has no translatable form, or was changed later.
 		return ui.ToSentence(l.TranslateText(httpErr.detail))
 	}
 	return ui.ToSentence(l.Translate(httpErr.message))

@@ -13,8 +13,8 @@ import (
 	"domicile/internal/ui/uitest"
 )
 
-// sentenceLike matches the user-facing strings of the sign-in pages. In the source code, these strings are notices or
-// field values of ui structs.
+// sentenceLike matches the user-facing strings of the sign-in pages. In the source code, they appear as notices or as
+// field values in structs from package ui.
 var sentenceLike = regexp.MustCompile(`^[“%A-Z][^_/]*$`)
 
 // Every user-facing string in this package must be translated into every language.

@@ -45,7 +45,7 @@ type scimCall struct {
 	query scim.Query
 	body  []byte // nil if the operation has no body
 	gate  largeBodySemaphore
-	large bool // whether the call holds a slot in gate
+	large bool // whether the call has acquired a slot from the semaphore
 }
 
 // largeBodySemaphore limits the number of large requests in progress, so that a few clients cannot exhaust memory. A

@@ -81,8 +81,8 @@ func (env *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
 	}
 }
 
-// newPopulatedSCIMEnv returns a SCIM test environment that has one user and one group. It also returns their paths and
-// a function that lists all users and groups. Tests use that function to check that nothing has changed.
+// newPopulatedSCIMEnv returns a SCIM test environment with one user and one group, along with their paths. The returned
+// state function lists all users and groups, so that tests can check that nothing has changed.
 func newPopulatedSCIMEnv(t *testing.T) (env *scimEnv, user, group string, state func() string) {
 	t.Helper()
 	env = newSCIMEnv(t)
@@ -191,7 +191,7 @@ func TestSCIM_rejectsMaliciousFiltersPathsAndParameters(t *testing.T) {
 	}
 }
 
-// These requests are invalid because of their credentials, path, method, headers or size.
+// Requests with invalid credentials, paths, methods, headers or sizes must be rejected.
 func TestSCIM_rejectsInvalidHTTPRequests(t *testing.T) {
 	env, user, group, state := newPopulatedSCIMEnv(t)
 	before := state()

@@ -11,9 +11,9 @@ import (
 	"domicile/scim"
 )
 
-// legacySCIMPaths is a handler that rewrites legacy SCIM paths to the standard ones. After an organization is imported
-// from another service, its identity provider can therefore keep using the old base path. Legacy paths are not
-// registered as routes, so they cannot override a real route.
+// legacySCIMPaths is a handler that rewrites legacy SCIM paths to the standard ones. This lets an identity provider
+// keep using its old base path after the organization is imported from another service. Legacy paths are not registered
+// as routes, so they cannot override a real route.
 type legacySCIMPaths struct {
 	next   http.Handler
 	engine *scim.Engine

@@ -235,7 +235,7 @@ func TestSCIMHTTP_routesAndValidatesRequests(t *testing.T) {
 	}
 }
 
-// The sync log records the request ID and user agent of a request. It includes requests that the HTTP layer rejects.
+// The sync log records each request's ID and user agent, even if the HTTP layer rejects the request.
 func TestSCIMHTTP_recordsRequestsInSyncLog(t *testing.T) {
 	env := newSCIMEnv(t)
 	agent := map[string]string{"User-Agent": "Okta SCIM Client 1.0.0 (Linux)"}

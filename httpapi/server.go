@@ -47,8 +47,8 @@ type Deps struct {
 	// zero hash, no operator token is accepted.
 	OperatorTokenHash func() [32]byte
 	Brand             func() *ui.Brand // returns the region's current brand; nil means the Domicile brand
-	TrustedProxies    []netip.Prefix   // proxies that are trusted to report the client's address; none by default
-	ClientHeader      string           // header with the client's address; defaults to X-Forwarded-For
+	TrustedProxies    []netip.Prefix   // proxies that are trusted to report the client's IP address; none by default
+	ClientHeader      string           // header that holds the client's IP address; defaults to X-Forwarded-For
 	Dev               bool
 
 	// TrustForwardedTraces enables the use of traceparent headers from trusted proxies. Set it only if those proxies
@@ -137,9 +137,9 @@ func (srv *server) newRouter() (*gin.Engine, error) {
 	return engine, nil
 }
 
-// requestNormalizer cleans up requests before routing. It removes duplicate and trailing slashes from SCIM paths.
-// Identity providers send such paths if the configured base URL ends in a slash. It also normalizes the header that
-// holds the client's address.
+// requestNormalizer cleans up requests before routing. It normalizes the header that holds the client's IP address, and
+// removes duplicate and trailing slashes from SCIM paths. Identity providers send such paths if the configured base URL
+// ends in a slash.
 type requestNormalizer struct {
 	next         http.Handler
 	clientHeader string

@@ -33,7 +33,7 @@ func (srv *server) phoneRoutes() []route {
 }
 
 // newPhoneCall returns an api.Call for an operation on the signed-in user's own phone number. It rejects break-glass
-// sessions, because they act on behalf of the root user. If the err argument is not nil, it is returned unchanged.
+// sessions, because they act on behalf of the root user. If err is not nil, newPhoneCall just returns it.
 func newPhoneCall(principal oidc.Principal, err error) (api.Call, error) {
 	if err == nil && principal.Kind == directory.SessionBreakGlass {
 		err = directory.Errorf(directory.KindForbidden, "", "a break-glass session can only manage connection settings")

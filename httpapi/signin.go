@@ -31,8 +31,8 @@ const (
 	regionMaxAge       = 365 * 24 * time.Hour
 )
 
-// getLoginPage handles GET /login, which asks for the region and the email address. Identity providers also use this URL to
-// initiate a sign-in, in which case the query contains the issuer.
+// getLoginPage handles GET /login, which asks for the region and the email address. An identity provider can also start a
+// sign-in at this URL by passing its issuer in the query.
 func (srv *server) getLoginPage(c *gin.Context) error {
 	if c.Request.URL.Query().Has(fieldIssuer) {
 		return srv.startIdPInitiatedSignIn(c)
@@ -249,7 +249,8 @@ func (srv *server) finishSignIn(c *gin.Context) error {
 	return srv.redirectAfterSignIn(c, done.ReturnTo)
 }
 
-// isPrefetch reports whether r is a speculative request by the browser (Fetch, Sec-Purpose).
+// isPrefetch reports whether r is a speculative request from the browser. See the Sec-Purpose header in the Fetch
+// standard.
 func isPrefetch(r *http.Request) bool {
 	return strings.HasPrefix(r.Header.Get("Sec-Purpose"), "prefetch")
 }
@@ -267,9 +268,9 @@ func (srv *server) shouldRetryAsGet(r *http.Request, values url.Values) bool {
 		!values.Has("id_token") && !values.Has("access_token") && len(values.Encode()) <= maxRedirectQuery
 }
 
-// handleFailedCallback responds to a failed callback. It can recover from two failures: a duplicate callback and lost
-// sign-in state. The user then keeps an existing session or starts a new sign-in, which the identity provider completes
-// without interaction. For other failures, it shows an error page.
+// handleFailedCallback responds to a failed callback and recovers where possible. After a duplicate callback, the user
+// keeps the existing session. If the sign-in state was lost, a new sign-in starts, which the identity provider
+// completes without prompting the user. Any other failure shows an error page.
 func (srv *server) handleFailedCallback(c *gin.Context, err error, connection directory.ConnectionID) error {
 	refusal, ok := errors.AsType[*oidc.Refusal](err)
 	if !ok {
@@ -292,8 +293,8 @@ func (srv *server) handleFailedCallback(c *gin.Context, err error, connection di
 // recordCallbackFailure deletes the transaction cookie of a failed sign-in, and counts the failure against the client's
 // rate limit.
 //
-// If the sign-in failed because the region was unavailable, the failure is not counted. In that case, the cookie is
-// kept as long as the authorization code is unused, so that the callback can be retried.
+// A failure is not counted if the region was unavailable. If the authorization code is also still unused, the cookie is
+// kept so that the callback can be retried.
 func (srv *server) recordCallbackFailure(c *gin.Context, err error, values url.Values) {
 	refusal, _ := errors.AsType[*oidc.Refusal](err)
 	unavailable := directory.KindOf(err) == directory.KindUnavailable

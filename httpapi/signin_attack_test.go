@@ -19,7 +19,7 @@ import (
 )
 
 // Each test in this file reproduces an attack that has succeeded against another system. The attack numbers are stable
-// identifiers from the table in test/attacks. Attacks that are missing here are tested in other files.
+// identifiers from the table in test/attacks. The remaining attacks are tested in other files.
 
 // These attacks use responses from the identity provider, or from an attacker who impersonates it.
 func TestAttacks_maliciousProviderResponsesAreRejected(t *testing.T) {
@@ -102,7 +102,7 @@ func TestAttacks_maliciousProviderResponsesAreRejected(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			e.t = t
-			// Let the cached metadata expire, so that it is fetched again with this case's algorithm.
+			// Let the cached metadata expire, so that it is fetched again and lists this test case's algorithm.
 			e.ledger.Advance(25 * time.Hour)
 			acme.configureIdP(test.algorithm)
 			b := e.newBrowser()
@@ -203,7 +203,7 @@ func TestAttack13_callbackFromAnotherBrowserIsRefused(t *testing.T) {
 	}
 }
 
-// A transaction that was started for one connection is refused at the callback of another connection.
+// A sign-in that was started for one connection is refused at another connection's callback.
 func TestAttack14_callbackForAnotherConnectionIsRefused(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -426,7 +426,7 @@ func TestAttack24_providerCannotSignInUserOfAnotherTenant(t *testing.T) {
 		(!ok || organization["slug"] != "evil") {
 		t.Errorf("evil's provider signed in to %v", session)
 	}
-	// If the malicious tenant has no user with that address, the identity matches no user at all.
+	// If the malicious tenant has no user with that email address, the identity matches no user at all.
 	evil.addIdPUser("sub-carol", "carol@acme.example", nil)
 	acme.addUser(directory.SourceSCIM, "carol@acme.example", "carol@acme.example")
 	b = e.newBrowser()
@@ -434,7 +434,7 @@ func TestAttack24_providerCannotSignInUserOfAnotherTenant(t *testing.T) {
 	e.wantRefusal(b, e.get(b, e.authenticateAtIdP(b, authURL, "carol@acme.example")), oidc.ReasonNotProvisioned)
 }
 
-// A new subject cannot take over the account of a former employee who had the same email address.
+// A new identity at the IdP cannot take over the account of a former employee who had the same email address.
 func TestAttack28_reusedEmailCannotTakeOverAccount(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -467,8 +467,8 @@ func TestAttack31_lookalikeEmailAddressesDoNotMatch(t *testing.T) {
 			if address == "b@corp.example\x00" {
 				return // the sign-in form may trim the NUL byte
 			}
-			// The sign-in form may normalize a lookalike address to the real address that it resembles. In that case,
-			// the login hint must be the normalized address.
+			// The sign-in form may normalize a lookalike email address to the real one. In that case, the login hint
+			// must be the normalized address.
 			authURL, page := e.startSignIn(e.newBrowser(), url.Values{"email": {address}})
 			if authURL != "" && mustParseURL(t, authURL).Query().Get("login_hint") != "b@corp.example" {
 				t.Errorf("the address chose a provider: %d", page.status)

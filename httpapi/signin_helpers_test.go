@@ -29,7 +29,7 @@ type tenant struct {
 	connection directory.ConnectionID
 	provider   *oidctest.Provider
 	settings   directory.ConnectionSettings
-	domains    []string // domains of the connection, not of the organization
+	domains    []string // the connection's domains, not the organization's
 }
 
 const password = "correct horse"
@@ -95,7 +95,7 @@ func (tn *tenant) updateOrg(edit func(*command.OrganizationFields)) {
 	tn.propose(&command.UpdateOrganization{ExpectVersion: o.Version, OrganizationFields: fields})
 }
 
-// setBreakGlass sets the break-glass addresses, which can sign in when the identity provider fails.
+// setBreakGlass sets the break-glass addresses, which can be used to sign in if the identity provider fails.
 func (tn *tenant) setBreakGlass(addresses ...string) {
 	tn.env.t.Helper()
 	tn.updateOrg(func(f *command.OrganizationFields) { f.BreakGlass = addresses })
@@ -237,7 +237,8 @@ func (e *testEnv) fetchSession(b *oidctest.Browser) (int, map[string]any) {
 }
 
 // wantRefusal checks that a callback was refused for the given reason and did not open a session. The response must
-// either start a new sign-in attempt or show an error page. The page must have the same reference ID as the log entry.
+// either start a new sign-in attempt or show an error page. An error page must show the same reference ID as the log
+// entry.
 func (e *testEnv) wantRefusal(b *oidctest.Browser, a reply, want oidc.Reason) {
 	e.t.Helper()
 	line := e.logs.lastEntry("sign-in refused")

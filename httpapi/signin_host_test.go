@@ -31,7 +31,7 @@ func TestSignIn_redirectsToCanonicalHost(t *testing.T) {
 			t.Errorf("%s: %d to %q", want, a.status, a.header.Get("Location"))
 		}
 	}
-	// Behind a proxy that rewrites the Host header, the redirected request has the wrong host again. It is served
+	// Behind a proxy that rewrites the Host header, the redirected request still has the wrong host. It is served
 	// anyway, to avoid a redirect loop.
 	b := env.newBrowser()
 	headers := map[string]string{"Host": "backend.internal:8443"}

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Common ways of writing an email address or a slug are normalized. Input that is not an address is only trimmed, so
-// that the user can correct it.
+// Common ways of writing an email address or a slug are normalized. Input that is not an email address is only trimmed,
+// so that the user can correct it.
 func TestSignInInput_normalizesEmailAndSlug(t *testing.T) {
 	for input, want := range map[string]string{
 		"alice@acme.example":                           "alice@acme.example",
@@ -50,8 +50,8 @@ func TestSignInInput_normalizesEmailAndSlug(t *testing.T) {
 	}
 }
 
-// FuzzReadShort parses arbitrary short return URLs. The resulting sign-in requirements must be ones that an application
-// could have requested.
+// FuzzReadShort parses arbitrary short return URLs. Parsing must never yield sign-in requirements that an application
+// could not have requested.
 func FuzzReadShort(f *testing.F) {
 	for _, seed := range []string{
 		"/login/back/x?app=a&prompt=login&max_age=60", "/login/back/", "/login/back/x?max_age=-1", "?", "%",

@@ -72,9 +72,9 @@ func maxAgeParam(demand oidc.AuthRequirements) string {
 	return strconv.FormatInt(demand.MaxAge, 10)
 }
 
-// pendingApplication returns the application and the sign-in requirements of the pending request that returnTo refers
-// to. It returns zero values if no request is pending. A user could tamper with a short return URL. This is harmless,
-// because the sign-in is later checked against the sealed request.
+// pendingApplication looks up the pending request that returnTo refers to, and returns its application and sign-in
+// requirements. It returns zero values if no request is pending. A user could tamper with a short return URL. This is
+// harmless, because the sign-in is later checked against the sealed request.
 func (srv *server) pendingApplication(c *gin.Context, returnTo string) (directory.ApplicationID, oidc.AuthRequirements) {
 	if srv.Apps == nil {
 		return "", oidc.AuthRequirements{}
@@ -205,9 +205,9 @@ func (srv *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 	return redirect(c, returnTo)
 }
 
-// resumeIfSignedIn skips the sign-in if the browser's session already satisfies the pending request that returnTo
-// refers to. For example, the user may have signed in from another tab. The function reports whether it redirected the
-// browser.
+// resumeIfSignedIn skips the sign-in if returnTo refers to a pending request and the browser's session already
+// satisfies it. For example, the user may have signed in from another tab. The function reports whether it redirected
+// the browser.
 func (srv *server) resumeIfSignedIn(c *gin.Context, returnTo string) (redirected bool) {
 	session := srv.sessionToken(c.Request)
 	if session == "" || srv.Apps == nil {

@@ -86,7 +86,7 @@ func TestReturnToApp_worksInMultipleTabsAfterSessionEnds(t *testing.T) {
 	if n := env.provider.CountRequests(oidctest.EndpointToken); n != calls {
 		t.Errorf("a signed-in user was sent to the identity provider %d times", n-calls)
 	}
-	// If the form has another user's address, the session from the other tab is not reused.
+	// If the form contains another user's email address, the session from the other tab is not reused.
 	if authURL, page := env.startSignIn(b, url.Values{
 		"email": {"other@acme.example"}, "return_to": {env.startPendingRequest(env.newBrowser())},
 	}); authURL == "" || !strings.HasPrefix(authURL, env.provider.Issuer()) {
@@ -145,8 +145,8 @@ func TestReturnToApp_usesDefaultApplicationForDashboardTile(t *testing.T) {
 	if a := env.get(b, env.signInUntilCallback(b, appUserEmail, "/account/keys")); a.header.Get("Location") != "/account/keys" {
 		t.Errorf("a sign-in for one of our own pages ends at %s", a.header.Get("Location"))
 	}
-	// The application has probably forgotten an old request, so the sign-in restarts at the application. However, an
-	// old request with a prompt parameter is completed, so that the user is not prompted twice.
+	// If a request is old, the application has probably discarded its state, so the sign-in restarts at the
+	// application. An old request with a prompt parameter is still completed, so that the user is not prompted twice.
 	returnTo := env.startPendingRequest(env.newBrowser())
 	returnToWithPrompt := env.startPendingRequest(env.newBrowser(), "prompt", "select_account")
 	env.ledger.Advance(14 * time.Hour)
@@ -315,8 +315,8 @@ func TestSignIn_retriesSilently(t *testing.T) {
 	})
 }
 
-// If the browser does not store cookies, the sign-in is first retried once to rule out other causes. The page then
-// explains that cookies are required.
+// If the browser does not store cookies, the sign-in is retried once to rule out other causes. The page then explains
+// that cookies are required.
 func TestRefusalPage_explainsMissingCookies(t *testing.T) {
 	env := newAppEnv(t, false)
 	callback := env.signInUntilCallback(env.newBrowser(), appUserEmail, env.startPendingRequest(env.newBrowser()))
@@ -453,8 +453,8 @@ func TestReturnToApp_ignoresForgedReturnURLs(t *testing.T) {
 	}
 }
 
-// Typed or pasted addresses in common formats lead to the right identity provider. A mistyped address stays in the
-// form, so that the user can correct it.
+// Email addresses that are typed or pasted in common formats lead to the correct identity provider. A mistyped address
+// stays in the form, so that the user can correct it.
 func TestSignIn_acceptsPastedEmailAddresses(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example", "xn--bcher-kva.example")

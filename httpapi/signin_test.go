@@ -89,7 +89,7 @@ func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
 			t.Errorf("%s is set with Max-Age %v", name, age)
 		}
 	}
-	if seen != 5 { // transaction, region, transaction (deleted), session and logout hint cookies
+	if seen != 5 { // five cookies: transaction, region, transaction deletion, session and logout hint
 		t.Errorf("%d cookies set", seen)
 	}
 	for _, a := range []reply{page, done} {
@@ -289,7 +289,8 @@ func TestSession_expires(t *testing.T) {
 	}
 }
 
-// A node that is cut off cannot check sessions. It responds with 503, never 401, and does not delete the cookie.
+// A node that is cut off from the cluster cannot check sessions. It responds with 503, never 401, and does not delete
+// the cookie.
 func TestSession_returns503WhenNodeIsCutOff(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")

@@ -16,7 +16,7 @@ import (
 var serverSpanOptions = []trace.SpanStartOption{trace.WithSpanKind(trace.SpanKindServer)}
 
 // serverSpan holds the name and attributes of a route's spans, following the OpenTelemetry conventions for HTTP
-// servers. It omits attributes that could identify a user or contain a secret: the client's address, the user agent,
+// servers. It omits attributes that could identify a user or contain a secret: the client's IP address, the user agent,
 // the query, and path parameters.
 type serverSpan struct {
 	name       string // empty for unmatched requests, whose spans are named after the method

@@ -30,8 +30,8 @@ func (srv *server) startSpan(
 }
 
 // isTraceparentTrusted reports whether a trusted proxy generated the traceparent header. The operator must enable this
-// explicitly, because most proxies just forward the client's header. The check ignores the client address that a proxy
-// reports, which may be missing or forged.
+// explicitly, because most proxies just forward the client's header. The check ignores the client IP address that a
+// proxy reports, which may be missing or forged.
 func (srv *server) isTraceparentTrusted(r *http.Request) bool {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	return err == nil && srv.TrustForwardedTraces &&

@@ -99,8 +99,8 @@ func isSenderError(e smtp.EnhancedCode) bool {
 	return false
 }
 
-// isAmbiguousPolicyError reports whether a policy rejection is ambiguous: the cause could be the sender or the
-// recipient. The email is then deferred without delaying other emails.
+// isAmbiguousPolicyError reports whether a policy rejection could have been caused by either the sender or the
+// recipient. In that case, only this email is deferred, and other emails are not delayed.
 func isAmbiguousPolicyError(e smtp.EnhancedCode) bool { return e[1] == subjectPolicy && e[2] <= 1 }
 
 // isRecipientPolicyError reports whether a rejection is due to the recipient's policy. For example, a mailing list may

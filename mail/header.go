@@ -63,7 +63,7 @@ func isPlain(text string) bool {
 	return isASCII(text) && !strings.Contains(text, "=?")
 }
 
-// encodeAddress formats an address and its display name for use in a header.
+// encodeAddress formats an email address and its display name for use in a header.
 func encodeAddress(a *mail.Address) string {
 	if isPlain(a.Name) {
 		return a.String()

@@ -19,7 +19,7 @@ type Message struct {
 	// ID is the part of the Message-ID before the @. A retry must use the same ID, so that email clients show the
 	// message only once. It may contain only letters, digits, '.' and '-'.
 	ID       string
-	To       string       // address without a display name
+	To       string       // email address, without a display name
 	Language *ui.Language // language of the content
 	Subject  string
 
@@ -44,7 +44,7 @@ type Button struct{ Title, URL string }
 // longest allowed organization name.
 const maxSubject = 400
 
-// compose formats the message according to RFC 5322. The caller must have validated the recipient's address.
+// compose formats the message according to RFC 5322. The caller must have validated the recipient's email address.
 func (m *Message) compose(from *mail.Address, to string, date time.Time, f *frame) ([]byte, error) {
 	if m.ID == "" || strings.Trim(m.ID, idCharacters) != "" {
 		return nil, fmt.Errorf("%q is not valid in a Message-ID", m.ID)
@@ -100,12 +100,12 @@ func isBidiControl(c rune) bool {
 	return c >= '\u202a' && c <= '\u202e' || c >= '\u2066' && c <= '\u2069'
 }
 
-// maxAddress is the longest address that SMTP must support: 64 octets before the @ and 255 after it (RFC 5321
-// §4.5.3.1).
+// maxAddress is the length of the longest email address that SMTP must support: 64 octets before the @ and 255 after it
+// (RFC 5321 §4.5.3.1).
 const maxAddress = 320
 
-// ParseAddress parses a single bare address that is safe to use in an SMTP command. It rejects display names, white
-// space and angle brackets.
+// ParseAddress parses a single bare email address. The result is safe to use in an SMTP command. Display names, white
+// space and angle brackets are rejected.
 func ParseAddress(address string) (string, error) {
 	parsed, err := mail.ParseAddress(address)
 	if err != nil || parsed.Address != address || len(address) > maxAddress ||

@@ -28,7 +28,7 @@ type OAuth struct {
 	token *oauth2.Token
 }
 
-// renewBefore is how long before its expiration a token is renewed.
+// renewBefore is how long before expiration a token is renewed.
 const renewBefore = 5 * time.Minute
 
 // accessToken returns the cached token. If that token is about to expire, it fetches a new one.

@@ -56,7 +56,7 @@ func TestSend_usesSenderDomainInEHLO(t *testing.T) {
 	}
 }
 
-// An error about the recipient rejects the email permanently. An error about the sender or a quota does not.
+// Errors about the recipient are permanent rejections. Errors about the sender or a quota are not.
 func TestSend_classifiesEnhancedStatusCodes(t *testing.T) {
 	for _, c := range []struct {
 		code     int

@@ -19,7 +19,7 @@ import (
 	"domicile/internal/ui"
 )
 
-// Security is how the connection to the mail server is protected.
+// Security specifies how the connection to the mail server is protected.
 type Security string
 
 // The supported security modes. The zero value is not valid.
@@ -102,9 +102,9 @@ func New(config Config) (*Sender, error) {
 	}, nil
 }
 
-// Send sends one email. It waits for a free connection and then for the mail server, which may take many minutes.
-// Canceling ctx ends either wait. Errors may wrap ErrRejected, ErrDenied, ErrDeferred or ErrUnconfirmed. They include
-// the server's status codes, but never the text of its responses.
+// Send sends one email. It first waits until a connection is available, and then waits for the mail server, which may
+// take many minutes. Canceling ctx ends either wait. Errors may wrap ErrRejected, ErrDenied, ErrDeferred or
+// ErrUnconfirmed. They include the server's status codes, but never the text of its responses.
 func (s *Sender) Send(ctx context.Context, m Message) error {
 	to, err := ParseAddress(m.To)
 	if err != nil {
@@ -154,7 +154,8 @@ func (s *Sender) deliver(ctx context.Context, to string, message []byte) error {
 	return nil
 }
 
-// greet sets up TLS if it is configured, and sends EHLO. If a step hangs, the caller closes conn when ctx is done.
+// greet sets up TLS if it is configured, and sends EHLO. To interrupt a step that hangs, the caller closes conn when
+// ctx is done.
 func (s *Sender) greet(ctx context.Context, conn net.Conn) (*smtp.Client, error) {
 	tlsConfig := &tls.Config{ServerName: s.host, MinVersion: tls.VersionTLS12, RootCAs: s.config.RootCAs}
 	var client *smtp.Client

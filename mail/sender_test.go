@@ -48,7 +48,7 @@ func newTLSConfig() (*tls.Config, *x509.CertPool) {
 	return &tls.Config{Certificates: server.TLS.Certificates}, pool
 }
 
-// startSMTPServer runs an SMTP server and returns its address.
+// startSMTPServer starts an SMTP server and returns its listen address.
 func startSMTPServer(t *testing.T, server *smtp.Server, implicit bool) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -64,7 +64,7 @@ func startSMTPServer(t *testing.T, server *smtp.Server, implicit bool) string {
 	t.Cleanup(func() {
 		_ = errors.Join(server.Close(), listener.Close())
 		<-done
-	}) // Serve may not have started yet
+	}) // close the listener too, because Serve may not have started yet
 	return address
 }
 
@@ -315,7 +315,7 @@ func FuzzLetter(f *testing.F) {
 	})
 }
 
-// Each SMTP response is classified by whether it affects one email or all, and whether it is temporary or permanent.
+// Send classifies each SMTP error as temporary or permanent, and as affecting one email or all emails.
 func TestSend_classifiesResponses(t *testing.T) {
 	kinds := []error{mail.ErrRejected, mail.ErrDenied, mail.ErrDeferred, mail.ErrUnconfirmed}
 	for _, tc := range []struct {

@@ -19,10 +19,11 @@ type signingInfo struct {
 
 // fetchMetadataForToken returns the discovery document to use for verifying a token. It tries to fetch a newer document if
 // the given one does not list the token's algorithm, or if the connection is pinned to a different algorithm. An
-// algorithm change therefore takes effect as soon as the identity provider advertises it, not a day later.
+// algorithm change therefore takes effect as soon as the identity provider advertises it, rather than a day later when
+// the cache expires.
 //
-// The token's header has not been verified yet. It is used only to decide whether to fetch, and can trigger at most one
-// request every 30 seconds.
+// The token's header has not been verified yet. It is used only to decide whether to refetch the document, which
+// happens at most once every 30 seconds.
 func fetchMetadataForToken(
 	ctx context.Context, p *provider.Provider, connection *directory.Connection, meta *provider.Metadata, raw string,
 ) *provider.Metadata {
@@ -58,8 +59,8 @@ func (signed signingInfo) violatesPin(connection *directory.Connection) bool {
 		slices.Contains(signed.advertised, connection.Algorithm)
 }
 
-// checkPinnedAlgorithm refuses a sign-in whose token violates the connection's pinned algorithm. It records the offered
-// algorithm in the ledger so that an owner can accept it.
+// checkPinnedAlgorithm refuses a sign-in if its token violates the connection's algorithm pin. It records the token's
+// algorithm in the ledger so that an owner can accept the change.
 func (s *Service) checkPinnedAlgorithm(ctx context.Context, connection *directory.Connection, signed signingInfo) *Refusal {
 	if !signed.violatesPin(connection) {
 		return nil

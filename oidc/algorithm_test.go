@@ -36,7 +36,7 @@ func (f *flow) setAlgorithms(alg jose.SignatureAlgorithm, advertised ...jose.Sig
 	f.Advance(time.Minute) // get past the rate limit for refetching documents
 }
 
-// wantPinned checks the connection's pinned and offered algorithms.
+// wantPinned checks the connection's pinned algorithm, and the offered algorithm that is awaiting an owner's approval.
 func (f *flow) wantPinned(algorithm, offered string) {
 	f.t.Helper()
 	if conn := f.storedConnection(); conn.Algorithm != algorithm || conn.AlgorithmOffered != offered {
@@ -74,7 +74,7 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 	}
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256, jose.PS256)
 	f.mustSignIn("alice@acme.example")
-	f.wantPinned("RS256", "ES256") // the offer is still pending
+	f.wantPinned("RS256", "ES256") // the offered algorithm is still awaiting approval
 
 	f.setAlgorithms(jose.ES256, jose.RS256, jose.ES256, jose.PS256)
 	f.mustApply(&command.PinAlgorithm{Connection: connection, Algorithm: "ES256"})
@@ -186,8 +186,8 @@ func TestAlgorithm_refusesSignInEvenIfRecordingFails(t *testing.T) {
 	f.wantPinned("RS256", "ES256")
 }
 
-// Logout tokens must also use the pinned algorithm. If a logout token uses a different algorithm, that algorithm is not
-// recorded as offered. Only ID tokens create offers.
+// Logout tokens must also use the pinned algorithm. Unlike an ID token, a logout token with a different algorithm does
+// not cause that algorithm to be recorded as offered.
 func TestAlgorithm_pinAppliesToLogoutTokens(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)

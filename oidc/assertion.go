@@ -136,12 +136,12 @@ func parseCertifiedKey(key *directory.SigningKey) (*jose.JSONWebKey, error) {
 // assertionCredentials returns the client assertions for private_key_jwt authentication (OpenID Connect Core §9, RFC
 // 7523 §3).
 //
-// If the identity provider fetches our key set, there is a single assertion. Its audience is the issuer, as a single
-// string, so that no other identity provider accepts it.
+// If the identity provider fetches our key set, there is one assertion. Its audience is a single string, the issuer, so
+// that no other identity provider accepts the assertion.
 //
 // If a certificate was uploaded instead, there is one assertion per valid certificate. The audience is then the token
 // endpoint, as the Entra ID documentation specifies. (Entra ID's version 1.0 issuer is on a different host.) An
-// attacker cannot choose the endpoint, because it is discovered from Microsoft's own host.
+// attacker cannot choose the endpoint, because it comes from a discovery document on Microsoft's own host.
 func (s *Service) assertionCredentials(
 	ctx context.Context, connection *directory.Connection, meta *provider.Metadata,
 ) ([]clientCredential, *Refusal) {

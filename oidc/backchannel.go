@@ -51,7 +51,7 @@ func (s *Service) backchannelLogout(ctx context.Context, id directory.Connection
 	if reason != "" {
 		return refuse(reason, nil)
 	}
-	if signed.violatesPin(connection) { // do not record the offered algorithm, or an owner might pin one that sign-ins do not use
+	if signed.violatesPin(connection) { // do not record the algorithm, because an owner might then pin an algorithm that sign-ins do not use
 		return refuse(ReasonAlgorithmChanged, nil)
 	}
 	refusal = s.endSessions(ctx, connection, &command.EndSessions{
@@ -79,8 +79,8 @@ func (s *Service) ignoreReplayIfApplied(
 	return nil
 }
 
-// loadEnabledConnection returns an enabled connection and its organization. It uses a confirmed view, because a partitioned
-// node must not respond to an identity provider's requests with stale data.
+// loadEnabledConnection returns an enabled connection and its organization. It uses a confirmed (up-to-date) view, because
+// a partitioned node must not respond to an identity provider with stale data.
 func (s *Service) loadEnabledConnection(
 	ctx context.Context, id directory.ConnectionID,
 ) (*state.Organization, *directory.Connection, *Refusal) {
@@ -99,8 +99,8 @@ func (s *Service) loadEnabledConnection(
 	return o, connection, nil
 }
 
-// verifyProviderJWT verifies a JWT other than an ID token, such as a logout token. It checks the format and signature
-// in the same way as for an ID token. The caller must check the claims and the connection's pinned algorithm.
+// verifyProviderJWT verifies a JWT that is not an ID token, for example a logout token. The format and signature checks
+// are the same as for an ID token. The caller must check the claims and the connection's pinned algorithm.
 func (s *Service) verifyProviderJWT(
 	ctx context.Context, connection *directory.Connection, raw, typ string,
 ) (claimSet, signingInfo, *Refusal) {
@@ -227,8 +227,8 @@ func isUnexpired(claims claimSet, now time.Time) bool {
 	return ok && time.Unix(expires, 0).Add(clockDrift).After(now)
 }
 
-// identifierClaim returns a string claim and reports whether it is a valid identifier: 1 to limit bytes long, with no
-// control characters.
+// identifierClaim returns a string claim and reports whether it is a valid identifier. A valid identifier is non-empty,
+// has no control characters, and is no longer than the given limit in bytes.
 func identifierClaim(claims claimSet, claim string, limit int) (string, bool) {
 	value, ok := claims.stringClaim(claim)
 	if !ok || value == "" || len(value) > limit || strings.ContainsFunc(value, unicode.IsControl) {

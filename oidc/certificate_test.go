@@ -176,7 +176,7 @@ func (f *flow) uploadCertificate(certificate *x509.Certificate) {
 	})
 }
 
-// The public JWK includes the certificate, and both keys fit within the ledger's size limit.
+// The public JWK includes the certificate. The public and private keys each fit within the ledger's size limit.
 func TestNewSigningKey_includesCertificate(t *testing.T) {
 	key, err := NewSigningKey(seal.GenerateKeyring(), testIdentity(), time.Now(), directory.KeyCertificate, "")
 	if err != nil || max(len(key.Public), len(key.Private)) > directory.MaxSigningKeyText {

@@ -47,8 +47,8 @@ func (s *Service) clientCredentials(
 const credentialCheckTimeout = 5 * time.Second
 
 // CheckRejectedSecrets tests a connection's client credentials. The first result reports whether the identity provider
-// rejects the newest credential, and the second whether it rejects all of them. Both are false if the identity provider
-// does not respond.
+// rejects the newest credential. The second reports whether it rejects all credentials. Both are false if the identity
+// provider does not respond.
 //
 // The test tries to redeem a random authorization code. This works because identity providers check client
 // authentication before they check the code (RFC 6749 §5.2).
@@ -130,7 +130,7 @@ func (o *credentialOrder) reorder(connection *directory.Connection, credentials 
 	return credentials
 }
 
-// markAccepted records the credential that was accepted after another one was rejected.
+// markAccepted records which credential the identity provider accepted after rejecting another.
 func (o *credentialOrder) markAccepted(connection *directory.Connection, credential clientCredential) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

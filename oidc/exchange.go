@@ -35,9 +35,9 @@ func providerErrorReason(err error) Reason {
 }
 
 // exchangeCode redeems the authorization code at the token endpoint, at most once per sign-in. It uses only the
-// connection's client authentication method, because probing other methods could invalidate the code. While a client
-// secret or certificate is being rotated, it retries once with the other credential if the identity provider rejects
-// the first.
+// connection's configured client authentication method, because trying other methods could invalidate the code. If the
+// identity provider rejects a client secret or certificate during a rotation, exchange retries once with the other
+// credential.
 func (s *Service) exchangeCode(
 	ctx context.Context, connection *directory.Connection, meta *provider.Metadata, t *transaction, code string,
 ) (provider.Tokens, *Refusal) {
@@ -109,7 +109,7 @@ func classifyExchangeError(connection *directory.Connection, err error) *Refusal
 	case idp.ByIssuer(connection.Issuer).ClassifyError(providerErr.Description) == idp.FailureSecretExpired:
 		return refuse(ReasonClientSecretExpired, err)
 	case providerErr.Code == "invalid_client", providerErr.Status == http.StatusUnauthorized:
-		// some IdPs send a different error code, or none
+		// Check the status too, because some identity providers send a different error code, or none.
 		return refuse(ReasonClientSecret, err)
 	default:
 		return refuse(ReasonExchange, err)

@@ -18,7 +18,7 @@ import (
 
 const (
 	maxCallback     = 8 << 10 // total size of the callback parameters, in bytes
-	maxOpenAttempts = 3       // maximum attempts to open a session while the connection is updated concurrently
+	maxOpenAttempts = 3       // maximum attempts to open a session if the connection keeps changing
 )
 
 // Callback holds the authentication response that a browser delivers to the redirect URI.
@@ -39,7 +39,7 @@ type SignInResult struct {
 	Organization      directory.OrganizationID
 	ReturnTo          string // a path on this origin
 	TransactionCookie string // name of the transaction cookie to delete
-	LogoutHint        string // value for HintCookieName; may be empty; the cookie lasts as long as the session
+	LogoutHint        string // value for HintCookieName, which lasts as long as the session; may be empty
 }
 
 // FinishSignIn completes a sign-in. It validates the callback, exchanges the code, verifies the ID token, finds the user and
@@ -114,8 +114,8 @@ func (s *Service) finishTransaction(ctx context.Context, callback Callback, t *t
 	return result, refusal
 }
 
-// signInWithIdentity opens a session for an identity that the identity provider has authenticated. It fails if the
-// connection's relevant settings change concurrently.
+// signInWithIdentity opens a session for an identity that the identity provider has authenticated. It fails if a connection
+// setting that the sign-in depends on changes in the meantime.
 func (s *Service) signInWithIdentity(
 	ctx context.Context, callback Callback, t *transaction, connection *directory.Connection, id *identity,
 ) (SignInResult, *Refusal) {
@@ -204,12 +204,12 @@ func (s *Service) loadTransaction(callback Callback) (*transaction, *Refusal) {
 	return t, nil
 }
 
-// revalidateConnection returns the transaction's connection. It fails if the connection's relevant settings have
-// changed since the sign-in started, or if the transaction has already been used. The ledger checks both again, but
-// checking here avoids a pointless code exchange.
+// revalidateConnection returns the transaction's connection. It fails if a setting that the sign-in depends on has
+// changed since the sign-in started, or if the transaction has already been used. The ledger repeats both checks, but
+// checking here avoids an unnecessary code exchange.
 func (s *Service) revalidateConnection(ctx context.Context, t *transaction) (*directory.Connection, *Refusal) {
-	// Use a confirmed view: another node may have started or finished this sign-in, and a partitioned node must not
-	// consume the code.
+	// Use a confirmed (up-to-date) view, because another node may have started or finished this sign-in. Also, a
+	// partitioned node must not consume the authorization code.
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return nil, refuse(ReasonUnavailable, err)

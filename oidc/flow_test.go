@@ -316,7 +316,7 @@ func TestLoginHint(t *testing.T) {
 	}
 }
 
-// Users can sign in while a region is being upgraded, and no command is written that an older node could not apply.
+// Users can sign in while a region is being upgraded, and older nodes can apply every command that the sign-in writes.
 func TestFlow_worksAtFirstLedgerLevel(t *testing.T) {
 	f := newFlow(t, 1)
 	f.BeforeApply(func(c command.Command) error {

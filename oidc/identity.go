@@ -19,8 +19,8 @@ type identity struct {
 	usernames       []string
 	name            string // display name, if any
 	email           string
-	emailVerified   bool   // the IdP reports the address as verified, or all addresses from this IdP are trusted
-	emailUnverified bool   // the IdP explicitly reports the address as unverified
+	emailVerified   bool   // the IdP reports the email address as verified, or all of this IdP's email addresses are trusted
+	emailUnverified bool   // the IdP explicitly reports the email address as unverified
 	domain          string // domain of the organization that owns the account; set only for shared issuers
 	shared          bool   // the issuer is shared by all customers of the IdP
 	token           string // raw ID token for id_token_hint; empty if the IdP has no logout endpoint
@@ -48,10 +48,10 @@ func providerProfile(connection *directory.Connection) *idp.Provider {
 // authentication holds the ID token claims that describe how and when the user authenticated.
 type authentication struct {
 	sid           string   // session ID at the identity provider
-	methods       []string // amr
-	context       string   // acr
+	methods       []string // amr claim (authentication methods)
+	context       string   // acr claim (authentication context class)
 	authTime      int64    // auth_time in Unix seconds; 0 if absent
-	sessionExpiry int64    // session_expiry (latest end of the IdP session) in Unix seconds; 0 if absent
+	sessionExpiry int64    // session_expiry claim in Unix seconds: when the IdP session ends at the latest; 0 if absent
 }
 
 func authenticationFromClaims(claims claimSet) authentication {
@@ -144,8 +144,7 @@ func (s *Service) fetchUserinfo(ctx context.Context, id *identity) *Refusal {
 }
 
 // emailDomain returns the case-folded domain of an email address. It returns "" if the address is too long or if
-// Unicode normalization would change it. The second check rejects characters that only look like @ or like ordinary
-// letters.
+// Unicode normalization would change it. The normalization check rejects look-alikes of @ and of ordinary letters.
 func emailDomain(address string) string {
 	address = strings.TrimSpace(address)
 	if len(address) > maxHint || !norm.NFKC.IsNormalString(address) {

@@ -226,8 +226,8 @@ func TestLink_relinksRecreatedAccount(t *testing.T) {
 	})
 }
 
-// If SCIM reassigns an external ID to a different user, the identity signs in as the new user. However, the link stays
-// unchanged if the previously linked user is active and has no external ID.
+// If SCIM reassigns an external ID to a different user, the IdP account signs in as the new user. However, the link
+// stays unchanged if the previously linked user is active and has no external ID.
 func TestLink_followsReassignedExternalID(t *testing.T) {
 	for name, test := range map[string]struct {
 		external string // external ID of the currently linked user

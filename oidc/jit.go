@@ -96,17 +96,17 @@ func (s *Service) deleteLinks(ctx context.Context, connection *directory.Connect
 			Payload: &command.DeleteLink{Connection: link.Connection, Issuer: link.Issuer, Subject: link.Subject},
 		})
 		if err != nil && directory.KindOf(err) != directory.KindNotFound {
-			// KindNotFound means that the link was deleted concurrently
+			// KindNotFound is ignored, because it means that the link was deleted concurrently.
 			return refuse(ledgerErrorReason(err), err).withUser(link.User)
 		}
 	}
 	return nil
 }
 
-// jitUserFields returns the fields for creating a user just in time from an unknown identity.
+// jitUserFields returns the fields of a new user to be provisioned just in time for an unknown identity.
 //
-// The email address must be verified, and the connection must be authoritative for its domain. The address must not be
-// the root user's address or a break-glass address. The external ID, username and email address must not belong to an
+// The email address must be verified, and the connection must be authoritative for its domain. It must not be the root
+// user's email address or a break-glass address. The external ID, username and email address must not belong to an
 // existing or deleted user. Otherwise, a user whose access was removed could regain it by signing in.
 func jitUserFields(o *state.Organization, connection *directory.Connection, id *identity) (command.UserFields, *Refusal) {
 	org := o.Record()
@@ -150,8 +150,8 @@ func checkEmailTrusted(o *state.Organization, connection *directory.Connection, 
 	}
 }
 
-// userName returns the identity's preferred username. It falls back to the verified address if the username is missing,
-// is invalid, or looks like an email address.
+// userName returns the identity's preferred username. It falls back to the verified email address if the username is
+// missing, is invalid, or looks like an email address.
 func (id *identity) userName(address string) string {
 	if len(id.usernames) == 0 {
 		return address

@@ -128,7 +128,8 @@ func TestJIT_concurrentSignInsCreateOneUser(t *testing.T) {
 	}
 }
 
-// If SCIM provisions the user between the lookup and the just-in-time write, the SCIM user is used.
+// If SCIM provisions the user between the lookup and the just-in-time write, the sign-in continues with the
+// SCIM-provisioned user.
 func TestJIT_findsConcurrentlyProvisionedUser(t *testing.T) {
 	f := newJITFlow(t)
 	f.addAccount("sub-new", "new@acme.example", nil)

@@ -49,7 +49,8 @@ func matchUser(o *state.Organization, connection *directory.Connection, id *iden
 }
 
 // isStaleLink reports whether a link should be ignored in favor of byID, the user whose external ID matches the
-// identity. A link is stale if it points to a different user who is deleted, is inactive or has another external ID.
+// identity. A link is stale if it points to a user other than byID, and that user is deleted, is inactive or has a
+// different external ID.
 func isStaleLink(o *state.Organization, link *directory.Link, byID *directory.User) bool {
 	user, ok := o.User(link.User)
 	return link.User != byID.ID && (!ok || !user.Active || user.ExternalID != "")
@@ -149,7 +150,7 @@ func findByEmail(o *state.Organization, connection *directory.Connection, id *id
 }
 
 // isClaimable reports whether a matching username or email address is enough to link an identity to the user. It
-// returns false for the root user, who signs in by other means. It also returns false if the user's address was
+// returns false for the root user, who signs in by other means. It also returns false if the user's email address was
 // imported as unverified.
 func isClaimable(user *directory.User) bool {
 	switch user.Source {

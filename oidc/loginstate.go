@@ -20,8 +20,8 @@ type loginState struct {
 }
 
 const (
-	// maxRetries is the number of times a sign-in is retried automatically. If one retry fails, further retries would
-	// fail too.
+	// maxRetries is the number of times a sign-in is retried automatically. If the first retry fails, more retries are
+	// unlikely to help.
 	maxRetries = 1
 	// maxState is the maximum size of a state parameter, in bytes.
 	maxState = 1 << 10
@@ -61,8 +61,8 @@ func (s *Service) addRetryInfo(callback Callback, refusal *Refusal) {
 		retries:      1,
 	}
 	if s.deps.Now().Sub(time.Unix(login.Started, 0)) < transactionLifetime {
-		// Continue the retry count only for a recent sign-in. An older state parameter comes from a bookmark or the
-		// browser history.
+		// Carry over the retry count only if the sign-in started recently. An older state parameter comes from a
+		// bookmark or the browser history.
 		retry.retries = login.Retries + 1
 	}
 	switch {

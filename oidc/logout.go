@@ -158,17 +158,17 @@ func (s *Service) frontchannelLogout(ctx context.Context, id directory.Connectio
 	}
 	origin := directory.Origin(connection.Issuer)
 	if strings.ContainsAny(origin, " ;,*'\"") {
-		origin = "'none'" // the origin is inserted into a Content-Security-Policy header
+		origin = "'none'" // these characters are unsafe in a Content-Security-Policy header
 	}
 	if len(o.ConnectionSessions(connection.ID, "", sid)) == 0 {
-		return origin, nil // the endpoint is unauthenticated, so write only if something changes
+		return origin, nil // no session to end; skip the write, because this endpoint is unauthenticated
 	}
 	return origin, s.endSessions(ctx, connection, &command.EndSessions{
 		Connection: connection.ID, ProviderSID: sid, Cause: "front-channel logout",
 	})
 }
 
-// logoutMethod describes how a session was ended before it expired. It is used in metrics and logs.
+// logoutMethod describes how a user was signed out. It is used in metrics and logs.
 type logoutMethod string
 
 const (

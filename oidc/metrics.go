@@ -72,7 +72,8 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return m
 }
 
-// initSeries initializes every series to zero, so that alerts on an increase also detect the first event.
+// initSeries initializes every series to zero, so that an alert that watches for an increase also fires on the first
+// event.
 func (m *Metrics) initSeries() {
 	m.starts.WithLabelValues("ok")
 	for _, reason := range []Reason{

@@ -8,7 +8,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Every series must exist from the start. Otherwise increase() would miss its first event.
+// Every series must exist from the start. Otherwise the PromQL increase function would miss the first event in the
+// series.
 func TestMetrics_startAtZero(t *testing.T) {
 	source, err := os.ReadFile("refusal.go")
 	if err != nil {

@@ -115,7 +115,7 @@ func TestNodes_onlyLeaderFetchesInSteadyState(t *testing.T) {
 	if writes < 118 || writes > 124 {
 		t.Errorf("%d writes", writes)
 	}
-	// The remaining writes open the 72 sessions. The first of those writes also pins the algorithm.
+	// The other writes each open one of the 72 sessions. The first of them also pins the algorithm.
 	if rest := int(r.FSM.View().Seq()-start) - writes; rest != 72 {
 		t.Errorf("%d other writes", rest)
 	}
@@ -125,7 +125,7 @@ func TestNodes_onlyLeaderFetchesInSteadyState(t *testing.T) {
 func TestNodes_honorCacheControl(t *testing.T) {
 	r := newRegion(t, 2)
 	r.provider.SetCacheControl(oidctest.EndpointKeys, "public, max-age=21600")
-	r.provider.SetCacheControl(oidctest.EndpointDiscovery, "max-age=1") // raised to the minimum of five minutes
+	r.provider.SetCacheControl(oidctest.EndpointDiscovery, "max-age=1") // treated as five minutes, which is the minimum
 	r.runRefreshJob()
 	r.useNode(1).mustSignIn("alice@acme.example")
 	r.wantFetches("initially", 1, 1)

@@ -10,8 +10,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// replayMargin is how long the ledger remembers a used transaction after the transaction expires. The margin prevents
-// replays caused by clock skew.
+// replayMargin is how long the ledger remembers a used transaction past its expiry. Without this margin, clock skew
+// could allow a replay.
 const replayMargin = 5 * time.Minute
 
 // sessionParams holds the inputs for opening a session.
@@ -24,7 +24,7 @@ type sessionParams struct {
 	address string
 }
 
-// lifetime returns the organization's session lifetime, or less if the session at the identity provider ends sooner.
+// lifetime returns the organization's session lifetime, shortened if the identity provider's session ends sooner.
 func (p *sessionParams) lifetime(now time.Time) time.Duration {
 	ttl := time.Duration(p.policy.Lifetime()) * time.Microsecond
 	if ends := p.identity.sessionExpiry; ends > 0 {
@@ -33,8 +33,9 @@ func (p *sessionParams) lifetime(now time.Time) time.Duration {
 	return ttl
 }
 
-// buildCommand returns the command that consumes the transaction, links the identity and opens the session. It sets
-// newer fields only if the ledger's level supports them, so that users can sign in during an upgrade.
+// buildCommand returns the command that consumes the transaction, links the identity and opens the session. Fields
+// added in later releases are set only if the ledger's level supports them, so that users can sign in during an
+// upgrade.
 func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 	t, id := p.transaction, p.identity
 	cmd := &command.OpenSession{

@@ -30,12 +30,12 @@ func hasSingleSignOn(view *state.View, o *state.Organization) bool {
 }
 
 // ResolveSlug finds the organization that matches a user's input and returns its slug. The name argument can be an
-// organization's name, one of its domains, or an email address in one of those domains. Exact name matches take
-// precedence over matches that ignore accents, spaces and punctuation. If includeLocal is true, organizations without
+// organization's name, one of its domains, or an email address in one of those domains. An exact name match takes
+// precedence over a match that ignores accents, spaces and punctuation. If includeLocal is true, organizations without
 // single sign-on also match.
 //
-// The slug argument is the same input formatted as a slug. It is returned if there is no unique match, so outsiders
-// cannot tell whether there were no matches or several.
+// The slug argument is the same input, formatted as a slug. ResolveSlug returns it unchanged if there is no unique
+// match. That way, outsiders cannot tell whether the input matched no organization or several.
 func (s *Service) ResolveSlug(ctx context.Context, slug, name string, includeLocal bool) string {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"domicile/oidc/local"
 )
 
-// WouldLockOut reports whether a user can sign in before a change but not after it. It simulates the same sign-in attempts
-// in both views, using the real sign-in logic.
+// WouldLockOut reports whether a change would lock out a user who can currently sign in. It uses the real sign-in logic to
+// simulate the same attempts against the views from before and after the change.
 func WouldLockOut(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool {
 	o, ok := before.Organization(organization)
 	if !ok {
@@ -27,10 +27,10 @@ type simulatedSignIn struct {
 	identity   identity
 }
 
-// possibleSignIns returns a simulated sign-in for each of the user's identity provider accounts. Besides the linked
-// accounts, the user is assumed to have an account at each identity provider that is authoritative for their email
-// address. Callers pass the view from before the change, because changing Domicile's settings does not create an
-// account at an identity provider.
+// possibleSignIns returns a simulated sign-in for each of the user's identity provider accounts. These include the
+// linked accounts. The user is also assumed to have an account at each identity provider that is authoritative for
+// their email address. Callers pass the view from before the change, because changing Domicile's settings does not
+// create an account at an identity provider.
 func possibleSignIns(view *state.View, o *state.Organization, user *directory.User) []simulatedSignIn {
 	address := cmp.Or(user.Email(), user.UserName)
 	start := StartRequest{OrganizationSlug: o.Record().Slug, Email: address}
@@ -45,14 +45,14 @@ func possibleSignIns(view *state.View, o *state.Organization, user *directory.Us
 		usable = usable || connection.Enabled
 		a := simulatedSignIn{start, connection, presumedIdentity(o, connection, user)}
 		a.identity.issuer, a.identity.subject = link.Issuer, link.Subject
-		if routed == nil || routed.ID != connection.ID { // assume an IdP-initiated sign-in or the connection's direct link
+		if routed == nil || routed.ID != connection.ID { // assume that the sign-in starts at the IdP or from the connection's direct link
 			a.start = StartRequest{Connection: connection.ID}
 		}
 		attempts = append(attempts, a)
 	}
 	for connection := range o.Connections() {
-		// An address is routed to a fallback connection if no connection is authoritative for it. Assume that the user
-		// has an account on the fallback connection, unless the user is already linked through an enabled connection.
+		// If no connection is authoritative for an email address, the sign-in goes to a fallback connection. Assume
+		// that the user has an account there, unless the user is already linked through an enabled connection.
 		fallback := routed != nil && routed.ID == connection.ID && !usable
 		if connection.Enabled && (fallback || o.IsAuthoritative(connection, emailDomain(address))) &&
 			!hasLinkOnConnection(o, connection, user) {
@@ -72,7 +72,7 @@ func presumedIdentity(o *state.Organization, connection *directory.Connection, u
 	id.domain = emailDomain(id.email)
 	if org := o.Record(); !isOrganizationDomain(org, id.domain) && len(org.Domains) > 0 &&
 		hasLinkOnConnection(o, connection, user) {
-		id.domain = org.Domains[0] // the account has signed in before, so it is in one of the domains
+		id.domain = org.Domains[0] // the account has signed in before, so it must be in one of the organization's domains
 	}
 	return id
 }

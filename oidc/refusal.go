@@ -172,8 +172,8 @@ func (c Class) kind() directory.Kind {
 // Refusal is the error returned for a refused sign-in. Its message contains no personal data and no external input.
 type Refusal struct {
 	Reason    Reason
-	Reference string // eight-character code that is shown to the user and written to the node's log and the sign-in log
-	Provider  string // OAuth error code that the IdP returned, if any; from a fixed list
+	Reference string // eight-character code shown to the user; also appears in the node's log and the sign-in log
+	Provider  string // OAuth error code from the IdP, if any; limited to known codes
 	Err       error  // underlying cause, for errors.Is; never displayed or logged
 
 	// CodeUsed reports whether the authorization code was sent to the identity provider. If so, this sign-in can no

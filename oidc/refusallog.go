@@ -17,7 +17,7 @@ import (
 
 const (
 	refusalFlushInterval = 5 * time.Second // interval between flushes of buffered refusals
-	maxUnmergedRefusals  = 20              // similar refusals are merged once a log has this many buffered rows
+	maxUnmergedRefusals  = 20              // number of buffered rows in a log after which similar refusals are merged
 	maxBufferedRefusals  = 5000            // maximum number of rows buffered on this node
 )
 
@@ -30,7 +30,7 @@ type refusalBuffer struct {
 	rows int                    // total number of rows in logs and unsent; guarded by mu
 
 	writing sync.Mutex        // serializes flushes
-	unsent  []command.Command // guarded by writing
+	unsent  []command.Command // guarded by the writing mutex
 }
 
 // logKey identifies an organization's sign-in log. It holds either the organization ID or a connection ID.
@@ -42,7 +42,7 @@ type logKey struct {
 // refusalLog holds the pending rows of one log.
 type refusalLog struct {
 	rows  []directory.SignIn
-	first map[mergeKey]int // index in rows of the first row with each key
+	first map[mergeKey]int // maps each key to the index of its first row
 }
 
 // mergeKey groups similar refusals. Refusals with the same key can be merged into one row.
@@ -73,7 +73,7 @@ func (r *refusalBuffer) add(key logKey, row directory.SignIn) (outcome string) {
 	}
 	mk := mergeKey{row.Method, row.Reason, row.User, row.Email}
 	if row.Method == directory.SignInProvider {
-		mk.email = "" // unauthenticated callers can supply any address
+		mk.email = "" // unauthenticated callers can supply any email address
 	}
 	first, seen := log.first[mk]
 	switch {
@@ -91,7 +91,7 @@ func (r *refusalBuffer) add(key logKey, row directory.SignIn) (outcome string) {
 	return ""
 }
 
-// drain removes and returns the buffered logs. Their rows count toward the limit until they are released.
+// drain removes and returns the buffered logs. Their rows still count toward the buffer limit until release is called.
 func (r *refusalBuffer) drain() map[logKey]*refusalLog {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -145,9 +145,9 @@ func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, requested
 	s.bufferRefusal(key, row)
 }
 
-// flushRefusals writes the buffered rows to the ledger, batched by organization. Run calls it every five seconds. While
-// this node is partitioned, the rows stay buffered. A failed command is retried before any newer command is sent. The
-// retry uses the same request ID, because the command may already have been applied.
+// flushRefusals writes the buffered rows to the ledger, batched by organization. It is called by Run every five
+// seconds. While this node is partitioned, the rows stay buffered. A failed command is retried before any newer command
+// is sent. The retry uses the same request ID, because the command may already have been applied.
 func (s *Service) flushRefusals(ctx context.Context) {
 	s.refusals.writing.Lock()
 	defer s.refusals.writing.Unlock()

@@ -36,7 +36,7 @@ func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 	f.addAccount("sub-nobody", "nobody@acme.example", nil)
 	f.addAccount("sub-gone", "gone@acme.example", nil)
 	f.addUser(directory.SourceSCIM, "gone@acme.example", "", false, "gone@acme.example")
-	want := make(map[string]string) // by reference
+	want := make(map[string]string) // keyed by reference code
 	wantRefusal := func(err error, reason Reason, details string) {
 		t.Helper()
 		f.wantRefusal(err, reason)
@@ -87,7 +87,8 @@ func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 	}
 }
 
-// Above the limit, similar refusals are merged into the first matching row. A different reason still gets its own row.
+// Once the limit is reached, similar refusals are merged into the first matching row. A refusal with a different reason
+// still gets its own row.
 func TestRefusalLog_mergesSimilarRefusals(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	const many = maxUnmergedRefusals + 10

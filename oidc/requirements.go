@@ -32,8 +32,7 @@ func promptParam(connection *directory.Connection, required AuthRequirements) st
 	return connection.Prompt
 }
 
-// maxAgeParam returns the max_age of the connection or of the application, whichever is smaller. It returns 0 if
-// neither sets max_age.
+// maxAgeParam returns the smaller of the connection's max_age and the application's. It returns 0 if neither is set.
 func maxAgeParam(connection *directory.Connection, required AuthRequirements) int64 {
 	if connection.MaxAge == 0 || required.MaxAge > 0 && required.MaxAge < connection.MaxAge {
 		return required.MaxAge

@@ -7,13 +7,13 @@ import (
 
 const maxReturnTo = 4 << 10 // large enough for an application's encrypted authorization request
 
-// SanitizeReturnTo returns the target if a redirect to it would keep the browser on this origin. Otherwise it returns
-// "/". It is applied both when a sign-in starts and when it finishes.
+// SanitizeReturnTo returns target if redirecting to it would keep the browser on this origin, and "/" otherwise. It is
+// called both when a sign-in starts and when it finishes.
 //
-// The target must be a path with an optional query, and consist of at most 4 KiB of printable ASCII. The path must
+// The target must be a path with an optional query, and must consist of at most 4 KiB of printable ASCII. The path must
 // start with a slash. It must not contain consecutive slashes, backslashes, dot segments or a fragment. Because the
-// path might be decoded again, the percent-encoded forms of these are rejected too, as are encoded control characters
-// and overlong UTF-8 sequences (such as %C0).
+// path might be decoded again, their percent-encoded forms are rejected too. So are encoded control characters and
+// overlong UTF-8 sequences (such as %C0).
 func SanitizeReturnTo(target string) string {
 	if !isSafePath(target) {
 		return "/"

@@ -27,7 +27,7 @@ import (
 // checked only if present.
 const (
 	revocationType          = "global-token-revocation+jwt"
-	revocationTokenLifetime = 10 * time.Minute // maximum age, and also maximum remaining lifetime, of the caller's JWT
+	revocationTokenLifetime = 10 * time.Minute // limits both the age and the remaining lifetime of the caller's JWT
 )
 
 // subjectID is a subject identifier as defined in RFC 9493 §3.2.
@@ -177,7 +177,7 @@ func (s *subjectID) findUser(o *state.Organization, connection *directory.Connec
 	return nil, ReasonSubjectUnknown
 }
 
-// findSubjectByEmail returns the user whose userName or primary email equals the given address. It returns
+// findSubjectByEmail returns the user whose userName or primary email equals the given email address. It returns
 // ReasonSubjectProtected if several users match, or if the address belongs to the root user.
 func findSubjectByEmail(o *state.Organization, connection *directory.Connection, address string) (*directory.User, Reason) {
 	isManaged := func(user *directory.User) bool {

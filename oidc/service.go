@@ -24,7 +24,7 @@ type Deps struct {
 	Viewer   state.Viewer
 	Keyring  *seal.Keyring
 	Identity state.Identity   // region and cluster that all encrypted values are bound to
-	Region   directory.Region // redirect URIs use the origin of its LoginURL
+	Region   directory.Region // redirect URIs have the same origin as Region.LoginURL
 	HTTP     *http.Client     // client from package egress; must not follow redirects
 	Now      func() time.Time // defaults to time.Now
 	Logger   *slog.Logger     // if nil, logs are discarded

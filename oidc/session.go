@@ -12,8 +12,8 @@ import (
 
 // Principal identifies the user of a session. The records it points to are shared and must not be modified.
 type Principal struct {
-	// Kind is how the user signed in. A directory.SessionBreakGlass session acts as the root user, but may only manage
-	// connection settings. All other operations must reject such a session.
+	// Kind is how the user signed in. A break-glass session (directory.SessionBreakGlass) acts as the root user, but
+	// may only manage connection settings. All other operations must reject such a session.
 	Kind         directory.SessionKind
 	Person       *directory.User // in a break-glass session, the user who owns the break-glass address, if any
 	User         *directory.User
@@ -22,7 +22,8 @@ type Principal struct {
 }
 
 // ResolveSession returns the principal for a session cookie. It reads this node's local view first. If the cookie is well
-// formed but not found, Resolve checks a confirmed view, because another node may have just opened the session.
+// formed but its session is not found, Resolve checks a confirmed (up-to-date) view, because another node may have just
+// opened the session.
 //
 // Any error is a *directory.Error. KindUnauthenticated means that the session is unknown, expired or ended, or that the
 // user is inactive. KindUnavailable means that this node is partitioned and cannot check the session. In that case,

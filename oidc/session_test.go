@@ -86,8 +86,8 @@ func TestLedgerReason(t *testing.T) {
 	}
 }
 
-// BenchmarkResolve resolves sessions in random order. As with real traffic, lookups in a large table then miss the CPU
-// cache.
+// BenchmarkResolve resolves sessions in random order, so that lookups in a large table miss the CPU cache as they do
+// with real traffic.
 func BenchmarkResolve(b *testing.B) {
 	for _, users := range []int{10_000, 100_000} {
 		b.Run(fmt.Sprint(users), func(b *testing.B) {

@@ -20,8 +20,8 @@ import (
 
 const maxHint = 254 // maximum length of an email address (RFC 5321 §4.5.3.1)
 
-// StartRequest holds the parameters for starting a sign-in. The first non-empty field selects the connection, in this
-// order: Connection, OrganizationSlug, Issuer, Email.
+// StartRequest holds the parameters for starting a sign-in. The connection is selected by the first of these fields
+// that is set: Connection, OrganizationSlug, Issuer, Email.
 type StartRequest struct {
 	Email            string // sent as login_hint; its domain selects the connection, even if OrganizationSlug is set
 	OrganizationSlug string
@@ -52,7 +52,7 @@ type Redirect struct {
 }
 
 // StartSignIn begins a sign-in. It uses only the domain of the email address, so the result does not reveal whether a user
-// exists. Start does not write to the ledger, although a refusal is recorded there later. Any error is a *Refusal.
+// exists. Start itself does not write to the ledger: refusals are buffered and written later. Any error is a *Refusal.
 func (s *Service) StartSignIn(ctx context.Context, req StartRequest) (Redirect, error) {
 	redirect, refusal := s.startSignIn(ctx, req)
 	s.deps.Metrics.starts.WithLabelValues(outcomeLabel(refusal)).Inc()
@@ -139,7 +139,7 @@ func (s *Service) resolveConnection(ctx context.Context, req StartRequest) (*dir
 	return nil, refuse(ReasonNoConnection, nil)
 }
 
-// planAllowsSignIn reports whether the plan of the connection's organization includes sign-in.
+// planAllowsSignIn reports whether the organization that owns the connection has a plan that includes sign-in.
 func planAllowsSignIn(view *state.View, connection *directory.Connection) bool {
 	o, ok := view.Organization(connection.Organization)
 	return ok && view.Settings().EffectivePlan(o.Record().Plan).SignIn

@@ -16,7 +16,7 @@ import (
 const (
 	testCookiePrefix = "domicile_trial_"
 	maxClaims        = 100
-	maxClaimLength   = 500 // bytes
+	maxClaimLength   = 500 // in bytes
 )
 
 // testSignIn holds the state of a test sign-in.
@@ -65,7 +65,7 @@ func (s *Service) Claims() []Claim {
 }
 
 // recordClaims records the claims received during a test sign-in. As in a real sign-in, the first value of each claim
-// wins. It does nothing if t is nil.
+// wins. If t is nil, recordClaims does nothing.
 func (t *testSignIn) recordClaims(claims claimSet) {
 	if t == nil {
 		return

@@ -56,7 +56,8 @@ func (t *touchBuffer) drain() []command.TouchSessions {
 	return batches
 }
 
-// TouchSession records activity on a session. It is for requests from applications, which do not carry the session cookie.
+// TouchSession records activity on a session. Use it for requests from applications, because those requests do not carry the
+// session cookie.
 func (s *Service) TouchSession(session *directory.Session) { s.touchSession(session, s.now()) }
 
 // touchSession buffers activity on a session. It does nothing if activity was recorded for the session recently.
@@ -66,8 +67,8 @@ func (s *Service) touchSession(session *directory.Session, now directory.Time) {
 	}
 }
 
-// flushTouches writes the buffered session activity to the ledger. Run calls it every ten seconds. While this node is
-// partitioned, the activity stays buffered. Entries that fail to be written are buffered again. Duplicates are
+// flushTouches writes the buffered session activity to the ledger. It is called by Run every ten seconds. While this
+// node is partitioned, the activity stays buffered. If a write fails, its entries are buffered again. Duplicates are
 // harmless, because the ledger keeps only the latest use.
 func (s *Service) flushTouches(ctx context.Context) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())

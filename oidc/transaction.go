@@ -23,7 +23,7 @@ const (
 // transaction is a sign-in in progress. It is stored only in an encrypted cookie. Any node can therefore finish the
 // sign-in, but only for the browser that started it.
 //
-// To keep the format compatible between releases, Fresh is the only optional request parameter that is stored. The
+// To keep the cookie format compatible between releases, only one optional request parameter is stored: Fresh. The
 // others can be derived from the connection, because the sign-in fails if the connection changes.
 type transaction struct {
 	Format            int                    `json:"v"`
@@ -49,7 +49,7 @@ func (t *transaction) startTime() time.Time { return time.Unix(t.Started, 0) }
 
 func (t *transaction) isExpired(now time.Time) bool { return now.Unix() >= t.Expires }
 
-// matchesConnection reports whether the connection's relevant settings are the same as when the sign-in started.
+// matchesConnection reports whether the connection settings that the sign-in depends on are unchanged since it started.
 func (t *transaction) matchesConnection(connection *directory.Connection) bool {
 	if t.Trust == "" {
 		return connection.Version == t.ConnectionVersion
@@ -89,10 +89,10 @@ func (s *Service) openTransaction(name, value string) (*transaction, error) {
 	return &t, nil
 }
 
-// CookiesToDrop returns the names of the transaction cookies to delete before setting a new cookie of newSize bytes. It
-// always includes invalid and expired cookies. It also includes the oldest cookies if the count or total size would
-// exceed the limits. A user who returns to a dropped sign-in can still continue, because the state parameter holds the
-// destination.
+// CookiesToDrop returns the names of the transaction cookies to delete before setting a new cookie of newSize bytes.
+// The result always includes invalid and expired cookies. It also includes the oldest cookies if the count or total
+// size would exceed the limits. A user can still continue a sign-in whose cookie was dropped, because the state
+// parameter holds the destination.
 func (s *Service) CookiesToDrop(cookies []*http.Cookie, newSize int) []string {
 	type liveCookie struct {
 		name    string

@@ -11,7 +11,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// If a connection is updated while the user is at the IdP, the sign-in fails only if a relevant setting changed.
+// If a connection is updated while the user is at the IdP, the sign-in fails only if it depends on a setting that
+// changed.
 func TestFlow_detectsRelevantChangesBeforeCallback(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(put *command.PutConnection)
@@ -63,7 +64,8 @@ func (f *flow) currentConnectionCommand() *command.PutConnection {
 	}
 }
 
-// If a connection is updated while the session is being opened, the sign-in fails only if a relevant setting changed.
+// If a connection is updated while the session is being opened, the sign-in fails only if it depends on a setting that
+// changed.
 func TestFlow_detectsRelevantChangesWhileOpeningSession(t *testing.T) {
 	for name, test := range map[string]struct {
 		times  int

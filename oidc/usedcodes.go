@@ -12,8 +12,8 @@ const maxUsedCodes = 100_000
 // long as the transaction could be replayed.
 //
 // The ledger records only successful sign-ins, because anonymous callers must not be able to write to it. This set
-// covers failed sign-ins. Even if a browser keeps its transaction cookie after a failure, it gets at most one code
-// exchange per node. PKCE and the nonce ensure that only codes issued for that sign-in are accepted.
+// covers failed sign-ins. Even if a browser keeps its transaction cookie after a failure, it can trigger at most one
+// code exchange per node. PKCE and the nonce ensure that only codes issued for that sign-in are accepted.
 type usedCodeSet struct {
 	mu       sync.Mutex
 	current  map[string]struct{} // transaction IDs; mu guards this and the following fields

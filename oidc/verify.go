@@ -19,7 +19,7 @@ import (
 const (
 	maxTokenSize       = 256 << 10 // large enough for an ID token with a thousand groups, although the groups claim is ignored
 	maxProviderJWTSize = 32 << 10  // size limit for logout tokens and revocation JWTs
-	maxSubject         = 255       // Core §2
+	maxSubject         = 255       // maximum length of the sub claim (OpenID Connect Core §2)
 
 	// clockDrift is the maximum allowed skew between an identity provider's clock and ours. The limit can be generous
 	// because a token is bound to its sign-in by the nonce, not by its timestamps.
@@ -38,10 +38,10 @@ type tokenExpectations struct {
 	acrValues               []string  // acceptable acr values; if empty, any value is accepted
 }
 
-// verifyToken performs all ID token validation (Core §3.1.3.7). The go-oidc library checks the signature, issuer and
-// audience. This function repeats those checks and performs all the others, so that each refusal has a precise reason
-// and a change in the library cannot weaken validation. Timestamps are checked only here, allowing for the identity
-// provider's clock skew.
+// verifyToken fully validates an ID token (Core §3.1.3.7). The go-oidc library checks the signature, issuer and
+// audience. This function repeats those checks and performs all the others. That way, each refusal has a precise
+// reason, and a change in the library cannot weaken validation. Timestamps are checked only here, with an allowance for
+// the identity provider's clock skew.
 //
 // The pinned algorithm is checked afterward, by checkPinnedAlgorithm. The token must pass all other checks first,
 // because only a valid token proves that the identity provider offers a different algorithm.
@@ -81,7 +81,7 @@ func (s *Service) verifyToken(
 
 // tokenError describes a rejected token. It exposes only numeric diagnostics.
 type tokenError struct {
-	size   int      // bytes
+	size   int      // token size in bytes
 	claims claimSet // nil if the claims were not parsed
 	now    time.Time
 	cause  error
@@ -202,7 +202,7 @@ func validateAuthentication(claims claimSet, now time.Time, want tokenExpectatio
 	if claims.has("auth_time") && (!ok || authTime > now.Unix()+max(drift, 0)+slack) {
 		return ReasonTokenAuthTime
 	}
-	// The identity provider evaluates max_age when it receives the request, which is after the sign-in started.
+	// Measure max_age from the start of the sign-in. The identity provider cannot have evaluated it any earlier.
 	if want.maxAge > 0 && (!ok || authTime < want.started.Unix()+drift-want.maxAge-slack) {
 		return ReasonTokenAuthTime
 	}

@@ -35,16 +35,16 @@ type Actor struct {
 }
 
 // Authenticate verifies a SCIM token for the organization in the URL. The error does not reveal why a token was
-// rejected, except for a token from another region. In that case the error names the region, which can be read from the
-// token itself.
+// rejected, unless the token is from another region. In that case the error names the region, which anyone can read
+// from the token itself.
 //
-// A valid token can still fail if the organization cannot use SCIM. The status is then 404 if SCIM is not active, 403
-// if the plan does not include SCIM, or 503 while SCIM is paused. The error has KindUnavailable if this node cannot
-// serve requests.
+// Even with a valid token, authentication fails if the organization cannot use SCIM. The status is then 404 if SCIM is
+// not active, 403 if the plan does not include SCIM, or 503 while SCIM is paused. The error has KindUnavailable if this
+// node cannot serve requests.
 //
 // Tokens are looked up in the node's local view. If a well-formed token is not accepted there, Authenticate checks a
-// confirmed view before rejecting it. Another node may have just created the token, and some identity providers stop
-// provisioning after a rejection.
+// confirmed view before rejecting it. This matters because another node may have just created the token, and some
+// identity providers stop provisioning after a rejection.
 func (e *Engine) Authenticate(ctx context.Context, org directory.OrganizationID, c Caller) (Actor, error) {
 	bearer, ok := parseBearer(c.Authorization)
 	if !ok {
@@ -138,8 +138,8 @@ func checkSCIMAvailable(o *directory.Organization, settings *directory.Settings)
 	return nil
 }
 
-// movedRetrySeconds is the Retry-After value for requests that the load balancer still routes here after their
-// organization has moved to another cluster.
+// movedRetrySeconds is the Retry-After value for an organization that has moved to another cluster. The load balancer
+// may still route its requests here for a while.
 const movedRetrySeconds = 30
 
 // movedError returns the error for an organization that has moved to another cluster. The response is not a redirect,
@@ -178,8 +178,8 @@ func (e *Engine) wrongRegionError(id string) error {
 	return unauthenticatedError("")
 }
 
-// unauthenticatedError returns the error for every 401 response. If detail is empty, it uses a generic message that
-// does not reveal the cause.
+// unauthenticatedError returns the error used for all 401 responses. If detail is empty, the error has a generic
+// message that does not reveal the cause.
 func unauthenticatedError(detail string) error {
 	if detail == "" {
 		detail = "the bearer token is not accepted for this base URL; check the token and the URL, or create a new token"

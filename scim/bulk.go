@@ -57,10 +57,10 @@ type bulkJob struct {
 	failures     int
 }
 
-// Bulk handles POST /Bulk (RFC 7644 §3.7). Each operation is atomic, but the request as a whole is not. The result is
-// the same as if the operations ran in order. However, an operation that refers to a later operation waits for that
-// operation. If groups refer to each other in a cycle, they are first created without the members in the cycle. Those
-// members are added as soon as they exist.
+// Bulk handles POST /Bulk (RFC 7644 §3.7). Each operation is atomic, but the request as a whole is not. Operations take
+// effect in request order, except that a forward reference delays an operation until its target exists. Groups that
+// refer to each other in a cycle are first created without the members that cause the cycle. Those members are added as
+// soon as they exist.
 func (e *Engine) Bulk(ctx context.Context, a Actor, body []byte) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncPost, opBulk, kinds)
 	defer r.finish(&resp, &err)
@@ -110,7 +110,7 @@ func (r *request) parseBulk(body []byte) (*bulkJob, error) {
 	return job, nil
 }
 
-// parseOperation parses one bulk operation. It only returns errors that invalidate the whole request.
+// parseOperation parses one bulk operation. It returns an error only for problems that invalidate the whole request.
 func (j *bulkJob) parseOperation(v any) (*bulkOperation, error) {
 	o, ok := v.(schema.Object)
 	if !ok {
@@ -225,7 +225,7 @@ func (j *bulkJob) breakCycle(ctx context.Context) bool {
 	pending := j.pendingDependencies(first)
 	data, isObject := first.data.(schema.Object)
 	if !isObject || first.method != "POST" || !isGroupsPath(first.path) {
-		j.runBatch(ctx, []*bulkStep{j.newStep(ctx, first)}) // cannot be split, so it fails with an unresolved reference
+		j.runBatch(ctx, []*bulkStep{j.newStep(ctx, first)}) // the operation cannot be split, so it fails with an unresolved reference
 		return true
 	}
 	deferred := extractPendingMembers(data, pending)

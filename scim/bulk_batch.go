@@ -12,7 +12,7 @@ import (
 )
 
 // maxConcurrentSteps is the maximum number of bulk operations that run at the same time on a node, across all requests.
-// Running operations concurrently lets them share log entries. The limit leaves capacity for other writes.
+// Concurrent operations can share Raft log entries. The limit leaves capacity for other writes.
 const maxConcurrentSteps = 128
 
 // nextBatch returns the next steps that can run concurrently, beginning at the given index. Operations can run

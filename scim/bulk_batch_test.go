@@ -59,7 +59,7 @@ func (env *testEnv) userID(t *testing.T, name string) string {
 }
 
 // TestBulk_matchesSequentialExecution checks that a bulk request has the same effect as running its operations one by
-// one, regardless of how the log orders concurrent operations.
+// one, regardless of the order in which concurrent operations reach the Raft log.
 func TestBulk_matchesSequentialExecution(t *testing.T) {
 	for seed := range uint64(60) {
 		rng := rand.New(rand.NewPCG(seed, 0))
@@ -152,8 +152,8 @@ func randomOperations(rng *rand.Rand) []operationFunc {
 	return operations
 }
 
-// describeUsers returns a description of the users, without the values that differ between test environments. The
-// description includes the order of the results of a lookup by external ID.
+// describeUsers describes the users, omitting values that differ between test environments. The description includes
+// the order in which a lookup by external ID returns them.
 func (env *testEnv) describeUsers() (list []string) {
 	o := env.currentOrganization()
 	for u := range o.AllUsers() {

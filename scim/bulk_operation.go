@@ -19,8 +19,8 @@ type bulkStep struct {
 	request
 	operation *bulkOperation
 	run       func(ctx context.Context) (Response, error)
-	// An exclusive step never runs concurrently with another step. Other steps may run concurrently if they have no
-	// claims in common. A claim is an ID, name or email address that the step affects.
+	// An exclusive step never runs concurrently with another step. Non-exclusive steps may run concurrently if they
+	// have no claims in common. A claim is an ID, name or email address that the step affects.
 	exclusive bool
 	claims    []string
 
@@ -29,7 +29,7 @@ type bulkStep struct {
 	panicValue any // nil unless run panicked
 }
 
-// newStep prepares an operation for execution. The step fails unless all operations that it refers to have finished.
+// newStep prepares an operation for execution. The step fails if it refers to an operation that has not finished.
 func (j *bulkJob) newStep(ctx context.Context, operation *bulkOperation) *bulkStep {
 	operation.done = true // set before resolving references, because the operation may refer to itself
 	s := &bulkStep{request: j.newRequest(j.Actor, syncMethods[operation.method], opBulk, kinds), operation: operation}
@@ -63,8 +63,8 @@ func (s *bulkStep) parse(ctx context.Context, j *bulkJob) error {
 	return s.selectHandler(ctx, id, Conditions{IfMatch: operation.version})
 }
 
-// selectHandler sets the function that runs the operation, and determines which other steps conflict with this one.
-// Group operations always run in order. Otherwise, a user who moves between two groups could briefly belong to neither.
+// selectHandler sets the function that runs the operation, and determines which steps conflict with this one. Group
+// operations always run in order, so that a user who moves between two groups is never briefly missing from both.
 func (s *bulkStep) selectHandler(ctx context.Context, id string, c Conditions) error {
 	s.exclusive, s.claims = s.kind == Groups, []string{id}
 	switch s.operation.method {

@@ -13,12 +13,12 @@ import (
 type pagePosition struct {
 	kind      Kind
 	number    directory.Number
-	sortValue []byte // minimal document with the resource's sort value; nil if the list is not sorted
+	sortValue []byte // JSON document that contains only the resource's sort value; nil if the list is not sorted
 }
 
-// cursor is a position in the results of a query (RFC 9865 §2). The client holds it in sealed form, so the service
-// stores nothing. The SCIM token and the query are used as additional authenticated data (AAD), so a cursor cannot be
-// used with a different token or query.
+// cursor is a position in the results of a query (RFC 9865 §2). It is sealed and handed to the client, so the service
+// stores nothing. The SCIM token and the query serve as additional authenticated data (AAD), so a cursor cannot be used
+// with a different token or query.
 type cursor struct {
 	issued directory.Time
 	count  int
@@ -47,7 +47,7 @@ func (e *Engine) encodeCursor(c cursor, aad []byte) string {
 func (e *Engine) decodeCursor(text string, aad []byte, count int) (cursor, error) {
 	invalid := badRequest(schema.InvalidCursor, "the cursor is not valid for this query; start again from the first page")
 	sealed, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil || base64.RawURLEncoding.EncodeToString(sealed) != text { // the decoder ignores line breaks and trailing bits
+	if err != nil || base64.RawURLEncoding.EncodeToString(sealed) != text { // re-encode to catch line breaks and trailing bits, which the decoder ignores
 		return cursor{}, invalid
 	}
 	plain, err := e.Cursors.Open(nil, sealed, aad)

@@ -9,8 +9,7 @@ import (
 )
 
 // findStillActiveUser returns the user that a failed request tried to deactivate or delete, if that user is still
-// active. A request is rejected as a whole (RFC 7644 §3.5.2), so even an unrelated error means that the user keeps
-// access.
+// active. Requests are all-or-nothing (RFC 7644 §3.5.2), so even an unrelated error leaves the user with access.
 func (r *request) findStillActiveUser() (*directory.User, bool) {
 	if r.kind != Users || r.lastOrganization == nil {
 		return nil, false

@@ -137,7 +137,7 @@ func setOf(ids []string) map[string]bool {
 	return set
 }
 
-// deleteResource deletes a user or group from both the engine and the model, including its memberships.
+// deleteResource deletes a user or group and its memberships from both the engine and the model.
 func (env *randomEnv) deleteResource(t testing.TB, model membershipModel, users map[string]bool, id string) string {
 	t.Helper()
 	kind := scim.Groups

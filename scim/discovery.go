@@ -60,7 +60,7 @@ type serviceProviderConfig struct {
 }
 
 // ServiceProviderConfig returns the features that the service supports (RFC 7644 §4). It needs no Actor, because the
-// response does not reveal anything about an organization, including whether the organization exists.
+// response reveals nothing about the organization, not even whether it exists.
 func (e *Engine) ServiceProviderConfig(org directory.OrganizationID, q Query) (Response, error) {
 	return discoveryResponse(q, serviceProviderConfig{
 		Schemas: []string{ConfigURN},

@@ -67,7 +67,7 @@ func (e *Engine) DryRun(ctx context.Context, call api.Call, t api.ScimTrial) (ap
 	return out, nil
 }
 
-// loadOrganization returns a confirmed view and the organization that the call refers to. Any error has KindNotFound or
+// loadOrganization returns a confirmed view and the organization that the call refers to. It fails with KindNotFound or
 // KindUnavailable.
 func (e *Engine) loadOrganization(ctx context.Context, call api.Call) (*state.View, *state.Organization, error) {
 	v, err := e.Viewer.View(ctx, state.Confirmed())
@@ -81,7 +81,7 @@ func (e *Engine) loadOrganization(ctx context.Context, call api.Call) (*state.Vi
 	return v, o, nil
 }
 
-// dispatch routes the request of a dry run to an Engine method, as the HTTP routes do for a real request.
+// dispatch routes a dry-run request to the matching Engine method, just as the HTTP router does for a real request.
 func (e *Engine) dispatch(ctx context.Context, a Actor, t api.ScimTrial) (Response, error) {
 	path, query, _ := strings.Cut(t.Path, "?")
 	q, err := ParseQuery(query)
@@ -267,8 +267,7 @@ func lookupName(o *state.Organization, kind Kind, id directory.ResourceID) strin
 	return ""
 }
 
-// filterByMembership filters the IDs by membership in the group. It keeps the members if isMember is true, and the
-// non-members otherwise.
+// filterByMembership returns the IDs that belong to the group if isMember is true, or those that do not if it is false.
 func filterByMembership(o *state.Organization, group directory.ResourceID, ids []directory.ResourceID, isMember bool) []string {
 	g, ok := o.Group(group)
 	if !ok {

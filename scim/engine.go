@@ -19,7 +19,7 @@ type Deps struct {
 	// Try applies a command to a temporary copy of a view (fsm.DryRun). If it is nil, dry runs are disabled.
 	Try      func(*state.View, command.Command) (command.Result, *state.View)
 	Region   directory.Region   // this region; its URL is the prefix of resource locations
-	Regions  []directory.Region // all regions, for pointing callers to the right one
+	Regions  []directory.Region // all regions; used to direct callers to the correct region
 	Cursors  *seal.Box          // seals cursors (RFC 9865); must have the same keys, purpose and identity on every node
 	NewID    func() string      // typically seal.NewID
 	Now      func() time.Time
@@ -55,7 +55,7 @@ func New(deps Deps) *Engine {
 	}}
 }
 
-// Kind identifies a resource type. A query on the server root returns its results in the order of these values.
+// Kind identifies a resource type. A query on the server root orders its results by Kind.
 type Kind uint8
 
 // The resource types of RFC 7643 §4.

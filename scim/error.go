@@ -83,7 +83,7 @@ var errorMappings = map[directory.Kind]errorMapping{
 	directory.KindTooLarge:        {statusTooLarge, ""},
 	directory.KindUnavailable:     {statusUnavailable, ""},
 	directory.KindExpired:         {statusUnavailable, ""},
-	// the organization moved during this request; a retry gets the new location
+	// The organization moved during this request. A retry will learn the new location.
 	directory.KindMoved: {statusUnavailable, ""},
 }
 

@@ -109,8 +109,8 @@ func (t *resourceTypes) redactedJSON(v any) string {
 // redactedValue is the placeholder for the value of a secret attribute.
 const redactedValue = "(not kept)"
 
-// redact returns a copy of a JSON value with all secret values replaced by a placeholder. It checks object keys that
-// name a secret attribute, PATCH operations on such an attribute, and strings that contain JSON.
+// redact returns a copy of a JSON value with all secret values replaced by a placeholder. It looks for secret
+// attributes in object keys, in PATCH operations, and inside strings that contain JSON.
 func (t *resourceTypes) redact(v any) any {
 	switch v := v.(type) {
 	case schema.Object:

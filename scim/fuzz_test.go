@@ -94,7 +94,7 @@ func checkPage(t *testing.T, raw string, r scim.Response) {
 	}
 }
 
-// FuzzCursor checks that a cursor is only accepted if the service issued it for the same query.
+// FuzzCursor checks that a cursor is accepted only if the service issued it for the same query.
 func FuzzCursor(f *testing.F) {
 	env := newRandomEnv(f, 1, 6, 0)
 	query := scim.Query{HasCursor: true, HasCount: true, Count: 2, SortBy: "title"}

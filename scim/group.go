@@ -13,9 +13,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// maxMembersInResponse is the maximum number of members that a group can have and still be returned in a PATCH
-// response. For larger groups, the response is a 204, which RFC 7644 §3.5.2 allows. Clients time out on large
-// responses, and they already know what they sent.
+// maxMembersInResponse is the size of the largest group that a PATCH response includes. For larger groups, the response
+// is a 204, which RFC 7644 §3.5.2 allows. Clients time out on large responses, and they already know what they sent.
 const maxMembersInResponse = 200
 
 // maxUnknownListed is the maximum number of unknown members that an error message lists.
@@ -35,10 +34,10 @@ func (t *resourceTypes) groupFields(o schema.Object) (command.GroupFields, error
 	}, nil
 }
 
-// findMembers looks up the members that a client sent, and returns them in creation order. Some dialects skip members
-// that do not exist or are not visible, so that one outdated ID does not block the other changes. Members are skipped
-// only if the request has at least one valid member. Set hasOtherMembers if another part of the request contains a
-// valid member.
+// findMembers looks up the members that a client sent, and returns them in creation order. In some dialects, members
+// that do not exist or are not visible are skipped, so that one outdated ID does not block the other changes. This
+// happens only if the request has at least one valid member. Set hasOtherMembers if another part of the request
+// contains one.
 func (r *request) findMembers(o *state.Organization, members []schema.Member, hasOtherMembers bool) ([]record, error) {
 	found := make([]record, 0, len(members))
 	var unknown []string // holds at most maxUnknownListed+1 IDs

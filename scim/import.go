@@ -53,7 +53,7 @@ func (e *Engine) parseImported(
 	return t, parsed, leftOut, nil
 }
 
-// FindOrganizationByLegacyPath finds the organization for a request that was sent to a legacy base path, left over from the
+// FindOrganizationByLegacyPath finds the organization for a request that was sent to a legacy base path, that is, the path of the
 // organization's previous SCIM service. The token identifies the organization, so all organizations can share one path.
 // FindOrganizationByLegacyPath does not authenticate the request.
 func (e *Engine) FindOrganizationByLegacyPath(ctx context.Context, path, authorization string) (directory.OrganizationID, bool) {

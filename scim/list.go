@@ -35,7 +35,7 @@ type compiledQuery struct {
 	sortText   string
 	start      int // zero-based
 	count      int
-	useCursor  bool   // cursor-based pagination
+	useCursor  bool   // whether the query uses cursor-based pagination
 	cursor     string // empty for the first page
 }
 
@@ -93,8 +93,8 @@ func (r *request) list(ctx context.Context, params *Query) (Response, error) {
 // bothKinds lists the resource types of a query on the server root, in response order.
 var bothKinds = [kinds]Kind{Users, Groups}
 
-// expand returns the resource types that k represents. The result is k itself, or both types if k is not a specific
-// type.
+// expand returns the resource types that k stands for: k itself if it is a specific type, or both Users and Groups
+// otherwise.
 func (k Kind) expand() []Kind {
 	if k == kinds {
 		return bothKinds[:]
@@ -188,8 +188,8 @@ func (q *compiledQuery) isPlainList() bool {
 type page struct {
 	total   int
 	hasMore bool
-	// lastSortValue is a minimal document with the sort value of the last record. It is only set for a sorted list with
-	// cursor-based pagination.
+	// lastSortValue is a JSON document that contains only the last record's sort value. It is set only for a sorted
+	// list with cursor-based pagination.
 	lastSortValue []byte
 }
 

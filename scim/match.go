@@ -23,7 +23,7 @@ type matcher struct {
 	pos     *pagePosition
 	budget  int
 	total   int
-	hits    []matchedRecord // all matches if the list is sorted; otherwise one page of matches plus one extra
+	hits    []matchedRecord // all matches if the list is sorted; otherwise one page plus one extra match
 	partial schema.Object   // the current record, with only the attributes that the query needs; reused for each record
 }
 
@@ -139,8 +139,8 @@ func (m *matcher) mayBeOnPage(r *record) bool {
 	return m.total > m.q.start
 }
 
-// buildPage fills the buffer with up to the requested number of matches from the start of the window, and returns the
-// page.
+// buildPage builds a page from the first matches in the window, up to the requested count. It stores the records in the
+// buffer.
 func (m *matcher) buildPage(window []matchedRecord, b *buffer) (page, error) {
 	found := page{total: m.total, hasMore: len(window) > m.q.count}
 	window = window[:min(len(window), m.q.count)]
@@ -171,8 +171,8 @@ func (m *matcher) sortOrder() filter.Sort {
 	return filter.Sort{}
 }
 
-// encodeSortValue returns a minimal document with the sort value of a record. A cursor stores this value because the
-// record may have been changed or deleted by the time the cursor is used.
+// encodeSortValue returns a JSON document that contains only the record's sort value. The cursor stores this value
+// because the record may change or be deleted before the cursor is used.
 func (m *matcher) encodeSortValue(r record) ([]byte, error) {
 	s := m.sortOrderFor(r.kind)
 	attrs := collectNeededAttributes(m.v.types.byKind[r.kind], r.kind, nil, s)

@@ -9,7 +9,7 @@ import (
 	"domicile/scim"
 )
 
-// TestMetrics checks the counter values, and that labels contain only constants and no user data.
+// TestMetrics checks the counter values. It also checks that labels contain only constants, never user data.
 func TestMetrics(t *testing.T) {
 	env := newTestEnv(t)
 	registry := prometheus.NewRegistry()

@@ -92,8 +92,8 @@ func TestOwnership_replacesPendingInvitation(t *testing.T) {
 	wantError(t, err, 409, "uniqueness")
 }
 
-// TestOwnership_hidesDeletedUsers checks that under either delete policy, the identity provider can no longer see a
-// deleted user, and can reuse the name.
+// TestOwnership_hidesDeletedUsers checks that a deleted user is hidden from the identity provider and that the name can
+// be reused, under either delete policy.
 func TestOwnership_hidesDeletedUsers(t *testing.T) {
 	for _, policy := range []directory.DeletePolicy{directory.PolicyDelete, directory.PolicyDeactivate} {
 		env := newTestEnv(t)

@@ -171,7 +171,7 @@ func (v *view) matchingMembers(current record, n filter.Node, add []record) []re
 
 // groupPatchResponse returns the response to a group PATCH. By default, a small group is returned in the body, and a
 // large group results in a 204. If the response lists members, groupPatchResponse first waits for a view that includes
-// the write. A 204 needs no wait, because the earlier view already shows that the group is large.
+// the write. It does not wait if the view from before the write already shows that the group is large.
 func (r *request) groupPatchResponse(
 	ctx context.Context, v *view, group record, removed int, seq uint64, opts responseOptions,
 ) (Response, error) {

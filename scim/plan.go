@@ -61,8 +61,8 @@ func tryFastPlan(kind Kind, text string) (p plan, ok bool) {
 	return plan{}, false
 }
 
-// newPlan splits a filter at "and" and chooses the best index for the resulting terms. If the index or the membership
-// check covers a term, that term is not evaluated again for each candidate.
+// newPlan splits a filter into its "and" terms and chooses the best index for them. Terms that the index or the
+// membership check already covers are not evaluated again for each candidate.
 func newPlan(kind Kind, n filter.Node) plan {
 	p := plan{kind: kind}
 	var rest []filter.Node

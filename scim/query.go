@@ -25,7 +25,7 @@ type Query struct {
 	StartIndex int // 1-based; smaller values mean 1
 	Count      int // valid if HasCount is set; negative values mean 0
 	HasCount   bool
-	Cursor     string // valid if HasCursor is set; empty requests the first page
+	Cursor     string // valid if HasCursor is set; an empty cursor requests the first page
 	HasCursor  bool
 	Attributes []string
 	Excluded   []string

@@ -24,8 +24,7 @@ type record struct {
 	group      *directory.Group
 	// decoded caches the decoded attributes if the request has already parsed them. It must not be modified.
 	decoded schema.Object
-	// links holds the members of a group that was just written. They are stored here because the view predates the
-	// write.
+	// links holds the members of a group that was just written, because the view does not include that write yet.
 	links []record
 }
 
@@ -73,7 +72,7 @@ func (r record) isNew() bool { return r.number == 0 }
 // it provisioned.
 func (r record) isVisible() bool { return r.source == directory.SourceSCIM }
 
-// displayValue returns the value of the display sub-attribute in references to the record.
+// displayValue returns the value to use for the "display" sub-attribute in references to the record.
 func (r record) displayValue() string {
 	switch {
 	case r.group != nil:
@@ -99,8 +98,8 @@ func (r record) externalID() string {
 	return r.user.ExternalID
 }
 
-// findRecord returns the visible record with the given ID. An imported record is also found by its ID in the previous
-// service.
+// findRecord returns the visible record with the given ID. An imported record can also be found by the ID that it had
+// in the previous service.
 func findRecord(o *state.Organization, kind Kind, id string) (record, bool) {
 	if localID, ok := o.ResolveSCIMID(kind == Groups, id); ok {
 		id = string(localID)

@@ -28,8 +28,8 @@ func (v *view) scimID(r *record) string {
 
 // selection describes which attributes of a resource the client requested.
 type selection struct {
-	// spliced is true if the response can be built without decoding the stored document, by prepending a few attributes
-	// to its bytes.
+	// spliced is true if the response can be built by prepending a few attributes to the stored JSON, without decoding
+	// it.
 	spliced bool
 	// members is true if a spliced response includes the group's members.
 	members    bool
@@ -39,8 +39,8 @@ type selection struct {
 // selectAll returns the selection that includes all attributes.
 func selectAll() selection { return selection{spliced: true, members: true} }
 
-// compileSelection compiles the attributes and excludedAttributes parameters. If only the members are excluded,
-// resources can be rendered without decoding. Entra ID excludes the members in every lookup.
+// compileSelection compiles the "attributes" and "excludedAttributes" parameters. If only the members are excluded, as
+// in every Entra ID lookup, resources can be rendered without decoding.
 func (t *resourceTypes) compileSelection(q *Query) selection {
 	if t.returnsAll && !q.hasProjection() {
 		return selectAll()
@@ -72,7 +72,7 @@ func (s *selection) appendResource(out []byte, v *view, r *record) ([]byte, erro
 	return append(out, schema.Marshal(v.types.byKind[r.kind], s.projection[r.kind].Apply(o))...), nil
 }
 
-// typicalLinkSize is the approximate size in bytes of one element of members, excluding the base URL.
+// typicalLinkSize is the approximate size in bytes of one entry in the "members" attribute, excluding the base URL.
 const typicalLinkSize = 160
 
 // appendSpliced appends a resource without decoding it. It first writes id, meta, and either groups or members. It then
@@ -154,8 +154,8 @@ func resolveNumbers(
 	}
 }
 
-// appendLinks appends the elements of the members or groups attribute (RFC 7643 §4.1.2, §4.2). Each element's type
-// sub-attribute is set to the given label. If the label is empty, the record's resource type is used.
+// appendLinks appends the elements of the "members" or "groups" attribute (RFC 7643 §4.1.2, §4.2). Each element's
+// "type" sub-attribute is set to the given label, or to the record's resource type if the label is empty.
 func (v *view) appendLinks(out []byte, records iter.Seq[record], label string) []byte {
 	first := true
 	for r := range records {
@@ -226,8 +226,8 @@ func indirectGroups(o *state.Organization, direct []directory.Number) []record {
 	return found
 }
 
-// toObject decodes a resource and adds the attributes that are stored separately. It always adds id. It adds meta,
-// groups and members only if the callback returns true for them.
+// toObject decodes a resource and adds the attributes that are stored separately. It always adds "id". It adds "meta",
+// "groups" and "members" only if the callback returns true for them.
 func (v *view) toObject(r *record, wants func(attribute string) bool) (schema.Object, error) {
 	o, err := schema.Decode(v.types.byKind[r.kind], []byte(r.storedJSON()))
 	if err != nil {

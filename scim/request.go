@@ -17,10 +17,10 @@ type request struct {
 	*Engine
 	Actor
 	dialect   schema.Dialect
-	kind      Kind   // equal to kinds if the request is not for a specific resource type
+	kind      Kind   // set to the constant kinds if the request is not for a specific resource type
 	operation string // metric label
 	quirks    schema.Quirks
-	note      directory.SyncNote // attached to the command of a write
+	note      directory.SyncNote // sync log data that is attached to the write command
 
 	// These fields describe a failure in the sync log.
 	id               string
@@ -44,8 +44,8 @@ func (r *request) finish(resp *Response, err *error) {
 	r.recordOutcome(resp, *err)
 }
 
-// recordOutcome adds a sync log entry if no command has already logged the request. An entry is added if the request
-// failed, or if it changed nothing and some of its input was ignored.
+// recordOutcome adds a sync log entry for a request that no command has logged. It does so only if the request failed,
+// or if the request changed nothing and some of its input was ignored.
 func (r *request) recordOutcome(resp *Response, err error) {
 	r.copyQuirksToNote()
 	switch {
@@ -56,9 +56,8 @@ func (r *request) recordOutcome(resp *Response, err error) {
 	}
 }
 
-// hasIgnoredInput reports whether the request had ignored input that might otherwise have changed the resource. In a
-// PATCH, this includes list elements without a value, because a PATCH contains only intended changes. In a PUT, such
-// elements are routine and are not counted.
+// hasIgnoredInput reports whether any input was ignored that might have changed the resource. List elements without a
+// value count in a PATCH, which contains only intended changes. They do not count in a PUT, where they are routine.
 func (r *request) hasIgnoredInput() bool {
 	return len(r.note.Ignored) > 0 ||
 		r.note.Method == directory.SyncPatch && slices.Contains(r.note.Quirks, schema.LabelsOnly.Name())
@@ -76,8 +75,8 @@ func (r *request) copyQuirksToNote() {
 	}
 }
 
-// tolerate reports whether the dialect allows a quirk, and if so records that the quirk was used. It is for quirks that
-// the engine handles itself.
+// tolerate reports whether the dialect allows a quirk, and if so records that the quirk was used. Use it for quirks
+// that the engine handles itself.
 func (r *request) tolerate(quirk schema.Quirk, path string) bool {
 	if !r.dialect.Allows(quirk) {
 		return false

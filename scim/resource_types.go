@@ -94,8 +94,8 @@ func (c *typeCache) isStandard(rt *schema.ResourceType) bool {
 	return rt == c.standard.byKind[Users] || rt == c.standard.byKind[Groups]
 }
 
-// get returns the resource types for the schemas in o. It only fails if the ledger contains a schema that cannot be
-// parsed, which is an internal error.
+// get returns the resource types for the organization's schemas. It fails only if the ledger contains a schema that
+// cannot be parsed, which is an internal error.
 func (c *typeCache) get(o *state.Organization) (*resourceTypes, error) {
 	if o.SchemaCount() == 0 {
 		return c.standard, nil

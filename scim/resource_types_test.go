@@ -92,8 +92,8 @@ func TestCustomSchemas_omitEmptyExtension(t *testing.T) {
 	}
 }
 
-// TestCustomSchemas_behaveLikeStandardAttributes checks that attributes of an organization's custom schemas work like
-// standard ones, and that other organizations cannot use them.
+// TestCustomSchemas_behaveLikeStandardAttributes checks that an organization's custom attributes work like standard
+// ones, and that other organizations cannot use them.
 func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 	env := newTestEnvWithRecorder(t)
 	env.defineSchema(t, env.org, "User", badgeURN, badgeAttributes)
@@ -246,8 +246,8 @@ func TestCustomSchemas_workOnLaggingNode(t *testing.T) {
 	}
 }
 
-// TestCustomSchemas_reparseBodyAfterChange checks that if the schemas change during a write, the retry parses the body
-// with the new schemas.
+// TestCustomSchemas_reparseBodyAfterChange changes the schemas during a write, and checks that the retry parses the
+// body with the new schemas.
 func TestCustomSchemas_reparseBodyAfterChange(t *testing.T) {
 	env := newTestEnv(t)
 	env.defineSchema(t, env.org, "User", badgeURN, badgeAttributes)

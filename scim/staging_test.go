@@ -14,8 +14,8 @@ import (
 	"domicile/scim"
 )
 
-// seedUsers creates n users directly in the ledger, which is faster than using the engine, and returns their IDs in
-// order.
+// seedUsers creates n users and returns their IDs in order. It writes directly to the ledger, which is faster than using
+// the engine.
 func (env *testEnv) seedUsers(t testing.TB, n int) []string {
 	t.Helper()
 	ids := make([]string, n)
@@ -137,8 +137,8 @@ func TestStaging_retriesExpiredChange(t *testing.T) {
 	}
 }
 
-// If a large change has a duplicate name, it is rejected before anything is staged. If too many changes are already
-// staged, the client is told to retry.
+// A large change is rejected before anything is staged if the group name is already taken. If too many changes are
+// already staged, the client is told to retry.
 func TestStaging_rejectsConflictsAndFullQueue(t *testing.T) {
 	env := newTestEnv(t)
 	users := env.seedUsers(t, largeChange)
@@ -167,8 +167,8 @@ func TestStaging_rejectsConflictsAndFullQueue(t *testing.T) {
 	env.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":`+memberValuesJSON(users[:directory.MaxStagedIDs])+`}`)
 }
 
-// BenchmarkLargeGroup creates, patches, replaces and deletes a group, using one request for each step. The group is as
-// large as the largest groups that identity providers support.
+// BenchmarkLargeGroup creates, patches, replaces and deletes a group, using one request for each step. The group has
+// the largest size that identity providers support.
 func BenchmarkLargeGroup(b *testing.B) {
 	const size = 100_000
 	env := newTestEnv(b)

@@ -38,8 +38,8 @@ func newTestEnvWithRecorder(t testing.TB) *testEnv {
 	return env
 }
 
-// TestSyncLog_recordsEachEffectiveWrite checks that every write that changes something adds one row, and that no-ops
-// and reads add none.
+// TestSyncLog_recordsEachEffectiveWrite checks that a write adds one row if it changes something, and that no-ops and
+// reads add none.
 func TestSyncLog_recordsEachEffectiveWrite(t *testing.T) {
 	env := newTestEnvWithRecorder(t)
 	id := env.create(t, scim.Users,

@@ -29,8 +29,8 @@ func changedAttributes(rt *schema.ResourceType, current record, next schema.Obje
 	return names, nil
 }
 
-// diffKeys returns the keys whose values differ between two objects. The keys are sorted, and each has the given prefix
-// added. Keys that the include function rejects are skipped.
+// diffKeys returns the sorted keys whose values differ between two objects, with the given prefix added to each. It
+// skips keys that the include function rejects.
 func diffKeys(prefix string, a, b schema.Object, include func(name string) bool) []string {
 	var names []string
 	for name, v := range a {

@@ -22,7 +22,7 @@ func appendTime(out []byte, t directory.Time) []byte {
 	const dayMillis = 24 * 60 * 60 * 1000
 	millis := int64(min(max(t, 0), maxTime)) / 1000
 	rest := int(millis % dayMillis)
-	days := int(millis/dayMillis) + 719468 // since 0000-03-01
+	days := int(millis/dayMillis) + 719468 // days since 0000-03-01
 	era := days / 146097
 	dayOfEra := days % 146097
 	yearOfEra := (dayOfEra - dayOfEra/1460 + dayOfEra/36524 - dayOfEra/146096) / 365

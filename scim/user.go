@@ -42,7 +42,7 @@ func displayName(o schema.Object) string {
 	return schema.GetString(o, "userName")
 }
 
-// foldedEmails returns the user's case-folded email addresses without duplicates, with the primary address first.
+// foldedEmails returns the user's email addresses, case-folded and deduplicated. The primary one comes first.
 func foldedEmails(o schema.Object) []string {
 	var folded []string
 	for _, address := range schema.Emails(o) {
@@ -136,9 +136,9 @@ func usesUnknownSchema(quirks []schema.QuirkUse, err error) bool {
 }
 
 // resolveCreateConflict handles a new user that conflicts with an existing user. If the existing user was imported, the
-// identity provider takes over that user. If the existing user is inactive and has the same externalId, the same person
-// is assumed to be returning. The user is then reactivated if the dialect allows it. In all other cases, the conflict
-// error is returned.
+// identity provider takes over that user. If the existing user is inactive and has the same externalId, it is assumed
+// to be the same person, and is reactivated if the dialect allows it. In all other cases, the conflict error is
+// returned.
 func (r *request) resolveCreateConflict(
 	ctx context.Context, fields command.UserFields, q *Query, conflictErr error,
 ) (Response, error) {

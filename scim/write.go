@@ -15,7 +15,7 @@ import (
 // maxTries is the maximum number of attempts for a write that conflicts with concurrent writes.
 const maxTries = 5
 
-// writerLocks serializes this node's retries of conflicting writes to the same resource.
+// writerLocks ensures that this node retries only one conflicting write at a time for each resource.
 type writerLocks [256]sync.Mutex
 
 // lockFor returns the lock for a resource. FNV-1a is a good enough hash, because we generate the IDs ourselves.
@@ -164,8 +164,8 @@ func (r *request) replace(ctx context.Context, id string, q *Query, c Conditions
 	})
 }
 
-// preserveOmitted copies values that a PUT must not remove from the current resource to o, if o omits them. These
-// values are:
+// preserveOmitted keeps a PUT from removing certain values. If o omits any of the following, they are copied from the
+// current resource:
 //   - immutable attributes
 //   - the labels of a multi-valued attribute that was sent as a plain string
 //   - externalId, if the dialect preserves it

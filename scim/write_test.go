@@ -89,7 +89,7 @@ func TestMembers_changesByIDDoNotConflict(t *testing.T) {
 	})
 	before := env.ledger.FSM.View().Seq()
 	r := env.patch(t, scim.Groups, g, `{"op":"Add","path":"members","value":[{"value":"`+a+`"}]}`)
-	if n := env.ledger.FSM.View().Seq() - before; n != 2 { // the concurrent write and this one
+	if n := env.ledger.FSM.View().Seq() - before; n != 2 { // one command for the concurrent write and one for the PATCH
 		t.Errorf("%d commands for two changes", n)
 	}
 	if page := decodeBody(t, r); len(page.Members) != 2 || r.Status != 200 {
@@ -152,7 +152,8 @@ func TestMembers_concurrentChangesAreNotLost(t *testing.T) {
 					}
 				}
 			}
-			// A concurrent rename does need a version check. It must either succeed or fail with a retryable error.
+			// Unlike a member change, a rename needs a version check. It must either succeed or fail with a retryable
+			// error.
 			if _, err := env.tryPatch(scim.Groups, g,
 				fmt.Sprintf(`{"op":"replace","path":"displayName","value":"g%d"}`, i), scim.Conditions{}); err != nil &&
 				scim.ToError(err).Status != 503 {

@@ -10,7 +10,8 @@ import (
 	"domicile/internal/message"
 )
 
-// maxHost limits the length of a domain in user input, in bytes. After conversion to ASCII, the limit is 253 bytes.
+// maxHost is the maximum length in bytes of a domain as the user entered it. A stricter limit of 253 bytes applies
+// after conversion to ASCII.
 const maxHost = 1000
 
 // ParseDomain parses a domain name and returns its ASCII form. It also accepts a URL, an email address, a domain with a
@@ -86,10 +87,11 @@ func ParseEmail(text string) (string, error) {
 	return "", message.Errorf("%q is not an email address; use a format like kim@acme.example", truncate(input))
 }
 
-// splitAddresses splits a list of email addresses. Each address may have a display name, which may contain commas.
+// splitAddresses splits a list of email addresses. Each entry may include a display name, and display names may contain
+// commas.
 func splitAddresses(text string) []string {
 	var all []string
-	pending := "" // start of a display name that continues after a comma
+	pending := "" // first part of a display name that contains a comma
 	for _, part := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(",;，；、\n\r\t", r) }) {
 		switch {
 		case strings.Contains(part, "<"):
@@ -116,7 +118,7 @@ func splitOnSpaces(text string) []string {
 	return fields
 }
 
-// ParseURL parses a URL that is the target of requests. It converts the scheme to lower case, and assumes https if
+// ParseURL parses a URL to which requests will be sent. It converts the scheme to lower case, and assumes https if
 // there is no scheme. Use ParseURI for URLs that must match exactly.
 func ParseURL(text string) (string, error) {
 	address, err := ParseURI(text)

@@ -26,7 +26,7 @@ var kinds = map[string]Kind{
 	"name":   {ParseName, nil},        // a resource name, or a search term for names
 	"word":   {ParseWord, splitWords}, // an ID, type or scope, without spaces
 	"slug":   {ParseSlug, nil},        // a lowercase identifier
-	"since":  {ParsePeriodStart, nil}, // start or end of a period, normalized to RFC 3339
+	"since":  {ParsePeriodStart, nil}, // start of a period, normalized to RFC 3339
 	"until":  {ParsePeriodEnd, nil},
 	"phone":  {ParsePhone, nil},
 	"prose":  {ParseFreeText, nil}, // free text of one or more lines
@@ -115,8 +115,8 @@ func trimInput(text string) string {
 	}
 }
 
-// unquote removes one pair of enclosing quotes. It leaves the text unchanged if the same marks also occur inside it, as
-// in `"a" and "b"`.
+// unquote removes one pair of enclosing quotes. It leaves the text unchanged if the same quotation marks also appear
+// between the enclosing pair, as in `"a" and "b"`.
 func unquote(text string) string {
 	for _, q := range quotes {
 		inner, opened := strings.CutPrefix(text, q.open)

@@ -9,8 +9,8 @@ import (
 	"domicile/internal/message"
 )
 
-// units defines duration units that time.ParseDuration lacks, as multiples of units that it accepts. A day is 24 hours,
-// and a week is 7 days.
+// units defines the duration units that time.ParseDuration does not support, in terms of units that it does support. A
+// day is 24 hours, and a week is 7 days.
 var units = map[string]struct {
 	factor time.Duration
 	unit   string
@@ -84,8 +84,8 @@ func ParseDate(text string) (time.Time, error) {
 	return time.Time{}, message.Errorf("%q is not a date; use a format like 2030-01-31", truncate(input))
 }
 
-// ParseTime parses a time or a date. The zone defaults to UTC. A date means the end of that day, so "until January 31"
-// includes January 31.
+// ParseTime parses a time or a date. The time zone defaults to UTC. A date means the end of that day, so "until January
+// 31" includes January 31.
 func ParseTime(text string) (time.Time, error) { return parseTimeOrDate(text, 1) }
 
 // ParsePeriodStart parses the start of a period and returns it in RFC 3339 format. A date means the start of that day.

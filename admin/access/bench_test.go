@@ -125,7 +125,7 @@ func BenchmarkAccess(b *testing.B) {
 		run("page of 100 members", settings.Mode, func(b *testing.B) {
 			service := access.New(ledger.Ledger{Proposer: l, Viewer: l, Try: fsm.DryRun}, nil, l.Now)
 			teams := slices.DeleteFunc(slices.Collect(access.IterateTeams(o, "")), func(t access.Team) bool {
-				return settings.Mode == directory.AccessAuto && t.Group == nil // such teams are empty in auto mode
+				return settings.Mode == directory.AccessAuto && t.Group == nil // teams without a group are empty in auto mode
 			})
 			for i := 0; b.Loop(); i++ {
 				call := api.Call{

@@ -16,12 +16,12 @@ import (
 // Difference describes how a change affects the access of an organization's users.
 type Difference struct {
 	People int // total number of users
-	Gain   int // users who gain a team, a role or a higher role
-	Lose   int // users who lose a team or role, or are demoted; a user can be counted in both Gain and Lose
+	Gain   int // number of users who join a team, gain a role or are promoted
+	Lose   int // number of users who lose a team or role, or are demoted; a user can count in both Gain and Lose
 	Owners int // number of owners after the change, including the root user; 0 if an organization is compared with itself
 	Teams  []TeamDifference
 	Roles  []RoleDifference
-	Page   []UserDifference // up to CompareOptions.Size users whose access changes
+	Page   []UserDifference // the users whose access changes, limited to CompareOptions.Size
 	More   bool             // true if there are more affected users after Page
 	Digest string           // two digests are equal if and only if the same users gain and lose the same access
 }
@@ -49,12 +49,12 @@ type UserDifference struct {
 // CompareOptions selects the page of users that Compare returns, and the time at which access is evaluated.
 type CompareOptions struct {
 	Size   int
-	Source directory.Source // users are sorted by Source and Number; these fields identify the last user on the previous page
+	Source directory.Source // Source and Number are the sort key of the last user on the previous page
 	Number directory.Number
 	Now    directory.Time
 }
 
-// isOnEarlierPage reports whether a user sorts at or before the end of the previous page.
+// isOnEarlierPage reports whether a user belongs on an earlier page.
 func (opts *CompareOptions) isOnEarlierPage(user *directory.User) bool {
 	return user.Source < opts.Source || user.Source == opts.Source && user.Number <= opts.Number
 }
@@ -203,8 +203,8 @@ func (c *comparison) compareTeamRole(p *UserDifference, id directory.TeamID, bef
 	fmt.Fprintf(c.digest, "%d %s %s %s\n", p.User.Number, id, before, after)
 }
 
-// compareRoles records the changes to a user's organization roles. A promotion to a higher ranked role does not count
-// as losing access.
+// compareRoles records the changes to a user's organization roles. A promotion to a higher role does not count as
+// losing access.
 func (c *comparison) compareRoles(p *UserDifference) {
 	before, after := p.Before.Role, p.After.Role
 	c.gains = c.gains || after.Rank() > before.Rank()

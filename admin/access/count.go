@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// CountMembers returns the number of users that Members would yield. It avoids reading user records where possible.
-// This matters because a team list needs many counts, and some teams contain every user.
+// CountMembers returns the number of users that Members would yield. It avoids reading user records where possible,
+// because listing teams requires a count for each team and some teams contain every user.
 func CountMembers(o *state.Organization, id directory.TeamID, now directory.Time) int {
 	var numbers []directory.Number
 	for _, group := range teamGroups(o, id) {
@@ -26,9 +26,9 @@ func CountMembers(o *state.Organization, id directory.TeamID, now directory.Time
 	return len(slices.Compact(numbers))
 }
 
-// memberCountCache caches the team sizes of one organization. Every change to an organization produces a new
-// *state.Organization, which resets the cache. An expired grant may still be counted until the ledger deletes the grant
-// and thereby resets the cache.
+// memberCountCache caches the sizes of one organization's teams. Every change to an organization produces a new
+// *state.Organization, which resets the cache. An expired grant may still be counted until the next reset, which
+// happens at the latest when the ledger deletes the grant.
 type memberCountCache struct {
 	mu    sync.Mutex
 	org   weak.Pointer[state.Organization] // org and teams are guarded by mu

@@ -14,8 +14,8 @@ import (
 	"domicile/text"
 )
 
-// Explain returns the reasons why a user does or does not have a role or a team membership. The error is KindInvalid if
-// several teams have the requested name.
+// Explain returns the reasons why a user has or lacks a role or team membership. The error is KindInvalid if several
+// teams have the requested name.
 func (s *Service) Explain(ctx context.Context, call api.Call, in api.ExplanationQuery) (api.AccessExplanation, error) {
 	view, o, err := s.ReadOrganization(ctx, call)
 	if err != nil {

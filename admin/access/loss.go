@@ -77,8 +77,8 @@ func (s *Service) ListLosses(ctx context.Context, call api.Call, in api.Paging) 
 	}, nil
 }
 
-// isLossVisible reports whether the API should show a loss. A loss is shown while it can still be restored, and while any
-// access that was restored from it is still active.
+// isLossVisible reports whether the API should show a loss. A loss is shown as long as it can be restored or some of its
+// restored access is still active.
 func (s *Service) isLossVisible(l *directory.Loss) bool {
 	return l.Restored+l.Regranted > 0 || !l.Expired(s.now())
 }
@@ -181,8 +181,8 @@ func (s *Service) affectedUsers(o *state.Organization, loss *directory.Loss, n d
 	}
 }
 
-// activeRestoredAccess returns an iterator over the access that was restored from a loss and is still active. The results are
-// sorted by user number and start after user number n.
+// activeRestoredAccess returns an iterator over a loss's restored access that is still active. The results are sorted by user
+// number, starting after n.
 func activeRestoredAccess(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[directory.LossFact] {
 	if loss.Regranted == 0 {
 		return o.MembershipsRestoredFrom(loss.Seq, n)
@@ -268,7 +268,7 @@ type currentAccess struct {
 	o        *state.Organization
 	restored map[directory.Number]bool // for each of the user's groups, whether the membership was restored
 	Access   directory.Access
-	grants   []*directory.Grant // grants that restored lost access
+	grants   []*directory.Grant // grants created to restore lost access
 }
 
 func newCurrentAccess(o *state.Organization, user *directory.User) *currentAccess {
@@ -295,8 +295,8 @@ func (a *currentAccess) describeGroup(number directory.Number) api.LostGroup {
 	return group
 }
 
-// describeAccess returns a lost team membership or role, with its current status. Old losses have no recorded steps. In
-// that case, the step argument is nil and only the restored access is known.
+// describeAccess returns a lost team membership or role, with its current status. For old losses that have no recorded
+// steps, the step argument is nil and only the restored access is known.
 func (a *currentAccess) describeAccess(loss *directory.Loss, step *directory.LossStep) (items []api.LostThing) {
 	if step == nil {
 		for _, grant := range a.grants {

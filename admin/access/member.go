@@ -15,8 +15,7 @@ func TeamMembers(o *state.Organization, id directory.TeamID, after directory.Num
 	return mergeUsers(teamMemberSources(o, id, now), after)
 }
 
-// mergeUsers returns an iterator over the users from all sources, sorted by user number. It starts after the given
-// number.
+// mergeUsers merges the given sources into one iterator, sorted by user number. It starts after the given number.
 func mergeUsers(sources []userSource, after directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for {

@@ -14,8 +14,8 @@ import (
 	"domicile/internal/message"
 )
 
-// PreviewSettings reports how new group mappings would change the users' access, without applying them. The error is
-// KindForbidden if the caller's authority does not allow the change.
+// PreviewSettings reports how new group mappings would change users' access. It does not apply the mappings. The error
+// is KindForbidden if the caller is not allowed to make the change.
 func (s *Service) PreviewSettings(ctx context.Context, call api.Call, in api.AccessTrial) (api.AccessPreview, error) {
 	call.Permissions = nil // Let a read-only API key preview changes that would require teams:write.
 	c, err := s.parseMappingChange(ctx, call, &in.AccessFields, in.Convert)
@@ -60,7 +60,7 @@ func (s *Service) applyToCopy(call api.Call, c *mappingChange) (*state.Organizat
 	return ledger.FindOrganization(view, call)
 }
 
-// syncWindow is the period after an identity provider's last change during which a sync is assumed to still be running.
+// syncWindow is how long a sync is assumed to keep running after the identity provider's last change.
 const syncWindow = directory.Time(60 * 1_000_000)
 
 // maxPreviewTeams limits the number of teams in a preview.
@@ -163,7 +163,7 @@ func collectPreviewWarnings(o *state.Organization, next *directory.Rules, d *Dif
 			nested = append(nested, group.DisplayName)
 		}
 	}
-	const maxNamed = 5 // number of groups listed per problem, to keep the warnings readable
+	const maxNamed = 5 // limits the groups listed for each problem, to keep the warnings readable
 	for _, problem := range []struct {
 		groups []string
 		format string

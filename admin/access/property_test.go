@@ -118,8 +118,8 @@ func groupCreatesTeam(s *directory.AccessSettings, group *directory.Group) bool 
 	return passes && s.Mode == directory.AccessAuto && !s.Waiting
 }
 
-// expectedTeamNames returns the names, by ID, of all teams that would exist with the given settings. It includes both
-// stored and group-derived teams.
+// expectedTeamNames returns a map from ID to name for all teams that would exist with the given settings. It includes
+// both stored and group-derived teams.
 func expectedTeamNames(o *state.Organization, s *directory.AccessSettings) map[directory.TeamID]string {
 	teams := make(map[directory.TeamID]string)
 	for stored := range o.StoredTeamsStartingAt("") {

@@ -12,7 +12,7 @@ import (
 // differs from the default.
 var scenarios = []struct {
 	rule  string
-	steps string // one sentence per line, in the grammar of story_test.go
+	steps string // one sentence per line; see story_test.go for the grammar
 	want  string
 }{
 	{"every group creates a team with the same name", `

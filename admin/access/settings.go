@@ -74,8 +74,8 @@ func (s *Service) PutSettings(ctx context.Context, call api.Call, in api.AccessC
 	return out, cmp.Or(err, staleErr)
 }
 
-// checkDefaultRoleConfirmed returns an error if a change raises the default role for all users and the caller has not
-// confirmed it. To confirm, the caller passes the name of the new role.
+// checkDefaultRoleConfirmed returns an error if a change raises the default role without the caller's confirmation. The
+// default role applies to all users. To confirm, the caller passes the name of the new role.
 func checkDefaultRoleConfirmed(current, next *directory.AccessSettings, confirm string) error {
 	role := next.ActiveRules().DefaultRole
 	if role.Rank() <= max(current.ActiveRules().DefaultRole.Rank(), directory.RoleMember.Rank()) || confirm == string(role) {
@@ -152,7 +152,7 @@ func (n *nameResolver) recordError(field, format string, args ...any) {
 // recordLookupError records an error for a name that has no match or several matches. The last two parameters are the format
 // strings for these two cases.
 func (n *nameResolver) recordLookupError(field, name string, found int, missing, ambiguous string) {
-	const maxNameLength = 128 // bytes of the name to include in the error
+	const maxNameLength = 128 // longer names are truncated in the error message
 	if found == 0 {
 		n.recordError(field, missing, directory.Truncate(name, maxNameLength))
 	} else {

@@ -23,7 +23,7 @@ type scenarioRunner struct {
 	*testing.T
 	*fsmtest.Ledger
 	idCount int                         // number of IDs generated so far
-	teams   map[string]directory.TeamID // team IDs by name; the first team to use a name wins
+	teams   map[string]directory.TeamID // maps names to team IDs; the first team to use a name wins
 }
 
 // newScenarioRunner creates an organization with the SCIM users Ada, Bob and Cleo, the invited user Dan, and the root user Rita.
@@ -59,7 +59,8 @@ func newUserFields(name string, active bool) command.UserFields {
 	return command.UserFields{Active: active, UserName: name, UserNameKey: directory.Fold(name), Attributes: "{}"}
 }
 
-// sentences lists the steps that a scenario can contain. The capture groups of each pattern are passed to its function.
+// sentences lists the steps that a scenario can contain. Each step has a pattern and a function, which receives the
+// pattern's capture groups.
 var sentences = []struct {
 	pattern string
 	do      func(s *scenarioRunner, args ...string)
@@ -333,7 +334,7 @@ func (s *scenarioRunner) putGrant(grant command.Grant) {
 	s.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{grant}})
 }
 
-// updateSettings applies change to the current access settings and stores the result.
+// updateSettings calls the change function on the current access settings and stores the result.
 func (s *scenarioRunner) updateSettings(change func(*directory.AccessSettings)) {
 	next := *s.organization().Rules().Settings()
 	version := next.Version

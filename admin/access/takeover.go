@@ -41,8 +41,8 @@ func (n *groupNames) lookup(origin directory.ResourceID) mappedGroup {
 	return mappedGroup{group.DisplayName, n.groupState(group, false)}
 }
 
-// groupState reports whether a group was deleted. For a deleted group, the result includes the ID of its successor if
-// exactly one provisioned group now has the same name.
+// groupState reports whether a group was deleted. If it was, and exactly one provisioned group now has the same name, the
+// result includes the ID of that successor.
 func (n *groupNames) groupState(group *directory.Group, exists bool) api.GroupState {
 	if exists {
 		return api.GroupState{}
@@ -86,9 +86,9 @@ func (s *Service) ReplaceDeletedGroups(ctx context.Context, call api.Call, in ap
 	return out, err
 }
 
-// replaceDeletedGroups returns a copy of the settings with the requested deleted groups replaced by their successors. A
-// successor is the group that now has the same name. If no groups are requested, all deleted groups that have a
-// successor are replaced.
+// replaceDeletedGroups returns a copy of the settings in which each requested group is replaced by its successor. A
+// deleted group's successor is the group that now has the same name. If the request names no groups, every deleted
+// group that has a successor is replaced.
 func replaceDeletedGroups(
 	o *state.Organization, current *directory.AccessSettings, requested []string,
 ) (*directory.AccessSettings, error) {

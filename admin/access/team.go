@@ -86,8 +86,8 @@ func IterateTeams(o *state.Organization, key string) iter.Seq[Team] {
 	}
 }
 
-// mergeTeams returns an iterator over both group-derived and stored teams, sorted by case-folded name and starting at
-// key.
+// mergeTeams returns an iterator over both group-derived and stored teams, sorted by case-folded name. It starts at the
+// given key.
 func mergeTeams(o *state.Organization, key string) iter.Seq[Team] {
 	return func(yield func(Team) bool) {
 		next, stop := iter.Pull(storedOnlyTeams(o, key))

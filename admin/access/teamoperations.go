@@ -194,9 +194,9 @@ func (s *Service) ListMembers(ctx context.Context, call api.Call, in api.Paging)
 	})}, nil
 }
 
-// PutMember adds a user to a team or changes the member's role. Team administrators cannot list users to look up their
-// IDs, so the request may give an email address instead. The error is KindConflict if the request sets a role override
-// for a user who is not in the team.
+// PutMember adds a user to a team or changes a member's role. The request may identify the user by email address,
+// because team administrators cannot list users to find their IDs. The error is KindConflict if the request sets a role
+// override for a user who is not in the team.
 func (s *Service) PutMember(ctx context.Context, call api.Call, in api.Given) (api.UserAccess, error) {
 	o, _, err := s.findManagedTeam(ctx, call)
 	if err != nil {

@@ -29,7 +29,7 @@ func (s *Service) GetUserAccess(ctx context.Context, call api.Call, _ api.None) 
 	return out, nil
 }
 
-// groupsExcludedByFilter returns the user's groups that would create a team if the filter did not exclude them.
+// groupsExcludedByFilter returns the user's groups that would be teams if the group filter did not exclude them.
 func groupsExcludedByFilter(o *state.Organization, user *directory.User) (groups []api.GroupWithoutTeam) {
 	rules, settings := o.Rules(), o.Rules().Settings()
 	if settings.Mode != directory.AccessAuto || settings.Waiting || !user.Active || !rules.GroupsApplyTo(user) {
@@ -133,7 +133,7 @@ func (s *Service) RemoveRole(ctx context.Context, call api.Call, _ api.None) (ap
 }
 
 // CheckNotLastOwner returns an error if the departing user is the organization's last owner and the organization has no
-// root address. The operator is exempt, because the operator can appoint another owner.
+// root email address. The operator is exempt, because the operator can appoint another owner.
 //
 // The check is also skipped for callers who may not change owners. The ledger rejects their requests anyway.
 func (s *Service) CheckNotLastOwner(o *state.Organization, call api.Call, leaving directory.ResourceID) error {

@@ -54,7 +54,8 @@ func (c *FakeCluster) SetDivergence(name string, divergence directory.Divergence
 	c.members[slices.IndexFunc(c.members, func(m directory.Member) bool { return m.Node == name })].Divergence = divergence
 }
 
-// KeepDataOf implements admin.Operator. It clears the divergence of the given node and excludes all other diverged nodes.
+// KeepDataOf implements admin.Operator. It marks the given node as no longer diverged, and all other diverged nodes as
+// excluded.
 func (c *FakeCluster) KeepDataOf(_ context.Context, id, _ string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -130,5 +131,5 @@ func (c *FakeCluster) Describe(context.Context, directory.Member, int) ([]byte, 
 	return []byte("{}"), nil
 }
 
-// Sign implements admin.Operator. The fake cluster has no certificate, so it returns text unchanged.
+// Sign implements admin.Operator. The fake cluster has no certificate, so Sign returns its input unchanged.
 func (c *FakeCluster) Sign(text []byte) ([]byte, error) { return text, nil }

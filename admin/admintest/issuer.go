@@ -18,7 +18,7 @@ type Issuer struct {
 	requests int            // guarded by mu
 }
 
-// NewIssuer starts an issuer on loopback and stops it when the test ends.
+// NewIssuer starts an issuer on the loopback interface and stops it when the test ends.
 func NewIssuer(t testing.TB) *Issuer {
 	i := new(Issuer)
 	server := httptest.NewServer(http.HandlerFunc(i.serve))

@@ -9,7 +9,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// Identity is the region and cluster of the ledger.
+// Identity identifies the test ledger's region and cluster.
 var Identity = seal.Identity{Region: "us", Cluster: "cluster-1", Node: "us-1"}
 
 // NewLedger returns an empty ledger at the newest level.

@@ -92,8 +92,7 @@ func (h *Harness) PutSettings(t *testing.T, s api.Settings) {
 	Run(t, h, api.Do.PutSettings, AsOperator(), SettingsPatch(s))
 }
 
-// SignIn opens a session for a user who signs in through the given connection with the given subject. It returns the
-// session ID.
+// SignIn signs a user in with the given connection and subject, and returns the session ID.
 func (h *Harness) SignIn(t *testing.T, c *directory.Connection, user, subject string) string {
 	t.Helper()
 	id := seal.NewID()
@@ -125,7 +124,7 @@ func (h *Harness) StoredConnection(t *testing.T, org, id string) *directory.Conn
 	return c
 }
 
-// ClaimDomain claims a domain as the owner of the organization.
+// ClaimDomain claims a domain on behalf of the organization's owner.
 func (h *Harness) ClaimDomain(t *testing.T, org, name string) api.Domain {
 	t.Helper()
 	return Run(t, h, api.Do.ClaimDomain, AsOwner(org), api.NewDomain{Name: name})
@@ -151,7 +150,7 @@ func (h *Harness) RunSteps(t *testing.T, r api.ConnectionRequest, names ...strin
 	return r
 }
 
-// Steps maps the step names of a connection request to the operations that run them.
+// Steps maps the name of each connection request step to the operation that runs it.
 var Steps = map[string]StepFunc{
 	"submit": newStepFunc(api.Do.SubmitConnectionRequest), "withdraw": newStepFunc(api.Do.WithdrawConnectionRequest),
 	"return": newStepFunc(api.Do.ReturnConnectionRequest),
@@ -210,7 +209,7 @@ func WantRejected[In, Out any](
 	return err.Error()
 }
 
-// ForEachPage calls fetch for each page of a list until there is no next page token.
+// ForEachPage calls the fetch function for each page of a list, until no next-page token is returned.
 func ForEachPage(size int, fetch func(api.Paging) api.NextPage) {
 	for p := (api.Paging{PageSize: size}); ; {
 		if p.PageToken = fetch(p).NextPageToken; p.PageToken == "" {

@@ -6,19 +6,21 @@ import (
 	"sync/atomic"
 )
 
-// BootstrapGuard prevents empty nodes from bootstrapping a new ledger while the backup location contains backups of
-// their cluster.
+// BootstrapGuard prevents empty nodes from bootstrapping a new ledger if the backup location already contains backups
+// of the same cluster.
 type BootstrapGuard struct {
 	Store  *Store
 	Logger *slog.Logger
 
-	lastResult error // result of the most recent check that was able to list the location
+	lastResult error // result of the last check that could list the backups
 	warned     bool
 }
 
-// Check returns nil if the region may bootstrap, and an *EarlierRegionError otherwise. If the location cannot be read,
-// Check returns its previous result. A region can therefore start while its backup location is down, but a node that
-// has already seen backups stays blocked. Check is not safe for concurrent use.
+// Check returns nil if the region may bootstrap, and an *EarlierRegionError otherwise. It is not safe for concurrent
+// use.
+//
+// If the backup location cannot be read, Check returns its previous result. This lets a region start while the location
+// is down, unless the node has already seen backups there.
 func (g *BootstrapGuard) Check(ctx context.Context) error {
 	// Assume that a backup belongs to this cluster until its header shows otherwise. That way, the backup still blocks
 	// bootstrapping if reading the header hangs.

@@ -104,8 +104,8 @@ func (b *Bucket) Create(ctx context.Context, name string) (File, error) {
 	u := &upload{PipeWriter: w, done: make(chan error, 1)}
 	options := minio.PutObjectOptions{
 		PartSize: partSize, ContentType: "application/octet-stream",
-		// Object Lock requires a checksum for each part. Google Cloud Storage is excluded, because it receives each
-		// upload as a single stream and the checksum is not known in advance.
+		// Object Lock requires a checksum for each part. Omit the checksum for Google Cloud Storage, which receives
+		// each upload as a single stream, so the checksum is not known in advance.
 		SendContentMd5: !s3utils.IsGoogleEndpoint(*b.writer.EndpointURL()),
 	}
 	go func() {

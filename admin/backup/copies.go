@@ -19,7 +19,7 @@ const copyExtension = ".deleted"
 // IsCopy reports whether a file name or path refers to a copy of a deleted organization.
 func IsCopy(name string) bool { return strings.HasSuffix(name, copyExtension) }
 
-// ParseCopyName parses the file name of a deleted organization's copy, and reports whether the name is valid for this
+// ParseCopyName parses the file name of a copy of a deleted organization. It reports whether the name is valid for this
 // region.
 func (s *Store) ParseCopyName(name string) (Backup, bool) {
 	rest, hasPrefix := strings.CutPrefix(name, s.Identity.Region+"-")

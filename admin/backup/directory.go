@@ -57,8 +57,8 @@ func (d Directory) isOnDataVolume() bool {
 	if other, known := deviceIDOfPath(data); !ok || !known || other != device {
 		return false
 	}
-	// On the root file system, report only paths inside the data directory. Other paths on that file system are either
-	// rejected by checkMounted or intended for development.
+	// If the directory is on the root file system, return true only if it is inside the data directory. Any other path
+	// on that file system is either rejected by checkMounted or used only for development.
 	root, _ := deviceIDOfPath("/")
 	return device != root || strings.HasPrefix(filepath.Clean(d.Path)+"/", filepath.Clean(d.DataDir)+"/")
 }

@@ -25,8 +25,8 @@ type Header struct {
 type Lineage struct {
 	Founded  time.Time // see state.View.Founded; zero for a ledger that was upgraded from level 8 or below
 	Restored bool      // an operator restored the ledger and confirmed that the restore is not a test
-	Since    time.Time // when the ledger was bootstrapped, or when the oldest known node joined; no backup of this ledger is older
-	Seq      uint64    // current seq, from a confirmed view; a backup of this ledger has a higher seq only if the ledger was restored
+	Since    time.Time // when the ledger was bootstrapped or the oldest known node joined; none of this ledger's backups predates this time
+	Seq      uint64    // current seq from a confirmed view; this ledger's backups have a higher seq only if the ledger was restored
 }
 
 // ReadLineage returns the lineage of the ledger, based on a confirmed view.
@@ -93,16 +93,16 @@ func (s *Store) belongsToLedger(header Header, lineage Lineage) bool {
 	return s.belongsToCluster(header) && header.Founded.Equal(lineage.Founded) && !lineage.isBehind(header)
 }
 
-// isBehind reports whether the ledger has fewer changes than the backup. It applies only to ledgers that have no
-// bootstrap time and were not restored. This is the only way to detect that an earlier release bootstrapped a new,
-// empty ledger.
+// isBehind reports whether the ledger has fewer changes than the backup. This comparison is the only way to detect that
+// an earlier release bootstrapped a new, empty ledger. isBehind always returns false if the ledger has a bootstrap time
+// or was restored.
 func (l Lineage) isBehind(backup Header) bool {
 	return l.Founded.IsZero() && !l.Restored && backup.Seq > l.Seq
 }
 
 // checkCanWrite checks that the ledger may write to the location. It returns an *EarlierRegionError if the location has
-// backups of another ledger and no backups of this ledger. The other ledger's backups are ignored if they have keep
-// files.
+// backups of another ledger but none of this ledger. The other ledger's backups are ignored if they are protected by
+// keep files.
 func (s *Store) checkCanWrite(ctx context.Context) (listing, Lineage, error) {
 	if err := claimLocation(ctx, s.Location, s.Identity); err != nil {
 		return listing{}, Lineage{}, err
@@ -115,7 +115,8 @@ func (s *Store) checkCanWrite(ctx context.Context) (listing, Lineage, error) {
 	if err != nil || lineage.Restored || len(list.backupsWithoutKeepFile()) == 0 {
 		return list, lineage, err
 	}
-	// An upgraded ledger is blocked only if it is known to have replaced an earlier ledger.
+	// A ledger that was upgraded from an earlier release is blocked only if it is known to have replaced another
+	// ledger.
 	upgraded := lineage.Founded.IsZero()
 	var earlierErr, readErr error
 	for _, b := range list.backups {

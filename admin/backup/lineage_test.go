@@ -119,8 +119,8 @@ func TestScheduler_emptyReplacementRegionWritesNothing(t *testing.T) {
 	empty.wantBlocked(t, "")
 }
 
-// The check may pass for an empty directory, such as an unused mount point. The check must be repeated when the real
-// location becomes available.
+// The location check may pass for an empty directory, such as an unused mount point, so it must be repeated when the
+// real location becomes available.
 func TestScheduler_rechecksWhenLocationChanges(t *testing.T) {
 	lost, backups := newRegionWithBackups(t)
 	empty := lost.newEmptyReplacementRegion()
@@ -188,8 +188,8 @@ func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
 	}
 }
 
-// After start-over, the bootstrap guard has no effect until there is a new backup. That backup must therefore be taken
-// immediately, and must not reuse a name that already has a keep file.
+// After start-over, the bootstrap guard has no effect until there is a new backup. The new backup must therefore be
+// taken immediately, and must not reuse a name that already has a keep file.
 func TestStartOver_nextBackupIsTakenImmediately(t *testing.T) {
 	f, _ := newRegionWithBackups(t)
 	f.startOver(t)
@@ -347,7 +347,7 @@ func TestBootstrapGuard_blocksWhileBackupsExist(t *testing.T) {
 	if err := guard.Check(t.Context()); err != nil || !strings.Contains(f.log.String(), "injected fault") {
 		t.Errorf("an unreadable location: %v; log: %s", err, &f.log)
 	}
-	// Listing the backups is enough to block bootstrapping, and the guard keeps blocking during a later outage.
+	// The guard blocks bootstrapping even if it can only list the backups, and keeps blocking during a later outage.
 	for _, location := range []Location{
 		newFailingLocation(lost.Location, "open"), lost.Location, newFailingLocation(lost.Location, "list"),
 	} {

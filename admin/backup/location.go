@@ -39,7 +39,7 @@ type locationOwner struct {
 	Cluster string `json:"cluster"`
 }
 
-// maxOwnerFileSize is the maximum number of bytes that are read from the owner file.
+// maxOwnerFileSize limits how many bytes are read from the owner file.
 const maxOwnerFileSize = 4 << 10
 
 // claimLocation checks that the location belongs to this region and cluster. If the location has no owner file yet, it

@@ -76,7 +76,7 @@ func (s *Store) IsVersioned() bool {
 	return ok && b.versioned.Load()
 }
 
-// Warnings to show when IsOnDataVolume or IsVersioned returns true.
+// These warnings are shown when IsOnDataVolume or IsVersioned returns true.
 const (
 	DataVolumeWarning = "backup.to is on the same volume as data_dir, so the backups would be lost with this node's data; use a bucket or a file system that all nodes mount"
 	VersionsWarning   = "the bucket is versioned, so deleted backups remain as old versions and still contain the data of erased people; add a lifecycle rule that expires noncurrent versions"

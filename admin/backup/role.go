@@ -37,7 +37,7 @@ type Role struct {
 }
 
 // roleSources describes each source of credentials. The minio-go library picks a source based on environment variables,
-// so the variables of higher-priority sources must be unset. Otherwise, minio-go would send one source's token to
+// so the variables for higher-priority sources must not be set. Otherwise, minio-go would send one source's token to
 // another source's endpoint.
 var roleSources = map[string]struct {
 	unset []string

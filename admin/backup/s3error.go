@@ -52,7 +52,8 @@ func translateS3Error(err error) error {
 }
 
 // describeRequestError returns the error message for a failed request, without the URL. The message includes details
-// that the egress package normally hides from tenants. The operator configured this address and needs those details.
+// that the egress package normally hides from tenants, because the operator configured this endpoint and needs them for
+// troubleshooting.
 func describeRequestError(err error) string {
 	if e, ok := errors.AsType[*egress.Error](err); ok {
 		return fmt.Sprintf("%v (%v)", e.Reason, e.Cause)

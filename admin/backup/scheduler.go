@@ -16,7 +16,7 @@ type Scheduler struct {
 	Config
 	lastVerified atomic.Int64 // Unix time of the newest backup that this node has verified, or 0
 	running      atomic.Bool
-	blocked      atomic.Value // BlockReason of the last run
+	blocked      atomic.Value // holds the BlockReason from the last run
 	warnVersions sync.Once    // ensures that VersionsWarning is logged only once
 }
 
@@ -62,7 +62,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 		defer s.running.Store(false)
 		return s.run(ctx)
 	})
-	if errors.Is(err, errStuck) { // The call may have been skipped because earlier calls are still hanging.
+	if errors.Is(err, errStuck) { // If earlier calls are still hanging, the function above may never have started.
 		s.running.Store(false)
 	}
 	return err

@@ -196,7 +196,7 @@ func TestScheduler_rejectsLocationOfOtherRegionOrCluster(t *testing.T) {
 	}
 }
 
-// A file system that is not mounted leaves an empty mount point on the node's own disk.
+// If a file system is not mounted, its mount point is an empty directory on the node's own disk.
 func TestDirectory_rejectsUnmountedPath(t *testing.T) {
 	f := newFixture(Directory{Path: "/etc"})
 	if err := f.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "own disk") || f.taken != 0 {
@@ -213,7 +213,7 @@ type hangingLocation struct{ Location }
 
 func (hangingLocation) Open(context.Context, string) (io.ReadCloser, error) { select {} }
 
-// A location that hangs must not block the leader's other jobs or the shutdown of the process.
+// An unresponsive backup location must not block the leader's other jobs or prevent the process from shutting down.
 func TestScheduler_doesNotWaitForHangingLocation(t *testing.T) {
 	f := newFixture(hangingLocation{Directory{Path: t.TempDir(), AllowLocalDisk: true}})
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)

@@ -17,8 +17,8 @@ import (
 // Latest tells Store.Select to choose the newest backup.
 const Latest = "latest"
 
-// FindIndex returns the index of the requested backup, or -1 if there is none. The wanted argument is either a file name or
-// a time. A time selects the last backup taken at or before that time. The backups must be sorted newest first.
+// FindIndex returns the index of the requested backup, or -1 if there is none. A backup is requested by file name or by
+// time. A time selects the last backup taken at or before that time. The backups must be sorted newest first.
 func FindIndex(backups []Backup, wanted string) int {
 	before, parseErr := text.ParseTime(wanted)
 	if strings.Count(wanted, ":") == 1 { // Backup lists omit seconds, so a time without seconds matches the whole minute.
@@ -69,9 +69,9 @@ func (s *Store) readEntries(ctx context.Context, list listing, backups []Backup)
 // Discontinuity reports that the selected backup and an older backup belong to different ledgers.
 type Discontinuity struct {
 	Selected, Older Entry
-	// Serious means that the selected backup is probably from a region that was bootstrapped by accident. It is set if
-	// the older backup has more changes than the selected one. It is not set if an operator has since run start-over,
-	// or selected the backup by name.
+	// Serious indicates that the selected backup probably comes from a region that was bootstrapped by accident. It is
+	// true if the older backup has more changes than the selected one, unless an operator has since run start-over or
+	// selected the backup by name.
 	Serious bool
 }
 
@@ -80,8 +80,8 @@ func (d *Discontinuity) String() string {
 		d.Selected.Name, d.Selected.Header.Seq, d.Older.Name, d.Older.Header.Seq)
 }
 
-// Select finds a backup. The wanted argument is a file name, a time, or Latest. A time selects the last backup taken at
-// or before that time. The Discontinuity is non-nil if an older backup belongs to a different ledger.
+// Select finds a backup by file name or by time, or the newest backup if Latest is given. A time selects the last
+// backup taken at or before that time. The Discontinuity is non-nil if an older backup belongs to a different ledger.
 func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinuity, error) {
 	list, err := s.listFilesWithTimeout(ctx)
 	if err != nil {
@@ -112,8 +112,8 @@ func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinui
 		return Backup{}, nil, err
 	}
 	for j, e := range entries {
-		// Ignore older backups that are damaged, archived or just deleted, because they cannot be restored. Any other
-		// read error is fatal, because the unreadable backup might be a better choice.
+		// Ignore older backups that are damaged, archived or already deleted, because they cannot be restored. Any
+		// other read error is fatal, because the unreadable backup might be a better choice.
 		if e.Err != nil &&
 			(j == 0 || !isDamaged(e.Err) && !errors.Is(e.Err, fs.ErrNotExist) && !errors.Is(e.Err, errArchived)) {
 			return Backup{}, nil, fmt.Errorf("%w; select a backup by its file name", e.Err)
@@ -131,8 +131,8 @@ func (s *Store) findDiscontinuity(selected Entry, older []Entry) *Discontinuity 
 		if e.Err != nil || !s.belongsToCluster(e.Header) {
 			continue
 		}
-		// If the backups have no bootstrap time, a different ledger can be detected only by a seq that decreases from
-		// one backup to the next.
+		// If the backups have no bootstrap time, the only sign of a different ledger is that the seq decreases from one
+		// backup to the next.
 		other := !e.Header.Founded.Equal(selected.Header.Founded) ||
 			e.Header.Founded.IsZero() && e.Header.Seq > newer.Header.Seq
 		switch newer = e; {

@@ -89,7 +89,7 @@ func FuzzIndex(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, wanted string) {
-		// A time that selects the newer backup must select the older backup once the newer one is removed.
+		// If a time selects the newer backup and that backup is removed, the same time must select the older backup.
 		if FindIndex(backups, wanted) == 0 && wanted != backups[0].Name && FindIndex(backups[1:], wanted) != 0 {
 			t.Errorf("%q selects only the newer backup", wanted)
 		}

@@ -8,9 +8,9 @@ import (
 
 const keepFileContent = "Domicile never deletes the backup with this name. That backup does not prevent an empty region from bootstrapping.\n"
 
-// StartOver writes a keep file for each backup that has none, and returns those backups. Before writing, it passes the
-// backups to the confirm callback. If that callback returns an error, nothing is changed. The progress callback
-// receives the number of files written so far.
+// StartOver protects every unprotected backup with a keep file and returns those backups. It first passes them to the
+// confirm callback, and changes nothing if the callback returns an error. The progress callback receives the number of
+// files written so far.
 func (s *Store) StartOver(ctx context.Context, confirm func([]Backup) error, progress func(done int)) ([]Backup, error) {
 	var list listing
 	err := s.withTimeout(ctx, QuickTimeout, func(ctx context.Context) (err error) {

@@ -25,7 +25,8 @@ type Store struct {
 	ReadKeyIDs func(io.Reader) ([]string, error)
 	// ReadHeader reads the first line of a backup. If the file is not a backup, the error wraps seal.ErrNotAuthentic.
 	ReadHeader func(io.Reader) (Header, error)
-	// Lineage returns the lineage of the running ledger. If it is nil, Add does not look for backups of other ledgers.
+	// Lineage returns the lineage of the running ledger. If this field is nil, Add does not look for backups of other
+	// ledgers.
 	Lineage func(context.Context) (Lineage, error)
 
 	calls  atomic.Int32 // number of running calls; see withTimeout
@@ -79,7 +80,7 @@ func (s *Store) KeyIDs(ctx context.Context, name string) ([]string, error) {
 	return s.ReadKeyIDs(file)
 }
 
-// TakeFunc writes a backup to w and closes it. The backup is valid only if Close succeeds.
+// TakeFunc writes a backup to w and then closes w. The backup is valid only if Close succeeds.
 type TakeFunc func(ctx context.Context, w io.WriteCloser) error
 
 // ErrBusy is returned by Add if another call to Add is in progress.
@@ -123,7 +124,8 @@ func (s *Store) add(ctx context.Context, now time.Time, ahead time.Duration, tak
 	}
 	now = now.UTC().Truncate(time.Second)
 	for hasBackupAt(list.backups, now) || list.hasKeepFile(Backup{Name: backupFileName(s.Identity.Region, now)}) {
-		// The name is already in use. Wait, so that repeated requests do not create backups with future timestamps.
+		// A backup with this name already exists. Wait, so that repeated requests do not create backups with future
+		// timestamps.
 		if ahead -= time.Second; ahead < 0 {
 			if err := pause.For(ctx, time.Second); err != nil {
 				return Backup{}, err
@@ -167,8 +169,8 @@ func (f verifyingFile) Close() error {
 	if err := f.File.Close(); err != nil {
 		return err
 	}
-	// Verify twice before deleting. The first read can fail because another node replaced the file with its own backup
-	// of the same name. That backup must not be deleted.
+	// Verify a second time before deleting the file. The first read can fail if another node has just replaced the file
+	// with its own backup of the same name, which must not be deleted.
 	if err := f.verify(); err != nil && f.verify() != nil {
 		return errors.Join(err, f.remove())
 	}

@@ -9,15 +9,15 @@ import (
 	"domicile/internal/ui"
 )
 
-// Finder looks up brands in this node's view. It falls back to the region's brand, so that a failed lookup never breaks
-// a page or an email.
+// Finder looks up brands in this node's view. If a lookup fails, Finder falls back to the region's brand, so that pages
+// and emails can still be rendered.
 type Finder struct {
 	Viewer state.Viewer
 	Region func() *ui.Brand // returns the region's current brand
 }
 
-// FindBrandOwner looks up an organization and returns it if it has a brand. The name can be an organization ID, a slug, a
-// connection ID or a domain.
+// FindBrandOwner returns the named organization if it has a brand. The name can be an organization ID, a slug, a connection ID
+// or a domain.
 func (f Finder) FindBrandOwner(ctx context.Context, name string) (*directory.Organization, bool) {
 	if o := f.findBrandedOrganization(ctx, state.Local(), name); o != nil {
 		return o.Record(), true
@@ -31,8 +31,8 @@ func (f Finder) Find(ctx context.Context, name string) *ui.Brand {
 	return f.brandFor(f.findBrandedOrganization(ctx, state.Local(), name))
 }
 
-// FindAsset returns one of an organization's brand files. The page that links to the file may have come from a node with
-// newer data. If the file is not in the local view, Asset therefore tries a confirmed view.
+// FindAsset returns one of an organization's brand files. If the file is not in the local view, Asset tries a confirmed
+// view, because the page that links to the file may have come from a node with newer data.
 func (f Finder) FindAsset(ctx context.Context, id, file string) (ui.Asset, bool) {
 	if asset, ok := f.Find(ctx, id).Asset(file); ok {
 		return asset, true

@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// diffRequest lists the changes that activating a request would make. Activation never removes an organization's
-// domains, so only added domains are listed. A domain is added once it is verified.
+// diffRequest lists the changes that activating a request would make. For the organization's domains, it lists only
+// additions, because activation never removes a domain. A domain is added as soon as it is verified.
 func diffRequest(request *directory.ConnectionRequest, active *directory.Connection, org *directory.Organization) []api.Change {
 	next := request.ToConnection()
 	next.Enabled = true
@@ -81,7 +81,7 @@ func organizationFields(domains, breakGlass []string, phone directory.PhonePolic
 	}
 }
 
-// nilIfZero returns value, or nil if it is the zero value.
+// nilIfZero returns its argument, or nil if the argument is the zero value.
 func nilIfZero[T comparable](value T) any {
 	if value == *new(T) {
 		return nil

@@ -20,14 +20,14 @@ import (
 )
 
 const (
-	maxConnections = 20   // per organization; checked before the command is proposed
-	maxIssuer      = 512  // bytes
-	maxSecret      = 2048 // bytes
+	maxConnections = 20   // limit per organization, checked before the command is proposed
+	maxIssuer      = 512  // in bytes
+	maxSecret      = 2048 // in bytes
 )
 
 // registration is Domicile's client registration at an identity provider, as entered by a user.
 type registration struct {
-	Issuer        string // issuer URL, with or without a trailing slash, or the URL of the discovery document
+	Issuer        string // either the issuer URL (trailing slash optional) or the discovery document's URL
 	ClientID      string
 	ClientSecret  seal.Secret // if zero, the existing secret is kept
 	SecretExpires *time.Time  // if nil, an existing secret or certificate keeps its expiry, and a new one never expires
@@ -152,7 +152,7 @@ func (s *Service) toAPIConnection(o *state.Organization, c *directory.Connection
 // Put returns KindForbidden if the connection is enabled and the plan does not include sign-in. It returns KindConflict
 // in these cases:
 //   - Another connection in the region uses the same client.
-//   - Another enabled connection in the organization has one of the domains.
+//   - One of the domains belongs to another enabled connection in the organization.
 //   - trust_shared_callback is required but not set.
 func (s *Service) PutConnection(ctx context.Context, call api.Call, in api.NewConnection) (api.Connection, error) {
 	r := fromAPIRegistration(&in.Registration, in.ClientSecret)
@@ -278,8 +278,8 @@ func (s *Service) applyRegistration(next *directory.Connection, in *registration
 // secret and the issuer and client ID are unchanged, the old connection's secret is reused. The old connection may have
 // been built from a connection request. A missing secret is not an error.
 //
-// A certificate that is uploaded to the identity provider also has an expiry. Keys that the identity provider fetches
-// have none.
+// If the client uses a certificate that was uploaded to the identity provider, the expiry is the certificate's. If the
+// identity provider fetches the client's keys instead, there is no expiry.
 func (s *Service) resolveSecret(
 	in *registration, old *directory.Connection,
 ) (secret seal.Sealed, expires directory.Time, err error) {
@@ -413,9 +413,9 @@ func (s *Service) dropPreviousSecret(ctx context.Context, call api.Call, _ api.N
 	return api.None{}, err
 }
 
-// pinAlgorithm sets the signing algorithm that a connection accepts. The caller can choose the new algorithm that the
-// identity provider offered. Choosing the current algorithm dismisses that offer. An empty value pins whichever
-// algorithm the next sign-in uses. Any other value results in a KindConflict error.
+// pinAlgorithm sets the signing algorithm that a connection accepts. If the identity provider has offered a new
+// algorithm, the caller can choose it, or dismiss the offer by choosing the current algorithm. An empty value pins
+// whichever algorithm the next sign-in uses. For any other value, the error is KindConflict.
 func (s *Service) pinAlgorithm(ctx context.Context, call api.Call, in api.AlgorithmChoice) (api.Connection, error) {
 	if _, err := s.Propose(ctx, call, &command.PinAlgorithm{
 		Connection: directory.ConnectionID(call.ID), Algorithm: in.Algorithm,
@@ -431,8 +431,8 @@ func (s *Service) secretSealScope(org directory.OrganizationID, id directory.Con
 	return id.SecretRow().SealContext(s.deps.Identity.Region, s.deps.Identity.Cluster, org)
 }
 
-// getConnection returns a connection of an organization. During a secret rotation, it also checks whether the identity
-// provider accepts the newest secret.
+// getConnection returns one of an organization's connections. During a secret rotation, it also checks whether the
+// identity provider accepts the newest secret.
 func (s *Service) getConnection(ctx context.Context, call api.Call, _ api.None) (api.Connection, error) {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
@@ -490,8 +490,8 @@ func connectionName(o *state.Organization, c *directory.Connection) string {
 	return directory.ConnectionNames(all)[c.ID]
 }
 
-// checkNameAndDomainsUnused returns an error if another connection of the organization has the same name or one of the same
-// domains.
+// checkNameAndDomainsUnused returns an error if a connection shares its name or a domain with another connection in the
+// organization.
 func checkNameAndDomainsUnused(o *state.Organization, next *directory.Connection) error {
 	return directory.JoinErrors(checkNameUnused(o, next), checkDomainsUnused(o, next))
 }
@@ -506,7 +506,7 @@ func checkNameUnused(o *state.Organization, next *directory.Connection) error {
 	return nil
 }
 
-// checkDomainsUnused returns an error for each domain that belongs to another connection. The error names that
+// checkDomainsUnused rejects domains that belong to other connections. The error lists each such domain and its
 // connection.
 func checkDomainsUnused(o *state.Organization, next *directory.Connection) error {
 	var errs []error

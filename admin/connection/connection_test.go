@@ -168,7 +168,7 @@ func TestPutConnection_rejectsInvalidInput(t *testing.T) {
 func TestPutConnection_validatesDiscoveryDocument(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	// forbiddenURL returns the issuer's URL with its host replaced by a local address that nodes are not allowed to
+	// forbiddenURL returns the issuer's URL with its host replaced by a local IP address that nodes are not allowed to
 	// call.
 	forbiddenURL := func(i *admintest.Issuer) string { return strings.Replace(i.URL, "127.0.0.1", "0.0.0.0", 1) }
 	for name, test := range map[string]struct {

@@ -22,7 +22,7 @@ const (
 )
 
 // discoveryDocument holds the discovery document fields (OpenID Connect Discovery 1.0 §3) that are shown during connection
-// setup. The list fields also accept a single string, because some identity providers send one.
+// setup. The list fields also accept a single string, because some identity providers send a string instead of a list.
 type discoveryDocument struct {
 	api.Metadata
 	SigningAlgorithms directory.StringList `json:"id_token_signing_alg_values_supported"`

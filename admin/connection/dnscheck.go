@@ -34,7 +34,7 @@ func (s *Service) checkDNS(ctx context.Context, call api.Call, domain *directory
 }
 
 // combineAnswers combines the resolvers' answers into one outcome. Resolvers that fail are ignored, and the others must
-// agree. This way, neither a single poisoned resolver nor a partially propagated record can decide the outcome.
+// agree. This prevents a single poisoned resolver or a partially propagated record from deciding the outcome.
 func combineAnswers(answers []egress.Answer, challenge string) api.DomainLook {
 	result := api.DomainLook{Outcome: checkUnclear}
 	found, missing := 0, 0

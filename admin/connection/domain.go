@@ -35,11 +35,11 @@ type domainClaim struct {
 	isOwned           bool // the domain currently routes sign-ins to the organization
 }
 
-// These states apply to domains that have no claim to verify. The API uses them in addition to the values of
+// These are the states of domains that have no claim. The API uses them in addition to the values of
 // directory.DomainState.
 const (
 	domainAccepted  = "accepted"  // assigned by the operator
-	domainUnclaimed = "unclaimed" // listed in a request, but its claim was deleted
+	domainUnclaimed = "unclaimed" // a request lists the domain, but the domain's claim was deleted
 )
 
 func (c *domainClaim) state() string {
@@ -187,8 +187,8 @@ func validateClaimable(field, name string) error {
 // IsPublicEmailDomain reports whether a registrable domain belongs to a public email service.
 func IsPublicEmailDomain(domain string) bool { return slices.Contains(publicEmailDomains, domain) }
 
-// publicEmailDomains lists email services where anyone can get an address. The owner of such a domain has no authority
-// over the people who have addresses there.
+// publicEmailDomains lists the domains of email services that anyone can sign up for. The owner of such a domain has no
+// authority over the service's users.
 var publicEmailDomains = []string{
 	"126.com", "163.com", "aol.com", "daum.net", "fastmail.com", "free.fr", "freenet.de", "gmail.com", "gmx.at",
 	"gmx.ch", "gmx.com",
@@ -233,9 +233,9 @@ func (s *Service) deleteDomain(ctx context.Context, call api.Call, _ api.None) (
 	return api.None{}, err
 }
 
-// RecheckDomains re-verifies the region's verified domains that are due for a check, a few at a time. It runs as a job
-// on the leader and returns only ledger errors. If the DNS result for a domain is inconclusive, the next call checks
-// that domain again.
+// RecheckDomains repeats the DNS check for verified domains that are due, a few at a time. It runs as a job on the
+// leader and returns only ledger errors. If the result for a domain is inconclusive, the next call checks that domain
+// again.
 func (s *Service) RecheckDomains(ctx context.Context) error {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {

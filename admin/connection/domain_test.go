@@ -65,7 +65,8 @@ func TestDomain_isVerifiedByTXTRecord(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.VerifyDomain, apitest.AsOwner(org, "acme.example"), directory.KindNotFound, "")
 }
 
-// The first organization to verify a domain gets it. Other organizations get an error that explains what to do.
+// A domain belongs to the first organization that verifies it. Other organizations get an error that explains what to
+// do.
 func TestDomain_belongsToFirstOrganizationToVerifyIt(t *testing.T) {
 	h := newHarness(t)
 	first := h.CreateOrganization(t, "first")

@@ -7,8 +7,8 @@ import (
 	"domicile/internal/api"
 )
 
-// lookUpDomain returns the organization and connection that handle a domain's email addresses in this region. An
-// unknown domain is not an error.
+// lookUpDomain returns the organization and connection that an email domain is routed to in this region. An unknown
+// domain is not an error.
 func (s *Service) lookUpDomain(ctx context.Context, call api.Call, _ api.None) (api.DomainLookup, error) {
 	name := call.ID
 	view, err := s.Viewer.View(ctx, state.Confirmed())

@@ -32,8 +32,8 @@ func (f *connectionRequestFields) restrictToCaller(
 	}
 	f.phone, f.breakGlass = phone, breakGlass
 	if choices := f.toRequestChoices(); choices.ValidateBreakGlass(org) != nil {
-		// The request no longer includes the domains of the break-glass addresses that an owner chose earlier. Use the
-		// organization's current addresses instead.
+		// An owner chose these break-glass addresses earlier, but their domains are no longer in the request. Fall back
+		// to the organization's current break-glass addresses.
 		f.breakGlass = org.BreakGlass
 	}
 	return nil

@@ -14,7 +14,8 @@ import (
 // maxListedConnections limits how many connections are listed for each identity provider.
 const maxListedConnections = 20
 
-// listProviders returns a page of the identity providers for which the region has stored documents, sorted by issuer.
+// listProviders returns a page of identity providers, sorted by issuer. It lists the providers whose documents are
+// stored in the region.
 func (s *Service) listProviders(ctx context.Context, _ api.Call, in api.ProviderQuery) (api.Providers, error) {
 	size, after, err := paging.Parse(in.Paging)
 	if err != nil {

@@ -22,8 +22,8 @@ import (
 // connectionRequestFields holds the settings that an owner enters in a connection request.
 type connectionRequestFields struct {
 	registration
-	domains    []string // case-folded; domains that the organization does not own yet are claimed
-	breakGlass []string // email addresses; each must be in a domain or subdomain of the request or the organization
+	domains    []string // case-folded; any that the organization does not own yet will be claimed
+	breakGlass []string // email addresses; each must belong to a requested or owned domain, or to a subdomain of one
 	phone      directory.PhonePolicy
 
 	directorySync        bool
@@ -73,7 +73,7 @@ func EffectiveRequest(o *state.Organization, request *directory.ConnectionReques
 	return &effective
 }
 
-// States of the client secret that a connection would have if a request were activated.
+// These states describe the client secret that a connection would have once a request is activated.
 const (
 	secretGiven     = "given"      // the request contains a secret
 	secretKept      = "kept"       // the connection keeps its secret, because the issuer and client ID are unchanged
@@ -222,8 +222,8 @@ func (s *Service) getRequestWithDiscovery(
 }
 
 // prepareRequest applies the caller's patch to the active settings, validates the result, and claims the requested
-// domains. Checks that need no network access run first. The findTarget function must return the request to update, or
-// an error if that request cannot be updated.
+// domains. It starts with the checks that need no network access. The findTarget function must return the request to
+// update, or an error if that request cannot be updated.
 func (s *Service) prepareRequest(
 	ctx context.Context, call api.Call, applyPatch func(api.RequestFields) (api.RequestFields, error),
 	findTarget func(*state.Organization) (*directory.ConnectionRequest, error),
@@ -323,9 +323,9 @@ func (f *connectionRequestFields) checkDomainOwners(view *state.View, org direct
 	return nil
 }
 
-// checkSecretNotLost rejects an edit that changes the client without providing a new secret. The check applies only if
-// the request or its connection already has a secret. That secret is valid only for the old client. A user who changes
-// the client is expected to have the new client's secret.
+// checkSecretNotLost rejects an edit that changes the client without providing a new secret, because the existing
+// secret is valid only for the old client. A user who changes the client is expected to have the new client's secret.
+// The check is skipped if neither the request nor its connection has a secret.
 func (f *connectionRequestFields) checkSecretNotLost(o *state.Organization, old *directory.ConnectionRequest) error {
 	choices := f.toRequestChoices()
 	if old.Version == 0 || !f.ClientSecret.IsZero() || !f.AuthMethod.NeedsSecret() ||
@@ -470,8 +470,8 @@ func validateStep(step directory.ConnectionRequestStep, in *api.ConnectionReques
 	return input.ValidateNote(in.Note, step == directory.StepReturn)
 }
 
-// trustedNote is the prefix of the note for an approval with trust_shared_callback. It comes first so that the audit
-// log always records it, even if the rest of the note is long.
+// trustedNote is prepended to the note when a request is approved with trust_shared_callback. It comes first so that
+// the audit log always records it, even if the rest of the note is long.
 const trustedNote = "Trusted at the shared redirect address, although the provider does not say who it is in its answers."
 
 // buildStepNote returns the note to store with a step. If an approval requires trust_shared_callback, the note records
@@ -494,7 +494,7 @@ func buildStepNote(
 }
 
 // checkSharedCallbackTrust returns an error if the operator must explicitly trust the identity provider but has not
-// done so. Trust is required if the provider uses the shared redirect address and does not identify itself in its
+// done so. Trust is required if the provider uses the shared redirect URL and does not identify itself in its
 // responses.
 func checkSharedCallbackTrust(s *directory.ConnectionSettings, trusted bool) error {
 	if trusted || !s.UsesSharedRedirectWithoutIssuer() {
@@ -542,7 +542,7 @@ func checkStepAllowed(
 	return nil
 }
 
-// getConnectionRequest returns a connection request of an organization.
+// getConnectionRequest returns one of an organization's connection requests.
 func (s *Service) getConnectionRequest(ctx context.Context, call api.Call, _ api.None) (api.ConnectionRequest, error) {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
@@ -636,8 +636,8 @@ func (s *Service) deleteConnectionRequest(ctx context.Context, call api.Call, _ 
 	return api.None{}, err
 }
 
-// findConnectionRequest looks up the connection request for a call and returns its effective form; see
-// EffectiveRequest. If a nonzero version is given, it must match the request's version.
+// findConnectionRequest looks up the connection request that a call refers to and returns it as it would take effect
+// now; see EffectiveRequest. If a nonzero version is given, it must match the request's version.
 func findConnectionRequest(o *state.Organization, call api.Call, version uint64) (*directory.ConnectionRequest, error) {
 	request, ok := o.ConnectionRequest(directory.ConnectionRequestID(call.ID))
 	if !ok {

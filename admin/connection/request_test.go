@@ -274,8 +274,8 @@ func (h *harness) lastAuditRow(t *testing.T, org string) api.AuditRow {
 	return apitest.Run(t, h, api.Do.ListAudit, apitest.AsOperator(org), api.AuditQuery{Paging: api.Paging{PageSize: 1}}).Rows[0]
 }
 
-// If an identity provider uses the shared redirect address without identifying itself, the operator must explicitly
-// trust the provider. The audit log records that decision.
+// If an identity provider uses the shared redirect URL without identifying itself, the operator must explicitly trust
+// the provider. The audit log records that decision.
 func TestConnectionRequest_requiresTrustForSharedCallback(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -479,7 +479,7 @@ func TestCreateConnectionRequest_rejectsInvalidInput(t *testing.T) {
 		apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
 }
 
-// The limit on requests per organization holds when many are created concurrently.
+// The per-organization limit holds even if many requests are created concurrently.
 func TestCreateConnectionRequest_enforcesLimit(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")

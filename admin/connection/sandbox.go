@@ -29,7 +29,7 @@ func (s *Sandbox) Propose(_ context.Context, c command.Command) (command.Result,
 // View implements state.Viewer.
 func (s *Sandbox) View(context.Context, state.Freshness) (*state.View, error) { return s.view, nil }
 
-// HasUser reports whether the user exists in the organization in the sandbox.
+// HasUser reports whether the sandbox's copy of the organization contains the user.
 func (s *Sandbox) HasUser(organization directory.OrganizationID, user directory.ResourceID) bool {
 	o, ok := s.view.Organization(organization)
 	if ok {

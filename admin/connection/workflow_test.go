@@ -183,7 +183,7 @@ func TestConnectionRequest_rejectsDomainOfAnotherConnection(t *testing.T) {
 	in.Domains = []string{"acme.example"}
 	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, second.ID), directory.KindConflict,
 		"domains", apitest.FullPatch(toRequestEdit(in)))
-	// A request for the connection that already has the domain may include that domain.
+	// A request may include the domain if it updates the connection that the domain belongs to.
 	in.Connection, in.ClientID = first.Connection, "domicile"
 	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in))
 }
@@ -210,7 +210,8 @@ func TestGetConnection_reportsRejectedSecretUntilAccepted(t *testing.T) {
 	wantRefused(false)
 }
 
-// An owner can disable and enable any connection of the organization, and can first preview who would be locked out.
+// An owner can disable and enable any of the organization's connections, and can preview who would be locked out before
+// doing so.
 func TestConnection_ownerCanDisableAndEnable(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")

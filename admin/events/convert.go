@@ -26,7 +26,7 @@ func rowsToEvents(
 				first = after.Ordinal - row.Ordinal + 1
 			}
 			o, _ := view.Organization(row.Organization)
-			for i := first; i < uint32(row.EventCount()); i++ { // the count fits in the ordinal of an EventPosition
+			for i := first; i < uint32(row.EventCount()); i++ { // the count is small enough for EventPosition.Ordinal
 				event := PositionedEvent{
 					Event: toAPIEvent(o, row, attributes), Position: row.PositionOf(int(i)), Kind: row.Kind,
 				}

@@ -28,8 +28,7 @@ const (
 	typeRefusal = "sign-in.refused"
 )
 
-// eventMerger merges any number of sorted event sequences. It keeps only one page of events, starting after a given
-// position.
+// eventMerger merges any number of sorted event sequences. It keeps only the first page of events after a given position.
 type eventMerger struct {
 	after  directory.EventPosition
 	size   int
@@ -68,8 +67,8 @@ func (m *eventMerger) addAllLogs(view *state.View) {
 	}
 }
 
-// clampToArrivalSeq returns the given seq or the seq at which the organization last moved to this cluster, whichever is
-// higher. Rows from before the move must be skipped, because their positions belong to another cluster.
+// clampToArrivalSeq raises seq, if necessary, to the seq at which the organization last moved to this cluster. Rows from
+// before the move must be skipped, because their positions belong to another cluster.
 func clampToArrivalSeq(view *state.View, o *state.Organization, seq uint64) uint64 {
 	if view.Tombstone(o.Record().ID).Arrived == 0 {
 		return seq

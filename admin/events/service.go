@@ -214,8 +214,8 @@ func FormatCursor(p directory.EventPosition) string {
 // OutOfOrderEventID returns the ID for a copy of an event that is delivered out of order, ahead of earlier events. The upTo
 // argument is the position that the receiver has reached.
 //
-// The copy needs its own ID, or the receiver would later drop the real event as a duplicate. Parsing the ID yields
-// upTo, so a reader that continues from this ID misses no events.
+// The copy needs its own ID, or the receiver would later drop the real event as a duplicate. The ID parses as that same
+// position, so a reader that continues from the ID misses no events.
 func OutOfOrderEventID(upTo, event directory.EventPosition) string {
 	return FormatCursor(upTo) + earlySeparator + FormatCursor(event)
 }
@@ -277,7 +277,7 @@ func (s *Service) Wait(ctx context.Context, seq uint64, timeout time.Duration) {
 	s.notifier.wait(ctx, seq, timeout)
 }
 
-// LastExpiredPosition returns the position up to which events have expired.
+// LastExpiredPosition returns the position at which the expired part of the feed ends.
 func (s *Service) LastExpiredPosition(ctx context.Context, call api.Call) (directory.EventPosition, error) {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {

@@ -12,10 +12,10 @@ import (
 
 // getSource identifies the region, cluster and organization that a feed comes from.
 //
-// It succeeds even for a deleted organization. After a 404, a client could not tell whether the organization was
-// deleted or the API key belongs to another organization. The client would not know whether to delete its copy.
+// It succeeds even for a deleted organization, because a 404 would be ambiguous: it could also mean that the API key
+// belongs to another organization. The client would then not know whether to delete its copy of the data.
 //
-// During an upgrade, getSource returns KindUnavailable until there are no older nodes that omit fields from events.
+// Older nodes omit some fields from events, so getSource returns KindUnavailable until all nodes have been upgraded.
 func (s *Service) getSource(ctx context.Context, call api.Call, _ api.None) (api.EventSource, error) {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {

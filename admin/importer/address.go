@@ -10,12 +10,12 @@ import (
 
 const trustHint = "if the source never verifies email addresses but you trust them, import with --trust-emails"
 
-// findUserByNameOrEmail returns the existing user with the row's user name or email address, or nil. It is used for rows whose
-// IDs match no user.
+// findUserByNameOrEmail returns the existing user with the row's username or email address, or nil. It is the fallback when a
+// row's IDs do not match any user.
 func (p *Part) findUserByNameOrEmail(r *personRow) (*directory.User, error) {
 	o := p.currentOrg()
 	if user, ok := o.UserByName(r.UserNameKey); ok {
-		// A user name that is not an email address identifies a user only within the identity provider.
+		// A username that is not an email address identifies a user only within the identity provider.
 		provisioned := r.SCIMID != "" && (user.Source == directory.SourceSCIM || user.Email() == "")
 		if !provisioned && directory.EmailDomain(r.UserNameKey) == "" && !slices.Contains(user.Emails, r.email()) {
 			return nil, rejectf("an existing user has this user name, but a name alone does not identify a user; if the row describes that user, set the user's reference ID to the row's ID")
@@ -41,7 +41,7 @@ func (p *Part) findUserByNameOrEmail(r *personRow) (*directory.User, error) {
 	return nil, nil
 }
 
-// checkEmailMatch rejects a match by email address if either the row's address or the user's address is unverified.
+// checkEmailMatch rejects a match by email address if that address is unverified in the row or in the user's record.
 func (p *Part) checkEmailMatch(user *directory.User, r *personRow) error {
 	switch {
 	case user.EmailUnverified && p.isRepeatedRow(user, r):
@@ -66,7 +66,7 @@ func (p *Part) isRepeatedRow(user *directory.User, r *personRow) bool {
 }
 
 // checkNotDeprovisioned rejects a new, active user if the identity provider deleted or deactivated a user with the same
-// name or email address. The two may be the same user even if their IDs differ, because the IDs in the file may be
+// name or email address. The two may be the same user despite different IDs, because the IDs in the import file may be
 // outdated.
 func (p *Part) checkNotDeprovisioned(r *personRow) error {
 	o := p.currentOrg()
@@ -82,8 +82,8 @@ func (p *Part) checkNotDeprovisioned(r *personRow) error {
 			users = append(users, user)
 		}
 		for _, user := range users {
-			// Ignore imported users that have not changed since the import, because the files may contain both an
-			// inactive and an active user with the same address.
+			// Ignore users that are unchanged since they were imported, because the import files may contain both an
+			// inactive and an active user with the same email address.
 			_, imported := o.ImportRecord(user.ID)
 			if user.Source == directory.SourceSCIM && !user.Active && (!imported || user.Modified != user.Created) {
 				return rejectf("the identity provider deactivated %s, who has the same email address; reactivate that user at the identity provider", user.UserName)

@@ -12,7 +12,7 @@ import (
 )
 
 // needsHandover reports whether the row transfers management of the user to the identity provider. It returns false if
-// an owner has reversed the handover from an earlier import.
+// an earlier import already did so and an owner has since reversed that transfer.
 func (p *Part) needsHandover(user *directory.User, r *personRow) bool {
 	return r.SCIMID != "" && user.Source != directory.SourceSCIM && p.currentOrg().SCIMID(user.ID) != r.SCIMID
 }
@@ -40,8 +40,8 @@ func (p *Part) handOverToIdP(user *directory.User, r *personRow) (*directory.Use
 }
 
 // fieldsAfterHandover returns the user's fields as they will be after a handover. The user's name, email address and
-// active state are preserved. However, if the existing address is unverified, the name and address are taken from the
-// row, because the existing ones may belong to someone else.
+// active state are preserved. However, an unverified email address may belong to someone else, so in that case the name
+// and email address are taken from the row.
 func (p *Part) fieldsAfterHandover(user *directory.User, r *personRow) (command.UserFields, error) {
 	if user.EmailUnverified {
 		return r.UserFields.WithActive(r.Active && user.Active), nil
@@ -52,8 +52,8 @@ func (p *Part) fieldsAfterHandover(user *directory.User, r *personRow) (command.
 		return command.UserFields{}, err
 	}
 	hasName := merged["name"] != nil || merged["displayName"] != nil && user.PersonalName() != ""
-	// The identity provider looks up users by the user name that it has on record. Sign-in also matches on the user
-	// name, so rename the user only if the new name is not a different email address.
+	// The identity provider looks up users by its own username for them, so the user should take that name. But sign-in
+	// also matches on the username, so do not rename the user to a different email address.
 	canRename := r.email() != "" && r.email() == user.Email() || user.Email() == ""
 	maps.DeleteFunc(row, func(attribute string, _ json.RawMessage) bool {
 		switch attribute {

@@ -27,14 +27,14 @@ type Part struct {
 	NewID        func() string
 
 	dryRun       bool
-	provisioning bool            // the identity provider has started provisioning, so the files may be out of date
+	provisioning bool            // the identity provider has started provisioning, so the import files may be out of date
 	teams        []teamIDs       // indexed by position in the request
-	deleted      map[string]bool // user names and email addresses of deleted users
+	deleted      map[string]bool // usernames and email addresses of deleted users
 
-	deprovisioned map[string]bool // subset of deleted: users that the identity provider may have deleted
+	deprovisioned map[string]bool // the entries of the deleted map that the identity provider may have deleted
 }
 
-// Import imports the rows of a request and stores their outcomes in out.
+// Import imports the rows of a request and stores their outcomes in the out parameter.
 func (p *Part) Import(ctx context.Context, in *api.ImportPart, out *api.ImportOutcomes) (err error) {
 	p.dryRun, p.teams, p.deleted = in.DryRun, make([]teamIDs, len(in.Teams)), make(map[string]bool)
 	for token := range p.currentOrg().Tokens() {

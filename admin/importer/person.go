@@ -12,16 +12,16 @@ import (
 	"domicile/internal/seal"
 )
 
-// personRow is a person's row together with the fields parsed from its SCIM resource.
+// personRow is the import row for one user, together with the fields parsed from its SCIM resource.
 type personRow struct {
 	*api.ImportPerson
 	command.UserFields // zero if the row has no resource
 }
 
-// isUnverified reports whether the source marks the row's email address as unverified.
+// isUnverified reports whether the row marks its email address as unverified.
 func (r *personRow) isUnverified() bool { return r.EmailUnverified != nil && *r.EmailUnverified }
 
-// hasVerifiedEmailOf reports whether the source states that it has verified the user's email address.
+// hasVerifiedEmailOf reports whether the row states that the user's email address has been verified.
 func (r *personRow) hasVerifiedEmailOf(user *directory.User) bool {
 	return r.EmailUnverified != nil && !*r.EmailUnverified && r.email() == user.Email() && r.UserName != ""
 }
@@ -83,8 +83,8 @@ func (p *Part) findUser(r *personRow) (*directory.User, error) {
 			return nil, rejectf("the user was deleted from this organization")
 		}
 	}
-	// Check this before matching by email address. Otherwise, someone who has since been given the same address would
-	// get the erased person's roles.
+	// Check this before matching by email address. Otherwise, a user who has since been given the same email address
+	// would get the erased person's roles.
 	if p.Draft.view.IsErasedIdentity(p.Organization, r.ReferenceID, r.SCIMID,
 		append([]string{r.UserNameKey}, r.Emails[:min(1, len(r.Emails))]...)...) {
 		return nil, rejectf("a user with this ID or email address was erased; if this is a different person, invite them and set their reference ID to the row's ID")
@@ -130,8 +130,8 @@ func (p *Part) deriveUserID(r *personRow) directory.ResourceID {
 
 var uuidPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-// newUserID returns the ID for a new user. It keeps the row's own ID if that ID can be used as the sub claim, which
-// means that it is a UUID and is unique in the region.
+// newUserID returns the ID for a new user. It keeps the row's own ID if that ID is a UUID and is unique in the region,
+// and can therefore serve as the sub claim.
 func (p *Part) newUserID(r *personRow) directory.ResourceID {
 	rowID := directory.ResourceID(r.ID)
 	free := uuidPattern.MatchString(r.ID)
@@ -158,7 +158,7 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 	case o.Record().AccountKind(r.UserNameKey) != directory.AccountNone:
 		return nil, rejectf("the email address is the root user's address or a break-glass address")
 	case r.ProviderOnly && len(r.Accounts) > 0, r.ProviderPending:
-		// the user must sign in through an identity provider, even if its connection does not exist yet
+		// the user must sign in through an identity provider, even if there is no connection to that provider yet
 		cmd.Source = directory.SourceJIT
 	case directory.EmailDomain(r.UserName) == "" || !slices.Equal(r.Emails, []string{r.UserNameKey}):
 		return nil, rejectf("the user would not be able to sign in: the user name must equal their only email address")

@@ -35,8 +35,8 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (teamIDs, 
 	case p.currentOrg().HasUserOrTeam(directory.ReferenceTeam, string(found.id)):
 		row.ID = string(found.id)
 		if duplicate := p.noteDuplicateName(found.id, row); !duplicate || found.group == "" {
-			// The reference ID is not set if the group's team has the same name as a manually created team. That team
-			// may already have the reference ID.
+			// Skip the reference ID if a group-derived team has the same name as a manually created team, because the
+			// manually created team may already have that ID.
 			err = p.setReferenceID(directory.ReferenceTeam, row.ID, in.ReferenceID)
 		}
 	case in.ReferenceID != "":
@@ -73,8 +73,8 @@ func (p *Part) noteDuplicateName(id directory.TeamID, row *api.ImportOutcome) bo
 	return duplicate
 }
 
-// existingTeamIDs returns the IDs for an existing team. If the team comes from a SCIM group, provisioned users join the
-// team through that group. A manual assignment would keep them in the team after they are removed from the group.
+// existingTeamIDs returns the IDs for an existing team. If the team comes from a SCIM group, provisioned users are added
+// to the group instead of the team. Otherwise, they would stay in the team after being removed from the group.
 func existingTeamIDs(t access.Team) teamIDs {
 	if t.Group != nil && t.Group.Source == directory.SourceSCIM {
 		return teamIDs{id: t.ID, group: t.Group.ID}

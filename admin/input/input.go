@@ -11,8 +11,8 @@ import (
 
 func FoldEmail(address string) string { return directory.Fold(strings.TrimSpace(address)) }
 
-// FoldDomain normalizes a domain name. It lowercases only ASCII letters. Lowercasing could turn a non-ASCII look-alike
-// character into an ASCII letter, and such characters must be rejected later.
+// FoldDomain normalizes a domain name. It lowercases only ASCII letters, because lowercasing a non-ASCII look-alike
+// character could turn it into an ASCII letter, which validation would then fail to reject.
 func FoldDomain(domain string) string {
 	return toASCIIDomain(directory.LowerASCII(strings.TrimSpace(domain)))
 }

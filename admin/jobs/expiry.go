@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// expirySweeper writes an empty ledger entry if records have expired while the region is idle. The ledger needs a new
-// entry to remove expired records and emit the corresponding events.
+// expirySweeper writes an empty ledger entry when records expire in an idle region. The ledger removes expired records
+// and emits the corresponding events only when it applies a new entry.
 type expirySweeper struct{ Deps }
 
 func (s expirySweeper) run(ctx context.Context) error {

@@ -16,11 +16,11 @@ import (
 	"domicile/mail"
 )
 
-// These constants control when owners are emailed about failed requests from their identity provider.
+// These constants control when owners are notified that their identity provider's requests are failing.
 const (
 	batchWindow        = time.Minute      // delay after the first failure, so that a burst results in one email
 	minEmailInterval   = time.Hour        // minimum time between two emails
-	maxRejectedBackoff = 24 * time.Hour   // maximum retry delay while the mail server rejects the address
+	maxRejectedBackoff = 24 * time.Hour   // maximum retry delay while the mail server rejects the recipient
 	minServerBackoff   = 20 * time.Second // minimum retry delay while the mail server is failing
 	maxServerBackoff   = 10 * time.Minute
 )
@@ -40,7 +40,7 @@ type failureNotifier struct {
 // pendingReport tracks an organization whose failures have not been reported yet.
 type pendingReport struct {
 	backoff
-	emailed uint64 // number of failures in an email that was sent but not yet recorded in the ledger
+	emailed uint64 // number of failures covered by an email that was sent but is not yet recorded in the ledger
 	done    bool   // the notification is recorded in the ledger
 }
 
@@ -80,7 +80,7 @@ func (f *failureNotifier) updateServerBackoff(failed bool) {
 	now := f.Now()
 	if !failed {
 		f.wait = 0
-	} else if !now.Before(f.resume) { // simultaneous failures count once
+	} else if !now.Before(f.resume) { // simultaneous failures increase the backoff only once
 		f.wait = min(max(2*f.wait, minServerBackoff), maxServerBackoff)
 		f.resume = now.Add(f.wait)
 	}

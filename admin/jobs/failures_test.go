@@ -167,7 +167,8 @@ func TestFailureNotifier_backsOffWhileMailServerIsDown(t *testing.T) {
 	}
 }
 
-// A rejected address does not delay other emails and is retried with exponential backoff.
+// If the mail server rejects a recipient, that email is retried with exponential backoff and does not delay other
+// emails.
 func TestFailureNotifier_retriesRejectedAddressWithBackoff(t *testing.T) {
 	env := newTestEnv(t)
 	refused := 0
@@ -192,7 +193,7 @@ func TestFailureNotifier_retriesRejectedAddressWithBackoff(t *testing.T) {
 		env.Advance(10 * time.Minute)
 		env.runNotifier(f)
 	}
-	if refused < 6 || refused > 8 { // immediately, after 1, 2, 4, 8 and 16 hours, and then daily
+	if refused < 6 || refused > 8 { // attempts happen immediately, after 1, 2, 4, 8 and 16 hours, and then daily
 		t.Errorf("%d tries in three days, want about 7", refused)
 	}
 	if c := env.syncCounts("acme"); c.Notified != 0 {

@@ -162,7 +162,7 @@ func (env *testEnv) putConnection(org directory.OrganizationID, p *command.PutCo
 	env.MustApply("", ack)
 }
 
-// queueLogouts opens and ends n sessions with an application, each for a separate user, and returns the session IDs.
+// queueLogouts signs n different users in to an application and then ends their sessions. It returns the session IDs.
 func (env *testEnv) queueLogouts(application directory.ApplicationID, n int) []string {
 	env.Helper()
 	return env.queueLogoutsWithPrefix(application, string(application), n)

@@ -154,7 +154,7 @@ func TestEmails_includeReviewNoteOnlyForMatchingStep(t *testing.T) {
 	}
 }
 
-// Only the user's previous address is notified, because the new address may belong to a stranger.
+// Only the user's previous email address is notified, because the new one may belong to a stranger.
 func TestEmails_addressChangeNotifiesOnlyPreviousAddress(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
@@ -183,7 +183,7 @@ func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
 	for _, tc := range []struct {
 		kind            directory.MessageKind
 		subject, detail string
-		want            map[string]string // link URL by recipient
+		want            map[string]string // maps each recipient to the expected link
 	}{
 		{directory.MessageBreakGlass, "ana@acme.example", "", map[string]string{
 			"rosa@acme.example": people, "ana@acme.example": emergency, "bo@acme.example": emergency}},
@@ -223,7 +223,7 @@ func TestEmails_actorGetsAtMostAConfirmation(t *testing.T) {
 		Active: true, UserName: "rosa@acme.example", UserNameKey: "rosa@acme.example", DisplayName: "Rosa Lind",
 		Emails: []string{"rosa@acme.example"}, Attributes: "{}",
 	}})
-	env.setBreakGlass("acme", "rosa@acme.example") // The operator sets the root user's address to Rosa's.
+	env.setBreakGlass("acme", "rosa@acme.example") // The operator sets the root user's email address to Rosa's.
 	for i, tc := range []struct {
 		actor string
 		do    command.Payload

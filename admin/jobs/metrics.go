@@ -24,8 +24,8 @@ const (
 	kindSyncFailures = "sync_failures"
 
 	outcomeSent = "sent"
-	// outcomeRefused means that the receiver rejected this message. Examples are an unknown email address and a 4xx
-	// response to a logout.
+	// outcomeRefused means that the receiver rejected this message, for example because the email address is unknown or
+	// a logout request got a 4xx response.
 	outcomeRefused = "refused"
 	outcomeFailed  = "failed" // the receiver is unreachable or requested a retry
 

@@ -24,8 +24,8 @@ type notice struct {
 	page         pageLink // link for the owner or the operators
 }
 
-// pageLink is a page that an email links to. In path, {slug} is replaced with the organization's slug and {subject}
-// with the message's subject.
+// pageLink is a page that an email links to. In the path, {slug} is replaced with the organization's slug, and
+// {subject} is replaced with the message's subject.
 type pageLink struct{ path, title string }
 
 var (
@@ -57,8 +57,8 @@ func ownerAndOperatorsAudience(c emailComposer, org *directory.Organization, _ *
 	return append([]string{org.RootEmail}, c.operators...)
 }
 
-// ownerAndBreakGlassAudience returns the owner's address and the break-glass addresses. It includes break-glass addresses
-// that were just removed.
+// ownerAndBreakGlassAudience returns the owner's email address and the break-glass addresses, including any that were just
+// removed.
 func ownerAndBreakGlassAudience(_ emailComposer, org *directory.Organization, m *directory.Message) []string {
 	to := append([]string{org.RootEmail}, org.BreakGlass...)
 	if m.Kind == directory.MessageBreakGlassList {
@@ -67,12 +67,12 @@ func ownerAndBreakGlassAudience(_ emailComposer, org *directory.Organization, m 
 	return to
 }
 
-// userAndOwnerAudience returns the owner's address and the address of the user whose credentials changed.
+// userAndOwnerAudience returns the email addresses of the owner and of the user whose credentials changed.
 func userAndOwnerAudience(_ emailComposer, org *directory.Organization, m *directory.Message) []string {
 	return []string{m.Subject, org.RootEmail}
 }
 
-// previousEmailAudience returns the address that the user had before the change.
+// previousEmailAudience returns the email address that the user had before the change.
 func previousEmailAudience(_ emailComposer, _ *directory.Organization, m *directory.Message) []string {
 	return []string{m.Subject}
 }
@@ -88,7 +88,7 @@ const (
 // contactOwnerAdvice is the advice for recipients who cannot change anything themselves.
 const contactOwnerAdvice = "If you did not expect this, contact the owner of {organization} immediately."
 
-// notices is searched in order, and the first match is sent.
+// notices lists the email templates. It is searched in order, and the first match is used.
 var notices = [...]notice{
 	{
 		kind: directory.MessageConnectionRequest, detail: "submitted", to: operatorsAudience, page: reviewsPage,

@@ -23,7 +23,7 @@ const (
 	minRetryDelay      = time.Second      // initial backoff while a receiver is failing
 	maxRetryDelay      = 10 * time.Minute // maximum backoff while a receiver is failing
 	finalAttemptMargin = 10 * time.Minute // time between the final attempt and the message's expiry
-	backlogAge         = time.Minute      // older messages were probably attempted by an earlier leader
+	backlogAge         = time.Minute      // an earlier leader has probably already tried to deliver messages older than this
 )
 
 // LogoutTimeout is how long an application has to accept a logout notification. It leaves enough time for an
@@ -52,7 +52,7 @@ type destination = directory.ApplicationID
 // queue holds the deliveries that are due for one receiver. Rejected messages are retried one at a time, and only while
 // no other message is waiting. This keeps a large number of rejected messages from delaying new ones.
 type queue struct {
-	waiting  []*delivery // new messages first
+	waiting  []*delivery // ordered with new messages first
 	rejected []*delivery
 	retrying bool // a rejected message is being retried
 	busy     int  // number of running workers
@@ -64,10 +64,10 @@ type delivery struct {
 	*directory.Message
 	phase deliveryPhase
 	backoff
-	rejected  bool     // the last attempt failed because of this message, not because of the receiver
-	accepted  []string // addresses for which the mail server accepted the email
-	failed    []string // addresses that were rejected or unconfirmed; they are skipped until all deferred emails are sent
-	failedErr error    // error for one of the failed addresses
+	rejected  bool     // the last attempt failed because of a problem with this message, not with the receiver
+	accepted  []string // recipients whose email the mail server accepted
+	failed    []string // recipients whose email was rejected or not confirmed; they are skipped until all deferred emails are sent
+	failedErr error    // error for one of the failed recipients
 }
 
 type deliveryPhase uint8
@@ -223,7 +223,7 @@ func (o *outbox) runWorker(ctx context.Context, q *queue) {
 // dequeue removes the first delivery from a queue and returns it. It returns nil if the calling worker should exit. While
 // the receiver is failing, only one worker may send to it.
 func (o *outbox) dequeue(ctx context.Context, q *queue) *delivery {
-	leading := ctx.Err() == nil && o.IsLeader() // otherwise the new leader takes over
+	leading := ctx.Err() == nil && o.IsLeader() // if false, the new leader takes over the deliveries
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	backingOff := q.wait > 0 && (q.busy > 1 || o.Now().Before(q.due))
@@ -242,8 +242,8 @@ func (o *outbox) dequeue(ctx context.Context, q *queue) *delivery {
 	return d
 }
 
-// deliver makes one delivery attempt. If the error is nil, the message needs no further attempts, and the outcome is
-// the label value for the metrics.
+// deliver makes one delivery attempt. A nil error means that no further attempts are needed. In that case, the returned
+// outcome is the label value to use in the metrics.
 func (o *outbox) deliver(ctx context.Context, d *delivery) (outcome string, err error) {
 	switch d.Kind {
 	case directory.MessageSetup:
@@ -266,7 +266,7 @@ func (o *outbox) deliver(ctx context.Context, d *delivery) (outcome string, err 
 	return outcomeDelivered, err
 }
 
-// deliverLink emails a link to one address, unless the link would no longer work.
+// deliverLink emails a link to one recipient, unless the link would no longer work.
 func (o *outbox) deliverLink(configured bool, send func() error) (outcome string, err error) {
 	if o.Mailer == nil || !configured {
 		return outcomeNotSent, nil
@@ -275,7 +275,7 @@ func (o *outbox) deliverLink(configured bool, send func() error) (outcome string
 	switch directory.KindOf(err) {
 	case directory.KindInvalid, directory.KindNotFound:
 		return outcomeNotSent, nil
-	case directory.KindTooLarge: // the address has received too many emails recently
+	case directory.KindTooLarge: // the recipient has received too many emails recently
 		return "", fmt.Errorf("%w: %w", mail.ErrDeferred, err)
 	}
 	return outcomeDelivered, err
@@ -365,7 +365,7 @@ func (o *outbox) scheduleRetry(q *queue, d *delivery, err error) (outcome string
 	d.phase, d.rejected = phaseWaiting, isRecipientError(err) || errors.Is(err, errRejected)
 	if d.rejected {
 		q.backoff = backoff{}
-	} else if !now.Before(q.due) { // simultaneous failures count once
+	} else if !now.Before(q.due) { // simultaneous failures increase the backoff only once
 		q.increase(now, minRetryDelay, maxRetryDelay)
 	}
 	switch {

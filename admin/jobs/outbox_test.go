@@ -149,8 +149,8 @@ func TestOutbox_emailsEachRecipientOnce(t *testing.T) {
 	}
 }
 
-// The enrollment email for a new local sign-in address is retried until the mail server accepts it. The email is
-// dropped if the address is no longer eligible.
+// When an email address is set up for local sign-in, its enrollment email is retried until the mail server accepts it.
+// The email is dropped if the address is no longer eligible.
 func TestOutbox_retriesEnrollmentEmailWhileEligible(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()
@@ -185,8 +185,8 @@ func TestOutbox_retriesEnrollmentEmailWhileEligible(t *testing.T) {
 	}
 }
 
-// When the root user's address changes, the previous address gets a notice with a way to undo the change. The message
-// is dropped once the change can no longer be undone.
+// When the root user's email address changes, the previous address gets a notice that offers a way to undo the change.
+// The message is dropped once the change can no longer be undone.
 func TestOutbox_notifiesPreviousRootAddress(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()
@@ -379,7 +379,8 @@ func TestOutbox_deliversAfterMailServerOutage(t *testing.T) {
 	}
 }
 
-// A rejected address does not delay other addresses or messages, and is abandoned after two days.
+// A rejected recipient does not delay other recipients or messages. The outbox gives up on that recipient after two
+// days.
 func TestOutbox_givesUpOnRejectedAddressAfterTwoDays(t *testing.T) {
 	env := newTestEnv(t)
 	refused := 0
@@ -408,7 +409,7 @@ func TestOutbox_givesUpOnRejectedAddressAfterTwoDays(t *testing.T) {
 	}
 	env.checkRecipients("with one rejected address", "rosa@acme.example")
 	if refused != 7 || env.countPendingMessages() != 0 {
-		// immediately, after delays of 1, 2, 4, 8 and 16 hours, and just before expiry
+		// Attempts happen immediately, after delays of 1, 2, 4, 8 and 16 hours, and just before the message expires.
 		t.Errorf("tried %d times, %d messages are pending", refused, env.countPendingMessages())
 	}
 	if n := counterValue(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeGivenUp)); n != 1 {

@@ -105,7 +105,7 @@ func TestOutbox_rejectedLogoutsDoNotDelayNewOnes(t *testing.T) {
 	}
 }
 
-// A new leader does not know which messages were rejected before.
+// A new leader does not know which messages were rejected under the previous leader.
 func TestOutbox_newLeaderDeliversNewLogoutsFirst(t *testing.T) {
 	env := newTestEnv(t)
 	env.createApplications("shop")

@@ -15,7 +15,7 @@ import (
 type reminderJob struct{ Deps }
 
 func (r reminderJob) run(ctx context.Context) error {
-	view, err := r.Viewer.View(ctx, state.Local()) // the ledger ignores a repeated reminder
+	view, err := r.Viewer.View(ctx, state.Local()) // a stale view is safe, because the ledger ignores duplicate reminders
 	if err != nil {
 		return fmt.Errorf("cannot check for expiring secrets: %w", err)
 	}

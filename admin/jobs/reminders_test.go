@@ -21,8 +21,8 @@ func (env *testEnv) runReminders(r reminderJob, o *outbox) {
 	env.runOutbox(o)
 }
 
-// Owners get one reminder 30 days before expiry, and one each at 14 days, 7 days and 1 day. This holds regardless of
-// which node is the leader.
+// Owners get one reminder each at 30 days, 14 days, 7 days and 1 day before expiry, regardless of which node is the
+// leader.
 func TestReminders_areSentOncePerStage(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()

@@ -14,8 +14,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// greylist makes the mail sink defer emails to one address until the given time. The sink also rejects
-// gone@acme.example as unknown. The returned counter tracks the delivery attempts for that unknown address.
+// greylist makes the mail sink defer emails to one recipient until the given time. The sink also rejects
+// gone@acme.example as unknown. The returned counter tracks the delivery attempts to that unknown recipient.
 func (env *testEnv) greylist(address string, until time.Time) (unknown *atomic.Int64) {
 	unknown = new(atomic.Int64)
 	env.sink.Reject = func(to string) *smtp.SMTPError {
@@ -133,7 +133,7 @@ func TestEmails_areRarelyResentIfDeliveryIsUnconfirmed(t *testing.T) {
 	}
 }
 
-// If an address has recently received too many enrollment emails, the next one is delayed. This does not trigger a
+// If a recipient has recently received too many enrollment emails, the next one is delayed. This does not trigger a
 // backoff for the whole mail server.
 func TestOutbox_delaysRateLimitedEnrollmentEmail(t *testing.T) {
 	err := directory.Errorf(directory.KindTooLarge, "email", "too many")

@@ -22,9 +22,9 @@ type Deps struct {
 	Viewer    state.Viewer
 	Proposer  command.Proposer
 	IsLeader  func() bool  // reports whether this node is currently the leader; must not block
-	Quiet     func() bool  // reports whether the region is in quiet mode after a restore; must not block; nil means never
+	Quiet     func() bool  // reports whether the region is in quiet mode after a restore; must not block; if nil, quiet mode is always off
 	Mailer    *mail.Sender // nil if email is disabled
-	Operators []string     // addresses that are notified of new connection requests; if empty, no such emails are sent
+	Operators []string     // email addresses to notify of new connection requests; if empty, no such emails are sent
 	Region    directory.Region
 	Language  *ui.Language // language of the emails
 	Now       func() time.Time
@@ -34,20 +34,20 @@ type Deps struct {
 	// Logout notifies an application that a session has ended (see directory.MessageLogout). A KindInvalid error means
 	// that the application rejected only this message. If Logout is nil, applications are not notified.
 	Logout func(context.Context, *directory.Message) error
-	// Setup emails a passkey enrollment link to an address in an organization (see directory.MessageSetup). If it is
-	// nil, no email is sent.
+	// Setup sends a passkey enrollment link to an email address in an organization (see directory.MessageSetup). If
+	// Setup is nil, no email is sent.
 	Setup func(ctx context.Context, organization directory.OrganizationID, address string) error
-	// Moved sends a notice to the root user's previous email address after the address is changed (see
-	// directory.MessageRootEmailChanged). If it is nil, no email is sent.
+	// Moved notifies the root user's previous email address that it has been replaced (see
+	// directory.MessageRootEmailChanged). If Moved is nil, no email is sent.
 	Moved func(ctx context.Context, organization directory.OrganizationID, seq uint64) error
 	// Webhooks delivers the event feed to webhooks. If it is nil, the job is disabled.
 	Webhooks Webhooks
-	// Recheck reverifies the domains that are due for a check. If it is nil, the job is disabled.
+	// Recheck repeats the DNS check for verified domains that are due. If Recheck is nil, the job is disabled.
 	Recheck func(context.Context) error
-	// Refresh refetches the identity providers' discovery documents and keys before they expire. If it is nil, the job
-	// is disabled.
+	// Refresh refetches the identity providers' discovery documents and keys before they expire. If Refresh is nil, the
+	// job is disabled.
 	Refresh func(context.Context) error
-	// Backup takes a backup if one is due. If it is nil, scheduled backups are disabled.
+	// Backup takes a backup if one is due. If this field is nil, scheduled backups are disabled.
 	Backup func(context.Context) error
 	// NewKey creates a signing key for the given purpose. The second argument is the ID of the newest existing key for
 	// that purpose. If NewKey is nil, the job is disabled.
@@ -158,7 +158,7 @@ func (s *Scheduler) runLoop(ctx context.Context, j job) {
 		} else if level := s.regionLevel(ctx); level > 0 && (remaining <= 0 || level > lastLevel) {
 			lastLevel = max(lastLevel, level)
 			s.runOnce(ctx, j)
-			remaining = seal.Jitter(j.interval) - pause/2 // rounds to the nearest poll
+			remaining = seal.Jitter(j.interval) - pause/2 // subtracting half a pause rounds the interval to the nearest poll
 		}
 		slept = seal.Jitter(pause)
 		timer.Reset(slept)
@@ -199,7 +199,8 @@ func runWithRecover(ctx context.Context, run func(context.Context) error) (err e
 // jobsActor is the actor of the scheduler's commands.
 const jobsActor = "jobs"
 
-// propose proposes a command on behalf of the scheduler. org is empty for commands that apply to the whole region.
+// propose proposes a command on behalf of the scheduler. The organization ID is empty for commands that apply to the
+// whole region.
 func (d *Deps) propose(ctx context.Context, org directory.OrganizationID, p command.Payload) error {
 	_, err := d.Proposer.Propose(ctx, command.Command{Organization: org, Actor: jobsActor, Payload: p})
 	return err

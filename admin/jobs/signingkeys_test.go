@@ -34,7 +34,7 @@ func TestSigningKeys_areCreatedAndRotated(t *testing.T) {
 	env := newTestEnv(t)
 	created := 0
 	k := env.newSigningKeysJob(&created)
-	for range 61 { // days
+	for range 61 { // one iteration per day
 		for range 3 {
 			if err := k.run(t.Context()); err != nil {
 				t.Fatal(err)

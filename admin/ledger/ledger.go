@@ -125,8 +125,8 @@ func (l Ledger) ProposeCommand(ctx context.Context, c command.Command) (command.
 	return result, result.Err()
 }
 
-// protectOwnersBelowLevelTen enforces the command's ProtectOwners flag on ledgers below level 10, which cannot store
-// the flag in their log. It runs the ledger's check on a copy of the view and then clears the flag.
+// protectOwnersBelowLevelTen enforces the command's ProtectOwners flag on ledgers below level 10, whose log cannot
+// store the flag. It applies the command to a copy of the view to run the check, and then clears the flag.
 func (l Ledger) protectOwnersBelowLevelTen(ctx context.Context, c *command.Command) error {
 	view, err := l.Viewer.View(ctx, state.Local())
 	if err == nil && view.Level() >= command.TenthLevel {
@@ -140,8 +140,8 @@ func (l Ledger) protectOwnersBelowLevelTen(ctx context.Context, c *command.Comma
 	return result.Err()
 }
 
-// RetryIfStale runs the given function and retries it on KindStale errors, for at most maxAttempts attempts. The
-// function must read a fresh view on every call.
+// RetryIfStale calls the given function up to maxAttempts times, retrying on KindStale errors. The function must read a
+// fresh view on every call.
 func RetryIfStale(change func() error) error {
 	var err error
 	for range maxAttempts {
@@ -185,8 +185,8 @@ func NotFoundError(kind, id string) error {
 	return directory.Errorf(directory.KindNotFound, "", "%s %q not found", kind, directory.Truncate(id, maxIDLen))
 }
 
-// RetryIfUnversioned behaves like RetryIfStale when the version is 0. If the caller specified an expected version, it
-// does not retry.
+// RetryIfUnversioned is like RetryIfStale, but retries only if the version is 0, which means that the caller expects no
+// particular version.
 func RetryIfUnversioned(version uint64, change func() error) error {
 	if version != 0 {
 		return change()

@@ -85,8 +85,8 @@ func anonymize(fork *state.State, o *state.Organization) {
 	}
 }
 
-// redactIfEmail returns the replacement if a group or team name contains an email address, as is common for mailing
-// lists. Other names are returned unchanged, because group mappings and users rely on those names.
+// redactIfEmail returns the given replacement if a group or team name contains an email address, as mailing list names
+// often do. Other names are returned unchanged, because group mappings and users rely on them.
 func redactIfEmail(name, replacement string) string {
 	if strings.Contains(name, "@") {
 		return replacement

@@ -21,8 +21,8 @@ type outgoingArchive struct {
 	index archiveIndex
 }
 
-// createArchive returns a download of the organization's archive. It records the export in the audit logs before any
-// data is sent. The archive of a frozen organization is final.
+// createArchive returns the organization's archive as a download. It records the export in the audit logs before any
+// data is sent. If the organization is frozen, the archive is marked as final.
 func (s *Service) createArchive(ctx context.Context, call api.Call, in api.ArchiveOrder) (api.Download, error) {
 	_, _, move, err := s.findMove(ctx, call)
 	if err != nil {
@@ -74,7 +74,7 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 		if view.QuietSince() != 0 {
 			return nil, errQuiet
 		}
-		if move.State == directory.MoveFrozen { // the data is the same no matter when the archive is written
+		if move.State == directory.MoveFrozen { // a frozen organization's data is the same no matter when the archive is written
 			a.index.Created = move.Modified.UTC()
 		}
 		a.scope, a.index.Frozen, a.index.Tasks = archiveScope(&s.Region, to), move.Frozen, listManualTasks(view, live,

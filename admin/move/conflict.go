@@ -14,8 +14,8 @@ import (
 const maxListedConflicts = 20
 
 // explainIDConflict returns a clearer error if the ledger rejected an archive because both clusters imported users with
-// the same ID. The ledger misreports this case as a conflict between clients or credentials, but its error messages
-// cannot be changed. Other errors are returned unchanged.
+// the same ID. The ledger's own error wrongly blames conflicting clients or credentials, and its text cannot be
+// changed. Other errors are returned unchanged.
 func explainIDConflict(view *state.View, c command.Command, refusal error) error {
 	cmd, ok := c.Payload.(*command.Arrive)
 	if !ok || directory.KindOf(refusal) != directory.KindConflict {

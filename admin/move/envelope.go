@@ -29,8 +29,8 @@ type archiveIndex struct {
 	Tasks   []api.MoveTask  `json:"tasks"`
 }
 
-// secret is a decrypted secret in the index. Secrets are sent separately from their records. Re-encrypting them inside
-// the records would change a part even if its data had not changed.
+// secret is a decrypted secret in the index. Secrets are sent separately from their records. Otherwise, re-encrypting a
+// secret would change an archive part whose data had not changed.
 type secret struct {
 	Row    string `json:"row"`
 	Field  string `json:"field"`
@@ -53,7 +53,7 @@ func associatedData(e *api.Envelope) []byte {
 	return fmt.Appendf(nil, "%d %q %q %q %q %q %q", e.Format, e.Kind, e.Organization, e.For, e.FromKey, e.ToKey, e.Part)
 }
 
-// envelopeSealer encrypts the envelopes of one organization for one destination cluster.
+// envelopeSealer encrypts one organization's envelopes for one destination cluster.
 type envelopeSealer struct {
 	template api.Envelope
 	box      *seal.Box

@@ -78,8 +78,8 @@ func createUserCommand(id string) *command.CreateUser {
 	}}
 }
 
-// newSourceCluster returns a cluster whose organization has one resource of each kind and the given number of extra
-// users.
+// newSourceCluster returns a cluster with one organization. The organization has one resource of each kind, plus the
+// given number of extra users.
 func newSourceCluster(t *testing.T, extraUsers int) *cluster {
 	c := newCluster(t, "us", "one")
 	sealed := func(row directory.SecretRow) seal.Sealed {
@@ -477,8 +477,8 @@ func TestCopy_containsNoRealData(t *testing.T) {
 
 var update = flag.Bool("update", false, "write the golden archive for the newest format and level, if it does not exist")
 
-// Archives from every release can be imported, even after the key ring is rotated. The key ring in testdata was
-// generated only for these archives.
+// Archives from every release can be imported, even after the keyring is rotated. The keyring in testdata was generated
+// only for these archives.
 func TestArchive_golden(t *testing.T) {
 	const ring = "testdata/keyring.json"
 	created := time.Date(2026, 12, 25, 0, 0, 0, 0, time.UTC)

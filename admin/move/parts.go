@@ -14,7 +14,7 @@ import (
 const (
 	minPartSize = 32 << 10
 	maxPartSize = 256 << 10
-	cutBits     = 15 // a boundary occurs where this many leading hash bits are zero, on average once per 32 KiB
+	cutBits     = 15 // a part ends where this many leading bits of the hash are zero, which happens every 32 KiB on average
 )
 
 // gear maps each byte value to a pseudorandom number for the rolling hash.

@@ -85,7 +85,7 @@ func (s *Service) giveConsent(ctx context.Context, call api.Call, in api.MoveCon
 	if err != nil {
 		return api.MoveStatus{}, err
 	}
-	// The operator can create API keys that act as owners, so trace the key back to its original creator.
+	// The operator can create API keys that act as owners, so trace the caller's key back to its original creator.
 	origin := call.Actor
 	if key, ok := view.KeyByActor(directory.OrganizationID(call.Organization), call.Actor); ok {
 		origin = view.CreatorsOf(key)[0]

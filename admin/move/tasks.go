@@ -8,9 +8,9 @@ import (
 	"domicile/internal/api"
 )
 
-// listManualTasks returns the tasks that must be done manually for a move between clusters. Both the source and the
-// destination can compute the list. The descriptions keep their released wording, because they are the only way for a
-// client to tell the tasks apart.
+// listManualTasks returns the tasks that must be done manually when an organization moves between clusters. Both the source
+// and the destination can compute the list. The wording of the descriptions must not change, because clients have no
+// other way to tell the tasks apart.
 func listManualTasks(view *state.View, o *state.Organization, from, to *directory.Region) (all []api.MoveTask) {
 	add := func(needed bool, assignee, description, value string) {
 		if needed {

@@ -1,3 +1,3 @@
-// Package paging splits the lists of the API into pages, and encodes and parses page tokens. It never keeps state
-// between requests.
+// Package paging splits API lists into pages, and encodes and parses page tokens. It never keeps state between
+// requests.
 package paging

@@ -9,7 +9,7 @@ import (
 	"domicile/internal/api"
 )
 
-// Page sizes of paginated lists.
+// These are the page sizes for paginated lists.
 const (
 	defaultPageSize = 50
 	maxPageSize     = 200
@@ -29,7 +29,7 @@ func Parse(p api.Paging) (size int, after string, err error) {
 	return cmp.Or(p.PageSize, defaultPageSize), string(position), nil
 }
 
-// ParseNumber is like Parse, but for rows that are ordered by a number. The position must come from FormatNumber.
+// ParseNumber is like Parse, but for lists that are sorted by number. The position must come from FormatNumber.
 func ParseNumber(p api.Paging) (size int, after uint32, err error) {
 	size, position, err := Parse(p)
 	if err != nil || position == "" {
@@ -42,7 +42,7 @@ func ParseNumber(p api.Paging) (size int, after uint32, err error) {
 	return size, after, nil
 }
 
-// FormatNumber formats the position of a row that is ordered by a number.
+// FormatNumber formats a row's position in a list that is sorted by number.
 func FormatNumber(n uint32) string { return directory.FormatPair(0, n) }
 
 // ParseNewestFirst is like Parse, but for rows that are listed by descending seq and ordinal. The returned function
@@ -65,8 +65,8 @@ func InvalidTokenError() error {
 		"page_token must be the next_page_token of a previous response")
 }
 
-// TakePage returns one page of rows of the given size. If more rows follow, it also returns the token for the next page.
-// The token encodes the position of the last returned row.
+// TakePage returns one page of rows, up to the given size. If more rows follow, it also returns the token for the next
+// page. The token encodes the position of the last returned row.
 func TakePage[T any](rows iter.Seq[T], size int, position func(T) string) (page []T, next api.NextPage) {
 	for row := range rows {
 		if len(page) == size {

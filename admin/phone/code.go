@@ -20,9 +20,9 @@ import (
 // the limits apply across the region. With eight-digit codes, an attacker who guesses for a whole day has a 1 in
 // 160,000 chance of confirming another person's number.
 const (
-	maxCodes    = 5 // per user within codeWindow
+	maxCodes    = 5 // maximum codes per user within codeWindow
 	codeWindow  = time.Hour
-	maxAttempts = 5 // per code
+	maxAttempts = 5 // maximum attempts per code
 
 	// CodeTTL is how long a code is valid.
 	CodeTTL = 5 * time.Minute
@@ -86,8 +86,8 @@ func (s *Service) SendCode(ctx context.Context, call api.Call) (sealed string, s
 	return s.sealChallenge(call, &c), api.PhoneCode{Number: number, Expires: expires.UTC().Truncate(time.Second)}, nil
 }
 
-// formatMessage returns the text message for a confirmation code. It omits the organization's name. Owners can choose
-// that name freely and could use it to send arbitrary text to any phone number.
+// formatMessage returns the text message for a confirmation code. It omits the organization's name, because owners can
+// choose any name and could use it to send arbitrary text to any phone number.
 func (s *Service) formatMessage(code string) string {
 	return fmt.Sprintf("%s %s is your code to confirm this phone number at %s. It expires in %d minutes. Do not share it.",
 		code[:codeDigits/2], code[codeDigits/2:], s.loginHost, int(CodeTTL.Minutes()))

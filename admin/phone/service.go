@@ -21,7 +21,7 @@ type Message struct {
 	ID   string `json:"id"` // stays the same across retries
 	To   string `json:"to"` // in ITU-T E.164 format
 	Text string `json:"text"`
-	Code string `json:"code"` // the code in Text, for services that compose their own message
+	Code string `json:"code"` // the same code as in Text, for services that compose their own message
 }
 
 // Sender delivers text messages.
@@ -55,7 +55,7 @@ type Service struct {
 	sent      *prometheus.CounterVec
 }
 
-// Outcomes of a request for a code, used as metric labels.
+// These are the outcomes of a request for a code. They are used as metric labels.
 const (
 	codeSent    = "sent"
 	codeFailed  = "failed"

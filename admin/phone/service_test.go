@@ -118,8 +118,8 @@ func wantError(t testing.TB, name string, err error, kind directory.Kind, substr
 	}
 }
 
-// With must_confirm, a new number takes effect only after its code is entered. The number from the identity provider is
-// confirmed in the same way.
+// With must_confirm, a new phone number takes effect only after the user enters the confirmation code. A number from
+// the identity provider is confirmed in the same way.
 func TestService_newNumberRequiresConfirmation(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
 	challenge, code := h.requestCode("ada", provided)

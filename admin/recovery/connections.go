@@ -52,7 +52,7 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 	}
 	wanted, now := connectionFields(old), connectionFields(current)
 	if old.Version == current.Version || !secret.weakens(&now, &wanted) {
-		// Re-encryption changes a secret's bytes without changing the version.
+		// Keep the current secret. Re-encryption may have changed its bytes without changing the connection's version.
 		secret.copy(&wanted, &now)
 	}
 	guards := []safeguard[fields]{
@@ -69,7 +69,8 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 		newSafeguard(string(old.ID), "this connection is disabled", func(c *fields) *bool { return &c.Enabled }, wouldTurnOn),
 	}
 	latest := func() *directory.Connection {
-		// If the connection was deleted in the meantime, keep its last known version. The ledger then rejects the step.
+		// If the connection was deleted in the meantime, use its last known version, so that the ledger rejects the
+		// step.
 		if c, ok := p.now.Connection(old.ID); ok {
 			return c
 		}

@@ -64,8 +64,8 @@ func newClientStep(change string, client *directory.SCIMClient, payload command.
 	})
 }
 
-// newTokenStep returns a step for a SCIM token. The step lists all tokens, because restoring one token replaces the others
-// if the organization allows only a single token.
+// newTokenStep returns a step for a SCIM token. The step lists all tokens, because in an organization that allows only one
+// token, restoring a token replaces the others.
 func (p *planner) newTokenStep(change string, token *directory.Token, payload command.Payload) step {
 	s := newStep(change, token.ID, token.Name, payload)
 	if p.now.Record().SingleToken {

@@ -50,7 +50,7 @@ func (s *Service) Delete(ctx context.Context, call api.Call) error {
 	})
 }
 
-// saveCopy saves a copy of an organization that includes all writes up to seq, and returns the file name.
+// saveCopy saves a copy of an organization and returns the file name. The copy includes all writes up to seq.
 func (s *Service) saveCopy(ctx context.Context, call api.Call, seq uint64) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()

@@ -45,9 +45,9 @@ func findTombstone(view *state.View, name string) (*directory.Tombstone, error) 
 	}
 }
 
-// undelete recreates a deleted organization from its copy, or from the backup if there is no copy. The deadline may
-// pass before all parts are staged. In that case, undelete records how many parts remain, and the returned view does
-// not contain the organization yet.
+// undelete recreates a deleted organization from its copy, or from the backup if there is no copy. If the deadline
+// passes before all parts are staged, undelete records how many parts remain and returns a view that does not contain
+// the organization yet.
 func (r *recovery) undelete(ctx, readCtx context.Context, then orgView, now *state.View) (*state.View, error) {
 	id := then.Record().ID
 	if refusal := now.Move(id).CheckWritable(); refusal != nil {
@@ -79,8 +79,8 @@ func (r *recovery) undelete(ctx, readCtx context.Context, then orgView, now *sta
 	return r.recreate(ctx, fork, o, now)
 }
 
-// openCopy returns the copy of a deleted organization. ok is false if no copy was saved or the copy has expired. Any
-// other failure is an error, because ignoring a copy that still exists would lose data.
+// openCopy returns the saved copy of a deleted organization. The ok result is false if no copy was saved or the copy
+// has expired. Any other failure is an error, because ignoring a copy that still exists would lose data.
 func (r *recovery) openCopy(ctx context.Context, then orgView, t *directory.Tombstone) (saved orgView, ok bool, err error) {
 	file, ok := r.service.Backups.ParseCopyName(t.Copy)
 	if !ok {
@@ -190,9 +190,9 @@ const (
 	restoredSlug = "-restored"
 )
 
-// dropConflictingResources removes the domains, reference ID and connections of a draft if other organizations now use them. If
-// the slug is taken, a suffix is added. dropConflictingResources returns the conflicting values. Connections are identified by
-// their client IDs.
+// dropConflictingResources removes any of a draft's domains, reference ID and connections that other organizations now use. If the
+// slug is taken, it adds a suffix. It returns the conflicting values, with each connection represented by its client
+// ID.
 func dropConflictingResources(fork *state.State, o *state.Organization, now *state.View) (lost []string) {
 	record := *o.Record()
 	if _, taken := now.OrganizationBySlug(record.Slug); taken {
@@ -224,8 +224,8 @@ func dropConflictingResources(fork *state.State, o *state.Organization, now *sta
 	return lost
 }
 
-// dropMissingRolesAndPlan removes a draft's plan and roles if they no longer exist in the region. It returns the names
-// of those that it removed.
+// dropMissingRolesAndPlan removes a draft's plan and roles if they no longer exist in the region. It returns their
+// names.
 func dropMissingRolesAndPlan(fork *state.State, o *state.Organization, now *state.View) (missing []string) {
 	if record := *o.Record(); !now.Settings().HasPlan(record.Plan) {
 		missing, record.Plan = append(missing, record.Plan), ""

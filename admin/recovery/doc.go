@@ -1,7 +1,7 @@
-// Package recovery deletes organizations in a way that can be undone. It also restores an organization's users and
-// resources if they were manually deleted or changed since a backup. A recovery consists of ordinary commands, so the
-// ledger validates each one, applications receive events, and the audit log records the caller. A preview runs the same
-// commands on a copy of the ledger.
+// Package recovery deletes organizations in a way that can be undone. It also restores users and resources that were
+// manually deleted or changed since a backup. A recovery consists of ordinary commands, so the ledger validates each
+// one, applications receive events, and the audit log records the caller. A preview runs the same commands on a copy of
+// the ledger.
 //
 // Two kinds of change are undone only if the caller selects them by ID: changes made by the identity provider, and
 // changes that tightened security. Erased people are never restored.

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// restoreGrants restores manual team memberships and role assignments. Each grant has its own step, so that a failure
-// does not block the other grants. It never lowers a role or shortens an assignment.
+// restoreGrants restores manual team memberships and role assignments. It never lowers a role or makes an assignment
+// expire sooner. Each grant has its own step, so that one failure does not block the other grants.
 func (p *planner) restoreGrants() {
 	for old := range p.then.AllUsers() {
 		for grant := range p.then.GrantsOf(old.Number) {
@@ -17,8 +17,8 @@ func (p *planner) restoreGrants() {
 			if !exists || grant.Converted || grant.Expired(p.now.region.Timestamp()) {
 				continue
 			}
-			// A converted grant preserves the access that the user once had through groups. The restored grant would
-			// replace it, so skip the restore if the converted grant has an equal or higher role.
+			// A converted grant preserves access that the user once had through groups. Restoring the old grant would
+			// replace the converted one, so skip the old grant unless it has a higher role.
 			if converted, ok := p.findGrant(p.now, user, grant, true); ok && converted.Role.Rank() >= grant.Role.Rank() {
 				continue
 			}
@@ -50,7 +50,7 @@ func (p *planner) removeGrants() {
 	}
 }
 
-// findGrantInBackup returns the grant in the backup that corresponds to a user's current grant.
+// findGrantInBackup returns the backup's counterpart to one of a user's current grants.
 func (p *planner) findGrantInBackup(user *directory.User, current *directory.Grant) (*directory.Grant, bool) {
 	old, _ := p.userInBackup(user.ID)
 	if old == nil {
@@ -59,7 +59,7 @@ func (p *planner) findGrantInBackup(user *directory.User, current *directory.Gra
 	if grant, ok := p.findGrant(p.then, old, current, false); ok {
 		return grant, true
 	}
-	// The current grant may have replaced a converted grant. Ignore grants that gave access back after a loss, because
+	// The current grant may have replaced a converted grant. Ignore grants that restored access after a loss, because
 	// such access is temporary and must not become permanent.
 	grant, ok := p.findGrant(p.then, old, current, true)
 	_, stays := p.findGrant(p.now, user, current, true)
@@ -74,8 +74,8 @@ func (p *planner) findGrant(org orgView, user *directory.User, like *directory.G
 	return grant, ok && !grant.Expired(p.now.region.Timestamp())
 }
 
-// grantExceeds reports whether a gives a higher role than b, or the same role for longer. Both grants must have the
-// same target.
+// grantExceeds reports whether the first grant gives a higher role than the second, or gives the same role for longer.
+// Both grants must have the same target.
 func grantExceeds(a, b *directory.Grant) bool {
 	if a.Role != b.Role {
 		return a.Role.Rank() > b.Role.Rank()
@@ -93,7 +93,8 @@ func toCommandGrant(user *directory.User, g *directory.Grant) command.Grant {
 	return command.Grant{User: user.ID, Team: g.Team, Override: g.Override, Role: g.Role, Expires: g.Expires}
 }
 
-// newGrantStep returns a step for a grant. The team in the step's name is looked up in the source organization.
+// newGrantStep returns a step for a grant. The step's name includes the team's name, which is looked up in the source
+// argument.
 func newGrantStep(change string, source orgView, user *directory.User, grant *directory.Grant, payload command.Payload) step {
 	name, field := user.UserName+": "+string(grant.Role), "role"
 	if grant.Team != "" {

@@ -26,9 +26,9 @@ func (p *planner) isAuditCompleteSinceBackup() bool {
 	return false
 }
 
-// findDeletionIfUnchanged returns the audit row for the deletion of a resource. The kind must be "connection" or
-// "webhook". ok is true only if the log proves that the resource did not change between the backup and the deletion.
-// Without that proof, the resource's secret may have been replaced.
+// findDeletionIfUnchanged returns the audit row that records a resource's deletion. The kind must be "connection" or
+// "webhook". The ok result is true only if the log proves that the resource did not change between the backup and the
+// deletion. Without that proof, the resource's secret may have been replaced.
 func (p *planner) findDeletionIfUnchanged(kind, id string) (deletion *directory.AuditRow, ok bool) {
 	for row := range p.auditSinceBackup() {
 		switch {
@@ -72,8 +72,8 @@ func (p *planner) manuallyActivatedUsers() map[directory.ResourceID]bool {
 }
 
 // usersRestoredAfterIdPDeletion returns the users who were restored since the backup and have no earlier manual
-// deletion on record. The identity provider probably deleted these users. They still count as deleted by the identity
-// provider if they are deleted again, for example by an undo.
+// deletion on record. The identity provider probably deleted these users. If such a user is deleted again, for example
+// by an undo, the deletion is still attributed to the identity provider.
 func (p *planner) usersRestoredAfterIdPDeletion() map[directory.ResourceID]bool {
 	restored := make(map[directory.ResourceID]bool)
 	for row := range p.auditSinceBackup() {
@@ -85,7 +85,7 @@ func (p *planner) usersRestoredAfterIdPDeletion() map[directory.ResourceID]bool 
 	return restored
 }
 
-// deprovisionedAddresses returns the email addresses and user names of the users whom the identity provider deactivated
+// deprovisionedAddresses returns the email addresses and usernames of users that the identity provider has deactivated
 // or deleted since the backup.
 func (p *planner) deprovisionedAddresses() map[string]bool {
 	addresses := make(map[string]bool)
@@ -107,7 +107,7 @@ func (p *planner) deprovisionedAddresses() map[string]bool {
 	return addresses
 }
 
-// wasErasedSinceBackup reports whether a user with the given address was erased after the backup.
+// wasErasedSinceBackup reports whether a user with the given email address was erased after the backup.
 func (p *planner) wasErasedSinceBackup(address string) bool {
 	return p.now.region.IsNameErasedSince(p.now.Organization, address, p.then.region.Timestamp())
 }

@@ -30,8 +30,8 @@ type planner struct {
 	part string
 }
 
-// parts lists the kinds of resources in an organization, in dependency order. The remove function deletes resources
-// that were added since the backup.
+// parts lists the kinds of resources in an organization, in dependency order. Each part's remove function deletes the
+// resources that were added since the backup.
 var parts = []struct {
 	name            string
 	restore, remove func(*planner)
@@ -119,8 +119,8 @@ func (p *planner) restoreSchemas() {
 		if current.Version == 0 {
 			s.Change = changeRestore
 		}
-		// Starting at level 10, the ledger rejects a change that shrinks a schema. The current schema is larger than
-		// the one in the backup, so skip the step instead of failing.
+		// The current schema is larger than the one in the backup. From level 10 on, the ledger rejects a change that
+		// shrinks a schema, so skip the step instead of failing.
 		if refusal := directory.ValidateSchemaChange(current.Document, old.Document); refusal != nil {
 			s.payload, s.Reason = nil, refusal.Detail
 		}

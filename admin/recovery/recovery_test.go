@@ -265,8 +265,8 @@ func TestRecover_failsIfTheUndoBackupFails(t *testing.T) {
 	}
 }
 
-// Credentials were revoked after the backup, and then the organization was deleted. They are restored only if the
-// caller selects them.
+// If credentials were revoked between the backup and the organization's deletion, they are restored only if the caller
+// selects them.
 func TestRecover_deletedOrganizationKeepsRevocations(t *testing.T) {
 	w := newWorld(t)
 	before, name := w.describeState(), w.backup()

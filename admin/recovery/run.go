@@ -32,12 +32,12 @@ type recovery struct {
 	call     api.Call
 	preview  bool
 	deadline time.Time
-	// heldBackDeadline limits the time spent describing steps that were not selected. Every request describes these
-	// steps again. Without a limit, they could use up the time that the other steps need.
+	// heldBackDeadline limits the time spent describing steps that were not selected. Every request describes them
+	// again, so without a limit they could leave no time for the selected steps.
 	heldBackDeadline time.Time
 
 	result  api.Recovered
-	copy    string          // name of the copy from which this request recreated the organization
+	copy    string          // name of the saved copy that this request used to recreate the organization
 	touched map[string]bool // keys of the steps that were applied
 	retry   bool            // whether a rejected step may succeed in the next pass
 	err     error           // aborts the recovery; not set when a single step is rejected
@@ -197,7 +197,8 @@ func (r *recovery) runStep(ctx context.Context, now orgView, s step) orgView {
 		r.recordStep(s.RecoveryStep, outcomeHeldBack, s.Reason)
 		return now
 	case !heldBack && r.isPastDeadline() && (r.preview || len(r.touched) > 0):
-		// Except in a preview, each request applies at least one step.
+		// A real recovery applies at least one step per request before it postpones any. A preview may postpone all
+		// steps.
 		r.postponeStep(s)
 		return now
 	}
@@ -230,8 +231,8 @@ func (r *recovery) runStep(ctx context.Context, now orgView, s step) orgView {
 	return now
 }
 
-// postponeStep counts a step that cannot run before the deadline. Only a preview lists such a step, because a real recovery
-// runs it in the next request.
+// postponeStep counts a step that cannot run before the deadline. A preview also lists the step. A real recovery does not,
+// because it runs the step in the next request.
 func (r *recovery) postponeStep(s step) {
 	if r.result.Remaining++; r.preview {
 		r.recordStep(s.RecoveryStep, outcomeUntried, "")
@@ -318,7 +319,8 @@ func (r *recovery) findOrg(view *state.View) (orgView, error) {
 	return r.findOrgOrFallback(view, orgView{})
 }
 
-// findOrgOrFallback returns the organization in a view. If the organization no longer exists, it returns fallback and an error.
+// findOrgOrFallback returns the organization in a view. If the organization no longer exists, it returns the fallback value and
+// an error.
 func (r *recovery) findOrgOrFallback(view *state.View, fallback orgView) (orgView, error) {
 	o, err := ledger.FindOrganization(view, r.call)
 	if err != nil {

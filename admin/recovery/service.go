@@ -48,7 +48,7 @@ const (
 	// requestTimeout limits how long one request works on a recovery or waits for a backup to be read. After the
 	// timeout, the response reports the progress so far.
 	requestTimeout = 10 * time.Second
-	// maxCachedReads is large enough for one backup and the copy of a deleted organization.
+	// maxCachedReads allows one backup and one copy of a deleted organization to be cached at the same time.
 	maxCachedReads = 2
 )
 
@@ -96,7 +96,7 @@ func NewUnavailableError(cause error) error {
 }
 
 // findBackup returns the backup or copy with the given name. If a time is given instead of a name, it returns the last
-// backup before that time.
+// backup taken at or before that time.
 func (s *Service) findBackup(ctx context.Context, wanted string) (backup.Backup, error) {
 	found, err := s.listBackups(ctx)
 	if err != nil {

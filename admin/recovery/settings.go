@@ -9,7 +9,7 @@ import (
 
 type settings = directory.OrganizationFields
 
-// restoreSettings restores the organization's settings, with these exceptions: the root user's address, the break-glass
+// restoreSettings restores the organization's settings. It skips the root user's email address, the break-glass
 // addresses, and the settings that the operator controls (slug, plan, suspension, SCIM and reference ID).
 func (p *planner) restoreSettings() {
 	old, current := p.then.Record().OrganizationFields, p.now.Record().OrganizationFields

@@ -13,10 +13,10 @@ import (
 // step restores, reverts or removes one item, or one field of an item.
 type step struct {
 	api.RecoveryStep
-	payload command.Payload // nil if the step is reported but not run; Why gives the reason
+	payload command.Payload // nil if the step is reported but not run; the Why field gives the reason
 	optIn   bool            // whether the step runs only if it is selected by ID
 	remark  string          // reported if the step is applied
-	item    string          // the item that the step changes, if different from ID
+	item    string          // ID of the item that the step changes, if it differs from the step's ID
 
 	values func(orgView) []fieldValue       // returns fields that are missing from the command's audit row
 	widens func(before, after orgView) bool // nil if the planner sets Widens directly
@@ -66,8 +66,8 @@ func hiddenField(field, text string) fieldValue { return fieldValue{field, text,
 // maxValueLen is the maximum length of a reported value, in bytes.
 const maxValueLen = 2000
 
-// setChangedFields fills in the fields that the step changes, given the organization before and after its command. Most fields
-// come from the command's audit row, which contains no secrets.
+// setChangedFields fills in the fields that the step changes, by comparing the organization before and after the step's
+// command. Most fields come from the command's audit row, which contains no secrets.
 func (s *step) setChangedFields(before, after orgView) {
 	for row := range after.AuditRowsFrom(after.region.Seq()) {
 		for _, c := range row.Changes {

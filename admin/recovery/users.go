@@ -40,7 +40,7 @@ func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, deprovision
 	case slices.ContainsFunc(addressesOf(user), func(address string) bool { return deprovisioned[address] }):
 		s = s.requireOptIn("the identity provider deactivated or deleted a user with this address")
 	case slices.ContainsFunc(addressesOf(user), p.wasErasedSinceBackup):
-		// An erasure also removes the record of who deleted the erased user.
+		// The identity provider may have deleted that user, but the erasure removed any record of who did.
 		s = s.requireOptIn("a user with this address was erased")
 	}
 	p.applyStep(s)
@@ -55,7 +55,7 @@ func (p *planner) restoreInvitedUser(old, current *directory.User) {
 		}
 		p.applyStep(newUserStep(changeRevert, old, move).requireOptIn(reasonAddressChanged))
 	case old.Source != directory.SourceInvited:
-		// The user was converted to an invited user after the backup. Keep the data, because the identity provider may
+		// This user became an invited user after the backup. Keep the current data, because the identity provider may
 		// have changed it before the conversion.
 	case !slices.Equal(old.Emails, current.Emails):
 		p.applyStep(newUserStep(changeRevert, old,
@@ -65,7 +65,7 @@ func (p *planner) restoreInvitedUser(old, current *directory.User) {
 	}
 }
 
-// removeUsers undoes the manual activations, restores and invitations since the backup.
+// removeUsers reverses the manual changes that activated, restored or invited users since the backup.
 func (p *planner) removeUsers() {
 	activated := p.manuallyActivatedUsers()
 	for user := range p.now.AllUsers() {
@@ -78,8 +78,8 @@ func (p *planner) removeUsers() {
 			continue
 		}
 		if deleted && current.Source == directory.SourceInvited {
-			// Revert the user's data before the deletion. If the user is restored later, the data is then the same as
-			// at the original deletion.
+			// Revert the user's data before deleting the user. That way, restoring the user later yields the same data
+			// as before the original deletion.
 			p.restoreInvitedUser(old, current)
 			if current, ok = p.now.User(user.ID); !ok {
 				continue
@@ -160,8 +160,8 @@ func gainsAccess(id directory.ResourceID) func(before, after orgView) bool {
 	}
 }
 
-// replaceUserCommand returns a command that overwrites the current user's fields with the given data, and sets whether
-// the user is active.
+// replaceUserCommand returns a command that overwrites an existing user's fields with the given data and sets the
+// user's active state.
 func replaceUserCommand(current, data *directory.User, active bool) command.Payload {
 	return &command.ReplaceUser{
 		ID: current.ID, ExpectVersion: current.Version, UserFields: command.UserFieldsOf(data).WithActive(active),

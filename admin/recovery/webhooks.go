@@ -87,7 +87,7 @@ func webhookFields(w *directory.Webhook) command.PutWebhook {
 }
 
 // newWebhookStep returns a step for a webhook. The step reports a URL change even if only the path differs. The audit log
-// would not show such a change: it omits paths, because they may contain secrets.
+// would not show such a change, because it omits paths in case they contain secrets.
 func newWebhookStep(change string, w *directory.Webhook, payload command.Payload) step {
 	return newStep(change, w.ID, w.Name, payload).withFields(func(org orgView) []fieldValue {
 		return []fieldValue{hiddenField("url", orZero(org.region.Webhook(w.Organization, w.ID)).URL)}

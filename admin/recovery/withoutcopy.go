@@ -10,15 +10,15 @@ import (
 	"domicile/fsm/state"
 )
 
-// draft is a deleted organization that has no saved copy and is being recreated from a backup. Any item that may have
-// been revoked since the backup is removed from the draft. The planner then offers those items as steps that the caller
-// can select.
+// draft is a deleted organization that is being recreated from a backup because it has no saved copy. Any item that may
+// have been revoked since the backup is removed from the draft. The planner then offers those items as steps that the
+// caller can select.
 type draft struct {
 	fork      *state.State
 	o         *state.Organization
 	tombstone *directory.Tombstone
 	now       *state.View
-	unchanged map[directory.Hash]bool // fingerprints of the organization's items when it was deleted
+	unchanged map[directory.Hash]bool // fingerprints of the organization's items at the time of its deletion
 	doubts    []string
 }
 
@@ -111,7 +111,7 @@ func (d *draft) reconcileUsers() {
 }
 
 // isAddressUncertain reports whether a user's email address in the backup may now belong to someone else. Tombstones
-// from before level 10 lack this information. With such a tombstone, the result is true only for owners and
+// from before level 10 are not detailed enough to tell. For those, the result is true only for owners and
 // administrators.
 func (d *draft) isAddressUncertain(user *directory.User) bool {
 	if user.Source != directory.SourceInvited && user.Source != directory.SourceJIT {
@@ -123,8 +123,8 @@ func (d *draft) isAddressUncertain(user *directory.User) bool {
 	return d.o.Access(user, d.now.Timestamp()).Role.Rank() > directory.RoleMember.Rank()
 }
 
-// endRestoredAccess revokes any access that was given back to a user after a loss. Such access is temporary and may
-// have ended since the backup.
+// endRestoredAccess revokes any access that was restored to a user after a loss. Such access is temporary and may have
+// ended since the backup.
 func (d *draft) endRestoredAccess(user *directory.User) {
 	ended := d.o.RemoveMembershipsRestoredFrom(0, user.Number)
 	if d.fork.DropRestoredGrants(d.o, 0, user.Number, func(*directory.Grant) bool { return true }) || ended {

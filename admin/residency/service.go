@@ -16,7 +16,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// Nodes gives access to the nodes of the region.
+// Nodes provides access to the region's nodes.
 type Nodes interface {
 	// SurveyMembers returns the nodes of the region and their states, as seen by the local node.
 	SurveyMembers(ctx context.Context) []directory.Member
@@ -54,8 +54,8 @@ var transferEvents = []string{
 	"organization.copied",
 }
 
-// reportTimeout is how long a report waits for the nodes. The backup location has a separate timeout of the same
-// length.
+// reportTimeout is how long to wait for the nodes when building a report. The backup location has a separate timeout of
+// the same length.
 const reportTimeout = 8 * time.Second
 
 func (s *Service) buildReport(ctx context.Context, _ api.Call, _ api.None) (api.Residency, error) {

@@ -50,8 +50,8 @@ func Post(
 	}, nil
 }
 
-// parseRetryAfter parses a Retry-After header, which holds seconds or a date (RFC 9110 §10.2.3). A date is taken
-// relative to the response's Date header, because the receiver's clock may be wrong.
+// parseRetryAfter parses a Retry-After header, which holds a number of seconds or a date (RFC 9110 §10.2.3). A date is
+// interpreted relative to the response's Date header, because the receiver's clock may be wrong.
 func parseRetryAfter(header http.Header, now time.Time) time.Duration {
 	value := strings.TrimSpace(header.Get("Retry-After"))
 	if seconds, err := strconv.ParseUint(value, 10, 63); err == nil || errors.Is(err, strconv.ErrRange) {

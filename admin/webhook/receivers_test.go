@@ -65,7 +65,7 @@ func (d *dedupReceiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	d.active[event.User.ID] = is
 }
 
-// waitFor polls cond until it is true, and fails the test after 15 seconds.
+// waitFor polls until the condition is true. It fails the test if that takes more than 15 seconds.
 func (d *dedupReceiver) waitFor(t *testing.T, what string, cond func() bool) {
 	t.Helper()
 	for range 1500 {
@@ -97,18 +97,18 @@ func TestWebhook_userStaysDeactivatedIfReceiverDropsDuplicates(t *testing.T) {
 	w.createUser("alan")
 	w.create(t, r, "user.")
 	w.createUser("poison")
-	w.replaceUser("ada", "Ada", true) // this event reports her as active
+	w.replaceUser("ada", "Ada", true) // this event reports Ada as active
 	w.replaceUser("alan", "Alan", true)
 	w.replaceUser("alan", "Alan", false)
 	w.createUser("venom")
 	w.replaceUser("ada", "Ada", false)
-	w.replaceUser("alan", "Alan", true) // reactivated, so his deactivation must not be expedited
+	w.replaceUser("alan", "Alan", true) // Alan is reactivated, so his deactivation must not be expedited
 	w.startSenders(t)
 	d.waitFor(t, "the deactivation overtakes the rejected event", func() bool { return d.last == "user.deactivated ada" })
 	d.mu.Lock()
 	delete(poison, "poison")
 	d.mu.Unlock()
-	// The older event briefly reactivates her. Because the next event is rejected, the deactivation is expedited again.
+	// The older event briefly reactivates Ada. Because the next event is rejected, her deactivation is expedited again.
 	d.waitFor(t, "the older event arrives", func() bool { return slices.Contains(d.changes, "user.updated ada") })
 	d.waitFor(t, "the deactivation is expedited again", func() bool { return !d.active["ada"] })
 	d.mu.Lock()
@@ -269,7 +269,7 @@ func TestWebhook_honorsRetryAfter(t *testing.T) {
 // The result of a delivery reports the target of a redirect, without its credentials and query.
 func TestWebhook_reportsRedirectTargetWithoutSecrets(t *testing.T) {
 	w := newWorld(t)
-	// Do not follow redirects, just like the egress client.
+	// Like the egress client, this client does not follow redirects.
 	w.HTTP = &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	target := newReceiver(t)
 	r, _ := newFixedResponseReceiver(t, http.StatusMovedPermanently, "Location",
@@ -282,8 +282,8 @@ func TestWebhook_reportsRedirectTargetWithoutSecrets(t *testing.T) {
 	}
 }
 
-// A URL with a user name or password is rejected on create and on update. An existing webhook with such a URL can still
-// be paused.
+// A URL with a username or password is rejected when a webhook is created or updated. An existing webhook with such a
+// URL can still be paused.
 func TestWebhook_rejectsCredentialsInURL(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	created := w.create(t, r)
@@ -314,7 +314,7 @@ func TestWebhook_rejectsCredentialsInURL(t *testing.T) {
 func TestWebhook_signsRawBody(t *testing.T) {
 	w := newWorld(t)
 	secret := make(chan []byte, 1)
-	valid := make(chan [2]bool, 1) // whether the signature matches the raw body and the re-encoded JSON
+	valid := make(chan [2]bool, 1) // whether the signature matches the raw body, and whether it matches the re-encoded JSON
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		var reencoded bytes.Buffer

@@ -20,8 +20,8 @@ const (
 	// The retry delay equals the time since the first failure, clamped to these limits.
 	minRetryDelay = time.Second
 	maxRetryDelay = 10 * time.Minute
-	maxRetryAfter = time.Hour        // caps Retry-After, which delays even events that end access
-	batchSize     = 100              // events read and acknowledged together
+	maxRetryAfter = time.Hour        // upper limit for Retry-After, because it also delays events that end a user's access
+	batchSize     = 100              // number of events that are read and acknowledged together
 	ackInterval   = time.Second      // time after which a partial batch is acknowledged
 	idleTimeout   = 30 * time.Second // longest wait for new events
 )
@@ -191,14 +191,14 @@ func (s *Service) nextEvents(ctx context.Context, w *directory.Webhook) (events.
 	return events.Page{Events: []events.PositionedEvent{needed}}, err
 }
 
-// expediteState tracks expedited events, which are events that are sent out of order. An event is expedited if it ends
-// a user's access and is queued behind a rejected event. expediteState also holds the receiver's Retry-After deadline.
+// expediteState tracks expedited events. An event is expedited (sent out of order) if it ends a user's access and is
+// queued behind a rejected event. The state also includes the receiver's Retry-After deadline.
 type expediteState struct {
 	upTo      directory.EventPosition  // position of the last scanned event
 	rejected  []events.PositionedEvent // expedited events that were also rejected; retried during the next wait
 	retryAt   directory.Time           // nothing is sent before this time
-	outdated  map[string]bool          // users whose expedited events must be resent, because an older event followed them
-	rescanEnd directory.EventPosition  // up to this position, events are resent only for users in the outdated set
+	outdated  map[string]bool          // users whose expedited events must be resent because an older event was delivered after them
+	rescanEnd directory.EventPosition  // up to this position, the scan resends events only for users in the outdated map
 }
 
 func (s *expediteState) isThrottled(now time.Time) bool { return now.Before(s.retryAt.UTC()) }
@@ -223,9 +223,10 @@ func (s *expediteState) advanceScan(event *events.PositionedEvent) bool {
 	return event.User != nil && s.outdated[event.User.ID]
 }
 
-// endsAccess reports whether an event ends a user's access. It returns false if the access has since been restored. The
-// event that restored the access may already have been delivered, and it would not be sent again. The view must be at
-// least as new as the event.
+// endsAccess reports whether an event ends a user's access. The view must be at least as new as the event.
+//
+// It returns false if the access has since been restored, because the event that restored it may already have been
+// delivered and would not be sent again.
 func endsAccess(view *state.View, event *events.PositionedEvent) bool {
 	if event.Kind == directory.SessionEnded {
 		return true
@@ -244,8 +245,9 @@ func endsAccess(view *state.View, event *events.PositionedEvent) bool {
 // maxExpeditedRetries limits how many rejected expedited events are kept for retrying.
 const maxExpeditedRetries = 100
 
-// expedite sends queued events that end a user's access, bypassing a rejected event. If retry is set, it first retries
-// the expedited events that were rejected earlier. It reports whether the receiver is still responding.
+// expedite sends the queued events that end a user's access ahead of a rejected event. If the retry parameter is true,
+// it first retries the expedited events that were rejected earlier. It reports whether the receiver is still
+// responding.
 //
 // Every expedited event is sent again later, in order. The early copy has its own ID. Otherwise the receiver would drop
 // the later copy as a duplicate, and an older event would take effect last.

@@ -49,7 +49,7 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	body, _ := io.ReadAll(req.Body)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, secret := range r.secrets { // every current secret must have a signature
+	for _, secret := range r.secrets { // the request must be signed with every current secret
 		key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, "whsec_"))
 		if err != nil {
 			w.WriteHeader(http.StatusInternalServerError)
@@ -81,7 +81,7 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	r.got = append(r.got, line)
 }
 
-// withLock calls change while holding the receiver's lock.
+// withLock calls the given function while holding the receiver's lock.
 func (r *receiver) withLock(change func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -239,7 +239,7 @@ func (v hookedViewer) View(ctx context.Context, fresh state.Freshness) (*state.V
 	return v.Viewer.View(ctx, fresh)
 }
 
-// A deletion is expedited even if it happens between the sender's read of the webhook and its read of the feed.
+// A deletion is expedited even if it happens after the sender reads the webhook but before it reads the feed.
 func TestWebhook_expeditesConcurrentDeletion(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	r.reject = func(e api.Event) int {

@@ -43,7 +43,7 @@ type Service struct {
 // New creates a Service.
 func New(deps Deps) *Service { return &Service{Deps: deps, senders: newSenders()} }
 
-// Operations returns the API operations for the webhooks of organizations and of the region.
+// Operations returns the API operations for organization webhooks and region webhooks.
 func (s *Service) Operations() (all []api.Handler) {
 	for _, do := range []api.WebhookOperations{api.Do.WebhookOperations, api.Do.Region.WebhookOperations} {
 		all = append(all,
@@ -82,7 +82,7 @@ func toAPIDelivery(d directory.Delivery) api.Delivery {
 	return out
 }
 
-// List returns the webhooks of an organization, or those of the region if the call names no organization.
+// List returns an organization's webhooks, or the region's webhooks if the call names no organization.
 func (s *Service) List(ctx context.Context, call api.Call, _ api.None) (api.Webhooks, error) {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -160,14 +160,14 @@ func (s *Service) applyFields(call api.Call, w *directory.Webhook, in *api.Webho
 	case err != nil || u.Host == "" || u.Fragment != "" || u.Scheme != "https" && !s.Dev:
 		return directory.Errorf(directory.KindInvalid, "url",
 			"the URL must start with https:// and must not contain a fragment (#)")
-	case u.User != nil && w.URL != oldURL: // an existing webhook with such a URL can still be paused
+	case u.User != nil && w.URL != oldURL: // check only new URLs, so that an existing webhook with credentials in its URL can still be paused
 		return directory.Errorf(directory.KindInvalid, "url",
 			"the URL must not contain a user name or password; use the signature to authenticate events")
 	}
 	return nil
 }
 
-// generateSecret creates a new secret, stores it encrypted in w, and returns it.
+// generateSecret creates and returns a new secret. It stores an encrypted copy in the webhook.
 func (s *Service) generateSecret(w *directory.Webhook) (seal.Secret, error) {
 	key, err := base64.RawURLEncoding.DecodeString(seal.RandomText(32))
 	if err != nil {

@@ -17,8 +17,8 @@ type Checkpoint struct {
 	Sum   Sum
 }
 
-// historySize is the minimum number of checkpoints that a History retains. That is enough for several seconds at the
-// highest write rate.
+// historySize is the minimum number of checkpoints that a History retains. It covers several seconds at the highest
+// write rate.
 const historySize = 4096
 
 // History holds a node's most recent checkpoints. The zero value is an empty history. A History is safe for concurrent

@@ -2,7 +2,7 @@ package agreement
 
 import "slices"
 
-// Vote is the checksum that one voter reports for the index of a poll.
+// Vote is the checksum that one voter reports for the polled log index.
 type Vote struct {
 	Voter string
 	Known bool // false if the voter did not respond, or has no checksum for the index

@@ -45,7 +45,7 @@ type Cluster struct {
 	caKey   seal.Secret
 }
 
-// slot holds the state of one node that persists across restarts.
+// slot holds the part of a node's state that persists across restarts.
 type slot struct {
 	name    string
 	dir     string // holds the certificate, private key and CA files
@@ -243,8 +243,8 @@ func (c *Cluster) WaitReady() {
 	}
 }
 
-// WaitIdle waits until all running nodes are ready and have applied the leader's automatic commands. Those commands
-// raise the ledger to the highest level and record the node names. After that, every new command in the log comes from
+// WaitIdle waits until all running nodes are ready and have applied the leader's automatic commands, which raise the
+// ledger to the highest level and record the node names. Once WaitIdle returns, every new command in the log comes from
 // the test.
 func (c *Cluster) WaitIdle() {
 	c.t.Helper()
@@ -292,7 +292,7 @@ func (c *Cluster) Followers() []int {
 	return slices.DeleteFunc(c.Running(), func(i int) bool { return i == leader })
 }
 
-// WaitForEqualDigests waits until all running nodes have the same digest. The test must not write while it waits.
+// WaitForEqualDigests waits until all running nodes have the same digest. The test must not write in the meantime.
 func (c *Cluster) WaitForEqualDigests() {
 	c.t.Helper()
 	digests := func() map[string][]string {

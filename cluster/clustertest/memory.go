@@ -42,7 +42,7 @@ func (n *MemoryNetwork) Bind(_ context.Context, address string) (net.Listener, e
 	return l, nil
 }
 
-// Dial connects one address to another.
+// Dial opens a connection between two addresses in the network.
 func (n *MemoryNetwork) Dial(ctx context.Context, from, to string) (net.Conn, error) {
 	select {
 	case <-time.After(n.delay(from, to) + n.delay(to, from)):
@@ -76,7 +76,7 @@ func (n *MemoryNetwork) RefuseConnections(address string, d time.Duration) {
 	n.refused[address] = time.Now().Add(d)
 }
 
-// Reset resets the connections for which match returns true. Data in flight on them is lost.
+// Reset resets the connections for which match returns true. Any data in flight is lost.
 func (n *MemoryNetwork) Reset(match func(from, to string) bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -182,8 +182,8 @@ func (c *memoryConn) Read(p []byte) (int, error) {
 	}
 }
 
-// tryRead reads data that has already arrived. If there is none, it returns when to retry: at the next arrival or at
-// the deadline, whichever is earlier. If neither is set, it returns the zero time.
+// tryRead reads data that has already arrived. If there is none, it returns the time at which to retry. That is the
+// next packet's arrival time or the read deadline, whichever is earlier, or the zero time if there is neither.
 func (c *memoryConn) tryRead(p []byte) (n int, retry time.Time, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -86,7 +86,8 @@ func (n *Network) notifyChange() {
 	n.changed = make(chan struct{})
 }
 
-// isBlocked reports whether a direction is blocked, and returns a channel that is closed when that may have changed.
+// isBlocked reports whether traffic from one node to another is blocked. It also returns a channel that is closed when the
+// caller should check again.
 func (n *Network) isBlocked(from, to int) (bool, <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

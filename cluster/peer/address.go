@@ -8,14 +8,15 @@ import (
 
 // Address identifies a node and the host:port that it listens on. In the Raft configuration, an address has the form
 // id@host:port, so that a caller can specify which node it expects to reach. This matters when a node loses its disk
-// and comes back at the same address. Such a node has a new ID, and must not store entries or vote under its old ID.
+// and comes back at the same host:port. Such a node has a new ID, and must not store entries or vote under its old ID.
 type Address struct {
 	ID   raft.ServerID // certificate name + "-" + incarnation; empty for a seed, which may be any node
 	Host string        // host:port
 }
 
-// NewServerID returns the raft server ID for one incarnation of a node's data directory. Hyphens are removed from the
-// incarnation, so that the last hyphen in the ID separates the two parts.
+// NewServerID returns the Raft server ID for a node's incarnation, a random value that changes with each new data
+// directory. Hyphens are removed from the incarnation, so that the last hyphen in the ID separates it from the node
+// name.
 func NewServerID(node, incarnation string) raft.ServerID {
 	return raft.ServerID(node + "-" + strings.ReplaceAll(incarnation, "-", ""))
 }
@@ -42,6 +43,6 @@ func (a Address) ServerAddress() raft.ServerAddress {
 	return raft.ServerAddress(string(a.ID) + "@" + a.Host)
 }
 
-// Network and String implement net.Addr, because raft uses the listener's address as the node's own address.
+// Network and String implement net.Addr, because Raft uses the listener's address as the node's own address.
 func (a Address) Network() string { return "tcp" }
 func (a Address) String() string  { return string(a.ServerAddress()) }

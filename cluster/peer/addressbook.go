@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// addressBook caches the addresses of other nodes, so that they can be reached after their addresses change and during
-// DNS outages.
+// addressBook caches the network addresses of other nodes, so that a node can still be reached after it moves or during
+// a DNS outage.
 type addressBook struct {
 	resolve func(ctx context.Context, host string) ([]string, error)
 
@@ -84,8 +84,8 @@ type endpoint struct {
 	err           error
 }
 
-// endpoints returns a channel of the endpoints at which a node may be reachable, most likely first. Cached endpoints
-// are sent immediately, followed by the results of new DNS lookups. The channel is closed after the last endpoint.
+// endpoints returns a channel that yields a node's possible endpoints, most likely first. Cached endpoints are sent
+// immediately, followed by the results of new DNS lookups. The channel is closed after the last endpoint.
 func (b *addressBook) endpoints(ctx context.Context, to Address) <-chan endpoint {
 	candidates := []string{to.Host}
 	if last := b.lastAddress(to.ID); last != "" && last != to.Host {

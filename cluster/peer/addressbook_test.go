@@ -108,8 +108,8 @@ func TestDial_reportsUnknownHost(t *testing.T) {
 	}
 }
 
-// A node that has moved is dialed at the address that it last announced, even if the raft configuration still has the
-// old one.
+// A node that has moved is dialed at the address that it last announced, even if the Raft configuration still has its
+// old address.
 func TestDial_findsMovedNodeAtAnnouncedAddress(t *testing.T) {
 	eu := newTestCA(t, "eu")
 	calls := make(chan Conn, 8)
@@ -119,7 +119,7 @@ func TestDial_findsMovedNodeAtAnnouncedAddress(t *testing.T) {
 		t.Fatal("dial to the old address succeeded, want an error")
 	}
 	mustDial(t, b, a.config.Self)
-	<-calls // wait until node a has received node b's hello message
+	<-calls // Wait until node a has received the hello message from node b.
 	mustDial(t, a, oldAddress)
 	if got := a.LastAddress(b.config.Self.ID); got != b.config.Self.Host {
 		t.Errorf("last address of b = %q, want %q", got, b.config.Self.Host)

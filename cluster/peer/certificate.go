@@ -16,7 +16,7 @@ import (
 // certificateState tracks the certificate problems that a link has seen.
 type certificateState struct {
 	mu         sync.Mutex
-	distrusted error       // why this node's CA file does not trust its own certificate; guarded by mu
+	distrusted error       // why this node's certificate fails verification against its CA file; guarded by mu
 	rejected   dialFailure // a peer rejected this node's certificate; guarded by mu
 	untrusted  dialFailure // this node rejected a peer's certificate; guarded by mu
 }
@@ -29,8 +29,8 @@ type dialFailure struct {
 	own *x509.Certificate // this node's certificate at the time of the failure
 }
 
-// CertificateProblem returns an error if there is a problem with this node's certificate or a recently dialed peer's
-// certificate. Only problems within the given duration are reported. The error describes the problem and how to fix it.
+// CertificateProblem returns an error if there is a problem with the certificate of this node or of a recently dialed
+// peer. The error describes the problem and how to fix it. Problems older than the given duration are ignored.
 // CertificateProblem never blocks.
 func (l *Link) CertificateProblem(within time.Duration) error {
 	own := l.config.Credentials.Certificate()
@@ -48,7 +48,7 @@ func (l *Link) CertificateProblem(within time.Duration) error {
 	return nil
 }
 
-// recordFailure records the error of an outgoing connection if it was caused by a certificate.
+// recordFailure records a failed outgoing connection if the failure was caused by a certificate.
 func (l *Link) recordFailure(to Address, err error) {
 	name := to.Host
 	if to.ID != "" {

@@ -16,8 +16,8 @@ var (
 	ErrAbandoned = errors.New("the leader changed") // the stop channel passed to Call was closed
 )
 
-// unresponsiveTimeout is used to detect dead connections. A connection is closed if a call gives up after waiting at
-// least this long, and nothing was received during the wait.
+// unresponsiveTimeout is used to detect dead connections. If a call gives up after waiting at least this long and
+// nothing was received in that time, the connection is closed.
 const unresponsiveTimeout = time.Second
 
 // Client makes calls to other nodes. It keeps one connection per peer, which it opens on first use.
@@ -33,8 +33,8 @@ type Client struct {
 func NewClient(link *Link) *Client { return &Client{link: link, conns: make(map[string]*callConn)} }
 
 // Call sends a request to a peer and waits for the response. It gives up when ctx is done or the stop channel is
-// closed. The channel may be nil. The request body is the concatenation of the parts, which are copied before Call
-// waits for the response.
+// closed. The channel may be nil. The request body is the concatenation of the given parts. Call copies them before it
+// starts to wait.
 func (c *Client) Call(ctx context.Context, to Address, stop <-chan struct{}, kind Kind, parts ...[]byte) ([]byte, error) {
 	conn := c.getOrDial(to)
 	select {

@@ -14,8 +14,8 @@ import (
 // Kind identifies the type of a call. New kinds must be appended, and existing values must not change.
 //
 // A frame on a call connection consists of the body length (4 bytes, big-endian), the kind (1 byte), the request number
-// (4 bytes) and the body. A response has the kind KindResponse and the number of its request. Many requests can be in
-// flight at once, and responses can arrive in any order.
+// (4 bytes) and the body. A response has the kind KindResponse and the same number as its request. Many requests can be
+// in flight at once, and responses can arrive in any order.
 type Kind byte
 
 // KindResponse is the kind of all responses. Request kinds are defined by the users of this package.
@@ -23,7 +23,7 @@ const KindResponse Kind = 0
 
 const (
 	frameHeaderSize = 9
-	// maxFrame is the maximum size of a frame body. It fits the largest command and its preamble.
+	// maxFrame is the maximum size of a frame body. It is large enough for the largest command and its preamble.
 	maxFrame = command.MaxCommandBytes + 4096
 	// maxOutbox is the maximum number of bytes buffered for a peer that is not reading.
 	maxOutbox = 32 << 20
@@ -94,7 +94,7 @@ func (o *Outbox) append(kind Kind, number uint32, parts [][]byte) error {
 
 // flush writes the buffer to w. The caller must hold o.mu, which is released during the write.
 func (o *Outbox) flush(w io.Writer) {
-	const maxSpare = 1 << 20 // larger buffers, grown during a burst, are not reused
+	const maxSpare = 1 << 20 // a buffer that grows beyond this size during a burst is not reused
 	full := o.buf
 	o.buf = o.spare[:0]
 	o.spare = nil

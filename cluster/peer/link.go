@@ -64,8 +64,8 @@ type Config struct {
 	Resolve  func(ctx context.Context, host string) ([]string, error)
 	Logger   *slog.Logger
 	OnReject func() // called for each incoming connection that is rejected during the handshake
-	// CheckBlocked is optional. It returns nil if the given node may connect. If the node is blocked, it returns the
-	// response to the node's first call.
+	// CheckBlocked, if set, is called for incoming connections. It returns nil if the given node may connect. If the
+	// node is blocked, it returns the response to send when that node makes its first call.
 	CheckBlocked func(from Address) []byte
 }
 
@@ -86,7 +86,7 @@ type Link struct {
 	done    sync.WaitGroup
 
 	mu     sync.Mutex
-	conns  map[net.Conn]raft.ServerID // all TCP connections, with the caller's ID for incoming ones; guarded by mu
+	conns  map[net.Conn]raft.ServerID // all TCP connections; for incoming ones, the value is the caller's ID; guarded by mu
 	fenced bool                       // guarded by mu
 }
 
@@ -101,8 +101,8 @@ func NewLink(config Config) *Link {
 // RecordAddress records the address that a node announced for itself, for example in its hello message.
 func (l *Link) RecordAddress(node Address) { l.book.set(node) }
 
-// RecordReportedAddress records a node's address as reported by a third node. An address that is already known takes
-// precedence.
+// RecordReportedAddress records a node's address that was learned from another node. An address that is already known
+// takes precedence.
 func (l *Link) RecordReportedAddress(node Address) { l.book.setIfUnknown(node) }
 
 // KnownAddresses returns the last known addresses of other nodes, in the form id@host:port.
@@ -111,8 +111,8 @@ func (l *Link) KnownAddresses() []string { return l.book.list() }
 // LastAddress returns the last known host:port of a node, or "" if there is none.
 func (l *Link) LastAddress(id raft.ServerID) string { return l.book.lastAddress(id) }
 
-// Serve accepts connections in the background until Fence is called. The onCall and onWatch handlers own the connection
-// that they receive, and must not return until they are done with it.
+// Serve accepts connections in the background until Fence is called. The onCall and onWatch handlers take ownership of
+// the connection, and must not return while it is still in use.
 func (l *Link) Serve(onCall, onWatch func(Conn)) {
 	l.onCall, l.onWatch = onCall, onWatch
 	l.done.Go(l.acceptLoop)
@@ -200,8 +200,8 @@ func rejectBlockedPeer(conn *tls.Conn, response []byte) {
 	}
 }
 
-// reportRejection counts and logs a rejected connection. Broken connections are not counted. Calls to a previous
-// incarnation of this node are not counted either, because peers keep making them until they learn that this node has
+// reportRejection counts and logs a rejected connection. It does not count broken connections. It also does not count
+// calls to a previous incarnation of this node, because peers keep making such calls until they learn that the node has
 // lost its data.
 func (l *Link) reportRejection(remote net.Addr, err error) {
 	var netErr net.Error
@@ -368,7 +368,7 @@ func encodeHello(target, caller Address) []byte {
 	w.Text(string(target.ID))
 	w.Text(string(caller.ID))
 	w.Text(caller.Host)
-	// names are short enough for a 16-bit length
+	// The names are short, so the length fits in 16 bits.
 	return append(binary.BigEndian.AppendUint16(nil, uint16(len(w.Bytes()))), w.Bytes()...)
 }
 
@@ -392,7 +392,7 @@ func readHello(r io.Reader) (target, caller Address, err error) {
 }
 
 // Fence closes the listener and all connections, and prevents new connections. The node then appears to be down. If the
-// disk is hung, this is the only way to make the peers elect another leader, because shutting down Raft would wait for
+// disk is hung, fencing is the only way to make the peers elect another leader, because a Raft shutdown would block on
 // the disk.
 func (l *Link) Fence() {
 	l.mu.Lock()
@@ -446,7 +446,7 @@ type trackedConn struct {
 	link *Link
 
 	certificate atomic.Pointer[x509.Certificate] // the peer's certificate; nil until the handshake is complete
-	// CAs that the certificate was last checked against; used only by recheckCertificates
+	// checked holds the CAs that the certificate was last verified against. Only recheckCertificates uses it.
 	checked *seal.Authorities
 }
 

@@ -150,7 +150,7 @@ func TestLink_rejectsWrongNodeAtAddress(t *testing.T) {
 	}
 }
 
-// A caller must use the node name in its certificate.
+// The node name that a caller announces must match the name in its certificate.
 func TestLink_rejectsNameThatDiffersFromCertificate(t *testing.T) {
 	eu := newTestCA(t, "eu")
 	calls := make(chan Conn, 1)

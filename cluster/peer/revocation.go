@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// recheckInterval is how often the certificates of open connections are checked again. It limits how long a connection
+// recheckInterval is how often the certificates of open connections are rechecked. It limits how long a connection
 // stays open after its certificate is revoked.
 const recheckInterval = 2 * time.Second
 

@@ -11,11 +11,12 @@ import (
 // 472).
 //
 // Raft normally rejects such a candidate. However, this node may have been down when the candidate was promoted, and
-// can learn of the promotion only from a leader. A majority of running voters might then never elect a leader.
-// According to the Raft thesis (section 4.1), servers process vote requests without consulting their configuration.
+// can learn of the promotion only from a leader. The cluster might then never elect a leader, even though a majority of
+// the voters is running. According to the Raft thesis (section 4.1), servers process vote requests without consulting
+// their configuration.
 //
 // admitCandidate replaces the ID in the request header with the ID of a known voter. This works because Raft uses the
-// ID only for this check, and records the vote by address. Terms and logs are compared as usual.
+// ID only for this check, and records the vote by server address. Terms and logs are compared as usual.
 func (t *Transport) admitCandidate(rpc raft.RPC) {
 	var header *raft.RPCHeader
 	switch args := rpc.Command.(type) {

@@ -4,8 +4,8 @@ import "github.com/hashicorp/raft"
 
 // LimitCommitIndex caps a request's commit index at the last entry that the request covers (raft issue 733).
 //
-// Without the cap, a follower commits up to the leader's commit index without checking that the two logs match that
-// far. If the follower is a former leader, its log may contain entries that were never committed.
+// Without the cap, a follower commits all entries up to the leader's commit index, without checking that they match the
+// leader's entries. If the follower is a former leader, its log may contain entries that were never committed.
 func LimitCommitIndex(args *raft.AppendEntriesRequest) {
 	covered := args.PrevLogEntry
 	if n := len(args.Entries); n > 0 {

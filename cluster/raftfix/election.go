@@ -12,7 +12,7 @@ import (
 const maxElectionTimeout = 5 * time.Second
 
 // BackOffElections doubles the election timeout whenever the term increases without a leader, and resets the timeout
-// once a leader is elected. It runs until ctx is done. There is no upstream issue.
+// once a leader is elected. It runs until ctx is done. This workaround has no upstream issue.
 //
 // An election requires eight sequential fsyncs. With a fixed timeout, an election on slow disks would never finish. A
 // partitioned node does not back off, because pre-vote prevents its term from increasing.

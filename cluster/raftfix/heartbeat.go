@@ -2,11 +2,11 @@ package raftfix
 
 import "github.com/hashicorp/raft"
 
-// SetHeartbeatHandler implements raft.Transport. It ignores raft's handler and installs handleHeartbeat instead (raft
+// SetHeartbeatHandler implements raft.Transport. It ignores Raft's handler and installs handleHeartbeat instead (raft
 // issues 695, 742 and 717).
 //
-// raft's handler runs on the connection's goroutine, and changes the term and role while the main loop relies on them.
-// A deposed leader can then store a command under its successor's term, which makes the logs diverge permanently. The
+// Raft's handler runs on the connection's goroutine, and changes the term and role while the main loop is using them. A
+// deposed leader can then store a command under its successor's term, which makes the logs diverge permanently. The
 // handler can also overwrite a newer term with an older one.
 func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) {
 	t.Network.SetHeartbeatHandler(t.handleHeartbeat)

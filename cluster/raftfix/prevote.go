@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// handlePreVote passes a pre-vote request to Raft, but denies the pre-vote if this node has voted recently. There is no
-// upstream issue.
+// handlePreVote passes a pre-vote request to Raft, but denies the pre-vote if this node has voted recently. This
+// workaround has no upstream issue.
 //
 // Raft grants a pre-vote even if it has just voted in an election that is still in progress. On slow disks, the
 // followers time out before the candidate has stored its own vote. They then start competing elections, and the vote

@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// MaxPool is the number of idle connections that the network may keep to each peer.
+	// MaxPool is the maximum number of idle connections per peer.
 	MaxPool = 3
-	// redialWindow is how quickly a request must fail to be retried.
+	// A failed request is retried only if the failure occurred within redialWindow.
 	redialWindow = 100 * time.Millisecond
 )
 
@@ -37,10 +37,10 @@ func (t *Transport) RequestPreVote(
 }
 
 // retryOnBrokenConn retries a request that failed because a pooled connection was broken, which happens after the peer's process
-// has exited. There is no upstream issue.
+// has exited. Each failed attempt removes one connection from the pool.
 //
-// Raft sends each vote request only once, so a lost request costs an election timeout. Each failed attempt removes one
-// connection from the pool.
+// Raft sends each vote request only once, so a lost request costs an election timeout. This workaround has no upstream
+// issue.
 func retryOnBrokenConn(request func() error) error {
 	start := time.Now()
 	err := request()

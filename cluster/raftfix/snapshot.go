@@ -6,16 +6,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// handleSnapshot passes a snapshot to raft, unless this node has already applied later entries (raft issues 721 and
+// handleSnapshot passes a snapshot to Raft, unless this node has already applied later entries (raft issues 721 and
 // 248).
 //
-// If responses are lost, a leader underestimates its follower's progress and sends a snapshot. raft would install the
+// If responses are lost, a leader underestimates its follower's progress and sends a snapshot. Raft would install the
 // snapshot and roll back the follower's state. Instead, the snapshot is acknowledged and discarded. This is safe
 // because the node already has every entry that the snapshot covers.
 func (t *Transport) handleSnapshot(rpc raft.RPC) {
 	args := rpc.Command.(*raft.InstallSnapshotRequest)
-	// Send raft a heartbeat first. The response shows whether raft accepts the sender as leader, and ensures that the
-	// main loop has finished all earlier requests.
+	// Send Raft a heartbeat first. The response shows whether Raft accepts the sender as the leader. It also proves
+	// that the main loop has finished all earlier requests.
 	heartbeat := t.call(raft.RPC{Command: &raft.AppendEntriesRequest{RPCHeader: args.RPCHeader, Term: args.Term}})
 	result, ok := heartbeat.Response.(*raft.AppendEntriesResponse)
 	if r := t.raft.Load(); !ok || !result.Success || r == nil || r.AppliedIndex() <= args.LastLogIndex {

@@ -12,8 +12,8 @@ import (
 const successorTimeout = time.Second
 
 // TimeoutNow implements raft.Transport. It uses a shorter timeout than the underlying transport, because the leader
-// accepts no writes while it waits. If the target starts its election after the timeout, the only cost is one extra
-// election.
+// accepts no writes while it waits. If the target node starts its election after the timeout, the only cost is one
+// extra election.
 func (t *Transport) TimeoutNow(
 	id raft.ServerID, to raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse,
 ) error {

@@ -15,7 +15,7 @@ func TestTransferWatch_firesOnlyAfterConsecutiveRejectionsInOneTerm(t *testing.T
 	}
 	rejected := raft.ErrLeadershipTransferInProgress
 	tests := map[string]struct {
-		results []result // one per second
+		results []result // observed at one-second intervals
 		stuck   bool
 	}{
 		"a short transfer":       {[]result{{rejected, 2}, {rejected, 2}}, false},

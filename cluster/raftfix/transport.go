@@ -22,7 +22,7 @@ type Transport struct {
 	logs       raft.LogStore
 	onStaleLog func()
 
-	raft      atomic.Pointer[raft.Raft] // nil until Attach
+	raft      atomic.Pointer[raft.Raft] // nil until Attach is called
 	voted     atomic.Pointer[time.Time] // when this node last stored a vote
 	requests  chan raft.RPC             // read by raft's main loop
 	closed    chan struct{}
@@ -44,7 +44,8 @@ func NewTransport(network Network, logs raft.LogStore, onStaleLog func()) *Trans
 // Attach connects the transport to the raft instance that uses it.
 func (t *Transport) Attach(r *raft.Raft) { t.raft.Store(r) }
 
-// currentTerm returns raft's current term. Before Attach it returns 0, which never matches the term of a request.
+// currentTerm returns Raft's current term. Until Attach is called, it returns 0, which never matches the term of a
+// request.
 func (t *Transport) currentTerm() uint64 {
 	if r := t.raft.Load(); r != nil {
 		return r.CurrentTerm()

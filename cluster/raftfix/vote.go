@@ -12,9 +12,9 @@ const (
 // NewOrderedVoteStore returns a store that saves a vote in a safe order: first the candidate, then the term (raft issues 746 and
 // 661).
 //
-// Raft writes the term first. A crash between the two writes then leaves a vote for the previous candidate in the new
-// term, and Raft later grants that vote without comparing logs. In the reverse order, a crash only leaves a vote in a
-// past term, which is harmless.
+// Raft writes the term first. After a crash between the two writes, the node appears to have voted for the previous
+// candidate in the new term. Raft later grants that vote without comparing logs. With the order reversed, a crash can
+// only leave a vote in a past term, which is harmless.
 func NewOrderedVoteStore(store raft.StableStore) raft.StableStore {
 	return &orderedVoteStore{StableStore: store}
 }

@@ -38,7 +38,7 @@ type BackupSummary struct {
 	Organizations, Users, Groups, Tokens, Connections, Sessions int
 }
 
-// backupLabel is the first line of a backup. Older releases ignore the time when the cluster was bootstrapped.
+// backupLabel is the first line of a backup. It includes the cluster's bootstrap time, which older releases ignore.
 type backupLabel struct {
 	label
 	Founded *time.Time `json:"founded,omitempty"`
@@ -74,10 +74,10 @@ func ReadBackupLabel(r io.Reader) (BackupLabel, error) {
 	return l, nil
 }
 
-// WriteBackup writes an encrypted backup of the whole ledger to w. A backup consists of a label line and a sealed
-// stream, which contains the snapshot and its SHA-256 hash. The label line is used as additional authenticated data
-// (AAD). The view must belong to the same region and cluster as the given identity. If WriteBackup fails, the partial
-// output must be discarded.
+// WriteBackup writes an encrypted backup of the whole ledger to w. A backup consists of a label line followed by a
+// sealed stream. The stream contains the snapshot and its SHA-256 hash, and uses the label line as additional
+// authenticated data (AAD). The view must belong to the same region and cluster as the given identity. If WriteBackup
+// fails, the partial output must be discarded.
 func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.Identity) error {
 	if have := view.Identity(); !id.SameCluster(seal.Identity{Region: have.Region, Cluster: have.Cluster}) {
 		return fmt.Errorf("cannot write backup: the ledger belongs to region %q cluster %s, expected region %q cluster %s",
@@ -112,13 +112,13 @@ func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.I
 	return nil
 }
 
-// ReadBackup opens a backup written by WriteBackup and returns a reader for its snapshot. A backup of another region or
-// cluster is rejected before anything is decrypted. If the key ring lacks the backup's key, the error includes the key
-// ID.
+// ReadBackup opens a backup written by WriteBackup and returns a reader for its snapshot. A backup from another region
+// or cluster is rejected before anything is decrypted. If the backup's key is not in the keyring, the error includes
+// the key ID.
 //
 // The reader returns only authenticated bytes, but the backup is not known to be complete until the reader returns
 // io.EOF. Before restoring into a running cluster, call VerifyBackupForCluster, because Raft panics if a snapshot fails to
-// restore. VerifyBackupForCluster also returns the size that Raft needs.
+// restore. VerifyBackupForCluster also returns the snapshot size, which Raft needs.
 func ReadBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (io.Reader, error) {
 	reader, _, err := openBackup(r, keyring, id)
 	if err != nil {
@@ -133,9 +133,9 @@ func ReadBackupKeyIDs(r io.Reader) ([]string, error) {
 	return append(strings.Fields(found.OtherKeys), found.Key), err
 }
 
-// VerifyBackup checks that a backup can be restored with the given key ring. It takes the region and cluster from the
-// backup's label. It reads the whole backup, restores it into a temporary ledger, and compares that ledger's digest
-// with the digest stored in the backup. This needs enough memory for a second ledger.
+// VerifyBackup checks that a backup can be restored with the given keyring. The region and cluster are taken from the
+// backup's label. The whole backup is restored into a temporary ledger, whose digest is then compared with the digest
+// stored in the backup. This requires enough memory for a second ledger.
 func VerifyBackup(r io.Reader, keyring *seal.Keyring) (BackupSummary, error) {
 	found, line, err := readLabel(r, labelBackup)
 	if err != nil {

@@ -276,8 +276,8 @@ func FuzzReadLabel(f *testing.F) {
 	})
 }
 
-// The copy of a deleted organization is sealed like a backup. Its label identifies the ledger and lists the keys that
-// are needed to decrypt the organization's secrets.
+// The saved copy of a deleted organization is sealed in the same way as a backup. Its label identifies the ledger and
+// lists the keys that are needed to decrypt the organization's secrets.
 func TestBackup_supportsSingleOrganization(t *testing.T) {
 	old := seal.GenerateKeyring()
 	s := newBackupView(t, testIdentity, 3).Fork()

@@ -25,8 +25,8 @@ const (
 	compactBatch = 16 << 20
 )
 
-// boltOptions returns the options for opening raft.db. To keep commits fast, the freelist is not written with each
-// commit, but rebuilt by a scan at startup. Because of that scan, raft.db must stay small; see compact.
+// boltOptions returns the options for opening raft.db. To keep commits fast, the freelist is not written to disk.
+// Instead, it is rebuilt by scanning the file at startup, so raft.db must stay small; see compact.
 func boltOptions(lockTimeout time.Duration) *bbolt.Options {
 	return &bbolt.Options{
 		Timeout:         lockTimeout,
@@ -105,7 +105,7 @@ func compact(dir string, lockTimeout time.Duration) (err error) {
 	return syncDirectory(dir)
 }
 
-// syncDirectory calls fsync on dir, so that the creation, renaming and removal of its files survive a power loss.
+// syncDirectory calls fsync on dir, so that a power loss cannot undo the creation, renaming or removal of files in it.
 func syncDirectory(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {

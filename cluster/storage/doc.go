@@ -1,5 +1,5 @@
-// Package storage stores a node's raft log, vote and snapshots on disk, and reads and writes backups. Ledger data is
-// always encrypted and bound to one region and cluster, so files of another region or cluster cannot be opened.
+// Package storage stores a node's Raft log, vote and snapshots on disk, and reads and writes backups. Ledger data is
+// always encrypted and bound to one region and cluster, so files from another region or cluster cannot be opened.
 //
 // The package also detects a disk that hangs or fills up, but leaves it to the caller to react. A call never returns
 // before its disk operation has finished.

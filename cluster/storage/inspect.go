@@ -17,8 +17,8 @@ import (
 )
 
 // CheckDataDir checks whether Open would reject a data directory. It returns an error if the directory belongs to another
-// node or needs a key that is not in the key ring. It does not modify the directory, so it is safe to use while the
-// node is running. A missing or empty directory is not an error.
+// node or needs a key that is not in the keyring. It does not modify the directory, so it is safe to use while the node
+// is running. A missing or empty directory is not an error.
 func CheckDataDir(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	path := filepath.Join(dir, nodeFile)
 	raw, err := os.ReadFile(path)
@@ -37,7 +37,7 @@ func CheckDataDir(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	}
 	for _, inspect := range []func(string, *seal.Keyring, seal.Identity) error{inspectSnapshot, inspectLog} {
 		if err := inspect(dir, keyring, id); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			// a running node may have deleted the file
+			// A running node may have deleted the file.
 			return fmt.Errorf("%s: %w", dir, err)
 		}
 	}

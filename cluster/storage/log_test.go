@@ -233,7 +233,7 @@ func TestSealedLog_usesNewKeyAfterRotation(t *testing.T) {
 	takeSnapshot(t, s.Snapshots, 5, 1, []byte("new"))
 	closeStorage(t, s)
 
-	bench.ring = oldRing // the old key ring lacks the new key
+	bench.ring = oldRing // the old keyring lacks the new key
 	_, err := bench.tryOpen()
 	if !errors.Is(err, seal.ErrUnknownKey) {
 		t.Fatalf("got error %v, want ErrUnknownKey", err)

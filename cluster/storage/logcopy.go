@@ -24,7 +24,8 @@ const (
 // progressInterval is how often a long-running copy logs its progress.
 const progressInterval = 10 * time.Second
 
-// journal records the writes to a logFile while the file is being copied, so that they can be replayed on the copy.
+// journal records the writes to a logFile while the file is being copied, so that the writes can be replayed on the
+// copy.
 type journal struct {
 	mu      sync.Mutex
 	keys    map[string]bool // all keys of the stable store; guarded by mu
@@ -34,7 +35,7 @@ type journal struct {
 // changeSet holds the writes made since the last step of a copy.
 type changeSet struct {
 	lowest    uint64      // the lowest index that was stored
-	deletions [][2]uint64 // first and last index
+	deletions [][2]uint64 // first and last index of each deleted range
 	keys      map[string]bool
 	err       error // set if a write failed, in which case its effect is unknown
 }
@@ -99,9 +100,9 @@ type logCopy struct {
 	next         uint64 // index of the next entry to copy
 }
 
-// rewriteLog replaces raft.db with a copy that is sealed with the active key. Raft keeps using the log while it is
-// being copied, and is blocked only during the last step. The old file remains valid until then, so no data is lost
-// after an error or a crash.
+// rewriteLog replaces raft.db with a copy that is sealed with the active key. Raft keeps using the log during the copy,
+// and is blocked only for the last step. The old file remains valid until then, so an error or a crash causes no data
+// loss.
 func rewriteLog(ctx context.Context, file *logFile, config Config) error {
 	c, err := beginLogCopy(file, config)
 	if err != nil {
@@ -189,7 +190,7 @@ func (c *logCopy) replay(changed *changeSet) error {
 		if err == nil {
 			err = c.to.Set([]byte(key), value)
 		}
-		if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) { // the key is missing if its only write failed
+		if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) { // The key does not exist if the only attempt to write it failed.
 			return err
 		}
 	}

@@ -62,7 +62,7 @@ func (m *metrics) collectors() []prometheus.Collector {
 	}
 }
 
-// logByteCounter counts the bytes appended to the log, and tracks how many of those bytes are covered by the newest snapshot.
+// logByteCounter counts the bytes appended to the log, and tracks how many of them the newest snapshot covers.
 type logByteCounter struct{ appended, covered atomic.Int64 }
 
 func (t *logByteCounter) add(n int64) { t.appended.Add(n) }

@@ -21,8 +21,7 @@ const (
 	restoringFile = "node.json.restoring"
 )
 
-// NodeFile is the content of node.json. It identifies the node that owns a data directory, and the directory's
-// incarnation.
+// NodeFile is the content of node.json. It records which node owns a data directory, and that node's incarnation.
 type NodeFile struct {
 	Format      int       `json:"format"`
 	Region      string    `json:"region"`

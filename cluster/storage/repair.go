@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// repairLog makes the log consistent with the newest snapshot. The snapshot is nil if there is none.
+// repairLog makes the log consistent with the newest snapshot. If there is no snapshot, the argument is nil.
 //
 // The log entry at the snapshot's index may have a different term than the snapshot. In that case, neither that entry
 // nor any later one was committed. The snapshot covers all earlier entries, so the whole log is deleted. If the log
@@ -56,9 +56,9 @@ var maxStaleTail = uint64(raft.DefaultConfig().MaxAppendEntries)
 // an earlier entry, which never happens in a valid log. The covered and coveredTerm arguments are the last index and
 // term of the newest snapshot.
 //
-// Stale entries arise when a write reaches the disk but returns an error, and Raft then overwrites only the first few
-// of its entries. None of them was committed. If they were kept, the next election would compare logs by the last stale
-// entry, and could elect a leader that lacks acknowledged writes.
+// Stale entries arise when a batch reaches the disk even though its write returns an error. Raft later overwrites only
+// the first few entries of that batch. The remaining entries were never committed. If they were kept, the next election
+// would compare logs by the last stale entry, and could elect a leader that lacks acknowledged writes.
 func truncateStaleTail(logs raft.LogStore, covered, coveredTerm, last uint64, logger *slog.Logger) error {
 	from := covered + 1
 	if last > covered+maxStaleTail {

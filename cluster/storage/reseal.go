@@ -19,8 +19,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// sealedWithKey is the name of the sealing marker in the stable store. The marker holds the ID of the key that encrypts
-// all data on disk. If more than one key may be in use, the marker holds severalKeys.
+// sealedWithKey is the name of a marker in the stable store. Its value is the ID of the key that encrypts all data on
+// disk, or severalKeys if more than one key may be in use.
 const (
 	sealedWithKey = "SealedWith"
 	severalKeys   = "several"
@@ -32,11 +32,11 @@ const maxResealDelay = time.Minute
 // resealer keeps the log and the snapshots sealed with the node's active key. A crash at any step leaves the data
 // directory usable.
 //
-// The disk uses its own copy of the key ring. That copy is updated only after the sealedWithKey marker has been reset.
-// Otherwise a crash could leave a marker that names one key while the data on disk needs two.
+// The storage layer uses its own copy of the keyring. That copy is updated only after the sealedWithKey marker has been
+// reset. Otherwise a crash could leave a marker that names one key while the data on disk needs two.
 type resealer struct {
-	config    Config        // config.Keyring is the disk's copy of the key ring
-	nodeRing  *seal.Keyring // the node's key ring, whose keys may change at any time
+	config    Config        // config.Keyring is the storage layer's copy of the keyring
+	nodeRing  *seal.Keyring // the node's keyring, whose keys may change at any time
 	file      *logFile
 	log       *sealedLog
 	snapshots *sealedSnapshots
@@ -49,9 +49,9 @@ type resealer struct {
 // isResealed reports whether all data on disk is sealed with the node's active key.
 func (r *resealer) isResealed() bool { return r.soleKey.Load() == r.nodeRing.ActiveID() }
 
-// start reseals the disk if the active key has changed since the last run. It then watches the node's key ring until
-// Close is called. While Raft is running, the marker is written through the given stable store. That store stops the
-// node if a write fails.
+// start reseals the disk if the active key has changed since the last run. It then watches the node's keyring until
+// Close is called. While Raft is running, the sealedWithKey marker is written through the given stable store, which
+// stops the node if a write fails.
 func (r *resealer) start(stable raft.StableStore) {
 	ctx, stop := context.WithCancel(context.Background())
 	r.stop = stop
@@ -97,7 +97,7 @@ func (r *resealer) watchKeyring(ctx context.Context, stable raft.StableStore) {
 			delay, logged = tick, ""
 			continue
 		}
-		// Check for free space first, because a failed write of the marker would stop the node.
+		// Check for free space first, because the node stops if it fails to write the marker.
 		err := r.config.Settings.checkFreeSpace(r.config.Dir, 0)
 		if err == nil {
 			err = r.reseal(ctx, stable)
@@ -169,8 +169,8 @@ func (r *resealer) resealLog(ctx context.Context) error {
 	return rewriteLog(ctx, r.file, r.config)
 }
 
-// resealSnapshots deletes all snapshots that are not sealed with the active key. If the newest snapshot is among them,
-// it is first copied and the copy is sealed with the active key.
+// resealSnapshots deletes all snapshots that are not sealed with the active key. If that includes the newest snapshot,
+// it first makes a copy that is sealed with the active key.
 func (r *resealer) resealSnapshots(ctx context.Context) error {
 	if err := r.waitForPendingSnapshots(ctx); err != nil {
 		return err
@@ -199,8 +199,8 @@ func (r *resealer) resealSnapshots(ctx context.Context) error {
 	}
 }
 
-// waitForPendingSnapshots waits for snapshots that are currently being written, because they may use the previous key.
-// It cannot miss such a snapshot, because a snapshot's directory is created before its key is chosen.
+// waitForPendingSnapshots waits for snapshots that are still being written, because they may use the previous key. No
+// such snapshot can be missed, since a snapshot's directory is created before its key is chosen.
 func (r *resealer) waitForPendingSnapshots(ctx context.Context) error {
 	entries, err := os.ReadDir(r.snapshots.dir)
 	for _, entry := range entries {
@@ -240,7 +240,7 @@ func (s *sealedSnapshots) copyWithActiveKey(ctx context.Context, id string) erro
 	defer plain.Close()
 	defer context.AfterFunc(ctx, func() { _ = plain.Close() })()
 	target := *s
-	target.tally = new(logByteCounter)         // the copy must not count newer log entries as covered
+	target.tally = new(logByteCounter)         // The copy is an old snapshot, so it must not mark newer log entries as covered.
 	_, addresses := raft.NewInmemTransport("") // encodes peer addresses unchanged, like the real transport
 	sink, err := target.Create(meta.Version, meta.Index, meta.Term, meta.Configuration, meta.ConfigurationIndex, addresses)
 	if err != nil {
@@ -252,7 +252,7 @@ func (s *sealedSnapshots) copyWithActiveKey(ctx context.Context, id string) erro
 	if err := sink.Close(); err != nil {
 		return err
 	}
-	// if the clock went backward, raft may have pruned the copy as the oldest snapshot
+	// If the clock went backward, Raft may have pruned the copy as the oldest snapshot.
 	_, err = os.Stat(filepath.Join(s.dir, sink.ID()))
 	return err
 }

@@ -28,7 +28,7 @@ const (
 // sizes. Raft sends that plaintext to a follower over the encrypted peer link, and the follower's store seals it again.
 type sealedSnapshots struct {
 	inner   *raft.FileSnapshotStore
-	dir     string // snapshot directory
+	dir     string
 	id      seal.Identity
 	box     *seal.Box
 	tally   *logByteCounter
@@ -173,8 +173,8 @@ func (s *sealedSnapshots) unseal(meta *raft.SnapshotMeta, file io.Reader) (plain
 }
 
 // readNewest calls the restore function with the newest snapshot. It returns the snapshot's metadata, or nil if there
-// is no snapshot. It reads the snapshot to the end to verify that it is complete. Without this check, Raft would
-// silently fall back to an older snapshot and miss the log entries between the two snapshots.
+// is no snapshot. It fails unless the snapshot can be read to the end. Without this check, Raft would silently fall
+// back to an older snapshot and miss the log entries between the two.
 func (s *sealedSnapshots) readNewest(restore func(io.Reader) error) (*raft.SnapshotMeta, error) {
 	metas, err := s.List()
 	if err != nil {
@@ -249,8 +249,8 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
-// snapshotSyncBytes is the number of bytes written to a snapshot between fsyncs. If there were only one fsync at the
-// end, the log's fsyncs would have to wait for the whole snapshot, which would delay all writes.
+// snapshotSyncBytes is how many bytes of a snapshot are written between fsyncs. With a single fsync at the end, the
+// log's fsyncs would have to wait for the whole snapshot, which would delay all writes.
 const snapshotSyncBytes = 4 << 20
 
 func (ss *sealedSink) writeSealed(p []byte) (int, error) {
@@ -292,7 +292,7 @@ func (ss *sealedSink) finish() error {
 			ss.plain, ss.sealed, size)
 		return fmt.Errorf("close snapshot: %w", errors.Join(err, ss.inner.Cancel()))
 	}
-	// raft syncs the snapshot's two files and the parent directory, but not the snapshot's own directory (raft issue
+	// Raft syncs the snapshot's two files and the parent directory, but not the snapshot's own directory (raft issue
 	// 744).
 	if err := ss.store.syncDirectory(filepath.Dir(ss.file.Name())); err != nil {
 		return fmt.Errorf("close snapshot: %w", errors.Join(err, ss.inner.Cancel()))

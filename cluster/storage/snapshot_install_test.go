@@ -52,8 +52,8 @@ func (f *concatFSM) content() []byte {
 	return slices.Clone(f.state)
 }
 
-// countRestoresWithoutProgress returns the number of restored snapshots, or 0 if an entry has been applied since the last
-// restore.
+// countRestoresWithoutProgress returns the number of snapshots restored so far, or 0 if an entry has been applied since the
+// last restore.
 func (f *concatFSM) countRestoresWithoutProgress() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -171,7 +171,7 @@ func waitForEqualStates(t *testing.T, a, trn *testRaftNode) {
 func TestFollower_installsSnapshot(t *testing.T) {
 	leaderBench, followerBench := newFixture(t), newFixture(t)
 	leader := startLeader(t, leaderBench)
-	follower := startRaft(t, followerBench, "b", 10240) // its key ring differs, which only affects its own disk
+	follower := startRaft(t, followerBench, "b", 10240) // The follower has a different keyring, which affects only its own disk.
 	leader.join(t, follower)
 	waitForEqualStates(t, leader, follower)
 	if got := follower.machine.restoreCount(); got != 1 {

@@ -18,7 +18,7 @@ import (
 // bbolt does not handle a full disk well.
 var ErrLowSpace = errors.New("storage_low")
 
-// spaceMonitor measures free disk space in the background, so that requests do not have to wait for it.
+// spaceMonitor measures free disk space in the background, so that requests never wait for a measurement.
 type spaceMonitor struct {
 	settings Settings
 	dir      string
@@ -41,7 +41,7 @@ func startSpaceMonitor(config Config, bolt *logFile, metrics *metrics) *spaceMon
 	}
 	s.measure()
 	s.done.Go(func() { s.run(ctx) })
-	// exports the freelist gauges; see telemetry.RaftSink
+	// Export the freelist gauges; see telemetry.RaftSink.
 	s.done.Go(func() { bolt.ExportMetrics(ctx, s.settings.SpaceCheckInterval) })
 	return s
 }
@@ -107,8 +107,9 @@ func (s Settings) MinFreeBytes(total uint64) uint64 {
 	return min(s.minFree, total/100*s.minFreePercent)
 }
 
-// checkFreeSpace returns an error if writing the given number of bytes would leave the disk nearly full. All nodes
-// reseal their disks at the same time, so running low on space would stop writes in the whole region.
+// checkFreeSpace returns an error if writing the given number of bytes would leave the disk nearly full. It is called
+// before resealing, which all nodes do at the same time. Running low on space at that point would stop writes in the
+// whole region.
 func (s Settings) checkFreeSpace(dir string, size int64) error {
 	free, total, err := s.DiskSpace(dir)
 	if need := s.MinFreeBytes(total) + uint64(max(size, 0)); err == nil && free < need {

@@ -21,7 +21,7 @@ const (
 	// decrypt them. An entry is at most about 128 KiB, so the cache stays under 16 MiB.
 	cachedEntries = 128
 
-	// CurrentTerm is the stable store key under which raft keeps its term.
+	// CurrentTerm is the key of Raft's current term in the stable store.
 	CurrentTerm = "CurrentTerm"
 
 	// retainedSnapshots is the number of snapshots kept on disk. The previous snapshot is kept because a follower may
@@ -29,9 +29,9 @@ const (
 	retainedSnapshots = 2
 )
 
-// Storage holds a node's persistent raft state: the log and the vote in raft.db, and the snapshots. Entries and
-// snapshots are sealed with the region's key ring and bound to the region and cluster. The term and vote are not secret
-// and are stored in plaintext. A watchdog times each call to raft.db, and a monitor tracks free disk space.
+// Storage holds a node's persistent Raft state: its snapshots, and the log and vote in raft.db. Entries and snapshots
+// are sealed with the region's keyring and bound to the region and cluster. The term and vote are not secret and are
+// stored in plaintext. A watchdog times each call to raft.db, and a monitor tracks free disk space.
 type Storage struct {
 	Logs      raft.LogStore
 	Stable    raft.StableStore
@@ -52,8 +52,8 @@ type Settings struct {
 	tick        time.Duration // how often the watchdog checks running calls
 	lockTimeout time.Duration // how long to wait for another process to release the directory
 
-	// raft.db is compacted at startup if its free space exceeds two thresholds: compactFree bytes, and compactRatio
-	// times the used space. bbolt reuses free pages, but never shrinks the file.
+	// At startup, raft.db is compacted if its free space exceeds both compactFree bytes and compactRatio times the used
+	// space. Compaction is needed because bbolt reuses free pages but never shrinks the file.
 	compactFree  int64
 	compactRatio int64
 
@@ -123,7 +123,7 @@ type Config struct {
 //
 // Open returns an error if another process is using the directory, or if there is a gap between the newest snapshot and
 // the log. It also fails if the newest snapshot is damaged, belongs to another region or cluster, or is sealed with a
-// key that is not in the key ring. These errors explain how to fix the problem.
+// key that is not in the keyring. These errors explain how to fix the problem.
 func Open(config Config) (*Storage, error) {
 	if err := os.MkdirAll(filepath.Join(config.Dir, snapshotDirectory), 0o700); err != nil {
 		return nil, fmt.Errorf("open storage: %w", err)
@@ -134,7 +134,7 @@ func Open(config Config) (*Storage, error) {
 	}
 	s := &Storage{lock: lock, tally: new(logByteCounter), metrics: newMetrics()}
 	nodeRing := config.Keyring
-	config.Keyring = nodeRing.Clone() // see resealer
+	config.Keyring = nodeRing.Clone() // The storage layer needs its own copy; see resealer.
 	snapshots, err := s.open(config)
 	if err != nil {
 		return nil, fmt.Errorf("open storage: %w", errors.Join(err, s.closeFiles()))
@@ -176,7 +176,7 @@ func (s *Storage) open(config Config) (*sealedSnapshots, error) {
 		return nil, err
 	}
 	if err := syncDirectory(config.Dir); err != nil {
-		// raft.db's directory entry must be durable, or a stored vote could be lost.
+		// The directory entry of raft.db must be durable, or a stored vote could be lost.
 		return nil, err
 	}
 	return snapshots, repairLog(s.bolt, newest, config.Logger)
@@ -215,8 +215,8 @@ func (s *Storage) CheckHealth() error {
 // IsResealed reports whether the log and the snapshots are sealed entirely with the active key. It never blocks.
 func (s *Storage) IsResealed() bool { return s.resealer.isResealed() }
 
-// IsLowOnSpace reports whether the disk is nearly full. Unlike Healthy, it reports this even while the disk is stalled.
-// It never blocks.
+// IsLowOnSpace reports whether the disk is nearly full. Unlike Healthy, it detects low space even while the disk is
+// stalled. It never blocks.
 func (s *Storage) IsLowOnSpace() bool { return s.space.CheckHealth() != nil }
 
 // NextIndexAndTerm returns an index and a term that this node has never used. The index is beyond both the last log
@@ -241,9 +241,9 @@ func (s *Storage) NextIndexAndTerm() (index, term uint64, err error) {
 	return max(index, last) + 1, max(term, current) + 1, nil
 }
 
-// LogBytes returns the number of encrypted bytes appended to the log since startup or since the start of the newest
-// snapshot, whichever is later. Entries covered by a snapshot are not counted, even if raft keeps them for slow
-// followers.
+// LogBytes returns the number of encrypted bytes appended to the log since the newest snapshot was started. If there
+// has been no snapshot since startup, it counts from startup. Entries covered by a snapshot are not counted, even if
+// Raft keeps them for slow followers.
 func (s *Storage) LogBytes() int64 { return s.tally.sinceSnapshot() }
 
 // Collectors returns the Prometheus collectors for the caller to register.

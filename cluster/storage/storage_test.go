@@ -213,7 +213,7 @@ func TestStorage_writesNoPlaintext(t *testing.T) {
 	if err := errors.Join(WriteBackup(backup, view, bench.ring, bench.id), backup.Close()); err != nil {
 		t.Fatal(err)
 	}
-	assertNoPlaintext(t, bench.dir) // while the files are open
+	assertNoPlaintext(t, bench.dir) // Check while the files are still open.
 	closeStorage(t, s)
 	assertNoPlaintext(t, bench.dir)
 }

@@ -128,8 +128,8 @@ func (w *watchdog) run() {
 	}
 }
 
-// subtractPause is called after the whole process was paused. It subtracts the length of the pause from each running
-// call's elapsed time, because the disk did not cause that delay.
+// subtractPause subtracts a pause of the whole process from the elapsed time of each running call, because the disk did
+// not cause that delay.
 func (w *watchdog) subtractPause(pause time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

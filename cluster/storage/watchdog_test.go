@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// hangingDisk blocks one kind of operation until it receives a value from the release channel.
+// hangingDisk blocks one kind of operation until a value arrives on the release channel.
 type hangingDisk struct {
 	op      string
 	release chan struct{}
@@ -206,7 +206,7 @@ func TestCheckHealth_reportsLowSpace(t *testing.T) {
 	}{
 		{2*gib - 1, 100 * gib, true}, // the threshold is 2 GiB on a large disk
 		{2 * gib, 100 * gib, false},
-		{gib / 10, gib, false}, // and 10% on a small one
+		{gib / 10, gib, false}, // the threshold is 10% on a small disk
 		{gib / 11, gib, true},
 		{gib, gib, false},
 	}

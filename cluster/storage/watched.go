@@ -16,8 +16,9 @@ type watchedStore struct {
 	faults    Faults
 	onFailure func(op string, err error)
 
-	// writing is a semaphore that is held during a write. If the write fails, it remains held while the node shuts
-	// down. It is not a mutex, because a goroutine that is blocked on a mutex stops the fake clock in simulation tests.
+	// writing is a semaphore that is held during a write. If the write fails, the semaphore stays held while the node
+	// shuts down. A mutex would not work, because a goroutine that is blocked on a mutex stops the fake clock in
+	// simulation tests.
 	writing     chan struct{}
 	afterDelete bool // the last change to the log was a deletion; guarded by writing
 }
@@ -39,10 +40,12 @@ func (s *watchedStore) runTimed(op string, call func() error) error {
 	return call()
 }
 
-// write runs a call that modifies the disk. An error does not mean that the disk is unchanged. bbolt first writes the
-// page that commits a transaction and then syncs it. If only the sync fails, the transaction is still committed. Raft
-// assumes after any error that nothing was written, and would store different entries at the same indexes. The node
-// therefore exits before Raft sees such an error, and no other write starts in the meantime.
+// write runs a call that modifies the disk.
+//
+// An error does not mean that the disk is unchanged. To commit a transaction, bbolt writes a final page and then syncs
+// it. If only the sync fails, the transaction is still committed. After any error, however, Raft assumes that nothing
+// was written, and would store different entries at the same indexes. The node therefore exits before Raft sees such an
+// error, and no other write starts in the meantime.
 func (s *watchedStore) write(op string, call func() error) error {
 	s.writing <- struct{}{}
 	defer func() { <-s.writing }()
@@ -56,8 +59,8 @@ func (s *watchedStore) write(op string, call func() error) error {
 	return err
 }
 
-// isRecoverable reports whether Raft can safely continue after a write error. It can if the disk is full and nothing
-// was written, with two exceptions:
+// isRecoverable reports whether Raft can safely continue after a write error. This is the case if the disk is full and
+// nothing was written, with two exceptions:
 //   - If a term or vote cannot be stored, Raft panics.
 //   - If the new entries replace deleted ones, Raft still counts the deleted entries as part of its log.
 func (s *watchedStore) isRecoverable(op string, err error) bool {

@@ -20,7 +20,7 @@ func (d failingDisk) Call(op string, call func() error) error {
 	return d[op]
 }
 
-// Raft assumes that nothing was written after an error, although the outcome is actually unknown. The node must
+// After an error, Raft assumes that nothing was written, although the outcome is actually unknown. The node must
 // therefore stop before Raft sees the error.
 func TestWriteFailure_stopsNode(t *testing.T) {
 	diskFull := &fs.PathError{Op: "write", Path: boltFile, Err: syscall.ENOSPC}

@@ -14,7 +14,8 @@ import (
 	"domicile/internal/release"
 )
 
-// The chart must contain copies of shared files, because Flux drops symbolic links when it fetches a chart.
+// The chart must contain copies of shared files rather than symbolic links, because Flux drops links when it fetches a
+// chart.
 func TestChart_hasNoSymlinks(t *testing.T) {
 	err := fs.WalkDir(os.DirFS("../../deploy/chart"), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.Type()&fs.ModeSymlink != 0 {
@@ -49,8 +50,8 @@ type valuesSchema struct {
 	Items                *valuesSchema
 }
 
-// The schema must list all configuration keys and no others. A missing key could not be set. An extra key would pass
-// validation, but prevent the nodes from starting.
+// The schema must list all configuration keys and no others. Users could not set a key that is missing from the schema.
+// An extra key would pass validation, but prevent the nodes from starting.
 func TestChart_schemaMatchesConfigKeys(t *testing.T) {
 	var values valuesSchema
 	if err := json.Unmarshal([]byte(readDeployFile(t, "chart/values.schema.json")), &values); err != nil {

@@ -32,7 +32,7 @@ func TestDeployExamples_nginxReplacesIdentityHeaders(t *testing.T) {
 			t.Errorf("%q is not a directive", line)
 		}
 	}
-	variables := make(map[string]string) // nginx variable by header name
+	variables := make(map[string]string) // maps header names to nginx variables
 	for _, match := range regexp.MustCompile(`auth_request_set\s+(\$\w+)\s+\$upstream_http_(\w+);`).FindAllStringSubmatch(text, -1) {
 		variables[strings.ReplaceAll(match[2], "_", "-")] = match[1]
 	}

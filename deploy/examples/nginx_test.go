@@ -80,7 +80,7 @@ func newBackend(t *testing.T, handle func(b *backend, w http.ResponseWriter, r *
 
 func (b *backend) address() string { return b.Listener.Addr().String() }
 
-// startNginx runs nginx with the example configuration in front of two backends. It returns the URL of nginx and a
+// startNginx runs nginx with the example configuration in front of two backends. It returns the server's URL and a
 // client that trusts its certificate.
 func startNginx(t *testing.T, binary string, region, app *backend) (string, *http.Client) {
 	t.Helper()
@@ -182,7 +182,7 @@ func checkEventStream(t *testing.T, client *http.Client, url string) {
 	}
 }
 
-// With the example configuration, Debian's nginx must reuse connections, pass large groups and long cookies through,
+// With the example configuration, Debian's nginx must reuse connections, forward large group lists and long cookies,
 // and tell the application who is signed in. If nginx is not installed, only the static check above runs.
 func TestNginx_proxiesRequests(t *testing.T) {
 	binary, err := exec.LookPath("nginx")

@@ -88,7 +88,7 @@ func TestWebhookReceiver_handlesDuplicateAndReorderedEvents(t *testing.T) {
 	}
 }
 
-// The Envoy example must prevent clients from spoofing their address, and must not time out event streams.
+// The Envoy example must prevent clients from spoofing their IP address, and must not time out event streams.
 func TestEnvoy_usesRemoteAddressAndDisablesTimeout(t *testing.T) {
 	text, err := os.ReadFile("envoy.yaml")
 	if err != nil {

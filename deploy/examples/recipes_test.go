@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// Size limits for a recipe's code and its page. Imports, comments and empty lines do not count as lines of code.
+// These constants limit the size of a recipe's code and of its page in the manual. Imports, comments and empty lines do
+// not count as lines of code.
 const (
 	maxCodeLines = 25
 	maxColumns   = 140

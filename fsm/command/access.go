@@ -28,14 +28,14 @@ type DeleteRole struct{ ID directory.RoleID }
 func (*DeleteRole) Kind() Kind             { return KindDeleteRole }
 func (r *DeleteRole) fields(f wire.Fields) { wire.Text(f, &r.ID) }
 
-// PutTeam creates a team manually, or renames a team.
+// PutTeam manually creates or renames a team.
 type PutTeam struct {
 	ID            directory.TeamID
 	ExpectVersion uint64 // 0 if the team must not exist yet
 	directory.TeamFields
 	NameKey string
-	// ShareName allows the team to have the same name as another team. It is needed to restore a team that has outlived
-	// its group, because a group can have the same name as an unrelated team.
+	// ShareName allows the team to have the same name as another team. This is needed to restore a team whose group was
+	// deleted. Such a team has the group's name, which an unrelated team may also use.
 	ShareName bool
 }
 

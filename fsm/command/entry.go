@@ -20,9 +20,9 @@ const (
 // entryFormat is the first byte of every entry.
 const entryFormat = 1
 
-// Entry is a Raft log entry: a batch of commands with a common header. Region and Cluster are checked before any
-// command is applied. At is the time at which the leader proposed the entry. If the previous entry has a later time,
-// the FSM uses that time instead, so time never goes backward.
+// Entry is a Raft log entry: a batch of commands with a common header. The Region and Cluster fields are checked before
+// any command is applied. The At field records when the leader proposed the entry. If the previous entry has a later
+// time, the FSM uses that time instead, so time never goes backward.
 type Entry struct {
 	Region   string
 	Cluster  string

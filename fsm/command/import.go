@@ -34,7 +34,7 @@ func (cmd *Import) fields(f wire.Fields) {
 }
 
 // PutSCIMID records the ID that a user or group had in the previous SCIM service. The identity provider still uses this
-// ID. A user's SCIM ID must be unique among the organization's users, and a group's must be unique among its groups.
+// ID. No two users, and no two groups, in an organization can have the same SCIM ID.
 type PutSCIMID struct {
 	ID     directory.ResourceID
 	SCIMID string

@@ -47,9 +47,9 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 	}
 }
 
-// releasedLevels lists the last command kind of each released level. It also lists the functions that append fields at
-// those levels. Golden files and replays pin the behavior of released levels. New kinds and fields must be added to an
-// unreleased level.
+// releasedLevels lists the last command kind of each released level, and the functions that encode the fields added in
+// those levels. Golden files and replay tests keep released levels from changing, so new kinds and fields must be added
+// to an unreleased level.
 var releasedLevels = struct {
 	lastKind map[uint64]command.Kind
 	appends  []string
@@ -105,8 +105,8 @@ func TestLevels_releasedLevelsDoNotChange(t *testing.T) {
 	}
 }
 
-// findLaterCalls finds all calls to the Later method. It returns a sorted list with the enclosing function and the
-// level of each call.
+// findLaterCalls returns a sorted list of all calls to the Later method. Each entry names the calling function and the
+// level.
 func findLaterCalls(t *testing.T) []string {
 	var found []string
 	for _, dir := range []string{".", "../record", "../state"} {

@@ -70,11 +70,12 @@ type MarkNotified struct{ Failures uint64 }
 func (*MarkNotified) Kind() Kind             { return KindMarkNotified }
 func (n *MarkNotified) fields(f wire.Fields) { wire.Uint(f, &n.Failures) }
 
-// RecordRefusals adds refused sign-ins to the organization's sign-in log. The service sets At, Method, Reason,
-// Reference, More, Connection, User, Email, Agent, Address and Measures. The ledger sets the other fields.
+// RecordRefusals adds refused sign-ins to the organization's sign-in log. The service sets the fields At, Method,
+// Reason, Reference, More, Connection, User, Email, Agent, Address and Measures. The ledger sets the other fields.
 //
-// At is clamped so that it is neither in the future nor older than directory.MaxRefusalAge. Rows about users who no
-// longer exist are skipped. Below level 6, Email is cleared unless it is the root address or a break-glass address.
+// The At field is clamped so that it is neither in the future nor older than directory.MaxRefusalAge. Rows about users
+// who no longer exist are skipped. Below level 6, Email is cleared unless it belongs to the root user or a break-glass
+// account.
 //
 // The command fails with KindTooLarge if it has more than directory.MaxRefusalBatch rows, and with KindInvalid if a row
 // has no reason or no sign-in method.

@@ -12,8 +12,8 @@ type RaiseLevel struct{ Level uint64 }
 func (*RaiseLevel) Kind() Kind             { return KindRaiseLevel }
 func (r *RaiseLevel) fields(f wire.Fields) { wire.Uint(f, &r.Level) }
 
-// OrganizationFields holds the configurable fields of an organization. A change of the SCIM state must satisfy
-// directory.ProvisioningState.CanTransitionTo.
+// OrganizationFields holds the configurable fields of an organization. The SCIM state can change only as
+// directory.ProvisioningState.CanTransitionTo allows.
 type OrganizationFields directory.OrganizationFields
 
 func (o *OrganizationFields) fields(f wire.Fields) {
@@ -42,8 +42,8 @@ func (o *OrganizationFields) fields(f wire.Fields) {
 	})
 }
 
-// CreateOrganization creates an organization with the ID in the command's header. Its slug and domains must not be in
-// use.
+// CreateOrganization creates an organization with the ID in the command's header. No other organization may have the
+// same slug or any of the same domains.
 type CreateOrganization struct{ OrganizationFields }
 
 func (*CreateOrganization) Kind() Kind             { return KindCreateOrganization }
@@ -88,7 +88,7 @@ func (*FreezeOrganization) fields(wire.Fields) {}
 type StepProvisioning struct {
 	From directory.ProvisioningState // must match the current state
 	To   directory.ProvisioningState
-	Note string // the operator's comment; if set, the request was returned rather than withdrawn
+	Note string // the operator's comment; if set, the request was sent back by the operator rather than withdrawn
 }
 
 func (*StepProvisioning) Kind() Kind { return KindStepProvisioning }
@@ -102,9 +102,9 @@ func (p *StepProvisioning) fields(f wire.Fields) {
 // confirmed by email. If RevertSeq is set, the command instead reverts an earlier change (see
 // directory.RootEmailChange) and deletes the credentials. In both cases, the root user's sessions end.
 type MoveRoot struct {
-	From string // the current address
+	From string // the current email address
 	To   string // case-folded; must not be a user name or a break-glass address
-	// Challenge identifies the code that was emailed to the new address. The command consumes it.
+	// Challenge identifies the code that was sent to the new email address. The command consumes the code.
 	Challenge       directory.Hash
 	ChallengeExpiry directory.Time
 	RevertSeq       uint64 // Seq of the change to revert; if set, all other fields are zero

@@ -22,8 +22,8 @@ type AllowNode struct{ Name string }
 // other nodes.
 type KeepNode struct{ Name string }
 
-// EndQuiet confirms that a restored region is the live one. The region then leaves quiet mode and resumes deliveries.
-// If Drop is set, pending emails and logout messages are discarded.
+// EndQuiet confirms that a restored region is the production region. The region then leaves quiet mode and resumes
+// deliveries. If Drop is set, pending emails and logout messages are discarded.
 type EndQuiet struct{ Drop bool }
 
 func (*NoteNodes) Kind() Kind             { return KindNoteNodes }
@@ -80,7 +80,7 @@ func (p *PutSettings) fields(f wire.Fields) {
 	})
 }
 
-// NoteBackup records that a backup of the region was uploaded completely. It is a no-op if a newer backup is already
+// NoteBackup records that a backup of the region has finished uploading. It is a no-op if a newer backup is already
 // recorded. The command has no organization.
 type NoteBackup struct {
 	Began directory.Time

@@ -122,7 +122,7 @@ var table = [...]kindInfo{
 	KindOpenKey:          {"open_key", wire.FifthLevel, neverRevokes, newPayload[OpenKey]},
 	KindDeleteKey:        {"delete_key", wire.FifthLevel, alwaysRevokes, newPayload[DeleteKey]},
 	KindNoteBackup:       {"note_backup", wire.FifthLevel, neverRevokes, newPayload[NoteBackup]},
-	// the old address can no longer sign in
+	// the old email address can no longer be used to sign in
 	KindMoveUser:      {"move_user", wire.FifthLevel, alwaysRevokes, newPayload[MoveUser]},
 	KindPutWebhook:    {"put_webhook", wire.FifthLevel, neverRevokes, newPayload[PutWebhook]},
 	KindDeleteWebhook: {"delete_webhook", wire.FifthLevel, neverRevokes, newPayload[DeleteWebhook]},
@@ -136,7 +136,7 @@ var table = [...]kindInfo{
 	KindNoteArchive: {"note_archive", wire.SeventhLevel, neverRevokes, newPayload[NoteArchive]},
 	KindStagePart:   {"stage_part", wire.SeventhLevel, neverRevokes, newPayload[StagePart]},
 	KindDropParts:   {"drop_parts", wire.SeventhLevel, neverRevokes, newPayload[DropParts]},
-	// revokes any keys left over from the organization's previous stay in this cluster
+	// revokes any keys left over from when the organization was last hosted in this cluster
 	KindArrive: {"arrive", wire.SeventhLevel, alwaysRevokes, newPayload[Arrive]},
 	KindReseal: {"reseal", wire.SeventhLevel, neverRevokes, newPayload[Reseal]},
 	// applications may still trust the old reference ID

@@ -19,7 +19,7 @@ type Result struct {
 type Results struct {
 	rows  []Result
 	first int              // total number of rows removed from the head
-	index map[[16]byte]int // maps request IDs to positions, which include removed rows; used only by the writer
+	index map[[16]byte]int // maps each request ID to its position, counting removed rows; used only by the writer
 	peak  int              // highest row count since the index map was allocated (maps never shrink); used only by the writer
 }
 

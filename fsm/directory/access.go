@@ -45,7 +45,7 @@ type Reason struct {
 type Membership struct {
 	Group    *Group
 	Since    uint32 // Unix time in seconds; 0 if unknown
-	Restored uint64 // seq of the loss if an owner restored the membership; 0 if it comes from the IdP
+	Restored uint64 // if an owner restored the membership after a loss, the seq of that loss; 0 if the membership comes from the IdP
 }
 
 // Facts gives Derive read access to an organization's data.
@@ -56,8 +56,8 @@ type Facts interface {
 	GroupByAutoTeamID(id TeamID) (*Group, bool)
 }
 
-// Derive computes a user's roles and teams. It is the only implementation of this logic, and is used for tokens, lists,
-// previews and explanations. In the result, group-based reasons are listed before grant-based ones.
+// Derive computes a user's roles and teams. Tokens, lists, previews and explanations all use this one implementation.
+// The result lists reasons from groups before reasons from grants.
 func Derive(rules *Rules, facts Facts, user *User, now Time) Access {
 	return new(Deriver).Derive(rules, facts, user, now)
 }
@@ -125,8 +125,8 @@ func (a *accessBuilder) addTeam(id TeamID, name string, reason Reason) {
 	a.Teams = append(a.Teams, TeamAccess{ID: id, Name: name, Role: reason.Role, Reasons: a.reasonBuf[n : n+1 : n+1]})
 }
 
-// addStoredTeam adds a membership in a stored team. If the team is also the automatic team of a group, the group's name
-// is used as the team name.
+// addStoredTeam adds a membership in a stored team. If the team was created automatically for a group, it takes the
+// group's name.
 func (a *accessBuilder) addStoredTeam(id TeamID, reason Reason) {
 	team, ok := a.facts.StoredTeam(id)
 	if !ok {

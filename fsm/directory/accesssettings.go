@@ -53,7 +53,7 @@ type AccessSettings struct {
 type AccessRules struct {
 	DefaultRole RoleID      // role that every user gets; empty means RoleMember
 	Roles       []GroupRole // mappings from groups to organization roles
-	Filter      []string    // Auto mode: folded group names, with * as a wildcard; empty matches every group
+	Filter      []string    // Auto mode: case-folded group names, with * as a wildcard; an empty filter matches every group
 	TeamRole    RoleID      // Auto mode: role that group members get in the group's team; empty means RoleMember
 	Teams       []GroupTeam // Manual mode: mappings from groups to teams
 }
@@ -73,7 +73,7 @@ type GroupTeam struct {
 
 // Limits on an organization's access settings.
 const (
-	MaxGroupMappings  = 10_000 // role mappings and team mappings are counted separately
+	MaxGroupMappings  = 10_000 // applies separately to role mappings and to team mappings
 	MaxFilterNames    = 5000
 	MaxFilterPatterns = 50 // filter entries that contain the wildcard *
 	MaxAccessVersions = 20 // previous versions that can be restored
@@ -117,8 +117,8 @@ func (r *AccessRules) defaultRole() RoleID { return cmp.Or(r.DefaultRole, RoleMe
 
 func (r *AccessRules) teamRole() RoleID { return cmp.Or(r.TeamRole, RoleMember) }
 
-// Validate validates the settings. It does not check that the referenced groups, teams and roles exist. The caller must
-// do that.
+// Validate returns an error if the settings are invalid. The caller must check that the referenced groups, teams and
+// roles exist.
 func (s *AccessSettings) Validate() error {
 	if !s.Mode.Valid() {
 		return Errorf(KindInvalid, "mode", "mode must be auto or manual")
@@ -188,7 +188,8 @@ func (r *AccessRules) FilterSummary() string {
 	return Truncate(text, maxLength)
 }
 
-// matchPattern reports whether a folded name matches pattern, in which * matches any sequence of characters.
+// matchPattern reports whether a case-folded name matches the pattern. A * in the pattern matches any sequence of
+// characters.
 func matchPattern(pattern, name string) bool {
 	first, rest, star := strings.Cut(pattern, "*")
 	if !star {

@@ -25,7 +25,7 @@ func TestApplication_Validate(t *testing.T) {
 		change func(*directory.Application)
 		kind   directory.Kind
 		field  string
-		ledger bool // ValidateForLedger also rejects it
+		ledger bool // whether ValidateForLedger also rejects the application
 	}{
 		"no name": {func(a *directory.Application) { a.Name = "" }, directory.KindInvalid, "name", true},
 		"long name": {

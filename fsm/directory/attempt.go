@@ -1,7 +1,8 @@
 package directory
 
-// Attempt counters protect secrets against guessing. They are shared by all nodes in a region. A counter's key is a
-// hash that identifies the target of the attempts. Each counter allows a fixed number of attempts until it expires.
+// Attempt counters protect secrets against brute-force guessing. They are shared by all nodes in a region. Each
+// counter's key is a hash that identifies what is being guessed. A counter allows a fixed number of attempts during its
+// lifetime.
 const (
 	// MaxAttemptLimit is the maximum number of attempts that a counter can allow.
 	MaxAttemptLimit = 100

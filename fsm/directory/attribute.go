@@ -76,8 +76,8 @@ func ContainsAttribute(list []string, name string) bool {
 	})
 }
 
-// AttributesOverlap reports whether an attribute list and a single entry from another list have any attribute in
-// common.
+// AttributesOverlap reports whether the list and the given item cover any of the same attributes. The item is one entry
+// of another attribute list.
 func AttributesOverlap(list []string, item string) bool {
 	return ContainsAttribute(list, item) ||
 		slices.ContainsFunc(list, func(listed string) bool { return ContainsAttribute([]string{item}, listed) })

@@ -22,8 +22,8 @@ type AuditRow struct {
 	AuditLink
 }
 
-// AuditChange holds the old and new value of a field. Both are empty if the value is a secret or belonged to an erased
-// person.
+// AuditChange holds the old and new values of a field. Both are empty if the field is a secret or if the values
+// belonged to an erased person.
 type AuditChange struct{ Field, Old, New string }
 
 // Audit events that record the move or deletion of an organization. Rows with these events are kept for
@@ -109,10 +109,10 @@ const ActorSetupLink = "set-up link"
 
 // Limits on the audit logs in memory.
 const (
-	MaxAuditRows   = 10_000 // rows about users and all other rows are counted separately
+	MaxAuditRows   = 10_000 // applies separately to rows about users and to all other rows
 	MaxAuditDetail = 500    // bytes
 
-	MaxRegionAudit       = 20_000 // in the region's log, rows about organizations and all other rows are counted separately
+	MaxRegionAudit       = 20_000 // limit for the region's log; applies separately to rows about organizations and to all other rows
 	RegionAuditRetention = 365 * day
 
 	maxAuditSubject = 320

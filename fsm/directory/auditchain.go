@@ -15,7 +15,7 @@ type AuditChain uint8
 // Audit chains.
 const (
 	ChainOther AuditChain = iota
-	ChainBulk             // high-volume rows, which are about users (or about organizations, in the region's log)
+	ChainBulk             // high-volume rows: user rows in an organization's log, organization rows in the region's log
 	ChainFinal            // in the region's log, the last row of each moved or deleted organization
 	NumAuditChains
 )
@@ -35,7 +35,7 @@ func (r *AuditRow) Chain() AuditChain {
 type AuditLink struct {
 	Number   uint64 // position in the chain, starting at 1; 0 if the row predates chains
 	Previous Hash
-	Values   []AuditValue // one each for Subject, Detail, and the old and new value of each change
+	Values   []AuditValue // one entry per erasable string: Subject, Detail, and the old and new values of each change
 }
 
 // AuditValue represents an erasable string in a row's hash. The Bytes field initially holds the string's salt. When the
@@ -58,8 +58,8 @@ func (v AuditValue) digest(text string) [20]byte {
 // toValidUTF8 replaces invalid UTF-8 bytes in text in the same way as a JSON export does.
 func toValidUTF8(text string) string { return string([]rune(text)) }
 
-// LinkTo appends a new row to its chain. The argument named last is the chain's newest row, or nil if the chain is
-// empty. The row's salts are derived from the given secret, which the caller must not retain.
+// LinkTo appends r to its chain. The first argument is the chain's newest row, or nil if the chain is empty. The row's
+// salts are derived from the given secret, which the caller must not retain.
 func (r *AuditRow) LinkTo(last *AuditRow, secret []byte) {
 	r.AuditLink = AuditLink{Number: 1, Values: make([]AuditValue, len(r.erasableFields()))}
 	if last != nil {
@@ -95,8 +95,8 @@ func (r *AuditRow) Hash() Hash {
 	return Hash(h.Sum(nil))
 }
 
-// preserveHash stores the digests of the erased strings, so that an erasure does not change the row's hash. It takes
-// the row as it was before the erasure.
+// preserveHash stores the digests of the erased strings, so that an erasure does not change the row's hash. The
+// argument is the original row, before the erasure.
 func (r *AuditRow) preserveHash(before *AuditRow) {
 	if !before.IsLinked() {
 		return

@@ -12,7 +12,7 @@ type Brand struct {
 // must match api.BrandFields and ui.BrandSettings.
 type BrandFields struct {
 	Name    string
-	Color   string // "#1f6153"
+	Color   string // hex color, such as "#1f6153"
 	Support string // where users can get support
 	Logo    string // contents of the image file
 }

@@ -19,8 +19,8 @@ const (
 	AuthBasic AuthMethod = "client_secret_basic"
 	// AuthPost is client_secret_post.
 	AuthPost AuthMethod = "client_secret_post"
-	// AuthPrivateKey is private_key_jwt (RFC 7523 §2.2). It uses one of the region's signing keys. Either the identity
-	// provider fetches the public key, or an owner uploads the key's certificate.
+	// AuthPrivateKey is private_key_jwt (RFC 7523 §2.2). It uses one of the region's signing keys. The identity
+	// provider either fetches the public key or uses a certificate that an owner uploaded.
 	AuthPrivateKey AuthMethod = "private_key_jwt"
 )
 
@@ -69,18 +69,18 @@ type Connection struct {
 	ClientID     string
 	ClientSecret seal.Sealed // sealed for the organization, the connection ID and the field "client_secret"
 	ConnectionSettings
-	Domains  []string // case-folded email domains that use this connection; if empty, all domains not listed by another connection
+	Domains  []string // case-folded email domains that use this connection; empty means every domain that no other connection lists
 	Enabled  bool
 	Created  Time
 	Modified Time
 	Version  uint64
 
-	SecretExpires  Time        // when ClientSecret or the certificate uploaded to the IdP expires, as entered by an owner; 0 if unknown
+	SecretExpires  Time        // expiry time of ClientSecret or of the uploaded certificate; entered by an owner, 0 if unknown
 	PreviousSecret seal.Sealed // fallback during a rotation, used if the IdP rejects ClientSecret; sealed like ClientSecret
 	Reminded       uint8       // number of reminders sent for SecretExpires
 
 	Algorithm        string // signing algorithm of ID and logout tokens; empty until the first successful sign-in
-	AlgorithmOffered string // algorithm of the last otherwise valid token that did not use the pinned algorithm, if any
+	AlgorithmOffered string // algorithm of the most recent token that was valid but did not match the Algorithm field, if any
 }
 
 // TrustFingerprint returns a hash of the settings that must not change during a sign-in. These are the trusted issuer
@@ -104,9 +104,9 @@ func (c *Connection) HasSameClient(next *Connection) bool {
 	return c.Issuer == next.Issuer && c.ClientID == next.ClientID
 }
 
-// HasSameCredentialType reports whether the two connections have the same client and the same type of credential. The
-// credential is either a client secret or one of the region's signing keys. An update keeps the existing secret and
-// expiry time only if the result is true.
+// HasSameCredentialType reports whether the two connections have the same client and the same type of credential: a client
+// secret or one of the region's signing keys. If they do not, updating the connection discards the existing secret and
+// its expiry time.
 func (c *Connection) HasSameCredentialType(next *Connection) bool {
 	return c.HasSameClient(next) && c.AuthMethod.NeedsSecret() == next.AuthMethod.NeedsSecret()
 }

@@ -66,7 +66,7 @@ func TestConnectionSettings_Validate(t *testing.T) {
 	}
 }
 
-// inFingerprint maps each field of Connection to whether it is part of the trust fingerprint.
+// inFingerprint records whether each field of Connection is part of the trust fingerprint.
 var inFingerprint = map[string]bool{
 	"ID": true, "Organization": true, "Created": true, // these change if the connection is replaced
 	"Issuer": true, "ClientID": true, // the trusted IdP and client; the ledger also ends sessions if these change

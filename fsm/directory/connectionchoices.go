@@ -6,8 +6,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// ConnectionRequestChoices holds the settings that an owner requests. Settings that the owner did not change hold the
-// values that they had when the request was saved.
+// ConnectionRequestChoices holds the settings that an owner requests. For settings that the owner did not change, it
+// holds the values that were current when the request was saved.
 type ConnectionRequestChoices struct {
 	Issuer        string
 	ClientID      string
@@ -18,7 +18,7 @@ type ConnectionRequestChoices struct {
 	BreakGlass []string // case-folded email addresses; each must be in a requested domain or one of the organization's domains
 	Phone      PhonePolicy
 
-	DirectorySync bool // also requests SCIM, which is approved when the request is first activated
+	DirectorySync bool // also request SCIM provisioning, which is approved when the request is first activated
 
 	Kept UnchangedChoices // settings that the request does not change
 }

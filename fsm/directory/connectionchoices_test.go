@@ -13,7 +13,7 @@ func TestConnectionRequestChoices_mergeKeepsUnchangedSettings(t *testing.T) {
 	current := directory.ConnectionRequestChoices{
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	}
-	// these have no counterpart in the current settings
+	// These fields have no counterpart in the current settings.
 	skipped := map[string]bool{"ClientSecret": true, "SecretExpires": true, "DirectorySync": true, "Kept": true}
 	seen := 0
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[directory.ConnectionRequestChoices]()) {

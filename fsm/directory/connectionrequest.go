@@ -54,8 +54,8 @@ const (
 	StepEnable   ConnectionRequestStep = "enable"   // reactivate a disabled request
 )
 
-// connectionRequestSteps maps each step to its source states and its target state. The service decides who is allowed
-// to take a step.
+// connectionRequestSteps lists, for each step, the states in which the step is allowed and the resulting state. The
+// calling service checks permissions.
 var connectionRequestSteps = map[ConnectionRequestStep]struct {
 	from []ConnectionRequestState
 	to   ConnectionRequestState
@@ -129,8 +129,8 @@ func (r *ConnectionRequest) ToConnection() *Connection {
 	return next
 }
 
-// ValidateBreakGlass checks that there are at most MaxBreakGlass addresses. Each address must be unique, folded and
-// ASCII-only, and must be in one of the domains or their subdomains.
+// ValidateBreakGlass checks that there are at most MaxBreakGlass break-glass addresses. Each address must be unique,
+// case-folded and ASCII-only, and must be in one of the given domains or their subdomains.
 //
 // Requiring ASCII prevents look-alike addresses. It also keeps the ledger, which calls this function, independent of
 // the toolchain's Unicode tables.

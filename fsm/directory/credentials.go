@@ -4,12 +4,12 @@ import "fmt"
 
 // Credentials holds the passkeys, recovery codes and enrollment links of a local account. A local account can sign in
 // without an identity provider. The root user, break-glass accounts and invited users are all local accounts. The
-// account's access depends on the AccountKind that its email address has at the time of sign-in. An empty record is
+// account's access is determined at sign-in, from the current AccountKind of its email address. An empty record is
 // equivalent to no record.
 type Credentials struct {
 	Organization OrganizationID
-	Email        string     // folded; unique within the organization
-	User         ResourceID // invited user who owns the credentials; if empty, they belong to the current holder of the address
+	Email        string     // case-folded; unique within the organization
+	User         ResourceID // invited user who owns the credentials; if empty, the owner is whoever currently has the email address
 	Handle       string     // random WebAuthn user handle, unique in the region
 	Passkeys     []Passkey
 	Recovery     []Hash // hashes of unused recovery codes
@@ -63,8 +63,8 @@ type Passkey struct {
 	LastUsed  Time // 0 if never used
 }
 
-// Limits on credentials. MaxCredentials applies per organization, and includes addresses that have only been sent an
-// enrollment link.
+// Limits on credentials. MaxCredentials applies per organization. An email address counts toward it as soon as an
+// enrollment link is sent to that address.
 const (
 	MaxCredentials       = 100_000
 	MaxPasskeys          = 10
@@ -80,13 +80,13 @@ const (
 type AccountKind uint8
 
 const (
-	// AccountNone means that the address has no local account in the organization.
+	// AccountNone means that the email address has no local account in the organization.
 	AccountNone AccountKind = iota
-	// AccountRoot is the root user's address.
+	// AccountRoot means that the email address belongs to the root user.
 	AccountRoot
-	// AccountBreakGlass is one of the break-glass addresses.
+	// AccountBreakGlass means that the email address is a break-glass address.
 	AccountBreakGlass
-	// AccountInvited is the user name of an invited user.
+	// AccountInvited means that the email address is an invited user's user name.
 	AccountInvited
 )
 

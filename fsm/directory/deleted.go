@@ -25,13 +25,13 @@ func (d *DeletedUser) Expired(now Time) bool { return d.Expires != 0 && now >= d
 // externalId, the new group replaces the old one. The new group inherits the teams, mappings and restored memberships.
 // It also inherits the manual grants in the old group's team.
 type FormerGroup struct {
-	Group     Group // without its SCIM document
+	Group     Group // the deleted group, without its SCIM document
 	Deleted   Time
 	Successor Number // the group that replaced this one; 0 if it has not been replaced
 	InUse     bool   // the group has restored memberships, so the record does not expire
 }
 
-// Expired reports whether the record has expired as of the given time. Once it has, a new group can no longer replace
+// Expired reports whether the record has expired as of the given time. After expiry, a new group can no longer replace
 // the deleted group.
 func (f *FormerGroup) Expired(now Time) bool { return !f.InUse && now >= f.Deleted+DeletedRetention }
 
@@ -65,7 +65,7 @@ type Tombstone struct {
 
 	// The remaining fields were added in level 10.
 	Copy     string // name of the file that holds a copy of the organization; empty if no copy was saved
-	Frozen   uint64 // minimum seq of the copy
+	Frozen   uint64 // the copy includes all commands up to at least this seq
 	Detailed bool   // if true, Safeguards is set, and Credentials also covers connections, webhooks, domains and users
 	Safeguards
 	Original bool // the organization was not a test copy

@@ -237,8 +237,8 @@ func (d Document) Append(out []byte) []byte {
 	return out
 }
 
-// LookupString returns the value of a top-level string attribute without unpacking the document. If that is not
-// possible, it returns certain == false.
+// LookupString returns the value of a top-level string attribute without unpacking the document. The certain result is
+// false if the lookup would require unpacking.
 //
 // The document's attributes must be in the order that the SCIM service uses: all strings come before all objects,
 // except for the "name" object.

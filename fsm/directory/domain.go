@@ -1,8 +1,8 @@
 package directory
 
 // Domain is an organization's claim to an email domain. The claim is verified with a DNS TXT record, and the domain is
-// then listed in Organization.Domains. Sign-ins from a verified domain are routed to the organization. An identity can
-// be linked to a user by email address if the address is in a verified domain. Such a link is made only once.
+// then listed in Organization.Domains. Sign-ins from a verified domain are routed to the organization. If an identity's
+// email address is in a verified domain, the identity can be linked to the user with that address, but only once.
 type Domain struct {
 	Organization OrganizationID
 	Name         string // lower case, ASCII form

@@ -17,8 +17,8 @@ type ErasedUser struct {
 // ErasedRetention is how long the record of an erasure is kept. It is longer than the recommended retention of backups.
 const ErasedRetention = 400 * day
 
-// FormerName is a user's previous user name, email address or external ID. When the user is erased, former names are
-// used to find the log rows that mention the user.
+// FormerName is a user's previous user name, email address or external ID. Erasure uses former names to find all log
+// rows that mention the user.
 type FormerName struct {
 	User     ResourceID
 	Name     string
@@ -107,9 +107,9 @@ func (r *SyncRow) DropRequest() {
 	r.Ignored = nil
 }
 
-// DropMention removes a reference to an erased person from a row that is about a different resource. It takes the
-// search key of the value to remove. The Detail field is kept unless it quotes that value, because owners still need to
-// know why a request failed.
+// DropMention removes a reference to an erased person from a row about a different resource. The argument is the search
+// key of the value to remove. The Detail field is kept unless it quotes that value, because owners still need to know
+// why a request failed.
 func (r *SyncRow) DropMention(key string) {
 	r.DropRequest()
 	switch {

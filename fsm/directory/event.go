@@ -5,8 +5,8 @@ type EventKind uint8
 
 // The kinds of events.
 const (
-	// EventPlaceholder takes the place of a deleted organization's events, so that readers can still resume from their
-	// positions. It is not a real event.
+	// EventPlaceholder replaces the events of a deleted organization, so that feed readers can still resume from their
+	// saved positions. It is not a real event.
 	EventPlaceholder   EventKind = 0
 	UserCreated        EventKind = 1
 	UserUpdated        EventKind = 2
@@ -116,7 +116,7 @@ type EventRow struct {
 	//   - for a move, the new URL
 	Name      string
 	User      *User    // the user at the time of the event; nil if the row is not about a user or the user was erased
-	Phone     *Phone   // the user's own phone record, if any
+	Phone     *Phone   // phone numbers that the user entered or confirmed, if any
 	Role      RoleID   // role that the affected users have in the organization or team
 	Roles     []RoleID // custom roles that the affected users have
 	People    []Number // affected users in ascending order; each user counts as one event

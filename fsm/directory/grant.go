@@ -14,7 +14,7 @@ type Grant struct {
 	Role     RoleID
 	Expires  Time // 0 means never
 
-	Converted bool // the grant replaces group-based access that was lost, or that ended when the user was detached from the IdP
+	Converted bool // the grant replaces access from a group, after a loss or after the user was detached from the IdP
 	Created   Time
 	Actor     string // who created the grant
 	Loss      uint64 // if the grant restores lost access, the seq of that loss

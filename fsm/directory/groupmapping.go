@@ -9,9 +9,9 @@ import (
 type Rules struct {
 	settings  *AccessSettings
 	roles     map[ResourceID][]RoleID
-	teams     map[ResourceID][]GroupTeam // by group; Manual mode only
-	byTeam    map[TeamID][]GroupTeam     // by team; Manual mode only
-	names     map[string]bool            // filter names without a wildcard; Auto mode only
+	teams     map[ResourceID][]GroupTeam // team mappings by group; used only in Manual mode
+	byTeam    map[TeamID][]GroupTeam     // team mappings by team; used only in Manual mode
+	names     map[string]bool            // filter entries that have no wildcard; used only in Auto mode
 	patterns  []string
 	converted bool // see IncludingConvertedUsers
 }
@@ -61,8 +61,8 @@ func (r *Rules) GroupsApplyTo(user *User) bool { return user.Source == SourceSCI
 // Settings returns the settings that r was compiled from.
 func (r *Rules) Settings() *AccessSettings { return r.settings }
 
-// HasAutoTeam reports whether the group has an automatic team. That requires Auto mode and a group name that matches
-// the filter.
+// HasAutoTeam reports whether the group has an automatic team. A group has one if Auto mode is active and the group's
+// name matches the filter.
 func (r *Rules) HasAutoTeam(group *Group) bool {
 	return !r.settings.Waiting && r.settings.Mode == AccessAuto && group.Source == SourceSCIM &&
 		r.MatchesFilter(group.DisplayNameKey)
@@ -76,7 +76,7 @@ func (r *Rules) AutoTeamOf(group *Group) (TeamID, bool) {
 	return group.Team, true
 }
 
-// MatchesFilter reports whether a folded group name matches the filter.
+// MatchesFilter reports whether a case-folded group name matches the filter.
 func (r *Rules) MatchesFilter(name string) bool {
 	return len(r.names)+len(r.patterns) == 0 || r.names[name] ||
 		slices.ContainsFunc(r.patterns, func(pattern string) bool { return matchPattern(pattern, name) })

@@ -10,21 +10,22 @@ type ImportRecord struct {
 	Organization OrganizationID
 	ID           ResourceID
 	Group        bool
-	// SCIMID is the ID that the identity provider uses for the resource. If it is empty, the provider uses the ID
+	// SCIMID is the ID that the identity provider uses for the resource. If SCIMID is empty, the provider uses the ID
 	// field.
 	//
-	// A separate field is needed because the ID field must be unique in the region. The previous service may have
-	// reused an ID, either for a user and a group, or for users in different organizations.
+	// The two can differ because the ID field must be unique in the region. The service that the resource was imported
+	// from may have given the same ID to a user and a group, or to users in different organizations.
 	SCIMID string
-	// AwaitsProvisioning means that the user is waiting to be taken over by the identity provider. That happens when
-	// the provider creates a user with the same email address.
+	// AwaitsProvisioning means that the identity provider does not manage the user yet. The provider takes over when it
+	// creates a user with the same email address.
 	AwaitsProvisioning bool
-	// UnverifiedEmail holds the user's email address if it was unverified in the previous service. The field is cleared
-	// once the address is verified.
+	// UnverifiedEmail holds the user's email address if it was unverified at the time of the import. The field is
+	// cleared once the address is verified.
 	UnverifiedEmail string
 }
 
-// SCIMPath is the base path of the previous SCIM service, as configured in the organization's identity provider.
+// SCIMPath is the base path of the SCIM service that the organization migrated from, as configured in its identity
+// provider.
 type SCIMPath struct{ Path string }
 
 const (

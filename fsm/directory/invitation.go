@@ -16,6 +16,6 @@ func (i *Invitation) Expired(now Time) bool { return i.Expires != 0 && now >= i.
 // InvitationResendInterval is the minimum time between two emails for the same invitation.
 const InvitationResendInterval = Time(60_000_000)
 
-// ReinviteConfirmationPeriod is how long new invitations for a user require an owner's confirmation. The period starts
-// when the identity provider deactivates or deletes that user.
+// ReinviteConfirmationPeriod starts when the identity provider deactivates or deletes a user. During this period,
+// inviting that user again requires an owner's confirmation.
 const ReinviteConfirmationPeriod = 30 * day

@@ -77,8 +77,8 @@ func TestDiscoveryURL(t *testing.T) {
 	}
 }
 
-// FuzzAdoptIssuer checks that ResolveIssuer rejects an issuer that differs from the authority, unless the issuer is on
-// one of Microsoft's hosts.
+// FuzzAdoptIssuer checks that ResolveIssuer accepts an issuer only if it matches the authority or is on one of
+// Microsoft's hosts.
 func FuzzAdoptIssuer(f *testing.F) {
 	f.Add("https://login.microsoftonline.com/"+tenant, "https://sts.windows.net/"+tenant+"/")
 	f.Add("https://login.microsoftonline.com/acme.example/v2.0", "https://login.microsoftonline.com/"+tenant+"/v2.0")

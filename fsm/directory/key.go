@@ -2,7 +2,8 @@ package directory
 
 import "slices"
 
-// KeyKind specifies whether a key is an API key or belongs to a link. The values are stored and must not be renumbered.
+// KeyKind distinguishes API keys from the keys in setup links and console links. The values are stored and must not be
+// renumbered.
 type KeyKind uint8
 
 const (
@@ -27,7 +28,7 @@ const (
 	maxReturnURL        = 2048
 )
 
-// Actor string prefixes for keys and users. In an actor string, the prefix is followed by the ID.
+// Prefixes of actor strings. An actor string consists of a prefix and the ID of a key or user.
 const (
 	ActorKeyPrefix  = "key:"
 	ActorUserPrefix = "user:"
@@ -43,9 +44,9 @@ type Key struct {
 	KeyFields
 	Actor    string // actor who created the key
 	Created  Time
-	Opened   Time   // for links, when the link was first opened; 0 if not yet
+	Opened   Time   // when the link was first opened; 0 for API keys and unopened links
 	LastUsed Time   // 0 if never used; may be out of date, because it is updated in batches
-	LastIP   string // IP address of the last use
+	LastIP   string // IP address that the key was last used from
 }
 
 // KeyFields holds the fields that are set when a key is created.
@@ -64,8 +65,8 @@ type KeyFields struct {
 	// create another. The list starts with a user or the operator, and ends with the key's direct creator. It is empty
 	// below level 10.
 	Creators []string
-	// SeparateOwners means that the key must be granted owners:write explicitly. It is false for keys that were created
-	// below level 10, where people:write implies owners:write.
+	// SeparateOwners means that the key has owners:write only if that permission was granted explicitly. It is false
+	// for keys created before level 10. For those keys, people:write implies owners:write.
 	SeparateOwners bool
 }
 

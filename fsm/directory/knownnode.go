@@ -9,8 +9,8 @@ type KnownNode struct {
 	Actor   string // who removed it
 }
 
-// MaxKnownNodes is the maximum number of node names that a region tracks. If the limit is exceeded, the record of the
-// earliest removed node is dropped, because that node's certificate has probably expired.
+// MaxKnownNodes is the maximum number of node names that a region tracks. Beyond this limit, the region forgets the
+// node that was removed first, because its certificate has probably expired.
 const MaxKnownNodes = 10_000
 
 // MaxNodeName is the maximum length of a node name in bytes. Certificates have the same limit.

@@ -11,7 +11,7 @@ const MaxConvert = 3000
 // Rename describes a planned change that replaces a user name with the user's email address.
 type Rename struct {
 	User *User
-	To   string // folded email address, which becomes UserName and UserNameKey
+	To   string // case-folded email address, which becomes UserName and UserNameKey
 }
 
 // RenameCollision describes a user who cannot be renamed because the new name (Address) is taken. The With field is the
@@ -22,8 +22,8 @@ type RenameCollision struct {
 	With    *User
 }
 
-// RenameTarget returns the email address that would become the user's new user name. It returns false if the user is
-// the root user, has no address, or already uses the primary address as the user name.
+// RenameTarget returns the email address that would become the user name. It returns false if the user is the root user
+// or has no email address, or if the user name is already the primary email address.
 func (u *User) RenameTarget() (string, bool) {
 	to := u.Email()
 	return to, to != "" && to != u.UserNameKey && u.Source != SourceRoot

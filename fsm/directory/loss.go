@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Loss is a burst of access revocations by the identity provider or by a single actor. The details are stored
-// separately. A LossFact records which user lost what, and a LossStep records the cause.
+// Loss is a series of access revocations that the identity provider or another single actor made in a short time. The
+// details are stored separately: a LossFact records which user lost what, and a LossStep records the cause.
 type Loss struct {
 	Seq   uint64 // seq of the first command
 	Begun Time
@@ -17,13 +17,13 @@ type Loss struct {
 	People      int  // number of distinct users affected
 	Memberships int  // number of group memberships lost
 	Notified    bool // the loss exceeded the Guard threshold, and the owner and operator were notified
-	Partial     bool // some facts were dropped because the organization reached its limit
+	Partial     bool // some LossFact records were dropped because the organization reached its limit
 
 	Restored   int    // number of restored group memberships; these are stored separately from the IdP's data
 	Regranted  int    // number of teams and roles that were restored as grants
 	RestoredBy string // actor of the most recent restore
 
-	Steps uint32 // number of steps; not recorded before level 6
+	Steps uint32 // number of LossStep records; not tracked before level 6
 }
 
 // LossFact records one thing that a user lost: a group membership, a team, a role, or the account itself.
@@ -56,7 +56,7 @@ type LossStep struct {
 	At      Time
 	Actor   string
 	Request string
-	People  int // number of stored facts that refer to this step
+	People  int // number of stored LossFact records that refer to this step
 
 	Cause        LossCause
 	Group        Number // group through which access was lost; 0 if none
@@ -64,14 +64,14 @@ type LossStep struct {
 	NewGroupName string // the group's new name, for LossRenamed
 	Filter       string // the filter that now excludes the group
 
-	Team     TeamID // for LostAccess; empty for a role in the organization
+	Team     TeamID // the team that was lost (see LostAccess); empty if an organization role was lost
 	TeamName string
-	TeamKey  string // folded TeamName
+	TeamKey  string // case-folded TeamName
 	Role     RoleID
 }
 
-// IsCoveredBy reports whether the given access makes up for the step. That is the case if it includes the revoked team
-// or role, at the same or a higher rank.
+// IsCoveredBy reports whether the given access includes the team or role that this step revoked, at the same or a
+// higher rank.
 func (s *LossStep) IsCoveredBy(a Access) bool {
 	if s.Team == "" {
 		return slices.Contains(a.Roles, s.Role) || s.Role.Rank() > 0 && a.Role.Rank() >= s.Role.Rank()
@@ -178,10 +178,9 @@ func (l *Loss) IsClosed(now Time) bool { return now >= l.Begun+maxLossDuration }
 // that was already restored.
 func (l *Loss) Expired(now Time) bool { return now >= l.Begun+LossRetention }
 
-// Guard holds the thresholds for detecting a mass revocation. The owner and the operator are notified if the number of
-// users who lose access within Window exceeds both thresholds. The People field is an absolute number. The Percent
-// field is relative to the number of users that the identity provider manages. Zero fields default to the values in
-// DefaultGuard.
+// Guard holds the thresholds for detecting a mass revocation. The owner and the operator are notified if too many users
+// lose access within Window. The count must exceed both the People threshold and the Percent threshold, which is
+// relative to the number of users that the identity provider manages. Zero fields take their values from DefaultGuard.
 type Guard struct {
 	People  int
 	Percent int // 100 disables notifications
@@ -200,7 +199,7 @@ func (g Guard) WithDefaults() Guard {
 	}
 }
 
-// IsExceeded reports whether the threshold is exceeded. The arguments are the number of users who lost access within
+// IsExceeded reports whether both thresholds are exceeded. The arguments are the number of users who lost access within
 // the window, and the total number of users.
 func (g Guard) IsExceeded(lost, total int) bool {
 	g = g.WithDefaults()

@@ -5,7 +5,7 @@ import "time"
 // Member is one node of a region's cluster.
 type Member struct {
 	ID      string `json:"id"`      // identifies one instance of the node's data directory
-	Node    string `json:"node"`    // the name in its certificate
+	Node    string `json:"node"`    // name in the node's certificate
 	Address string `json:"address"` // host:port
 	Voter   bool   `json:"voter"`
 	Leader  bool   `json:"leader"`
@@ -39,8 +39,8 @@ const (
 	// DivergenceExcluded means that a majority of the voters have different data than this node. The node serves no
 	// requests.
 	DivergenceExcluded   Divergence = "excluded"
-	DivergenceDisputed   Divergence = "disputed"   // running checksums differ, with no majority; writes are stopped
-	DivergenceMismatched Divergence = "mismatched" // full states differ, with no majority; the region keeps serving requests
+	DivergenceDisputed   Divergence = "disputed"   // the nodes' running checksums differ and no majority agrees; writes are stopped
+	DivergenceMismatched Divergence = "mismatched" // the nodes' full states differ and no majority agrees; the region keeps serving requests
 )
 
 // The states of a Member.

@@ -59,7 +59,8 @@ const (
 // Detail values that a MessageConnection uses to report a change in the identity provider's signing algorithm.
 const (
 	DetailAlgorithmChanged = "algorithm_moved" // the IdP no longer advertises the previous algorithm; sign-ins continue
-	// the IdP advertises both algorithms; tokens signed with the new one are rejected
+	// DetailAlgorithmOffered means that the IdP advertises both the previous and the new algorithm. Tokens signed with
+	// the new one are rejected.
 	DetailAlgorithmOffered = "algorithm_offered"
 )
 

@@ -31,13 +31,13 @@ var moveNames = [...]string{"none", "requested", "consented", "frozen", "left", 
 // String returns the state's name in the API.
 func (s MoveState) String() string { return enumName(s, moveNames[:]) }
 
-// Move describes an organization's most recent move. After the organization has left, the record remains as its
-// forwarding address.
+// Move describes an organization's most recent move. After the organization has left this cluster, the record remains
+// and points to the new location.
 type Move struct {
 	Organization OrganizationID
 	State        MoveState
 	Other        Cluster // the destination cluster; for MoveArrived, the source cluster
-	Frozen       uint64  // seq at which the source cluster stopped writes; links the final archive to its receipt
+	Frozen       uint64  // seq at which the source cluster stopped writes; used to match the final archive with its receipt
 	Modified     Time
 	Version      uint64
 
@@ -49,7 +49,7 @@ type Move struct {
 	ReferenceID string
 }
 
-// ForwardingTTL is how long a cluster keeps an organization's forwarding address after the organization has left.
+// ForwardingTTL is how long a cluster remembers the new location of an organization that has moved away.
 const ForwardingTTL = 400 * day
 
 // CheckWritable returns an error if the move prevents writes to the organization.

@@ -29,7 +29,7 @@ type Organization struct {
 	ID OrganizationID
 	OrganizationFields
 	RootMoves []RootEmailChange
-	SCIMSince Time   // when the SCIM state last changed; 0 if the change predates this field
+	SCIMSince Time   // when the SCIM state last changed; 0 if the change happened before this field was added
 	SCIMNote  string // the operator's note on the last change of the SCIM state
 
 	Created  Time
@@ -43,7 +43,7 @@ type OrganizationFields struct {
 	Slug      string      `audit:"slug"`       // unique in the region, see ValidateSlug
 	Name      string      `audit:"name"`       // display name
 	Domains   []string    `audit:"domains"`    // lowercase email domains; each belongs to only one organization in the region
-	RootEmail string      `audit:"root.email"` // folded email address of the root user; may be empty
+	RootEmail string      `audit:"root.email"` // the root user's case-folded email address; may be empty
 	Profile   SCIMProfile `audit:"scim_profile"`
 
 	SCIM       ProvisioningState `audit:"scim"`
@@ -55,12 +55,12 @@ type OrganizationFields struct {
 	SingleToken  bool         `audit:"single_token"`  // creating a bearer token immediately revokes all others
 	Plan         string       `audit:"plan"`          // see Settings.EffectivePlan; empty for the region's default plan
 
-	// Suspended means that only owners can sign in, and they can use only the console. SCIM keeps running. Otherwise,
-	// users who left during the suspension would regain access when the suspension is lifted.
+	// Suspended means that only owners can sign in, and they can use only the console. SCIM keeps running, so that
+	// users who leave during the suspension do not regain access when it is lifted.
 	Suspended bool `audit:"suspended"`
 
 	SignIn     SignInPolicy `audit:"sign_in"`
-	BreakGlass []string     `audit:"break_glass"` // case-folded addresses that can sign in if the IdP is down; see ValidateBreakGlass
+	BreakGlass []string     `audit:"break_glass"` // case-folded email addresses that can sign in if the IdP is down; see ValidateBreakGlass
 	Phone      PhonePolicy  `audit:"phone"`
 
 	ReferenceID string   `audit:"reference_id"`        // optional ID in the SaaS product's own database; unique in the region
@@ -71,12 +71,12 @@ type OrganizationFields struct {
 // of the previous address can report the change as unauthorized. Doing so reverts this change and all later ones.
 type RootEmailChange struct {
 	Seq  uint64 // seq of the command that changed the address
-	From string // previous address
+	From string // previous email address
 	At   Time
 }
 
 const (
-	// RootEmailRevertPeriod is how long the holder of the previous address can revert a change.
+	// RootEmailRevertPeriod is how long the holder of the root user's previous email address can revert a change.
 	RootEmailRevertPeriod = 7 * day
 	// MaxRootEmailChanges is the maximum number of changes within RootEmailRevertPeriod.
 	MaxRootEmailChanges = 3
@@ -93,7 +93,7 @@ func (o *Organization) RevertibleRootEmailChanges(now Time) []RootEmailChange {
 type SignInPolicy struct {
 	SessionLifetime Time `audit:"session_lifetime"` // absolute lifetime; 0 means DefaultSessionLifetime
 	SessionIdle     Time `audit:"session_idle"`     // idle timeout; 0 means none
-	// RequireSSO forces invited users to sign in through the IdP if their address is in one of the organization's
+	// RequireSSO forces invited users to sign in through the IdP if their email address is in one of the organization's
 	// domains.
 	RequireSSO bool `audit:"require_sso"`
 }
@@ -246,7 +246,7 @@ func isDNSLabel(s string) bool {
 	return true
 }
 
-// EmailDomain returns the folded domain of an email address, or "" if the address is invalid. A valid address has
+// EmailDomain returns the case-folded domain of an email address, or "" if the address is invalid. A valid address has
 // exactly one @, a valid domain and a non-empty local part. The local part must not contain spaces, control characters,
 // or special characters such as commas and quotes.
 func EmailDomain(address string) string {

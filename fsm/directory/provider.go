@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Provider caches an issuer's discovery document and keys, which are public data. With this cache, a newly started node
-// can sign in users even if the documents cannot be fetched. The cache also avoids a separate fetch on each node.
+// Provider caches an issuer's discovery document and public keys. The cache lets a newly started node sign users in
+// even if the issuer is unreachable. It also saves each node from fetching the documents separately.
 type Provider struct {
 	Issuer   string
 	Metadata ProviderCopy
@@ -46,8 +46,8 @@ const (
 	MaxProviderTTL      = day
 	MaxProviderMoves    = 10
 	MaxProviders        = 10_000 // number of issuers; unused issuers are evicted first
-	MaxProviderHost     = 300    // bytes in a host name, including the port
-	maxEndpoint         = 64     // bytes in an endpoint name
+	MaxProviderHost     = 300    // length of a host name in bytes, including the port
+	maxEndpoint         = 64     // length of an endpoint name in bytes
 )
 
 // CachedCopy returns a pointer to the field that holds the given document, or nil if the document type is unknown.
@@ -62,7 +62,7 @@ func (p *Provider) CachedCopy(document ProviderDocument) *ProviderCopy {
 	}
 }
 
-// touchInterval returns the minimum time between updates to an unchanged document's fetch time. The interval is long
+// touchInterval returns how often, at most, the fetch time of an unchanged document is updated. The interval is long
 // enough to avoid duplicate writes when several nodes fetch at about the same time. It is short enough to record every
 // run of the leader's refresh job, which runs every 15 minutes or every hour.
 func (d ProviderDocument) touchInterval() Time {
@@ -72,8 +72,8 @@ func (d ProviderDocument) touchInterval() Time {
 	return hour
 }
 
-// ShouldTouch reports whether the fetch time of a cached copy should be updated. It is called after a fetch returns an
-// unchanged document, with the time of that fetch.
+// ShouldTouch reports whether the fetch time of a cached copy should be updated. Call it when a fetch returns an
+// unchanged document, and pass the time of that fetch.
 func (d ProviderDocument) ShouldTouch(cached *ProviderCopy, at Time) bool {
 	interval := d.touchInterval()
 	if cached.TTL > 0 {

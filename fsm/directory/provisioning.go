@@ -5,7 +5,7 @@ package directory
 type ProvisioningState uint8
 
 const (
-	// SCIMOff is the initial state. It can be reached from every other state.
+	// SCIMOff is the initial state. Every other state can change back to SCIMOff.
 	SCIMOff ProvisioningState = 0
 	// SCIMRequested means that SCIM is waiting for the operator's approval.
 	SCIMRequested ProvisioningState = 1

@@ -9,7 +9,8 @@ const (
 	// MaxRefreshChains is the maximum number of chains per application in a session. An application may need several
 	// chains, for example one per browser tab. The least recently used chain is dropped first.
 	MaxRefreshChains = 20
-	// maxRefreshUses is the maximum number of used tokens per chain that can still be within their grace period.
+	// maxRefreshUses is the number of recently used tokens that a chain remembers. Older tokens cannot be reused, even
+	// within RefreshGrace.
 	maxRefreshUses = 16
 )
 

@@ -9,8 +9,8 @@ import (
 // region ever calls another.
 type Region struct {
 	ID       string // such as "us" or "eu"; also used in tokens, certificates and data directories
-	Name     string // "United States"
-	URL      string // base URL for IdPs and API clients, without a trailing slash: https://us.example.com
+	Name     string // display name, such as "United States"
+	URL      string // base URL for IdPs and API clients, without a trailing slash, such as https://us.example.com
 	LoginURL string // public URL of the sign-in page: https://us.example.com/login
 }
 

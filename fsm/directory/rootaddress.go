@@ -5,14 +5,14 @@ import "strings"
 // RootAddressReserved is the error message for an attempt to give the root user's email address to another user.
 const RootAddressReserved = "this is the root user's address; it can be given to another user only if the root user first changes it at /account/keys, or the operator changes it with domicile org update --root-email"
 
-// IsRootAddressConflict reports whether the row's request failed with RootAddressReserved. It recognizes both the
-// current wording and the wording that the ledger stores.
+// IsRootAddressConflict reports whether the row records a request that failed with RootAddressReserved. It recognizes
+// both the current message and the version of it that the ledger stores.
 func (r *SyncRow) IsRootAddressConflict() bool {
 	return strings.Contains(r.Detail, RootAddressReserved) ||
 		strings.Contains(r.Detail, storedFormats().stored[RootAddressReserved])
 }
 
-// HasAddress reports whether a folded email address equals the user name or the primary email address of u.
+// HasAddress reports whether a case-folded email address equals u's user name or primary email address.
 func (u *User) HasAddress(address string) bool {
 	return address != "" && (u.UserNameKey == address || u.Email() == address)
 }

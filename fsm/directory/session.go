@@ -34,17 +34,17 @@ type Session struct {
 	Expires      Time // absolute expiry time
 
 	Kind         SessionKind
-	Email        string          // for SessionBreakGlass, the address that signed in
+	Email        string          // for SessionBreakGlass, the email address that was used to sign in
 	Idle         Time            // idle timeout; 0 means none
-	Seen         Time            // time of the last use, or 0 if none since creation; may be out of date, because it is updated in batches
+	Seen         Time            // when the session was last used; 0 if unused since sign-in; may be out of date, because it is updated in batches
 	Subject      string          // for SessionSSO, the IdP's subject, used to match its logout requests
 	ProviderSID  string          // the IdP's session ID (OpenID Connect Back-Channel Logout §2.1)
-	Methods      []string        // amr (RFC 8176)
-	Context      string          // acr
+	Methods      []string        // authentication methods (the amr claim, RFC 8176)
+	Context      string          // authentication context class (the acr claim)
 	AuthTime     Time            // when the user authenticated; 0 if unknown
 	Agent        string          // browser family, such as "Firefox on Linux"
 	Address      string          // IP address at sign-in
-	Applications []ApplicationID // applications to notify when the session ends, in the order in which they joined
+	Applications []ApplicationID // applications to notify when the session ends, in order of first use
 	Seq          uint64          // seq of the command that opened the session
 	Chains       []RefreshChain  // refresh chains of public applications, most recently used first
 }
@@ -82,8 +82,8 @@ func (s Session) Truncate() Session {
 	return s
 }
 
-// ShouldTouch reports whether the session's last-used time should be updated. Updates are separated by a minimum
-// interval, which determines the precision of the idle timeout.
+// ShouldTouch reports whether the session's last-used time should be updated. The time is updated at most once per
+// interval, so the idle timeout is only as precise as that interval.
 func (s *Session) ShouldTouch(now Time) bool {
 	const minute = Time(60_000_000)
 	interval := minute

@@ -46,7 +46,7 @@ type SignIn struct {
 	Connection ConnectionID // set for SignInProvider
 	User       ResourceID   // for a refusal, the user that the identity matched, if any
 	Session    SessionID    // session that was opened
-	Email      string       // the root or break-glass address; if an unknown user was refused, the submitted address
+	Email      string       // email address of the root user or break-glass account; for a refused unknown user, the submitted email address
 	Linked     bool         // this sign-in linked the identity to the user
 	Agent      string       // browser family, such as "Firefox on Linux"
 	Address    string       // IP address of the browser
@@ -56,10 +56,10 @@ type SignIn struct {
 // Limits on an organization's sign-in log. Refusals have a separate limit, so that they never evict successful
 // sign-ins.
 const (
-	BaseSignInLimit   = 5000    // the limit grows by one for each user and group ever created
+	BaseSignInLimit   = 5000    // initial limit; it grows by one for every user or group that is created
 	HardSignInLimit   = 100_000 // upper bound, regardless of the number of users
 	MaxRefusals       = 5000
-	LegacyMaxRefusals = 1000 // refusal limit before level 6; successful sign-ins were then limited to BaseSignInLimit
+	LegacyMaxRefusals = 1000 // refusal limit before level 6, when successful sign-ins were limited to BaseSignInLimit
 	SignInRetention   = 365 * day
 	MaxRefusalBatch   = 100 // refusals per command
 	MaxRefusalAge     = day // maximum age of a refusal when it is recorded
@@ -71,8 +71,8 @@ func (s *SignIn) IsRefusal() bool { return s.Reason != "" }
 // generalReasons maps newer, more specific reason codes to the original codes that API clients already know.
 var generalReasons = map[string]string{"newcomer_domain": "newcomer_email", "newcomer_reserved": "newcomer_email"}
 
-// GeneralReason returns the more general form of the row's reason code, or the code itself if it has none. See
-// generalReasons.
+// GeneralReason returns the more general reason code that generalReasons lists for the row. If none is listed, it
+// returns the row's own code.
 func (s *SignIn) GeneralReason() string { return cmp.Or(generalReasons[s.Reason], s.Reason) }
 
 // Truncate returns a copy of the row with its strings shortened to their maximum length. The strings are cloned, so

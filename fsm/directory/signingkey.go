@@ -53,9 +53,9 @@ func (u KeyUse) Algorithm() string {
 // later, so that cached key sets include it by then. It stays published for a day after the next key takes over. For
 // keys with a certificate, see CertificateKeys.
 type SigningKey struct {
-	ID      string // kid
+	ID      string // key ID (kid)
 	Use     KeyUse
-	Private seal.Sealed // PKCS #8 PEM; sealed for the kid and the field "signing_key", without an organization
+	Private seal.Sealed // PKCS #8 PEM; sealed for the key ID and the field "signing_key", without an organization
 	Public  string      // JWK as canonical JSON; includes x5c and x5t#S256 if the key has a certificate
 	Created Time
 }
@@ -110,10 +110,10 @@ func CertificateKeys(keys []*SigningKey, now Time) []*SigningKey {
 	return certified
 }
 
-// CertificateKeysFor is like CertificateKeys, but lists the connection's most likely key first. The region does not
-// know which certificate was uploaded to the identity provider, so it has to guess. By default, it picks the
-// certificate that was current when the connection was created. It picks the newer certificate if the expiry date
-// entered by the owner is well past the older certificate's expiry.
+// CertificateKeysFor is like CertificateKeys, but starts with the key that the connection most likely uses. The region
+// does not know which certificate was uploaded to the identity provider, so it has to guess. By default, it picks the
+// certificate that was current when the connection was created. It picks the newer certificate if the owner entered an
+// expiry date well past the older certificate's expiry.
 func CertificateKeysFor(c *Connection, keys []*SigningKey, now Time) []*SigningKey {
 	certified := CertificateKeys(keys, now)
 	if len(certified) < 2 {

@@ -13,8 +13,8 @@ var plainLetters = strings.NewReplacer("ø", "o", "æ", "ae", "œ", "oe", "ł", 
 // umlauts replaces umlauts and similar letters with their conventional two-letter spellings.
 var umlauts = strings.NewReplacer("ä", "ae", "ö", "oe", "ü", "ue", "å", "aa", "ø", "oe")
 
-// StripDiacritics removes the diacritics from a folded string, turning "müller" into "muller". The result is used to
-// sort names.
+// StripDiacritics removes the diacritics from a case-folded string, turning "müller" into "muller". The result is used
+// to sort names.
 func StripDiacritics(folded string) string {
 	if IsASCII(folded) {
 		return folded

@@ -1,9 +1,9 @@
 package directory
 
-// Limits on staged changes. A change expires if no part is added to it for the duration of StagedTTL.
+// Limits on staged changes. A change expires after StagedTTL passes without a new part.
 const (
 	MaxStagedChanges = 16        // per organization
-	MaxStagedNumbers = 1_000_000 // total members in all staged changes of an organization
+	MaxStagedNumbers = 1_000_000 // total number of members across an organization's staged changes
 	MaxStagedParts   = 1000      // per change
 	MaxStagedIDs     = 3000      // recommended number of IDs per command, so that the command fits in one log entry
 	StagedTTL        = Time(120_000_000)

@@ -18,8 +18,8 @@ import (
 var storedFormatsJSON []byte
 
 type formatTable struct {
-	stored  map[string]string // by current format
-	current map[string]string // by stored format
+	stored  map[string]string // maps each current format to its stored format
+	current map[string]string // maps each stored format to its current format
 	catalog *message.Catalog  // parses messages in the stored formats
 }
 

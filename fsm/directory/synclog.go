@@ -11,7 +11,7 @@ import (
 const (
 	MaxSyncIdle         = 2000      // rows for requests that changed nothing
 	MaxSyncFailures     = 5000      // rows for failed requests
-	BaseSyncChangeLimit = 10_000    // rows for successful changes; the limit grows by one for each user and group ever created
+	BaseSyncChangeLimit = 10_000    // initial limit on rows for successful changes; it grows by one for every user or group that is created
 	HardSyncChangeLimit = 1_000_000 // upper bound on rows for successful changes, regardless of the number of users
 	MaxSyncRows         = 1000      // limit on all rows combined; used only before level 6
 	MaxSyncText         = 256 << 10 // total bytes of Document and Operations in all rows
@@ -88,7 +88,7 @@ type SyncNote struct {
 	Operations string   // parsed PATCH operations in canonical form, at most 2 KiB
 	Changes    []string // names of attributes that changed, at most 30
 	Quirks     []string // deviations from the RFCs that were tolerated, at most 20
-	Ignored    []string // unknown attribute names and members that were ignored, at most 20
+	Ignored    []string // unknown attributes and unknown group members that were ignored, at most 20
 }
 
 // SyncRow is a row in an organization's sync log. It records a write by the IdP, a failed request from the IdP, or an
@@ -255,5 +255,5 @@ type SyncCounts struct {
 	LastFailure Time
 	Notified    uint64 // value of Failures when the owners were last notified
 	NotifiedAt  Time
-	Dropped     Time // if rows were evicted early because the log was full, the time of the newest such row
+	Dropped     Time // time of the newest row that was evicted early because the log was full, if any
 }

@@ -2,8 +2,8 @@ package directory
 
 import "unicode/utf8"
 
-// ValidateText rejects control characters and the Unicode replacement character. They cannot be displayed correctly in
-// lists, logs and pages.
+// ValidateText rejects control characters and the Unicode replacement character, because they cannot be displayed
+// correctly in lists, logs and pages.
 func ValidateText(field, text string) error {
 	for _, r := range text {
 		if r == utf8.RuneError { // invalid UTF-8, an unpaired surrogate, or a U+FFFD left by other software

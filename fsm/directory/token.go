@@ -44,7 +44,7 @@ type Token struct {
 	Created      Time
 	Expires      Time   // 0 means never
 	LastUsed     Time   // 0 if never used; may be out of date, because it is updated in batches
-	LastIP       string // IP address of the last use
+	LastIP       string // IP address that the token was last used from
 }
 
 // Expired reports whether the token has expired as of the given time.

@@ -18,7 +18,7 @@ const (
 	SourceInvited Source = 2
 	// SourceRoot is the organization's root user, who is never visible to SCIM or linked to an IdP.
 	SourceRoot Source = 3
-	// SourceJIT is a user who was created just in time. The user signed in through the identity provider before being
+	// SourceJIT is a user who was created just in time, by signing in through the identity provider before being
 	// provisioned. See ConnectionSettings.JustInTime.
 	SourceJIT Source = 4
 )
@@ -32,8 +32,8 @@ type User struct {
 	Number Number
 	Source Source
 	Active bool
-	// EmailUnverified means that the user was imported from another service, and that service had not verified the
-	// primary address.
+	// EmailUnverified means that the user was imported from a service that had not verified the user's primary email
+	// address.
 	EmailUnverified bool
 
 	UserName    string // original spelling, not case-folded (RFC 7643 §4.1.1)
@@ -49,7 +49,7 @@ type User struct {
 	Version    uint64 // seq of the last command that changed the user; used as the ETag
 }
 
-// Email returns the user's folded primary email address, or "" if the user has none.
+// Email returns the user's case-folded primary email address, or "" if the user has none.
 func (u *User) Email() string {
 	if len(u.Emails) == 0 {
 		return ""
@@ -66,8 +66,8 @@ func (u *User) PersonalName() string {
 	return u.DisplayName
 }
 
-// MatchesSearch reports whether the user name, the display name or an email address contains the folded search term, in
-// any spelling.
+// MatchesSearch reports whether the case-folded search term occurs in the user name, the display name or an email
+// address. Alternative spellings also match (see Spellings).
 func (u *User) MatchesSearch(term string) bool {
 	return ContainsSpelling(u.UserNameKey, term) || ContainsSpelling(Fold(u.DisplayName), term) ||
 		slices.ContainsFunc(u.Emails, func(email string) bool { return ContainsSpelling(email, term) })
@@ -82,7 +82,7 @@ type Group struct {
 	DisplayNameKey string // Fold(DisplayName); unique unless the external IDs differ (see HasDifferentExternalID)
 	ExternalID     string
 	Attributes     string     // canonical SCIM document without id, meta and members
-	Former         ResourceID // if this group replaced a deleted group, that group's origin ID
+	Former         ResourceID // ID of the original group, if this group replaced a deleted one (see Origin)
 	Team           TeamID     // AutomaticTeamID of a provisioned group; derived from the IDs and not stored in snapshots
 	Created        Time
 	Modified       Time

@@ -39,7 +39,7 @@ type WebhookProgress struct {
 	Failing    Time          // when delivery of the next event started failing; 0 if it is not failing
 	Notified   bool          // a notification about the failure was sent
 	Deliveries []Delivery    // most recent attempts, oldest first
-	Gone       Time          // when a 410 Gone response paused the webhook; 0 if that has not happened
+	Gone       Time          // when the webhook was paused because the receiver returned 410 Gone; 0 otherwise
 	Resume     Time          // earliest time of the next attempt, as requested by the receiver
 }
 
@@ -60,7 +60,7 @@ const (
 	MaxDeliveries = 50
 	// WebhookRetryPeriod is how long a failed event delivery is retried.
 	WebhookRetryPeriod Time = 2 * day
-	// WebhookAlertDelay is how long the delivery of an event must fail before a notification is sent.
+	// WebhookAlertDelay is how long a delivery must keep failing before a notification is sent.
 	WebhookAlertDelay Time = 15 * 60 * 1_000_000
 
 	maxWebhookURL   = 2000

@@ -22,7 +22,7 @@ type AccessReduction struct {
 	User         *directory.User
 	Role         directory.RoleID // the previous ranked role; empty unless it was lowered
 	Roles        []directory.RoleID
-	Teams        []LostTeam // teams that the user left or now has a lower role in
+	Teams        []LostTeam // teams that the user left or was demoted in
 }
 
 // LostTeam describes a team in which a user lost access, along with the user's previous role in that team.
@@ -59,20 +59,20 @@ func Emit(s *state.State, cause Cause) (reductions []AccessReduction) {
 	return reductions
 }
 
-// EmitExpired writes the events for expired records that have been removed. The events get their own seq, as if a
-// command had caused them.
+// EmitExpired writes the events for records that were removed because they expired. The events get their own seq, as if
+// a command had caused them.
 func EmitExpired(s *state.State) {
 	if len(s.ChangedOrganizations()) > 0 {
 		Emit(s, Cause{Seq: s.NextSeq(), At: s.Timestamp(), Actor: "region"})
 	}
 }
 
-// maxArrivalSize limits the size of an arriving organization for which individual events are emitted. The size is the
-// total number of users, groups and memberships.
+// maxArrivalSize is the size limit for EmitArrival. A larger organization does not get individual events. The size is
+// the total number of users, groups and memberships.
 const maxArrivalSize = 10_000
 
-// EmitArrival writes the events for an organization that was loaded from an archive. The events of a large organization
-// would not fit in the feed. In that case, EmitArrival marks a gap in the feed, which makes readers fetch a new
+// EmitArrival writes the events for an organization that was loaded from an archive. If the organization is so large
+// that its events would not fit in the feed, EmitArrival marks a gap instead. The gap makes readers fetch a new
 // snapshot.
 func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 	e := emitter{organization: o}

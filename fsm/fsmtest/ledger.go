@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// RetryAfter is the retry delay in the errors of an unavailable ledger.
+	// RetryAfter is the retry delay that an unavailable ledger reports in its errors.
 	RetryAfter = 3 * time.Second
 	// lifetime is the time from a command's timestamp to its deadline.
 	lifetime = 10 * time.Second
@@ -55,7 +55,7 @@ type faults struct {
 func New(t testing.TB, identity state.Identity, level uint64) *Ledger {
 	t.Helper()
 	l := &Ledger{t: t, identity: identity, FSM: fsm.New(identity, func(err error) { t.Errorf("the ledger halted: %v", err) })}
-	l.Stop(time.Unix(0, 0)) // start at zero so that the test can set any time, because ledger time never decreases
+	l.Stop(time.Unix(0, 0)) // ledger time never goes backward, so start at zero to let the test set any time
 	l.MustApply("", &command.RaiseLevel{Level: level})
 	l.Stop(time.Time{})
 	return l
@@ -85,8 +85,8 @@ func (l *Ledger) AfterApply(f func(command.Command) error) {
 	l.faults.after = f
 }
 
-// Propose implements command.Proposer. It sets the deadline and any missing request ID, and applies the command in its
-// encoded form, as it would appear in the log.
+// Propose implements command.Proposer. It sets the deadline, and generates a request ID if the command has none. It
+// then encodes the command as a log entry and applies that entry.
 func (l *Ledger) Propose(_ context.Context, c command.Command) (command.Result, error) {
 	l.mu.Lock()
 	faults := l.faults

@@ -16,8 +16,8 @@ func User(f wire.Fields, u *directory.User) {
 	f.Later(wire.TenthLevel, func(f wire.Fields) { f.Bool(&u.EmailUnverified) })
 }
 
-// inlineUser reads or writes the user fields that existed in the first release. Do not append fields here, because in
-// an EventRow the user is directly followed by other fields.
+// inlineUser reads or writes the user fields that existed in the first release. Do not append fields here, because an
+// EventRow stores other fields directly after the user.
 func inlineUser(f wire.Fields, u *directory.User) {
 	wire.Text(f, &u.ID)
 	wire.Uint(f, &u.Number)

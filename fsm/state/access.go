@@ -137,9 +137,9 @@ func (o *Organization) removeTeam(team *directory.Team) {
 	teams.Delete(o, team)
 }
 
-// DeleteTeamIfUnused deletes the stored record of a team that is derived from a group. The record is kept if members were
-// added manually, or if a manual-mode mapping refers to the team. Overrides are not deleted, because they still apply
-// to the group's members.
+// DeleteTeamIfUnused deletes the stored record of a group's automatic team. It keeps the record if the team has manually added
+// members, or if a manual-mode mapping refers to the team. Role overrides are not deleted, because they still apply to
+// the group's members.
 func (o *Organization) DeleteTeamIfUnused(id directory.TeamID) {
 	team, stored := o.StoredTeam(id)
 	group, ok := o.GroupByAutoTeamID(id)

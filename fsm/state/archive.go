@@ -25,8 +25,8 @@ const (
 	FullScope = WithRecords | WithTokens | WithPasskeys
 )
 
-// frameScopes maps frames to their scopes. Frames that are not listed belong to WithRecords. As a result, new tables
-// are included in moves and omitted from test copies by default.
+// frameScopes maps each snapshot frame type to its scope. Unlisted frames belong to WithRecords, so by default a new
+// table is included in moves and omitted from test copies.
 var frameScopes = map[byte]ArchiveScope{
 	frameOrganization: 0, frameUser: 0, frameGroup: 0, frameTeam: 0, frameGrant: 0, frameAccess: 0,
 	frameToken: WithTokens, frameSCIMClient: WithTokens, frameKey: WithTokens,
@@ -67,8 +67,8 @@ type Arrival struct {
 // sequence numbers. Much larger values could not be represented exactly as JSON numbers.
 const maxArchiveSeq = 1 << 52
 
-// ReadArchive reads an organization's archive, as written by Archive in this or another cluster. It returns an error if
-// the archive is invalid.
+// ReadArchive reads an archive that was written by Archive, possibly in another cluster. It returns an error if the
+// archive is invalid.
 func ReadArchive(in io.Reader, id directory.OrganizationID, maxLevel uint64) (*Arrival, error) {
 	l := loader{state: New(Identity{}), maxLevel: maxLevel, archive: true}
 	if err := l.load(in); err != nil {
@@ -92,7 +92,7 @@ func (s *State) HasConflict(a *Arrival) bool {
 	return false
 }
 
-// tables yields each table, together with the store that holds the arriving organization's records for it.
+// tables yields each table and the store that holds the arriving organization's records in that table.
 func (a *Arrival) tables(yield func(anyTable, store) bool) {
 	for t := range tablesIn(organizationParts) {
 		if !yield(t, a.Organization) {
@@ -106,8 +106,8 @@ func (a *Arrival) tables(yield func(anyTable, store) bool) {
 	}
 }
 
-// AddArrival adds an arriving organization to the ledger and returns the new seq of the current command. The organization
-// keeps its versions and log positions. If any of them is higher than the ledger's seq, the seq is advanced past it.
+// AddArrival adds an arriving organization to the ledger. The organization keeps its versions and log positions, so Adopt
+// advances the ledger's seq past them if necessary. It returns the current command's seq after this adjustment.
 func (s *State) AddArrival(a *Arrival) (seq uint64) {
 	o, id := a.Organization, a.record.ID
 	s.seq = max(s.seq, a.archiveState.seq+1)

@@ -31,11 +31,11 @@ type Changes struct {
 	deriveBuffer directory.Deriver
 }
 
-// Joined lists users who were added to a group. It is used only if the group grants nothing but membership in its own
-// team. There may be many such users, so their access is not derived individually.
+// Joined lists users who were added to a group. It is used only for a group whose sole effect is membership in the
+// group's own team. There may be many such users, so their access is not derived individually.
 type Joined struct {
 	Group   directory.Number
-	Members []directory.Number // ascending
+	Members []directory.Number // in ascending order
 }
 
 // Has reports whether j records that the given member was added to the given group.
@@ -93,8 +93,8 @@ func (c *Changes) reset() {
 	}
 }
 
-// saveOnce stores the result of before() in the map, unless the key is already present. The map therefore keeps the
-// value that preceded the first change.
+// saveOnce stores the result of before() in the map, unless the key already exists. The map therefore keeps the value
+// from before the first change.
 func saveOnce[K comparable, V any](m *map[K]V, key K, before func() V) {
 	if _, known := (*m)[key]; known {
 		return
@@ -153,8 +153,8 @@ func (o *Organization) touchPerson(n directory.Number) {
 	}
 }
 
-// previousPerson returns a user's state before the current command. It assumes that the command has made no changes to
-// the user so far, other than adding the user to a group.
+// previousPerson returns a user's state before the current command. The command must not have changed the user yet,
+// except by adding the user to a group.
 func (c *Changes) previousPerson(o *Organization, n directory.Number) *Person {
 	person := c.CurrentPerson(o, n)
 	if group, ok := o.GroupByNumber(c.Joined.Group); ok && c.Joined.Has(group.Number, n) {

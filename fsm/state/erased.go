@@ -126,9 +126,9 @@ func (t *tables) erasuresOf(org directory.OrganizationID) iter.Seq[*directory.Er
 	return tree.TakeWhile(rows, func(e *directory.ErasedUser) bool { return e.Organization == org })
 }
 
-// DropErasures deletes the erasure records of an organization. It is called when the organization leaves the cluster.
-// It is also called when the organization arrives from another cluster, because the archive has its own records. A test
-// copy has the same IDs as the original organization, so they must not share erasure records.
+// DropErasures deletes an organization's erasure records. It is called when the organization leaves the cluster, and
+// when it arrives from another cluster with its own records in the archive. A test copy has the same IDs as the
+// original organization, so the two must not share erasure records.
 func (s *State) DropErasures(org directory.OrganizationID) {
 	if s.hasErasures(org) {
 		erasedUsers.deleteAll(s, s.erasuresOf(org))
@@ -153,9 +153,9 @@ func (s *State) DropErasuresOfExistingUsers(o *Organization) {
 	}
 }
 
-// ScrubErasedUsersFromLogs scrubs the logs of an organization that was loaded from a backup. It removes everyone who was
-// erased after the backup was made, according to the given newer view. An erased person can appear in the logs without
-// being a user in the backup, for example in a refused sign-in or a failed request.
+// ScrubErasedUsersFromLogs scrubs the logs of an organization that was loaded from a backup. It removes the data of every
+// person who was erased after the backup was made, and uses the given newer view to identify them. The logs can mention
+// a person who is not a user in the backup, for example in a refused sign-in or a failed request.
 func (o *Organization) ScrubErasedUsersFromLogs(now *View) {
 	if !now.hasErasures(o.record.ID) {
 		return

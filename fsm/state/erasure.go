@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// erasure describes the erasure of one person. It is passed to every snapshot part. Each part must either remove the
-// person's data or declare why it has nothing to remove.
+// erasure describes the erasure of one person. It is passed to each part of the state that is stored in a snapshot. The
+// part must either remove the person's data or declare why it has nothing to remove.
 type erasure struct {
 	state        *State
 	organization *Organization
@@ -20,8 +20,8 @@ type erasure struct {
 // personName is a current or former value that identifies a person.
 type personName struct {
 	value         string
-	isLogin       bool           // whether it is a user name or an email address
-	isDisplayName bool           // whether it is only a display name, which need not be unique
+	isLogin       bool           // the value is a user name or an email address
+	isDisplayName bool           // the value is only a display name, which need not be unique
 	sharedSince   directory.Time // from this time on, the value may also refer to another user
 }
 
@@ -99,13 +99,13 @@ func (e *erasure) addName(name personName, successor *directory.User) {
 	name.sharedSince = o.earliestEmailUse(key)
 	for other := range o.UsersByExternalID(text) {
 		name.sharedSince = min(name.sharedSince, other.Created)
-		break // The first user is the oldest.
+		break // Users are listed oldest first.
 	}
 	e.names = append(e.names, name)
 }
 
-// earliestEmailUse returns the earliest time at which an existing user could have had the given address. The address
-// is a case-folded email address or user name. If it is not in use, the result is notShared.
+// earliestEmailUse returns the earliest time at which an existing user could have had the given email address or user
+// name, which must be case-folded. If no user has it, the result is notShared.
 func (o *Organization) earliestEmailUse(address string) directory.Time {
 	if o.record.AccountKind(address) != directory.AccountNone {
 		return 0
@@ -115,14 +115,14 @@ func (o *Organization) earliestEmailUse(address string) directory.Time {
 		since = holder.Created
 	}
 	for holder := range o.UsersByEmail(address) {
-		return min(since, holder.Created) // The first user is the oldest.
+		return min(since, holder.Created) // Users are listed oldest first.
 	}
 	return since
 }
 
-// refersToPerson reports whether a name in a record refers to the erased person. It takes the time at which the record
-// was written, and the user that the record is about (the subject), if any. If the subject is a different user, the
-// subject's own current and former names never match.
+// refersToPerson reports whether a name in a record refers to the erased person. The at argument is when the record was
+// written. The subject argument is the user that the record is about, if any. If the subject is a different user, that
+// user's own current and former names never match.
 func (e *erasure) refersToPerson(name personName, at directory.Time, subject directory.ResourceID) bool {
 	if other, ok := e.otherUser(subject); ok {
 		return name.sharedSince == notShared && !e.organization.hasName(other, name.value)

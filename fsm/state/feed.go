@@ -11,7 +11,7 @@ import (
 
 // feed is an organization's part of the change feed.
 type feed struct {
-	deletions   tree.Of[*directory.EventRow] // events about deleted users and groups, by (number, position)
+	deletions   tree.Of[*directory.EventRow] // events about deleted users and groups, ordered by (number, position)
 	size        int                          // sum of EventRow.Size over all events
 	droppedUpTo directory.EventPosition      // events up to this position have been discarded
 }
@@ -129,7 +129,7 @@ func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 // addEvent adds a row to the region's feed and the organization's feed. If the organization was deleted, o must be nil.
 func (s *State) addEvent(o *Organization, row *directory.EventRow) {
 	tree.Set(&s.events.rows, row)
-	if o == nil || row.Kind.OutlivesOrganization() { // omitted from the organization's feed, even if the organization has since returned
+	if o == nil || row.Kind.OutlivesOrganization() { // the organization's own feed omits these rows, even if the organization exists here again
 		return
 	}
 	tree.Set(&o.events.rows, row)
@@ -170,7 +170,7 @@ func (s *State) sweepEvents() {
 			return
 		}
 		tree.Delete(&s.events.rows, oldest)
-		if s.level >= wire.TenthLevel && oldest.Organization != "" { // Rows without an organization are only placeholders.
+		if s.level >= wire.TenthLevel && oldest.Organization != "" { // Rows without an organization are placeholders, not real events.
 			s.eventsSwept = oldest.EventPosition
 		}
 	}
@@ -189,7 +189,7 @@ func (s *State) trimEvents(o *Organization) {
 	}
 }
 
-// trimInterval is how often the combined size of all feeds is checked, measured in commands.
+// trimInterval is the number of commands between checks of the combined size of all feeds.
 const trimInterval = 256
 
 // trimRegionEvents drops the oldest events in the region if the total size of all feeds exceeds the limit.
@@ -204,7 +204,7 @@ func (s *State) trimRegionEvents() {
 	}
 	var oldest []*directory.EventRow
 	for row := range s.events.rows.All() {
-		if excess <= 0 || len(oldest) == 64*trimInterval { // spread the work over several calls if the limit was lowered
+		if excess <= 0 || len(oldest) == 64*trimInterval { // if the size limit was lowered, spread the work over several calls
 			break
 		}
 		if row.Organization != "" && !row.Kind.OutlivesOrganization() {

@@ -14,7 +14,7 @@ func (v *View) Fork() *State {
 }
 
 // ForkOrganization is like Fork but also returns a writable copy of one organization. Changes to that copy produce no
-// events. It is used, for example, to modify an organization before archiving it.
+// events. One use is to modify an organization before archiving it.
 func (v *View) ForkOrganization(org *Organization) (*State, *Organization) {
 	s := v.Fork()
 	o, _ := s.WritableOrganization(org.record.ID)

@@ -8,14 +8,14 @@ import (
 	"domicile/fsm/tree"
 )
 
-// Identity providers delete and recreate groups, so the ledger remembers deleted groups. A deleted group is in one of
-// three states:
+// Identity providers sometimes delete and recreate groups, so the ledger remembers deleted groups. A deleted group is
+// in one of three states:
 //
-//   - Waiting: if a new group has the same externalId, it takes over the deleted group's team and mappings.
-//   - Waiting with restored members: in addition, the deleted group still grants access to those members, and does not
-//     expire.
-//   - Replaced: a new group has taken over (see Successor). The record is used only to find the new group when an old
-//     loss is restored.
+//   - Waiting: a new group with the same externalId takes over the deleted group's team and mappings.
+//   - Waiting with restored members: like Waiting, but the deleted group still grants access to those members and does
+//     not expire.
+//   - Replaced: a new group has taken over (see Successor). The record is used only to find the new group when access
+//     from an old loss is restored.
 
 var (
 	formerGroups = declareTable(table[*directory.FormerGroup]{
@@ -55,9 +55,8 @@ func (o *Organization) FormerGroup(externalID string, now directory.Time) (found
 	return found, found != nil
 }
 
-// PutFormerGroup stores a deleted group. If there are too many deleted groups, it removes the oldest. It also removes
-// expired groups. If shouldRenew returns true for an expired group, that group is kept and its retention period
-// restarts.
+// PutFormerGroup stores a deleted group. It removes expired groups, and removes the oldest group if the limit is
+// exceeded. If shouldRenew returns true for an expired group, that group is kept and its retention period restarts.
 func (o *Organization) PutFormerGroup(
 	former *directory.FormerGroup, now directory.Time, shouldRenew func(*directory.FormerGroup) bool,
 ) {
@@ -91,7 +90,8 @@ func (o *Organization) putFormerGroup(former *directory.FormerGroup) {
 	}
 }
 
-// SetSuccessor records that group replaces a deleted group, and moves the deleted group's restored memberships to it.
+// SetSuccessor records that the given group replaces a deleted group. The successor inherits the deleted group's
+// restored memberships.
 func (o *Organization) SetSuccessor(former *directory.FormerGroup, group directory.Number) {
 	next := *former
 	next.Successor, next.InUse = group, false
@@ -107,9 +107,9 @@ func (o *Organization) dropFormerGroup(former *directory.FormerGroup) {
 	}
 }
 
-// TouchTeamsOfFormerGroups saves the current state of deleted groups' teams, so that the feed can detect changes to
-// them. It must be called before the group mappings change. A deleted group still has a team if the group has restored
-// members. Without this call, no event would be emitted when that team appears or disappears.
+// TouchTeamsOfFormerGroups saves the current state of the teams that belong to deleted groups. It must be called before
+// the group mappings change. A deleted group still has a team if it has restored members. Without this call, the feed
+// would have no event when such a team appears or disappears.
 func (o *Organization) TouchTeamsOfFormerGroups() {
 	for former := range formerGroups.indexTree(o, formerByName).All() {
 		o.touchTeam(former.Group.Team)

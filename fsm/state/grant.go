@@ -34,7 +34,7 @@ func (o *Organization) GrantsOf(user directory.Number) iter.Seq[*directory.Grant
 	return tree.TakeWhile(grants.from(o, &directory.Grant{User: user}), func(g *directory.Grant) bool { return g.User == user })
 }
 
-// TeamGrants iterates over the manual grants in a team, in user number order.
+// TeamGrants iterates over the manual grants in a team, ordered by user number.
 func (o *Organization) TeamGrants(team directory.TeamID) iter.Seq[*directory.Grant] {
 	return o.TeamGrantsAfter(team, 0)
 }
@@ -45,7 +45,7 @@ func (o *Organization) TeamGrantsAfter(team directory.TeamID, n directory.Number
 		func(g *directory.Grant) bool { return g.Team == team })
 }
 
-// AllGrants iterates over all manual grants in user number order.
+// AllGrants iterates over all manual grants, ordered by user number.
 func (o *Organization) AllGrants() iter.Seq[*directory.Grant] { return grants.all(o) }
 
 // GrantsAfter is like AllGrants but starts at the first user whose number is greater than n.
@@ -64,8 +64,8 @@ func (o *Organization) Grant(key *directory.Grant) (*directory.Grant, bool) {
 	return grants.get(o, key)
 }
 
-// IsInTeam reports whether a user is in a team for any reason other than an override. It treats a deactivated user as
-// active.
+// IsInTeam reports whether a user is in a team for any reason other than an override. It ignores whether the user is
+// deactivated.
 func (o *Organization) IsInTeam(user *directory.User, team directory.TeamID, now directory.Time) bool {
 	active := *user
 	active.Active = true

@@ -9,9 +9,9 @@ import (
 // losses in the window, so that a mass removal is detected even if it is split across two losses.
 
 type lossGuard struct {
-	recent       tree.Of[recentLoss] // by user
-	recentByTime tree.Of[recentLoss] // by (at, user)
-	deletedCount int                 // number of users in recent whose accounts were deleted
+	recent       tree.Of[recentLoss] // ordered by user
+	recentByTime tree.Of[recentLoss] // ordered by (at, user)
+	deletedCount int                 // number of users in the window whose accounts were deleted
 }
 
 // recentLoss records when a user most recently lost access.

@@ -75,7 +75,7 @@ func (o *Organization) SCIMID(id directory.ResourceID) string {
 	return string(id)
 }
 
-// ResolveSCIMID returns the ID of the user or group that had the given SCIM ID in the previous service. The user may have
+// ResolveSCIMID returns the ID of the user or group that had the given SCIM ID before it was imported. The user may have
 // been deleted.
 func (o *Organization) ResolveSCIMID(group bool, scimID string) (directory.ResourceID, bool) {
 	if ids := Imports.indexTree(o, importsBySCIMID); ids.Len() > 0 {
@@ -86,7 +86,7 @@ func (o *Organization) ResolveSCIMID(group bool, scimID string) (directory.Resou
 	return "", false
 }
 
-// SCIMPath returns the SCIM base path of the previous service, or "" if there is none.
+// SCIMPath returns the SCIM base path of the service that the organization migrated from, or "" if there is none.
 func (o *Organization) SCIMPath() string {
 	if stored, ok := SCIMPaths.first(o); ok {
 		return stored.Path

@@ -58,8 +58,8 @@ func (t *tables) KeyByActor(organization directory.OrganizationID, actor string)
 }
 
 // CreatorsOf returns the chain of actors that created a key, in the format of directory.KeyFields.Creators. The list is
-// never empty. Keys from before level 10 record only their direct creator. For those keys, the chain is rebuilt by
-// following each creator in turn, until it reaches a key that has been deleted.
+// never empty. Keys created before level 10 record only their direct creator, so CreatorsOf rebuilds their chain one
+// creator at a time. It stops early if a creating key has been deleted.
 func (t *tables) CreatorsOf(key *directory.Key) []string {
 	var chain []string
 	for len(key.Creators) == 0 {

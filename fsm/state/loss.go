@@ -13,19 +13,19 @@ import (
 
 // losses holds an organization's loss history and restored memberships, and counts its recent losses.
 type losses struct {
-	all   tree.Of[*directory.Loss] // by seq
+	all   tree.Of[*directory.Loss] // ordered by seq
 	steps tree.Of[*directory.LossStep]
 	facts tree.Of[lossFact]
 
-	restored        tree.Of[restoredMembership] // by (user, group)
-	restoredByGroup tree.Of[groupMember]        // by (group, user)
+	restored        tree.Of[restoredMembership] // ordered by (user, group)
+	restoredByGroup tree.Of[groupMember]        // ordered by (group, user)
 	restoredGrants  int                         // number of team and role grants that were restored from a loss
 
 	lossGuard
 }
 
-// lossFact is a directory.LossFact together with the seq of its loss. It contains no pointers, because there may be very
-// many facts.
+// lossFact is a directory.LossFact together with the seq of its loss. It contains no pointers, because the number of
+// facts can be very large.
 type lossFact struct {
 	loss uint64
 	directory.LossFact
@@ -64,7 +64,8 @@ func (o *Organization) Loss(seq uint64) (*directory.Loss, bool) {
 	return o.losses.all.Get(&directory.Loss{Seq: seq})
 }
 
-// OngoingLoss returns the ongoing loss, if any, for a new revocation with the given time and actor.
+// OngoingLoss returns the ongoing loss, if any, that a new revocation belongs to. The arguments are the time and the actor
+// of the revocation.
 func (o *Organization) OngoingLoss(now directory.Time, actor string) (*directory.Loss, bool) {
 	for loss := range o.Losses() {
 		if loss.IsContinuedBy(now, actor) {
@@ -140,8 +141,8 @@ func (o *Organization) AddLossFact(loss *directory.Loss, fact directory.LossFact
 }
 
 // SweepLosses drops expired facts. If there are too many facts or steps, it also drops the oldest facts. The limit
-// argument is the maximum number of facts to drop. An expired loss is deleted once its facts are gone, unless restored
-// access still refers to it.
+// argument caps the number of facts dropped per call. An expired loss is deleted once it has no facts left, unless
+// restored access still refers to it.
 func (o *Organization) SweepLosses(limit int, now directory.Time) {
 	for range limit {
 		oldest, ok := o.losses.facts.Min()

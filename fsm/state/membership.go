@@ -14,7 +14,7 @@ type groupMember struct{ group, member directory.Number }
 // memberGroup is an entry in the membership index that is sorted by member.
 type memberGroup struct {
 	member, group directory.Number
-	since         uint32 // Unix seconds; 0 if added before level 4
+	since         uint32 // start of the membership in Unix seconds; 0 if the member was added before level 4
 }
 
 func lessGroupMember(x, y groupMember) bool {
@@ -100,8 +100,9 @@ func (o *Organization) CountMembersUpTo(group directory.Number, limit int) int {
 	return n
 }
 
-// AddMember adds a member to a group and reports whether the membership is new. It takes the start time of the
-// membership in Unix seconds. A restored membership in the same group becomes redundant and is removed.
+// AddMember adds a member to a group and reports whether the membership is new. The since argument is the start of the
+// membership in Unix seconds. If the member has a restored membership in the group, AddMember removes it, because it is
+// now redundant.
 func (o *Organization) AddMember(group, member directory.Number, since uint32) bool {
 	joins := o.canRecordAsJoined(group, member)
 	if !joins && !o.IsMember(group, member) {

@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/tree"
 )
 
-// These tables refer to organizations that may not be in this cluster, so they leave their organization field nil.
+// These tables refer to organizations that may not be in this cluster, so their organization function is nil.
 var (
 	// Moves holds the latest move of each organization.
 	Moves = declareTable(table[*directory.Move]{
@@ -57,7 +57,7 @@ func (t *tables) FrozenOrganizationCount() int {
 }
 
 // MovedOrganization returns the latest move of an organization that has left this cluster. The name can be an
-// organization ID, a slug, a domain or a connection ID. Nothing is returned if an organization in this cluster has that
+// organization ID, a slug, a domain or a connection ID. It returns false if an organization in this cluster has that
 // ID, slug or domain.
 func (t *tables) MovedOrganization(name string) (last *directory.Move, found bool) {
 	_, id := t.Organization(directory.OrganizationID(name))

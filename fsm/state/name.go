@@ -6,8 +6,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// NameByEmail returns the personal name of a user with the given case-folded email address. It returns "" if no
-// matching user has a personal name.
+// NameByEmail returns the name of a user with the given case-folded email address (see directory.User.PersonalName). It
+// returns "" if no matching user has a name.
 func (o *Organization) NameByEmail(address string) string {
 	for user := range o.UsersByEmail(address) {
 		if name := user.PersonalName(); name != "" {

@@ -16,14 +16,14 @@ type Organization struct {
 	next   directory.Number // next user or group number to allocate
 
 	users              tree.Records[directory.User]
-	usersByName        tree.Of[*directory.User] // by userName key
-	usersByExternalID  tree.Of[*directory.User] // by (externalId, number)
-	usersByEmail       tree.Of[emailRow]        // by (address, number)
+	usersByName        tree.Of[*directory.User] // ordered by case-folded userName
+	usersByExternalID  tree.Of[*directory.User] // ordered by (externalId, number)
+	usersByEmail       tree.Of[emailRow]        // ordered by (email address, number)
 	groups             tree.Records[directory.Group]
-	groupsByName       tree.Of[*directory.Group] // by (displayName key, number)
+	groupsByName       tree.Of[*directory.Group] // ordered by (case-folded displayName, number)
 	groupsByExternalID tree.Of[*directory.Group]
-	members            tree.Of[groupMember] // by (group, member)
-	memberGroups       tree.Of[memberGroup] // by (member, group)
+	members            tree.Of[groupMember] // ordered by (group, member)
+	memberGroups       tree.Of[memberGroup] // ordered by (member, group)
 
 	sets           recordSets  // the organization's records, one set per table
 	parentSets     *recordSets // the region's sets, which hold the region-wide indexes; used only for writing
@@ -109,7 +109,8 @@ func (o *Organization) UserByName(key string) (*directory.User, bool) {
 	return o.usersByName.Get(&directory.User{UserNameKey: key})
 }
 
-// UsersByNamePrefix iterates over the users whose case-folded userName starts with prefix, in byte order of the names.
+// UsersByNamePrefix iterates over the users whose case-folded userName starts with prefix, sorted bytewise by that
+// name.
 func (o *Organization) UsersByNamePrefix(prefix string) iter.Seq[*directory.User] {
 	return tree.TakeWhile(tree.From(o.usersByName, &directory.User{UserNameKey: prefix}),
 		func(u *directory.User) bool { return strings.HasPrefix(u.UserNameKey, prefix) })
@@ -164,8 +165,8 @@ func (o *Organization) GroupsStartingAt(key string) iter.Seq[*directory.Group] {
 	return tree.From(o.groupsByName, &directory.Group{DisplayNameKey: key})
 }
 
-// GroupsByNamePrefix iterates over the groups whose case-folded displayName starts with prefix, in byte order of the
-// names.
+// GroupsByNamePrefix iterates over the groups whose case-folded displayName starts with prefix, sorted bytewise by that
+// name.
 func (o *Organization) GroupsByNamePrefix(prefix string) iter.Seq[*directory.Group] {
 	return tree.TakeWhile(tree.From(o.groupsByName, &directory.Group{DisplayNameKey: prefix}),
 		func(g *directory.Group) bool { return strings.HasPrefix(g.DisplayNameKey, prefix) })

@@ -6,8 +6,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// OwnerStatus holds a user's record and a flag that indicates whether the user is an owner. The zero value represents
-// an unknown user.
+// OwnerStatus holds a user's record and whether the user is an owner. The zero value represents an unknown user.
 type OwnerStatus struct {
 	User    *directory.User
 	Deleted bool

@@ -11,8 +11,8 @@ type Recipient struct {
 	Kind        string // "application", "key" or "webhook"
 	Name        string
 	Attributes  []string
-	FollowsFeed bool           // whether it can keep a copy of the data by following the feed
-	Expires     directory.Time // 0 if it never expires
+	FollowsFeed bool           // whether the recipient can keep a copy of the data by following the feed
+	Expires     directory.Time // 0 means never
 }
 
 // Recipients returns the applications, API keys and webhooks that receive attributes of an organization's users.

@@ -74,8 +74,7 @@ func (o *Organization) PutReference(r directory.Reference) {
 	}
 }
 
-// TrimReferences deletes the reference IDs of deleted teams. It does nothing until too many of these IDs have
-// accumulated.
+// TrimReferences deletes the reference IDs of deleted teams, but only when too many of them have accumulated.
 func (o *Organization) TrimReferences() {
 	if references.Count(o) <= o.users.Len()+DeletedUsers.Count(o)+o.groups.Len()+o.StoredTeamCount()+directory.MaxTeams {
 		return

@@ -31,8 +31,9 @@ func (s *State) SetBootstrappedAt(at directory.Time) { s.founded = at }
 // stays in quiet mode and sends nothing until an operator confirms that it is the live region.
 func (t *tables) QuietSince() directory.Time { return t.quiet }
 
-// WithQuietSince returns a copy of the view whose QuietSince is the given time. If the time is 0, the copy is not in quiet
-// mode. Backups and digests use WithQuietSince(0), so that a fully restored region has the same digest as the original.
+// WithQuietSince returns a copy of the view that has been in quiet mode since the given time. If the time is 0, the copy is
+// not in quiet mode. Backups and digests use WithQuietSince(0), so that a fully restored region has the same digest as the
+// original.
 func (v *View) WithQuietSince(since directory.Time) *View {
 	clone := *v
 	clone.quiet = since

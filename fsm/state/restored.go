@@ -17,7 +17,7 @@ import (
 type restoredMembership struct {
 	user, group directory.Number
 	loss        uint64
-	since       uint32 // Unix seconds
+	since       uint32 // start of the membership in Unix seconds
 }
 
 func lessRestoredMembership(a, b restoredMembership) bool {
@@ -83,7 +83,8 @@ func (o *Organization) TargetGroupForRestore(fact directory.LossFact) (directory
 	return group.Number, !has && (!taken || holder.Number == group.Number)
 }
 
-// RestoreMembership restores a group membership from a loss. It takes the start time of the membership in Unix seconds.
+// RestoreMembership restores a group membership from a loss. The since argument is the start of the membership in Unix
+// seconds.
 func (o *Organization) RestoreMembership(loss uint64, user, group directory.Number, since uint32) {
 	o.addRestoredMembership(restoredMembership{user, group, loss, since})
 	o.setHasRestoredMembers(group, true)
@@ -172,8 +173,8 @@ func (s *State) DropRestoredGrants(
 	return len(matching) > 0
 }
 
-// releaseRestoredTeam deletes the stored record for a group's team once the team has no grants left. The record is kept
-// if anything else needs it.
+// releaseRestoredTeam deletes the stored record of a group's team if the team has no grants left and nothing else needs
+// the record.
 func (o *Organization) releaseRestoredTeam(id directory.TeamID) {
 	team, stored := o.StoredTeam(id)
 	if _, hasGroup := o.GroupByAutoTeamID(id); !stored || !hasGroup || o.access.rules.Settings().MapsToTeam(id) {

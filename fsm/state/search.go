@@ -40,8 +40,8 @@ func (o *Organization) SearchUsers(query string, n directory.Number) iter.Seq[*d
 	}
 }
 
-// candidateWindow is how many consecutive user numbers CandidateUsers scans after each search hit. Scanning is
-// efficient when there are many hits, because most hits are then close together.
+// candidateWindow is the number of consecutive user numbers that CandidateUsers scans after each search hit. When a
+// query has many hits, they tend to be close together, so scanning is efficient.
 const candidateWindow = 64
 
 // CandidateUsers iterates over possible matches for a case-folded query, in creation order. It considers only users

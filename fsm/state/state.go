@@ -26,8 +26,8 @@ func New(identity Identity) *State {
 	return &State{tables: newTables(identity), touched: make(map[directory.OrganizationID]*Organization)}
 }
 
-// Publish returns a view of everything written so far. It copies only a few pointers per tree and per modified
-// organization.
+// Publish returns a view of everything written so far. It is cheap, because it copies only a few pointers for each tree
+// and each modified organization.
 func (s *State) Publish() *View {
 	clear(s.touched)
 	s.recycleChanges()

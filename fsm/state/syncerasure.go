@@ -9,8 +9,8 @@ import (
 
 // syncIndex indexes the rows of a sync log by the values that they mention. Only erasures need the index, so it is
 // updated only when an erasure runs. It therefore does not slow down writes, and uses no memory until an organization's
-// first erasure. The index is not stored in snapshots. Results are the same no matter how many rows have been indexed
-// so far.
+// first erasure. The index is not stored in snapshots. The result of an erasure does not depend on how many rows were
+// already indexed.
 type syncIndex struct {
 	mentions tree.Of[syncMention]
 	seq      uint64 // Rows before (seq, ordinal) have been indexed.
@@ -73,7 +73,7 @@ func (l *syncLog) rowsMentioning(value string) (rows []*syncRow) {
 	return rows
 }
 
-// changedUser returns the ID of the user whose change the row records, or "" if no user was changed.
+// changedUser returns the ID of the changed user, or "" if the row does not record a change to a user.
 func (r *syncRow) changedUser() directory.ResourceID {
 	if r.common.Outcome() != directory.SyncChanged || r.common.Resource != "User" {
 		return ""
@@ -81,7 +81,7 @@ func (r *syncRow) changedUser() directory.ResourceID {
 	return directory.ResourceID(r.packed[:r.id])
 }
 
-// namesOf returns the given user's user names, as recorded in the log's changes to that user.
+// namesOf returns the user names that appear in the logged changes to the given user.
 func (l *syncLog) namesOf(user directory.ResourceID) (names []string) {
 	for _, row := range l.rowsMentioning(string(user)) {
 		if row.changedUser() == user {
@@ -113,10 +113,10 @@ func eraseFromSyncLog(e *erasure) {
 			case subject != "" || row.Resource == "Group":
 				row.DropMention(key)
 			case (name.isDisplayName || name.value == id) && row.Name != "" && directory.SearchKey(row.Name) != key:
-				// The request is about another user. For example, that user may have the same display name, or may
-				// report to the erased person.
+				// The request is about another user, such as one who has the same display name or whose manager is the
+				// erased person.
 				row.DropMention(key)
-			default: // The request did not resolve to a user, for example a failed POST or a search.
+			default: // The request is not tied to a user, as with a failed POST or a search.
 				row.Anonymize()
 				if directory.SearchKey(string(row.ID)) == key && name.value != id {
 					row.ID = directory.Erased

@@ -27,7 +27,7 @@ type table[P any] struct {
 
 	expiry   func(P) directory.Time // returns when a record expires, or 0 if it never does
 	tieBreak func(a, b P) bool      // orders records with equal expiry; if nil, they are sorted by organization and primary key
-	byExpiry *index[P]              // built from expiry and tieBreak; the first record expires first
+	byExpiry *index[P]              // built from expiry and tieBreak; sorted by expiry, earliest first
 
 	organization func(P) directory.OrganizationID // returns the organization of a record; may be nil
 	version      func(P) uint64                   // returns the seq of the command that wrote a record; may be nil
@@ -91,7 +91,7 @@ func (t *table[P]) newExpiryIndex() *index[P] {
 // recordSet holds the records of one table in one store.
 type recordSet[P any] struct {
 	rows    tree.Of[P]
-	indexes []tree.Of[P] // parallel to table.indexes
+	indexes []tree.Of[P] // one tree for each entry in table.indexes, in the same order
 	hashes  tree.Of[hashRow]
 	written uint64 // result of tree.PublishCount at the time this copy was created
 }
@@ -183,8 +183,8 @@ func (t *table[P]) Put(st writableStore, record P) {
 	}
 }
 
-// Delete removes a record, returns it, and reports whether it existed. The key argument needs only its primary key
-// fields set.
+// Delete removes a record, returns it, and reports whether it existed. Only the primary key fields of the key argument
+// need to be set.
 func (t *table[P]) Delete(st writableStore, key P) (old P, had bool) {
 	if old, had = t.get(st, key); had {
 		tree.Delete(&t.writableSet(st.ownSets()).rows, key)
@@ -211,8 +211,8 @@ func (t *table[P]) removeFromIndexes(st writableStore, old P, willOverwrite func
 
 func (idx *index[P]) includes(record P) bool { return idx.filter == nil || idx.filter(record) }
 
-// writableSetForIndex returns the writable set that holds the given index for the records in st. A region-wide index is held by
-// the region's set.
+// writableSetForIndex returns the writable record set that holds the given index. This is the region's set for a region-wide
+// index, and st's own set otherwise.
 func (t *table[P]) writableSetForIndex(st writableStore, idx *index[P]) *recordSet[P] {
 	if idx.regionWide {
 		return t.writableSet(st.regionSets())
@@ -298,8 +298,9 @@ func (t *table[P]) firstExpired(region *tables, now directory.Time) (P, bool) {
 // maxSweep is the maximum number of expired records that one log entry removes from a table.
 const maxSweep = 256
 
-// sweep removes expired records from a table, in order of expiry. It calls expire with each record and its
-// organization, and expire must delete the record. If expire is nil, sweep deletes the records itself.
+// sweep removes expired records from a table, in order of expiry. If an expire function is given, sweep calls it with
+// each record and its organization, and that function must delete the record. Otherwise, sweep deletes the records
+// itself.
 func sweep[P any](s *State, t *table[P], expire func(o *Organization, record P)) {
 	for range maxSweep {
 		record, ok := t.firstExpired(&s.tables, s.at)

@@ -21,8 +21,8 @@ type corruption struct {
 	apply func(s *State, o *Organization)
 }
 
-// listCorruptions returns the ways to corrupt the table. View.Check must detect each of them. Set local to true for an
-// organization table.
+// listCorruptions returns the ways to corrupt the table. View.Check must detect each of them. Pass true for an organization
+// table, and false for a region table.
 func (t *table[P]) listCorruptions(local bool) (all []corruption) {
 	storeOf := func(s *State, o *Organization) writableStore {
 		if local {

@@ -80,8 +80,8 @@ func (o *Organization) UserFingerprint(u *directory.User) directory.Hash {
 	return o.fingerprint(append([]string{"user", string(u.ID), strconv.Itoa(int(u.Source)), u.UserNameKey}, u.Emails...)...)
 }
 
-// addTombstoneDetails adds the organization's safeguards and fingerprints to a tombstone. They are needed if the
-// organization is restored from a backup instead of a saved copy, to detect which parts of the backup are outdated.
+// addTombstoneDetails adds the organization's safeguards and fingerprints to a tombstone. If the organization is later
+// restored from a backup instead of a saved copy, these details show which parts of the backup are outdated.
 func (s *State) addTombstoneDetails(t *directory.Tombstone, o *Organization) {
 	org := o.record
 	t.Original = !o.IsTestCopy()

@@ -18,7 +18,7 @@ var transactions = declareTable(table[*transaction]{
 		wire.Int(f, &t.expires)
 	},
 	order:  func(a, b *transaction) bool { return lessHash(a.hash, b.hash) },
-	expiry: func(t *transaction) directory.Time { return t.expires + 1 }, // it is still valid at exactly t.expires
+	expiry: func(t *transaction) directory.Time { return t.expires + 1 }, // the transaction is still valid at exactly t.expires
 
 	nothingToErase: "It contains only hashes of random values.",
 })

@@ -28,17 +28,17 @@ type tables struct {
 	backup   *directory.Backup   // never nil
 	audit    auditLog            // the region's audit log
 	quiet    directory.Time      // see QuietSince
-	founded  directory.Time      // see Founded
+	founded  directory.Time      // see BootstrappedAt
 	checksum Checksum
 
-	// eventsSwept is the position of the last event that sweepEvents removed. sweepEvents removes the events of deleted
-	// or moved organizations.
+	// eventsSwept is the position of the last event that sweepEvents removed. Such events belong to deleted or moved
+	// organizations.
 	eventsSwept directory.EventPosition
 
-	organizations tree.Of[organizationRow] // by organization ID
-	slugs         tree.Of[nameRow]         // by slug
-	domains       tree.Of[nameRow]         // by domain
-	referenceIDs  tree.Of[nameRow]         // by reference ID
+	organizations tree.Of[organizationRow] // ordered by organization ID
+	slugs         tree.Of[nameRow]         // maps slugs to organizations
+	domains       tree.Of[nameRow]         // maps domains to organizations
+	referenceIDs  tree.Of[nameRow]         // maps reference IDs to organizations
 	events                                 // events of all organizations
 	sets          recordSets               // the region's tables, plus the region-wide indexes of organization tables
 
@@ -50,7 +50,7 @@ type organizationRow struct {
 	organization *Organization
 }
 
-// nameRow maps a name that is unique in the region to its organization.
+// nameRow maps a name to the organization that owns it. The name is unique in the region.
 type nameRow struct {
 	name         string
 	organization directory.OrganizationID

@@ -14,7 +14,7 @@ func MapWhile[T, U any](seq iter.Seq[T], convert func(T) (U, bool)) iter.Seq[U] 
 	}
 }
 
-// TakeWhile yields the items of seq until keep returns false.
+// TakeWhile yields the items of seq until the keep function returns false.
 func TakeWhile[T any](seq iter.Seq[T], keep func(T) bool) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		for item := range seq {

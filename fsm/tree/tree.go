@@ -66,12 +66,12 @@ func Append[T any](t *Of[T], item T) {
 	(*t).load(item)
 }
 
-// batchSize is the number of items that the From function fetches in its first batch. One batch is enough for most
-// loops, such as a loop over a user's groups.
+// batchSize is the number of items that From fetches before it switches to a cursor. That is enough for most loops,
+// such as a loop over a user's groups.
 const batchSize = 8
 
-// From iterates in order over the items at or after pivot. It pulls items from the tree, because passing yield to an
-// interface method would cost several allocations.
+// From iterates in order over the items at or after pivot. It fetches the items itself instead of passing yield to an
+// interface method, which would cost several allocations.
 func From[T any](t Of[T], pivot T) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		items, n := t.firstBatch(pivot)

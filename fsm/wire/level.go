@@ -18,6 +18,7 @@ const (
 	SeventhLevel = 7
 	EighthLevel  = 8 // v0.9: reference IDs, attributes, brands, imports, token settings of applications
 	NinthLevel   = 9 // v0.13: the creation time of a ledger, the running checksum and its markers
-	// v0.14: protected owners, complete erasure, unverified addresses, copies of deleted organizations, creators of API keys
+	// v0.14: protected owners, complete erasure, unverified email addresses, copies of deleted organizations, API key
+	// creators
 	TenthLevel = 10
 )

@@ -7,10 +7,9 @@ import (
 
 // buckets is a set of token buckets, indexed by key.
 //
-// Each bucket is stored as a single number: the time at which the bucket will be full again, relative to the start
-// field. Every accepted request moves that time forward by the request's cost. A request must wait if it would move the
-// time more than the burst duration into the future. A time in the past means that the bucket is full and can be
-// deleted.
+// Each bucket is stored as a single number: the time at which it will be full again, measured from buckets.start. Every
+// accepted request advances that time by the request's cost. If the new time would be more than one burst duration in
+// the future, the request must wait. A time in the past means that the bucket is full and can be deleted.
 type buckets struct {
 	now   func() time.Time
 	start time.Time

@@ -13,12 +13,13 @@ import (
 // burstTime requests. Unauthenticated requests, such as those to the sign-in pages, are limited by a Throttle.
 //
 // The Limiter waits one second before it rejects a SCIM request. A well-behaved client loses nothing, because it would
-// have waited that long anyway. Without the delay, a client that retries immediately would keep the CPUs busy. That
-// would slow down other organizations more than having no limit at all (see "neighbour" in make bench).
+// have waited that long anyway. Without the delay, a client that retries immediately would keep the CPUs busy. Other
+// organizations would then be slower than if there were no limit at all (see the "neighbour" benchmark in 'make
+// bench').
 type Limiter struct {
 	*buckets
 	pause     time.Duration // delay before a request is rejected
-	delayed   atomic.Int64  // number of rejections that are currently delayed
+	delayed   atomic.Int64  // number of requests that are currently waiting to be rejected
 	limited   prometheus.Counter
 	throttled *prometheus.CounterVec
 }
@@ -26,7 +27,7 @@ type Limiter struct {
 const (
 	burstTime  = 2 * time.Second
 	pauseTime  = time.Second
-	maxDelayed = 10_000 // maximum number of delayed rejections; further requests are rejected immediately
+	maxDelayed = 10_000 // maximum number of requests waiting to be rejected; any more are rejected immediately
 )
 
 // New returns a Limiter and registers its metrics with reg.

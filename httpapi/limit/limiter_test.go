@@ -159,7 +159,7 @@ func BenchmarkLimiter(b *testing.B) {
 	}
 }
 
-// Throttles apply to each client network. All addresses of one IPv6 customer count as one network.
+// Throttles apply to each client network separately. All of a customer's IPv6 addresses count as one network.
 func TestLimiter_throttlesByNetwork(t *testing.T) {
 	l, clock := newTestLimiter()
 	flood := func(address string) (allowed int) {

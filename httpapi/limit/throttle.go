@@ -14,8 +14,8 @@ type Throttle struct {
 }
 
 // Throttles for each type of request. A whole office may share one IP address, so the limits are high enough for any
-// legitimate group of users. A separate per-account limit across all nodes protects against guessing attacks (see
-// command.CountAttempt).
+// legitimate group of users. Guessing attacks are stopped by a separate per-account limit that applies across all nodes
+// (see command.CountAttempt).
 //
 // These throttles are not keyed by connection or organization, because an anonymous caller could exhaust such a limit
 // and lock out all users.
@@ -58,7 +58,7 @@ func Networks(ip string) (network, site string) {
 	return prefix(64), prefix(48)
 }
 
-// siteLimitFactor is the ratio of an IPv6 site's rate limit to the limit for one network.
+// siteLimitFactor multiplies the per-network rate limit to get the limit for an IPv6 site (a /48 prefix).
 const siteLimitFactor = 16
 
 // applyThrottle calls the check function (take or peek) for the client's network and then for its site. It returns how

@@ -11,9 +11,9 @@ import (
 // ReadForm decodes an operation's input from an HTML form. Form fields have the same names as the JSON fields, with
 // dots for nested objects, as in "sign_in.require_sso".
 //
-// A list is either one multi-line field or a repeated field. A list of objects is a table in which each column is a
-// repeated field, such as "auto.roles.group". If a single-valued field is repeated, the last value wins. This lets a
-// hidden field supply the value for an unchecked checkbox.
+// A list is either one multi-line field or a repeated field. A list of objects is submitted as a table, with one
+// repeated field per column, such as "auto.roles.group". If a single-valued field is repeated, the last value wins.
+// This lets a hidden field supply the value for an unchecked checkbox.
 func ReadForm[In any](form url.Values) (in In, err error) {
 	s := RequestSchema[In]()
 	text, err := json.Marshal(s.parseFormFields(form, ""))

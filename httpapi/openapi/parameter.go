@@ -50,7 +50,7 @@ var schemaQueryBool = &Schema{Type: Types{"string"}, Enum: []string{"true", "fal
 // There are two exceptions. Paging parameters are always accepted, because released clients send them. Names that start
 // with "_" are accepted because scripts and proxies add them.
 //
-// If another route has a path parameter with the unknown name, the error suggests that route.
+// If the unknown parameter is a path parameter of another route, the error suggests that route.
 func RejectUnknownParameters(r *Route, all []*Route, run Handler) Handler {
 	known := map[string]bool{"page_size": true, "page_token": true}
 	for _, p := range r.Query {
@@ -83,9 +83,9 @@ func RejectUnknownParameters(r *Route, all []*Route, run Handler) Handler {
 	}
 }
 
-// suggestRoute returns a hint for a client that sent a path parameter in the query. For example, /sessions?user=ID
-// leads to a hint about /users/{user}/sessions. The suggested route has the same method and the same last path segment
-// as r. The result is "" if there is no such route.
+// suggestRoute returns a hint for a client that put a path parameter in the query string. For example, for
+// /sessions?user=ID it suggests /users/{user}/sessions. The suggested route has the same method and the same last path
+// segment as r. The result is "" if there is no such route.
 func (r *Route) suggestRoute(all []*Route, name string) string {
 	end := r.Path[strings.LastIndexByte(r.Path, '/'):]
 	for _, other := range all {

@@ -6,8 +6,8 @@ import (
 	"domicile/internal/api"
 )
 
-// StatusError is an error that the HTTP layer detects before it calls a service. Examples are an unsupported media type
-// or method.
+// StatusError is an error that the HTTP layer detects before it calls a service, such as an unsupported media type or
+// method.
 type StatusError struct {
 	Status int
 	Detail string

@@ -22,7 +22,7 @@ import (
 type Schema struct {
 	nullable    bool               // for query parameters: an empty value counts as present
 	seconds     bool               // for integers: a duration string is also accepted
-	Text        string             `json:"-"` // for strings: the kind of text, which selects the parser to use from the text package
+	Text        string             `json:"-"` // for strings: the kind of text, which selects a parser from package text
 	Name        string             `json:"-"` // component name; empty for an inline schema
 	Open        bool               `json:"-"` // for objects: unknown fields are allowed, and are validated elsewhere
 	Type        Types              `json:"type,omitempty"`
@@ -117,7 +117,7 @@ type validator struct {
 	errs []error
 
 	body       []byte
-	normalized []byte // body[:copied], with values replaced by their normalized form
+	normalized []byte // a copy of body[:copied] in which the values are normalized
 	copied     int64
 }
 
@@ -189,10 +189,10 @@ func (checker *validator) validateValue(s *Schema, field string) error {
 	return nil
 }
 
-// replaceValue replaces the JSON value that was just read. The given offset must lie between the previous token and the
-// start of that value.
+// replaceValue replaces the JSON value that was just read. The offset, after, must lie between the previous token and
+// the start of that value.
 func (checker *validator) replaceValue(after int64, value any) {
-	start := after + int64(bytes.IndexAny(checker.body[after:], `"[`)) // skip the comma or colon, and white space
+	start := after + int64(bytes.IndexAny(checker.body[after:], `"[`)) // skip white space and the preceding comma or colon
 	checker.normalized = append(append(checker.normalized, checker.body[checker.copied:start]...), mustMarshal(value)...)
 	checker.copied = checker.dec.InputOffset()
 }

@@ -47,8 +47,7 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 }
 
 // extractMessageFormat returns the user-facing message in an AST node. It recognizes calls to Errorf and message.New,
-// as well as Detail fields. It also recognizes the error fields of the rules that the ledger applies when it stores a
-// record.
+// Detail fields, and the error fields in the ledger's rules for storing records.
 func extractMessageFormat(n ast.Node) (string, bool) {
 	switch n := n.(type) {
 	case *ast.CallExpr:
@@ -88,7 +87,7 @@ func formatFromExpr(n ast.Expr) (string, bool) {
 // unreachableFromForms lists the errors that console forms cannot trigger. In each case, the form either offers only
 // valid values or does not have the field.
 var unreachableFromForms = []string{
-	"%s", // passes on a message from another package
+	"%s", // forwards a message from another package
 	"%s is reserved by the SCIM standard",
 	"a permission name must be 1 to %d characters long",
 	"a schema must be at most %d bytes",

@@ -24,8 +24,8 @@ var applicationPages = []Page{
 	},
 }
 
-// applicationList is the data for the applications page. The embedded ApplicationFields is always empty. It provides
-// the initial values for the form that creates an application.
+// applicationList is the data for the applications page. The embedded ApplicationFields is always empty, and only
+// supplies initial values for the new application form.
 type applicationList struct {
 	api.Applications
 	api.ApplicationFields

@@ -27,7 +27,7 @@ type attributesPage struct {
 type attributeRow struct {
 	api.Attribute
 	Schema, ShortName string // the two parts of a custom attribute's name
-	WithheldAsCustom  bool   // withheld by the "all custom attributes" setting, so it cannot be released individually
+	WithheldAsCustom  bool   // true if withheld by the "all custom attributes" setting, in which case it cannot be released individually
 }
 
 func showAttributes(req *Request) (any, error) {

@@ -20,7 +20,7 @@ type auditRow struct {
 // phrase is one part of an audit log entry's description.
 type phrase struct {
 	Sign, Role string // a role that was assigned (+) or removed (−)
-	Label      string // a term from the ledger; see ui.Language.Label
+	Label      string // a ledger term that ui.Language.Label turns into display text
 	Name, URL  string // a resource's name and, if it has a page, the page's URL
 
 	Change *api.AuditChange // old and new value; the Words field holds the name of the changed field
@@ -59,7 +59,7 @@ func (req *Request) newAuditRow(row *api.AuditRow) auditRow {
 	kind, _, _ := strings.Cut(row.Event, ".")
 	switch {
 	case row.Detail == "" || row.Detail == "suspended" || kind == "session":
-		// omit the detail, because it is empty, repeats the event, or is a session ID
+		// omit the detail if it is empty, repeats the event, or is a session ID
 		view.Phrases = []phrase{subject}
 	case slices.Contains(eventsWithGeneratedDetail, row.Event) && len(row.Changes) > 0:
 		// the changes are more informative than the detail
@@ -70,7 +70,7 @@ func (req *Request) newAuditRow(row *api.AuditRow) auditRow {
 			view.Phrases = append(view.Phrases, parseAuditDetail(detail, known))
 		}
 	case !isKnown && slices.Contains([]string{"key", "token", "webhook"}, kind) || subject.Name == row.Detail:
-		// the detail is the name that the subject had when the entry was written
+		// the detail holds the subject's name at the time of the entry
 		view.Phrases = []phrase{{Name: row.Detail, URL: subject.URL}}
 	default:
 		view.Phrases = []phrase{subject, {Name: row.Detail}}

@@ -41,7 +41,7 @@ var revokeKeyPrompt = confirmPrompt{
 type keyToRevoke struct {
 	api.KeyDescendants
 	ID, Name   string
-	RegionWide bool // true for a region-wide key, which may have created keys in any organization
+	RegionWide bool // true for a region-wide API key, which may have been used to create keys in any organization
 }
 
 // confirmRevokeKey returns an action that revokes an API key after confirmation. If the key was used to create other
@@ -78,8 +78,8 @@ func revokeKey(revoke api.Operation[api.KeyRevocation, api.None], cascade bool) 
 // permissionSubject is a kind of resource for which an API key can have read or write permission.
 type permissionSubject struct{ ID, Title string }
 
-// permissionSubjects lists the resource kinds for API key permissions. Those available to organization keys come first,
-// followed by those that only region keys can have.
+// permissionSubjects lists the resource kinds for API key permissions. The kinds that are limited to region-wide API
+// keys come last.
 var permissionSubjects = []permissionSubject{
 	{"organizations", "The organization"}, {"sign-in", "Single sign-on"}, {"domains", "Domains"},
 	{"directory-sync", "Directory sync"},

@@ -134,7 +134,7 @@ func showSyncLog(req *Request) (any, error) {
 // syncRowData is the data for the page of a single sync log entry.
 type syncRowData struct {
 	syncLogRow
-	ResourceURL    string             // page URL for the affected user or group; empty if the user or group no longer exists
+	ResourceURL    string             // URL of the affected user's or group's page; empty if that resource no longer exists
 	Document       string             // indented JSON
 	Curl           string             // curl command that repeats the request; empty if the request body is unknown
 	DryRun         *api.ScimRehearsal // result of replaying the request as a dry run; nil unless requested
@@ -155,8 +155,8 @@ func showSyncRow(req *Request) (any, error) {
 	}, err
 }
 
-// syncResourceURL returns the page URL of the user or group that a request affected. It returns "" if that resource no
-// longer exists.
+// syncResourceURL returns the URL of the page for the user or group that a request affected. It returns "" if that
+// resource no longer exists.
 func (req *Request) syncResourceURL(row *api.SyncRow) string {
 	if row.Resource != "Group" {
 		return req.lookupActor("user:"+row.ResourceID, make(map[string]actorView)).URL

@@ -7,7 +7,7 @@ import (
 	"domicile/internal/ui"
 )
 
-// Every reason why a user can lose access is translated into every language.
+// Every reason for a loss of access is translated into every language.
 func TestLossReasons_areTranslated(t *testing.T) {
 	for _, l := range ui.New().Languages()[1:] {
 		for _, text := range directory.LossFormats {

@@ -41,12 +41,12 @@ type mappingForm struct {
 	RoleMappings     []mappingTable    // one table for auto mode and one for manual mode
 	Groups           choices           // groups to choose from, truncated to fit the page
 	Teams            choices           // teams to choose from, truncated to fit the page
-	Names            map[string]string // group and team names by ID; deleted groups and teams use their ID as the name
+	Names            map[string]string // group and team names by ID; the ID stands in for the name of a deleted group or team
 	Matching         groupNameSample   // groups that match the filter; only the first maxChoices groups are tested
 	NonMatching      groupNameSample   // groups that do not match the filter
 	PreviousVersions []previousMappings
 	DeletedGroups    map[string]bool // IDs of deleted groups
-	RecreatedGroups  []string        // names of deleted groups for which a new group with the same name exists
+	RecreatedGroups  []string        // names of deleted groups that have been recreated under the same name
 }
 
 // mappingTable is a table of mappings from groups to teams or to roles.
@@ -57,12 +57,12 @@ type mappingTable struct {
 	Roles    []string // roles that can be selected
 	Rows     []mappingRow
 
-	DefaultRole string // default role; only set in tables of roles
+	DefaultRole string // default role; set only in role tables
 	IsOwner     bool   // the caller may change the default role
 }
 
-// mappingRow is a row in a mappingTable. It holds a mapping, or is empty for the user to fill in. If GroupName is
-// empty, Group holds the text that the user typed. The same applies to TeamName and Team.
+// mappingRow is a row in a mappingTable. It holds a mapping, or is empty for the user to fill in. If GroupName or
+// TeamName is empty, the corresponding Group or Team field holds the text that the user typed.
 type mappingRow struct {
 	Group, GroupName, Team, TeamName, Role string
 	GroupDeleted                           bool // the group was deleted
@@ -73,7 +73,7 @@ func (t mappingTable) OffersRole(role string) bool { return slices.Contains(t.Ro
 
 const (
 	emptyRows = 3    // number of empty rows at the end of each table
-	maxRows   = 3000 // total for all tables; browsers and servers limit the number of form fields
+	maxRows   = 3000 // maximum number of rows across all tables; browsers and servers limit the number of form fields
 )
 
 // HasTooManyRows reports whether there are too many mappings to edit in a form.
@@ -206,7 +206,7 @@ func (f *mappingForm) loadChoices(req *Request) error {
 		page.PageToken = found.NextPageToken
 	}
 	if f.Teams.Total = len(f.Teams.Shown); page.PageToken != "" {
-		// the list is truncated, so use the total count, even though that count includes teams created from groups
+		// The list is truncated, so use the total number of teams, although it also includes teams created from groups.
 		f.Teams.Total = teams
 	}
 	useUniqueNames(f.Groups.Shown)
@@ -322,8 +322,8 @@ type mappingDraft struct {
 }
 
 // readDraft returns the draft mappings from a request. The draft comes from the hidden "draft" field, from the form's
-// other fields, or from an earlier version that the query selects. If the request has none of these, readDraft returns
-// the active mappings.
+// other fields, or from an earlier version named in the query string. If the request has none of these, readDraft
+// returns the active mappings.
 //
 // If another user has changed the mappings since the draft was started, readDraft merges those changes into the draft.
 // It also returns a conflict error that asks the user to review the changes.
@@ -387,8 +387,8 @@ func findMappingVersion(req *Request, number string) (*api.Access, error) {
 	return nil, err
 }
 
-// withoutRemovedRows returns a copy of form without the table rows that are marked for removal. For example, the value
-// "manual.teams 3" in the field "drop" marks the fourth row of that table.
+// withoutRemovedRows returns a copy of the form without the table rows that are marked for removal. For example, setting
+// the "drop" field to "manual.teams 3" marks the fourth row of the manual.teams table.
 func withoutRemovedRows(form url.Values) url.Values {
 	result := make(url.Values, len(form))
 	for name, column := range form {

@@ -12,7 +12,7 @@ var movePages = []Page{
 	},
 }
 
-// moveData is the data for the hosting region page.
+// moveData is the data for the "Hosting region" page, which handles moves to another region.
 type moveData struct {
 	api.MoveStatus
 	CanConsent bool

@@ -142,7 +142,8 @@ func (o *overviewData) checkConnection(req *Request, c *connectionDetails) {
 	}
 }
 
-// checkConnectionRequests adds a warning for each reviewed connection request that the organization must now act on.
+// checkConnectionRequests adds a warning for each connection request that has been reviewed and is now waiting on the
+// organization.
 func (o *overviewData) checkConnectionRequests(req *Request) error {
 	requests, err := loadPendingRequests(req)
 	for _, r := range requests {
@@ -203,7 +204,7 @@ func wouldOutageLockOutOwners(req *Request, organization api.Organization) (bool
 }
 
 // checkSignInHealth adds the sign-in status, including the time of the last sign-in. A connection counts as failing if
-// its last sign-in was refused for a reason that an administrator must fix.
+// its last sign-in was refused because of a problem that an administrator must fix.
 func (o *overviewData) checkSignInHealth(req *Request, connections []connectionDetails) error {
 	health := Health{Title: "Sign-ins", URL: req.URL("/sign-ins")}
 	succeeded, err := runOp(req, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: 200}})

@@ -29,7 +29,7 @@ type Page struct {
 	Show     func(*Request) (any, error)
 	Actions  map[string]Action // button actions, keyed by the value of the form field "do"
 
-	Download func(*Request) (api.Download, error) // serves the page's list at Path + ".csv"; nil if there is no download
+	Download func(*Request) (api.Download, error) // serves the page's list as CSV at Path + ".csv"; nil if there is no download
 
 	// CallsExternalHost is true if any action contacts an identity provider or DNS. Such actions are rate limited per
 	// organization.
@@ -54,7 +54,7 @@ type Result struct {
 	ConflictPath string // if the form conflicts with an existing resource, the path of that resource's page
 	Data         any    // if set, the File template is rendered with this data and there is no redirect
 	File         string // template for Data
-	// Created is true if the action created the resource in Data. Resubmitting the form must then not create a
+	// Created is true if the action created the resource in Data. In that case, resubmitting the form must not create a
 	// duplicate.
 	Created    bool
 	TestSignIn *TestSignInSetup // if set, a test sign-in to start at the identity provider
@@ -113,8 +113,8 @@ func (req *Request) APIEndpoint(page *Page, regionURL string) string {
 	return method + " " + regionURL + path
 }
 
-// NewCall returns an api.Call with the request's caller and organization. The IDs are optional. The first identifies a
-// resource, and the second identifies a nested resource.
+// NewCall returns an api.Call with the request's caller and organization. It takes up to two IDs: the first identifies
+// a resource, and the second a nested resource.
 func (req *Request) NewCall(ids ...string) api.Call {
 	call := api.Call{Caller: req.Caller, Organization: req.Organization.ID}
 	for i, id := range []*string{&call.ID, &call.ChildID} {

@@ -45,7 +45,7 @@ type peopleList struct {
 	Query       url.Values // search filters
 	Roles       []string
 	Teams       choices
-	UnknownTeam bool // whether the filter names a team that does not exist
+	UnknownTeam bool // whether the search filter refers to a team that does not exist
 	Count       int  // total across all pages; negative if there are too many to count
 	Next        string
 }
@@ -117,7 +117,7 @@ var newOwnerPrompt = confirmPrompt{
 	Button: "Make owner",
 }
 
-// confirmIfOwner wraps an action so that it requires confirmation if it would make a user an owner.
+// confirmIfOwner wraps an action so that making a user an owner requires confirmation.
 func confirmIfOwner(action Action) Action {
 	return func(req *Request) (Result, error) {
 		if req.Form.Get("role") != "owner" {
@@ -136,8 +136,8 @@ var handOverPrompt = confirmPrompt{
 	Text: "The selected people will sign in through your identity provider instead of with a passkey or an emailed code. Anyone without an account at the identity provider will lose access. Names, email addresses and groups can then be changed only at the identity provider. You can undo this.",
 }
 
-// convertUsersAction returns an action that switches the selected users to management by the identity provider, or back to
-// manual management.
+// convertUsersAction returns an action that changes whether the selected users are managed by the identity provider or
+// manually.
 func convertUsersAction(to string) Action {
 	return func(req *Request) (Result, error) {
 		converted, err := runOp(req, api.Do.ConvertUsers, api.UserConversion{IDs: req.Form["ids"], To: to})

@@ -6,8 +6,8 @@ import (
 	"domicile/internal/api"
 )
 
-// signInChecks lists the checks that a sign-in must pass, in order. Each check has a map from the reason codes in the
-// sign-in log to their explanations.
+// signInChecks lists the checks that a sign-in must pass, in order. Each check maps reason codes from the sign-in log
+// to explanations.
 var signInChecks = []struct {
 	Name           string
 	AdviceByReason map[string]string
@@ -102,7 +102,7 @@ type TestSignInResult struct {
 	TargetID    string // ID of the connection request or connection
 	StartURL    string // URL of the page that started the test
 	Claims      []Value
-	User        string // user who would be signed in, if any
+	User        string // the user who would be signed in, if any
 	CreatesUser bool   // the sign-in would create the user
 	Reason      string // reason code, as in the sign-in log; empty on success
 }

@@ -39,7 +39,7 @@ var regionSettingPages = []Page{
 // regionData is the template data for the region's overview page.
 type regionData struct {
 	Nodes          []nodeRow
-	Seq            uint64      // highest seq of any node
+	Seq            uint64      // highest ledger sequence number on any node
 	PendingReviews int         // number of pending reviews, capped at the page size
 	Backup         *lastBackup // nil if this node cannot reach the other nodes
 	Removed        []api.RemovedMember

@@ -24,8 +24,8 @@ var restorePages = []Page{
 	},
 }
 
-// restoreData is the template data for the restore page. The page lists deleted users and changes that removed access
-// (losses).
+// restoreData is the template data for the restore page. The page lists deleted users and losses, which are changes
+// that removed access.
 type restoreData struct {
 	People     []deletedUserRow
 	NextPeople string

@@ -18,7 +18,7 @@ type reviewData struct {
 	RaisedDefaultRole string // the new default role; set only if it is higher than the current one
 	Changes           []userAccessChange
 	TotalTeams        int             // total number of teams that change; the Teams list may be truncated
-	Previous          *previousCounts // counts from the previous review; set only if that review is outdated
+	Previous          *previousCounts // counts from the previous review; set only if they are out of date
 	URL               string          // URL of the review page
 	FormURL           string          // URL of the mappings form
 }
@@ -127,8 +127,8 @@ func reviewMappings(req *Request) (Result, error) {
 // applyMappings applies a draft. If any users would lose access, the caller must confirm by typing the number of those
 // users.
 //
-// To avoid running another preview, the numbers of users who gain and lose access are taken from the review form. They
-// are still accurate if PutAccess accepts the review's digest.
+// To avoid running another preview, it reads from the review form how many users gain and lose access. These counts are
+// still accurate as long as PutAccess accepts the review's digest.
 func applyMappings(req *Request) (Result, error) {
 	in, conflict, err := readDraft(req)
 	if conflict != nil || err != nil {

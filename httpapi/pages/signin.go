@@ -60,7 +60,7 @@ var signInPages = []Page{
 	},
 }
 
-// singleSignOnData is the template data of the single sign-on page.
+// singleSignOnData is the template data for the single sign-on page.
 type singleSignOnData struct {
 	Connections          []connectionDetails
 	Requests             []api.ConnectionRequest // pending requests
@@ -72,8 +72,8 @@ type singleSignOnData struct {
 	Providers            []idp.Provider
 }
 
-// breakGlassAddress is the email address of a break-glass account. An account that has credentials can sign in and
-// repair single sign-on while the identity provider is failing.
+// breakGlassAddress is the email address of a break-glass account. Once the account has credentials, its holder can
+// sign in and repair single sign-on even if the identity provider is failing.
 type breakGlassAddress struct {
 	Email            string
 	CredentialsKnown bool // whether Ready is valid; false if the caller may not list credentials
@@ -273,7 +273,7 @@ func replaceSecret(req *Request) (Result, error) {
 	return Result{Text: "The new secret is now in use. The old one remains valid until you remove it."}, err
 }
 
-// connectData is the template data of the page that connects an identity provider. The page has a setup guide and a
+// connectData is the template data for the page that connects an identity provider. The page has a setup guide and a
 // form.
 type connectData struct {
 	*idp.Provider
@@ -345,9 +345,9 @@ func initialConnectionForm(existing any, organization api.Organization) url.Valu
 	return values
 }
 
-// mergeConnectionForm applies the user's edits to the initial values of a connection form. The result also includes
-// unedited fields, because the admin service determines which fields differ from the active connection. The initial
-// expiry date of the client secret is an exception, because that date applies only to the existing secret.
+// mergeConnectionForm applies the user's edits to the initial values of a connection form. Unedited fields are kept,
+// because the admin service works out which fields differ from the active connection. The client secret's previous
+// expiry date is not carried over, because it applies only to the existing secret.
 func mergeConnectionForm(req *Request, initial url.Values) url.Values {
 	values, touched := maps.Clone(initial), req.editedFields(req.Form)
 	values.Del("client_secret_expires_at")
@@ -375,7 +375,7 @@ func createConnectionRequest(req *Request) (Result, error) {
 	return Result{Text: "Saved. Test sign-in first, and then submit the request.", Redirect: "/requests/" + request.ID}, err
 }
 
-// connectionRequestData is the template data of the page for a connection request.
+// connectionRequestData is the template data for a connection request's page.
 type connectionRequestData struct {
 	api.ConnectionRequest
 	*idp.Provider

@@ -24,7 +24,7 @@ var teamPages = []Page{
 	},
 }
 
-// teamList is the template data of the page that lists teams.
+// teamList is the template data for the page that lists teams.
 type teamList struct {
 	api.Teams
 	Search string
@@ -41,7 +41,7 @@ func createTeam(req *Request) (Result, error) {
 	return Result{Text: "%s was created.", Args: []any{team.Name}, Redirect: "/teams/" + team.ID}, err
 }
 
-// teamData is the template data of the page for a single team.
+// teamData is the template data for a team's page.
 type teamData struct {
 	api.Team
 	People    []teamMember

@@ -11,8 +11,8 @@ var (
 	regionWebhookPages = newWebhookPages(api.Do.Region.EventOperations, api.Do.Region.WebhookOperations, "", "")
 )
 
-// newWebhookPages returns the event and webhook pages for an organization or for the region. The last two arguments are
-// the menu groups of the event page and the webhook page, respectively.
+// newWebhookPages returns the event and webhook pages for an organization or for the region. The logs argument names
+// the menu group for the event page, and settings names the group for the webhook page.
 func newWebhookPages(feed api.EventOperations, do api.WebhookOperations, logs, settings string) []Page {
 	return []Page{
 		{
@@ -62,7 +62,7 @@ func showEvents(list api.Operation[api.EventQuery, api.Events]) func(*Request) (
 	return func(req *Request) (any, error) {
 		page, err := runOp(req, list, api.EventQuery{Last: maxEventsShown, Size: maxEventsShown})
 		slices.Reverse(page.Events)
-		visits := map[string]*Request{req.Organization.ID: req} // by organization ID
+		visits := map[string]*Request{req.Organization.ID: req} // requests scoped to each organization, keyed by organization ID
 		actors := make(map[string]actorView)
 		rows := make([]eventRow, len(page.Events))
 		for i, event := range page.Events {
@@ -96,8 +96,8 @@ func (req *Request) inOrganizationScope(organization string) *Request {
 	return &scoped
 }
 
-// webhookList is the template data of the webhook list, and webhookData is the template data of a single webhook's
-// page. The Begins field holds the initial values of the form.
+// webhookList is the template data for the list of webhooks, and webhookData is the template data for a single
+// webhook's page. The Begins field holds the form's initial values.
 type (
 	webhookList struct {
 		api.Webhooks
@@ -131,7 +131,7 @@ func webhookSecretAction[In any](op api.Operation[In, api.CreatedWebhook]) Actio
 	}
 }
 
-// resumeWebhook returns an action that resumes a webhook that was stopped by its receiver.
+// resumeWebhook returns an action that resumes a webhook after its receiver has stopped it.
 func resumeWebhook(update api.Operation[api.Patch[api.WebhookFields], api.Webhook]) Action {
 	return func(req *Request) (Result, error) {
 		patch, err := api.NewPatch[api.WebhookFields](map[string]bool{"paused": false})

@@ -84,13 +84,12 @@ type GroupTeam struct {
 	GroupState
 }
 
-// TakeOver is a request to move the mappings of deleted groups to new groups with the same name.
+// TakeOver is a request to transfer the mappings of deleted groups to new groups with the same names.
 type TakeOver struct {
 	Groups []string `json:"groups" is:"items=1000 length=200 text=name" doc:"The IDs or former names of the deleted groups, as they appear in the mappings. If empty, selects every deleted group whose name is now used by exactly one group."`
 }
 
-// Conversion lists the users that the identity provider will start to manage when a change to the group mappings is
-// applied.
+// Conversion lists the users to hand over to the identity provider when new group mappings are applied.
 type Conversion struct {
 	Convert []string `json:"convert" is:"items=3000 length=128 text=word" doc:"The IDs of invited users that the identity provider should manage after this change. Typically, these are the users that the preview lists as collisions."`
 }
@@ -142,7 +141,7 @@ type AccessPreview struct {
 	NextPage
 }
 
-// Collision is a user that the identity provider could not create because the user had already been added manually.
+// Collision is a manually added user who prevented the identity provider from creating the same user.
 type Collision struct {
 	ID        string    `json:"id"`
 	UserName  string    `json:"user_name"`
@@ -189,7 +188,7 @@ type ExplanationQuery struct {
 	Target string `json:"of" is:"required text=name" doc:"A role ID, or the ID or name of a team. Roles are matched first."`
 }
 
-// AccessExplanation explains why a user does or does not have a role or team.
+// AccessExplanation explains why a user does or does not have a role or team membership.
 type AccessExplanation struct {
 	Outcome  string     `json:"outcome" is:"enum=has|unknown|filtered|deactivated|unmapped|waiting|not_provisioned|not_in_group" doc:"The outcome, which is the first of the following that applies. has: the user has the role or team. filtered: the user is in a group of that name, but the group does not match the filter and so has no team. unknown: no such role or team exists. deactivated: the user is deactivated. unmapped: no group is mapped to the role or team. waiting: the group mappings are on hold. not_provisioned: groups do not apply to the user. not_in_group: the user is not in any of the mapped groups."`
 	UserName string     `json:"user_name"`
@@ -199,7 +198,7 @@ type AccessExplanation struct {
 	Access   UserAccess `json:"access" doc:"The part of the user's access that relates to the role or team."`
 }
 
-// GroupWithoutTeam is a group that does not match the filter.
+// GroupWithoutTeam is a group that has no team because it does not match the group filter.
 type GroupWithoutTeam struct {
 	UserGroup
 	Filter   string `json:"filter"`

@@ -17,9 +17,9 @@ const (
 	Operator                           // runs the region and holds the operator token
 )
 
-// AtLeast reports whether a meets or exceeds the required authority. Owner ranks above both BreakGlass and
-// Administrator. BreakGlass does not include Administrator, or vice versa. Only Operator applies outside the caller's
-// own organization.
+// AtLeast reports whether the authority meets or exceeds the required one. Owner ranks above both BreakGlass and
+// Administrator, but neither of those two includes the other. Only Operator applies outside the caller's own
+// organization.
 func (a Authority) AtLeast(required Authority) bool {
 	if a == BreakGlass || required == BreakGlass {
 		return a == required || a >= Owner
@@ -27,11 +27,11 @@ func (a Authority) AtLeast(required Authority) bool {
 	return a >= required && a != 0
 }
 
-// Permission describes what a caller needs in order to run an operation. Every caller must have MinAuthority. A caller
-// that is restricted to a list of permissions must also have Scope.
+// Permission describes what a caller needs in order to run an operation. Every caller must have at least MinAuthority.
+// If a caller is restricted to a list of permissions, that list must also cover Scope.
 type Permission struct {
 	MinAuthority Authority // higher authorities are also allowed
-	Scope        string    // a subject and an action (read, set-up or write), such as "people:read"
+	Scope        string    // a subject (kind of resource) and an action (read, set-up or write), such as "people:read"
 }
 
 // Caller is the user or API key that runs an operation.
@@ -43,7 +43,7 @@ type Caller struct {
 	Organization string // the caller's own organization; empty if the caller is not tied to one
 
 	Permissions   []string // permissions of an API key or setup link; if empty, the caller is limited only by Authority
-	Organizations []string // organizations that a region API key is limited to; empty means all
+	Organizations []string // organizations that a region-wide API key is limited to; empty means all
 	Attributes    []string // user attributes that an API key or webhook receives
 	ViaSetupLink  bool     // true if the caller uses a setup link and has no account
 	ReturnURL     string   // where a guest is sent after finishing the setup; may be empty
@@ -64,7 +64,7 @@ func (c *Caller) CanAccess(organization string) bool {
 	return c.Organization != "" && c.Organization == organization
 }
 
-// impliedBy maps each permission to the permissions that imply it but belong to a different subject.
+// impliedBy maps a permission to the permissions on other subjects that imply it.
 var impliedBy = map[string][]string{
 	"sessions:write": {"people:write"},
 	"owners:write":   {"teams:write", "region:write"},
@@ -74,8 +74,8 @@ var impliedBy = map[string][]string{
 	"nodes:write":    {"region:write"},
 }
 
-// HasScope reports whether the caller's permissions include scope. For any subject, write implies set-up and read, and
-// set-up implies read. Some permissions also grant access to another subject; see impliedBy.
+// HasScope reports whether the caller's permissions include the given scope. For any subject, "write" implies "set-up",
+// and "set-up" implies "read". Some permissions also grant access to another subject; see impliedBy.
 func (c *Caller) HasScope(scope string) bool {
 	has := func(scope string) bool { return slices.Contains(c.Permissions, scope) }
 	subject, action, _ := strings.Cut(scope, ":")

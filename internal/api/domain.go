@@ -39,7 +39,7 @@ type DomainRecord struct {
 	Value string `json:"value" label:"record value"`
 }
 
-// DomainLook is the result of the DNS check performed during an API request.
+// DomainLook is the result of checking a domain's DNS record during an API request.
 type DomainLook struct {
 	_ struct{} `doc:"The result of the DNS check performed during this request."`
 

@@ -13,7 +13,7 @@ type EventOperations struct {
 	GetEventSource Operation[None, EventSource] `call:"GET /events/source" may:"owner events:read" doc:"Get the event source for *" is:"after-move" more:"Store the source with your copy of the data. Before you resume reading or load a new snapshot, check that the source has not changed."`
 }
 
-// Event describes a change to an organization's data that is reported to applications.
+// Event notifies applications of a change to an organization's data.
 type Event struct {
 	ID           string           `json:"id,omitempty" doc:"The position of the event in the feed. To get later events, pass this ID in the after parameter. Snapshot events have no ID."`
 	Type         string           `json:"type" doc:"The event type, such as user.created or team.member.added."`

@@ -21,8 +21,8 @@ func (f *Field) HasRule(name string) bool {
 }
 
 // FieldsOf returns the JSON fields of the struct type t, with embedded structs flattened. A nested object is normally
-// returned as a single field. If expand returns true for that field, the object's own fields are returned instead.
-// expand may be nil.
+// returned as a single field. If the optional expand function returns true for that field, the object's own fields are
+// returned instead.
 func FieldsOf(t reflect.Type, expand func(reflect.StructField) bool) []Field {
 	var all []Field
 	for i := range t.NumField() {

@@ -7,7 +7,7 @@ type ImportOperations struct {
 	ImportPart Operation[ImportPart, ImportOutcomes] `call:"POST /imports" may:"operator region:write" doc:"Import an organization's users, teams, connections and SCIM endpoint" is:"large refuses=403|409" more:"The import only adds missing data and sends no emails, so it is safe to repeat. A rejected row does not affect the other rows. Split a large import into parts. Each part must include the teams that its rows refer to. The domicile import command builds these requests from files."`
 }
 
-// ImportPart is one part of an organization's import.
+// ImportPart is one batch of the data that is imported for an organization.
 type ImportPart struct {
 	DryRun       bool               `json:"dry_run" doc:"Whether to report the outcome without changing anything."`
 	Organization ImportOrganization `json:"organization" is:"required"`

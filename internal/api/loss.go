@@ -10,8 +10,8 @@ type LossOperations struct {
 	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Remove the access that was granted when a loss was restored"`
 }
 
-// Loss records the access that was removed by one series of changes. All of the changes were made by the identity
-// provider, or all by the same user.
+// Loss records the access that was removed by one series of changes. The changes all come from the same source: the
+// identity provider or a single user.
 type Loss struct {
 	ID            string    `json:"id"`
 	Started       time.Time `json:"begun_at" label:"begun"`

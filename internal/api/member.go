@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// Member is a node of the region.
+// Member is a node in the region's cluster.
 type Member struct {
 	_ struct{} `doc:"A node of the region."`
 

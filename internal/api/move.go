@@ -66,7 +66,7 @@ type ArchiveOrder struct {
 	CopyFor *Destination `json:"copy_for,omitempty" doc:"If set, a test copy is created for this test region. A test copy excludes secrets, webhooks, logs, and users' names and email addresses."`
 }
 
-// Envelope holds either one line of an archive or a receipt. Only the source and destination clusters can read or
+// Envelope holds either a receipt or one line of an archive. Only the source and destination clusters can read or
 // modify its contents.
 type Envelope struct {
 	_            struct{} `is:"open" doc:"An encrypted archive part, index or receipt. Pass it to the other cluster unchanged."`

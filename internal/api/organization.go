@@ -11,8 +11,8 @@ type OrganizationOperations struct {
 	DeleteOrganization Operation[None, None]                              `call:"DELETE /organizations/:id" may:"operator organizations:write" doc:"Delete an organization and everything in it" more:"The organization's users, groups, tokens, connections and sessions are deleted immediately. If backups are configured, a copy of the organization is saved first, so that the operator can undo the deletion."`
 }
 
-// OrganizationFields holds the editable fields of an organization. If a field has no "may" tag, only the operator can
-// change it.
+// OrganizationFields holds the editable fields of an organization. A field without a "may" struct tag can be changed
+// only by the operator.
 type OrganizationFields struct {
 	Name         string       `json:"name" may:"owner" is:"required length=200 text=name" flag:"name" usage:"display name of the organization"`
 	Domains      []string     `json:"domains" is:"items=100 length=253 text=domain" flag:"domain" usage:"email domain" doc:"The organization's email domains, in ASCII form. A domain can belong to only one organization in the region."`

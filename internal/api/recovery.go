@@ -51,7 +51,7 @@ type Recovered struct {
 	Doubts     []string `json:"doubts,omitempty" doc:"Data that may have changed since the backup. Set if the organization was deleted without a copy being saved."`
 }
 
-// RecoveryStep describes one item that a recovery considers. The item is not necessarily restored.
+// RecoveryStep describes one item that a recovery could restore. Not every step is applied.
 type RecoveryStep struct {
 	Part    string `json:"part"`
 	ID      string `json:"id"`

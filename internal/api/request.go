@@ -105,7 +105,7 @@ type ConnectionRequests struct {
 	NextPage
 }
 
-// ConnectionRequestStep is the input of the operations that change the state of a connection request.
+// ConnectionRequestStep is the input for operations that change the state of a connection request.
 type ConnectionRequestStep struct {
 	Version uint64 `json:"version" is:"max=9007199254740992" flag:"version" usage:"version of the request that you reviewed (required)" doc:"The version that you last read. If it is not the current version, the request fails with 412. If omitted or 0, the version is not checked."`
 	Note    string `json:"note" is:"length=2000 text=prose" flag:"note" usage:"note to the owner; required when returning a request" doc:"The reviewer's note. Required when returning a request."`
@@ -142,7 +142,7 @@ type Reviews struct {
 	NextPage
 }
 
-// ProvisioningReview is the input for approving or returning a request for SCIM.
+// ProvisioningReview is the input for approving a request to enable SCIM, or for sending that request back.
 type ProvisioningReview struct {
 	Note string `json:"note" is:"length=2000 text=prose" flag:"note" usage:"note to the owner; required when returning a request" doc:"A note that is emailed to the owner. Required when returning a request."`
 }

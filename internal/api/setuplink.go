@@ -2,8 +2,8 @@ package api
 
 import "time"
 
-// NewSetupLink is a request to create a setup link. The link lets an administrator who has no account connect the
-// organization's identity provider.
+// NewSetupLink is a request to create a setup link. With this link, an outside administrator can connect the
+// organization's identity provider without having an account.
 type NewSetupLink struct {
 	Steps     []string   `json:"steps" is:"required items=3 enum=sign-in|domains|directory-sync" flag:"step" usage:"step that the link allows: sign-in, domains or directory-sync" doc:"The setup steps that the link allows."`
 	Name      string     `json:"name" is:"length=200 text=name" flag:"name" usage:"name of the link's recipient" doc:"The name of the link's recipient, shown in lists."`

@@ -14,8 +14,8 @@ type SyncLogOperations struct {
 	DryRunScim    Operation[ScimTrial, ScimRehearsal] `call:"POST /organizations/:id/scim/dry-run" may:"owner directory-sync:read" doc:"Run a SCIM request as a dry run" is:"large" more:"Nothing is written. The dry run succeeds even if the SCIM request would fail. The status and body fields contain the response that the identity provider would receive."`
 }
 
-// SyncRow is an entry in the sync log. It records a request from the identity provider that was a write or that failed.
-// Administrative actions, such as converting users, are also recorded.
+// SyncRow is an entry in the sync log. The log records the identity provider's write requests and failed requests. It
+// also records administrative actions, such as converting users.
 type SyncRow struct {
 	_ struct{} `doc:"A sync log entry. It records a request from the identity provider that was a write or that failed. Administrative actions, such as converting users, are also recorded."`
 

@@ -33,7 +33,7 @@ type NewUser struct {
 	Confirm     bool          `json:"confirm" flag:"confirm" usage:"invite the user even if the identity provider deactivated or deleted them (owners only)" doc:"Whether to invite the user even though the identity provider recently deactivated or deleted them. Only owners can set this field."`
 }
 
-// InvitedTeam is a team to which an invited user is added.
+// InvitedTeam is a team that an invited user joins.
 type InvitedTeam struct {
 	Team string `json:"team" is:"required length=200 text=name" doc:"The ID or name of the team."`
 	Role string `json:"role" is:"enum=member|administrator" doc:"The role in the team. Defaults to member."`
@@ -97,7 +97,7 @@ type UserGroup struct {
 	DisplayName string `json:"display_name"`
 }
 
-// Deletion holds the details of a user's deletion while the user can still be restored.
+// Deletion describes a user's deletion. It is available for as long as the user can be restored.
 type Deletion struct {
 	_ struct{} `doc:"Set for a deleted user who can still be restored."`
 
@@ -153,8 +153,8 @@ type Renaming struct {
 	To   string `json:"to"`
 }
 
-// RenamingCollision describes a user who cannot be renamed. Another user either already has the new name or would be
-// assigned that name first.
+// RenamingCollision describes a user who cannot be renamed, because another user already has the new name or would get
+// it first.
 type RenamingCollision struct {
 	ID      string `json:"id"`
 	Address string `json:"address"`

@@ -41,8 +41,8 @@ func Count[T any](rows iter.Seq[T]) (n int) {
 	return n
 }
 
-// ChooseMatcher chooses which of two predicates a search should use. It returns the predicate for exact matches if any
-// row satisfies it, and the predicate for similar matches otherwise.
+// ChooseMatcher picks the predicate that a search should use. If any row matches exactly, it returns the exact
+// predicate. Otherwise it returns the similar predicate.
 func ChooseMatcher[T any](rows iter.Seq[T], exact, similar func(T) bool) func(T) bool {
 	for row := range rows {
 		if exact(row) {

@@ -15,9 +15,9 @@ const (
 	forbidden
 )
 
-// forbiddenRanges returns the ranges that are always blocked, regardless of the configuration. Most are special-use
-// ranges (see RFC 6890 and the IANA special-purpose registries). The others embed an IPv4 address, which would bypass
-// the address check.
+// forbiddenRanges returns the IP ranges that are always blocked, regardless of the configuration. Most are special-use
+// ranges (see RFC 6890 and the IANA special-purpose registries). The rest are IPv6 ranges that embed an IPv4 address,
+// which could be used to bypass the check.
 func forbiddenRanges() []netip.Prefix {
 	return mustParsePrefixes(
 		"0.0.0.0/8",          // "this network" (RFC 6890)

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	defaultConnectTimeout = 5 * time.Second // long enough to recover from two lost DNS queries or TCP handshake packets
+	defaultConnectTimeout = 5 * time.Second // long enough to recover from two lost packets during the DNS lookup or TCP handshake
 	defaultHeaderTimeout  = 10 * time.Second
 	defaultTotalTimeout   = 15 * time.Second
 	defaultMaxBody        = 768 << 10
@@ -32,20 +32,20 @@ const (
 )
 
 // Config sets a Client's limits and the destinations that it can reach. The zero value is the strictest configuration:
-// it allows only HTTPS to public addresses on port 443.
+// it allows only HTTPS to public IP addresses on port 443.
 type Config struct {
 	Kind Kind // category under which connections are counted
 
-	AllowPrivate  []netip.Prefix  // allowed private ranges (RFC 1918, CGNAT, ULA); other ranges have no effect
+	AllowPrivate  []netip.Prefix  // private ranges to allow (RFC 1918, CGNAT, ULA); listing any other range has no effect
 	AllowLoopback bool            // allow loopback on any port; for development and tests
 	AllowHTTP     bool            // allow HTTP and port 80; for development and tests
 	AllowPorts    []uint16        // allowed ports in addition to 443
 	Ports         func() []uint16 // like AllowPorts, but called for each connection; may be nil
 	RootCAs       *x509.CertPool  // nil for the system roots
 
-	ConnectTimeout time.Duration // limit for DNS and TCP together, and separately for the TLS handshake; default 5s
-	HeaderTimeout  time.Duration // for receiving the response headers; default 10s
-	TotalTimeout   time.Duration // for the whole request, including the body; default 15s
+	ConnectTimeout time.Duration // timeout for the DNS lookup and TCP connect combined; the TLS handshake gets the same time again; default 5s
+	HeaderTimeout  time.Duration // timeout for receiving the response headers; default 10s
+	TotalTimeout   time.Duration // timeout for the whole request, including the body; default 15s
 	MaxBody        int64         // maximum response size in bytes; default 768 KiB
 
 	UserAgent string // default "Domicile"
@@ -54,8 +54,8 @@ type Config struct {
 	BeforeConnect func(netip.AddrPort) error // for tests; called after the address check; may be nil
 }
 
-// Client makes outbound requests. It blocks requests to addresses that are not allowed. A Client is safe for concurrent
-// use and should be shared.
+// Client makes outbound requests. It blocks requests to IP addresses that are not allowed. A Client is safe for
+// concurrent use and should be shared.
 type Client struct {
 	cfg       Config
 	addresses addressClassifier
@@ -87,7 +87,7 @@ func New(cfg Config) *Client {
 		MaxIdleConns:        idleConnections,
 		MaxIdleConnsPerHost: idlePerHost,
 		IdleConnTimeout:     30 * time.Second,
-		DisableCompression:  true, // so that size limits apply to the uncompressed size
+		DisableCompression:  true, // ensures that size limits apply to uncompressed data
 	}
 	c.http = &http.Client{
 		Transport:     guardedTransport{c},
@@ -113,8 +113,8 @@ func (c *Client) dial(ctx context.Context, network, address string) (net.Conn, e
 	return c.dialer.DialContext(WithCounting(ctx, c.cfg.Kind, address), network, address)
 }
 
-// ValidateURL checks that a URL resolves to an allowed address, without sending a request. The address is checked again
-// for every connection. Errors are of type *Error, and their reason is ErrRefusedURL, ErrRefusedAddress or a DNS
+// ValidateURL checks that a URL resolves to an allowed IP address, without sending a request. The address is checked
+// again for every connection. Errors are of type *Error, and their reason is ErrRefusedURL, ErrRefusedAddress or a DNS
 // failure.
 func (c *Client) ValidateURL(ctx context.Context, rawURL string) error {
 	u, err := url.Parse(rawURL)
@@ -191,8 +191,8 @@ func unwrapURLError(err error) error {
 	return wrapError(err)
 }
 
-// checkDialAddress is the dialer's Control function. It runs for every address after DNS resolution, and rejects a disallowed
-// address before any packet is sent.
+// checkDialAddress is the dialer's Control function. It runs for every resolved IP address, and rejects a disallowed address
+// before any packet is sent.
 func (c *Client) checkDialAddress(network, address string, _ syscall.RawConn) error {
 	if network != "tcp4" && network != "tcp6" {
 		return fmt.Errorf("%w: network %s", ErrRefusedAddress, network)
@@ -276,8 +276,8 @@ type cappedBody struct {
 	release context.CancelFunc
 }
 
-// Read reads at most the remaining number of allowed bytes. It asks the underlying body for one extra byte, to detect a
-// body that is too large.
+// Read implements io.Reader and never returns more data than the limit allows. It requests one extra byte from the
+// underlying body to detect a body that is too large.
 func (b *cappedBody) Read(p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil

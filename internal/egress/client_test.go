@@ -353,7 +353,7 @@ func TestNew_defaultTimeoutsAllowForRetries(t *testing.T) {
 	}
 }
 
-// In this DNS rebinding attack, the first lookup returns a public address, which would pass a check made before
+// In this DNS rebinding attack, the first lookup returns a public IP address, which would pass any check made before
 // dialing. The second lookup returns a loopback address, which the client then tries to dial.
 func TestAttack40_blocksDNSRebinding(t *testing.T) {
 	var lookups atomic.Int32
@@ -412,7 +412,7 @@ func buildDNSResponse(query []byte, next func() net.IP) []byte {
 	}
 	end += 5 // root label, type, class
 	resp := append([]byte{}, query[:end]...)
-	binary.BigEndian.PutUint16(resp[2:], 0x8180) // response, recursion
+	binary.BigEndian.PutUint16(resp[2:], 0x8180) // flags: response, recursion desired, recursion available
 	binary.BigEndian.PutUint16(resp[6:], 0)
 	binary.BigEndian.PutUint32(resp[8:], 0)
 	if binary.BigEndian.Uint16(query[end-4:]) == 1 {

@@ -11,8 +11,8 @@ import (
 )
 
 // Collector is a telemetry collector configured by the operator. The OpenTelemetry exporters use their own HTTP client,
-// because that client supports the certificates set in the OTEL_EXPORTER_OTLP_* variables. Callers must therefore set
-// the Proxy method as the exporter's proxy function. They must also pass a context from WithCounting when they export.
+// which supports the certificates set in the OTEL_EXPORTER_OTLP_* variables. Callers must therefore install
+// Collector.Proxy as the exporter's proxy function, and export with a context from WithCounting.
 type Collector struct {
 	url   *url.URL
 	proxy func(*url.URL) (*url.URL, error)

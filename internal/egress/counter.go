@@ -31,8 +31,8 @@ const (
 // DefaultCounter counts the outbound connections of this process. It is global, like net.DefaultResolver.
 var DefaultCounter = NewCounter()
 
-// WithCounting returns a context that enables connection counting. DefaultCounter counts every address that is dialed
-// with this context, whether or not the connection succeeds.
+// WithCounting returns a context that enables connection counting. DefaultCounter counts every connection attempt made
+// with this context, whether or not it succeeds.
 func WithCounting(ctx context.Context, kind Kind, host string) context.Context {
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{ConnectDone: func(_, address string, err error) {
 		if !errors.Is(err, ErrRefusedAddress) { // no packet is sent to a rejected address
@@ -47,9 +47,9 @@ func Dial(ctx context.Context, kind Kind, network, address string) (net.Conn, er
 	return new(net.Dialer).DialContext(WithCounting(ctx, kind, address), network, address)
 }
 
-// These constants limit the number of rows in a Counter. A limit is needed because tenants can choose any host, and a
-// host's addresses can change. After maxAddresses rows, all new addresses for a host share one row. After maxHosts
-// rows, new hosts are also combined.
+// These constants limit the number of rows in a Counter, because tenants can choose any host and a host's IP addresses
+// can change. Once there are maxAddresses rows, all new addresses for a host share one row. Once there are maxHosts
+// rows, new hosts share a row as well.
 const (
 	maxAddresses  = 30_000
 	maxHosts      = 40_000

@@ -14,7 +14,7 @@ import (
 
 const (
 	defaultDNSTimeout = 5 * time.Second
-	maxRecords        = 20  // per response; additional records are ignored
+	maxRecords        = 20  // maximum number of records per response; the rest are ignored
 	maxRecordBytes    = 512 // longer records are truncated
 )
 
@@ -26,8 +26,8 @@ type DNSConfig struct {
 	Timeout time.Duration // timeout for one lookup across all servers; default 5s
 }
 
-// Resolver looks up TXT records. It is safe for concurrent use. The servers may have any address, because they are
-// chosen by the operator and not by a tenant.
+// Resolver looks up TXT records. It is safe for concurrent use. Its servers' IP addresses are not restricted, because
+// the operator chooses them, not a tenant.
 type Resolver struct {
 	timeout time.Duration
 	servers []*net.Resolver
@@ -60,7 +60,7 @@ func NewResolver(cfg DNSConfig) (*Resolver, error) {
 
 // Answer is one server's response to a TXT query.
 type Answer struct {
-	Records []string // one entry per record, with its strings joined (RFC 7208 §3.3); count and length are capped
+	Records []string // one entry per record, with its strings joined (RFC 7208 §3.3); limited by maxRecords and maxRecordBytes
 	Err     error    // set if there was no usable response; safe to show to tenants
 }
 

@@ -38,7 +38,7 @@ func (e *FieldTypeError) Error() string { return e.Name + " has the wrong type" 
 // Error describes a failed request. The Reason field is safe to show to anyone. The Cause field is only for operators.
 type Error struct {
 	Reason error // one of this package's sentinel errors, or a *FieldTypeError
-	Cause  error // may contain addresses; for logs only
+	Cause  error // may contain IP addresses; for logs only
 }
 
 // Error returns the message of e.Reason. It omits e.Cause.

@@ -14,7 +14,7 @@ import (
 
 const (
 	nextServerDelay     = time.Second // delay before the next name server is also queried
-	attemptsPerServer   = 2           // more than one, because a packet may be lost
+	attemptsPerServer   = 2           // query each server again in case a packet was lost
 	unresponsivePenalty = time.Minute // how long an unresponsive server stays at the end of the list
 	resolvConf          = "/etc/resolv.conf"
 )

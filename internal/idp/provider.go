@@ -21,8 +21,8 @@ type Provider struct {
 	// the externalId attribute. The sub claim is not enough, because some identity providers use a different subject
 	// for each application.
 	Immutable string `json:"immutable"`
-	// Authoritative indicates that email addresses are treated as verified unless the identity provider marks them as
-	// unverified. The addresses can be trusted because they come from the organization's own tenant.
+	// Authoritative means that email addresses count as verified unless the identity provider marks them as unverified.
+	// They can be trusted because they come from the organization's own tenant.
 	Authoritative bool `json:"authoritative"`
 	// VerifiedClaim is the claim to check if the identity provider does not send email_verified. It may be empty.
 	VerifiedClaim string `json:"verified_claim"`
@@ -58,7 +58,7 @@ type SignInGuide struct {
 // GuideField describes a field in the identity provider's settings, and which Domicile URL to enter in that field.
 type GuideField struct {
 	Field string `json:"field"`
-	Value string `json:"value"` // name of the URL in api.ConnectionSetup
+	Value string `json:"value"` // JSON name of the api.ConnectionSetup field that holds the URL
 }
 
 // SyncGuide describes how to set up SCIM provisioning at an identity provider.
@@ -76,10 +76,10 @@ type Failure string
 const (
 	FailureUnknown       Failure = ""
 	FailureNotAssigned   Failure = "not_assigned"   // the user is not assigned to the application
-	FailureAccount       Failure = "account"        // the account is blocked, or excluded by a policy of the organization
+	FailureAccount       Failure = "account"        // the account is blocked, or an organization policy excludes it
 	FailureConsent       Failure = "consent"        // the organization has not consented to the application
 	FailureSecretExpired Failure = "secret_expired" // the client secret has expired
-	FailureSecretWrong   Failure = "secret_wrong"   // the client secret is wrong
+	FailureSecretWrong   Failure = "secret_wrong"   // the client secret is incorrect
 	// FailureExpired means that the sign-in page was open for too long, or was open in two tabs. A retry will succeed.
 	FailureExpired Failure = "expired"
 )

@@ -56,7 +56,7 @@ func matchPattern(text string, literals []string, verbs []byte) ([]any, bool) {
 	if !ok || len(verbs) == 0 {
 		return nil, ok && text == ""
 	}
-	if len(verbs) == 1 { // only one end position is possible for the last argument
+	if len(verbs) == 1 { // the last argument can end in only one place
 		if text, ok = strings.CutSuffix(text, literals[1]); !ok || text == "" {
 			return nil, false
 		}
@@ -76,7 +76,8 @@ func matchPattern(text string, literals []string, verbs []byte) ([]any, bool) {
 	return nil, false
 }
 
-// parseArg is the inverse of formatting. It returns the value that the given verb would format as the given text.
+// parseArg is the inverse of formatting. Given a verb and the text that it produced, parseArg returns the original
+// value.
 func parseArg(verb byte, text string) (any, bool) {
 	switch verb {
 	case 'd':

@@ -45,8 +45,8 @@ type header [headerSize]byte
 // random salt and caches derived keys. After Keyring.Replace, a Box uses the new keys automatically.
 type Box struct {
 	roots   *atomic.Pointer[rootKeys] // shared with the Keyring
-	info    string                    // purpose and identity
-	limit   int64                     // messages per salt
+	info    string                    // the purpose and identity, used as input to the key derivation
+	limit   int64                     // maximum number of messages per salt
 	derived atomic.Pointer[boxKeys]
 }
 
@@ -99,8 +99,8 @@ func (b *Box) rederiveKeys() *boxKeys {
 }
 
 // Seal encrypts plaintext, appends the result to dst and returns the extended slice. It allocates only if dst has no
-// room for len(plaintext) + Overhead more bytes. The associated data aad is not stored, so pass the same value to Open.
-// The dst and plaintext slices must not overlap.
+// room for len(plaintext) + Overhead more bytes. The associated data (aad) is not stored, so pass the same value to
+// Open. The dst and plaintext slices must not overlap.
 func (b *Box) Seal(dst, plaintext, aad []byte) []byte {
 	k := b.currentKeys()
 	s := k.sealing.Load()
@@ -115,8 +115,8 @@ func (b *Box) Seal(dst, plaintext, aad []byte) []byte {
 }
 
 // SealDeterministic is like Seal but deterministic. Use it for values that must be identical on every node. As long as
-// the active key is unchanged, equal plaintext and aad always produce equal output. An observer can therefore tell
-// whether two messages are equal.
+// the active key is unchanged, the same plaintext and associated data always produce the same output. An observer can
+// therefore tell whether two messages are equal.
 //
 // The salt is derived from the message, so each message has its own key and needs no random nonce. Each call costs two
 // key derivations.

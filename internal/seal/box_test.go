@@ -85,7 +85,7 @@ func TestBox_changesSaltAtMessageLimit(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	// The use count of a salt may slightly exceed the limit while concurrent callers race to replace the salt.
+	// A salt may be used slightly more often than the limit allows, because concurrent callers race to replace it.
 	for _, n := range salts {
 		if n > int(box.limit)+4 {
 			t.Errorf("%d messages under one salt, want at most %d", n, box.limit)

@@ -46,7 +46,7 @@ func (id keyID) String() string { return hex.EncodeToString(id[:]) }
 // A Keyring is safe for concurrent use. Only Replace modifies it.
 type Keyring struct {
 	roots *atomic.Pointer[rootKeys] // shared with every Box of the ring
-	rows  *Box                      // seals Secrets; see Seal
+	rows  *Box                      // encrypts stored Secrets; see Seal
 }
 
 // rootKeys is an immutable snapshot of the keys in a Keyring.
@@ -64,9 +64,9 @@ type keyringFile struct {
 // GenerateKeyring returns a key ring with one random key.
 func GenerateKeyring() *Keyring { return addActiveKey(map[keyID][keySize]byte{}) }
 
-// Replace replaces the keys in k with the keys in the given key ring. Every Box created from k switches to the new keys
-// on its next call, but a stream in progress keeps its key. The caller must ensure that the new key ring has every key
-// that is still needed.
+// Replace switches k to the keys in the given key ring. Every Box created from k uses the new keys from its next call
+// on, but a stream in progress keeps its key. The caller must ensure that the new key ring has every key that is still
+// needed.
 func (k *Keyring) Replace(next *Keyring) { k.roots.Store(next.roots.Load()) }
 
 // Clone returns a key ring with the current keys of k. Later calls to k.Replace do not affect the clone.

@@ -67,8 +67,8 @@ func (p *PeerCredentials) NotAfter() time.Time { return p.cachedFiles().pair.Lea
 func (p *PeerCredentials) Certificate() *x509.Certificate { return p.cachedFiles().pair.Leaf }
 
 // CheckTrusted checks the node's own certificate against the CA file on disk, and returns an error if the certificate
-// is not trusted. Refresh never loads a CA file that revokes the node's own certificate, so the node needs CheckTrusted
-// to detect the revocation. If the CA file cannot be read or belongs to another cluster, the last valid CA file is
+// is not trusted. This is how a node detects that it was revoked, because Refresh never loads a CA file that revokes
+// the node's own certificate. If the CA file cannot be read or belongs to another cluster, the last valid CA file is
 // used.
 func (p *PeerCredentials) CheckTrusted() error {
 	files := p.loadLatestFiles()
@@ -102,15 +102,15 @@ func (p *PeerCredentials) ServerConfig() *tls.Config {
 
 // ClientConfig returns a new TLS configuration for connecting to peers. It is the counterpart of ServerConfig. If a
 // node name is given, the peer must be that node. The peer is verified by the identity in its certificate rather than
-// by its host name, because a node's address can change. The caller may set NextProtos.
+// by its host name, because a node's network address can change. The caller may set NextProtos.
 func (p *PeerCredentials) ClientConfig(node string) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			return &p.loadLatestFiles().pair, nil
 		},
-		// This disables only the standard verification, which checks host names and not regions. VerifyConnection
-		// replaces it.
+		// This disables only the standard verification, which checks the host name but not the region. VerifyConnection
+		// verifies the peer instead.
 		InsecureSkipVerify: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			peer, err := p.loadLatestFiles().verify(cs, x509.ExtKeyUsageServerAuth)
@@ -148,7 +148,7 @@ func (p *PeerCredentials) cachedFiles() *peerFiles {
 }
 
 // loadLatestFiles reloads the files and returns their content. Reading three small files costs far less than a handshake.
-// Changes are detected by comparing content, because modification times can miss a change.
+// Changes are detected by comparing content, because modification times are unreliable.
 func (p *PeerCredentials) loadLatestFiles() *peerFiles {
 	files, _ := p.refresh() // on failure, keep the previous files; Refresh reports the error
 	return files

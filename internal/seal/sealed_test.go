@@ -26,7 +26,7 @@ func TestSeal_bindsSecretToScope(t *testing.T) {
 		"platform":     func(p *Scope) { p.Organization = "" },
 		"row":          func(p *Scope) { p.Row = "r2" },
 		"field":        func(p *Scope) { p.Field = "token" },
-		// This scope has the same characters as the original, but they are split differently between the fields.
+		// This scope contains the same characters as the original, but the boundary between the two fields has moved.
 		"organization and row": func(p *Scope) { p.Organization, p.Row = "o1r", "1" },
 		"row and field":        func(p *Scope) { p.Row, p.Field = "r1client", "_secret" },
 		"swapped":              func(p *Scope) { p.Organization, p.Row = p.Row, p.Organization },

@@ -20,8 +20,8 @@ const redacted = "[redacted]"
 type Secret struct {
 	_ [0]func() // disallows ==, which would compare pointers; Equal compares the values in constant time
 
-	// text is a pointer to prevent a leak. When a Secret is an unexported field of another struct, fmt bypasses its
-	// methods and prints its fields. For a pointer, fmt prints only the address.
+	// text is a pointer so that the value cannot leak. When a Secret is an unexported field of another struct, fmt
+	// bypasses the Secret's methods and prints its fields. For a pointer field, fmt prints only the memory address.
 	text *string
 }
 

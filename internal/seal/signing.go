@@ -66,7 +66,7 @@ func NewSelfSignedCertificate(key crypto.Signer, name string, notBefore, notAfte
 func newECKey() *ecdsa.PrivateKey {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		panic(err) // only if the random source fails, which is fatal anyway
+		panic(err) // happens only if the random source fails, which is fatal anyway
 	}
 	return key
 }

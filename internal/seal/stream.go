@@ -21,8 +21,8 @@ const chunkSize = 64 << 10
 var errClosed = errors.New("cannot write to a closed sealed stream")
 
 // NewWriter returns a writer that encrypts data in 64 KiB chunks and writes it to w. Close writes the last chunk but
-// does not close w. Without the last chunk, reading the stream fails at the end. The associated data aad is not stored,
-// so pass the same value to NewReader. The writer is not safe for concurrent use.
+// does not close w. If Close is not called, readers get an error at the end of the stream. The associated data (aad) is
+// not stored, so pass the same value to NewReader. The writer is not safe for concurrent use.
 func (b *Box) NewWriter(w io.Writer, aad []byte) (io.WriteCloser, error) {
 	s := b.currentKeys().newSealer(streamFormat)
 	if _, err := w.Write(s.header[:]); err != nil {
@@ -99,12 +99,12 @@ func (c *chunkCipher) nextNonce(last bool) []byte {
 type streamWriter struct {
 	w io.Writer
 	chunkCipher
-	plain  []byte // current chunk; when full, held until we know whether it is the last
+	plain  []byte // current chunk; a full chunk stays here until we know whether more data follows
 	sealed []byte // scratch buffer
 	err    error  // sticky error
 }
 
-// Write buffers p. A full chunk is sealed and written only when more data arrives, because it might be the last chunk.
+// Write buffers p. Because a full chunk might be the last one, it is not sealed and written until more data arrives.
 func (s *streamWriter) Write(p []byte) (int, error) {
 	written := 0
 	for len(p) > 0 && s.err == nil {

@@ -31,7 +31,7 @@ type Event struct {
 	route        string
 	organization string
 	errorKind    string
-	requestID    string // empty if the trace ID is used
+	requestID    string // empty if the trace ID serves as the request ID
 	status       int
 	seq          atomic.Uint64
 	forwarded    atomic.Bool
@@ -63,7 +63,7 @@ func (e *Event) SetOrganization(id string) {
 	}
 }
 
-// SetRequestID records the request ID. It is needed only if the request ID is not the trace ID.
+// SetRequestID records the request ID. Call it only if the request ID differs from the trace ID.
 func (e *Event) SetRequestID(id string) {
 	if e != nil {
 		e.requestID = id
@@ -128,7 +128,7 @@ type EventLogConfig struct {
 // EventLog writes request events.
 type EventLog struct {
 	log       *slog.Logger
-	threshold uint64 // a successful request is logged if its traceNumber is below this
+	threshold uint64 // a successful request is logged if its traceNumber is below the threshold
 	slow      time.Duration
 }
 
@@ -143,8 +143,8 @@ func NewEventLog(logger *slog.Logger, cfg EventLogConfig) *EventLog {
 	return &EventLog{log: logger, threshold: samplingThreshold(cfg.Sample), slow: cfg.Slow}
 }
 
-// LogEvent logs the event. Call it once, at the end of the request. Sampling is based on the trace ID, so every sampled
-// trace has a log line if logs and traces use the same sample rate.
+// LogEvent logs the event. Call it once, at the end of the request. Sampling is based on the trace ID. If logs and traces
+// use the same sample rate, every sampled trace therefore has a log line.
 func (l *EventLog) LogEvent(ctx context.Context, e *Event, latency time.Duration) {
 	if e == nil || !l.shouldLog(ctx, e, latency) || !l.log.Enabled(ctx, slog.LevelInfo) {
 		return

@@ -18,10 +18,10 @@ const (
 const traceIDKey = "trace_id"
 
 // NewLogger creates the process logger. It writes JSON lines unless format is FormatText, and its level can be changed
-// at run time. If a record's context carries a span, the record gets a trace_id attribute. An attribute that repeats a
-// built-in or earlier key is prefixed with "attr_". For example, "level" becomes "attr_level".
+// at run time. If a record's context carries a span, the record gets a trace_id attribute. If an attribute has the same
+// key as a built-in or earlier attribute, its key is prefixed with "attr_". For example, "level" becomes "attr_level".
 func NewLogger(w io.Writer, level *slog.LevelVar, format string) *slog.Logger {
-	opts := &slog.HandlerOptions{Level: level} // no ReplaceAttr, which forces slog's slow path for every line
+	opts := &slog.HandlerOptions{Level: level} // avoid ReplaceAttr, because it forces slog's slow path for every line
 	builtIn := []string{slog.TimeKey, slog.LevelKey, slog.MessageKey, traceIDKey}
 	if format == FormatText {
 		return slog.New(lineHandler{slog.NewTextHandler(w, opts), builtIn})

@@ -98,7 +98,7 @@ type RouteClassMetrics struct {
 	duration prometheus.Observer
 	inFlight prometheus.Gauge
 
-	// counters are created on first use, so that unused combinations of method and status are not exported.
+	// Each counter is created on first use, so that unused combinations of method and status are not exported.
 	counters [methodCount][statusCount]atomic.Pointer[prometheus.Counter]
 }
 

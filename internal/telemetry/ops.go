@@ -30,7 +30,7 @@ type OpsConfig struct {
 	Registry *prometheus.Registry
 	Live     []Check        // /healthz; a failure means that the node should be restarted
 	Ready    []Check        // /readyz; a failure means that the node should get no requests
-	Warnings []Check        // listed by /readyz, but never cause it to fail
+	Warnings []Check        // reported by /readyz, but do not affect readiness
 	Status   func() any     // /status, as JSON; 404 if nil
 	Digest   func() any     // /digest, as JSON; may be slow; 404 if nil
 	Level    *slog.LevelVar // /debug/loglevel; 404 if nil

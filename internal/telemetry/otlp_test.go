@@ -16,7 +16,7 @@ import (
 type fakeCollector struct {
 	*httptest.Server
 	mu    sync.Mutex
-	paths map[string]string // last request body for each path
+	paths map[string]string // maps each path to the last request body received
 	down  bool
 }
 

@@ -28,8 +28,8 @@ type sample struct {
 	unit float64
 }
 
-// raftMetric maps a library metric to a Prometheus metric. The unit field is the factor that converts the library's
-// value to the Prometheus base unit.
+// raftMetric maps a library metric to a Prometheus metric. The library's value is multiplied by the unit field to
+// convert it to the Prometheus base unit.
 type raftMetric struct {
 	library string
 	name    string
@@ -146,8 +146,8 @@ func NewRaftSink(reg prometheus.Registerer) *RaftSink {
 	return s
 }
 
-// Install makes s the process-wide sink for both metrics libraries. Only the cmd package may call Install. It does so
-// once, before any node starts.
+// Install makes s the process-wide sink for both metrics libraries. Only the cmd package may call it, and does so once
+// before any node starts.
 func (s *RaftSink) Install() error {
 	// Avoid DefaultConfig, which adds the host name to keys and starts a goroutine for runtime metrics. Timers are in
 	// milliseconds.

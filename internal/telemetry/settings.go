@@ -17,7 +17,7 @@ const (
 
 // FileSettings holds the export settings from the configuration file. Zero values mean unset.
 type FileSettings struct {
-	Traces, Metrics, Logs string // collector URLs, with or without the signal's path
+	Traces, Metrics, Logs string // collector URLs; the path, such as /v1/traces, is optional
 	Sample                *float64
 }
 
@@ -90,7 +90,8 @@ func (e *environment) getEnum(name string, known ...string) string {
 	return value
 }
 
-// collectorURL returns the URL to which a signal is exported, or "".
+// collectorURL returns the URL to which a signal (traces, metrics or logs) is exported, or "" if the signal is not
+// exported.
 func (e *environment) collectorURL(signal, file string) string {
 	if file != "" {
 		return withDefaultPath(file, "/v1/"+signal)
@@ -99,7 +100,7 @@ func (e *environment) collectorURL(signal, file string) string {
 	if !e.exportsOTLP("OTEL_" + upper + "_EXPORTER") {
 		return ""
 	}
-	// If a signal's own URL is invalid, do not fall back to the URL that is shared by all signals.
+	// If the signal-specific URL is invalid, do not fall back to the URL that all signals share.
 	name, path := "OTEL_EXPORTER_OTLP_"+upper+"_ENDPOINT", ""
 	if e.get(name) == "" {
 		name, path = "OTEL_EXPORTER_OTLP_ENDPOINT", "v1/"+signal

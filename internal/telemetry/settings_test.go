@@ -137,7 +137,7 @@ func FuzzResolve(f *testing.F) {
 			t.Fatalf("got %+v", s)
 		}
 		for _, address := range []string{s.Traces, s.Metrics, s.Logs} {
-			// The SDK would fall back to its default URL if it could not parse this one.
+			// Each URL must be valid, or the SDK would fall back to its default URL.
 			if u, err := url.Parse(address); address != "" && (err != nil || u.Hostname() == "" || u.Path == "") {
 				t.Fatalf("%q is not a valid collector URL: %v", address, err)
 			}

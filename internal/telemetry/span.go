@@ -12,11 +12,12 @@ import (
 	"go.opentelemetry.io/otel/trace/embedded"
 )
 
-// maxUnsampledAttributes limits how many attributes an unsampled span stores. The same limit applies to errors.
+// maxUnsampledAttributes limits how many attributes an unsampled span stores. It also limits the number of recorded
+// errors.
 const maxUnsampledAttributes = 32
 
 // The provider and tracer types make the sampling decision before calling the SDK. Otherwise the SDK would allocate a
-// full span for every operation, in case the span has to be exported later.
+// full span for every operation, because any span might have to be exported later.
 type provider struct {
 	embedded.TracerProvider
 	tracing *Tracing

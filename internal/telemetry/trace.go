@@ -42,8 +42,8 @@ type Tracing struct {
 	log         *slog.Logger
 }
 
-// These settings determine how long a collector can be down, for example during a restart, before spans are dropped. In
-// the meantime, up to maxQueuedSpans spans are queued. New spans are dropped while the queue is full.
+// These settings determine how long a collector can be down (for example, during a restart) before spans are dropped.
+// During the outage, up to maxQueuedSpans spans are queued. New spans are dropped while the queue is full.
 const (
 	attemptTimeout    = 10 * time.Second // timeout of a single attempt
 	initialRetryDelay = time.Second      // delay before the first retry

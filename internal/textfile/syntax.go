@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 )
 
-// expectations maps the suffix of a JSON decoder error to a description of the expected input.
+// expectations maps the end of a JSON decoder's error message to a description of the expected input.
 var expectations = []struct{ suffix, want string }{
 	{"after top-level value", "no more text after the top-level value"},
 	{"looking for beginning of object key string", `a key in "double quotes"`},
@@ -157,9 +157,9 @@ func ExplainYAMLError(text []byte, err error) error {
 	return err
 }
 
-// findSpaceLookalike finds the first character that looks like a space, in a position where YAML requires a real space.
-// It returns 0 if there is none. It checks the indentation, the position after a list dash, both sides of the first
-// colon, and the end of the line.
+// findSpaceLookalike returns the first character that only looks like a space where YAML requires a real one, or 0 if
+// there is none. It checks the indentation, the position after a list dash, both sides of the first colon, and the end
+// of the line.
 func findSpaceLookalike(line string) rune {
 	line = strings.TrimSuffix(line, "\r")
 	content := strings.TrimLeftFunc(line, isInvisible)

@@ -12,7 +12,8 @@ import (
 )
 
 // encodeUTF16 encodes s as UTF-16 with a byte-order mark. Some editors call this format "Unicode". The low and high
-// arguments are the bit shifts for the first and second bytes of each code unit.
+// arguments select the byte order. Each code unit is shifted right by low bits to get its first byte, and by high bits
+// to get its second.
 func encodeUTF16(s string, low, high int) []byte {
 	var raw []byte
 	for _, unit := range utf16.Encode([]rune("\uFEFF" + s)) {

@@ -8,7 +8,7 @@ type ApplicationSignOut struct {
 	Application  string // application name; empty if unknown
 	OtherBrowser bool   // the session belongs to another browser
 	Action       string // URL that the form is submitted to
-	BackURL      string // URL to open if the user does not sign out; empty for the home page
+	BackURL      string // URL to open if the user cancels; empty means the home page
 	Hidden       []Field
 }
 

@@ -17,7 +17,7 @@ type Brand struct {
 	Color           string // button color, such as "#1f6153"
 	ButtonTextColor string // color of the text on buttons
 	Support         string // support URL, if any
-	LogoURL         string // logo URL; if empty and Own is false, Domicile's logo is shown
+	LogoURL         string // logo URL; if it is empty, Domicile's logo is shown unless Own is true
 	IconURL         string // favicon URL; empty for the default
 	StyleSheetURL   string // URL of the style sheet with the brand's colors; empty for the default colors
 
@@ -32,7 +32,7 @@ type Brand struct {
 // organization, they default to the region's brand.
 type BrandSettings struct {
 	Name    string
-	Color   string // "#1f6153"
+	Color   string // hex color, such as "#1f6153"
 	Support string // https: or mailto: URL
 	Logo    string // contents of an SVG, PNG or JPEG file
 }
@@ -44,7 +44,7 @@ var Domicile = &Brand{Name: "Domicile", Color: "#1f6153", ButtonTextColor: "#fff
 // named after its ID.
 const BrandsRoot = StaticRoot + "brands/"
 
-const maxBrandName = 60 // characters
+const maxBrandName = 60 // in characters
 
 // BrandError describes an invalid field of BrandSettings.
 type BrandError struct {

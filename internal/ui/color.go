@@ -17,9 +17,9 @@ var (
 )
 
 const (
-	minTextContrast   = 4.5 // required by WCAG 2.2, 1.4.3
+	minTextContrast   = 4.5 // required by WCAG 2.2, success criterion 1.4.3
 	targetContrast    = 6   // desired contrast for colors that can be adjusted freely
-	minButtonContrast = 1.5 // below this, a button needs a border to be visible
+	minButtonContrast = 1.5 // a button with less contrast needs a border to be visible
 )
 
 func parseColor(text string) (color, bool) {
@@ -30,7 +30,7 @@ func parseColor(text string) (color, bool) {
 	return color{float64(raw[0]) / 255, float64(raw[1]) / 255, float64(raw[2]) / 255}, true
 }
 
-// brandStyleSheet returns the style sheet for a brand color. To reach enough contrast, links are darkened in light mode
+// brandStyleSheet returns the style sheet for a brand color. For sufficient contrast, links are darkened in light mode
 // and lightened in dark mode. Buttons use the color unchanged, unless it has too little contrast in dark mode. The CSS
 // classes "in-light" and "in-dark" are for previews.
 func brandStyleSheet(c color) []byte {

@@ -12,13 +12,13 @@ import (
 type Console struct {
 	Frame
 	File           string                 // template name in templates/console
-	HomeURL        string                 // URL of the first page
+	HomeURL        string                 // URL of the console's home page
 	Organization   string                 // organization name; empty on region pages
 	Suspended      bool                   // the organization is suspended
 	UserName       string                 // name of the signed-in user
 	ViaSetupLink   bool                   // the caller uses a setup link and has no account
 	Operator       bool                   // the caller can also open the region's pages
-	IsForbidden    func(path string) bool // reports whether a page is forbidden; nil if all are allowed
+	IsForbidden    func(path string) bool // reports whether a page is forbidden; if nil, all pages are allowed
 	Menu           []Menu
 	SuccessMessage string                            // result message for the previous form submission, if any
 	UndoURL        string                            // URL of the page that undoes the submission, if any
@@ -49,8 +49,8 @@ func (c Console) template() string { return "console/" + c.File + ".html" }
 // HasErrors reports whether a submitted form was rejected.
 func (c Console) HasErrors() bool { return len(c.Errors) > 0 }
 
-// Value returns the field's initial value, which is passed as the second argument. If the form was submitted, Render
-// later replaces that value with the user's input.
+// Value returns its second argument, the field's initial value. If the form was submitted, Render later replaces that
+// value with the user's input.
 func (Console) Value(_, initial string) string { return initial }
 
 // fieldArgs builds the argument for the "field" template. The name argument is the field's name in the API. The options
@@ -65,7 +65,7 @@ func fieldArgs(page Console, name, label string, options ...any) map[string]any 
 }
 
 // lastDayOfPeriod returns the last day of a period that ends at the given RFC 3339 timestamp, or "" if the timestamp is
-// invalid. A date in a form means the end of that day, so lastDayOfPeriod subtracts one second from the timestamp first.
+// invalid. An end date in a form is inclusive, so lastDayOfPeriod first subtracts one second from the timestamp.
 func lastDayOfPeriod(timestamp string) string {
 	end, err := time.Parse(time.RFC3339, timestamp)
 	if err != nil {

@@ -11,11 +11,11 @@ import (
 	"golang.org/x/net/html"
 )
 
-// Form is a console form that posts to the page that contains it. A Form is parsed from the rendered HTML. Templates
-// contain only plain HTML forms. This file and formerror.go add the behavior that all forms share, so that no template
-// can omit that behavior.
+// Form is a console form that posts back to its own page. It is parsed from the rendered HTML. Templates contain only
+// plain HTML forms. The behavior that all forms share is added here and in formerror.go, so that no template can omit
+// it.
 //
-// The hidden fields of a form identify the resource, and the other fields hold the resource's values.
+// A form's hidden fields identify the resource, and its other fields hold the resource's values.
 type Form struct {
 	parts    []part // markup from <form> to </form>
 	controls []*control
@@ -26,13 +26,13 @@ type Form struct {
 // Names of hidden fields that forms use internally. They are not part of any API operation.
 const (
 	fieldDigests = "_was"  // digests of the field values at the time the form was rendered
-	FieldKept    = "_kept" // a secret from a rejected form; the value is the field name, a space, and the result of Console.Keep
+	FieldKept    = "_kept" // retains a secret from a rejected form, as the field name and the result of Console.Keep, separated by a space
 )
 
 // control is an input, select or textarea element.
 type control struct {
 	name    string
-	kind    string // type of an input, or "select" or "textarea"
+	kind    string // "select", "textarea", or the type attribute of an <input>
 	start   int    // index of the start tag in Form.parts
 	end     int    // index of the part after which an error message can be inserted
 	options []int  // indexes of the <option> elements, if the control is a <select>
@@ -181,8 +181,8 @@ func hashValues(values []string) string {
 }
 
 // Merge compares the submitted values with the current state of the form. If the user did not change a field, Merge
-// replaces the submitted value with the current value and lists the field as untouched. If the user changed a field and
-// someone else has changed it to a different value, Merge lists the field as a conflict.
+// replaces the submitted value with the current value and lists the field as untouched. If both the user and someone
+// else changed a field, and their values differ, Merge lists the field as a conflict.
 func (f *Form) Merge(submitted url.Values) (untouched, conflicts []string) {
 	digests, err := url.ParseQuery(submitted.Get(fieldDigests))
 	if err != nil || f.hasDynamicRows() {
@@ -205,9 +205,9 @@ func (f *Form) Merge(submitted url.Values) (untouched, conflicts []string) {
 	return untouched, conflicts
 }
 
-// rewriteForms copies a page and calls a callback for each form that posts to that page. The callback receives the
-// form, the output so far, and the offsets of the enclosing <details> elements. It must append the form to the output
-// and return the result.
+// rewriteForms copies a page and invokes the callback for each form that posts back to that page. The callback receives
+// the form, the output so far, and the offsets of the enclosing <details> elements. It must append the form to the
+// output and return the result.
 func rewriteForms(page []byte, change func(f *Form, before []byte, folds []int) []byte) []byte {
 	out := make([]byte, 0, len(page)+len(page)/8)
 	var openDetails []int
@@ -285,7 +285,7 @@ func (f *Form) parseControls() {
 }
 
 // extractHiddenFields moves the hidden fields that identify the resource from f.controls to f.hidden. A hidden field
-// stays in f.controls if a visible field has the same name. Such a field holds the value of an unchecked checkbox or of
+// that has the same name as a visible field stays in f.controls, because it holds the value of an unchecked checkbox or
 // a read-only table cell.
 func (f *Form) extractHiddenFields() {
 	visible := f.Fields()

@@ -19,9 +19,8 @@ type FormError struct {
 	ElementID string // HTML ID of the field, set by Render; empty if the page has no such field
 }
 
-// populateForms adds data to a page's forms after rendering, because the templates do not have this data. Each form
-// gets a digest of its field values. A rejected form also gets the submitted input, and an error message next to each
-// invalid field.
+// populateForms post-processes a rendered page to add form data that the templates do not have. Each form gets a digest
+// of its field values. A rejected form also gets the submitted input, and an error message next to each invalid field.
 func (c *Console) populateForms(l *Language, page []byte) []byte {
 	return rewriteForms(page, func(f *Form, before []byte, openDetails []int) []byte {
 		added := make(map[int]string) // maps a part's index to the markup to insert after that part

@@ -10,7 +10,7 @@ import (
 // methods.
 type LocalSignIn struct {
 	Frame
-	Action       string // URL prefix for the forms, followed by /passkey, /recovery or /mail
+	Action       string // base URL for the forms, which append /passkey, /recovery or /mail
 	BreakGlass   bool   // true for root users and break-glass accounts, which use recovery codes instead of emailed codes
 	Options      string // JSON options for the WebAuthn API; empty if passkeys are unavailable
 	Email        string // email address that the user entered, if any
@@ -20,8 +20,8 @@ type LocalSignIn struct {
 	Notice       string // optional message above the forms
 }
 
-// EmailCodePrompt is the page that asks for an emailed code. The page can appear even though no code was sent, because a
-// code is sent only if the input in the previous step was valid.
+// EmailCodePrompt is the page that asks for an emailed code. A code is sent only if the input in the previous step was
+// valid, but the page may be shown either way.
 type EmailCodePrompt struct {
 	Frame
 	Action           string // URL that the form is submitted to
@@ -35,7 +35,7 @@ type EmailCodePrompt struct {
 // codes.
 type Enrollment struct {
 	Frame
-	Action           string // URL prefix for the forms, followed by /passkey or /codes
+	Action           string // base URL for the forms, which append /passkey or /codes
 	Organization     string
 	Email            string
 	Options          string // see LocalSignIn.Options
@@ -53,7 +53,7 @@ type RecoveryCodes struct {
 	Codes         []string
 	SignInURL     string // URL at which the codes can be used
 	AddPasskeyURL string // URL to add a passkey; empty if not offered
-	ContinueURL   string // URL to continue to
+	ContinueURL   string // URL of the next page
 	ContinueLabel string // text to display for Link
 }
 
@@ -73,7 +73,7 @@ type ManageCredentials struct {
 	Frame
 	Email        string
 	Passkeys     []Passkey
-	Action       string // URL prefix for the forms, followed by /passkey, /remove, /codes or /address
+	Action       string // base URL for the forms, which append /passkey, /remove, /codes or /address
 	Options      string // see LocalSignIn.Options; also empty if Fresh is false
 	IsRoot       bool   // the user is a root user and can change their email address
 	CanHaveCodes bool   // the user can have recovery codes

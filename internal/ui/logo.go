@@ -10,7 +10,7 @@ import (
 // Logo is an image whose format was detected from its content.
 type Logo struct {
 	Asset
-	Name          string // "logo.png"
+	Name          string // file name, such as "logo.png"
 	Width, Height int    // in pixels; 0 for SVG
 }
 

@@ -17,7 +17,7 @@ var pngChannels = map[byte]int{0: 1, 2: 3, 3: 1, 4: 2, 6: 4}
 // isCompletePNG reports whether all chunks of a PNG are intact and contain enough data for all pixels. ReadLogo has
 // already checked the header.
 func isCompletePNG(logo Logo) bool {
-	const signature, framing = 8, 12 // framing covers a chunk's length, type and checksum, which are four bytes each
+	const signature, framing = 8, 12 // sizes in bytes; framing is a chunk's length, type and checksum fields (4 bytes each)
 	var compressed bytes.Buffer
 	bits := 0 // bits per pixel
 	for rest := logo.Body[signature:]; len(rest) >= framing; {

@@ -27,8 +27,8 @@ func newUnsupportedError(name string) error {
 	return newBrandError("logo", "logo contains %q, which is not supported; save it as a plain SVG or a PNG", name)
 }
 
-// svgElements lists the allowed elements of the SVG namespace. The last two lines list elements that Inkscape uses but
-// that exist only in draft specifications.
+// svgElements lists the allowed elements of the SVG namespace. The elements on the last two lines exist only in draft
+// specifications, but Inkscape uses them.
 var svgElements = strings.Fields(`
 	svg g defs symbol use switch a view title desc metadata style color-profile
 	path rect circle ellipse line polyline polygon image text tspan textPath tref
@@ -50,7 +50,7 @@ type svgNode struct {
 	Children   []svgNode  `xml:",any"`
 }
 
-// attribute returns the value of an attribute without a namespace.
+// attribute returns the value of the named attribute. It ignores attributes that have a namespace.
 func (n *svgNode) attribute(name string) string {
 	for _, a := range n.Attributes {
 		if a.Name == (xml.Name{Local: name}) {
@@ -74,7 +74,7 @@ type svgDocument struct {
 func openSVG(file string) (xml.StartElement, *svgDocument, error) {
 	document := &svgDocument{Decoder: xml.NewDecoder(strings.NewReader(file))}
 	document.Entity = make(map[string]string)
-	document.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) { // only ASCII characters matter for the checks
+	document.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) { // any charset can be read as Latin-1, because only ASCII matters for the checks
 		return charmap.ISO8859_1.NewDecoder().Reader(in), nil
 	}
 	root, err := document.nextElement()
@@ -125,8 +125,8 @@ func checkSVG(file string) error {
 	return root.check(false)
 }
 
-// check validates an element and its content. Unknown elements are allowed in other namespaces and inside metadata.
-// Editors store their own data there, and browsers ignore it.
+// check validates an element and its content. Unknown elements are allowed in other namespaces and inside metadata,
+// where editors store their own data. Browsers ignore those elements.
 func (n *svgNode) check(inMetadata bool) error {
 	name, space := n.XMLName.Local, n.XMLName.Space
 	switch {
@@ -181,7 +181,7 @@ func (n *svgNode) checkAttributes() error {
 		case name == "href" && !strings.HasPrefix(value, "#") && !strings.HasPrefix(value, "data:image/"), animated == "href":
 			return errExternal
 		case a.Name.Space != "", name == "id", strings.HasPrefix(name, "data-"), strings.HasPrefix(name, "aria-"):
-		case n.XMLName.Space != svgNamespace && strings.Contains(name, "_"): // such as only_selected in Inkscape's path effects
+		case n.XMLName.Space != svgNamespace && strings.Contains(name, "_"): // allow attributes such as only_selected, which Inkscape's path effects use
 		case strings.HasPrefix(name, "on"), strings.HasPrefix(animated, "on"):
 			return errScript
 		case hasExternalReference(value):

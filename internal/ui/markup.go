@@ -12,13 +12,14 @@ import (
 // part is a piece of HTML. It is either one of the tags passed to splitAtTags, or the markup between two such tags.
 type part struct {
 	raw  []byte
-	kind html.TokenType // html.TextToken between tags
+	kind html.TokenType // html.TextToken for the markup between tags
 	tag  string
 	attr []html.Attribute
 }
 
-// splitAtTags splits a page at the given tags. For speed, it skips all other tags, which are numerous in tables. It is
-// safe to find tags by searching for < and >, because templates escape both characters in text and attributes.
+// splitAtTags splits a page at the given tags. For speed, it does not parse other tags, because tables contain many of
+// them. It is safe to find tags by searching for < and >, because templates escape both characters in text and
+// attributes.
 func splitAtTags(page []byte, tags ...string) []part {
 	var parts []part
 	var tagMarkup []byte

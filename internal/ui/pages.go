@@ -60,8 +60,8 @@ type Pages struct {
 // assets is a set of static files.
 type assets struct {
 	root   string            // URL prefix
-	byName map[string]Asset  // by file name with content hash
-	urls   map[string]string // by original file name
+	byName map[string]Asset  // keyed by the file name that includes the content hash
+	urls   map[string]string // keyed by the original file name
 }
 
 func newAssets(root string) assets { return assets{root, map[string]Asset{}, map[string]string{}} }
@@ -176,7 +176,7 @@ func (p *Pages) Render(w io.Writer, l *Language, page Page) error {
 		if err := tmpl.ExecuteTemplate(&body, "content", page); err != nil {
 			return fmt.Errorf("render %s: %w", file, err)
 		}
-		// already escaped by the template
+		// The template has already escaped the body.
 		console.Content = template.HTML(console.populateForms(l, console.removeForbiddenLinks(body.Bytes())))
 		body, page = bytes.Buffer{}, console
 	}

@@ -21,7 +21,7 @@ func (f Frame) EffectiveBrand() *Brand { return cmp.Or(f.Brand, Domicile) }
 // Region is an entry in the region picker.
 type Region struct {
 	ID      string // submitted with the form that forwards the email address to this region
-	Name    string // "European Union"
+	Name    string // display name, such as "European Union"
 	URL     string // URL of the same page in that region; unused for the current region
 	Current bool
 }
@@ -32,7 +32,7 @@ type SignIn struct {
 	Regions      []Region
 	Remembered   bool   // this browser has signed in here before
 	Organization string // set if the user followed an organization's sign-in link, so no email address is needed
-	Slug         string // slug of Organization
+	Slug         string // the organization's slug
 	GenericURL   string // URL of the generic sign-in page, which asks for an email address
 	Email        string // initial value supplied by an application, if any
 	ReturnTo     string
@@ -86,15 +86,15 @@ type Message struct {
 	Advice           string // suggested next step, if any
 	Reference        string // reference code to give to an administrator, if any
 	Action           string // button label; empty for no button
-	RetryConnection  string // ID of the connection on which the button retries the sign-in; if empty, the button opens Link
+	RetryConnection  string // if set, the button retries the sign-in with this connection ID instead of opening Link
 	PostURL          string // if set, the button posts an empty form to this path
-	SwitchConnection string // ID of the connection used by the option to switch accounts; empty to hide the option
+	SwitchConnection string // if set, the page offers to switch accounts using this connection ID
 	ForceLogin       bool   // force reauthentication, because the identity provider ignored the request to choose an account
 	ReturnTo         string // URL to open after signing in, if any
 	Link             string // path on this origin, or the URL of an application
 	BackURL          string // path back to the application that requested the sign-in, if any
-	// Submitted holds the values of a rejected form. If it is set, a button resubmits the values to this page's URL, and
-	// Link opens in a new tab.
+	// Submitted holds the values of a rejected form. If it is set, the page shows a button that resubmits the values to the
+	// same URL, and Link opens in a new tab.
 	Submitted url.Values
 }
 

@@ -8,7 +8,7 @@ import (
 	"domicile/internal/message"
 )
 
-// Translate translates an API message by looking up its format string. It also translates nested messages, and
+// Translate translates an API message by looking up its format string. Nested messages are translated too, as are
 // arguments that have a display label, such as field names and states. If there is no translation, the message stays in
 // English, but each field name is replaced by its quoted label.
 func (l *Language) Translate(m message.Message) string {

@@ -43,9 +43,9 @@ type authCode struct {
 	Expires   directory.Time `json:"exp"`
 }
 
-// Authorize handles an authorization request from a browser with the given session cookie. It fails with either a
-// KindUnavailable error or an *authserver.Error. The Redirect field of an *authserver.Error is set if the error may be
-// sent to the application.
+// Authorize handles a browser's authorization request. The session argument is the value of the session cookie. Any
+// error is either a KindUnavailable error or an *authserver.Error. If an *authserver.Error may be sent to the
+// application, its Redirect field is set.
 func (s *Service) Authorize(ctx context.Context, session string, values url.Values) (AuthorizeResult, error) {
 	result, err := s.authorize(ctx, session, values)
 	s.countAuthorization("authorize", result, err)
@@ -70,8 +70,8 @@ func (s *Service) authorize(ctx context.Context, session string, values url.Valu
 		return AuthorizeResult{}, s.redirectErrorIfSilent(r, err)
 	}
 	if r.requirements() != (AuthRequirements{}) {
-		// Record the current seq, so that sessions opened after this request can be recognized. Use a confirmed view,
-		// because the local view may be missing the latest sessions.
+		// Record the ledger's current sequence number, so that sessions opened after this request can be recognized.
+		// Use a confirmed (up-to-date) view, because the local view may be missing the latest sessions.
 		confirmed, err := s.Viewer.View(ctx, state.Confirmed())
 		if err != nil {
 			return AuthorizeResult{}, s.redirectErrorIfSilent(r, err)
@@ -98,7 +98,7 @@ var ErrRequest = authserver.NewError(authserver.CodeInvalidRequest, "this sign-i
 
 // Resume continues a pending authorization request after the user has signed in. If the request is older than
 // RequestLifetime, the application has probably discarded it. In that case, the user is sent to the application's
-// initiate_login_uri, if one is registered. Resume returns the same errors as Authorize, or ErrRequest.
+// initiate_login_uri, if one is registered. Any error is either ErrRequest or one of the errors that Authorize returns.
 func (s *Service) Resume(ctx context.Context, session, sealed string) (AuthorizeResult, error) {
 	result, err := s.resume(ctx, session, sealed)
 	s.countAuthorization("resume", result, err)
@@ -196,7 +196,7 @@ func (s *Service) evaluateRequest(ctx context.Context, r *request, session strin
 	switch {
 	case err != nil:
 		return AuthorizeResult{}, s.redirectErrorIfSilent(r, err)
-	case signedOut && r.resumed: // show a page instead of redirecting, which would loop if the browser drops its session cookie
+	case signedOut && r.resumed: // show a page, because a redirect would loop if the browser drops its session cookie
 		return s.requireSignIn(r, SignInTarget{Hint: r.Hint, UnknownOrganization: r.UnknownOrganization})
 	case signedOut:
 		return s.requireSignIn(r, r.signInTarget(view))
@@ -216,8 +216,8 @@ func (s *Service) evaluateRequest(ctx context.Context, r *request, session strin
 // reauthenticate starts a new sign-in because the current session does not satisfy the request. If the user has already
 // signed in for this request, another attempt would not help, so the application gets an error instead.
 //
-// The exception is a session with an unknown authentication time, since some identity providers never send auth_time.
-// In that case the identity provider is asked once to reauthenticate the user.
+// There is one exception. Some identity providers never send auth_time, so the session's authentication time may be
+// unknown. In that case, the identity provider is asked once to reauthenticate the user.
 func (s *Service) reauthenticate(r *request, session *directory.Session, target SignInTarget) (AuthorizeResult, error) {
 	authTimeUnknown := r.MaxAge > 0 && !r.ForceLogin && knownAuthTime(session) == 0
 	switch {
@@ -254,8 +254,8 @@ func (s *Service) sealRequest(r *request) (string, error) {
 	return sealed, nil
 }
 
-// maxPendingSize is the maximum size of an encrypted request. It leaves room for the cookie name or the rest of the
-// URL.
+// maxPendingSize is the maximum size of an encrypted request. The limit leaves room for the name of the cookie or the
+// rest of the URL that carries the request.
 const maxPendingSize = maxSealed - 300
 
 // issueCode creates an authorization code and returns the redirect URL that delivers it.

@@ -202,9 +202,9 @@ func TestAuthorize_promptNoneNeverShowsPage(t *testing.T) {
 	wantOAuthError(t, err, authserver.CodeLoginRequired, true)
 }
 
-// prompt=login and max_age require a recent authentication, and the requirement is passed on to the sign-in. A new
-// session is rejected if the IdP did not reauthenticate the user. With prompt=login, the session is also rejected if
-// its authentication time is unknown.
+// Both prompt=login and max_age require a recent authentication, and this requirement is passed on to the sign-in. A
+// new session is rejected if the IdP did not reauthenticate the user. With prompt=login, the session is also rejected
+// if its authentication time is unknown.
 func TestAuthorize_enforcesReauthentication(t *testing.T) {
 	for name, test := range map[string]struct {
 		want  apps.AuthRequirements
@@ -244,8 +244,8 @@ func TestAuthorize_enforcesReauthentication(t *testing.T) {
 	}
 }
 
-// If the IdP omits auth_time, it is asked once to reauthenticate the user. If the time is still unknown, the request
-// fails.
+// If the IdP omits auth_time, it is asked once to reauthenticate the user. If the authentication time is still unknown,
+// the request fails.
 func TestAuthorize_forcesLoginWhenAuthTimeIsUnknown(t *testing.T) {
 	h := newHarness(t)
 	next, err := h.Authorize(t.Context(), "", authorizeParams("max_age", "600"))
@@ -271,7 +271,8 @@ func TestAuthorize_forcesLoginWhenAuthTimeIsUnknown(t *testing.T) {
 	h.mustAuthorize(root, "max_age", "600")
 }
 
-// prompt=select_account requires a new sign-in but not reauthentication. prompt=consent has no effect.
+// With prompt=select_account, a new sign-in is required, but reauthentication is not. With prompt=consent, nothing
+// changes.
 func TestAuthorize_selectAccountRequiresNewSession(t *testing.T) {
 	h := newHarness(t)
 	old := h.signIn(rosa, h.Now().Add(-time.Hour))

@@ -59,7 +59,7 @@ type Claims struct {
 	// true if attributes were omitted; the UserInfo endpoint returns all of them
 	AttributesTruncated bool   `json:"attributes_truncated,omitempty"`
 	Email               string `json:"email,omitempty"`
-	// true if the address is in one of the organization's domains
+	// true if the email address is in one of the organization's domains
 	EmailVerified *bool  `json:"email_verified,omitempty"`
 	Phone         string `json:"phone_number,omitempty"` // in ITU-T E.164 format
 	// true if the user entered a verification code that was sent to the number
@@ -183,8 +183,8 @@ func organizationClaim(principal Principal) organizationInfo {
 	return c
 }
 
-// teamClaims returns a user's teams, sorted by name. If there are more teams than the limit allows, the teams that are
-// mapped from the oldest groups are kept.
+// teamClaims returns a user's teams, sorted by name. If the number of teams exceeds the limit, it keeps the teams that
+// are mapped from the oldest groups.
 func teamClaims(access *directory.Access, limit int) []teamClaim {
 	teams := make([]teamClaim, min(limit, len(access.Teams)))
 	for i := range teams {

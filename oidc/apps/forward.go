@@ -77,7 +77,7 @@ func (s *Service) VerifySession(ctx context.Context, session string) (identity I
 		verified = strconv.FormatBool(phone.Confirmed)
 	}
 	email := principal.User.Email()
-	if principal.User.EmailUnverified { // the address may not belong to this user, and there is no header to mark it as unverified
+	if principal.User.EmailUnverified { // the email address may not belong to this user, and no header can mark it as unverified
 		email = ""
 	}
 	return Identity{
@@ -107,8 +107,8 @@ func teamIDs(access *directory.Access) string {
 // the rd parameter.
 func (s *Service) StartURL() string { return s.origin + PathStart }
 
-// maxReturnURL is the maximum length of an absolute return URL. During the sign-in, the URL is embedded in a local
-// path.
+// maxReturnURL is the maximum length of an absolute return URL. The limit is needed because the URL is embedded in a
+// local path during the sign-in.
 const maxReturnURL = 700
 
 // IsAllowedReturnURL reports whether an absolute URL has an allowed origin. The sign-in page's origin is allowed. So

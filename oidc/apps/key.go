@@ -118,7 +118,7 @@ type idTokenHint struct {
 	Session  directory.SessionID     `json:"sid"`
 }
 
-const maxHintToken = 32 << 10 // bytes
+const maxHintToken = 32 << 10 // in bytes
 
 // verifyIDTokenHint verifies and parses an id_token_hint. It accepts any ID token that was signed with one of this
 // region's keys, even if the token has expired (RP-Initiated Logout §2).

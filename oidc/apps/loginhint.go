@@ -15,7 +15,7 @@ import (
 
 // expectedUser is the part of an authorization request that describes which user the application expects.
 type expectedUser struct {
-	Hint         string                   `json:"hint,omitempty"` // login_hint
+	Hint         string                   `json:"hint,omitempty"` // value of the login_hint parameter
 	Organization directory.OrganizationID `json:"org,omitempty"`  // only users of this organization satisfy the request
 	// Domain selects the connection. It is set if the request identified the organization by domain.
 	Domain              string `json:"domain,omitempty"`
@@ -32,8 +32,8 @@ type SignInTarget struct {
 	Hint                string                 // login hint for the expected user, if any
 }
 
-// AccountChoice describes a prompt to choose an account. It is shown when the application expects a different user from
-// the one who is signed in.
+// AccountChoice describes a prompt to choose an account. It is shown when the signed-in user is not the user that the
+// application expects.
 type AccountChoice struct {
 	Application     string // application name
 	Organization    string // name of the requested organization, if it differs from the session's
@@ -163,9 +163,9 @@ func (r *request) signInTarget(view *state.View) SignInTarget {
 			target.Organization, target.Local = record.Slug, true
 		}
 	case domain == "" && countEnabledConnections(o) > 1 && (e.Domain == "" || r.SelectAccount):
-		// an email address is needed to select the connection
+		// Prompt for an email address, which is needed to select the connection.
 	case r.SelectAccount, domain != "" && !slices.Contains(record.Domains, domain):
-		// possibly a guest without an account at the IdP
+		// The user may be a guest who has no account at the identity provider.
 		target.Organization = record.Slug
 	default:
 		target.Connection = connection.ID

@@ -12,11 +12,11 @@ import (
 
 // LogoutResult tells the caller how to proceed with an application's logout request.
 type LogoutResult struct {
-	// NeedsConfirmation reports whether the user must confirm the logout. Confirmation is required if the request has
-	// no ID token for the browser's current session.
+	// NeedsConfirmation reports whether the user must confirm the logout. Confirmation is required unless the request
+	// includes an ID token for the browser's current session.
 	NeedsConfirmation bool
-	// OtherSession reports whether the logout targets a session that this browser does not have. The browser's own
-	// session, if any, must stay open.
+	// OtherSession reports whether the logout targets another browser's session. This browser's own session, if any,
+	// must stay open.
 	OtherSession bool
 	// Location is the application's post-logout redirect URL, or empty if there is none.
 	Location string
@@ -58,10 +58,10 @@ func (r *postLogoutRedirect) location() string {
 	return withQuery(r.Redirect, query)
 }
 
-// Logout validates a logout request (OpenID Connect RP-Initiated Logout §2) from a browser with the given session
-// cookie. Depending on the result, the caller either ends the browser's session, or prompts the user and then calls
-// ConfirmLogout. Logout fails with either a KindUnavailable error or an *authserver.Error whose Redirect field is
-// empty.
+// Logout validates a browser's logout request (OpenID Connect RP-Initiated Logout §2). The session argument is the
+// value of the session cookie. Depending on the result, the caller either ends the browser's session, or prompts the
+// user and then calls ConfirmLogout. Any error is either a KindUnavailable error or an *authserver.Error with an empty
+// Redirect field.
 func (s *Service) Logout(ctx context.Context, session string, values url.Values) (res LogoutResult, err error) {
 	defer s.countRequest("logout", &err)
 	if authErr := authserver.RejectDuplicates(values); authErr != nil {
@@ -109,9 +109,9 @@ func (s *Service) Logout(ctx context.Context, session string, values url.Values)
 	return res, err
 }
 
-// ConfirmLogout is called after the user has confirmed the logout. It ends the session that the request's id_token_hint
-// identified. The values argument holds the Parameters that Logout returned. The caller must end the browser's session
-// unless OtherSession is set. ConfirmLogout returns the same errors as Logout.
+// ConfirmLogout ends the session identified by the request's id_token_hint. Call it after the user has confirmed the
+// logout, and pass the Parameters that Logout returned. The caller must also end the browser's session unless
+// OtherSession is set. ConfirmLogout returns the same errors as Logout.
 func (s *Service) ConfirmLogout(ctx context.Context, session string, values url.Values) (LogoutResult, error) {
 	res, err := s.Logout(ctx, session, values)
 	if err != nil || !values.Has(fieldSession) {

@@ -106,7 +106,8 @@ func TestLogout(t *testing.T) {
 	}
 }
 
-// The sealed post-logout redirect is tamper-proof, expires, and is honored only while its URI is still registered.
+// The sealed post-logout redirect cannot be tampered with. It is honored only if it has not expired and its URI is
+// still registered.
 func TestResumeLogout(t *testing.T) {
 	h := newHarness(t)
 	logout := func(state string) apps.LogoutResult {
@@ -176,7 +177,7 @@ func startLogoutReceiver(t *testing.T, status int) (address string, posts func()
 	}
 }
 
-// Applications that take part in a session are notified when it ends. Each delivery uses a new logout token.
+// When a session ends, the applications that used it are notified. Each delivery uses a new logout token.
 func TestDeliverLogout(t *testing.T) {
 	h := newHarness(t)
 	address, posts := startLogoutReceiver(t, http.StatusNoContent)

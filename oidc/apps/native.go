@@ -8,9 +8,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// UsesOtherSchemes reports whether any application's redirect, logout or initiate-login URIs use a scheme other than
-// the given ones. Each scheme must include the colon, as in "https:". The result is false if this node cannot serve
-// reads, because such a node issues no redirects.
+// UsesOtherSchemes reports whether any application has a redirect, logout or initiate-login URI whose scheme is not in
+// the given list. Each scheme must include the colon, as in "https:". The result is false if this node cannot serve
+// reads, because the node then issues no redirects.
 func (s *Service) UsesOtherSchemes(ctx context.Context, schemes []string) bool {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {

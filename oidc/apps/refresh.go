@@ -17,7 +17,7 @@ import (
 type refreshToken struct {
 	Session  []byte   `json:"s"` // hash of the session cookie
 	Scopes   []string `json:"p"`
-	Chain    uint64   `json:"c"`           // seq of the command that consumed the code
+	Chain    uint64   `json:"c"`           // ledger sequence number of the command that consumed the authorization code
 	Rotation uint64   `json:"t,omitempty"` // rotation counter for public clients; see directory.RefreshChain
 }
 
@@ -27,8 +27,8 @@ func (s *Service) sealRefreshToken(a *directory.Application, t refreshToken) (se
 }
 
 // refresh handles the refresh_token grant (RFC 6749 §6, OpenID Connect Core §12). A public client's refresh token is
-// rotated. A confidential client keeps the same token, because the token is useless without the client secret. No
-// ledger write is needed in that case.
+// rotated. A confidential client keeps the same token, because the token is useless without the client secret. Its
+// refreshes therefore need no ledger write.
 func (s *Service) refresh(
 	ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request,
 ) (Tokens, error) {

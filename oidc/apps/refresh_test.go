@@ -102,7 +102,8 @@ func TestRefresh_confidentialClientKeepsToken(t *testing.T) {
 }
 
 // A public client gets a new refresh token with each refresh. Reusing a token within a minute returns the same
-// response, even from another node. Reusing the token later revokes its refresh chain. Other chains are unaffected.
+// response, even from another node. Reusing it later revokes its refresh chain, which consists of all tokens that
+// descend from the same authorization code. Other chains are unaffected.
 func TestRefresh_rotatesPublicClientToken(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, h.Now())

@@ -41,10 +41,10 @@ type request struct {
 	ForceLogin    bool                    `json:"again,omitempty"`  // prompt=login or its equivalent, max_age=0
 	SelectAccount bool                    `json:"choose,omitempty"` // prompt=select_account
 	MaxAge        int64                   `json:"age,omitempty"`    // max_age in seconds; 0 means no limit
-	// Subject is the subject of id_token_hint. If it is set, only this user satisfies the request.
+	// Subject is the sub claim of the id_token_hint. If it is set, only this user satisfies the request.
 	Subject  directory.ResourceID `json:"sub,omitempty"`
 	Received directory.Time       `json:"iat"` // when the request was first received
-	Seq      uint64               `json:"seq"` // ledger seq when the request was received; later sessions count as new
+	Seq      uint64               `json:"seq"` // ledger sequence number when the request was received; sessions opened after that count as new
 	// Expires is the time after which the application may have discarded the request.
 	Expires    directory.Time `json:"exp"`
 	SwitchUser bool           `json:"switch,omitempty"` // the browser is signed in at the IdP as a different user
@@ -109,8 +109,8 @@ func (r *request) validateParams(values url.Values) *authserver.Error {
 	case len(r.Nonce) > maxNonce:
 		return authserver.NewError(authserver.CodeInvalidRequest, "nonce must be at most %d characters", maxNonce)
 	}
-	// PKCE is required for every application (RFC 9700 §2.1.1). The method must be S256. With the default method, the
-	// challenge is the verifier itself (RFC 7636 §4.3), which offers no protection.
+	// PKCE is required for every application (RFC 9700 §2.1.1), and the method must be S256. The default method,
+	// "plain", offers no protection because the challenge is the verifier itself (RFC 7636 §4.3).
 	if r.Challenge == "" || values.Get("code_challenge_method") != methodS256 {
 		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge is required, and code_challenge_method must be S256")
 	}
@@ -121,7 +121,7 @@ func (r *request) validateParams(values url.Values) *authserver.Error {
 	return nil
 }
 
-// parseScopes stores the supported scopes in the request and ignores all others (OpenID Connect Core §3.1.2.1).
+// parseScopes stores the requested scopes in r. Unsupported scopes are ignored (OpenID Connect Core §3.1.2.1).
 func (r *request) parseScopes(text string) *authserver.Error {
 	requested := strings.Fields(text)
 	for _, scope := range allScopes {

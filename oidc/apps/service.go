@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// TokenLifetime is the lifetime of ID tokens and access tokens. It limits how long an application can rely on a
-	// session that has ended.
+	// TokenLifetime is the lifetime of ID tokens and access tokens. It limits how long an application may keep trusting
+	// a session after the session has ended.
 	TokenLifetime = 2 * time.Minute
 	// CodeLifetime is how long an authorization code can be redeemed. RFC 6749 §4.1.2 requires it to be short.
 	CodeLifetime = time.Minute
@@ -50,7 +50,7 @@ type Deps struct {
 	Viewer   state.Viewer
 	Keyring  *seal.Keyring
 	Identity state.Identity   // region and cluster that all encrypted values are bound to
-	Region   directory.Region // URL determines the issuer; browser endpoints use the origin of LoginURL
+	Region   directory.Region // Region.URL determines the issuer; browser-facing endpoints use the origin of Region.LoginURL
 	HTTP     *http.Client     // client from package egress for calling applications; must not follow redirects
 	// Resolve returns the principal for a session cookie. Any error is a *directory.Error. It has KindUnauthenticated
 	// if the cookie is invalid, or KindUnavailable if this node cannot check the cookie.
@@ -110,14 +110,14 @@ func (s *Service) fromNow(d time.Duration) directory.Time {
 	return s.now() + directory.Time(d.Microseconds())
 }
 
-// countRequest counts a request by outcome. It takes a pointer to the error so that it can be deferred.
+// countRequest counts a request by outcome. It takes a pointer to the error so that the call can be deferred.
 func (s *Service) countRequest(request string, err *error) {
 	s.outcomes.WithLabelValues(request, authserver.OutcomeLabel(*err)).Inc()
 }
 
-// findMatchingView calls the match function with the local view. If that returns false, findMatchingView tries again with a
-// confirmed view, because the record may have just been created on another node. It returns the last view used and
-// whether that view matched. The call may fail with KindUnavailable.
+// findMatchingView calls the match function with the local view. If there is no match, it tries again with a confirmed
+// (up-to-date) view, because the record may have just been created on another node. It returns the last view that it
+// tried and reports whether that view matched. It may fail with KindUnavailable.
 func (s *Service) findMatchingView(ctx context.Context, match func(*state.View) bool) (*state.View, bool, error) {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil || match(view) {

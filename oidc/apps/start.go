@@ -49,7 +49,7 @@ func (s *Service) ListApplicationLinks(ctx context.Context) ([]ApplicationLink, 
 }
 
 // applicationURL returns the URL at which users open an application, or "" if the application has no URL that a browser
-// can reach. A loopback redirect URI refers to the user's own machine. It is used only if the region itself runs on
+// can reach. A loopback redirect URI points to the user's own machine, so it is used only if the region also runs on
 // loopback, as in development.
 func (s *Service) applicationURL(application *directory.Application) string {
 	if application.InitiateURI != "" {

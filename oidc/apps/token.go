@@ -125,8 +125,8 @@ func verifyCodeBinding(r *authserver.Request, c *authCode) *authserver.Error {
 	return nil
 }
 
-// joinSession consumes the code and registers the application to be notified when the session ends. It returns the seq
-// of the command.
+// joinSession consumes the authorization code and registers the application to be notified when the session ends. It
+// returns the command's sequence number in the ledger.
 func (s *Service) joinSession(
 	ctx context.Context, a *directory.Application, session *directory.Session, c *authCode,
 ) (uint64, error) {

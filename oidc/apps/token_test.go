@@ -66,8 +66,8 @@ func TestToken(t *testing.T) {
 	}
 }
 
-// Claims are omitted unless a scope requests them. An email address outside the organization's domains is not verified.
-// The root user has the owner role.
+// Claims are omitted unless a scope requests them. An email address outside the organization's domains is reported as
+// unverified. The root user has the owner role.
 func TestToken_claimsDependOnScopesAndUser(t *testing.T) {
 	h := newHarness(t)
 	idToken := func(cookie, scope string) map[string]any {
@@ -146,7 +146,7 @@ func TestToken_includesPhonePolicyForProvisionedUsers(t *testing.T) {
 	}
 }
 
-// If a user has too many teams for an ID token, the list is truncated and marked as truncated. The UserInfo endpoint
+// If a user has too many teams for an ID token, the list is truncated and teams_truncated is set. The UserInfo endpoint
 // has a higher limit.
 func TestToken_truncatesTeams(t *testing.T) {
 	h := newHarness(t)
@@ -370,7 +370,7 @@ func TestToken_serverFailureDoesNotConsumeCode(t *testing.T) {
 	}
 }
 
-// Each use of an access token checks that its session is still active.
+// Each time an access token is used, its session must still be active.
 func TestUserInfo(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})

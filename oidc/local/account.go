@@ -11,7 +11,7 @@ import (
 // maxEmail is the maximum length of an email address (RFC 5321 §4.5.3.1).
 const maxEmail = 254
 
-// normalizeEmail returns the case-folded form of an address that a user entered, or "" if the address is invalid.
+// normalizeEmail returns the case-folded form of an email address that a user entered, or "" if the address is invalid.
 func normalizeEmail(input string) string {
 	email := directory.Fold(strings.TrimSpace(input))
 	if len(email) > maxEmail || directory.EmailDomain(email) == "" {
@@ -25,9 +25,9 @@ func normalizeEmail(input string) string {
 type account struct {
 	kind         directory.AccountKind
 	organization *directory.Organization
-	email        string               // normalized
+	email        string               // normalized email address
 	user         directory.ResourceID // the user who signs in; empty if the root user has not been created yet
-	name         string               // empty if only the address is known
+	name         string               // empty if only the email address is known
 
 	orgState   *state.Organization
 	invitation *directory.Invitation // nil if there is no pending invitation

@@ -12,10 +12,10 @@ import (
 	"domicile/mail"
 )
 
-// Changing the root user's email address takes two steps, and requires a recent sign-in. First, the root user enters
-// the new address, and a code is sent there. Then the root user enters that code in the same browser. As a result,
-// neither a compromised mailbox nor a mistyped address lets someone else take over the account. The previous address
-// receives an email with a link that undoes the change.
+// Changing the root user's email address requires a recent sign-in and takes two steps. First, the root user enters the
+// new address, and a code is sent to it. Then the root user enters that code in the same browser. As a result, a
+// compromised mailbox or a mistyped address is not enough for someone else to take over the account. The previous
+// address receives an email with a link that undoes the change.
 
 // RequestEmailChange sends a confirmation code to the root user's new email address. Any error is a *Refusal. Its
 // class is ClassAddress if the address cannot be used at this time.
@@ -44,7 +44,7 @@ func (s *Service) requestEmailChange(ctx context.Context, p Caller, input string
 	case !s.canSendEmail():
 		return Cookie{}, s.refuseEmail(ctx)
 	}
-	// Limit emails per organization rather than per address, so that this form cannot be used to send bulk email.
+	// Limit emails per organization rather than per recipient, so that this form cannot be used to send bulk email.
 	allowed, refusal := s.allowEmail(ctx, "", "address", string(root.account.organization.ID))
 	if refusal != nil {
 		return Cookie{}, refusal
@@ -78,7 +78,7 @@ func (s *Service) requireRecentRootSignIn(ctx context.Context, p Caller) (creden
 
 // EmailChange is the result of a confirmed change of the root user's email address.
 type EmailChange struct {
-	Email       string // the root user's new address
+	Email       string // the root user's new email address
 	ClearCookie string // name of a cookie to delete
 }
 
@@ -125,8 +125,8 @@ func (s *Service) confirmEmailChange(
 	return EmailChange{Email: c.Email, ClearCookie: s.cookieName(purposeAddress)}, nil
 }
 
-// emailChangeRefusalReason is like reasonForLedgerError, but for a change of the root user's address. The state may have changed
-// since the code was requested.
+// emailChangeRefusalReason is like reasonForLedgerError, but for a change to the root user's email address. The ledger's state may
+// have changed since the code was requested.
 func emailChangeRefusalReason(err error) Reason {
 	switch directory.KindOf(err) {
 	case directory.KindConflict:
@@ -143,11 +143,11 @@ func emailChangeRefusalReason(err error) Reason {
 const (
 	undoLinkFormat = 1
 	undoLinkLabel  = "link that takes an address back" // associated data for sealing undo links
-	// UndoAddressPath is the path prefix of links that undo an address change. The token is appended to it.
+	// UndoAddressPath is the path prefix of links that undo an email address change. The token is appended to it.
 	UndoAddressPath = "/account/address/"
 )
 
-// undoLink is the sealed content of an undo link, which reverts a change of the root user's address. The link only
+// undoLink is the sealed content of a link that reverts a change to the root user's email address. The link only
 // identifies the change. The ledger tracks whether the change can still be undone.
 type undoLink struct {
 	Format       int                      `json:"v"`
@@ -155,8 +155,8 @@ type undoLink struct {
 	Seq          uint64                   `json:"seq"`
 }
 
-// SendEmailChangeNotice emails the root user's previous address about an address change. The seq argument identifies
-// the change, and the email has a link to undo it. Any error is a *directory.Error. It has KindNotFound if the change
+// SendEmailChangeNotice sends a notice to the root user's previous email address, with a link to undo the address
+// change. The seq argument identifies the change. Any error is a *directory.Error. It has KindNotFound if the change
 // can no longer be undone, or KindUnavailable after a temporary failure.
 func (s *Service) SendEmailChangeNotice(ctx context.Context, org directory.OrganizationID, seq uint64) error {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
@@ -197,10 +197,10 @@ func (s *Service) findEmailChange(org *directory.Organization, seq uint64) (dire
 	return directory.RootEmailChange{}, false
 }
 
-// UndoableChange describes a change of the root user's address that can be undone.
+// UndoableChange describes a change to the root user's email address. The change can still be undone.
 type UndoableChange struct {
 	Organization string // organization name
-	Previous     string // the address that would be restored
+	Previous     string // the email address that would be restored
 	Current      string
 }
 
@@ -210,8 +210,8 @@ func (s *Service) PreviewEmailChangeUndo(ctx context.Context, token string) (Und
 	return change, s.logRefusal(ctx, "take an address back", refusal)
 }
 
-// UndoEmailChange restores the root user's previous address, deletes all of the root user's credentials, and ends the
-// root user's sessions. Any error is a *Refusal.
+// UndoEmailChange restores the root user's previous email address. It also deletes all of that user's credentials and
+// ends their sessions. Any error is a *Refusal.
 func (s *Service) UndoEmailChange(ctx context.Context, token string) (UndoableChange, error) {
 	change, refusal := s.undoEmailChange(ctx, token)
 	return change, s.logRefusal(ctx, "take an address back", refusal)

@@ -33,7 +33,7 @@ func (h *harness) signInAsRoot() (Caller, *localtest.Authenticator) {
 	return h.signIn(key), key
 }
 
-// undoableEmailChangeSeqs returns the seq of each address change that can be undone.
+// undoableEmailChangeSeqs returns the seq of each email address change that can be undone.
 func (h *harness) undoableEmailChangeSeqs() []uint64 {
 	o, _ := h.FSM.View().Organization(acme)
 	var seqs []uint64
@@ -43,7 +43,7 @@ func (h *harness) undoableEmailChangeSeqs() []uint64 {
 	return seqs
 }
 
-// changeRootEmail requests and confirms a new address for the root user.
+// changeRootEmail requests and confirms a new email address for the root user.
 func (h *harness) changeRootEmail(root Caller, to string) {
 	h.Helper()
 	cookie, err := h.RequestEmailChange(h.Context(), root, to)
@@ -139,7 +139,7 @@ func TestEmailChange_limitsEmailsAndAttempts(t *testing.T) {
 	root, _ := h.signInAsRoot()
 	var cookie Cookie
 	var err error
-	for i := range maxEmailsPerNetwork { // the limit applies across addresses
+	for i := range maxEmailsPerNetwork { // the limit is shared by all email addresses
 		if cookie, err = h.RequestEmailChange(t.Context(), root, string(rune('a'+i))+"@elsewhere.example"); err != nil {
 			t.Fatal(err)
 		}
@@ -186,8 +186,8 @@ func TestEmailChange_concurrentConfirmationsSucceedOnce(t *testing.T) {
 	}
 }
 
-// An email with an undo link is sent to the previous address. The link works only once, for one week, and only in the
-// same region.
+// An undo link is sent to the previous email address. The link can be used once, expires after a week, and works only
+// in the region that issued it.
 func TestUndoEmailChange(t *testing.T) {
 	h := newHarness(t)
 	root, key := h.signInAsRoot()

@@ -18,14 +18,14 @@ const (
 	purposeCode     challengePurpose = "domicile_code"    // enter an emailed sign-in code
 	purposeRegister challengePurpose = "domicile_enrol"   // register a passkey
 
-	purposeAddress challengePurpose = "domicile_address" // enter the code that was sent to the root user's new address
+	purposeAddress challengePurpose = "domicile_address" // enter the code that was sent to the root user's new email address
 )
 
 const (
 	challengeFormat   = 1
 	challengeLifetime = 10 * time.Minute
-	// clockSkewMargin is how long the ledger remembers a used challenge after the challenge expires. The margin
-	// prevents replays caused by clock skew between nodes.
+	// clockSkewMargin is how long the ledger remembers a used challenge past its expiry. Without this margin, clock
+	// skew between nodes could allow a replay.
 	clockSkewMargin = 5 * time.Minute
 
 	maxCookieBytes = 4 << 10 // the largest cookie that browsers store
@@ -40,8 +40,8 @@ type challenge struct {
 	Format  int    `json:"v"`
 	ID      string `json:"id"` // shared by all steps of a sign-in; the ledger accepts each ID only once
 	Expires int64  `json:"exp"`
-	// Decoy marks a fake challenge. Decoys are issued, for example, if the address is unknown or the first step failed.
-	// A decoy looks like a real challenge, but no code is sent and no code is accepted.
+	// Decoy marks a fake challenge, which is issued if, for example, the email address is unknown or the first step
+	// failed. A decoy looks like a real challenge, but no code is sent and no code is accepted.
 	Decoy             bool   `json:"void"`
 	WebAuthnChallenge string `json:"signed"` // the value that the authenticator must sign
 	UserHandle        string `json:"handle"` // WebAuthn user handle for a new passkey
@@ -69,8 +69,8 @@ type Cookie struct {
 	MaxAge time.Duration
 }
 
-// cookieName returns the full name of a challenge cookie. The __Host- prefix prevents a sibling host from setting the
-// cookie. Browsers accept the prefix only with Secure, Path=/ and no Domain.
+// cookieName returns the full name of a challenge cookie. The __Host- prefix prevents a sibling subdomain from setting
+// the cookie. Browsers accept such a cookie only if it has Secure, Path=/ and no Domain attribute.
 func (s *Service) cookieName(p challengePurpose) string {
 	if s.deps.Dev {
 		return string(p)

@@ -18,8 +18,9 @@ type RecoveryRequest struct {
 	Browser Browser
 }
 
-// CheckRecoveryCode verifies a recovery code as the first step of a sign-in. If the code is correct, it emails a code for
-// the second step. An incorrect code gets the same response, but with a decoy challenge. Any error is a *Refusal.
+// CheckRecoveryCode verifies a recovery code as the first step of a sign-in. If the recovery code is correct, it emails a
+// one-time code for the second step. Otherwise the response looks the same, but contains a decoy challenge. Any error
+// is a *Refusal.
 func (s *Service) CheckRecoveryCode(ctx context.Context, req RecoveryRequest) (Cookie, error) {
 	cookie, refusal := s.checkRecoveryCode(ctx, req)
 	return cookie, s.recordStep(ctx, "recovery", outcomeNext, refusal)
@@ -67,13 +68,13 @@ func findAccountByRecoveryCode(view *state.View, hash directory.Hash, email stri
 // EmailCodeRequest is an invited user's request for a sign-in code by email.
 type EmailCodeRequest struct {
 	Email        string
-	Organization string // slug; if empty, an organization that invited the address is chosen
+	Organization string // organization slug; if empty, one of the organizations that invited the user is chosen
 	Network      string // the client's network, for rate limiting; empty for the local machine
 	Browser      Browser
 }
 
-// RequestEmailCode emails a sign-in code to an invited user. Any other address gets the same response, but with a decoy
-// challenge. Any error is a *Refusal.
+// RequestEmailCode emails a sign-in code to an invited user. For any other email address, the response looks the same,
+// but contains a decoy challenge. Any error is a *Refusal.
 func (s *Service) RequestEmailCode(ctx context.Context, req EmailCodeRequest) (Cookie, error) {
 	cookie, refusal := s.requestEmailCode(ctx, req)
 	return cookie, s.recordStep(ctx, "mail", outcomeNext, refusal)
@@ -135,8 +136,8 @@ func findInvitingOrganization(view *state.View, email string, now directory.Time
 		case o.HasSignedInSinceLastChange(user):
 			rank = 4
 		case acct.invitation == nil:
-			// Rank this organization below one where the user has signed in. An import, a conversion or an address
-			// change can create a user without consent.
+			// Rank this organization below those where the user has signed in. An import, a conversion or an email
+			// address change can add a user to an organization without the user's consent.
 			rank = 3
 		default:
 			rank = 2
@@ -157,8 +158,8 @@ func findOrganization(view *state.View, slug, email string) (*state.Organization
 	return view.OrganizationByDomain(directory.EmailDomain(email))
 }
 
-// issueCode adds a one-time code to the challenge and emails it. If the address has reached its email limit, issueCode
-// sends nothing and turns the challenge into a decoy.
+// issueCode adds a one-time code to the challenge and emails it. If the recipient has reached the limit on emails,
+// issueCode sends nothing and turns the challenge into a decoy.
 func (s *Service) issueCode(
 	ctx context.Context, c *challenge, acct *account, browser *Browser, network string,
 ) (Cookie, *Refusal) {
@@ -190,7 +191,7 @@ func (s *Service) issueCode(
 	return cookie, nil
 }
 
-// issueDecoy mimics issueCode for an unknown address, but sends no email.
+// issueDecoy mimics issueCode for an unknown email address, but sends no email.
 func (s *Service) issueDecoy(ctx context.Context, c *challenge, org directory.OrganizationID, email string) (Cookie, *Refusal) {
 	if !s.canSendEmail() {
 		return Cookie{}, s.refuseEmail(ctx)

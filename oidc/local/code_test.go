@@ -185,8 +185,8 @@ func TestEmailCode_signsInInvitedUser(t *testing.T) {
 	h.wantRefusal(err, ReasonNotAllowed)
 }
 
-// If no organization owns an address's domain, the user signs in to the organization with the most recent invitation.
-// The request can override this by naming an organization.
+// If no organization owns the email domain, the user signs in to the organization that invited them most recently. The
+// request can override this by naming an organization.
 func TestEmailCode_prefersLatestInvitation(t *testing.T) {
 	h := newHarness(t)
 	h.Advance(time.Minute)
@@ -255,7 +255,7 @@ func TestEmailCode_prefersAcceptedInvitationToNewerOne(t *testing.T) {
 	}
 }
 
-// An organization can create a user for any address without sending an invitation. Doing so must not divert that
+// An organization can create a user with any email address without sending an invitation. This must not divert that
 // person's sign-ins to the organization.
 func TestEmailCode_ignoresAccountCreatedWithoutConsent(t *testing.T) {
 	fields := command.UserFields{
@@ -285,8 +285,8 @@ func TestEmailCode_ignoresAccountCreatedWithoutConsent(t *testing.T) {
 	}
 }
 
-// A code is sent to an address, and then the address is assigned to the root user. The code alone is no longer enough
-// to sign in.
+// If an email address becomes the root user's after a code was sent to it, the code alone is no longer enough to sign
+// in.
 func TestEmailCode_isRejectedAfterPromotionToRoot(t *testing.T) {
 	h := newHarness(t)
 	cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: "acme"})
@@ -346,8 +346,8 @@ func (h *harness) mustRequestCode(email, organization, network string) {
 	}
 }
 
-// Emails to one address are limited, whether or not the request names the organization. The response does not reveal
-// that the limit was reached.
+// The number of emails per recipient is limited, whether or not the request names the organization. The response does
+// not reveal that the limit was reached.
 func TestEmails_areLimitedPerAddress(t *testing.T) {
 	h := newHarness(t)
 	for i := range 2 * maxEmailsPerNetwork {
@@ -395,7 +395,7 @@ func TestEmails_areLimitedPerNetwork(t *testing.T) {
 	}
 }
 
-// Requests with unknown addresses or invented codes store nothing in the ledger.
+// Requests with unknown email addresses or made-up codes store nothing in the ledger.
 func TestEmails_storeNothingForUnknownRecipients(t *testing.T) {
 	h := newHarness(t)
 	for i := range 100 {

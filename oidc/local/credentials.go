@@ -26,7 +26,7 @@ type Credentials struct {
 	Prompt         PasskeyPrompt // data for registering a passkey; empty if passkeys are unsupported or Fresh is false
 	Email          string
 	Passkeys       []directory.Passkey
-	IsRoot         bool // whether this is the root user, whose address can be changed
+	IsRoot         bool // whether this is the root user, whose email address can be changed
 	CanHaveCodes   bool // whether the user can have recovery codes
 	RemainingCodes int  // number of unused recovery codes
 	RecentSignIn   bool // whether the sign-in is recent enough to make changes
@@ -146,7 +146,7 @@ func (s *Service) findCallerAccount(ctx context.Context, p Caller) (credentialOw
 	}
 	acct, ok := findLocalAccount(o, email)
 	if !ok || acct.user != p.User.ID || acct.kind == directory.AccountBreakGlass {
-		return credentialOwner{}, refuse(ReasonNotLocal, nil) // the address now belongs to another user
+		return credentialOwner{}, refuse(ReasonNotLocal, nil) // the email address now belongs to another user
 	}
 	return credentialOwner{o, acct}, nil
 }

@@ -24,9 +24,9 @@ const (
 	EmergencyPath = "/login/emergency"
 )
 
-// link is the sealed content of an enrollment link. It lets the owner of one email address enroll credentials in one
-// organization. The ledger stores the hashes of the most recent links for each address. The hashes are deleted when one
-// of the links is used or when the account's credentials change.
+// link is the sealed content of an enrollment link. It lets the owner of an email address enroll credentials in a
+// single organization. The ledger stores the hashes of the most recent links for each email address. The hashes are
+// deleted when one of the links is used or when the account's credentials change.
 type link struct {
 	Format       int                      `json:"v"`
 	Organization directory.OrganizationID `json:"org"`
@@ -48,7 +48,7 @@ func (s *Service) OrganizationForToken(token string) directory.OrganizationID {
 	return l.Organization
 }
 
-// ErrTooManyEmails is returned when an address has already been sent five enrollment emails within 15 minutes.
+// ErrTooManyEmails is returned if five enrollment emails have already been sent to the recipient within 15 minutes.
 var ErrTooManyEmails error = &directory.Error{
 	Kind:       directory.KindTooLarge,
 	Field:      "email",
@@ -61,13 +61,14 @@ func (s *Service) Operations() []api.Handler {
 	return []api.Handler{api.Bind(api.Do.MailSetup, s.MailSetup)}
 }
 
-// MailSetup emails an enrollment link to an address in an organization. The link lets the user set up passkeys and
-// recovery codes. An invited user who must use the identity provider receives the organization's sign-in link instead.
+// MailSetup emails an enrollment link to the owner of an account in an organization. The link lets the user set up
+// passkeys and recovery codes. An invited user who must use the identity provider receives the organization's sign-in
+// link instead.
 //
-// MailSetup returns ErrTooManyEmails if the address has reached its limit. Any other error is a *directory.Error with
-// one of these kinds:
+// MailSetup returns ErrTooManyEmails if the recipient has reached the limit on emails. Any other error is a
+// *directory.Error with one of these kinds:
 //   - KindNotFound if the organization does not exist
-//   - KindInvalid if the address cannot sign in locally
+//   - KindInvalid if the email address cannot be used to sign in locally
 //   - KindUnavailable if there is no leader, no mail server is configured, or the mail server did not accept the email
 func (s *Service) MailSetup(ctx context.Context, call api.Call, in api.SetupMail) (none api.None, err error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
@@ -109,7 +110,7 @@ func (s *Service) MailSetup(ctx context.Context, call api.Call, in api.SetupMail
 	return none, s.sendRetryable(ctx, s.enrollmentEmail(&acct, s.origin+EnrollmentPath+token))
 }
 
-// userHandle returns the WebAuthn user handle for an address. It generates a new handle if the address has no
+// userHandle returns the WebAuthn user handle for an email address. It generates a new handle if the address has no
 // credentials. The handle contains no personal data (WebAuthn §14.6.1).
 func userHandle(o *state.Organization, email string) string {
 	if credentials, ok := o.Credentials(email); ok {
@@ -193,7 +194,7 @@ func (s *Service) BeginEnrollment(ctx context.Context, token string) (Enrollment
 
 // EnrollResult describes newly created credentials.
 type EnrollResult struct {
-	Email       string        // address of the account
+	Email       string        // the account's email address
 	Passkey     string        // name of the new passkey; empty if none was registered
 	Recovery    []seal.Secret // new recovery codes, if any; they can be displayed only once
 	RecoveryURL string        // page that accepts the recovery codes

@@ -49,8 +49,8 @@ func TestEnrollment_linkWorksOnce(t *testing.T) {
 	h.wantRefusal(err, ReasonLink)
 }
 
-// An invalid link never becomes valid again. This holds even if the credentials created through the link are deleted,
-// or if another user gets the address.
+// An invalid link never becomes valid again, even if the credentials that it created are deleted or another user takes
+// over the email address.
 func TestEnrollment_invalidLinksStayInvalid(t *testing.T) {
 	h := newHarness(t)
 	wantInvalid := func(token string) {
@@ -154,7 +154,7 @@ func TestEnrollment_rejectsInvalidInput(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	add(newBrowser(guest.Prompt.Cookie), newAuthenticator(), ReasonChallengeInvalid) // another address's challenge
+	add(newBrowser(guest.Prompt.Cookie), newAuthenticator(), ReasonChallengeInvalid) // the challenge belongs to another email address
 	for _, tamper := range []func() (origin, domain string, unverified bool){
 		func() (string, string, bool) { return "https://evil.test", "eu.example.com", false },
 		func() (string, string, bool) { return origin, "evil.test", false },
@@ -164,7 +164,7 @@ func TestEnrollment_rejectsInvalidInput(t *testing.T) {
 		key.Origin, key.Domain, key.Unverified = tamper()
 		add(newBrowser(page.Prompt.Cookie), key, ReasonPasskey)
 	}
-	// An address that was removed from the break-glass list cannot continue.
+	// Enrollment cannot continue once the email address is removed from the break-glass list.
 	h.updateAcme(func(f *command.OrganizationFields) { f.BreakGlass = nil })
 	_, err = h.BeginEnrollment(t.Context(), token)
 	h.wantRefusal(err, ReasonLink)
@@ -276,8 +276,8 @@ func TestCredentials_changesRequireRecentSignIn(t *testing.T) {
 	h.wantRefusal(err, ReasonNotFresh)
 }
 
-// Users can manage only their own credentials. Access is refused for break-glass sessions and for sessions from an
-// identity provider. It is also refused for sessions that were opened before the root user's address changed.
+// Users can manage only their own credentials. Access is refused for break-glass sessions, sessions from an identity
+// provider, and sessions opened before the root user's email address changed.
 func TestCredentials_canBeManagedOnlyByTheirUser(t *testing.T) {
 	h := newHarness(t)
 	breakGlass := newAuthenticator()

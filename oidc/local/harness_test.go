@@ -96,7 +96,8 @@ func (h *harness) takeEmails() []mail.Message {
 
 var emailCodePattern = regexp.MustCompile(`(?m)^ +(\d{4} \d{4})$`)
 
-// takeCode returns the code that was emailed to the given address. It fails the test unless exactly one email was sent.
+// takeCode returns the code that was emailed to the given recipient. It fails the test unless exactly one email was
+// sent.
 func (h *harness) takeCode(to string) string {
 	h.Helper()
 	emails := h.takeEmails()
@@ -148,7 +149,7 @@ func (h *harness) sendEnrollmentEmail(ctx context.Context, org directory.Organiz
 	return err
 }
 
-// requestEnrollmentToken emails an enrollment link to address and returns the link's token.
+// requestEnrollmentToken sends an enrollment link to the given email address and returns the link's token.
 func (h *harness) requestEnrollmentToken(address string) string {
 	h.Helper()
 	if err := h.sendEnrollmentEmail(h.Context(), acme, address, "operator"); err != nil {
@@ -170,7 +171,7 @@ func newAuthenticator() *localtest.Authenticator {
 	return &localtest.Authenticator{Origin: origin, Domain: "eu.example.com"}
 }
 
-// enroll registers a passkey for address using an emailed enrollment link.
+// enroll registers a passkey for the given email address through an enrollment link.
 func (h *harness) enroll(address string, key *localtest.Authenticator) EnrollResult {
 	h.Helper()
 	token := h.requestEnrollmentToken(address)

@@ -10,22 +10,22 @@ import (
 	"domicile/internal/seal"
 )
 
-// Limits on guesses and emails, counted across all nodes of the region. A code has eight digits, and an address
+// Limits on guesses and emails, counted across all nodes of the region. A code has eight digits, and an email address
 // receives at most ten codes in 15 minutes. Even an attacker who guesses for a whole day from several networks has only
 // a 1 in 20,000 chance of success.
 const (
-	maxEmailsPerNetwork = 5  // per address, organization and requesting network
-	maxEmailsTotal      = 10 // per address and organization, across all networks
+	maxEmailsPerNetwork = 5  // per recipient, organization and client network
+	maxEmailsTotal      = 10 // per recipient and organization, across all networks
 	maxAttempts         = 5  // per challenge
 	emailWindow         = 15 * time.Minute
 )
 
 // allowEmail counts an email against the limits for the given key and reports whether the email may be sent. An
-// unauthenticated user who reaches a limit sees no error, and gets the same response as for an unknown address.
+// unauthenticated user who reaches a limit sees no error, and gets the same response as for an unknown email address.
 //
 // Two measures make it hard for an attacker to exhaust another user's limit. First, each network may use only part of
-// the limit. Second, emails that follow a successful first step have their own limit, separate from emails that anyone
-// can request. Otherwise, an attacker could block a two-step sign-in during an emergency just by requesting codes.
+// the limit. Second, emails that follow a successful first step are counted separately from emails that anyone can
+// request. Otherwise, an attacker could block a two-step sign-in during an emergency just by requesting codes.
 func (s *Service) allowEmail(ctx context.Context, network string, key ...string) (bool, *Refusal) {
 	return s.countAttempt(ctx, false, s.deps.Now().Add(emailWindow),
 		attemptCounter{maxEmailsPerNetwork, append([]string{"mail", network}, key...)},
@@ -39,8 +39,8 @@ func (s *Service) allowAttempt(ctx context.Context, c *challenge) (bool, *Refusa
 		attemptCounter{maxAttempts, []string{"try", c.ID}})
 }
 
-// simulateCountAttempt proposes a command that has no effect, so that the response takes as long for an unknown address as for
-// a known one.
+// simulateCountAttempt proposes a command that has no effect, so that the response time is the same for known and unknown
+// email addresses.
 func (s *Service) simulateCountAttempt(ctx context.Context) *Refusal {
 	_, refusal := s.countAttempt(ctx, true, s.deps.Now().Add(emailWindow),
 		attemptCounter{maxEmailsPerNetwork, []string{"nothing"}})
@@ -53,14 +53,14 @@ type attemptCounter struct {
 	parts []string
 }
 
-// key returns the counter's key in the ledger. NUL is a safe separator because IDs, normalized addresses and networks
-// cannot contain it.
+// key returns the counter's key in the ledger. NUL is a safe separator because it cannot occur in an ID, a normalized
+// email address or a network.
 func (c *attemptCounter) key() directory.Hash {
 	return seal.HashToken("local attempts\x00" + strings.Join(c.parts, "\x00"))
 }
 
-// countAttempt increments the counters in the ledger and reports whether the attempt is within their limits. If the
-// decoy argument is true, as it is for unknown addresses, the ledger stores nothing.
+// countAttempt increments the counters in the ledger and reports whether the attempt is within their limits. For a
+// decoy, which is used for unknown email addresses, the ledger stores nothing.
 func (s *Service) countAttempt(ctx context.Context, decoy bool, until time.Time, counters ...attemptCounter) (bool, *Refusal) {
 	cmd := &command.CountAttempt{Expires: directory.Time(until.UnixMicro()), Void: decoy}
 	for _, c := range counters {

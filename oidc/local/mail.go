@@ -38,7 +38,7 @@ func (c *challenge) formatCode() string {
 	return c.Code[:emailCodeDigits/2] + " " + c.Code[emailCodeDigits/2:]
 }
 
-// confirmationCodeEmail returns the email with the code that confirms the root user's new address.
+// confirmationCodeEmail returns the message that contains the code for confirming the root user's new email address.
 func (s *Service) confirmationCodeEmail(org *directory.Organization, c *challenge, l *ui.Language) mail.Message {
 	return mail.Message{
 		ID: "root-address." + seal.NewID(), To: c.Email, Organization: org.ID, Language: l,
@@ -50,7 +50,7 @@ func (s *Service) confirmationCodeEmail(org *directory.Organization, c *challeng
 	}
 }
 
-// changeNoticeEmail returns the email that notifies the root user's previous address of the change.
+// changeNoticeEmail returns the notice that is sent to the root user's previous email address after a change.
 func (s *Service) changeNoticeEmail(org *directory.Organization, move directory.RootEmailChange, link string) mail.Message {
 	l := s.deps.Language
 	return mail.Message{

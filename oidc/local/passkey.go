@@ -24,7 +24,7 @@ const maxResponse = 32 << 10
 
 // newRelyingParty configures the WebAuthn relying party. Credentials must be discoverable, because users do not enter
 // an email address first. User verification is required, so that a single passkey counts as two factors. Attestation is
-// not requested. Unsolicited extension outputs are unused, so they are ignored.
+// not requested. Unsolicited extension outputs are ignored, because nothing uses them.
 func newRelyingParty(domain, origin string) (*webauthn.WebAuthn, error) {
 	return webauthn.New(&webauthn.Config{
 		RPID:                  domain,
@@ -90,8 +90,8 @@ type FirstStepResult struct {
 	ClearCookie string    // name of a cookie to delete
 }
 
-// SignInWithPasskey verifies the browser's response to BeginPasskeySignIn, given as JSON (PublicKeyCredential.toJSON). Any
-// error is a *Refusal.
+// SignInWithPasskey verifies the browser's response to the prompt from BeginPasskeySignIn. The response is the output of
+// PublicKeyCredential.toJSON. Any error is a *Refusal.
 func (s *Service) SignInWithPasskey(ctx context.Context, browser Browser, response []byte) (FirstStepResult, error) {
 	step, refusal := s.signInWithPasskey(ctx, &browser, response)
 	outcome := outcomeOK
@@ -128,8 +128,8 @@ func (s *Service) signInWithPasskey(ctx context.Context, browser *Browser, respo
 	return step, refusal
 }
 
-// completePasskeyStep continues a sign-in after the assertion has been verified. It emails a code for a break-glass
-// account, and opens the session for any other account.
+// completePasskeyStep continues a sign-in after the passkey assertion has been verified. For a break-glass account, it
+// emails a code. For any other account, it opens the session.
 func (s *Service) completePasskeyStep(
 	ctx context.Context, view *state.View, c *challenge, browser *Browser, credentials *directory.Credentials,
 	used *webauthn.Credential,

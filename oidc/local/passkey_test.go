@@ -147,7 +147,7 @@ func TestPasskey_refusesInvalidAssertions(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.createPasskey(outsider, page.Prompt)
-	browser, response = h.signChallenge(outsider) // created, but never registered
+	browser, response = h.signChallenge(outsider) // the passkey was created but never registered
 	check(browser, response, ReasonPasskeyUnknown)
 	for _, bad := range []string{"", "{}", "null", `{"id":"AA"}`, "\x00", strings.Repeat("x", maxResponse+1)} {
 		browser, _ = h.signChallenge(key)

@@ -54,8 +54,8 @@ func (q *emailQueue) tryAcquire() bool {
 
 func (q *emailQueue) release() { <-q.slots }
 
-// canSendEmail reports whether a code could be sent now. Callers check this for both known and unknown addresses, so
-// that the response does not reveal which users exist.
+// canSendEmail reports whether a code could be sent now. Callers check this for both known and unknown email addresses,
+// so that the response does not reveal which users exist.
 func (s *Service) canSendEmail() bool {
 	return s.deps.Mail != nil && len(s.queue.slots) < cap(s.queue.slots)
 }
@@ -90,7 +90,7 @@ func (s *Service) sendInBackground(ctx context.Context, msg mail.Message, lifeti
 	})
 }
 
-// isPermanentFailure reports whether err is a delivery failure that a retry cannot fix: the address does not exist, or the
+// isPermanentFailure reports whether err is a delivery failure that a retry cannot fix: the recipient does not exist, or the
 // mail server refuses to relay the email.
 func isPermanentFailure(err error) bool {
 	kind := directory.KindOf(err)
@@ -144,8 +144,8 @@ func (s *Service) deliver(ctx context.Context, msg mail.Message) error {
 	return nil
 }
 
-// DrainEmails cancels retries and waits until pending emails are sent, drainTimeout passes, or ctx is done. It is called when
-// the node stops. Users whose codes were not sent by then must request new ones.
+// DrainEmails cancels retries and waits until pending emails are sent, drainTimeout elapses, or ctx is done. It is called when
+// the node stops. Users whose codes have not been sent by then must request new ones.
 func (s *Service) DrainEmails(ctx context.Context) {
 	s.queue.stop()
 	ctx, cancel := context.WithTimeout(ctx, drainTimeout)

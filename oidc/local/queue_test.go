@@ -112,8 +112,8 @@ func TestCodeEmail_retriesUntilCodeExpires(t *testing.T) {
 	}
 }
 
-// If no email can be sent, known and unknown addresses get the same refusal. The request does not count toward the
-// address's email limit.
+// If no email can be sent, known and unknown email addresses get the same refusal. The request does not count toward
+// the recipient's email limit.
 func TestCode_isRefusedWhenQueueIsFull(t *testing.T) {
 	h := newHarness(t)
 	h.queue.slots = make(chan struct{}, 2)

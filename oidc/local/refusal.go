@@ -14,7 +14,7 @@ type Reason string
 
 // Reasons for a refusal.
 const (
-	ReasonForm             Reason = "form_malformed" // an invalid address, or a code in the wrong format
+	ReasonForm             Reason = "form_malformed" // the email address or the code is malformed
 	ReasonChallengeMissing Reason = "challenge_missing"
 	ReasonChallengeInvalid Reason = "challenge_invalid"
 	ReasonChallengeExpired Reason = "challenge_expired"
@@ -25,17 +25,17 @@ const (
 	ReasonPasskey          Reason = "passkey_refused"
 	ReasonPasskeyUnknown   Reason = "passkey_unknown"
 	ReasonPasskeyCloned    Reason = "passkey_cloned"
-	ReasonNotAllowed       Reason = "not_allowed" // the address is not, or is no longer, allowed to sign in locally
+	ReasonNotAllowed       Reason = "not_allowed" // the email address is not (or no longer) allowed to sign in locally
 	ReasonSuspended        Reason = "suspended"
 	ReasonLink             Reason = "setup_link" // the enrollment link is expired, used or from another region
 	ReasonNotFresh         Reason = "not_fresh"
-	ReasonNotLocal         Reason = "not_local"        // a break-glass session, or a session from an identity provider
+	ReasonNotLocal         Reason = "not_local"        // the session has no local credentials, as with break-glass and identity provider sessions
 	ReasonTooManyPasskeys  Reason = "full"             // the account has the maximum number of passkeys
 	ReasonEmailUnavailable Reason = "mail_unavailable" // no mail server is configured, or the queue is full
-	ReasonAddressTaken     Reason = "address_taken"    // another account in the organization has the address
+	ReasonAddressTaken     Reason = "address_taken"    // another account in the organization uses the email address
 	ReasonNoCredentials    Reason = "no_credentials"   // the root user would have no credentials to sign in with
-	ReasonTooManyChanges   Reason = "too_many_changes" // the root user's address was changed too often
-	ReasonTooManyEmails    Reason = "too_many_mails"   // too many codes were sent to confirm a new root address
+	ReasonTooManyChanges   Reason = "too_many_changes" // the root user's email address was changed too often
+	ReasonTooManyEmails    Reason = "too_many_mails"   // too many codes were sent to confirm the root user's new email address
 	ReasonUndoLink         Reason = "take_back_link"   // the undo link is expired, used, superseded or from another region
 	ReasonUnavailable      Reason = "unavailable"
 	ReasonInternal         Reason = "internal"
@@ -63,11 +63,12 @@ const (
 	ClassNotFresh
 	// ClassNotLocal indicates that the session has no local credentials to manage.
 	ClassNotLocal
-	// ClassEmail indicates that no code can be sent at this time. It applies to known and unknown addresses alike.
+	// ClassEmail indicates that no code can be sent at this time. It is returned for both known and unknown email
+	// addresses.
 	ClassEmail
-	// ClassAddress indicates that the requested address cannot be used for the root user at this time.
+	// ClassAddress indicates that the requested email address cannot be used for the root user at this time.
 	ClassAddress
-	// ClassUndoLink indicates that the undo link for a root address change is no longer valid.
+	// ClassUndoLink indicates that the link to undo a change of the root user's email address is no longer valid.
 	ClassUndoLink
 	// ClassUnavailable indicates a temporary failure of this region.
 	ClassUnavailable

@@ -26,7 +26,7 @@ type Deps struct {
 	Proposer      command.Proposer
 	Viewer        state.Viewer
 	Keyring       *seal.Keyring
-	Identity      state.Identity   // region and cluster, to which all sealed values are bound
+	Identity      state.Identity   // identifies the region and cluster that sealed values are bound to
 	Region        directory.Region // the origin of LoginURL is the WebAuthn origin
 	SessionPrefix string           // prefix of this region's session tokens
 
@@ -44,7 +44,7 @@ type Deps struct {
 	Now     func() time.Time // defaults to time.Now
 	Logger  *slog.Logger     // if nil, nothing is logged
 	Metrics *Metrics         // if nil, metrics are collected but not exported
-	Dev     bool             // development over plain HTTP: cookies have no __Host- prefix
+	Dev     bool             // development mode: cookies have no __Host- prefix, so that they work over plain HTTP
 }
 
 // Service handles sign-ins that do not use an identity provider. It is safe for concurrent use.

@@ -32,7 +32,7 @@ type authProof struct {
 var (
 	methodsPasskey        = []string{"pop", "user", "mfa"}
 	methodsPasskeyAndCode = []string{"pop", "user", "otp", "mfa"}
-	methodsRecovery       = []string{"otp", "mca"} // two codes, over two channels
+	methodsRecovery       = []string{"otp", "mca"} // a recovery code and an emailed code count as multiple channels (mca)
 	methodsCode           = []string{"otp"}
 )
 

@@ -10,12 +10,12 @@ import (
 // These reasons appear only in logs. The user sees the same page as after a successful step.
 const (
 	ReasonRecoveryWrong Reason = "recovery_wrong"
-	ReasonEmailLimited  Reason = "mail_limited" // the address has reached its email limit
+	ReasonEmailLimited  Reason = "mail_limited" // too many emails were sent to this email address
 )
 
-// recordFailure adds a failed step to an organization's sign-in log if the address has an account there. Nothing is
-// recorded for unknown addresses. Recording only writes to memory, so both cases take about the same time and timing
-// does not reveal whether the account exists.
+// recordFailure adds a failed step to an organization's sign-in log if the email address has an account in that
+// organization. Nothing is recorded for unknown email addresses. Recording only writes to memory, so timing does not
+// reveal whether the account exists.
 func (s *Service) recordFailure(
 	ctx context.Context, organization directory.OrganizationID, email string, refusal *Refusal, browser *Browser,
 ) {

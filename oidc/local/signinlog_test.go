@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// captureFailures captures the failed attempts that the service records. Each call to the returned function yields the
-// entries added since the previous call.
+// captureFailures starts collecting the failed attempts that the service records. The returned function reports the
+// entries added since it was last called.
 func (h *harness) captureFailures() func() []string {
 	var rows []string
 	h.deps.Record = func(organization directory.OrganizationID, row directory.SignIn) {
@@ -32,7 +32,8 @@ func (h *harness) captureFailures() func() []string {
 	}
 }
 
-// Failed attempts for a known address appear in its organization's sign-in log. Unknown addresses never leave an entry.
+// Failed attempts for a known email address appear in the organization's sign-in log. Attempts for unknown email
+// addresses are never logged there.
 func TestSignInLog_recordsFailuresOnlyForKnownAccounts(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	codes := h.enroll(breakGlassAddress, key).Recovery

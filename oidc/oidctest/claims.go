@@ -113,7 +113,7 @@ func claimFaults() []claimFault {
 		{CaseFoldedClaims, func(c *claims, _ time.Time, _, foreign string) {
 			c.add("SUB", "another-subject")
 			c.add("ISS", foreign)
-			c.add("\u017fub", "another-subject") // folds to "sub"
+			c.add("\u017fub", "another-subject") // equals "sub" under Unicode case folding
 		}},
 		{EmailVerifiedString, set("email_verified", "true")},
 		{EmailVerifiedFalse, set("email_verified", false)},

@@ -29,7 +29,7 @@ const (
 	SubOther            Fault = "sub_other" // a different but well-formed subject
 	AtHashWrong         Fault = "at_hash_wrong"
 	CHashWrong          Fault = "c_hash_wrong"
-	EventsClaim         Fault = "events_claim"       // looks like a logout token
+	EventsClaim         Fault = "events_claim"       // adds an events claim, so that the token looks like a logout token
 	DuplicateClaims     Fault = "duplicate_claims"   // a second sub claim with a different value
 	CaseFoldedClaims    Fault = "case_folded_claims" // SUB, ISS and ſub in addition to the real claims
 	EmailVerifiedString Fault = "email_verified_string"
@@ -45,7 +45,7 @@ const (
 	SigBad         Fault = "sig_bad"
 	SigOtherKey    Fault = "sig_other_key" // signed with an unpublished key, but with the published kid
 	AlgNone        Fault = "alg_none"
-	AlgNoneMixed   Fault = "alg_none_mixed"   // "nOnE"
+	AlgNoneMixed   Fault = "alg_none_mixed"   // alg is "nOnE"
 	AlgHS256Public Fault = "alg_hs256_public" // HMAC keyed with the RSA public key
 	KidMissing     Fault = "kid_missing"
 	KidUnknown     Fault = "kid_unknown"
@@ -161,8 +161,8 @@ func (p *Provider) shouldInject(f Fault) bool {
 	return true
 }
 
-// isScripted reports whether f is in the script. Unlike shouldInject, it never removes f. It is used for faults that
-// affect the whole provider rather than a single response.
+// isScripted reports whether f is in the script. Unlike shouldInject, it never removes f. Use it for faults that affect
+// the whole provider rather than a single response.
 func (p *Provider) isScripted(f Fault) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

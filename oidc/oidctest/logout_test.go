@@ -35,7 +35,7 @@ func TestEndSession(t *testing.T) {
 	tests := []struct {
 		name string
 		q    url.Values
-		want string // last URL
+		want string // substring of the last URL that the browser visits
 	}{
 		{"foreign target", url.Values{"client_id": {"app"}, "post_logout_redirect_uri": {"https://evil.example"}}, "/logout"},
 		{

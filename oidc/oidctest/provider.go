@@ -254,7 +254,7 @@ func (p *Provider) Close() {
 	p.outbound.CloseIdleConnections()
 }
 
-// AddUser adds a user, or replaces the one with the same subject.
+// AddUser adds a user, replacing any existing user with the same subject.
 func (p *Provider) AddUser(u User) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -279,7 +279,7 @@ func (p *Provider) RemoveUser(subject string) {
 	}
 }
 
-// SetClient adds a client, or replaces the client with the same ID.
+// SetClient adds a client, replacing any existing client with the same ID.
 func (p *Provider) SetClient(c Client) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -76,7 +76,7 @@ func (p *Provider) injectTokenFault(w http.ResponseWriter, r *http.Request) bool
 	case p.shouldInject(TokenClient):
 		writeOAuthError(w, http.StatusUnauthorized, "invalid_client", "")
 	case p.shouldInject(TokenHang):
-		// drain the body so that the server notices when the client disconnects
+		// Drain the body so that the server notices when the client disconnects.
 		_, _ = io.Copy(io.Discard, io.LimitReader(r.Body, 64<<10))
 		p.blockUntilCanceled(r.Context())
 	case p.shouldInject(TokenFails):

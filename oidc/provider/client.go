@@ -26,9 +26,9 @@ type Deps struct {
 	Dev      bool // development mode: allow plain HTTP endpoints
 }
 
-// Client sends requests to identity providers and caches the documents of up to maxProviders issuers. Documents are
-// always fetched from the issuer itself, so it is safe to share them between organizations. A Client is safe for
-// concurrent use.
+// Client sends requests to identity providers. It caches discovery documents and key sets for up to maxProviders
+// issuers. These documents always come from the issuer itself, so organizations can safely share them. A Client is safe
+// for concurrent use.
 type Client struct {
 	fetch  *fetcher
 	store  *ledgerStore
@@ -151,7 +151,7 @@ func (c *Client) FetchUserInfo(ctx context.Context, meta *Metadata, accessToken 
 	return resp.body, nil
 }
 
-// IsValidEndpoint reports whether address is acceptable as the URL of an identity provider's endpoint.
+// IsValidEndpoint reports whether the given URL is acceptable as an identity provider endpoint.
 func (c *Client) IsValidEndpoint(address string) bool {
 	return c.fetch.validateEndpoint(address) == nil
 }

@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	retryInterval = 30 * time.Second // minimum wait before fetching again after a failed or forced fetch; applies only if a cached copy is usable
+	retryInterval = 30 * time.Second // minimum wait after a failed or forced fetch, as long as a usable copy is cached
 	failureTTL    = 5 * time.Second  // how long a failure is cached if there is no usable copy
-	renewTimeout  = 3 * time.Second  // fetch timeout when a cached copy is available as a fallback; long enough for one retransmission
+	renewTimeout  = 3 * time.Second  // fetch timeout if there is a cached copy to fall back on; allows for one retransmitted packet
 )
 
 // source holds the functions that fetch and parse a document, and the functions that share it with other nodes through
@@ -96,9 +96,11 @@ func (d *document[T]) syncFromLedger(ctx context.Context) (T, bool) {
 	return stored.value, true
 }
 
-// refresh fetches the document unless this node or the ledger has a recent copy. If a copy has a cache lifetime, it is
-// recent if it will still be fresh after the given interval. Otherwise it is recent if it is younger than the given
-// age. Unlike the other methods, refresh returns an error whenever the fetch fails, even if an older copy is usable.
+// refresh fetches the document unless this node or the ledger has a recent copy. A copy with a cache lifetime counts as
+// recent if it will still be fresh after the given interval. Any other copy counts as recent until it reaches the given
+// age.
+//
+// Unlike the other methods, refresh returns an error whenever the fetch fails, even if an older copy is usable.
 func (d *document[T]) refresh(ctx context.Context, age, interval time.Duration) error {
 	recent := func(k rawDocument) bool {
 		limit := age
@@ -150,12 +152,12 @@ func (d *document[T]) cachedFailure() error {
 	return nil
 }
 
-// renew acquires fetchLock and fetches the document. The knownAt argument is the fetch time of the caller's copy. If
-// another caller has fetched a newer copy in the meantime, renew skips the fetch. It also skips the fetch if the accept
-// function returns true for the ledger's copy.
+// renew acquires fetchLock and fetches the document. The knownAt argument is the time when the caller's copy was
+// fetched. The fetch is skipped if another caller has fetched a newer copy since then, or if the accept function
+// returns true for the ledger's copy.
 //
-// If accept is nil, the caller has already rejected the available copies, so renew forces a fetch. Forced fetches
-// happen at most once per retryInterval.
+// A nil accept function means that the caller has already rejected the available copies, so renew forces a fetch.
+// Forced fetches happen at most once per retryInterval.
 func (d *document[T]) renew(ctx context.Context, knownAt time.Time, accept func(rawDocument) bool) (T, error) {
 	var zero T
 	select {
@@ -198,8 +200,8 @@ func (d *document[T]) renew(ctx context.Context, knownAt time.Time, accept func(
 	return zero, err
 }
 
-// recordAttempt records the result of a fetch attempt. After a failure, the given document replaces the current copy
-// only if the given document is newer.
+// recordAttempt records the result of a fetch attempt. On success, doc becomes the current copy. On failure, doc
+// replaces the current copy only if doc is newer.
 func (d *document[T]) recordAttempt(doc parsedDocument[T], failure error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// fakeSource simulates an identity provider that can go down or change its document. It also simulates the ledger's
-// copy, in the field named stored.
+// fakeSource simulates an identity provider that can go down or change its document. The field named stored simulates
+// the ledger's copy.
 type fakeSource struct {
 	now     time.Time
 	value   int

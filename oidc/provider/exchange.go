@@ -61,8 +61,8 @@ func (c *Client) ExchangeCode(ctx context.Context, meta *Metadata, e *ExchangeRe
 	return parseTokenResponse(resp)
 }
 
-// parseTokenResponse parses a token response, regardless of its content type. It accepts both JSON and form encoding,
-// because some identity providers predate the standard and send a form.
+// parseTokenResponse parses a token response, regardless of its content type. It accepts form encoding as well as JSON,
+// because some identity providers predate the standard.
 func parseTokenResponse(resp *response) (Tokens, error) {
 	member, ok := parseResponseFields(resp.body)
 	if code := member("error"); resp.status/100 != 2 || code != "" {

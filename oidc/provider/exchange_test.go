@@ -134,8 +134,8 @@ func FuzzTokensOf(f *testing.F) {
 	})
 }
 
-// The timeout for a background refresh must allow for one lost connection packet, which is resent after one second. The
-// timeout for a ledger write must allow for a leader election.
+// The background refresh timeout must allow for one packet being lost while connecting and resent a second later. The
+// ledger write timeout must allow for a leader election.
 func TestTimeouts_allowForRetries(t *testing.T) {
 	if renewTimeout < 3*time.Second || storeTimeout < 10*time.Second {
 		t.Error("a timeout expires before the first retry of its operation")

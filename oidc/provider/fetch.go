@@ -47,8 +47,8 @@ type fetcher struct {
 	allowHTTP bool // set in development mode
 }
 
-// validateEndpoint checks that the address is an absolute HTTPS URL. The URL must not contain user information or a
-// fragment. In development mode, HTTP is allowed too.
+// validateEndpoint checks that an endpoint is an absolute HTTPS URL with no user information or fragment. In
+// development mode, HTTP is allowed too.
 func (f *fetcher) validateEndpoint(address string) error {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || u.Opaque != "" {

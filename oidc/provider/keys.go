@@ -6,7 +6,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/rsa"
-	_ "crypto/sha256" // for crypto.Hash
+	_ "crypto/sha256" // registers the hash functions with crypto.Hash
 	_ "crypto/sha512"
 	"encoding/json"
 	"errors"

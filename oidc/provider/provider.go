@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	metadataTTL    = 24 * time.Hour // metadataTTL and keysTTL are defaults; the identity provider can specify a different lifetime
+	metadataTTL    = 24 * time.Hour // metadataTTL and keysTTL apply unless the identity provider specifies a cache lifetime
 	metadataMaxAge = 7 * 24 * time.Hour
 	// keysTTL exceeds the interval of the leader's refresh job, so other nodes do not need to fetch keys.
 	keysTTL    = 20 * time.Minute
@@ -62,7 +62,7 @@ type Provider struct {
 	meta     *document[*Metadata]
 	keys     *document[[]verificationKey]
 	slots    chan struct{}
-	skew     atomic.Int64 // offset of the issuer's clock from ours in seconds, based on its last response; positive if it is ahead
+	skew     atomic.Int64 // seconds by which the issuer's clock is ahead of ours, as last measured; negative if it is behind
 	lastUsed time.Time    // guarded by Client.mu
 }
 

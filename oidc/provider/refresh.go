@@ -18,12 +18,12 @@ const (
 )
 
 // Refresh fetches the documents of every identity provider that has an enabled connection, a few providers at a time.
-// Regular refreshes keep the ledger's copies recent in case of an outage, and save other nodes from fetching the
-// documents. One node in the region calls Refresh every 15 minutes.
+// This keeps the ledger's copies current in case of an outage, and means that other nodes do not have to fetch them.
+// One node in the region calls Refresh every 15 minutes.
 //
-// Refresh skips documents that will still be fresh at the next call. It queues the fetched documents, and Run writes
-// them to the ledger. Refresh returns an error if ctx is done or if any identity provider fails. The error reports how
-// many failed.
+// Refresh skips documents that will still be fresh at the next call. It queues the fetched documents for Run to write
+// to the ledger. It returns an error if ctx is done or if any identity provider fails. The error reports how many
+// failed.
 func (c *Client) Refresh(ctx context.Context) error {
 	view, err := c.viewer.View(ctx, state.Local())
 	if err != nil {

@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	storeQueueSize       = 64               // if the queue is full, the document is not stored until it is fetched again
-	storeTimeout         = 10 * time.Second // per document; matches the time that a command may wait for a new leader
+	storeQueueSize       = 64               // a document that does not fit in the queue is not stored until it is fetched again
+	storeTimeout         = 10 * time.Second // timeout for storing one document; equals the longest time that a command waits for a new leader
 	storeAttempts        = 3                // a write is retried if another node wrote the document concurrently
 	maxLoggedConnections = 10               // per log line
 
-	actor = "oidc" // actor of this package's ledger commands
+	actor = "oidc" // recorded as the actor in this package's ledger commands
 )
 
 // ledgerStore stores discovery documents and key sets in the ledger. A newly started node can then sign in users even

@@ -30,8 +30,8 @@ func newClient(ledger *fsmtest.Ledger) *Client {
 	})
 }
 
-// TestLedgerStore_limitsQueue checks that a document is queued only once, and that documents over the size limit or the
-// queue limit are dropped.
+// TestLedgerStore_limitsQueue checks that a document is queued only once, and is dropped if it is too large or the
+// queue is full.
 func TestLedgerStore_limitsQueue(t *testing.T) {
 	ledger := newLedger(t)
 	store := newClient(ledger).store

@@ -54,8 +54,8 @@ func NewEquality(a *schema.Attribute, text string) Compare {
 }
 
 // SelectedValues returns the values that a filter selects for the named attribute. The filter must consist only of "eq"
-// comparisons on that attribute, as in members[value eq "a" or value eq "b"]. Comparisons joined by "or" yield the
-// union of their values, and those joined by "and" yield the intersection.
+// comparisons on that attribute, as in members[value eq "a" or value eq "b"]. An "or" yields the union of the values,
+// and an "and" yields their intersection.
 func SelectedValues(n Node, name string) (values []string, ok bool) {
 	switch n := n.(type) {
 	case Or:

@@ -10,16 +10,16 @@ import (
 
 // Limits for filters and paths. Input that exceeds a limit is rejected, never truncated.
 const (
-	MaxLength = 8 << 10 // bytes
-	MaxDepth  = 16      // levels of ( ), not and [ ]
-	MaxTerms  = 100     // comparisons
+	MaxLength = 8 << 10 // maximum length in bytes
+	MaxDepth  = 16      // maximum nesting depth of parentheses, brackets and "not"
+	MaxTerms  = 100     // maximum number of comparisons
 )
 
 // lexer scans the text of a filter or path.
 type lexer struct {
 	text     string
 	pos      int
-	scimType string // scimType of errors: invalidFilter or invalidPath
+	scimType string // scimType to use in errors: invalidFilter or invalidPath
 	label    string // how error messages refer to the text
 }
 
@@ -32,8 +32,8 @@ func (l *lexer) errorfAt(pos int, format string, args ...any) error {
 	return schema.NewError(l.scimType, "", "%s, at character %d: %s", l.label, at, fmt.Sprintf(format, args...))
 }
 
-// validate rejects text that is too long, is not valid UTF-8, or contains control characters. JSON strings must escape
-// control characters.
+// validate rejects text that is too long, is not valid UTF-8, or contains control characters. Inside a JSON string,
+// control characters must be escaped.
 func (l *lexer) validate() error {
 	if len(l.text) > MaxLength {
 		return schema.NewError(l.scimType, "", "%s is %d bytes long; at most %d are allowed", l.label, len(l.text), MaxLength)
@@ -124,8 +124,7 @@ const (
 )
 
 // scanTypographicString consumes a string in typographic (curly) quotation marks. The closing mark may be a straight
-// quote, because word processors do not always replace both marks. If the input does not continue with such a string,
-// ok is false.
+// quote, because word processors do not always replace both marks. If the next token is not such a string, ok is false.
 func (l *lexer) scanTypographicString() (text string, ok bool) {
 	first, size := utf8.DecodeRuneInString(l.text[l.pos:])
 	for _, marks := range []string{doubleQuotes + `"`, singleQuotes + "'"} {

@@ -10,7 +10,7 @@ import (
 )
 
 // Match reports whether a resource matches a filter. The object must contain the attributes that the filter uses (see
-// Attributes). In particular, the caller must add id, meta, members and groups if they are needed.
+// Attributes). In particular, the caller must add "id", "meta", "members" and "groups" if they are needed.
 func Match(n Node, o schema.Object) bool { return n.match(o) }
 
 // MatchElement reports whether one element of a multi-valued attribute matches a value filter (the filter in brackets).
@@ -45,7 +45,7 @@ func (n Not) match(o schema.Object) bool { return !n.Node.match(o) }
 
 func (p Present) match(o schema.Object) bool { return isPresent(p.Ref, o) }
 
-// isPresent implements the pr operator.
+// isPresent implements the "pr" (present) operator.
 func isPresent(ref schema.Ref, o schema.Object) bool {
 	return anyValueMatches(ref, o, func(v any) bool { return !ref.Target().IsEmpty(v) })
 }
@@ -111,7 +111,7 @@ func testValue(sub *schema.Attribute, v any, test func(any) bool) bool {
 	return ok && test(inner)
 }
 
-// matchValue compares a stored value with the operand using the given operator, and reports whether it matches.
+// matchValue reports whether a stored value matches the operand under the given operator.
 func (c Compare) matchValue(op Op, v any) bool {
 	switch stored := v.(type) {
 	case bool:

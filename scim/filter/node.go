@@ -12,7 +12,7 @@ import (
 // Op is a comparison operator from RFC 7644 Table 3.
 type Op uint8
 
-// The comparison operators. The pr operator is represented by Present.
+// The comparison operators. The "pr" operator is represented by the Present type.
 const (
 	Eq Op = iota
 	Ne
@@ -35,8 +35,8 @@ func (op Op) IsSubstring() bool { return op == Co || op == Sw || op == Ew }
 
 func (op Op) isOrdering() bool { return op >= Gt }
 
-// Node is a parsed filter: And, Or, Not, Compare, Present or ValuePath. It is immutable. String returns the canonical
-// form, which parses to an equal Node.
+// Node is a parsed filter: And, Or, Not, Compare, Present or ValuePath. It is immutable. Its String method returns the
+// canonical form, and parsing that form yields an equal Node.
 type Node interface {
 	String() string
 	match(o schema.Object) bool
@@ -51,7 +51,7 @@ type Or []Node
 // Not matches if its operand does not match.
 type Not struct{ Node Node }
 
-// Present is the pr operator. It matches if the attribute has a non-empty value.
+// Present is the "pr" operator. It matches if the attribute has a non-empty value.
 type Present struct{ Ref schema.Ref }
 
 // Compare compares an attribute with a value. Value is a string, a bool, a json.Number, or nil for null. Inside a value

@@ -11,8 +11,8 @@ import (
 
 // Parse parses a filter for one resource type. It also returns the quirks that it tolerated. Every name must be an
 // attribute of the resource type, and every comparison must be valid for the attribute's data type. Otherwise, Parse
-// returns an invalidFilter error with the position. If the filter uses an attribute that is never returned, the error
-// has the scimType "sensitive".
+// returns an invalidFilter error that includes the position. If the filter uses a secret attribute (one that is never
+// returned), the error has the scimType "sensitive".
 func Parse(rt *schema.ResourceType, text string, d schema.Dialect) (Node, []schema.QuirkUse, error) {
 	return parse([]*schema.ResourceType{rt}, text, d)
 }
@@ -338,8 +338,9 @@ func (p *parser) parseOperand(ref schema.Ref) (v any, text string, err error) {
 	return text, text, nil
 }
 
-// invalidUnquotedChars are not allowed in an unquoted value. They suggest that the client used the wrong quoting syntax
-// or sent an unexpanded placeholder. Such a filter is rejected, because an empty result would be misleading.
+// invalidUnquotedChars lists the characters that are not allowed in an unquoted value. They suggest that the client
+// used the wrong quoting syntax or sent an unexpanded placeholder. Such a filter is rejected, because an empty result
+// would be misleading.
 const invalidUnquotedChars = "%&;{}<>`´" + doubleQuotes + singleQuotes
 
 // newComparison checks that the operator and operand are valid for the attribute's type, and returns the comparison.

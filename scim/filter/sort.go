@@ -111,7 +111,8 @@ func (s Sort) MinimalObject(o schema.Object) schema.Object {
 	return sample
 }
 
-// sortValue returns the value to sort by: the preferred element if v is a list, and otherwise v itself.
+// sortValue returns the value to sort by. For a list, that is the primary element, or the first element if none is
+// primary. Any other value is returned as is.
 func sortValue(v any) any {
 	if list, ok := v.([]any); ok {
 		return schema.PrimaryOrFirst(list)
@@ -141,8 +142,7 @@ func (s Sort) keyForValue(v any) Key {
 	return Key{}
 }
 
-// Compare orders two keys: ascending with missing values last, or descending
-// with missing values first.
+// Compare orders two keys. Missing values come last in ascending order and first in descending order.
 func (s Sort) Compare(a, b Key) int {
 	order := compareKeys(a, b)
 	if s.descending {

@@ -11,17 +11,18 @@ import (
 )
 
 // approval is a single-use authorization for one client, issued by an owner or the operator. It does not contain the
-// client ID. Instead, the seal binds the approval to the client.
+// client ID, but is bound to the client when it is sealed.
 type approval struct {
-	ID      string         `json:"id"` // also the ID of the resulting refresh token, which links that token to the approval
+	ID      string         `json:"id"` // reused as the ID of the resulting refresh token, to link the token to this approval
 	Expires directory.Time `json:"exp"`
 }
 
-// authorizationCode is the content of an authorization code (RFC 6749 §4.1.2). The seal binds the code to its client.
+// authorizationCode is the content of an authorization code (RFC 6749 §4.1.2). The code is bound to its client when it
+// is sealed.
 type authorizationCode struct {
 	Approval approval `json:"a"`
 	Redirect []byte   `json:"r"` // SHA-256 of the redirect URI that the code was sent to
-	// true if the client sent redirect_uri, in which case the token request must repeat it
+	// ExplicitRedirect is true if the client sent redirect_uri. The token request must then repeat that parameter.
 	ExplicitRedirect bool           `json:"n,omitempty"`
 	Challenge        string         `json:"c,omitempty"` // S256 code challenge (RFC 7636 §4.2); empty without PKCE
 	Expires          directory.Time `json:"exp"`
@@ -61,7 +62,7 @@ func (s *Service) IssueApprovalCode(ctx context.Context, call api.Call, _ api.No
 // replayHash returns the hash that the ledger stores to mark the approval as used.
 func (a approval) replayHash() directory.Hash { return sha256.Sum256([]byte("oauth approval " + a.ID)) }
 
-// replayExpiry returns the time by which all authorization codes for the approval have expired.
+// replayExpiry returns the time after which no authorization code for the approval can still be valid.
 func (a approval) replayExpiry() directory.Time {
 	return a.Expires + directory.Time(CodeTTL.Microseconds())
 }

@@ -17,8 +17,7 @@ const (
 	maxState      = 4000
 )
 
-// forwardedParams lists the authorization request parameters that the authorization page sends back with the user's
-// decision.
+// forwardedParams lists the request parameters that the authorization page sends back along with the user's decision.
 var forwardedParams = []string{
 	"response_type", "client_id", "redirect_uri", "scope", "state", "code_challenge", "code_challenge_method",
 }
@@ -27,7 +26,7 @@ var forwardedParams = []string{
 const (
 	// FieldApproval holds the approval code that Approve issued.
 	FieldApproval = "approval"
-	// FieldDeny is a form field. If the field is present with any value, the request is denied.
+	// FieldDeny denies the request if it is present, regardless of its value.
 	FieldDeny = "deny"
 )
 

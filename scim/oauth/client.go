@@ -24,8 +24,8 @@ func authenticateClient(view *state.View, r *authserver.Request) (*directory.SCI
 	return client, nil
 }
 
-// checkSCIMEnabled returns an error if the organization cannot use SCIM, because a token would then be useless. An
-// organization with paused SCIM still gets tokens, so that its identity provider retries later instead of failing.
+// checkSCIMEnabled returns an error if the organization cannot use SCIM, because a token would then be useless. Tokens
+// are still issued while SCIM is paused, so that the identity provider retries later instead of failing.
 func checkSCIMEnabled(view *state.View, org directory.OrganizationID) *authserver.Error {
 	d, ok := view.Organization(org)
 	if !ok {

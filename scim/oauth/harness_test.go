@@ -17,9 +17,9 @@ import (
 const (
 	acme     directory.OrganizationID = "acme"
 	globex   directory.OrganizationID = "globex"
-	okta     directory.SCIMClientID   = "okta"     // client of acme
-	daemon   directory.SCIMClientID   = "daemon"   // client of acme; client credentials only
-	outsider directory.SCIMClientID   = "outsider" // client of globex
+	okta     directory.SCIMClientID   = "okta"     // belongs to acme
+	daemon   directory.SCIMClientID   = "daemon"   // belongs to acme; uses only the client credentials grant
+	outsider directory.SCIMClientID   = "outsider" // belongs to globex
 	callback                          = "https://idp.example/callback?tenant=1"
 	secret                            = "s3cret"
 	issuer                            = "https://eu.example.com"

@@ -287,8 +287,8 @@ func TestAuthorizationCode(t *testing.T) {
 	requireOAuthError(t, err, authserver.CodeInvalidGrant)
 }
 
-// An authorization code is bound to the client, redirect URI and PKCE challenge of its request. It is rejected after it
-// expires.
+// An authorization code is bound to the client, redirect URI and PKCE challenge of the original request. An expired
+// code is rejected.
 func TestAuthorizationCode_isBoundToRequest(t *testing.T) {
 	h := newHarness(t)
 	grant := func(client directory.SCIMClientID, code string, pairs ...string) authserver.Request {

@@ -15,7 +15,7 @@ import (
 // Revoking a refresh token also revokes all of the client's access tokens, because the ledger does not record which
 // refresh token produced each of them. The client can request new access tokens.
 //
-// An error is either an *authserver.Error without a Redirect, or an error of kind KindUnavailable.
+// On failure, Revoke returns either an *authserver.Error with no Redirect or a KindUnavailable error.
 func (s *Service) Revoke(ctx context.Context, r authserver.Request) (err error) {
 	defer s.countRequest("revoke", &err)
 	if err := authserver.RejectDuplicates(r.Form); err != nil {
@@ -53,8 +53,7 @@ func (s *Service) revokeGrant(ctx context.Context, client *directory.SCIMClient,
 	if err := s.revokeToken(ctx, client, refresh); err != nil {
 		return err
 	}
-	// Read the view after revoking the refresh token, so that the view includes every access token issued for that
-	// refresh token.
+	// Read the view only after revoking the refresh token, so that no access token issued from it is missed.
 	view, err := s.confirmedView(ctx)
 	if err != nil {
 		return err

@@ -39,7 +39,7 @@ type Deps struct {
 	Viewer   state.Viewer
 	Keyring  *seal.Keyring
 	Identity state.Identity   // binds all sealed values to the region and cluster
-	Region   directory.Region // the region's URL is the issuer
+	Region   directory.Region // the region's URL serves as the OAuth issuer
 	NewID    func() string    // typically seal.NewID
 	Now      func() time.Time
 	Registry prometheus.Registerer // nil disables metrics

@@ -43,8 +43,8 @@ var grantHandlers = map[string]func(r tokenRequest, ctx context.Context) (Tokens
 	grantRefresh: tokenRequest.exchangeRefreshToken,
 }
 
-// IssueTokens handles a token request (RFC 6749 §3.2). An error is either an *authserver.Error without a Redirect, or an
-// error of kind KindUnavailable.
+// IssueTokens handles a token request (RFC 6749 §3.2). On failure, it returns either an *authserver.Error with no Redirect or
+// a KindUnavailable error.
 func (s *Service) IssueTokens(ctx context.Context, r authserver.Request) (tokens Tokens, err error) {
 	grantType := r.Form.Get("grant_type")
 	grant, known := grantHandlers[grantType]

@@ -88,8 +88,8 @@ func (e *editor) apply(s step) error {
 	return err
 }
 
-// pruneEmpty removes list elements and extensions that are empty after the steps. It runs only after the last step,
-// because one step may clear an email address and the next step may set it again.
+// pruneEmpty removes list elements and extensions that the steps left empty. It runs only after the last step, because
+// one step may clear an email address and the next step may set it again.
 func (e *editor) pruneEmpty(steps []step) {
 	for _, s := range steps {
 		a := s.path.Attr
@@ -110,8 +110,8 @@ func (e *editor) pruneEmpty(steps []step) {
 	}
 }
 
-// parentObject returns the object that contains the attributes of a schema. If urn is empty, that is the resource
-// itself. Otherwise it is the extension's object, which is created if necessary.
+// parentObject returns the object that holds a schema's attributes. If urn is empty, it returns the resource itself.
+// Otherwise it returns the extension's object, creating it if necessary.
 func (e *editor) parentObject(urn string) schema.Object {
 	if urn == "" {
 		return e.o

@@ -7,7 +7,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// In a POST or PUT body, the path of a sub-attribute is allowed wherever an attribute name is.
+// A POST or PUT body may use a sub-attribute path in place of any attribute name.
 func TestReadResource(t *testing.T) {
 	for name, c := range map[string]struct {
 		rt         *schema.ResourceType

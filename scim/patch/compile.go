@@ -53,7 +53,7 @@ func checkWritable(v verb, path filter.Path) error {
 
 // compileWithoutPath compiles an operation whose value is an object of attributes (RFC 7644 §3.5.2.1). The object's
 // keys may be paths. Unknown and readOnly attributes are ignored, because clients often send a whole resource as the
-// value. If the object is nested under a schema URN, the "within" parameter is that schema.
+// value. If the object is nested under a schema URN, pass that schema as the "within" argument.
 func (c *compiler) compileWithoutPath(v verb, within *schema.Schema, o schema.Object) error {
 	for _, key := range slices.Sorted(maps.Keys(o)) {
 		text, ref, known := c.reader.ResolveKey(c.rt, within, key)
@@ -107,8 +107,8 @@ func (c *compiler) compileSchemaOperation(v verb, urn string, value any) error {
 	return nil
 }
 
-// unassignErrorTypes holds the scimType to return, for each verb, when an operation tries to clear an attribute that
-// must always have a value.
+// unassignErrorTypes maps each verb to the scimType that is returned for an attempt to clear an attribute that must
+// always have a value.
 var unassignErrorTypes = [...]string{add: schema.InvalidValue, replace: schema.InvalidValue, remove: schema.Mutability}
 
 // compileAttribute compiles an operation on one attribute and validates its value.
@@ -155,8 +155,8 @@ func isList(path filter.Path) bool {
 	return path.Target().MultiValued && (path.Sub != nil || path.Filter == nil)
 }
 
-// isValueGiven reports whether the operation has a value. Null and "" do not count as values. When removing from a
-// list, an empty list does count as a value, and it matches no elements.
+// isValueGiven reports whether the operation has a value. Null and "" do not count as values. An empty list does count
+// in a remove operation on a list, where it matches no elements.
 func isValueGiven(v verb, path filter.Path, value any) bool {
 	return !schema.IsUnassigned(value) || v == remove && isList(path) && value != nil && value != ""
 }
@@ -188,7 +188,7 @@ func (c *compiler) readValue(s step, value any) (any, error) {
 }
 
 // compileSchemasAttribute compiles an operation on the "schemas" attribute. Such an operation can only remove extensions,
-// because an extension is added to the list automatically when it gets a value.
+// because an extension is listed automatically once one of its attributes has a value.
 func (c *compiler) compileSchemasAttribute(s step, value any) error {
 	if s.verb == remove || s.path.Filter != nil {
 		return schema.NewError(schema.Mutability, "schemas",

@@ -16,8 +16,8 @@ const URN = "urn:ietf:params:scim:api:messages:2.0:PatchOp"
 // MaxOperations is the maximum number of operations in a document.
 const MaxOperations = 2000
 
-// LimitError reports that a document exceeds a limit of the server. The request fails with status 413; the document is
-// never silently truncated.
+// LimitError reports that a document exceeds a server limit. The request fails with status 413; the document is never
+// silently truncated.
 type LimitError struct {
 	Items string
 	Limit int
@@ -55,7 +55,7 @@ type step struct {
 	path filter.Path
 	// hasValue is true if the operation specifies a value to add, set or remove.
 	hasValue bool
-	// bare is true if the client sent a single string or number for a list, without labels such as "type".
+	// bare is true if the client sent a single string or number in place of a list, without labels such as "type".
 	bare bool
 	// value is in canonical form, or nil if there is no value. In a complex value, a nil entry clears that
 	// sub-attribute.

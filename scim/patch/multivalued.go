@@ -168,7 +168,7 @@ func replaceElement(v *valueList, i int, s step) {
 	v.set(i, merge(base, o))
 }
 
-// upsertQuirks holds, for each verb, the quirk that allows the operation to create an element if none matches.
+// upsertQuirks maps each verb to the quirk that lets an operation create an element when none matches.
 var upsertQuirks = [...]schema.Quirk{add: schema.UpsertOnAdd, replace: schema.UpsertOnReplace}
 
 // upsert creates an element that matches the step's filter. If that is not possible or not allowed, it returns a

@@ -52,7 +52,7 @@ var (
 // multiValuedAttributes lists the multi-valued attributes that the reference implementation supports.
 var multiValuedAttributes = []string{"emails", "addresses"}
 
-// apply performs one operation. The parameter named "given" is true if the operation has a value.
+// apply performs one operation. The last argument indicates whether the operation has a value.
 func (u referenceUser) apply(verb string, t target, value any, given bool) error {
 	if verb == "remove" && t.attr == "userName" {
 		return errMutability
@@ -320,8 +320,8 @@ func dedupeElements(list []map[string]any) []map[string]any {
 	return kept
 }
 
-// storeList stores the list in its parent object. If the operation changed a primary element, no other element remains
-// primary.
+// storeList stores the list in its parent object. If an element that the operation changed is primary, it becomes the
+// only primary element.
 func storeList(parent map[string]any, attr string, list []map[string]any, touched map[int]bool) error {
 	winner := -1
 	for i := range list {

@@ -10,7 +10,7 @@ import (
 // Only identifying sub-attributes are compared. The matcher uses a map, so matching two long lists takes linear time.
 func newElementMatcher(a *schema.Attribute, value any) func(element any) bool {
 	given, _ := value.([]any)
-	nameSets := map[string][]string{} // sets of identifying sub-attribute names, keyed by their concatenation
+	nameSets := map[string][]string{} // distinct sets of identifying sub-attribute names, keyed by the joined names
 	keys := map[string]bool{}
 	for _, g := range given {
 		names := identifyingNames(a, g)

@@ -5,8 +5,8 @@ import "cmp"
 // This file implements a fast path. Most values that clients send are already in canonical form. A Reader can use such
 // values without copying them, and without building the attribute paths for error messages.
 
-// canUseAsIs reports whether v can be used without conversion. The values of a PATCH are always copied, because they
-// are modified later.
+// canUseAsIs reports whether v can be used without conversion. PATCH values are always copied, because they are
+// modified later.
 func (r *Reader) canUseAsIs(a *Attribute, v any) bool { return !r.Partial && a.isCanonical(v) }
 
 // isCanonical reports whether a Reader would return v unchanged, without using any quirk. For a multi-valued attribute,
@@ -23,7 +23,7 @@ func (a *Attribute) isCanonical(v any) bool {
 			if sub == nil || sub.MultiValued || sub.Mutability == ReadOnly || !sub.isCanonical(inner) {
 				return false
 			}
-			if text, _ := inner.(string); text != "" && text[0] == '{' { // see unwrap
+			if text, _ := inner.(string); text != "" && text[0] == '{' { // the string may contain embedded JSON (see unwrap)
 				return false
 			}
 		}

@@ -7,7 +7,7 @@
 // encodes it for a response.
 //
 // A [Quirk] is a deviation from the RFCs that can be tolerated in a request. A [Dialect] is the set of quirks that a
-// connection may use. Each use of a quirk is reported as a [QuirkUse].
+// client may use. Each use of a quirk is reported as a [QuirkUse].
 //
 // An organization's custom schemas are parsed by [ParseExtension] and added to a [ResourceType] by [ResourceType.With].
 // All other behavior is derived from the resource type.

@@ -140,7 +140,7 @@ func (w *writer) writeValue(a *Attribute, v any) {
 	}
 }
 
-// AppendString appends s to out as a JSON string. It escapes only the characters that JSON requires to be escaped.
+// AppendString appends s to out as a JSON string. It escapes characters only where JSON requires it.
 func AppendString(out []byte, s string) []byte {
 	const hex = "0123456789abcdef"
 	out = append(out, '"')

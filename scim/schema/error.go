@@ -24,7 +24,7 @@ const (
 )
 
 // Error describes why a client's request is invalid. It results in a 400 response, unless the service chooses a more
-// specific status, such as 409 for uniqueness.
+// specific status, such as 409 for a uniqueness conflict.
 type Error struct {
 	// ScimType is one of the constants above.
 	ScimType string

@@ -13,7 +13,7 @@ const (
 	MaxExtensionAttributes = 100
 	MaxSubAttributes       = 30
 
-	maxURN  = 255 // in bytes; the ledger has the same limit
+	maxURN  = 255 // length of a schema URN, in bytes; the ledger has the same limit
 	maxName = 100 // length of an attribute name, in bytes
 )
 
@@ -166,8 +166,8 @@ func isDefaultSubAttribute(name string) bool {
 // requires referenceTypes, and clients use the field to generate code.
 var defaultReferenceTypes = []string{"external"}
 
-// checkExtensionAttribute validates an attribute of a custom schema. The "subs" parameter is the attribute's number of
-// sub-attributes. The "sub" parameter is true if the attribute is itself a sub-attribute.
+// checkExtensionAttribute validates an attribute of a custom schema. The last two arguments give the number of
+// sub-attributes that it has, and whether it is itself a sub-attribute.
 func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) error {
 	isComplex := a.Type == TypeComplex
 	rules := []struct {
@@ -271,8 +271,8 @@ func compactAttributes(list []Attribute) []compactAttribute {
 }
 
 // CheckCompatible returns an error if replacing the old schema with the new one would change the meaning of stored
-// values. Attributes may be added. Descriptions, canonical values, reference types and "returned" may change. Nothing
-// else may be changed or removed. The error is an *Error that names the attribute.
+// values. Attributes may be added. Descriptions, canonical values, reference types and the "returned" setting may
+// change. Nothing else may be changed or removed. The error is an *Error that names the attribute.
 func CheckCompatible(old, next *Schema) error {
 	if old.ID != next.ID {
 		return NewError(Mutability, "id", "cannot change id from %s to %s; even its capitalization must stay the same",

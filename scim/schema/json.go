@@ -9,8 +9,8 @@ import (
 
 // Limits for a JSON body, in addition to the limit on its size.
 const (
-	MaxDepth = 32        // levels of nesting
-	MaxNodes = 1_500_000 // enough JSON values for 250,000 members; limits the memory that many small values can use
+	MaxDepth = 32        // maximum nesting depth
+	MaxNodes = 1_500_000 // maximum number of JSON values, to limit memory use; enough for 250,000 members
 )
 
 // DecodeJSON decodes exactly one JSON value. Objects become map[string]any, arrays become []any, and numbers become
@@ -100,7 +100,7 @@ func (r *jsonReader) readObject(depth int) (any, error) {
 	if depth > MaxDepth {
 		return nil, r.fail("too many levels of nesting")
 	}
-	r.pos++ // {
+	r.pos++ // skip the opening brace
 	o := map[string]any{}
 	r.skipSpace()
 	if r.peek() == '}' {
@@ -147,7 +147,7 @@ func (r *jsonReader) readArray(depth int) (any, error) {
 	if depth > MaxDepth {
 		return nil, r.fail("too many levels of nesting")
 	}
-	r.pos++ // [
+	r.pos++ // skip the opening bracket
 	list := []any{}
 	r.skipSpace()
 	if r.peek() == ']' {
@@ -212,7 +212,7 @@ func (r *jsonReader) readNumber() (any, error) {
 }
 
 func (r *jsonReader) readString() (string, error) {
-	r.pos++ // "
+	r.pos++ // skip the opening quote
 	start := r.pos
 	for r.pos < len(r.s) {
 		switch c := r.s[r.pos]; {
@@ -229,7 +229,7 @@ func (r *jsonReader) readString() (string, error) {
 	return "", r.fail("unterminated string")
 }
 
-// readEscapedString reads the rest of a string that contains an escape sequence. The "start" parameter is the offset of
+// readEscapedString reads the rest of a string that contains an escape sequence. The start argument is the offset of
 // the string's first character.
 func (r *jsonReader) readEscapedString(start int) (string, error) {
 	b := []byte(r.s[start:r.pos])

@@ -19,14 +19,14 @@ func (u QuirkUse) IsOmission() bool {
 // explain the request, not a complete log.
 const maxQuirkUses = 32
 
-// pathLimit is the maximum length of a recorded path. It fits the fully qualified name of any attribute. Such names
-// must not be truncated, because the last part shows which attribute was ignored.
+// pathLimit is the maximum length of a recorded path. It is large enough for the fully qualified name of any attribute.
+// Such names must not be truncated, because the last part shows which attribute was ignored.
 const pathLimit = maxURN + 2*maxName + len(":.")
 
 // Quirks collects the quirks that one request used. The zero value is ready to use.
 type Quirks []QuirkUse
 
-// Record records a use of a quirk, unless the same use is already recorded or the quirk has reached maxQuirkUses.
+// Record adds a use of a quirk to the list, unless that use is already listed or the quirk has reached maxQuirkUses.
 func (q *Quirks) Record(quirk Quirk, path string) {
 	entry := QuirkUse{Quirk: quirk, Path: truncate(path, pathLimit)}
 	count := 0
@@ -41,7 +41,7 @@ func (q *Quirks) Record(quirk Quirk, path string) {
 	*q = append(*q, entry)
 }
 
-// RecordAll records all uses in list.
+// RecordAll records each of the given uses.
 func (q *Quirks) RecordAll(list []QuirkUse) {
 	for _, quirk := range list {
 		q.Record(quirk.Quirk, quirk.Path)
@@ -74,7 +74,7 @@ func (l *Lenience) Find(rt *ResourceType, name string) (Ref, bool) {
 }
 
 // ResolveKey resolves an object key to an attribute. The object is either a request body or the value of a PATCH
-// operation without a path. If the object is nested under a schema URN, the "within" parameter is that schema.
+// operation without a path. If the object is nested under a schema URN, pass that schema as the "within" argument.
 //
 // The returned path is the key's full path from the root of the resource. Filters in brackets are not parsed.
 func (l *Lenience) ResolveKey(rt *ResourceType, within *Schema, key string) (path string, ref Ref, ok bool) {
@@ -92,7 +92,7 @@ func (l *Lenience) ResolveKey(rt *ResourceType, within *Schema, key string) (pat
 }
 
 // IgnoreUnknown handles a key that ResolveKey could not resolve. If no schema defines the name and the dialect allows
-// unknown attributes, it records the quirk and returns nil. An ambiguous name is always an error.
+// unknown attributes, IgnoreUnknown records the quirk and returns nil. An ambiguous name is always an error.
 func (l *Lenience) IgnoreUnknown(rt *ResourceType, path string) error {
 	if _, _, ambiguous := rt.findAmbiguity(path); !ambiguous && l.Tolerate(UnknownAttribute, path) {
 		return nil

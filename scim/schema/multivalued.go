@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// CheckPrimary returns an error if more than one element of list is primary (RFC 7643 §2.4).
+// CheckPrimary returns an error if more than one element of the list is primary (RFC 7643 §2.4).
 func CheckPrimary(path string, list []any) error {
 	count := 0
 	for _, element := range list {
@@ -117,8 +117,8 @@ func (r *Reader) dedupe(a *Attribute, path string, list []any) ([]any, error) {
 	return kept, nil
 }
 
-// PrimaryOrFirst returns the primary element of list, or the first element if none is primary. It returns nil if list is
-// empty.
+// PrimaryOrFirst returns the list's primary element, or the first element if none is primary. It returns nil for an empty
+// list.
 func PrimaryOrFirst(list []any) any {
 	for _, element := range list {
 		if IsPrimary(element) {
@@ -131,9 +131,9 @@ func PrimaryOrFirst(list []any) any {
 	return list[0]
 }
 
-// KeepLabels handles a list that a client replaced with a single unlabeled value. It returns the new list, with the
-// labels copied from the preferred element of the old list. A "display" label that only repeats the old value is not
-// copied.
+// KeepLabels preserves labels when a client replaces a list with a single unlabeled value. It returns the new list,
+// with the labels copied from the old list's preferred element (see Preferred). A "display" label that only repeats the
+// old value is not copied.
 func KeepLabels(a *Attribute, old, bare []any) []any {
 	before, _ := PrimaryOrFirst(old).(Object)
 	if len(bare) != 1 || !a.canHaveLabels() {

@@ -52,7 +52,7 @@ func Equal(a, b any) bool {
 // there is none. It does not descend into lists.
 func Get(o Object, path string) any {
 	if strings.Contains(path, ":") {
-		urn := "" // use the longest match, because URNs may be prefixes of one another
+		urn := "" // find the longest matching URN, because URNs may be prefixes of one another
 		for key, v := range o {
 			if _, ok := v.(Object); ok && len(key) > len(urn) && strings.HasPrefix(path, key+":") {
 				urn = key
@@ -78,7 +78,7 @@ func GetString(o Object, path string) string {
 }
 
 // GetActive returns the value of the "active" attribute. The second result is false if the client omitted the attribute.
-// In that case, a newly created user is active, and a replaced user keeps the previous status.
+// In that case, a POST creates an active user, and a PUT keeps the user's current status.
 func GetActive(o Object) (active, present bool) {
 	active, present = o["active"].(bool)
 	return active, present
@@ -104,7 +104,7 @@ func ElementValues(o Object, name string) []string {
 	return values
 }
 
-// Emails returns the user's email addresses, with the primary address first.
+// Emails returns the user's email addresses, starting with the primary one.
 func Emails(o Object) []string { return ElementValues(o, "emails") }
 
 // Member is a group member as sent by a client. Only ID identifies the member; Type and Display are unverified.

@@ -13,7 +13,7 @@ func DecodeAttributes(stored string, names []string, o Object) error {
 	for pos, left := 0, len(names); left > 0 && pos < len(stored) && stored[pos] != '}'; {
 		end := skipString(stored, pos+1) // the key follows an opening brace or a comma
 		name := stored[pos+2 : end-1]
-		pos = end + 1 // after the colon
+		pos = end + 1 // skip the colon
 		if !slices.Contains(names, name) {
 			pos = skipValue(stored, pos)
 			continue

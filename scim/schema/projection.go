@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Projection selects the attributes of a response, as requested by the attributes and excludedAttributes parameters
+// Projection selects the attributes of a response, as requested by the "attributes" and "excludedAttributes" parameters
 // (RFC 7644 §3.9). The zero value selects all attributes that are returned by default.
 type Projection struct {
 	rt *ResourceType
@@ -15,8 +15,8 @@ type Projection struct {
 	named []selection
 }
 
-// selection identifies what a projection parameter names: an attribute, some of its sub-attributes, or an entire
-// schema. For an entire schema, the attr field is empty.
+// selection is one target of a projection: an attribute, some of its sub-attributes, or an entire schema. For an entire
+// schema, the attr field is empty.
 type selection struct {
 	urn, attr string
 	subs      []string
@@ -34,7 +34,7 @@ func NewProjection(rt *ResourceType, attributes, excluded []string) Projection {
 	return Projection{rt: rt, named: resolveSelections(rt, splitNames(excluded))}
 }
 
-// splitNames splits the items of list at commas outside brackets, and drops the bracketed filters.
+// splitNames splits each item at the commas that are outside brackets, and drops the bracketed filters.
 func splitNames(list []string) []string {
 	var names []string
 	for _, text := range list {
@@ -82,7 +82,7 @@ func resolveSelections(rt *ResourceType, names []string) []selection {
 	return out
 }
 
-// addSelection adds s to list, merging it with an existing selection of the same attribute. Selecting the entire
+// addSelection adds s to the list, merging it with any existing selection of the same attribute. Selecting the entire
 // attribute overrides a selection of its sub-attributes.
 func addSelection(list []selection, s selection) []selection {
 	for i := range list {
@@ -172,8 +172,8 @@ func (p Projection) projectExtension(s *Schema, ext Object) Object {
 	return out
 }
 
-// projectAttribute returns the selected part of the value v, or nil if nothing is selected. The parameter named "whole"
-// is true if the projection lists the attribute's entire schema.
+// projectAttribute returns the selected part of the value v, or nil if nothing is selected. The last argument indicates
+// whether the projection lists the attribute's entire schema.
 func (p Projection) projectAttribute(urn string, a *Attribute, v any, whole bool) any {
 	switch a.Returned {
 	case ReturnedNever:

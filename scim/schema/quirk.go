@@ -2,7 +2,7 @@ package schema
 
 import "strings"
 
-// Quirk identifies a deviation from the RFCs that a connection may be allowed to use. Each quirk is described in
+// Quirk identifies a deviation from the RFCs that a client may be allowed to use. Each quirk is described in
 // quirkTable, and each use is recorded as a QuirkUse.
 type Quirk uint8
 
@@ -41,7 +41,7 @@ const (
 
 // QuirkInfo describes a Quirk.
 type QuirkInfo struct {
-	Name        string   // name in metrics, the sync log and the documentation
+	Name        string   // as shown in metrics, the sync log and the documentation
 	Description string   // what the client sends, and how it is handled
 	NeededBy    string   // identity providers that need the quirk
 	Source      string   // where the behavior is documented
@@ -238,10 +238,10 @@ func ParseQuirk(name string) (quirk Quirk, ok bool) {
 	return 0, false
 }
 
-// Name returns the name of the quirk in metrics, the sync log and the documentation.
+// Name returns the quirk's name, as shown in metrics, the sync log and the documentation.
 func (quirk Quirk) Name() string { return quirkTable[quirk].Name }
 
-// Dialect is the set of quirks that a connection may use. The zero Dialect tolerates nothing; use Interop or Strict.
+// Dialect is the set of quirks that a client may use. The zero Dialect tolerates nothing; use Interop or Strict.
 type Dialect struct{ allowed uint32 }
 
 // Allows reports whether a quirk is part of the dialect.
@@ -267,8 +267,8 @@ func (d Dialect) String() string {
 // Interop returns the default dialect, which allows all known quirks.
 func Interop() Dialect { return Dialect{1<<quirkCount - 1} }
 
-// Strict returns a dialect that rejects quirks that contradict the RFCs, such as sending an object instead of a string.
-// It still allows unambiguous alternative spellings, such as "True" for a boolean.
+// Strict returns a dialect that rejects RFC violations, such as sending an object instead of a string. It still allows
+// unambiguous alternative spellings, such as "True" for a boolean.
 func Strict() Dialect {
 	d := Interop()
 	for quirk := range quirkCount {

@@ -132,8 +132,8 @@ func patchResource(
 	return fmt.Sprintf("%s %v", schema.Encode(rt, change.Attributes), change.Members), change.Quirks, nil
 }
 
-// Each quirk has an example input. If only that quirk is allowed, the input is accepted and the quirk is recorded. If
-// every quirk except that one is allowed, the input is rejected or gives a different result.
+// Each quirk has an example input. With only that quirk allowed, the input is accepted and the quirk is recorded. With
+// only that quirk disallowed, the input is rejected or gives a different result.
 func TestQuirks_eachHasAnEffect(t *testing.T) {
 	const (
 		userHead  = `{"schemas":["` + schema.UserURN + `"],"userName":"u"`

@@ -80,8 +80,8 @@ func TestStrict_rejectsMismatchedTypes(t *testing.T) {
 	}
 }
 
-// The /Schemas endpoint returns all the characteristics that RFC 7643 §7 requires for every attribute, including those
-// in custom schemas.
+// The /Schemas endpoint describes every attribute, including custom ones, with all the characteristics that RFC 7643 §7
+// requires.
 func TestSchemaDocument_hasAllCharacteristics(t *testing.T) {
 	custom := mustParseExtension(t,
 		`{"id": "urn:example:scim:schemas:Badge:1.0:User", "attributes": [{"name": "page", "type": "reference"},

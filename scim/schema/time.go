@@ -17,12 +17,12 @@ var looseDateTime = regexp.MustCompile(`^(-?\d{4,6})-(\d\d)-(\d\d)` +
 var xsdDateTime = regexp.MustCompile(`^-?\d{4,6}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(Z|[-+]\d\d:\d\d)?$`)
 
 // FormatTime returns the canonical form of a dateTime, which has a date, a time and a zone. That form is used for
-// storage and in responses. The time argument must be the result of ParseTime(text). The second result reports whether
-// the text was already a valid xsd:dateTime.
+// storage and in responses. The second argument must be the result of ParseTime(text). The second result reports
+// whether the text was already a valid xsd:dateTime.
 func FormatTime(text string, at time.Time) (canonical string, isExact bool) {
 	form := xsdDateTime.FindStringSubmatch(text)
 	at = at.UTC()
-	if form != nil && form[1] != "" || at.Year() < 0 || at.Year() > 9999 { // RFC 3339 cannot represent other years
+	if form != nil && form[1] != "" || at.Year() < 0 || at.Year() > 9999 { // RFC 3339 can represent only the years 0 to 9999
 		return text, form != nil
 	}
 	return at.Format(time.RFC3339Nano), form != nil

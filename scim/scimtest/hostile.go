@@ -147,7 +147,7 @@ func generateFields(n int) string {
 	return b.String() + `"z":0`
 }
 
-// FuzzSeeds returns the texts of the inputs that are small enough to be used as seeds for fuzz targets.
+// FuzzSeeds returns the text of each input that is small enough to use as a fuzz seed.
 func FuzzSeeds(inputs []Input) []string {
 	var texts []string
 	for _, in := range inputs {

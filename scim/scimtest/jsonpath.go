@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// evalPath returns the nodes of document that a JSONPath expression selects. It supports the subset described in
+// evalPath returns the nodes that a JSONPath expression selects in the document. It supports the subset described in
 // FORMAT.md: $, .key, ['any key'], [n], [*] and [?key=value].
 func evalPath(document any, path string) ([]any, error) {
 	rest, ok := strings.CutPrefix(path, "$")
@@ -28,7 +28,7 @@ func evalPath(document any, path string) ([]any, error) {
 	return list, nil
 }
 
-// selector returns the selected children of a node.
+// selector is a function that selects some of a node's children.
 type selector func(node any) []any
 
 func cutSelector(path string) (selector, string, error) {

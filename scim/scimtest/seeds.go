@@ -16,7 +16,7 @@ type Seeds struct {
 	Filters  []string
 	Paths    []string // paths of PATCH operations
 	Patches  []string // PATCH documents
-	Users    []string // bodies of POST and PUT requests
+	Users    []string // bodies of POST and PUT requests for users
 	Groups   []string
 	Bulks    []string
 	Searches []string // bodies of .search requests
@@ -97,7 +97,7 @@ func (s *Seeds) addPaths(body string) {
 	}
 }
 
-// stripVariables replaces each ${name} in text with name.
+// stripVariables replaces each variable reference, such as ${id}, with the variable's name.
 func stripVariables(text string) string { return variablePattern.ReplaceAllString(text, "$1") }
 
 // EmbeddedSeeds returns the seeds from the conversations that are embedded in this package.

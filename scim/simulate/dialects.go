@@ -8,7 +8,7 @@ import (
 
 // Dialect describes how an identity provider uses SCIM.
 type Dialect struct {
-	Name   string // name on the command line
+	Name   string // name used on the command line
 	Title  string // product name
 	Quirks string // notable behavior that SCIM servers have to handle
 	// Concurrency is the maximum number of concurrent requests. No IdP documents this number, so the values are

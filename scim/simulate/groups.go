@@ -59,7 +59,7 @@ func membersWithDisplay(refs []memberRef) []member {
 	return members
 }
 
-// membersWithRef returns members whose $ref is a URL relative to the base URL.
+// membersWithRef converts refs to members, giving each a $ref that is relative to the base URL.
 func membersWithRef(refs []memberRef) []member {
 	members := []member{}
 	for _, r := range refs {
@@ -142,8 +142,8 @@ func updateEntraCompliantGroup(c groupChange) []request {
 	return append(requests, removeMembersByFilter(&c, "remove", nil)...)
 }
 
-// removeMembersByFilter returns requests that remove members using filtered paths. The extra operations, if any, are
-// placed at the start of the first request. These operations are sent even if there are no members to remove.
+// removeMembersByFilter returns requests that remove members using filtered paths. Any operations in the last argument
+// are placed at the start of the first request, and are sent even if there are no members to remove.
 func removeMembersByFilter(c *groupChange, op string, before []operation) []request {
 	var requests []request
 	for batch := range slices.Chunk(c.removed, c.batchSize) {
@@ -172,7 +172,8 @@ func updateOktaGroup(c groupChange) []request {
 	return requests
 }
 
-// updateOneLoginGroup adds and removes members with lowercase operations, and renames the group in a separate request.
+// updateOneLoginGroup adds and removes members using lowercase "op" values, and renames the group in a separate
+// request.
 func updateOneLoginGroup(c groupChange) []request {
 	requests := renameGroup(&c)
 	for batch := range slices.Chunk(c.added, c.batchSize) {
@@ -181,8 +182,8 @@ func updateOneLoginGroup(c groupChange) []request {
 	return append(requests, removeMembersByFilter(&c, "remove", nil)...)
 }
 
-// updateJumpCloudGroup re-adds one existing member along with the new members. It removes members with a list of
-// values.
+// updateJumpCloudGroup re-adds one existing member along with the new members. To remove members, it lists them in the
+// value of a remove operation.
 func updateJumpCloudGroup(c groupChange) []request {
 	requests := renameGroup(&c)
 	toAdd := c.added

@@ -20,7 +20,7 @@ type permanentError struct{ kind, detail string }
 
 func (e *permanentError) Error() string { return e.kind + ": " + e.detail }
 
-// newRejectionError returns the error for a request that the server rejected.
+// newRejectionError returns an error that describes the server's rejection of a request.
 func newRejectionError(r *request, resp *response) error {
 	return &permanentError{KindRejected, r.String() + " returned status " + statusText(resp)}
 }
@@ -44,7 +44,7 @@ func (s *session) runPhase(ctx context.Context, name string, tasks []task) error
 	done := 0
 	s.Progress(Progress{name, 0, len(tasks)})
 	attempts := maxRounds
-	if !s.connected { // the connection test is not retried, just as in a real IdP
+	if !s.connected { // like a real IdP, do not retry the connection test
 		attempts = 1
 	}
 	for round := 0; len(tasks) > 0; round++ {

@@ -17,7 +17,7 @@ type Person struct {
 	EmployeeNumber, Locale string
 	Manager                int // the manager's key, or noManager
 	Active                 bool
-	Deleted                bool // a deleted person may later be re-created as a new user with the same name
+	Deleted                bool // if true, the person may later be re-created as a new user with the same name
 	managerID              string
 }
 
@@ -42,7 +42,7 @@ type Roster struct {
 type plan struct {
 	seed          uint64
 	people, teams int
-	domain        string // domain of all user names; not used by any real directory
+	domain        string // domain of all user names; no real directory uses it
 	groupSuffix   string // suffix of all group names
 	externalID    func(seed uint64, key int) string
 	deletes       bool // whether the IdP ever deletes users
@@ -184,7 +184,7 @@ func (p *plan) changePeople(r *Roster, d *rng, headcount int) {
 			n.Phone = ""
 		}
 	}
-	chosen, rest = sample(d, rest, max(2, percentOf(headcount, 3))) // at least one to reactivate and one to delete
+	chosen, rest = sample(d, rest, max(2, percentOf(headcount, 3))) // suspend at least two people, so that one can be reactivated and one deleted
 	for _, k := range chosen {
 		r.People[k].Active = false
 	}
@@ -283,8 +283,8 @@ func (t *Team) churnMembers(d *rng, staff []int) {
 	}
 }
 
-// displayForm returns the display name in an entry of a name list, such as "Žofie/zofie" or "Ada". userNameForm returns
-// the spelling that is used in user names.
+// displayForm returns the display spelling of a name, given an entry such as "Žofie/zofie" or "Ada". userNameForm
+// returns the spelling that is used in user names.
 func displayForm(entry string) string {
 	name, _, _ := strings.Cut(entry, "/")
 	return name

@@ -24,7 +24,7 @@ type Config struct {
 
 	Concurrency int           // maximum requests in flight; 0 uses the dialect's default
 	Rate        float64       // maximum requests per second; 0 means no limit
-	MaxWait     time.Duration // caps the retry delay, because real IdPs may wait for hours; 0 means 15 s
+	MaxWait     time.Duration // maximum retry delay (real IdPs may wait for hours); 0 means 15 s
 	CleanUp     bool          // delete the generated users and groups at the end
 	Client      *http.Client  // if nil, a client that does not follow redirects is used
 	Progress    func(Progress)
@@ -49,7 +49,7 @@ type session struct {
 	people                 []knownUser // indexed by Person.Key
 	teams                  []knownTeam // indexed by Team.Key
 	batchSize              int         // members per group update request
-	connected, incremental bool        // set after the connection test and after the initial cycle, respectively
+	connected, incremental bool        // connected is set after the connection test; incremental is set after the initial cycle
 }
 
 // knownUser is what the IdP knows about a user on the server. Only one task uses it at a time.
@@ -58,7 +58,7 @@ type knownUser struct {
 	values       attrValues
 	confirmed    bool   // the server acknowledged this state, and no write is pending
 	maybeCreated bool   // a create request ended without a definitive response
-	deletedID    string // ID before deletion, kept in case the person is re-created
+	deletedID    string // the deleted user's ID, kept in case the person is re-created
 }
 
 // knownTeam is what the IdP knows about a group on the server.

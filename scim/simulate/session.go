@@ -164,8 +164,8 @@ type createSpec struct {
 	maybeCreated *bool // true if an earlier attempt may have succeeded; points to a field of knownUser or knownTeam
 }
 
-// findOrCreate creates a resource, or finds the existing one using the IdP's lookup method. Some IdPs look up the
-// resource before they retry a failed create request. Others do so only after a 409 response.
+// findOrCreate creates a resource, or finds the existing one the way the IdP would. Some IdPs look up the resource
+// before they retry a failed create request. Others do so only after a 409 response.
 func (s *session) findOrCreate(ctx context.Context, c *createSpec) (r resource, created bool, err error) {
 	conflict := false
 	for range s.client.maxAttempts + 2 { // a 409 response and the subsequent lookup do not count as attempts
@@ -311,5 +311,5 @@ func (s *session) deleteResource(ctx context.Context, path string, confirmed boo
 	return nil
 }
 
-// sortedKeys returns the keys of set in ascending order.
+// sortedKeys returns the set's keys in ascending order.
 func sortedKeys(set map[int]bool) []int { return slices.Sorted(maps.Keys(set)) }

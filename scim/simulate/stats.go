@@ -63,7 +63,7 @@ type countKey struct {
 // requestStats collects request counts and latencies.
 type requestStats struct {
 	mu        sync.Mutex
-	counts    map[countKey]int // mu guards this field and the ones below
+	counts    map[countKey]int // guarded by mu, as are the fields below
 	latencies []time.Duration
 	retries   int
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // userTasks returns a task for each user who must be created or updated. Managers can be set only after all users have
-// IDs. They are therefore set in a second pass, with withManager set to true.
+// IDs, so they are set in a second pass, in which withManager is true.
 func (s *session) userTasks(withManager bool) []task {
 	var tasks []task
 	for key := range s.roster.People {
@@ -33,7 +33,8 @@ func (s *session) desiredValues(key int, withManager bool) attrValues {
 	return personValues(s.Dialect.users.mapping, &p)
 }
 
-// syncUser creates a user or links to an existing one, if necessary. It then updates any attributes that differ.
+// syncUser updates any of a user's attributes that differ from the roster. If necessary, it first creates the user or
+// links to an existing one.
 func (s *session) syncUser(ctx context.Context, key int, withManager bool) error {
 	ub, k, name := &s.Dialect.users, &s.people[key], s.roster.People[key].UserName
 	if k.id == "" {

@@ -6,7 +6,7 @@ type userBehavior struct {
 	externalID   func(seed uint64, key int) string
 	encodeActive func(bool) any // encodes the active flag for POST and PUT
 	sendsEmpty   bool           // attributes without a value are sent as ""
-	decorate     func(resource) // adds unmapped fields, such as schemas, for POST and PUT
+	decorate     func(resource) // adds unmapped fields, such as "schemas", to POST and PUT bodies
 	find         lookup
 	read         readMode
 	update       func(userChange) []request
@@ -20,7 +20,7 @@ type lookup struct {
 	attr         string      // the attribute to compare
 	operator     string      // filter operator; if empty, the whole list is read instead
 	query        []parameter // additional query parameters
-	beforeCreate bool        // look up before every create, not only after a conflict or a failed attempt
+	beforeCreate bool        // run the lookup before every create request, not only after a conflict or a failed attempt
 	pageSize     int         // page size for list requests
 }
 
@@ -96,7 +96,7 @@ func replaceUserFromTemplate(u userChange) []request {
 	return []request{r}
 }
 
-// patchByPath sends one PATCH operation for each changed attribute, with JSON booleans.
+// patchByPath sends one PATCH operation for each changed attribute. It encodes booleans as JSON booleans.
 func patchByPath(u userChange) []request {
 	var ops []operation
 	for _, a := range u.changedAttrs() {
@@ -134,9 +134,9 @@ func patchEntraUser(u userChange) []request {
 	return []request{newPatch(userPath(u.id), ops...)}
 }
 
-// patchEntraCompliantUser imitates Entra with the aadOptscim062020 flag, which uses lowercase operations and JSON
-// booleans. It sends separate operations for the status, the manager, each filtered path, and each added or removed
-// value. All other changes are combined in one operation without a path.
+// patchEntraCompliantUser imitates Entra with the aadOptscim062020 flag, which makes Entra use lowercase operation
+// names and JSON booleans. It sends separate operations for the status, the manager, each filtered path, and each added
+// or removed value. All other changes are combined in one operation without a path.
 func patchEntraCompliantUser(u userChange) []request {
 	var ops []operation
 	combined := make(resource)
@@ -189,8 +189,8 @@ func updateOktaUser(u userChange) []request {
 	return requests
 }
 
-// updateKeycloakUser replaces the user with PUT. If only the status changed, it sends a PATCH with the status as a
-// string instead.
+// updateKeycloakUser replaces the user with PUT. If only the status changed, it uses PATCH instead and encodes the
+// status as a string.
 func updateKeycloakUser(u userChange) []request {
 	if attrs := u.changedAttrs(); len(attrs) == 1 && attrs[0].isActive() {
 		return []request{newPatch(userPath(u.id), operation{"replace", "active", asStringBoolean(u.value(&attrs[0]) == "true")})}

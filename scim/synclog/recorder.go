@@ -19,17 +19,17 @@ const (
 	maxFailures       = 2000     // maximum number of buffered rows
 	flushThreshold    = 200      // number of buffered rows that triggers an early flush
 	maxBatchBytes     = 96 << 10 // approximate maximum size of a command; a command must fit in a log entry
-	failuresPerSecond = 20       // per organization and node; rows over the limit are counted but not stored
+	failuresPerSecond = 20       // limit per organization on each node; excess rows are counted but not stored
 	maxUsedTokens     = 20_000   // maximum number of tokens tracked at a time
 
 	recorderTick  = time.Second
 	ticksPerCycle = 60
-	// flushTimeout is the timeout for each flush in Run. It can be shorter than an election, because unsent commands
-	// are retried a second later.
+	// flushTimeout is the timeout for each flush in Run. It is safe for a flush to time out during a leader election,
+	// because unsent commands are retried a second later.
 	flushTimeout = 500 * time.Millisecond
 )
 
-// recorderActor is the actor of the commands that the Recorder proposes.
+// recorderActor is the actor name on the commands that the Recorder proposes.
 const recorderActor = "scim"
 
 // Recorder writes token usage and rejected SCIM requests to the ledger. The data is buffered, so requests cause no
@@ -48,7 +48,7 @@ type Recorder struct {
 	newUses       int // number of newly active tokens that have not been reported yet
 	failures      map[directory.OrganizationID]*rowBuffer
 	buffered      int             // buffered rows across all organizations
-	loggedIgnored map[string]bool // sets of ignored attribute names already logged in this cycle
+	loggedIgnored map[string]bool // records which sets of ignored attribute names were logged in this cycle
 
 	flushMu sync.Mutex // serializes flushes and guards unsent
 	unsent  []command.Command
@@ -83,7 +83,7 @@ func NewRecorder(proposer command.Proposer, now func() time.Time, reg prometheus
 	}
 }
 
-// RecordTokenUse records the time and IP address at which an organization's token was used. It never blocks.
+// RecordTokenUse records when an organization's token was used, and from which IP address. It never blocks.
 func (r *Recorder) RecordTokenUse(org directory.OrganizationID, token directory.TokenID, at directory.Time, ip string) {
 	if r == nil {
 		return
@@ -164,8 +164,8 @@ func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 	}
 }
 
-// markIgnoredNamesAsLogged marks a set of ignored attribute names as logged for the organization. It reports whether the set
-// was already logged in this cycle.
+// markIgnoredNamesAsLogged records that a set of ignored attribute names has been logged for the organization. It reports
+// whether the set was already logged in this cycle.
 func (r *Recorder) markIgnoredNamesAsLogged(org directory.OrganizationID, names []string) bool {
 	key := string(org) + "\n" + strings.Join(names, "\n")
 	logged := r.loggedIgnored[key]
@@ -290,9 +290,9 @@ func (r *Recorder) enqueueRows() {
 	}
 }
 
-// summarizeSuppressed appends the number of suppressed rows to the detail of the last buffered row. If the buffer is
-// empty, the count is held back until the next one-second window. The last suppressed row is then buffered, and the
-// count is appended to that row.
+// summarizeSuppressed appends the number of suppressed rows to the last buffered row's detail text. If the buffer is
+// empty, it does nothing until the next one-second window. It then adds the last suppressed row to the buffer and
+// appends the count to that row.
 func (r *Recorder) summarizeSuppressed(f *rowBuffer, second int64) {
 	if f.suppressed == 0 {
 		return
@@ -327,7 +327,7 @@ func appendSuppressedCount(detail string, n int) string {
 // maxDetail is the maximum length of a row's detail in the ledger, in bytes.
 const maxDetail = 500
 
-// countRowsThatFit returns how many of the leading rows fit in one command.
+// countRowsThatFit returns how many rows from the start of the slice fit in one command.
 func countRowsThatFit(rows []directory.SyncRow) int {
 	size := 0
 	for i := range rows {

@@ -112,8 +112,8 @@ func TestRecorder_writesFailuresOnFlush(t *testing.T) {
 	}
 }
 
-// Only a limited number of rows per second is logged for each organization, and the rest are counted. One
-// organization's failures do not affect other organizations.
+// Each organization can log only a limited number of rows per second. Further rows are only counted. One organization's
+// failures do not affect other organizations.
 func TestRecorder_limitsRowsPerOrganization(t *testing.T) {
 	r := newManualRecorder(t, "acme", "globex")
 	for i := range 100 {

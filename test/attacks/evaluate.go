@@ -47,8 +47,8 @@ func (r rowResult) String() string {
 	return fmt.Sprintf("ok    %d", r.passed)
 }
 
-// evaluate counts the passed and failed tests of a row. Parent tests are not counted, unless a parent failed while none
-// of its subtests did.
+// evaluate counts a row's passed and failed tests. A parent test is counted only if it failed and none of its subtests
+// did.
 func (tr *testResults) evaluate(r row) rowResult {
 	var result rowResult
 	for _, ref := range r.tests {

@@ -1,6 +1,6 @@
 package main
 
-// plan is a relying-party test plan of the OpenID Foundation. The plans that apply to Domicile cover the code flow,
+// plan is an OpenID Foundation test plan for relying parties. The plans that apply to Domicile cover the code flow,
 // discovery, form post and logout.
 type plan struct {
 	name    string

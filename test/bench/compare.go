@@ -10,9 +10,9 @@ import (
 	"text/tabwriter"
 )
 
-// products holds the regions under test. The first runs the binary given by -binary. If -beside is set, the second runs
-// the binary given by that flag. The regions take turns running each benchmark, because the machine's speed changes
-// from minute to minute.
+// products holds the regions under test. The first region runs the -binary executable. The second, if there is one,
+// runs the -beside executable. The regions take turns running each benchmark, because the machine's speed changes from
+// minute to minute.
 type products []*product
 
 // startProducts starts a region for each binary. On error, it still returns the regions that were started, so that the
@@ -68,7 +68,7 @@ func (p *product) recordCost(row string, value float64) {
 	p.costs[i].rounds = append(p.costs[i].rounds, value)
 }
 
-// comparisonGoal allows each benchmark to cost up to 10% more than with the release given by -beside.
+// comparisonGoal allows each benchmark to cost up to 10% more than it does with the -beside binary.
 var comparisonGoal = goal{max: 1.1}
 
 // printComparison prints the cost of the first region relative to the second. It includes only rows that were measured in both

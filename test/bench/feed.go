@@ -64,7 +64,7 @@ func (f *feedBench) awaitEvents(ctx context.Context, userIDs []string) ([]time.T
 	}
 }
 
-// measureFeed prints the latency and throughput of webhooks, and the cost of idle long polls.
+// measureFeed prints the latency and throughput of webhooks, and the cost of idle long-polling requests.
 func measureFeed(ctx context.Context, w io.Writer, p *product) error {
 	f := &feedBench{product: p, arrivals: make(map[string]time.Time)}
 	receiver := httptest.NewServer(f)
@@ -123,7 +123,7 @@ func (f *feedBench) measureThroughput(ctx context.Context, w io.Writer, resume f
 	return err
 }
 
-// measureLongPolls prints the CPU time and memory used by many long polls while there are no events.
+// measureLongPolls prints how much CPU time and memory many long-polling requests use while they wait for events.
 func (f *feedBench) measureLongPolls(ctx context.Context, w io.Writer) error {
 	cpuTime := newCPUTimer(f.pids)
 	resident := func() (all int64) {

@@ -13,13 +13,13 @@ import (
 // groupMeasurements holds one region's measurements for creating a group that contains all users.
 type groupMeasurements struct {
 	bystanders bystanders
-	idle       waitResult // bystanders' longest wait before the first round
+	idle       waitResult // longest response time for the neighboring organization before the first round
 	seconds    []float64  // time to create the group in each round
-	waits      []float64  // bystanders' longest wait in each round, in milliseconds
+	waits      []float64  // longest response time for the neighboring organization in each round, in milliseconds
 }
 
-// measureGroups creates the groups that later rows need, and times the creation of the all-users group. It repeats the
-// timing over several rounds, because individual measurements vary by a third.
+// measureGroups creates the groups that later benchmarks need, and measures how long it takes to create the all-users
+// group. It runs several rounds, because individual measurements vary by a third.
 func measureGroups(ctx context.Context, w io.Writer, all products, rounds int) error {
 	results := make(map[*product]*groupMeasurements)
 	err := all.forEach(func(p *product) (err error) {
@@ -43,8 +43,9 @@ func measureGroups(ctx context.Context, w io.Writer, all products, rounds int) e
 	return all.forEach(func(p *product) error { return results[p].printReport(w, p) })
 }
 
-// measure deletes the all-users group and then times its re-creation. The request always goes to a follower, because
-// forwarding adds latency. Using a fixed node would be unfair if that node were the leader in only one of the products.
+// measure deletes the all-users group and measures how long it takes to create it again. Forwarding to the leader adds
+// latency, so the request always goes to a follower. Using a fixed node would be unfair, because that node could be the
+// leader in one region and a follower in the other.
 func (r *groupMeasurements) measure(ctx context.Context, p *product) error {
 	leader, err := p.Leader(ctx)
 	if err != nil {

@@ -18,8 +18,8 @@ import (
 )
 
 // idp is an OpenID provider. It is minimal so that the benchmark measures Domicile rather than the provider. It does
-// not authenticate users, and each authorization code simply contains the token's claims. It records the total time
-// spent in its token endpoint.
+// not authenticate users, and each authorization code simply contains the token's claims. The provider records the
+// total time spent in its token endpoint.
 type idp struct {
 	issuer string
 	keys   []byte

@@ -59,8 +59,8 @@ var largeRows = []largeRow{
 
 func (p *product) userName(n int) string { return fmt.Sprintf("u%07d", n%len(p.users)) }
 
-// filterWorkload returns a workload whose clients search for one user after another. If filter contains %s, it is
-// replaced with the user's name.
+// filterWorkload returns a workload whose clients search for one user after another. Any %s in the filter is replaced
+// with the user's name.
 func filterWorkload(filter string) workload {
 	return func(p *product, count int) []client {
 		return p.newReadClients("filter", count, func(n int) string {
@@ -82,7 +82,7 @@ func measureLargeRows(ctx context.Context, w io.Writer, all products, s settings
 		return nil
 	}
 	for round := range largeRounds {
-		// Interleave the rows. A snapshot takes seconds, so it could otherwise skew all rounds of a single row.
+		// Interleave the benchmarks. Otherwise a snapshot, which takes seconds, could skew all rounds of one benchmark.
 		for _, row := range rows {
 			if err := all.orderForRound(round).forEach(func(p *product) error { return row.measure(ctx, p) }); err != nil {
 				return fmt.Errorf("%s: %w", row.name, err)
@@ -107,7 +107,7 @@ func measureLargeRows(ctx context.Context, w io.Writer, all products, s settings
 	return t.Flush()
 }
 
-// measure runs one round of a row.
+// measure runs one round of the benchmark.
 func (row largeRow) measure(ctx context.Context, p *product) error {
 	before, err := totalMallocs(ctx, p)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// A client performs one operation of a workload per call. Each client is used by a single goroutine.
+// A client performs one workload operation each time it is called. Each client is used by a single goroutine.
 type client func() error
 
 // sample is the result of running one benchmark case for one round.

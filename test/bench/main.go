@@ -129,7 +129,7 @@ func runBenchmarks(ctx context.Context, s settings) error {
 	return nil
 }
 
-// measureSmallRegion measures a region of the normal size and compares it with the baselines.
+// measureSmallRegion measures a region with a normal-sized directory and compares it with the baselines.
 func measureSmallRegion(ctx context.Context, s settings, dir string) error {
 	if s.signIn {
 		s.users = signInUsers

@@ -12,8 +12,8 @@ import (
 	"domicile/test/region"
 )
 
-// measureMove moves the large organization to a second cluster on the same machine while its identity provider keeps
-// writing.
+// measureMove moves the large organization to a second cluster on the same machine. The organization's identity
+// provider keeps writing during the move.
 func measureMove(ctx context.Context, w io.Writer, p *product, dir string) error {
 	if p.AwaitReady(ctx) != nil || p.AwaitLevel(ctx, command.MaxLevel) != nil {
 		_, err := fmt.Fprintln(w, "move: skipped because the region is not ready or has not reached the latest level")

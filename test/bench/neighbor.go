@@ -80,7 +80,7 @@ func (p *product) setRateLimit(ctx context.Context, rate int) error {
 	if err := p.CallAdmin(ctx, p.Nodes[0], http.MethodPut, "/settings", settings, nil); err != nil {
 		return err
 	}
-	for _, node := range p.Nodes { // a confirmed read brings a node up to date
+	for _, node := range p.Nodes { // reading from a node forces it to catch up with the leader
 		if err := p.CallAdmin(ctx, node, http.MethodGet, "/organizations/"+p.org.ID, nil, nil); err != nil {
 			return err
 		}
@@ -110,8 +110,8 @@ func (p *product) startNoise(count int) (stop func()) {
 	}
 }
 
-// bystanders are clients that belong to a neighboring organization. They alternate between reads and writes. There is
-// one client for each node.
+// bystanders holds the clients of a neighboring organization, one for each node. The clients alternate between reads
+// and writes.
 type bystanders []client
 
 // waitResult holds the longest time that a bystander waited for a response.

@@ -82,9 +82,9 @@ func userDocument(name string) []byte {
 			`"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{"employeeNumber":"%[1]s","costCenter":"4130","organization":"Universal","division":"Theme Park","department":"Tour Operations"}}`, name)
 }
 
-// Users are created with Bulk requests, which cost a third as much as individual requests. All batches in flight must
-// fit in the leader's queue together. Many clients are used, because some releases run the operations of a Bulk request
-// sequentially.
+// Users are created with Bulk requests, which cost a third as much as individual requests. The leader's queue must be
+// able to hold all in-flight batches at once. Many clients are needed, because some releases run the operations of a
+// Bulk request sequentially.
 const (
 	populateClients   = 60
 	populateBatchSize = 60
@@ -124,7 +124,7 @@ func (p *product) populate(count int) ([]string, error) {
 }
 
 // maxBulkRetries is the maximum number of retries for a Bulk request while the node has no leader. Retries are one
-// second apart. They are safe because no part of the request was applied.
+// second apart. They are safe because no part of the failed request was applied.
 const maxBulkRetries = 20
 
 // bulkCreate creates one user for each element of the slice, using a single Bulk request. It stores the new IDs in the

@@ -35,9 +35,10 @@ type nopSnapshot struct{}
 func (nopSnapshot) Persist(sink raft.SnapshotSink) error { return sink.Close() }
 func (nopSnapshot) Release()                             {}
 
-// serveRaft runs a Raft node and an HTTP server that controls it. The parameter named "own" is the node's Raft address.
-// GET /run?callers=N&ms=M runs a measurement and returns the sample as JSON, or status 503 if the node is not the
-// leader.
+// serveRaft runs a Raft node and an HTTP server that controls it. The "own" argument is the node's Raft address.
+//
+// GET /run?callers=N&ms=M runs a measurement and returns the sample as JSON. It returns status 503 if the node is not
+// the leader.
 func serveRaft(address, dir string, own string, all []string) error {
 	node, err := startRaft(dir, own, all)
 	if err != nil {

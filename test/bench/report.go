@@ -21,7 +21,7 @@ const (
 // goal is a lower or upper limit for a measurement. The zero value means no goal.
 type goal struct{ min, max float64 }
 
-// evaluate returns a description of the goal that says whether the value meets it.
+// evaluate returns a string that describes the goal and says whether the value meets it.
 func (g goal) evaluate(value float64) string {
 	text, met := fmt.Sprintf("≥ %g", g.min), value >= g.min
 	if g.max > 0 {
@@ -81,7 +81,7 @@ func printMachineInfo(w io.Writer) {
 // rowNames returns the names of all rows in report order.
 func rowNames() []string { return slices.Concat(smallRowNames(), largeRowNames()) }
 
-// smallRowNames returns the names of the rows that use a directory of the normal size.
+// smallRowNames returns the names of the rows that use a normal-sized directory.
 func smallRowNames() []string {
 	names := []string{idleRow}
 	for _, work := range workloads {

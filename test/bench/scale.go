@@ -16,7 +16,8 @@ import (
 	"domicile/test/region"
 )
 
-// largePrefix is the name prefix for all rows that use the large directory. It lets -only select these rows.
+// largePrefix is the name prefix for all rows that use the large directory. Pass it to the -only flag to select these
+// rows.
 const largePrefix = "large: "
 
 // Names of the large-directory rows that are measured by dedicated code and are not listed in largeRows.
@@ -29,9 +30,9 @@ const (
 )
 
 const (
-	largeDuration = 500 * time.Millisecond // duration of each operation in each round
+	largeDuration = 500 * time.Millisecond // how long each benchmark runs in each round
 	largeRounds   = 6
-	cachedEntries = 200 // more log entries than a node caches in memory
+	cachedEntries = 200 // upper bound on the number of log entries that a node caches in memory
 )
 
 func largeRowNames() []string {
@@ -80,8 +81,8 @@ func measureLargeRegions(ctx context.Context, w io.Writer, s settings, dir strin
 	return nil
 }
 
-// populateLargeRegion adds users to a region until it has the size of the large directory, and measures its memory and disk
-// use.
+// populateLargeRegion adds users to a region until its directory reaches the large size. It then measures the region's memory
+// and disk use.
 func populateLargeRegion(ctx context.Context, w io.Writer, p *product, s settings) error {
 	before, err := measureHeapSizes(ctx, p.Region)
 	if err != nil {
@@ -143,8 +144,8 @@ func restartGoal(users int) goal {
 	return goal{max: 1.5}
 }
 
-// measureMemory prints how much heap memory a node uses per user. The caller passes each node's heap size from before
-// the users were added.
+// measureMemory prints how much heap memory a node uses per user. The caller passes each node's initial heap size,
+// measured before the users were added.
 func measureMemory(ctx context.Context, w io.Writer, p *product, before []float64, users int) error {
 	// Exclude memory that does not hold user data. Command results are kept for a few seconds and then evicted by later
 	// writes. The newest log entries are also cached in memory, so write small entries to push out the large Bulk
@@ -244,8 +245,8 @@ func measureHeapSizes(ctx context.Context, r *region.Region) ([]float64, error) 
 	return scrapeMetric(ctx, r, "/metrics", "go_memstats_heap_alloc_bytes")
 }
 
-// scrapeMetric requests a path from every node's operations listener, and returns the value of the named metric on each
-// node. If the name is empty, it only sends the requests.
+// scrapeMetric requests the given path from each node's operations listener, and returns each node's value for the
+// named metric. If the name is empty, it only sends the requests.
 func scrapeMetric(ctx context.Context, r *region.Region, path, name string) ([]float64, error) {
 	var values []float64
 	for _, node := range r.Nodes {

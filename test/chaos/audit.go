@@ -62,7 +62,7 @@ type inventory struct {
 // auditPageSize is the number of users that the audit requests per page.
 const auditPageSize = 500
 
-// readInventory reads all users of an organization and its shared group from one node.
+// readInventory reads an organization's users and its shared group from one node.
 func (tc *testCluster) readInventory(ctx context.Context, org *orgModel, tn *testNode) (*inventory, error) {
 	c := newClient(tc.nodes, org.token)
 	defer c.close()

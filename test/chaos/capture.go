@@ -29,7 +29,7 @@ type packetCapture struct {
 	flows map[flow]bool // guarded by mu
 }
 
-// flow is traffic from an IP address to an IP address and port.
+// flow identifies traffic by its source IP address and its destination IP address and port.
 type flow struct{ from, to string }
 
 // newFlowFilter is a socket filter for IPv4, the only protocol that is routed. It drops the packets of established TCP
@@ -39,7 +39,7 @@ var newFlowFilter = []unix.SockFilter{
 	{Code: unix.BPF_JMP | unix.BPF_JEQ, K: unix.IPPROTO_TCP, Jf: 4},
 	{Code: unix.BPF_LDX | unix.BPF_B | unix.BPF_MSH},
 	{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_IND, K: 13},
-	{Code: unix.BPF_ALU | unix.BPF_AND, K: 0x12}, // SYN and ACK
+	{Code: unix.BPF_ALU | unix.BPF_AND, K: 0x12}, // keep only the SYN and ACK flags
 	{Code: unix.BPF_JMP | unix.BPF_JEQ, K: 0x02, Jf: 1},
 	{Code: unix.BPF_RET, K: 64},
 	{Code: unix.BPF_RET},
@@ -93,9 +93,9 @@ func checkResidencyReports(ctx context.Context, h *harness) error {
 	return errors.Join(sleep(ctx, 5*time.Second), h.packets.checkResidencyReport(ctx, us, eu), h.packets.checkResidencyReport(ctx, eu, us))
 }
 
-// checkResidencyReport checks a region's residency report against the captured traffic, in both directions. The report must list
-// every flow that was captured before the report was requested. Conversely, every address in the report must appear in
-// the capture within a short time.
+// checkResidencyReport checks that a region's residency report and the captured traffic agree. The report must list every flow that
+// was captured before the report was requested. Conversely, every destination in the report must appear in the capture
+// within a short time.
 func (c *packetCapture) checkResidencyReport(ctx context.Context, r, foreign *region.Region) error {
 	var report api.Residency
 	before := c.capturedFlows()

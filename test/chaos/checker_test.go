@@ -30,7 +30,7 @@ type buggyServer struct {
 	triggered int             // number of times the bug was triggered; guarded by mu
 }
 
-// bugs maps each simulated bug to a substring of the violation that the checker must report.
+// bugs maps each simulated bug to a substring of the expected violation message.
 var bugs = map[string]string{
 	"none":                     "",
 	"loses a write":            "",

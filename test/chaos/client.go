@@ -16,7 +16,7 @@ type outcome string
 
 const (
 	outcomeResponded   outcome = "answered"  // any status other than 503
-	outcomeUnavailable outcome = "refused"   // status 503; a write may still have been applied, with only the response timing out
+	outcomeUnavailable outcome = "refused"   // status 503; a write may have been applied even though the request timed out
 	outcomeLost        outcome = "lost"      // possibly sent, but no response arrived
 	outcomeUnreachable outcome = "unreached" // never sent
 )
@@ -25,7 +25,7 @@ const (
 type response struct {
 	outcome    outcome
 	status     int
-	retryAfter time.Duration // Retry-After header of a 503; negative if it is missing
+	retryAfter time.Duration // Retry-After value from a 503 response; negative if the header is missing
 	body       []byte
 	err        error // set for outcomeLost and outcomeUnreachable
 }

@@ -73,7 +73,7 @@ func startCluster(ctx context.Context, n *network, s settings, id, name string) 
 	if err != nil {
 		return nil, err
 	}
-	err = r.AwaitLevel(ctx, command.MaxLevel) // the feed is unavailable until the ledger's level has been raised
+	err = r.AwaitLevel(ctx, command.MaxLevel) // the feed is unavailable until the ledger reaches the required level
 	tc, clusterErr := newTestCluster(r, s.dir)
 	if err = errors.Join(err, clusterErr); err != nil {
 		return nil, errors.Join(err, r.Close())
@@ -178,7 +178,7 @@ func (tc *testCluster) awaitHealthy(ctx context.Context) error {
 	}
 }
 
-// maxLag is the number of commands that a healthy follower may lag behind under load.
+// maxLag is the maximum number of commands by which a healthy follower may trail the leader under load.
 const maxLag = 500
 
 func (tc *testCluster) unhealthyReason(ctx context.Context) string {

@@ -31,7 +31,7 @@ func TestMirror_detectsViolations(t *testing.T) {
 		next     string      // defaults to the ID of the last event
 		unsaved  []api.Event // events that were read before a crash
 		snapshot facts       // snapshot at position 6.0.0
-		want     string      // substring of the violation; empty if none is expected
+		want     string      // substring of the expected violation message; empty if none is expected
 	}{
 		"valid": {
 			events: []api.Event{ada, second}, unsaved: []api.Event{ada}, snapshot: facts{"user ada": updatedFact},
@@ -161,7 +161,7 @@ func TestDeliveryChecker_detectsViolations(t *testing.T) {
 func TestDeliveryChecker_allowsSnapshotOnlyIfFeedIsFull(t *testing.T) {
 	now := time.Now()
 	for name, tc := range map[string]struct {
-		written time.Time // when the events that follow snapshot.needed were written
+		written time.Time // write time of the events that follow snapshot.needed
 		wantErr bool
 	}{
 		"the feed was full":       {written: now.Add(-time.Second)},

@@ -14,7 +14,7 @@ import (
 	"domicile/cluster"
 )
 
-// diskDir is the subdirectory of a node's directory on which a separate file system can be mounted.
+// diskDir is the subdirectory in each node's directory where a separate file system can be mounted.
 const diskDir = "disk"
 
 // diskHeadroom is the amount of free space that a node's tmpfs starts with.

@@ -33,7 +33,7 @@ func startDNS(dir string) (*dnstest.Server, error) {
 	return server, nil
 }
 
-// registerName adds a DNS name for a node's address. Peers use that name to connect to the node.
+// registerName adds a DNS name for a node's IP address. Peers use that name to connect to the node.
 func (n *network) registerName(name, host string) error {
 	address, err := netip.ParseAddr(host)
 	if err != nil {

@@ -74,7 +74,7 @@ type row struct {
 	goal       goal
 	limit      time.Duration
 	trials     int
-	gaps       []time.Duration // for each trial, the longest gap in its measured spans
+	gaps       []time.Duration // each trial's longest gap between acknowledged writes, within the measured spans
 	overallGap time.Duration   // longest gap in any trial, including restarts
 	stats      *stats
 	err        error // set if the fault could not be injected or the region did not recover

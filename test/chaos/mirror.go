@@ -29,18 +29,18 @@ type mirror struct {
 	onEvent func(*api.Event) // called once for each event; may be nil
 
 	state         regionFacts
-	cursor        string        // feed position that the state corresponds to
+	cursor        string        // position in the feed up to which events have been applied
 	unsaved       []api.Event   // events that were read but not saved before a simulated crash
-	pending       *feedSnapshot // snapshot to compare with the state once the cursor reaches its position
+	pending       *feedSnapshot // snapshot to verify once the cursor reaches the snapshot's position
 	discrepancies []discrepancy
 	lags          []time.Duration
 }
 
-// A discrepancy is a possible violation. It is dismissed if it turns out that the organization had already been deleted
-// or moved. Deleting or moving an organization replaces its unread events with a single event, and the mirror reads
-// that event only later.
+// A discrepancy is a possible violation. It is dismissed if the organization turns out to have been deleted or moved. A
+// deletion or move replaces the organization's unread events with a single event, which the mirror does not see until
+// later.
 type discrepancy struct {
-	organization string // empty matches any organization
+	organization string // if empty, matches any organization
 	at           time.Time
 	text         string
 }
@@ -278,7 +278,7 @@ type facts map[string]string
 
 func (r regionFacts) apply(e *api.Event) error {
 	if removesOrganization(e) {
-		// The mirror may never have seen the organization, because this event replaces all its unread events.
+		// The organization may be unknown to the mirror, because this event replaces the organization's unread events.
 		delete(r, e.Organization)
 		return nil
 	}
@@ -315,8 +315,8 @@ func (f facts) apply(e *api.Event) error {
 	return nil
 }
 
-// isNextVersion reports whether the new state of a user directly follows the old one. It can detect a skipped change
-// only if the display name is a counter.
+// isNextVersion reports whether a user's new state directly follows the old state, with no change skipped. It can
+// detect a skipped change only if the display name is a counter.
 func isNextVersion(old, next string) bool {
 	before, _, _ := strings.Cut(old, " ")
 	after, _, _ := strings.Cut(next, " ")
@@ -324,7 +324,7 @@ func isNextVersion(old, next string) bool {
 	return err != nil || after == strconv.Itoa(a+1)
 }
 
-// factForEvent returns the key of the fact that an event changes, and the new value.
+// factForEvent returns the key and new value of the fact that an event changes.
 func factForEvent(e *api.Event) (key, value string) {
 	key, _, _ = strings.Cut(e.Type, ".")
 	switch {
@@ -346,7 +346,7 @@ func factForEvent(e *api.Event) (key, value string) {
 	return key, value
 }
 
-// userFact returns the value that is stored in facts for a user. The display name defaults to the user name.
+// userFact returns the value that represents a user in a facts map. The display name defaults to the user name.
 func userFact(displayName, userName, externalID string) string {
 	return cmp.Or(displayName, userName) + " " + userName + " " + externalID
 }
@@ -366,7 +366,7 @@ func (f facts) differences(want facts) (all []string) {
 	return slices.Sorted(slices.Values(all))
 }
 
-// toFacts converts the inventory to the facts that a mirror should have for the organization.
+// toFacts converts the inventory to the key-value pairs that a mirror should hold for the organization.
 func (i *inventory) toFacts(org *orgModel) facts {
 	team := "team " + string(directory.AutomaticTeamID(directory.OrganizationID(org.id), directory.ResourceID(org.group)))
 	all := facts{"organization": org.slug, "group " + org.group: groupName, team: groupName}

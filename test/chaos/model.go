@@ -18,7 +18,7 @@ type orgModel struct {
 	lifecycles []*lifecycle // guarded by mu
 }
 
-// counter is a user whose displayName is incremented by each write.
+// counter is a user whose displayName holds a number. Each write increments the number.
 type counter struct {
 	register
 	id, userName string
@@ -43,7 +43,7 @@ func (*membership) matcher(member bool) func(int64) bool {
 type lifecycle struct {
 	register
 	userName, externalID string
-	id                   string // known once version 1 is acknowledged; guarded by the register's mutex
+	id                   string // set when the create request is acknowledged; guarded by the register's mutex
 }
 
 func (*lifecycle) matcher(exists bool) func(int64) bool {

@@ -14,9 +14,9 @@ import (
 	"domicile/test/region"
 )
 
-// moveOrganization moves an organization to a second cluster in the region while its identity provider keeps writing.
-// The leaders of both clusters are killed while the organization is frozen. Every write must still be applied exactly
-// once, and other organizations must not be affected.
+// moveOrganization moves an organization to a second cluster in the region while the organization's identity provider
+// keeps writing. The leaders of both clusters are killed while the organization is frozen. Every write must still be
+// applied exactly once, and other organizations must not be affected.
 func moveOrganization(ctx context.Context, t *trial) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
@@ -95,7 +95,7 @@ func provisionDuringMove(ctx context.Context, o region.Organization, from, to *r
 			status, _, err := region.Call(ctx, from.Client, http.MethodPost, o.SCIMBaseURL(node)+"/Users", o.Token,
 				"application/scim+json", user)
 			if status != http.StatusCreated && status != http.StatusConflict {
-				// a retry after a lost response results in a conflict
+				// 409 Conflict is accepted above because it is the normal result of a retry after a lost response.
 				return errors.Join(fmt.Errorf("create a user: status %d", status), err)
 			}
 			if slices.Contains(to.Nodes, node) {

@@ -17,7 +17,7 @@ import (
 type nemesis struct {
 	name          string
 	goal          goal
-	limit         time.Duration // maximum gap; exceeding it fails the run
+	limit         time.Duration // maximum gap between acknowledged writes; a longer gap fails the run
 	allNodes      bool          // the fault affects every node, so acknowledgments from faulted nodes count too
 	trials, short int
 	prepare       func(ctx context.Context, h *harness) error // called once before the trials; may be nil
@@ -30,7 +30,7 @@ type goal struct{ median, worst time.Duration }
 const defaultGapLimit = 2 * time.Second
 
 // nemeses returns all faults in the order in which they run. The faults that fill a disk come last, because they move
-// the data to tmpfs. On tmpfs, fsync takes no time.
+// the data to tmpfs, where fsync takes no time.
 func nemeses(kills int) []nemesis {
 	return slices.Concat(failoverNemeses(kills), recoveryNemeses())
 }
@@ -165,7 +165,7 @@ type trial struct {
 	cluster   *testCluster
 	rng       *rand.Rand
 	spanStart time.Time // start of the span being measured, or zero if there is none
-	measured  []span    // only gaps in these spans are compared with the goal, whereas the limit applies to the whole trial
+	measured  []span    // the goal applies only to gaps in these spans; the limit applies to the whole trial
 	ended     time.Time
 
 	startExtraCluster func(context.Context) (*testCluster, error)
@@ -276,7 +276,8 @@ func pauseLeader(ctx context.Context, t *trial) error {
 	return errors.Join(err, leader.node.Signal(syscall.SIGCONT))
 }
 
-// partitionDuration is how long a node is cut off. It is longer than a node waits for a leader before returning 503.
+// partitionDuration is how long a partition lasts. It exceeds the time that a node waits for a leader before returning
+// 503.
 const partitionDuration = 8 * time.Second
 
 // partitionLeader returns a fault that drops packets between the leader and the other nodes in the selected directions.

@@ -86,7 +86,7 @@ func setUpNetwork(dir string) (*network, error) {
 	return &network{dns: dns, hosts: make(map[string]string)}, err
 }
 
-// addHost creates a network namespace for a node, links it to the router, and returns the node's address.
+// addHost creates a network namespace for a node, links it to the router, and returns the node's IP address.
 func (n *network) addHost(name string) (string, error) {
 	n.links++
 	router := fmt.Sprintf("198.18.%d.1", n.links)
@@ -114,7 +114,7 @@ func (n *network) addHost(name string) (string, error) {
 	)
 }
 
-// addService assigns an IP address and a DNS name to a service in the test process, and returns the address. The
+// addService assigns an IP address and a DNS name to a service in the test process, and returns the IP address. The IP
 // address is in the private range that the nodes are allowed to connect to.
 func (n *network) addService(name string) (string, error) {
 	n.services++
@@ -140,13 +140,13 @@ func (n *network) exposeToNodes(target string) (string, error) {
 	return "https://" + host, nil
 }
 
-// nsenterCommand returns a command prefix that runs a program in a node's namespace. The program keeps the process ID
-// of nsenter.
+// nsenterCommand returns a command prefix that runs a program in a node's namespace. The program replaces nsenter, so
+// it has the same process ID.
 func nsenterCommand(name string) []string {
 	return []string{"nsenter", "--net=" + filepath.Join("/run/netns", name)}
 }
 
-// direction identifies the traffic from one node's address to another's.
+// direction identifies one-way traffic between the IP addresses of two nodes.
 type direction struct{ from, to string }
 
 // bothDirections returns the outbound and inbound directions between one node and the others.

@@ -69,8 +69,8 @@ func (tn *testNode) start() error {
 	return nil
 }
 
-// hasRestartedSince reports whether the node has been restarted since the given time. If so, connections that were opened
-// at that time are broken.
+// hasRestartedSince reports whether the node has been restarted since the given time. If so, any connection that was open
+// at that time is broken.
 func (tn *testNode) hasRestartedSince(t time.Time) bool { return t.UnixNano() < tn.restartedAt.Load() }
 
 // probeInterval is how often the simulated load balancer checks readiness. It is much shorter than the drain delay of

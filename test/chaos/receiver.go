@@ -168,7 +168,7 @@ type deliveryChecker struct {
 	organization string
 	start        directory.EventPosition
 	feed         map[string]expectedEvent // by event ID
-	pending      []string                 // IDs of the events that are still waiting for their in-order delivery
+	pending      []string                 // IDs of events that have not yet been delivered in order
 	repeats      int
 	lags         []time.Duration
 }
@@ -177,7 +177,7 @@ type deliveryChecker struct {
 type expectedEvent struct {
 	hash   [sha256.Size]byte
 	at     time.Time
-	urgent bool // may be delivered early, and is then delivered a second time in order
+	urgent bool // the event may be delivered early; if so, it is delivered again later, in order
 }
 
 // expect adds an event from the feed to the expected deliveries.
@@ -194,11 +194,11 @@ func (c *deliveryChecker) expect(e *api.Event) {
 // minRetainedEvents is the minimum number of events that an organization's feed retains.
 const minRetainedEvents = 5000
 
-// skipToSnapshot handles a snapshot.needed event by dropping the pending events up to the event's position. Such an
+// skipToSnapshot handles a snapshot.needed event by dropping all pending events up to its position. A snapshot.needed
 // event is valid only if the feed was full when the event was sent.
 //
-// The number of skipped events can be small, because a webhook that has fallen behind resumes at the oldest event,
-// which is the next one to expire.
+// It is normal for only a few events to be skipped. A webhook that has fallen behind resumes at the oldest retained
+// event, which is the next to expire.
 func (c *deliveryChecker) skipToSnapshot(got delivery) error {
 	lost, err := events.ParseCursor(got.id)
 	if err != nil {
@@ -224,7 +224,7 @@ func (c *deliveryChecker) check(got delivery) error {
 		return c.skipToSnapshot(got)
 	}
 	if _, id, early := strings.Cut(got.id, "~"); early {
-		// an early delivery has its own ID; the event is delivered again in order
+		// An early delivery has its own ID. The event is delivered again later, in order.
 		want, known := c.feed[id]
 		if !known || !want.urgent || want.hash != sha256.Sum256([]byte(strings.Replace(got.body, got.id, id, 1))) {
 			return fmt.Errorf("%s passed others: %s", got.id, got.body)

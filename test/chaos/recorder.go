@@ -28,7 +28,7 @@ type ack struct {
 	faulted bool // the acknowledging node was faulted at the time
 }
 
-// stats summarizes the requests and violations during one nemesis.
+// stats summarizes the requests and violations that were recorded while one nemesis was running.
 type stats struct {
 	acks        []ack
 	reads       int
@@ -128,7 +128,7 @@ func (r *recorder) record(o op) {
 	}
 }
 
-// checkOutcome describes what is wrong with the outcome of a request, or returns "" if the outcome is acceptable. A
+// checkOutcome returns a description of the problem with a request's outcome, or "" if the outcome is acceptable. A
 // healthy node may return 503 in only two cases: the request took at least minLeaderWait, or the region has not
 // acknowledged a write for that long.
 func checkOutcome(o *op, fault faultKind, lastAck time.Time) string {

@@ -13,7 +13,7 @@ type register struct {
 	mu        sync.Mutex
 	attempted int64 // newest version that may have been applied
 	acked     int64 // newest version that was acknowledged
-	seen      int64 // newest version that is known to have been returned by a completed read
+	seen      int64 // newest version that a completed read is known to have returned
 }
 
 // beginWrite starts a write and returns its version.
@@ -38,8 +38,8 @@ func (r *register) minReadableVersion() int64 {
 	return max(r.acked, r.seen)
 }
 
-// validateRead validates a read that has just finished. The caller passes the value that r.floor returned when the read
-// started. The given function reports whether the value that was read corresponds to a particular version.
+// validateRead validates a read that has just finished. The floor argument is the value that r.floor returned when the read
+// started. The matches function reports whether the read's result corresponds to a given version.
 func (r *register) validateRead(floor int64, matches func(version int64) bool) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -24,9 +24,9 @@ import (
 	"domicile/test/region"
 )
 
-// signInFixture holds users who sign in on the old release and stay signed in during the upgrade. Every node must give
-// applications the same claims as before the upgrade, regardless of the release that it runs. The identity provider
-// keeps changing the users' groups during the test.
+// signInFixture holds users who sign in on the old release and stay signed in during the upgrade. Whichever release a
+// node runs, it must give applications the same claims as before the upgrade. The identity provider keeps changing the
+// users' groups during the test.
 type signInFixture struct {
 	region       *region.Region
 	organization region.Organization
@@ -54,7 +54,8 @@ type group struct {
 	members  []*testUser
 }
 
-// testUser is a user of the organization. Each test user was added in one of the supported ways.
+// testUser is a user of the organization. The test users cover the different ways to add a user, such as SCIM
+// provisioning and invitation.
 type testUser struct {
 	email, id string
 	role      string
@@ -154,7 +155,7 @@ func (f *signInFixture) callAdminAPI(ctx context.Context, method, path string, b
 	return f.region.CallAdmin(ctx, f.region.Nodes[0], method, "/organizations/"+f.organization.ID+path, body, result)
 }
 
-// callSCIM sends a SCIM request to the next ready node. If id is not nil, it stores the ID of the returned resource in *id.
+// callSCIM sends a SCIM request to the next ready node. If id is not nil, the returned resource's ID is stored in *id.
 func (f *signInFixture) callSCIM(ctx context.Context, method, path string, body any, id *string) error {
 	for {
 		f.sequence++
@@ -235,7 +236,7 @@ func (f *signInFixture) signInAsRoot(ctx context.Context, browser *oidctest.Brow
 		submitPasskey(ctx, browser, origin, f.login+"/local", key.Get))
 }
 
-// awaitEnrollmentLink waits for an email to the given address and returns the enrollment link in it.
+// awaitEnrollmentLink waits for an email to the given recipient and returns the enrollment link that it contains.
 func (f *signInFixture) awaitEnrollmentLink(ctx context.Context, to string) (string, error) {
 	for deadline := time.Now().Add(15 * time.Second); time.Now().Before(deadline) &&
 		ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {

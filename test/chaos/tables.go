@@ -107,7 +107,7 @@ func killDatabase(ctx context.Context, t *trial) error {
 }
 
 // audit waits until the tables reflect all events. It then compares the tables with the in-memory mirror, and returns
-// the number of rows. The in-memory mirror is in turn compared with every node. The writers must be paused.
+// the number of rows. A separate check compares the in-memory mirror with every node. The writers must be paused.
 func (m *postgresMirror) audit(ctx context.Context) (rows int) {
 	found, err := m.readFacts(ctx)
 	if err != nil {

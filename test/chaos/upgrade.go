@@ -81,7 +81,7 @@ type stepCondition int
 const (
 	always       stepCondition = iota
 	ifLowerLevel               // the old release has a lower level than the current one
-	ifSameLevel                // the old release has the current level
+	ifSameLevel                // the old release has the same level as the current one
 )
 
 // These constants set the number of clients during an upgrade, and the pause between writes.
@@ -162,8 +162,8 @@ func runUpgradeTest(ctx context.Context, s settings, from release, dir string) e
 	return nil
 }
 
-// gomaxprocsLauncher returns a command prefix that gives each node a different GOMAXPROCS. The setting must not affect
-// a node's digest.
+// gomaxprocsLauncher returns a command prefix that gives each node a different GOMAXPROCS value. This checks that the
+// setting does not affect a node's digest.
 func gomaxprocsLauncher(node int) []string {
 	return []string{"env", fmt.Sprint("GOMAXPROCS=", []int{1, 2, 8}[node])}
 }
@@ -184,7 +184,7 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 		clients.audit(ctx)
 		return ctx.Err()
 	}
-	earlyStatus := http.StatusNoContent // expected status for a level 6 feature; level 7 has no new requests to test
+	earlyStatus := http.StatusNoContent // expected status for a level 6 feature, which is used because level 7 adds no new requests
 	if level < command.SixthLevel {
 		earlyStatus = http.StatusServiceUnavailable
 	}

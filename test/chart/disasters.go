@@ -18,8 +18,8 @@ import (
 const (
 	stopRegion = "helm " + upgrade + "replicas=0 --wait\nkubectl wait --for=delete --timeout=2m pod/us-{0,1,2}\n"
 
-	// stopAfterRestore stores the Helm revision of the restore in $restore, and then stops the region. That is the
-	// previous revision, because the current one started the region.
+	// stopAfterRestore saves the restore's Helm revision number in $restore, and then stops the region. The restore is
+	// the previous revision, because the current revision started the region.
 	stopAfterRestore  = "restore=$(($(helm get all us --template '{{.Release.Version}}') - 1))\n" + stopRegion
 	rollBackToRestore = "helm rollback us $restore --wait --wait-for-jobs"
 
@@ -33,7 +33,7 @@ const (
 )
 
 // createBackupClaim creates the shared volume claim that values/backups.yaml refers to. The claim gets the same labels
-// as the nodes' claims, in order to verify that the manual's commands still do not delete it.
+// as the nodes' claims, to verify that the commands in the manual do not delete it by mistake.
 func (s *scenario) createBackupClaim(ctx context.Context) error {
 	var node volumeClaim
 	if err := s.kube.get(ctx, core+"/"+claims+"/data-us-0", &node); err != nil {
@@ -77,12 +77,13 @@ func (s *scenario) checkOpsResponse(ctx context.Context, pod, path, text string)
 	return err
 }
 
-// checkMemoryLimit checks that the Go runtime's memory limit is 95% of the default limit of 4 GiB.
+// checkMemoryLimit checks that the Go runtime's memory limit is 95% of the container's default limit (4 GiB).
 func (s *scenario) checkMemoryLimit(ctx context.Context) error {
 	return s.checkOpsResponse(ctx, "us-0", "/metrics", "go_gc_gomemlimit_bytes 4.096e+09")
 }
 
-// checkOpenShiftValues checks that the Helm values for OpenShift remove any user and group IDs that a release has set.
+// checkOpenShiftValues checks that applying the OpenShift values to an existing Helm release removes its user and group
+// IDs.
 func (s *scenario) checkOpenShiftValues(ctx context.Context) error {
 	return s.runScript(ctx, `helm upgrade us deploy/chart --reuse-values -f test/chart/values/openshift.yaml --dry-run=server |
 		grep -F 'securityContext: {"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile"'`)

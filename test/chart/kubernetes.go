@@ -21,7 +21,7 @@ const (
 	namespace  = "domicile-us"
 	core       = "/api/v1/namespaces/" + namespace
 	apiServer  = "127.0.0.1:6443"
-	apiService = "10.96.0.1" // address at which pods reach the API server
+	apiService = "10.96.0.1" // IP address that pods use to reach the API server
 
 	etcdCommand      = "etcd --data-dir=etcd --listen-client-urls=http://127.0.0.1:2379 --advertise-client-urls=http://127.0.0.1:2379"
 	apiServerCommand = `kube-apiserver --etcd-servers=http://127.0.0.1:2379 --bind-address=127.0.0.1 --advertise-address=127.0.0.1
@@ -119,7 +119,8 @@ func (k kubernetes) patchOrDelete(ctx context.Context, method, path string, patc
 	return err
 }
 
-// listUIDs returns the UIDs of all objects of a kind, by name. An object that was replaced has a new UID.
+// listUIDs returns the UIDs of all objects of the given kind, keyed by object name. An object that was replaced has a new
+// UID.
 func (k kubernetes) listUIDs(ctx context.Context, kind string) (map[string]string, error) {
 	var list struct{ Items []struct{ Metadata metadata } }
 	err := k.get(ctx, core+"/"+kind, &list)

@@ -31,8 +31,8 @@ func main() {
 
 const dirEnv = "DOMICILE_CHART_DIR"
 
-// runInNamespaces runs this program again in new namespaces. All processes, mounts and addresses that the child creates
-// disappear when it exits.
+// runInNamespaces runs this program again in new namespaces. All processes, mounts and IP addresses that the child
+// creates disappear when it exits.
 func runInNamespaces() error {
 	dir, err := os.MkdirTemp("", "domicile-chart-")
 	if err != nil {

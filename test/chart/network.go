@@ -22,7 +22,8 @@ func setUpNetwork(ctx context.Context) error {
 		execute(ctx, "ip", "link", "set", "lo", "up"))
 }
 
-// addPodNetwork creates the network namespace for the nth pod. As in a real cluster, a replacement pod gets a new address.
+// addPodNetwork creates the network namespace for the nth pod. As in a real cluster, a replacement pod gets a new IP
+// address.
 func addPodNetwork(ctx context.Context, n int) (file, address string, err error) {
 	for _, line := range []string{
 		"netns add pod#", "link add pod# type veth peer name eth0 netns pod#", "addr add 198.18.#.1/30 dev pod#",

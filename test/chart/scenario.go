@@ -163,8 +163,8 @@ func (s *scenario) run(ctx context.Context) error {
 	return nil
 }
 
-// checkRegion checks that the region accepts a write and still has all earlier writes. It then transfers leadership to
-// the last node, because scaling down removes that node first.
+// checkRegion checks that the region accepts a write and has not lost any earlier writes. It then transfers leadership
+// to the last node, because scaling down removes that node first.
 func (s *scenario) checkRegion(ctx context.Context, nodes int) error {
 	if s.load.token == "" {
 		if err := s.load.prepare(ctx, s.adminClient()); err != nil {
@@ -256,9 +256,8 @@ func (s *scenario) checkRegionSize(ctx context.Context, nodes int) error {
 	return nil
 }
 
-// checkReplacedObjects checks which objects of the given kind were replaced, and compares them with the expected list. The
-// caller passes the objects' earlier UIDs, keyed by name. A deleted volume counts as replaced, but a deleted pod does
-// not.
+// checkReplacedObjects checks that exactly the expected objects of the given kind were replaced. The caller passes the
+// objects' earlier UIDs, keyed by name. A deleted volume counts as replaced, but a deleted pod does not.
 func (s *scenario) checkReplacedObjects(ctx context.Context, kind string, before map[string]string, want string) error {
 	now, err := s.kube.listUIDs(ctx, kind)
 	var names []string

@@ -13,7 +13,7 @@ import (
 // publishes.
 type services struct {
 	kube      kubernetes
-	forwarded map[string]bool // by address
+	forwarded map[string]bool // set of IP:port addresses that are already being forwarded
 
 	mu      sync.Mutex
 	targets map[string][]string // ready endpoints, by service name

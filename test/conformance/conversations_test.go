@@ -74,7 +74,7 @@ func loadConversations(t *testing.T) []scimtest.Conversation {
 	return conversations
 }
 
-// printReport prints the result tables of `make conformance`.
+// printReport prints the result tables for `make conformance`.
 func printReport(t *testing.T, own, strict scimtest.Report) {
 	t.Helper()
 	bySection := func(r scimtest.Result) []string { return sectionsOf(r.ID) }

@@ -6,7 +6,8 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// A strictRejection is the response that is expected under the strict profile for a step that uses a quirk.
+// A strictRejection describes how the strict profile must respond to a step that relies on an identity provider's
+// quirk.
 type strictRejection struct {
 	conversation string
 	step         string

@@ -177,7 +177,7 @@ const (
 	buttonSignOut = `form[action="/logout"] button`
 )
 
-// startSignIn opens a sign-in page, submits the email address, and waits for the page of the demo identity provider.
+// startSignIn opens a sign-in page, submits the email address, and waits for the demo identity provider's page.
 func startSignIn(t *testing.T, browser context.Context, page, email string) {
 	t.Helper()
 	runStep(t, browser, "open the sign-in page", chromedp.Navigate(page))
@@ -192,7 +192,7 @@ func submitEmail(t *testing.T, browser context.Context, email string) {
 	clickAndWait(t, browser, "submit the email address", buttonStart)
 }
 
-// submitIdPCredentials submits the credentials on the page of the demo identity provider.
+// submitIdPCredentials submits the credentials on the demo identity provider's page.
 func submitIdPCredentials(t *testing.T, browser context.Context, login dev.LoginManifest) {
 	t.Helper()
 	runStep(t, browser, "type the password", chromedp.SetValue(inputEmail, login.Email),
@@ -226,8 +226,8 @@ func sendCallback(t *testing.T, browser context.Context, values url.Values) {
 	runStep(t, browser, "open the callback", chromedp.Navigate(query.Get("redirect_uri")+"?"+values.Encode()))
 }
 
-// authorizationParams returns the parameters of the authorization request. It reads them from the current URL, which
-// belongs to the identity provider.
+// authorizationParams returns the parameters of the authorization request. It reads them from the current URL, so the
+// browser must be on the identity provider's page.
 func authorizationParams(t *testing.T, browser context.Context) url.Values {
 	t.Helper()
 	location, _ := currentPage(browser)

@@ -35,7 +35,7 @@ func submitForm(t *testing.T, browser context.Context, action string, fields ...
 func TestBrowser_onboardsCustomerInConsole(t *testing.T) { onboardCustomer(t, true) }
 
 // Onboarding also works without JavaScript. The owner is invited and signs in with an emailed code. If a form is
-// submitted after the session has ended, the form's input is preserved.
+// submitted after the session has ended, the entered values are preserved.
 func TestBrowser_onboardsCustomerWithoutJavaScript(t *testing.T) {
 	owner, console, email := onboardCustomer(t, false)
 	runStep(t, owner, "open the people page", chromedp.Navigate(console+"/people"),
@@ -128,8 +128,8 @@ func disableJavaScript(t *testing.T, browser context.Context) {
 	}))
 }
 
-// connectProvider sets up single sign-on. The owner verifies the spare domain, and then connects and tests the demo
-// identity provider. The operator approves the request, and the owner activates the connection.
+// connectProvider sets up single sign-on. The owner verifies the demo's unclaimed domain, and then connects and tests
+// the demo identity provider. The operator approves the connection, and the owner activates it.
 func connectProvider(t *testing.T, operator, owner context.Context, home, slug string) {
 	t.Helper()
 	spare, console := devEnv.IdP.Spare, home+"/console/"+slug

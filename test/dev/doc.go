@@ -1,3 +1,3 @@
 // Package dev tests `domicile dev` the way a new user would try it. The tests start two regions with one command, use
-// them in a browser, and kill a node. They read the addresses of the regions from dev.json.
+// them in a browser, and kill a node. They read the regions' URLs from dev.json.
 package dev

@@ -16,8 +16,8 @@ import (
 	"domicile/test/region"
 )
 
-// Signing out ends the region's session and, through RP-Initiated Logout, the session at the identity provider. The
-// next sign-in asks for a password again.
+// Signing out ends the session in the region. It also ends the session at the identity provider, using RP-Initiated
+// Logout. The next sign-in asks for a password again.
 func TestBrowser_signOutEndsIdentityProviderSession(t *testing.T) {
 	us := devEnv.Regions[0]
 	browser := newSignedInBrowser(t, us, "ada@acme.example", "Ada Byron")

@@ -29,8 +29,9 @@ type pageInfo struct {
 	Menu   []string `json:"menu"` // links in the menu; if the user has no menu, the links on the page
 }
 
-// pageInfoScript collects a pageInfo. A page with live updates reloads its own URL repeatedly, but that URL is counted
-// only once. The favicon is not counted, because the browser loads it at unpredictable times.
+// pageInfoScript is JavaScript code that returns a pageInfo for the current page. Each URL counts only once toward the
+// page size, because a page with live updates fetches its own URL repeatedly. The favicon is not counted, because the
+// browser loads it at unpredictable times.
 const pageInfoScript = `(() => {
 	const texts = [...document.querySelectorAll("[aria-label], [placeholder]")].flatMap((e) => [e.ariaLabel, e.placeholder]);
 	const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
@@ -54,8 +55,8 @@ func setLanguage(language string) chromedp.Action[chromedp.Void] {
 	})
 }
 
-// recordConsoleErrors starts recording the errors in the browser's console. The returned function lists the errors
-// since its last call.
+// recordConsoleErrors starts recording errors from the browser's JavaScript console. Each call to the returned function
+// lists the errors since the previous call.
 func recordConsoleErrors(t *testing.T, browser context.Context) func() []string {
 	t.Helper()
 	var mu sync.Mutex

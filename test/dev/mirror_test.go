@@ -21,7 +21,8 @@ import (
 
 const examples = "../../deploy/examples"
 
-// A consumer is a process that runs one of the event feed mirrors in deploy/examples/mirror.
+// A consumer is a process that runs one of the example programs in deploy/examples/mirror. These programs mirror a
+// region's data by reading its event feed.
 type consumer struct {
 	name    string
 	command []string
@@ -99,7 +100,7 @@ func (c *consumer) readRows() map[string]string {
 	return rows
 }
 
-// listRows reads a region's data from the list endpoints of its API, keyed like the rows of a mirror.
+// listRows reads a region's data from the API's list endpoints. The result uses the same keys as a mirror's rows.
 func listRows(t *testing.T, r dev.RegionManifest) map[string]string {
 	t.Helper()
 	rows := make(map[string]string)
@@ -245,7 +246,7 @@ func TestMirrors_convergeWithAPI(t *testing.T) {
 	for _, c := range all {
 		c.kill()
 	}
-	for i := range 150 { // produces more event data than is retained per organization
+	for i := range 150 { // generate more event data than the feed retains for one organization
 		callSCIM(t, acme, http.MethodPatch, "/Users/"+ids["third"], map[string]any{
 			"schemas": []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},
 			"Operations": []map[string]any{

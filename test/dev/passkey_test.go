@@ -47,8 +47,8 @@ func callAsOperator(t *testing.T, r dev.RegionManifest, method, path string, bod
 	}
 }
 
-// awaitEmail waits until the given address receives an email that matches the pattern. It returns the first submatch
-// from the newest matching email.
+// awaitEmail waits until the given recipient gets an email that matches the pattern. It returns the first submatch from
+// the newest matching email.
 func awaitEmail(t *testing.T, to string, pattern *regexp.Regexp) string {
 	t.Helper()
 	deadline := time.Now().Add(20 * time.Second)

@@ -67,8 +67,8 @@ func TestBrowser_restartsExpiredSignIn(t *testing.T) {
 }
 
 // A successful callback can be repeated in two ways. The user can open the same URL again, or navigate back to the
-// identity provider, which sends a new response. In both cases, the user ends up at the original destination of the
-// sign-in.
+// identity provider, which sends a new response. In both cases, the user ends up on the page that was originally
+// requested.
 func TestBrowser_handlesReplayedCallback(t *testing.T) {
 	us := devEnv.Regions[0]
 	browser := newBrowser(t)

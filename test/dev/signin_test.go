@@ -43,8 +43,8 @@ func TestBrowser_regionSwitchKeepsEmail(t *testing.T) {
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 }
 
-// The sign-in page treats an email address from another region exactly like an unknown address. In both cases, it lets
-// the user switch regions.
+// The sign-in page treats an email address from another region exactly like an unknown email address. In both cases, it
+// lets the user switch regions.
 func TestBrowser_wrongRegionRevealsNothing(t *testing.T) {
 	us, eu := devEnv.Regions[0], devEnv.Regions[1]
 	browser := newBrowser(t)

@@ -87,7 +87,7 @@ func TestAttack20_callbackSucceedsOnceAcrossNodes(t *testing.T) {
 			case strings.Contains(strings.Join(resp.Header.Values("Set-Cookie"), "\n"), "domicile_session="):
 				succeeded++
 			case resp.StatusCode != http.StatusSeeOther && resp.StatusCode != http.StatusBadRequest:
-				// a replay restarts the sign-in or shows an error
+				// A replayed callback must either restart the sign-in (303) or show an error (400).
 				t.Errorf("a replay got status %d with cookies %q", resp.StatusCode, resp.Header.Values("Set-Cookie"))
 			}
 		}
@@ -119,7 +119,7 @@ func TestAttack36_deactivationEndsSessionUnderLoad(t *testing.T) {
 	var (
 		clients            sync.WaitGroup
 		stop               atomic.Bool
-		acknowledged, last atomic.Int64 // in Unix nanoseconds; "last" is when the latest successful request started
+		acknowledged, last atomic.Int64 // when the deactivation was acknowledged, and when the last successful request started (Unix nanoseconds)
 		served, rejected   atomic.Int64
 	)
 	for i := range 100 {
@@ -161,8 +161,8 @@ func TestAttack36_deactivationEndsSessionUnderLoad(t *testing.T) {
 }
 
 // A user is deactivated while a node is paused. When the node resumes, it cannot reach the rest of the region, so it
-// does not know that the session has ended. The node may accept that session only until the cutoff. It must never
-// respond with 401 to a different user who is still signed in.
+// does not know that the session has ended. The node may accept that session only for a limited time (see cutoff). It
+// must never return 401 for other users who are still signed in.
 func TestAttack37_pausedNodeStopsAcceptingEndedSession(t *testing.T) {
 	r := startRegion(t, nil)
 	ada, bob := newIdPUser("ada", "Ada Byron"), newIdPUser("bob", "Bob")

@@ -114,7 +114,7 @@ func TestRestore_recoversRegionFromLastDisk(t *testing.T) {
 		}
 	}
 	wantRestoreError("address already in use", "--yes")
-	// Read the digest as late as possible, because a node may write logs in the background at any time.
+	// Read the digest as late as possible, because background writes can change it at any time.
 	seq, before := awaitStableDigest(t, r)
 	if err := survivor.Kill(); err != nil {
 		t.Fatal(err)

@@ -15,8 +15,8 @@ import (
 	"domicile/test/region"
 )
 
-// A write through any node is immediately visible on every node, and survives the loss of the leader and a restart of
-// all nodes.
+// A write sent to any node is immediately visible on every node. It survives both a leader failure and a restart of all
+// nodes.
 func TestWrites_surviveLeaderFailureAndRestart(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)

@@ -41,7 +41,7 @@ func restartNodes(t *testing.T, r *region.Region, nodes ...*region.Node) {
 }
 
 // withSeparateKeyFiles gives each node its own copy of the key files, as if the nodes were on separate machines. Node
-// us-2 gets its key ring by running a command.
+// us-2 gets its keyring by running a command.
 func withSeparateKeyFiles(t *testing.T) func(*region.Options) {
 	return func(o *region.Options) {
 		o.Configure = func(n int, c *config.Config) {

@@ -20,7 +20,7 @@ var binary string
 
 func TestMain(m *testing.M) { os.Exit(region.BuildAndRunTests(m, &binary)) }
 
-// startRegion starts a region for one test and waits until it has reached the current level.
+// startRegion starts a region for one test and waits until the region's ledger has reached the current level.
 func startRegion(t *testing.T, change func(*region.Options)) *region.Region {
 	t.Helper()
 	o := region.Options{Binary: binary}

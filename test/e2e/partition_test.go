@@ -17,8 +17,9 @@ import (
 const cutoff = 5 * time.Second
 
 // One node is partitioned from the others, first as a follower and then as the leader. Meanwhile, the other nodes
-// deactivate a user, sign in another user, and create a SCIM token. The isolated node may serve from its local state
-// until the cutoff, but no longer. It must never respond with 401, and it must catch up once the partition heals.
+// deactivate a user, sign in another user, and create a SCIM token. The isolated node may serve requests from its local
+// state only until the cutoff time has elapsed. It must never respond with 401, and it must catch up once the partition
+// heals.
 func TestAttack37_isolatedNodeStopsServingAfterCutoff(t *testing.T) {
 	r := startRegion(t, func(o *region.Options) { o.Relays = true })
 	activeUser := newIdPUser("bob", "Bob")
@@ -103,7 +104,7 @@ func (p *partition) run(t *testing.T, leaverID string, newcomer oidctest.User) {
 	}
 }
 
-// awaitSessionStatus waits until a node responds to a session request with the wanted status.
+// awaitSessionStatus waits until a node responds to a session request with the expected status.
 func (p *partition) awaitSessionStatus(t *testing.T, node *region.Node, cookies []*http.Cookie, want int) {
 	t.Helper()
 	eventually(t, node.Name+" returns the expected session status", func() bool {
@@ -121,7 +122,7 @@ type probe struct {
 }
 
 // newProbes returns requests for each kind of service that authenticates users or machines. Some requests use a session or
-// token that was created after the partition began. The isolated node does not know these credentials.
+// token that was created after the partition began, and is therefore unknown to the isolated node.
 func (p *partition) newProbes(leaverID string, fresh []*http.Cookie, newToken string) []probe {
 	scim := strings.TrimPrefix(p.org.SCIMBaseURL(p.isolated), p.isolated.URL)
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","path":"active","value":true}]}`

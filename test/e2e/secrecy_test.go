@@ -126,7 +126,7 @@ func (c *secretCollector) addFiles(t *testing.T, contents map[string]string, dir
 	}
 }
 
-// sendInvalidRequests sends requests that fail. The values in them must not be logged.
+// sendInvalidRequests sends requests that fail. Nodes must not log the values in these requests.
 func sendInvalidRequests(t *testing.T, f *fixture, id string) {
 	t.Helper()
 	for _, node := range f.Nodes {

@@ -37,8 +37,8 @@ func newMailbox(t *testing.T) *mailbox {
 	return m
 }
 
-// awaitEmail waits until the given address receives an email that matches the pattern. It returns the first submatch from
-// the newest matching email.
+// awaitEmail waits until the given recipient gets an email that matches the pattern. It returns the first submatch from the
+// newest matching email.
 func (m *mailbox) awaitEmail(t *testing.T, to string, pattern *regexp.Regexp) string {
 	t.Helper()
 	found := ""

@@ -53,8 +53,8 @@ func (sc *stepContext) findOrCreateCredential(name string, create func(*stepCont
 	return nil
 }
 
-// newSubstep returns a stepContext for a request that prepares the current step. The new context has its own actor and
-// intent.
+// newSubstep returns a stepContext for a setup request that the current step needs. The new context has its own actor
+// and its own record of the caller's intent.
 func (sc *stepContext) newSubstep() *stepContext {
 	return &stepContext{world: sc.world, organization: sc.organization, rng: sc.rng}
 }
@@ -129,7 +129,7 @@ func (sc *stepContext) signIn(email string) (id string) {
 	})
 	browser := oidctest.NewBrowser(sc.world)
 	browser.StopAt = func(next *url.URL) bool { return next.Path == "/" }
-	// A sign-in can create an owner through the default role, just as provisioning can.
+	// Like provisioning, a sign-in can create an owner if the default role is owner.
 	sc.withActor(&actor{name: "browser", browser: browser, mayChangeOwners: true})
 	sc.perform("sign-in", "sign in as "+email, nil, func() response {
 		started := sc.postForm(browser, "/login/start", url.Values{"email": {email}, "return_to": {"/"}})
@@ -158,7 +158,7 @@ func (sc *stepContext) postForm(browser *oidctest.Browser, path string, form url
 // fetchClaims signs a browser in to the application, and returns the ID token's payload followed by the userinfo
 // response.
 func (sc *stepContext) fetchClaims(browser *oidctest.Browser) []byte {
-	// RFC 7636
+	// Example PKCE values from RFC 7636.
 	const verifier, challenge = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk", "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"
 	query := url.Values{
 		"response_type": {"code"}, "client_id": {sc.region.application}, "redirect_uri": {sc.receiver.URL + "/callback"},

@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// exports lists the operations that return logs and events. An organization's export consists of the results of these
-// operations plus the lists in its observation.
+// exports lists the operations that return logs and events. An organization's export consists of their results plus the
+// resource lists in the organization's latest observation.
 var exports = []api.Spec{
 	do.ListAudit.Spec, do.SaveAudit.Spec, do.ExportAudit.Spec, do.ListSyncLog.Spec, do.SaveSyncLog.Spec,
 	do.ListSignIns.Spec, do.SaveSignIns.Spec,
@@ -18,8 +18,8 @@ var exports = []api.Spec{
 	do.Region.ListEvents.Spec,
 }
 
-// checkErasure records which users were erased. Once all users with a person's marker have been erased, the marker must
-// no longer appear anywhere.
+// checkErasure records which users were erased. Each person's data contains a unique marker string. Once all users with
+// that marker have been erased, the marker must no longer appear anywhere.
 func (t *transition) checkErasure() {
 	exists := map[string]bool{}
 	for _, user := range t.after.allUsers() {

@@ -17,7 +17,7 @@ func (t *transition) checkRevocations() {
 		returns := field == "" && t.before.find("connection", id) == nil && t.before.find("webhook", id) == nil
 		if t.action.operation == do.RecoverOrganization.ID &&
 			(strings.HasSuffix(field, "secret") || returns || t.deletedWithoutCopy) {
-			t.forgetSecrets(id) // The caller chose the secret in the backup.
+			t.forgetSecrets(id) // The caller chose to restore the secret from the backup.
 		}
 	}
 	for _, kind := range credentialKinds {
@@ -35,8 +35,8 @@ func (t *transition) checkRevocations() {
 	for _, connection := range t.after.resources["connection"] {
 		if !connection.getBool("enabled") {
 			if t.deletedWithoutCopy {
-				// No copy was saved before the deletion, so only the secret from the backup exists. That secret is not
-				// used until the connection is enabled.
+				// No copy of the organization was saved before it was deleted, so only the secret from the backup
+				// exists. That secret is not used until the connection is enabled.
 				t.forgetSecrets(connection.id())
 			}
 			t.revoked[connection.id()] = t.revoked[connection.id()] ||

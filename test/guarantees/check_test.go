@@ -22,14 +22,13 @@ const (
 // model records the history of an organization.
 type model struct {
 	names map[string]string // resource names by ID, for traces
-	// removedEmails holds, by user ID, the email address of each user whom the identity provider deactivated or
-	// deleted.
+	// removedEmails maps user IDs to email addresses for the users that the identity provider deactivated or deleted.
 	removedEmails  map[string]string
 	inactiveOwners map[string]bool            // IDs of owners who are deactivated or deleted
 	revoked        map[string]bool            // IDs of revoked credentials and disabled connections
 	secrets        map[string][]string        // valid secrets of each webhook and connection, newest last
 	retired        map[string]string          // maps each retired secret to the ID of its webhook or connection
-	markerHolders  map[string]map[string]bool // for each marker, the IDs of the users who ever had it
+	markerHolders  map[string]map[string]bool // maps each person's marker string to the IDs of all users whose data ever contained it
 	erased         map[string]bool            // IDs of erased users
 	erasedMarkers  []string                   // markers of erased people
 }
@@ -123,12 +122,12 @@ func (t *transition) checkRemovedUsers() {
 		t.removedEmails[user.id()] = primaryEmail(user)
 		if slices.ContainsFunc(t.before.filter("user", fieldIs("active", true), fieldIsNot("id", user.id())),
 			hasEmail(primaryEmail(user))) {
-			t.removedEmails[user.id()] = "" // Another active user has the same address and keeps access.
+			t.removedEmails[user.id()] = "" // Another active user has the same email address and keeps access.
 		}
 	}
 	for id, email := range t.removedEmails {
 		if t.wasChosen(id) || t.action.operation == "SCIM POST Users" && t.wasChosen(primaryEmail(t.after.find("user", id))) {
-			// A POST can bring back a deleted user.
+			// A SCIM POST can re-create a deleted user.
 			delete(t.removedEmails, id)
 			continue
 		}
@@ -148,8 +147,8 @@ func (t *transition) checkRemovedUsers() {
 			t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s", encode(successors))
 		}
 		if t.deletedWithoutCopy && t.after.find("user", id) == nil && t.after.find("deleted user", id) == nil {
-			// The user was created and removed after the backup. No copy was saved before the organization was deleted,
-			// so the region has no record of this user.
+			// The user was both created and removed after the backup was taken. No copy of the organization was saved
+			// before it was deleted, so the region has no record of this user.
 			delete(t.removedEmails, id)
 		}
 	}

@@ -45,8 +45,8 @@ type stepKind struct {
 var stepKinds = slices.Concat(providerSteps, peopleSteps, settingSteps, credentialSteps, previewSteps, restoreSteps,
 	transferSteps)
 
-// generateSteps returns the sequence of steps for a seed. Each seed favors some kinds of steps, because bugs tend to
-// appear only when the same few operations run close together.
+// generateSteps returns the sequence of steps for a seed. Each seed favors a few kinds of steps, because many bugs
+// appear only when those operations run in close succession.
 func generateSteps(seed uint64) []step {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	var pool []*stepKind
@@ -79,7 +79,7 @@ type result struct {
 	violation *violation // nil if all guarantees held
 	steps     int        // number of steps started
 	trace     []string
-	succeeded map[string]int // by operation
+	succeeded map[string]int // number of successful requests for each operation
 }
 
 func run(t *testing.T, level uint64, steps []step) (r result) {
@@ -127,7 +127,7 @@ type tally struct {
 	runs      int
 	requests  int
 	succeeded map[string]int
-	reported  map[string]bool // by signature
+	reported  map[string]bool // signatures of the violations that have already been reported
 }
 
 // add records a result and reports whether it contains a new violation.
@@ -156,7 +156,7 @@ func TestGuarantees(t *testing.T) {
 	}
 	total := &tally{succeeded: map[string]int{}, reported: map[string]bool{}}
 	end := time.Now().Add(*duration)
-	more := func(n uint64) bool { // A rare operation may need a few more seeds to succeed once.
+	more := func(n uint64) bool { // Run a few extra seeds if a rare operation has not succeeded yet.
 		return n <= count || time.Now().Before(end) || *onlySeed == 0 && n <= 4*count && len(total.uncoveredOperations()) > 0
 	}
 	var started atomic.Uint64

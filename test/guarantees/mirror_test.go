@@ -9,10 +9,10 @@ import (
 // A mirror is an application that keeps a copy of a region by reading its event feed. It reads only occasionally, so it
 // is often behind.
 type mirror struct {
-	keyID  string // empty while the API key is revoked
+	keyID  string // ID of the mirror's API key; empty if the key has been revoked
 	key    actor
 	cursor string
-	copies map[string]map[fact]string // by organization
+	copies map[string]map[fact]string // the mirror's copy of each organization
 }
 
 // connect creates a new API key for the mirror. The mirror keeps its cursor.

@@ -203,7 +203,7 @@ func diffFacts(before, after map[fact]string) (all []change) {
 var ranks = map[any]int{"member": 1, "administrator": 2, "owner": 3}
 
 // hasMoreAccess compares two versions of a user. It reports whether the first has a role or team membership that the
-// second lacks. Either may be nil.
+// second lacks. Either version may be nil.
 func hasMoreAccess(user, other object) bool {
 	for team, role := range user.getObject("teams") {
 		if ranks[role] > ranks[other.getObject("teams")[team]] {

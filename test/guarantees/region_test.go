@@ -67,7 +67,7 @@ func (w *world) newRegion(description directory.Region) *region {
 	return r
 }
 
-// serve handles a request, and writes the log entries that a node would write in the background.
+// serve handles a request and then flushes the sync and sign-in logs, which a real node would do in the background.
 func (r *region) serve(request *http.Request) *http.Response {
 	incoming := httptest.NewRequestWithContext(request.Context(), request.Method, request.URL.String(), request.Body)
 	incoming.Header, incoming.RequestURI = request.Header, request.URL.RequestURI()

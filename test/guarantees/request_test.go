@@ -69,8 +69,8 @@ type action struct {
 	target    *organization
 	actor     *actor
 	response  response
-	// chosen holds the caller's explicit choices. These are the IDs and email addresses that were given access, and the
-	// settings that were relaxed.
+	// chosen lists what the caller explicitly asked for: the IDs and email addresses to give access to, and the
+	// settings to relax.
 	chosen []string
 	// removed is the ID of a user whom the identity provider deactivated or deleted.
 	removed string
@@ -118,7 +118,7 @@ func (sc *stepContext) pickResource(kind string, conditions ...func(object) bool
 	return pick(sc, from.now.filter(kind, conditions...)...)
 }
 
-// randomExpiry returns nil or an expiry time that is days in the future.
+// randomExpiry randomly returns either nil or a time 36 hours in the future.
 func (sc *stepContext) randomExpiry() any {
 	if sc.chance(25) {
 		return sc.clock.Now().Add(36 * time.Hour)
@@ -136,8 +136,8 @@ func (sc *stepContext) withChosen(chosen ...string) *stepContext {
 	return sc
 }
 
-// do runs an operation and checks the guarantees. The organization ID is filled in automatically if the path needs it,
-// and the given IDs fill the remaining parameters. An empty ID means that the organization has no such resource, so no
+// do runs an operation and checks the guarantees. It fills in the organization ID if the path needs one, and uses the
+// given IDs for the remaining path parameters. An empty ID means that the organization has no such resource, so no
 // request is sent.
 func (sc *stepContext) do(row api.Spec, body any, ids ...string) response {
 	return sc.doWithQuery(row, "", body, ids...)

@@ -44,7 +44,7 @@ func (sc *stepContext) createSetupLink() *credential {
 	return sc.addCredential(&credential{"setup link", created.decodeJSON().id(), actor{name: "setup link", browser: browser}})
 }
 
-// credentialSteps create, replace and revoke secrets.
+// credentialSteps lists the steps that create, replace and revoke secrets.
 var credentialSteps = []stepKind{
 	{1, func(sc *stepContext) { sc.createToken() }},
 	{2, func(sc *stepContext) { sc.do(do.RevokeScimToken.Spec, nil, sc.pickResource("token").id()) }},
@@ -99,7 +99,7 @@ var credentialSteps = []stepKind{
 		}
 	}},
 	{1, func(sc *stepContext) { sc.do(do.DeleteWebhook.Spec, nil, sc.pickResource("webhook").id()) }},
-	{2, func(sc *stepContext) { // The mirror gets a new key when it reads the feed again.
+	{2, func(sc *stepContext) { // The mirror gets a new API key the next time it reads the feed.
 		if m := &sc.region.mirror; sc.do(do.RevokeKey.Spec, nil, m.keyID).isSuccess() {
 			m.keyID = ""
 		}

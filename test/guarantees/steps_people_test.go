@@ -32,7 +32,7 @@ func (sc *stepContext) actAsUser() bool {
 	return sc.withActor(sc.signedInActor(pick(sc, "member", "administrator", "owner"))).actor != nil
 }
 
-// peopleSteps change users, their teams and roles, and their sessions.
+// peopleSteps lists the steps that change users and their teams, roles and sessions.
 var peopleSteps = []stepKind{
 	{7, func(sc *stepContext) {
 		email := sc.pickPerson().email()

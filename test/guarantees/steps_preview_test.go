@@ -79,8 +79,8 @@ func (sc *stepContext) renameUsers() {
 	}
 }
 
-// disableConnection disables a connection, and tries to sign in the provisioned users before and after the change. The
-// preview must have predicted which users are locked out.
+// disableConnection disables a connection, and tries to sign in each provisioned user before and after the change. It
+// checks that the preview correctly predicted which users would be locked out.
 func (sc *stepContext) disableConnection() {
 	id := sc.pickResource("connection", fieldIs("enabled", true)).id()
 	canSignIn := func(user object) bool { return sc.newSubstep().signIn(primaryEmail(user)) == user.id() }
@@ -106,7 +106,7 @@ func (sc *stepContext) disableConnection() {
 	}
 }
 
-// previewSteps preview an operation, run it, and compare the results.
+// previewSteps lists the steps that preview an operation, run it, and compare the results.
 var previewSteps = []stepKind{
 	{4, (*stepContext).changeGroupMappings},
 	{1, func(sc *stepContext) { sc.do(do.TakeOverGroups.Spec, object{}) }},

@@ -91,7 +91,7 @@ func (sc *stepContext) personOf(user object) *person {
 
 var groupNames = []string{"Engineering", "Sales", "Support"}
 
-// providerSteps simulate the identity provider, sign-ins, event consumers and the passing of time.
+// providerSteps lists the steps that simulate the identity provider, sign-ins, event consumers and the passage of time.
 var providerSteps = []stepKind{
 	{8, func(sc *stepContext) {
 		p := sc.pickPerson()

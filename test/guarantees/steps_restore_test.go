@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/command"
 )
 
-// randomRestoreRequest returns a request to restore from a random backup. The request may opt in to restore steps that are
-// held back by default. The second result lists the IDs of the selected steps.
+// randomRestoreRequest returns a request to restore from a random backup. The request sometimes selects a restore step that
+// would be skipped by default. The second result lists the IDs of any such steps.
 func (sc *stepContext) randomRestoreRequest() (request object, also []string) {
 	request = object{"backup": pick(sc, sc.backups...), "exactly": !sc.deleted && sc.chance(20)}
 	if sc.chance(35) {
@@ -65,7 +65,7 @@ func isDerivedChange(c change) bool {
 		c.kind == "client" && c.field == "tokens" || c.kind == "rules" && (c.field == "auto" || c.field == "manual")
 }
 
-// checkChangesPreviewed checks that a preview had a step for each resource that changed.
+// checkChangesPreviewed checks that the preview listed a restore step for each resource that changed.
 func (sc *stepContext) checkChangesPreviewed(predicted object, before *observation) {
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
 		listed := slices.ContainsFunc(predicted.getObjects("steps"), func(step object) bool {
@@ -130,10 +130,9 @@ func (sc *stepContext) restoreAndUndo() {
 	}
 }
 
-// idsWithTemporaryAccess returns the IDs of users and teams with temporary access. Temporary access takes the place of a group
-// membership in two cases:
-//   - The access was restored from a loss.
-//   - A converted user was a member of a team that has been deleted since the observation.
+// idsWithTemporaryAccess returns the IDs of users and teams with temporary access, which substitutes for a group membership. A
+// user has temporary access if the user's lost access was restored. The same is true of a user who was converted to or
+// from SCIM and belonged to a team that has since been deleted.
 func (sc *stepContext) idsWithTemporaryAccess(before *observation) map[string]bool {
 	ids := map[string]bool{}
 	for _, user := range before.resources["user"] {
@@ -159,18 +158,18 @@ func mayRemainAfterUndo(c change, before, after *observation, temporary map[stri
 	user := before.find(c.kind, c.id)
 	shared := len(before.filter("user", hasEmail(primaryEmail(user)), fieldIsNot("id", c.id))) > 0
 	if shared && slices.Contains([]string{"user_name", "emails", "display_name"}, c.field) {
-		return true // An address cannot be restored if another user has it.
+		return true // An email address cannot be restored if another user has it.
 	}
-	if c.field == "invitation" && c.before != "" && c.after != "" { // Changing the address resends the invitation.
+	if c.field == "invitation" && c.before != "" && c.after != "" { // Changing the email address resends the invitation.
 		return before.find(c.kind,
 			c.id).getObject("invitation")["expires_at"] == after.find(c.kind, c.id).getObject("invitation")["expires_at"]
 	}
 	switch c.kind {
-	case "session", "link": // These end with their user or connection, and are never restored.
+	case "session", "link": // Sessions and links end when their user or connection is removed, and are never restored.
 		return c.after == ""
 	case "deleted user": // If the restore created or undeleted a user, the undo deletes that user with a new deletion time.
 		return c.before == "" || c.field == "deleted"
-	case "key": // The caller who restores a key counts as its creator.
+	case "key": // The caller who restores an API key counts as its creator.
 		return c.field == "created_by" && c.before != "" && c.after != ""
 	case "schema": // Attributes are never removed from a schema.
 		return c.field == "attributes" && len(c.after) > len(c.before)
@@ -222,7 +221,8 @@ func (sc *stepContext) restoreDeletedOrganization() {
 	}
 }
 
-// isCausedByExpiry reports whether a change can be explained by something that has expired since the observation.
+// isCausedByExpiry reports whether a change can be explained by something that expired after the given observation was
+// made.
 func (sc *stepContext) isCausedByExpiry(c change, before *observation) bool {
 	expired := before.expiredBy(sc.clock.Now())
 	switch c.kind {
@@ -241,7 +241,7 @@ func (sc *stepContext) takeBackup() {
 	sc.backUp(sc.region)
 }
 
-// restoreSteps back up, delete and restore organizations.
+// restoreSteps lists the steps that back up, delete and restore organizations.
 var restoreSteps = []stepKind{
 	{6, (*stepContext).takeBackup},
 	{9, func(sc *stepContext) {

@@ -111,7 +111,7 @@ func (sc *stepContext) changeRegionResources() {
 	sc.checkGuarantees(&action{operation: sc.operation, actor: operator})
 }
 
-// settingSteps change an organization's settings and sign-in methods.
+// settingSteps lists the steps that change an organization's settings and sign-in methods.
 var settingSteps = []stepKind{
 	{4, func(sc *stepContext) {
 		withheld := pick(sc, []string{}, []string{"title"}, []string{"custom"}, []string{"title", schemaURN + ":a0"})

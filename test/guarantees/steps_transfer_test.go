@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// uploadArchive sends the parts of an archive to a region, and returns its index.
+// uploadArchive sends the parts of an archive to a region, and returns the archive's index.
 func (sc *stepContext) uploadArchive(archive response, to *region) object {
 	envelopes := sc.requireSuccess(archive).decodeJSONLines()
 	for _, part := range envelopes[:len(envelopes)-1] {
@@ -139,7 +139,7 @@ func (sc *stepContext) importUnverifiedEmail() {
 	}
 }
 
-// transferSteps move, copy and import data.
+// transferSteps lists the steps that move, copy and import data.
 var transferSteps = []stepKind{
 	{3, (*stepContext).moveOrganization},
 	{2, (*stepContext).exerciseTestCopy},

@@ -29,7 +29,7 @@ type world struct {
 	provider      *oidctest.Provider
 	receiver      *httptest.Server // webhook receiver
 	loopback      http.Transport
-	clientDomains map[string]string // email domain of the users who can sign in with each client, by client ID
+	clientDomains map[string]string // maps each client ID to the email domain of the users who can sign in through that client
 	regions       []*region
 	organizations []*organization
 
@@ -62,8 +62,8 @@ type organization struct {
 	model
 }
 
-// A person is one of the identities that steps choose from. All of a person's data contains a unique marker, so that
-// checks can search for that data in raw bytes.
+// A person is one of the identities that steps choose from. Each person's data contains a unique marker string, so that
+// checks can find the data by searching raw bytes.
 type person struct {
 	organization *organization
 	name, domain string
@@ -104,10 +104,10 @@ func newWorld(t *testing.T, level uint64) *world {
 	return w
 }
 
-var dnsServers sync.Map // by test
+var dnsServers sync.Map // keyed by *testing.T
 
-// sharedDNS returns the DNS server that all runs of a test share. A separate server for each run would stay up until
-// the test ends.
+// sharedDNS returns the DNS server that all runs of a test share. Sharing avoids accumulating one server per run, since
+// servers are not stopped until the test ends.
 func sharedDNS(t *testing.T) *dnstest.Server {
 	start, _ := dnsServers.LoadOrStore(t, sync.OnceValue(func() *dnstest.Server { return dnstest.New(t) }))
 	return start.(func() *dnstest.Server)()

@@ -11,8 +11,8 @@ import (
 	"domicile/test/example"
 )
 
-// link.sql links each user to exactly one row, even under concurrent requests. It handles failures as the manual
-// describes.
+// The link.sql script links each user to exactly one row, even under concurrent requests. It handles failures as the
+// manual describes.
 func TestRecipes_linkEachUserToOneRow(t *testing.T) {
 	database := example.StartDatabase(t)
 	userOf := func(issuer, subject, customer, email string) string {

@@ -41,8 +41,9 @@ func (r recipe) queryFirstColumn(t *testing.T, statement string) []int64 {
 	return ids
 }
 
-// TestRecipes runs the applications from docs/recipes against `domicile dev`. In their tables, Acme is customer 1. Row
-// 1 is Ada, and row 2 is Alan with an outdated email address. Row 3 has an address outside Acme's domains.
+// TestRecipes runs the applications from docs/recipes against `domicile dev`. In the applications' databases, Acme is
+// customer 1. In the users table, row 1 is Ada, and row 2 is Alan with an outdated email address. Row 3 has an email
+// address outside Acme's domains.
 func TestRecipes(t *testing.T) {
 	d := newDevInstance(t)
 	d.runCLI(t, "org", "update", "acme", "--reference-id", "1")
@@ -125,7 +126,7 @@ func TestRecipes(t *testing.T) {
 		requireNoError(t, r.database.Kill())
 		requireNoError(t, r.database.Start(t.Context()))
 		for until := time.Now().Add(5 * time.Second); ada.browse(t, r.us).status != http.StatusOK && time.Now().Before(until); {
-			time.Sleep(100 * time.Millisecond) // a connection pool may return a broken connection once
+			time.Sleep(100 * time.Millisecond) // retry, because the connection pool may hand out a broken connection once
 		}
 		ada.browse(t, r.us).requireText(t, "User 1:")
 	})
@@ -259,7 +260,7 @@ func (u *browserUser) openAndClick(t *testing.T, address, label string) page {
 	return u.click(t, u.browse(t, address), label)
 }
 
-// click is like openAndClick for a page that is already open.
+// click is like openAndClick, but uses a page that is already open.
 func (u *browserUser) click(t *testing.T, current page, label string) page {
 	t.Helper()
 	for _, link := range linkTag.FindAllStringSubmatch(current.body, -1) {

@@ -47,7 +47,7 @@ func TestZitadelProvider_signsIn(t *testing.T) {
 	server.Start()
 	t.Cleanup(server.Close)
 
-	// Omit the trailing slash of the issuer, as an administrator would.
+	// Omit the issuer's trailing slash, as an administrator might.
 	conn := tenant.createConnection(t, map[string]any{
 		"issuer": issuer[:len(issuer)-1], "client_id": "domicile", "client_secret": secret,
 	})

@@ -9,7 +9,7 @@ import (
 
 // Each process allocates ports from its own block, so packages that are tested concurrently never share a port. A
 // process reserves a block by listening on the block's first port until the process exits. All blocks are far below the
-// ephemeral range. The ports for tests of `domicile dev` begin after the last block.
+// ephemeral range. Tests of `domicile dev` use the ports above the last block.
 const (
 	first     = 10_000
 	last      = 20_000
@@ -23,7 +23,7 @@ var block struct {
 	next   int // number of ports tried so far; allocation wraps around at the end of the block
 }
 
-// FreeAddresses returns count unused loopback addresses.
+// FreeAddresses returns the given number of loopback addresses (host:port), each with an unused port.
 func FreeAddresses(count int) ([]string, error) {
 	block.Lock()
 	defer block.Unlock()
@@ -48,7 +48,7 @@ func FreeAddresses(count int) ([]string, error) {
 }
 
 // FindDevRange finds a range of 300 ports for `domicile dev` and returns the first port in the range. The search starts at
-// the given port and goes upward. Only the ports that `domicile dev` uses at startup are checked.
+// the given port and goes upward. It checks the availability of only the ports that `domicile dev` uses at startup.
 func FindDevRange(from int) (int, error) {
 	for base := from; base < 32_000; base += 300 {
 		free := true

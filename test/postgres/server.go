@@ -16,7 +16,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// Server is a PostgreSQL server and its data directory. Every user except postgres needs a password.
+// Server is a PostgreSQL server and its data directory. Every database user except "postgres" needs a password.
 type Server struct {
 	bin, dir string
 	process  *exec.Cmd     // nil if not running
@@ -35,7 +35,7 @@ func New(ctx context.Context) (*Server, error) {
 	if len(found) == 0 {
 		return nil, errors.New("initdb not found; install PostgreSQL with make postgresql")
 	}
-	dir, err := os.MkdirTemp("/tmp", "domicile-postgres-") // the socket path must be short and accessible to nobodyID
+	dir, err := os.MkdirTemp("/tmp", "domicile-postgres-") // the socket path must be short and accessible to the "nobody" user
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +122,7 @@ func (s *Server) launch() error {
 		return err
 	}
 	defer log.Close()
-	// Tests kill processes, not machines, so turning off fsync loses no data.
+	// Turning off fsync is safe, because tests kill only processes and the operating system keeps running.
 	cmd := s.command("postgres", "-D", "data", "-k", s.dir, "-c", "listen_addresses=", "-c", "fsync=off", "-c",
 		"dynamic_shared_memory_type=mmap")
 	cmd.Stdout, cmd.Stderr = log, log

@@ -11,7 +11,7 @@ import (
 	"domicile/internal/pause"
 )
 
-// SimulateDiskLoss kills the nodes, deletes their data, and starts them again, as a supervisor would.
+// SimulateDiskLoss kills the nodes and deletes their data. It then restarts the nodes, as a process supervisor would.
 func (r *Region) SimulateDiskLoss() error {
 	for _, node := range r.Nodes {
 		if err := errors.Join(node.Kill(), os.RemoveAll(node.DataDir())); err != nil {

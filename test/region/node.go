@@ -22,8 +22,8 @@ import (
 // Node is one node process.
 type Node struct {
 	Name string
-	URL  string // public listener
-	Ops  string // operations listener
+	URL  string // base URL of the public listener
+	Ops  string // base URL of the operations listener
 	Peer string // advertised peer address, as host:port
 
 	PeerListen string // address of the peer listener; differs from Peer if relays are used
@@ -166,8 +166,8 @@ func (n *Node) Stop() error {
 	return exit
 }
 
-// Wait waits for the process to exit. The first result is the process's exit error. The second is non-nil if the
-// process is still running after the timeout.
+// Wait waits for the process to exit. The first result is the error with which the process exited. The second is
+// non-nil if the process is still running after the timeout.
 func (n *Node) Wait(timeout time.Duration) (exit, err error) {
 	n.mu.Lock()
 	done := n.done

@@ -108,8 +108,9 @@ func (r *Region) startProvider() (*oidctest.Provider, http.RoundTripper, error) 
 	return provider, exposedTransport{cfg.Issuer, cfg.Addr}, err
 }
 
-// exposedTransport routes requests for an exposed identity provider to its loopback address. It also removes the Secure
-// attribute from cookies. Otherwise a browser would drop the cookies from nodes that serve plain HTTP.
+// exposedTransport routes requests for an identity provider's public URL (see Options.Expose) to its loopback address.
+// It also removes the Secure attribute from cookies. Otherwise a browser would drop the cookies from nodes that serve
+// plain HTTP.
 type exposedTransport struct{ issuer, address string }
 
 func (t exposedTransport) RoundTrip(request *http.Request) (*http.Response, error) {

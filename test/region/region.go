@@ -62,7 +62,7 @@ type Region struct {
 const startTimeout = 60 * time.Second
 
 // Start creates the keys and configuration files, starts all nodes, and waits until they are ready. It then calls
-// ApplyDevSettings, so that SCIM works for new organizations without a rate limit.
+// ApplyDevSettings, which enables SCIM for new organizations and turns off rate limiting.
 func Start(ctx context.Context, o Options) (*Region, error) {
 	r, err := Prepare(ctx, o)
 	if err != nil {

@@ -25,7 +25,7 @@ type relays struct {
 	mu       sync.Mutex
 	isolated map[*Node]bool        // guarded by mu, as are the fields below
 	changed  chan struct{}         // closed and replaced whenever the isolated map changes
-	open     map[net.Conn]struct{} // nil once closed
+	open     map[net.Conn]struct{} // open connections; nil after the relays are closed
 }
 
 // openRelays starts a relay in front of each node. It sets the node's Peer field to the relay's address. The node
@@ -186,8 +186,8 @@ func (r *relays) copyStream(to, from net.Conn, a, b *Node) {
 	}
 }
 
-// dialingNode returns the node that opened a connection. It returns nil if no node's process owns the other end
-// anymore.
+// dialingNode returns the node that opened a connection. It returns nil if the other end no longer belongs to a node
+// process.
 func (r *relays) dialingNode(conn net.Conn) *Node {
 	socket, err := findSocketName(conn.RemoteAddr(), conn.LocalAddr())
 	if err != nil {
@@ -208,7 +208,7 @@ func (r *relays) dialingNode(conn net.Conn) *Node {
 	return nil
 }
 
-// findSocketName returns the Linux name of the socket that connects two local addresses. See proc(5).
+// findSocketName returns the name of the socket that connects two local addresses, in the form "socket:[inode]". See proc(5).
 func findSocketName(from, to net.Addr) (string, error) {
 	table, err := os.ReadFile("/proc/net/tcp")
 	if err != nil {

@@ -109,7 +109,7 @@ func (s *screenshotter) run(data string, wanted []string) error {
 				return signInAsOwner(browser, region.LoginURL, installation.IdP.Users[0])
 			}},
 	}
-	for _, path := range wanted { // add each path to the first group whose root matches the start of the path
+	for _, path := range wanted { // add each path to the first group whose root is a prefix of the path
 		i := slices.IndexFunc(groups, func(t pageGroup) bool { return strings.HasPrefix(path, t.root) })
 		if !slices.Contains(groups[i].paths, path) {
 			groups[i].paths = append(groups[i].paths, path)
@@ -165,8 +165,8 @@ func screenshotName(path string) string {
 	return cmp.Or(strings.ReplaceAll(strings.TrimPrefix(name, "console/"), "/", "-"), "home")
 }
 
-// listPages gives the list page that links to each kind of detail page. An entry is needed only if the list page is not
-// at the parent path.
+// listPages maps each kind of detail page to the list page that links to it. An entry is needed only if the list page
+// is not at the parent path.
 var listPages = map[string]string{"connect": "sign-in", "requests": "sign-in"}
 
 // goTo opens a page. To open a detail page, it follows the first matching link on the list page. If there is no such

@@ -1,4 +1,4 @@
-// Command simulate provisions a large generated directory in the dialect of each identity provider, and prints a table
+// Command simulate provisions a large generated directory in each identity provider's SCIM dialect, and prints a table
 // of results. It runs against a region of three real node processes, and kills the leader twice during each run. The
 // run fails if any user, group or membership is lost, duplicated or altered, or if a node derives the wrong teams from
 // the groups.
@@ -9,5 +9,5 @@
 //
 // The leader is killed when the write load is highest. The first kill happens after a third of the users are
 // provisioned, and the second after a third of the groups have their members. The second kill is postponed by one cycle
-// if the dialect has no groups, or if it writes them before the first killed node has restarted.
+// if the dialect has no groups, or if the groups are written before the node from the first kill has restarted.
 package main

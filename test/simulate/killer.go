@@ -11,7 +11,7 @@ import (
 	"domicile/test/region"
 )
 
-// A kill describes one occasion on which the leader was killed.
+// A kill records the result of killing the leader once.
 type leaderKill struct {
 	node, phase string
 	gap         time.Duration // time until a new leader was elected

@@ -70,7 +70,8 @@ func requireNoDifferences(t *testing.T, r *simulate.Report) {
 	}
 }
 
-// For every dialect, the server ends up with exactly the directory that was written, and cleanup deletes all of it.
+// For every dialect, the server's data exactly matches the directory that was written, and cleanup deletes all of that
+// data.
 func TestSimulate_succeedsForEveryDialect(t *testing.T) {
 	r := startRegion(t)
 	for _, d := range simulate.Dialects() {
@@ -98,7 +99,7 @@ func TestSimulate_succeedsForEveryDialect(t *testing.T) {
 	}
 }
 
-// The network loses responses after the server has processed the request. It also returns throttling and gateway
+// The network loses responses to requests that the server has already processed. It also returns throttling and gateway
 // errors. The identity provider recovers in its usual way, and nothing is lost or duplicated.
 func TestSimulate_survivesUnreliableNetwork(t *testing.T) {
 	r := startRegion(t)

@@ -58,7 +58,7 @@ func New(t testing.TB, options Options) *Server {
 	return s
 }
 
-// Objects returns the contents of the bucket, by key.
+// Objects returns the bucket's contents as a map from object key to data.
 func (s *Server) Objects() map[string][]byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()

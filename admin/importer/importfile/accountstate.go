@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// These lists contain the spellings of booleans in databases and localized spreadsheets, and the account states that
-// common services use. All entries are in the form that normalizeKeyword returns.
+// These lists contain the words that databases and localized spreadsheets use for true and false, and the account
+// states that common services use. All entries are normalized with normalizeKeyword.
 var (
 	yesWords = strings.Fields("true t yes y 1 wahr ja vrai oui verdadero sí waar vero verdadeiro sim sant sand prawda")
 	noWords  = strings.Fields("false f no n 0 falsch nein faux non falso onwaar nee não falskt falsk nej fałsz")
@@ -69,7 +69,8 @@ func parseFlag(cell string) (set, ok bool) {
 	return set, set
 }
 
-// isFlagSet reports whether any of the field's columns is true. The field must be "disabled" or "deleted".
+// isFlagSet reports whether any column that is mapped to the field holds a true value. The field must be "disabled" or
+// "deleted".
 func (r *row) isFlagSet(field string) (bool, error) {
 	found := false
 	for cell := range r.values(field) {
@@ -156,7 +157,7 @@ func newRestrictionMatcher(header string) func(cell string) bool {
 			set, _ := parseFlag(cell)
 			return !active && !set
 		}
-	case header == "state": // This is usually part of a postal address.
+	case header == "state": // A "state" column is usually part of a postal address.
 		return func(cell string) bool {
 			word := normalizeKeyword(cell)
 			return slices.Contains(inactiveWords, word) ||

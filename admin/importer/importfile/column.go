@@ -21,8 +21,8 @@ var fallbackHeaders = map[string]string{
 	"user_name":   "userprincipalname",
 }
 
-// stateFields are the account state fields. Each can be mapped to several columns. A restriction in any one of those
-// columns applies to the user.
+// stateFields lists the fields that describe an account's state. Each can be mapped to several columns. If any of those
+// columns restricts an account, the restriction applies.
 var stateFields = []string{"active", "disabled", "deleted", "email_verified"}
 
 // SetColumn applies the flag --column NAME=HEADER. If HEADER is empty, the import skips the field or column called
@@ -167,8 +167,8 @@ type columnStats struct {
 	firstRestriction string // line and value of the first cell that may restrict an account
 }
 
-// scanColumns reads all rows once to find the columns whose values are escaped with an apostrophe. It also returns an
-// error for each unmapped column that may restrict accounts.
+// scanColumns reads all rows once to find the columns whose values are escaped with an apostrophe. It returns an error
+// that lists any unmapped columns that may restrict accounts.
 func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 	columns := make([]columnStats, len(t.header))
 	t.escaped = make([]bool, len(t.header))
@@ -195,9 +195,8 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 		}
 	}
 	var errs []error
-	// Auth0 escapes every string with a leading apostrophe. However, a name such as 't Hooft also starts with an
-	// apostrophe. If a column has only one distinct value, it is therefore treated as escaped only if the email or ID
-	// column is escaped too.
+	// Auth0 escapes every string with a leading apostrophe, but a name such as 't Hooft also starts with one. So a
+	// column with only one distinct value counts as escaped only if the email or ID column is escaped too.
 	escaped := func(i int) bool { return columns[i].first != "" && !columns[i].hasUnescaped }
 	allEscaped := slices.ContainsFunc(slices.Concat(t.columns["email"], t.columns["id"]), escaped)
 	for i, c := range columns {

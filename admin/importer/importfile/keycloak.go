@@ -13,7 +13,7 @@ import (
 	"domicile/text"
 )
 
-// keycloakExport collects the realms of an export by name. A directory export stores a realm's users in separate files, which
+// keycloakExport holds an export's realms, keyed by name. A directory export stores a realm's users in separate files, which
 // are merged here.
 type keycloakExport map[string]*realm
 
@@ -57,7 +57,7 @@ type realmGroup struct {
 type realmOrganization struct {
 	ID, Name, Alias string
 	Enabled         *bool
-	Domains         []struct{ Name, IdentityProviderAlias string } // Since Keycloak 26.8, a domain names its identity provider.
+	Domains         []struct{ Name, IdentityProviderAlias string } // Since Keycloak 26.8, each domain specifies its identity provider.
 	Members         []struct {
 		Username string
 		Groups   []string // group IDs
@@ -129,11 +129,11 @@ func (k keycloakExport) addToPlan(p *Plan) error {
 type realmImport struct {
 	*Plan
 	*realm
-	memberships map[string][]orgMembership                     // by user name
-	accounts    map[*Organization]map[string]api.ImportAccount // by identity provider alias; Subject is empty
-	groups      map[string]realmGroup                          // realm groups by path; Name is the team name
-	// A realm group is attributed to an organization if the group has a member who belongs to that organization and no
-	// other.
+	memberships map[string][]orgMembership                     // keyed by username
+	accounts    map[*Organization]map[string]api.ImportAccount // the inner map is keyed by identity provider alias; each account's Subject is empty
+	groups      map[string]realmGroup                          // keyed by group path; each group's Name is its team name
+	// A realm group is attributed to an organization if at least one of the group's members belongs only to that
+	// organization.
 	attributed map[orgGroup]bool
 	brokered   map[string]bool // aliases of identity providers other than social providers
 }
@@ -156,7 +156,7 @@ func (r *realmImport) addAll() {
 		r.groups[group.Path] = group
 		r.noteSkippedRoles(group)
 	}
-	owners := make(map[string]providerOwner) // by identity provider alias
+	owners := make(map[string]providerOwner) // keyed by identity provider alias
 	for i := range r.realm.Organizations {
 		org := &r.realm.Organizations[i]
 		o := r.addOrganization(org)
@@ -307,8 +307,8 @@ func (r *realmImport) addOrganization(org *realmOrganization) *Organization {
 	return o
 }
 
-// addUser adds a user to each of their organizations. The user keeps their ID in the first organization. A separate
-// user is created in each additional organization.
+// addUser adds a user to each of their organizations. The user's ID is preserved in the first organization. In each
+// additional organization, a separate user is created.
 func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgMembership) {
 	prof := profile{
 		givenName: user.FirstName, familyName: user.LastName, locale: user.attribute("locale"), inactive: !user.Enabled,
@@ -326,7 +326,7 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 		unverified = new(true)
 	}
 	if prof.email == "" {
-		if prof.email, _ = text.ParseEmail(user.Username); prof.email != "" { // Keycloak never verifies a user name.
+		if prof.email, _ = text.ParseEmail(user.Username); prof.email != "" { // Keycloak never verifies a username.
 			unverified = new(true)
 		}
 	}
@@ -379,9 +379,9 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 	}
 }
 
-// addAccounts adds the user's accounts at the organization's identity providers. If the user's provider is not
-// imported, the user cannot sign in until a connection to that provider exists. An emailed code is not allowed, because
-// it would bypass the provider.
+// addAccounts adds the accounts that the user has with the organization's identity providers. If the user's provider is
+// not imported, the user cannot sign in until a connection to that provider exists. Signing in with an emailed code is
+// not allowed, because that would bypass the provider.
 func (r *realmImport) addAccounts(person *api.ImportPerson, user *realmUser, o *Organization) {
 	brokered := false
 	for _, identity := range user.FederatedIdentities {

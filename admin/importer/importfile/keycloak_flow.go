@@ -24,8 +24,8 @@ const createUserStep = "idp-create-user-if-unique"
 // passiveSteps are the authenticators that never reject a new user.
 var passiveSteps = []string{"idp-review-profile", "conditional-user-configured", "idp-add-organization-member"}
 
-// describeNewUserRestriction returns the reason why Keycloak may have rejected some new users from an identity provider. It
-// returns "" if the export shows that Keycloak admitted all new users.
+// describeNewUserRestriction explains why Keycloak may have rejected some of an identity provider's new users. It returns ""
+// if the export shows that Keycloak admitted all new users.
 func (r *realm) describeNewUserRestriction(p *realmProvider) string {
 	flow := cmp.Or(p.FirstBrokerLoginFlowAlias, r.FirstBrokerLoginFlow, "first broker login")
 	switch creates, passes := r.simulateFlow(flow, make(map[string]bool)); {

@@ -32,7 +32,7 @@ type realmProviderLink struct {
 	OrganizationLinks     []realmProviderLink
 }
 
-// providerOwner is the organization that receives an imported identity provider as a connection.
+// providerOwner is the organization in which an imported identity provider becomes a connection.
 type providerOwner struct {
 	target *Organization      // nil if the provider belongs to no organization
 	org    *realmOrganization // zero value for the organization given by --organization
@@ -63,8 +63,9 @@ func (org *realmOrganization) hasManualMembership(p *realmProvider) bool {
 	})
 }
 
-// domainsRoutedTo returns the organization's domains that are routed to the identity provider. If there are none, it returns
-// the organization's domains that also appear in the provider's hostedDomain setting, which Google providers have.
+// domainsRoutedTo returns the organization's domains that are routed to the identity provider. If there are none, it falls
+// back to the organization's domains that appear in the provider's hostedDomain setting. That setting is used by Google
+// providers.
 func (org *realmOrganization) domainsRoutedTo(p *realmProvider) []string {
 	var routed, hosted []string
 	for _, domain := range org.Domains {

@@ -7,7 +7,8 @@ import (
 	"domicile/text"
 )
 
-// parseList parses a cell that contains several names, as a delimited list, a PostgreSQL array or a JSON array.
+// parseList parses a cell that contains several names. The cell can be a delimited list, a PostgreSQL array or a JSON
+// array.
 func parseList(cell string) (names []string) {
 	var elements []string
 	switch first, last := cell[:min(len(cell), 1)], cell[max(len(cell)-1, 0):]; {

@@ -19,10 +19,11 @@ type Part struct {
 	bytes     int
 }
 
-// Size limits for a part. A part may exceed these limits by one row, so they are well below the API's limits.
+// These constants limit the size of a part. They are well below the API's limits, because a part may exceed them by one
+// row.
 const (
 	maxPartPeople     = 500
-	maxPartSteps      = 1500 // rows and memberships
+	maxPartSteps      = 1500 // total number of rows and memberships
 	maxPartBytes      = 400 << 10
 	maxRowMemberships = 200 // a row with more memberships is split into several rows
 	rowOverheadBytes  = 200 // estimated size of a row without its resource
@@ -80,8 +81,8 @@ func (o *Organization) newPart() *Part {
 	return &Part{ImportPart: api.ImportPart{Organization: o.ImportOrganization}, org: o, teamIndex: make(map[int]int)}
 }
 
-// addTeam adds the team at index i of the organization to the part, unless it was already added. It returns the team's
-// index in the part.
+// addTeam adds the organization's i'th team to the part, unless the part already has it. It returns the team's index in
+// the part.
 func (p *Part) addTeam(i int) int {
 	index, ok := p.teamIndex[i]
 	if !ok {

@@ -25,16 +25,16 @@ type File struct {
 type Options struct {
 	Organization        string            // organization for rows that do not specify one
 	CreateOrganizations bool              // create organizations that appear in table rows but do not exist
-	Columns             map[string]string // custom header by field; an empty header skips the field
+	Columns             map[string]string // maps fields to custom headers; an empty header skips the field
 	Realm               string            // realm to import if the export has several
-	// SCIMReferences means that the IDs in SCIM lists come from the SaaS application. They are imported as reference
-	// IDs.
+	// SCIMReferences indicates that the IDs in SCIM lists come from the SaaS application, so they are imported as
+	// reference IDs.
 	SCIMReferences bool
 	// SCIM describes the SCIM endpoint. Its path is the default for all organizations. Its token applies only to
 	// Options.Organization.
 	SCIM        api.ImportSCIM
 	TrustEmails bool // treat all email addresses as verified, regardless of the files
-	LDAPUsers   bool // import Keycloak's copies of users from LDAP or another user storage
+	LDAPUsers   bool // import the users that Keycloak copied from LDAP or another user store
 
 	skipped      []string        // normalized headers to skip; see SetColumn
 	extraColumns []columnMapping // additional columns for state fields that are already in Columns
@@ -96,7 +96,7 @@ type Team struct {
 type Person struct {
 	Source
 	api.ImportPerson
-	name     string // case-folded user name
+	name     string // case-folded username
 	inactive bool
 }
 
@@ -194,7 +194,7 @@ func (o *Organization) isKnownAs(name string) bool {
 		o.New != nil && name == directory.Fold(o.New.Name)
 }
 
-// checkOrganizationConsistent rejects a row if, according to earlier rows, its organization name and organization ID refer to
+// checkOrganizationConsistent rejects a row if earlier rows show that its organization name and organization ID refer to
 // different organizations.
 func (p *Plan) checkOrganizationConsistent(named api.ImportOrganization) error {
 	byID, byName := p.known["id "+named.ReferenceID], p.known["name "+directory.Fold(named.KnownAs)]
@@ -280,7 +280,7 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 	}
 	keys := matchKeys(next.ReferenceID, next.SCIMID, next.name)
 	if next.isUnverified() && next.name != "" {
-		// Rows are matched by an unverified address only if neither row has an ID.
+		// Match rows by an unverified email address only if neither row has an ID.
 		keys = keys[:len(keys)-1]
 		if len(keys) == 0 {
 			keys = []matchKey{{"unverified name", next.name}}
@@ -363,8 +363,8 @@ func (p *Person) deactivate() {
 
 func (p *Person) isUnverified() bool { return p.EmailUnverified != nil && *p.EmailUnverified }
 
-// rejectUnverifiedDuplicates removes each person whose unverified email address is also used by another person. A
-// verified address takes precedence regardless of row order.
+// rejectUnverifiedDuplicates removes each person whose unverified email address is also used by another person. The
+// person whose address is verified takes precedence, regardless of row order.
 func (p *Plan) rejectUnverifiedDuplicates(o *Organization) {
 	holders := make(map[string]*Person)
 	for _, person := range o.People {

@@ -29,7 +29,7 @@ type profile struct {
 
 type object = map[string]any
 
-// toPerson converts the profile to a Person with a SCIM User resource. If the profile has neither a user name nor an
+// toPerson converts the profile to a Person with a SCIM User resource. If the profile has neither a username nor an
 // email address, the result has no resource and refers to an existing user.
 func (prof *profile) toPerson(source Source, ids api.ImportPerson) *Person {
 	userName := cmp.Or(prof.userName, prof.email)
@@ -55,7 +55,7 @@ func (prof *profile) toPerson(source Source, ids api.ImportPerson) *Person {
 	return p
 }
 
-// nonEmptyObject builds an object from name and value pairs, omitting empty values.
+// nonEmptyObject builds an object from alternating names and values, omitting empty values.
 func nonEmptyObject(pairs ...string) object {
 	o := make(object)
 	for i := 0; i < len(pairs); i += 2 {

@@ -19,7 +19,7 @@ import (
 type scimLists struct {
 	users, groups []*scimResource
 	unreadable    []Finding
-	totals        map[bool]int // totalResults for groups (true) and users (false), from lists that contain only one kind
+	totals        map[bool]int // totalResults of the group lists (key true) and user lists (key false); mixed lists are ignored
 }
 
 // scimResource is a SCIM user or group. Only its identifying attributes and its links to other resources are parsed.
@@ -198,8 +198,8 @@ func (l *scimLists) addToPlan(p *Plan) error {
 	return errors.Join(l.checkComplete("users", l.users, l.totals[false]), l.checkComplete("groups", l.groups, l.totals[true]))
 }
 
-// checkComplete returns an error if pages of a list are missing. The identity provider would treat the missing users as
-// deleted and could not deactivate them.
+// checkComplete returns an error if some pages of a list are missing. If an incomplete list were imported, the identity
+// provider would treat the missing users as deleted and could not deactivate them.
 func (l *scimLists) checkComplete(kind string, resources []*scimResource, total int) error {
 	ids := make(map[scimID]bool, len(resources))
 	for _, r := range resources {

@@ -112,7 +112,7 @@ type table struct {
 	file    string
 	header  []string
 	columns map[string][]int // column indexes by field
-	escaped []bool           // per column, whether every value starts with an apostrophe
+	escaped []bool           // true for each column whose values all start with an apostrophe
 }
 
 // hasColumn reports whether the table has a column for the field.
@@ -142,7 +142,7 @@ type row struct {
 	cells []string
 }
 
-// get returns the value of a field's first column.
+// get returns the row's value in the first column that is mapped to the field.
 func (r *row) get(field string) string {
 	for cell := range r.values(field) {
 		return cell
@@ -150,7 +150,7 @@ func (r *row) get(field string) string {
 	return ""
 }
 
-// values returns an iterator over the row's values in all columns of a field.
+// values returns an iterator over the row's values in all columns that are mapped to the field.
 func (r *row) values(field string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, i := range r.columns[field] {
@@ -174,7 +174,7 @@ func cellAt(cells []string, i int) string {
 	return strings.TrimFunc(cells[i], text.IsBlank)
 }
 
-// unescape removes spreadsheet escaping from a cell. It returns "" for the NULL markers of databases.
+// unescape removes spreadsheet escaping from a cell. It returns "" for a database NULL marker.
 func unescape(cell string) string {
 	if inner, formula := strings.CutPrefix(cell, `="`); formula && strings.HasSuffix(inner, `"`) {
 		return strings.TrimSuffix(inner, `"`)
@@ -201,8 +201,8 @@ func newCSVReader(content []byte, separator rune) *csv.Reader {
 	return r
 }
 
-// readTable reads a CSV file. To detect the separator and the header row, it picks the combination with the most
-// recognized columns. It then reads the rows below the header.
+// readTable reads a CSV file. It detects the separator and the header row by choosing the combination that yields the
+// most recognized columns. It then reads the rows below the header.
 func (p *Plan) readTable(name string, content []byte) error {
 	separators := ",;\t|"
 	if match := separatorLine.FindSubmatch(content); match != nil {

@@ -1,3 +1,3 @@
-// Package phonetest receives and verifies the requests of the phone webhook, for tests and for `domicile dev`. It never
-// forwards a message.
+// Package phonetest receives and verifies phone webhook requests, for tests and for `domicile dev`. It never forwards a
+// message.
 package phonetest

@@ -15,12 +15,12 @@ func Execute(ctx context.Context, root *cobra.Command, args []string) error {
 	return root.ExecuteContext(ctx)
 }
 
-// legacyID matches an ID that starts with a hyphen. Older IDs were 32 arbitrary bytes in base64url, so one in 64
-// started with a hyphen. New IDs always start with a letter or digit.
+// legacyID matches an ID that starts with a hyphen. Older IDs were 32 arbitrary bytes encoded in base64url, so one in
+// 64 started with a hyphen. New IDs always start with a letter or digit.
 var legacyID = regexp.MustCompile(`^-[A-Za-z0-9_-]{42}$`)
 
-// escapeLegacyID prevents an ID with a leading hyphen from being parsed as a flag. It moves the ID after a "--"
-// argument, and assumes that the ID is the command's last positional argument.
+// escapeLegacyID prevents an ID with a leading hyphen from being parsed as a flag, by moving the ID after a "--"
+// argument. It assumes that the ID is the command's last positional argument.
 func escapeLegacyID(root *cobra.Command, args []string) []string {
 	i := slices.IndexFunc(args, legacyID.MatchString)
 	if i < 1 || slices.Contains(args[:i], "--") || takesValue(root, args, args[i-1]) {

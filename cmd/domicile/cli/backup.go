@@ -106,8 +106,7 @@ func newBackupCreateCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// downloadBackup writes a backup of the region to w. If a key ring is given, the backup is verified during the
-// download.
+// downloadBackup writes a backup of the region to w. If a keyring is given, the backup is verified during the download.
 func (c *client) downloadBackup(
 	ctx context.Context, w io.Writer, ring *seal.Keyring,
 ) (size int64, summary *storage.BackupSummary, err error) {

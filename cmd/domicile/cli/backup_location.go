@@ -20,8 +20,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// backupLocation is the backup location from a node's configuration file. Commands that use it do not need a running
-// region.
+// backupLocation is the backup location that is set in a node's configuration file. Commands that use it work without a
+// running region.
 type backupLocation struct {
 	store   *backup.Store
 	keyring *seal.Keyring

@@ -67,7 +67,7 @@ func (n *stoppedNode) must(err error) {
 
 func (n *stoppedNode) path(name string) string { return filepath.Join(n.dir, name) }
 
-// writeBackup creates a ledger at the v0.11 level, applies the given number of changes, and writes a backup.
+// writeBackup creates a ledger at the level that v0.11 uses, applies the given number of changes, and writes a backup.
 func (n *stoppedNode) writeBackup(name string, changes int) {
 	ledger := fsmtest.New(n.t, state.Identity{Region: "us", Cluster: n.identity.Cluster}, command.EighthLevel)
 	for i := range changes {
@@ -134,8 +134,8 @@ func TestBackupLocation_rejectsInvalidUsageAndCorruptBackups(t *testing.T) {
 	}
 }
 
-// withBackups returns a newShell option that gives the region a backup directory. The open argument becomes the backup
-// store's Open function.
+// withBackups returns a newShell option that gives the region a backup directory. The given function is used as the
+// backup store's Open function.
 func withBackups(dir string, open func(io.Reader) (io.Reader, error)) func(*services.Parts) {
 	return func(p *services.Parts) {
 		p.Backups = &backup.Store{

@@ -61,8 +61,8 @@ func newBrandSetCommand(res resource[api.Brand]) *cobra.Command {
 	return cmd
 }
 
-// readLogo returns the contents of a logo file in base64, as the API expects. If the file is too large, readLogo stops
-// reading just past the size limit, and the API then rejects the logo.
+// readLogo returns the contents of a logo file in base64, as the API expects. If the file is too large, readLogo reads
+// only slightly more than the size limit, which is enough for the API to reject the logo.
 func readLogo(path string, stdin io.Reader) (string, error) {
 	switch {
 	case path == "":

@@ -36,7 +36,7 @@ type target struct {
 	tokenFile string
 	dev       string
 	region    string
-	owner     string          // organization that the command applies to, set by a flag; empty for the whole region
+	owner     string          // the organization selected by a flag; empty if the command applies to the whole region
 	progress  *progressWriter // nil until addFlags is called
 	Output
 }
@@ -140,13 +140,13 @@ func newClient(base string, token seal.Secret) *client {
 		token: token,
 		http: &http.Client{
 			Timeout: clientTimeout,
-			// never send the token to a redirect target
+			// Do not follow redirects, so that the token is never sent to a redirect target.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
 	}
 }
 
-// apiError is an error response of the API (RFC 9457).
+// apiError is an error response from the API (RFC 9457).
 type apiError struct {
 	Status    int    `json:"status"`
 	Title     string `json:"title"`
@@ -328,9 +328,9 @@ func (c *client) downloadOnce(ctx context.Context, method, path string, in any) 
 	return nil, parseErrorResponse(resp, body)
 }
 
-// forEachPage fetches a list page by page, using the largest page size that the region allows. It decodes the given field
-// of each response into *items and then calls visit, stopping if visit returns false. forEachPage is deliberately not
-// generic, so that it is compiled only once.
+// forEachPage fetches a list page by page, using the largest page size that the region allows. For each page, it decodes
+// the given field into *items and calls the visit function. It stops if that function returns false. forEachPage is
+// deliberately not generic, so that it is compiled only once.
 func (c *client) forEachPage(ctx context.Context, path, field string, query url.Values, items any, visit func() bool) error {
 	query = maps.Clone(query)
 	if query == nil {
@@ -342,7 +342,7 @@ func (c *client) forEachPage(ctx context.Context, path, field string, query url.
 		if err := c.call(ctx, http.MethodGet, path+"?"+query.Encode(), nil, &page); err != nil {
 			return err
 		}
-		reflect.ValueOf(items).Elem().SetZero() // Unmarshal would merge the page into the previous items.
+		reflect.ValueOf(items).Elem().SetZero() // Clear the items, or Unmarshal would merge the new page into the previous one.
 		if err := json.Unmarshal(page[field], items); err != nil {
 			return fmt.Errorf("cannot read the response from %s: %w", c.base, err)
 		}
@@ -437,7 +437,7 @@ func (c *client) resolveOrganization(ctx context.Context, name string) (string, 
 	switch errorStatus(err) {
 	case http.StatusNotFound:
 		return "", organizationNotFoundError(name)
-	case http.StatusMisdirectedRequest: // the organization has moved, but some operations still work here
+	case http.StatusMisdirectedRequest: // The organization has moved, but some operations still work in this region.
 		return path, nil
 	}
 	return path, err

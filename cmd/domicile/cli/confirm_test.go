@@ -17,8 +17,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// newTerminal opens a pseudo-terminal and returns both ends. The test writes to the user end, and the command under
-// test reads from the command end.
+// newTerminal opens a pseudo-terminal and returns both ends. The test writes to the first, and the command under test
+// reads from the second.
 func newTerminal(t *testing.T) (user, command *os.File) {
 	t.Helper()
 	user, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
@@ -128,8 +128,8 @@ func TestConfirm_stopsOnInterrupt(t *testing.T) {
 	}
 }
 
-// Every command that removes something must ask for confirmation. Without a terminal, any newly added destructive
-// command requires --yes.
+// Every command that removes something must ask for confirmation. Newly added destructive commands must also require
+// --yes when there is no terminal.
 func TestConfirm_coversEveryDestructiveCommand(t *testing.T) {
 	var guarded []string
 	var walk func(*cobra.Command)

@@ -94,7 +94,7 @@ func newConnectionSetCommand(res resource[api.Connection]) *cobra.Command {
 	return cmd
 }
 
-// findConnectionID returns the ID of the connection that has the same issuer and client ID as the request body, or ""
+// findConnectionID returns the ID of the connection whose issuer and client ID match those in the request body, or ""
 // if there is none.
 func (t *target) findConnectionID(cmd *cobra.Command, organization []string, body map[string]any) (string, error) {
 	resp, err := callOperation(t, cmd, api.Do.ListConnections, organization, nil)

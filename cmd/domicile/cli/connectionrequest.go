@@ -197,7 +197,7 @@ func formatJSONValue(value any) string {
 			items[i] = formatJSONValue(value[i])
 		}
 		return strings.Join(items, ", ")
-	case float64: // fmt would print the number of seconds in a year as 3.1536e+07
+	case float64: // avoid exponents: fmt would print the number of seconds in a year as 3.1536e+07
 		return strconv.FormatFloat(value, 'f', -1, 64)
 	default:
 		return fmt.Sprint(value)

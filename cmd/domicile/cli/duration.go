@@ -25,7 +25,7 @@ func (d *durationValue) Set(s string) error {
 	return err
 }
 
-// String implements pflag.Value. The zero value is "0", so that pflag shows no default.
+// String implements pflag.Value. It formats a zero duration as "0", so that pflag does not show a default.
 func (d *durationValue) String() string {
 	if *d == 0 {
 		return "0"

@@ -115,7 +115,7 @@ func TestImport_erasedPeopleStayErased(t *testing.T) {
 			}
 			s.runImport(1, file, "--organization", "acme").wantCounts(t, "people", map[string]int{"refused": 1})
 
-			// A new user can reuse the address, and does not inherit the erased user's role.
+			// A new user can reuse the email address, but does not inherit the erased user's role.
 			s.run("user", "invite", "acme", "ann@acme.example")
 			s.runImport(1, file, "--organization", "acme").wantCounts(t, "people", map[string]int{"refused": 1})
 			s.provisionUser("acme", "ann@acme.example", "ann@acme.example")

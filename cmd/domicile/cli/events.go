@@ -93,7 +93,7 @@ func newEventsTailCommand(t *target) *cobra.Command {
 // nameCache looks up and caches the display names for the IDs in events.
 type nameCache struct {
 	*client
-	byPath map[string]string // names by API path
+	byPath map[string]string // names, keyed by API path
 }
 
 func eventOrganizationPath(e *api.Event) string {
@@ -104,8 +104,8 @@ func eventUserPath(e *api.Event) string {
 	return eventOrganizationPath(e) + "/users/" + url.PathEscape(e.User.ID)
 }
 
-// addUsers caches the user names that appear in events. A later lookup would fail if the user has been deleted in the
-// meantime.
+// addUsers caches the user names that appear in events, because a name can no longer be looked up once the user is
+// deleted.
 func (n nameCache) addUsers(events []api.Event) {
 	for i := range events {
 		if e := &events[i]; e.User != nil && e.User.UserName != "" {

@@ -167,7 +167,7 @@ func (e *exporter) run(ctx context.Context) (err error) {
 		if file.Name == "" {
 			continue
 		}
-		// drop the leading verb
+		// Describe the file with the operation's summary, minus its leading verb.
 		_, file.Contents, _ = strings.Cut(strings.Replace(o.Summary, "an organization", "the organization", 1), " ")
 		if path := operationPath(e.path, o, ""); strings.HasPrefix(o.ID, "list") {
 			err = e.writeList(ctx, file, o, listPages[orderedObject](ctx, e.client, path, listFieldName(o.Out), nil))
@@ -191,8 +191,8 @@ func (e *exporter) run(ctx context.Context) (err error) {
 	return e.writeJSON("index.json", e.index)
 }
 
-// operationPath returns the URL path of an operation. The organization argument is the organization's API path, and the
-// id argument identifies a resource in that organization.
+// operationPath returns the URL path of an operation, given an organization's API path and the ID of a resource in that
+// organization.
 func operationPath(organization string, o api.Spec, id string) string {
 	_, path, _ := strings.Cut(o.Endpoint(strings.TrimPrefix(organization, api.OrganizationsPath+"/"), url.PathEscape(id)), " ")
 	return path
@@ -267,7 +267,7 @@ func (e *exporter) addDetails(ctx context.Context, list api.Spec, row orderedObj
 			return nil, err
 		}
 		role := row.getString("role")
-		needsDetails = role != "" && role != "member" || row.getString("roles") != "" // the default role needs no explanation
+		needsDetails = role != "" && role != "member" || row.getString("roles") != "" // a user with only the default role needs no details
 	}
 	if !needsDetails {
 		return row, nil
@@ -324,8 +324,8 @@ func (e *exporter) writeRow(ctx context.Context, w *bufio.Writer, list api.Spec,
 	return err
 }
 
-// getSCIM sends a SCIM GET request through the dry-run endpoint, which needs no SCIM token. The response is the same
-// one that the identity provider would get.
+// getSCIM sends a SCIM GET request through the dry-run endpoint, which needs no SCIM token. It gets the same response
+// as the identity provider would.
 func (c *client) getSCIM(ctx context.Context, organization, path string, out any) error {
 	var resp api.ScimRehearsal
 	req := api.ScimTrial{Method: http.MethodGet, Path: path}
@@ -344,7 +344,7 @@ func (c *client) getSCIM(ctx context.Context, organization, path string, out any
 // scimPages returns an iterator over the pages of an organization's users or groups in SCIM format.
 func scimPages(ctx context.Context, c *client, organization, kind string) iter.Seq2[[]orderedObject, error] {
 	return func(yield func([]orderedObject, error) bool) {
-		// memberships are exported to other files
+		// Exclude memberships, because they are exported to other files.
 		query := url.Values{"count": {"200"}, "cursor": {""}, "excludedAttributes": {"groups,members"}}
 		for more := true; more; more = query.Get("cursor") != "" {
 			var page struct {

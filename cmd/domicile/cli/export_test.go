@@ -22,8 +22,8 @@ import (
 	"domicile/internal/api"
 )
 
-// newShellWithCustomer returns a shell whose region has one organization. It also returns that organization's secrets.
-// The organization has resources of every kind, and more users than fit on one page.
+// newShellWithCustomer returns a shell whose region has one organization, along with that organization's secrets. The
+// organization has resources of every kind, and more users than fit on one page.
 func newShellWithCustomer(t *testing.T, changes ...func(*services.Parts)) (s *shell, secrets []string) {
 	s = newShell(t, changes...)
 	s.run("org", "create", "acme", "--name", `Müller/"Söhne" <GmbH> & Co`, "--domain", "acme.example", "--root-email",
@@ -66,7 +66,7 @@ func newShellWithCustomer(t *testing.T, changes ...func(*services.Parts)) (s *sh
 	return s, []string{string(token.Token), string(key.Secret), string(hook.Secret), "hush hush"}
 }
 
-// runAt runs a command against the given address instead of the test region's address.
+// runAt runs a command against the given URL instead of the test region's URL.
 func (s *shell) runAt(ctx context.Context, address string, args ...string) error {
 	root := New("test")
 	root.SetOut(s.t.Output())
@@ -212,8 +212,8 @@ func TestOrgExport_worksWithOwnerAPIKey(t *testing.T) {
 	s.run("org", "export", org.ID, "--out", filepath.Join(t.TempDir(), "acme"))
 }
 
-// Every operation that reads an organization's data must either be part of the export, or have a documented reason for
-// being omitted. The response types in the export must not contain secrets.
+// The export must include every operation that reads an organization's data, unless there is a documented reason to
+// omit it. The exported response types must not contain secrets.
 func TestOrgExport_coversEveryReadOperation(t *testing.T) {
 	embedded, rows := make(map[string]bool), make(map[reflect.Type]bool)
 	for _, op := range detailOperations {

@@ -10,7 +10,7 @@ import (
 )
 
 // memberships holds each user's groups and teams, and each group's members. The API's list responses omit this data,
-// and one request per user would take too long for 100,000 users.
+// and fetching it one user at a time would take too long for 100,000 users.
 type memberships struct {
 	users  map[string]*userMemberships
 	groups map[string]*groupWithMembers
@@ -45,7 +45,7 @@ type memberRef struct {
 	DisplayName string `json:"display_name,omitempty"`
 }
 
-// fetchMemberships reads all of an organization's memberships from an event feed snapshot.
+// fetchMemberships reads all of an organization's memberships from a snapshot of the event feed.
 func (c *client) fetchMemberships(ctx context.Context, organization string) (memberships, error) {
 	m := memberships{make(map[string]*userMemberships), make(map[string]*groupWithMembers)}
 	body, err := c.openStream(ctx, operationPath(organization, api.Do.GetSnapshot.Spec, ""))

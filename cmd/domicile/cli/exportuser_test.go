@@ -79,7 +79,7 @@ func TestUserExport_writesPersonalData(t *testing.T) {
 			!query && !strings.Contains(o.Path, "/:user") || o.MediaType != "" {
 			continue
 		}
-		if o.ID == api.Do.ExplainUserAccess.ID { // the export's access field has the same data
+		if o.ID == api.Do.ExplainUserAccess.ID { // the export already has this data in its "access" field
 			continue
 		}
 		if params, ok := queries[operationPath(api.OrganizationsPath+"/"+org.ID, o, ids["ann"])]; !ok ||

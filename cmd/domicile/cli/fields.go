@@ -120,7 +120,7 @@ func addFlag(cmd *cobra.Command, field *api.Field, name, usage string) func(*cob
 	}
 }
 
-// anyPatch is an api.Patch of any type.
+// anyPatch is implemented by api.Patch, whatever its type parameter.
 type anyPatch interface{ ZeroValue() any }
 
 // buildRequest returns the flag values in the form that the operation expects: a query, a request body, or nil.

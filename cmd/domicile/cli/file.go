@@ -13,8 +13,9 @@ import (
 	"domicile/internal/newfile"
 )
 
-// writeOutput passes the output file to the write function. A path of "-" selects standard output. The returned writer
-// is where the command should print its messages: standard error if the data goes to standard output.
+// writeOutput calls the write function with the file at path, or with standard output if path is "-". It returns a
+// writer for the command's messages. That writer is standard error if the data goes to standard output, and standard
+// output otherwise.
 func writeOutput(cmd *cobra.Command, path string, write func(io.Writer) error) (messages io.Writer, err error) {
 	if path == "-" || isSameFile(path, cmd.OutOrStdout()) {
 		return cmd.ErrOrStderr(), write(cmd.OutOrStdout())
@@ -113,8 +114,8 @@ type outputFile struct {
 	path string
 }
 
-// writeOutputDir calls the write function to fill a new or empty directory. On failure, writeOutputDir removes the
-// files written so far, and also removes the directory if it created it.
+// writeOutputDir calls the write function to fill a new or empty directory. On failure, it removes the files written so
+// far. The directory is removed too, unless it already existed.
 func writeOutputDir(path string, write func(*outputDir) error) (err error) {
 	mkdirErr := os.Mkdir(path, 0o700)
 	if mkdirErr != nil && !errors.Is(mkdirErr, os.ErrExist) {

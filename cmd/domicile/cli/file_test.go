@@ -40,7 +40,7 @@ func (s *shell) runWithSeparateOutputs(args ...string) (stdout, stderr string) {
 	return string(text), errBuf.String()
 }
 
-// If --out is "-" or a path to standard output such as /dev/stdout, standard output receives only the backup.
+// If --out is "-" or a path such as /dev/stdout, nothing but the backup is written to standard output.
 func TestBackupCreate_writesOnlyBackupToStdout(t *testing.T) {
 	s := newShell(t)
 	t.Chdir(t.TempDir())
@@ -55,7 +55,7 @@ func TestBackupCreate_writesOnlyBackupToStdout(t *testing.T) {
 	}
 }
 
-// WriteFile must not replace a pipe or a symbolic link that it writes to.
+// When WriteFile writes to a pipe or a symbolic link, it must not replace it with a regular file.
 func TestWriteFile_keepsPipesAndSymlinks(t *testing.T) {
 	dir := t.TempDir()
 	pipe := filepath.Join(dir, "pipe")

@@ -28,7 +28,7 @@ type realmFixture struct {
 }
 
 func newRealmFixture(t *testing.T) realmFixture {
-	s := newShell(t, func(p *services.Parts) { p.Dev = true }) // The provider has no TLS.
+	s := newShell(t, func(p *services.Parts) { p.Dev = true }) // The identity provider does not use TLS.
 	provider, err := oidctest.New(oidctest.Config{
 		Users: []oidctest.User{
 			{Subject: "sub-mallory", Email: "mallory@acme.example", EmailVerified: true, Password: "pw"},
@@ -299,7 +299,7 @@ func TestImport_newSCIMIDDoesNotReactivateUser(t *testing.T) {
 	provider.call(201, "POST", "/Users", `{"userName":"ann","emails":[{"value":"ann@acme.example"}]}`)
 	provider.call(204, "DELETE", "/Users/"+s.getUser("acme", "ann").ID, "")
 	provider.call(201, "POST", "/Users", `{"userName":"bob","active":false,"emails":[{"value":"bob@acme.example"}]}`)
-	s.run("token", "revoke", "acme", token.ID) // The import accepts SCIM users only if no current token has been used.
+	s.run("token", "revoke", "acme", token.ID) // The import rejects SCIM users if any active SCIM token has been used.
 	report := s.runImport(1, writeFile(t, "t.csv", `scim_id,user_name,email,active
 1,ann,,true
 2,lee,ann@acme.example,true

@@ -185,8 +185,8 @@ func TestImport_resumesAfterFailure(t *testing.T) {
 	}
 }
 
-// The import first prepares its commands. Before they are applied, a concurrent request claims one of the email
-// addresses.
+// A concurrent request claims one of the email addresses after the import has prepared its commands, but before it
+// applies them.
 func TestImport_handlesConcurrentInvite(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
@@ -203,8 +203,8 @@ func TestImport_handlesConcurrentInvite(t *testing.T) {
 	}
 }
 
-// RoundTrip redirects requests for the region's public address to the test server. Any other request must be for the
-// loopback address, and is sent unchanged.
+// RoundTrip routes requests for the region's public URL to the test server. All other requests must be for the loopback
+// address, and are sent unchanged.
 func (s *shell) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r = r.Clone(r.Context()); r.URL.Host == "us.example.com" {
 		server, _ := url.Parse(s.url)
@@ -253,9 +253,9 @@ func writeKeycloakExport(t *testing.T, issuer string) string {
 }
 
 func TestImport_importsKeycloakRealm(t *testing.T) {
-	s := newShell(t, func(p *services.Parts) { p.Dev = true }) // the provider has no TLS
+	s := newShell(t, func(p *services.Parts) { p.Dev = true }) // the identity provider does not use TLS
 	provider, err := oidctest.New(oidctest.Config{
-		// Ann's email address differs here, so she can be matched only by her account link.
+		// Ann has a different email address at the identity provider, so only her account link can identify her.
 		Users:   []oidctest.User{{Subject: "sub-ann", Email: "ann.lee@acme.example", Password: "pw"}},
 		Clients: []oidctest.Client{{ID: "saas", Secret: "s3cret"}},
 	})
@@ -417,7 +417,7 @@ func TestImport_takesOverSCIMEndpoint(t *testing.T) {
 	}
 }
 
-// continueProvisioning sends SCIM requests like an identity provider that is unaware of the import.
+// continueProvisioning sends the SCIM requests that an identity provider would send if it were unaware of the import.
 func continueProvisioning(t *testing.T, idp identityProvider) {
 	t.Helper()
 	want := func(got []string, want ...string) {
@@ -464,7 +464,7 @@ func TestImport_revokedTokenStaysRevoked(t *testing.T) {
 	s.run("token", "revoke", "acme", string(token.ID), "--yes")
 	s.runImport(1, append(args, "acme")...).wantFinding(t, "--organization", "has been revoked")
 	idp.call(401, "GET", "/Users", "")
-	s.runImport(0, append(args, "beta")...) // allowed, since the token may have been imported into the wrong organization
+	s.runImport(0, append(args, "beta")...) // allowed, because the first import may have put the token in the wrong organization
 }
 
 func TestImport_onlyAddsToExistingUsers(t *testing.T) {

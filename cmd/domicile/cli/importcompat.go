@@ -22,8 +22,8 @@ func isUnsupportedFieldError(err error) bool {
 	return ok && apiErr.Status == http.StatusBadRequest && newImportField.MatchString(apiErr.Field)
 }
 
-// postWithoutNewFields sends one part of the import, omitting the fields that v0.13 does not support. A row is rejected
-// instead if it would grant more access without those fields.
+// postWithoutNewFields sends one part of the import, omitting the fields that v0.13 does not support. If omitting them would
+// grant more access than intended, the row is rejected instead.
 func (r *importRun) postWithoutNewFields(part api.ImportPart) (api.ImportOutcomes, error) {
 	if part.Organization.IgnoreNames {
 		part.Organization.IgnoreNames = false
@@ -35,8 +35,8 @@ func (r *importRun) postWithoutNewFields(part api.ImportPart) (api.ImportOutcome
 	part.People = nil
 	for _, person := range people {
 		if explainUpgradeNeeded(person) == "" {
-			// While a region has a v0.13 node, it cannot contain unverified email addresses, so no address needs to be
-			// marked as verified.
+			// A region with a v0.13 node cannot contain unverified email addresses, so there is no need to mark any as
+			// verified.
 			person.EmailUnverified, person.KeepAttributes = nil, false
 			part.People = append(part.People, person)
 		}
@@ -64,8 +64,9 @@ func explainUpgradeNeeded(person api.ImportPerson) string {
 	return ""
 }
 
-// checkNameMatch returns a reason to reject org if the region would match it to an existing organization by name alone.
-// It also returns a reason if the caller lacks the permission to check for such a match. Otherwise it returns "".
+// checkNameMatch returns a reason to reject the given organization, or "" if there is none. The organization is
+// rejected if the region would match it to an existing one by name alone, or if the caller lacks permission to check
+// for such a match.
 func (r *importRun) checkNameMatch(org api.ImportOrganization) (reason string, err error) {
 	out, err := r.post(api.ImportPart{DryRun: true, Organization: org})
 	if err != nil || out.Organization.Outcome == api.ImportCreated || out.Organization.Outcome == api.ImportRefused {

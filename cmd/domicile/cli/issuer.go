@@ -11,7 +11,7 @@ import (
 	"domicile/internal/api"
 )
 
-// IssuerCheck checks which CA issued the certificates of a running region's nodes.
+// IssuerCheck checks which CA issued the node certificates in a running region.
 type IssuerCheck struct {
 	target
 	enabled bool
@@ -26,8 +26,8 @@ func NewIssuerCheck(cmd *cobra.Command) *IssuerCheck {
 	return c
 }
 
-// IsRequested reports whether a flag enabled the check. Environment variables alone do not enable it, because a script
-// that only works on files may have another region's URL in its environment, or may have no network access.
+// IsRequested reports whether the check was enabled by a flag. Environment variables alone do not enable it. A script
+// that works only with files may have another region's URL in its environment, or may have no network access.
 func (c *IssuerCheck) IsRequested() bool {
 	return c.enabled || cmp.Or(c.url, c.tokenFile, c.dev, c.region) != ""
 }

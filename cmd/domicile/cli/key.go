@@ -34,8 +34,8 @@ func newKeyRevokeCommand(res resource[api.KeyDescendant]) *cobra.Command {
 	o := api.Do.RevokeKey.Spec
 	return newOperationCommand("revoke", o, "Revoke an API key, or sign out a browser",
 		func(cmd *cobra.Command, args []string, in any) error {
-			// Revoke the key even if listing its descendants fails. Nodes that run an earlier release do not support
-			// this list.
+			// Revoke the API key even if its descendants cannot be listed, because nodes running an earlier release do
+			// not support that operation.
 			created, listErr := callOperation(res.target, cmd, api.Do.ListKeyDescendants, args, nil)
 			if err := res.target.send(cmd, o, args, in, nil); err != nil {
 				return err

@@ -89,8 +89,8 @@ func (t *target) printKeyringStatus(cmd *cobra.Command, o api.Operation[api.None
 	return t.print(cmd.OutOrStdout(), ring, tbl)
 }
 
-// removeUnusedKey returns a keyring without the given key. It fails unless the region confirms that the key is no longer
-// needed.
+// removeUnusedKey returns a copy of the keyring without the given key. It fails unless the region confirms that the key is no
+// longer needed.
 func (t *target) removeUnusedKey(cmd *cobra.Command, ring *seal.Keyring, id string) (*seal.Keyring, error) {
 	next, err := ring.WithoutKey(id)
 	if err != nil {

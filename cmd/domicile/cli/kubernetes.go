@@ -30,7 +30,7 @@ func addServiceAccountFlag(cmd *cobra.Command, account *string) {
 }
 
 // newKubernetesClient returns a client that uses the service account in accountDir. If the process is not running in a
-// pod, it returns a usage error with the message given in notInPod.
+// pod, it returns a usage error whose message is notInPod.
 func newKubernetesClient(accountDir, notInPod string) (*kubernetesClient, error) {
 	host := os.Getenv("KUBERNETES_SERVICE_HOST")
 	port := os.Getenv("KUBERNETES_SERVICE_PORT")

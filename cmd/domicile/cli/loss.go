@@ -111,8 +111,8 @@ func newLossRestoreCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// parseTimeFlag parses the value of --since or --until. The value is either a date or a time in the format that tables
-// use. The result is the start of that day or second for --since, and the end for --until. It is nil if the value is
+// parseTimeFlag parses the value of --since or --until, which is either a date or a time as printed in tables. For
+// --since, it returns the start of that day or second. For --until, it returns the end. It returns nil if the value is
 // empty.
 func parseTimeFlag(flag, value string, normalize func(string) (string, error)) (*time.Time, error) {
 	normalized, err := normalize(value)
@@ -124,7 +124,7 @@ func parseTimeFlag(flag, value string, normalize func(string) (string, error)) (
 		return nil, nil
 	}
 	if _, err := text.ParseDate(value); flag == "until" && err == nil {
-		at = at.Add(-time.Microsecond) // a date was parsed as the start of the next day
+		at = at.Add(-time.Microsecond) // normalize turned the date into the start of the next day
 	} else if flag == "until" && at.Nanosecond() == 0 {
 		at = at.Add(time.Second - time.Microsecond) // include the whole second, because tables omit fractions
 	}

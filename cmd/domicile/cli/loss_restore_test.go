@@ -12,7 +12,8 @@ import (
 	"domicile/text"
 )
 
-// A group is renamed, and its members lose their team. The commands explain why, and can restore selected memberships.
+// When a group is renamed, its members lose their team memberships. The commands explain why, and can restore selected
+// memberships.
 func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 	s := newShellWithGroups(t, "site-a")
 	var org api.Organization
@@ -112,7 +113,7 @@ func TestMappingApply_rejectsMismatchedNameAndID(t *testing.T) {
 	}
 }
 
-// The --since and --until flags accept a date, or a time as printed in tables, as they do in other commands.
+// As in other commands, the --since and --until flags accept a date, or a time in the format that tables use.
 func TestLossRestore_parsesSinceAndUntil(t *testing.T) {
 	for input, want := range map[string][2]string{
 		"2030-01-31 12:00:03Z":      {"2030-01-31T12:00:03Z", "2030-01-31T12:00:03.999999Z"},

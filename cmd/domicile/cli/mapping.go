@@ -24,8 +24,8 @@ func newMappingCommand() *cobra.Command {
 		newMappingWaitCommand(t, "activate", "Preview the effect of the group mappings, then activate them", false))
 }
 
-// newMappingsTable returns a table of the group mappings for the active mode only. The "mapping export" command shows both
-// modes.
+// newMappingsTable returns a table of the group mappings. It covers only the active mode, whereas the "mapping export"
+// command shows both modes.
 func newMappingsTable(a *api.Access) table {
 	mode := a.Mode
 	if a.OnHold {
@@ -217,8 +217,8 @@ func newMappingUndoCommand(t *target) *cobra.Command {
 }
 
 // previewMappings returns the effect that the given mappings would have: all counts, and the first page of affected
-// users. If convert is true, it runs two previews. The first finds the users to convert, and the second uses the
-// mappings with those users' IDs added.
+// users. If convert is true, the first preview finds the users to convert. Their IDs are then added to the mappings,
+// and the preview is repeated.
 func (t *target) previewMappings(
 	cmd *cobra.Command, organization string, mappings map[string]any, convert bool,
 ) (api.AccessPreview, error) {

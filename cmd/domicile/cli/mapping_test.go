@@ -188,7 +188,7 @@ func TestMapping_convertsExistingUsers(t *testing.T) {
 	}
 }
 
-// Commands can refer to a team by name, whatever characters the name contains.
+// Commands can refer to a team by name, no matter which characters the name contains.
 func TestTeam_canBeSpecifiedByAnyName(t *testing.T) {
 	s := newShellWithGroups(t, "Sales")
 	for _, name := range []string{`Süd "1" / O'Hara`, "100 %", "a?b#c", ".."} {
@@ -203,7 +203,7 @@ func TestTeam_canBeSpecifiedByAnyName(t *testing.T) {
 	s.expectError(1, `team "" not found`, "team", "members", "acme", "")
 }
 
-// Given a team or role, "explain" prints why the user has it, or why not.
+// Given a team or role, "explain" prints why the user does or does not have it.
 func TestExplain_explainsSingleTeamOrRole(t *testing.T) {
 	s := newShellWithGroups(t, "IT", "Sales")
 	s.provisionUser("acme", "ada", "ada@acme.example")

@@ -62,7 +62,7 @@ func newMemberScaleCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// scaler adjusts a region's membership to match the new size of its StatefulSet, before the StatefulSet is scaled.
+// scaler prepares a region for scaling its StatefulSet, by adjusting the region's membership to the new size.
 type scaler struct {
 	region *client
 	set    *statefulSet
@@ -122,9 +122,9 @@ func (s *scaler) runOnce(ctx context.Context) error {
 
 const membersPath = api.Base + "/members"
 
-// transferLeadership transfers leadership to a remaining node if the leader is about to be removed. Without the transfer,
-// the next node to be removed might be elected, which would force a second election. During that election, requests to
-// the node that was removed first would fail.
+// transferLeadership transfers leadership to a remaining node if the leader is about to be removed. Otherwise the new
+// leader might be another node that is due for removal, which would force a second election. During that election,
+// requests to the first removed node would fail.
 func (s *scaler) transferLeadership(ctx context.Context, members []api.Member) error {
 	leader := slices.IndexFunc(members, func(m api.Member) bool { return m.Leader })
 	if leader < 0 {
@@ -150,9 +150,9 @@ func (s *scaler) nodesToRemove() (nodes []string) {
 	return nodes
 }
 
-// removeNodes removes the nodes that will have no pod after scaling. Nodes are selected only by ordinal, never for
-// being unreachable. If one removal is rejected, removeNodes continues with the other nodes, because removing a dead
-// node may let the rejected removal succeed on the next attempt.
+// removeNodes removes the nodes that will have no pod after scaling. Nodes are selected by ordinal alone, never because
+// they are unreachable. If one removal is rejected, removeNodes continues with the other nodes. Removing a dead node
+// may allow the rejected removal to succeed on the next attempt.
 func (s *scaler) removeNodes(ctx context.Context, members []api.Member) (errs error) {
 	for _, node := range s.nodesToRemove() {
 		if !slices.ContainsFunc(members, func(m api.Member) bool { return m.Node == node }) {

@@ -24,7 +24,7 @@ type scaleFixture struct {
 	replicas, annotated int
 	members, removed    string // space-separated node names; us-1 is always down
 	leader              string // defaults to us-0
-	failingChange       string // the change that the fake servers make fail
+	failingChange       string // the fake servers return an error for this change
 }
 
 // serve starts the fake servers. It returns:

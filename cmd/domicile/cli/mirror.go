@@ -22,7 +22,8 @@ import (
 	"domicile/text"
 )
 
-// mirrorFlags holds the flags that locate a mirror's tables: the file with the database URL, and the schema name.
+// mirrorFlags holds the flags that locate a mirror's tables: the file that contains the database URL, and the schema
+// name.
 type mirrorFlags struct{ file, name string }
 
 func (s *mirrorFlags) openDatabase() (*mirror.Database, error) {
@@ -159,8 +160,8 @@ func (f eventFeed) Source(ctx context.Context, organization string) (source api.
 	return source, markPermanent(err)
 }
 
-// markPermanent marks an API error as permanent if retrying cannot fix it, which makes the mirror stop. It returns
-// other errors unchanged.
+// markPermanent marks an API error as permanent if retrying cannot fix it. A permanent error stops the mirror. Other
+// errors are returned unchanged.
 func markPermanent(err error) error {
 	if status := errorStatus(err); status/100 == 4 && status != http.StatusRequestTimeout &&
 		status != http.StatusTooManyRequests {
@@ -179,7 +180,7 @@ func (f eventFeed) Events(ctx context.Context, organization, after string, wait 
 	query := url.Values{"after": {after}, "page_size": {"1000"}, "wait": {strconv.Itoa(int(wait.Seconds()))}}
 	err = f.call(ctx, http.MethodGet, feedPath(organization, "?"+query.Encode()), nil, &page)
 	if status := errorStatus(err); status == http.StatusGone || status == http.StatusBadRequest {
-		// the position has expired or is invalid
+		// the feed position has expired or is invalid
 		return page, mirror.ErrMissed
 	}
 	return page, err

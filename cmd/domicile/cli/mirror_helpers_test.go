@@ -16,7 +16,7 @@ import (
 	"domicile/test/postgres"
 )
 
-// mirrorFixture is a region with the organization acme, together with an application's database.
+// mirrorFixture holds an application's database and a region with the organization acme.
 type mirrorFixture struct {
 	*shell
 	server   *postgres.Server

@@ -192,7 +192,7 @@ func testMirrorAtomicUpdates(f *mirrorFixture) {
 	}
 	ids := f.createUsers(names...)
 	var truncated atomic.Bool
-	var seen []string // result of the watched query at each request
+	var seen []string // result of the test query at the time of each request
 	watched := "SELECT count(*) FROM pg_tables WHERE schemaname = 'domicile'"
 	region := f.startProxy(func(w http.ResponseWriter, r *http.Request) bool {
 		rows, err := f.query(watched)
@@ -230,7 +230,7 @@ func testMirrorAtomicUpdates(f *mirrorFixture) {
 	f.wantRows(watched, "1100")
 }
 
-// Two mirrors share a schema during outages of the region and of the database.
+// Two mirrors share a schema and must survive both region and database outages.
 func testMirrorOutages(f *mirrorFixture) {
 	var down atomic.Bool
 	var rejected atomic.Int32

@@ -42,7 +42,7 @@ func newOtherCluster(t *testing.T, region int, changes ...func(*services.Parts))
 	return s
 }
 
-// consentToMove consents to a move of acme with an owner's API key, and returns the organization ID.
+// consentToMove uses an owner's API key to consent to moving acme. It returns the organization ID.
 func (s *shell) consentToMove(region string) string {
 	var acme api.Organization
 	s.runJSON(&acme, "org", "get", "acme")
@@ -62,8 +62,8 @@ func (s *shell) consentToMove(region string) string {
 	return acme.ID
 }
 
-// exportFiles exports acme and returns the contents of each file, keyed by file name. Files listed in the without
-// argument are omitted.
+// exportFiles exports acme and returns the contents of each file, keyed by file name. It omits the files named in the
+// arguments.
 func (s *shell) exportFiles(without ...string) map[string]string {
 	dir, files := s.t.TempDir(), make(map[string]string)
 	s.run("org", "export", "acme", "--out", dir)
@@ -114,7 +114,7 @@ func (s *shell) wantResponse(status int, substr, method, path, body string) {
 	}
 }
 
-// A move resumes after an interruption at any step, and a move within a region preserves all data.
+// A move can resume after an interruption at any step. Moving within a region preserves all data.
 func TestOrgMove_resumesAndPreservesData(t *testing.T) {
 	one, _ := newShellWithCustomer(t)
 	two := newOtherCluster(t, 0)
@@ -122,7 +122,7 @@ func TestOrgMove_resumesAndPreservesData(t *testing.T) {
 	one.expectError(1, "ask an owner to give consent", "org", "move", "acme", "--to-url", two.url, "--to-token-file",
 		two.tokenFile)
 	id := one.consentToMove("us")
-	before := one.exportFiles("index", "audit", "move", "roles") // these files depend on the region
+	before := one.exportFiles("index", "audit", "move", "roles") // omit the files that depend on the region
 	var left atomic.Int32                                        // number of requests left before one fails
 	failNth := func(w http.ResponseWriter, _ *http.Request) bool {
 		fails := left.Add(-1) == 0

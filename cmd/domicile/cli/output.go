@@ -137,7 +137,8 @@ func sanitize(text string) string {
 	return b.String()
 }
 
-// needsEscape reports whether r is a non-printing control or formatting character that affects the display.
+// needsEscape reports whether r is a control or formatting character that is invisible but affects how text is
+// displayed.
 func needsEscape(r rune) bool {
 	const nonJoiner, joiner = '\u200c', '\u200d'
 	return unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp) && r != nonJoiner && r != joiner
@@ -155,7 +156,7 @@ func sanitizeLines(text string) string {
 // ErrorMessage returns the message to print for a command's error, with control characters escaped.
 func ErrorMessage(err error) string { return sanitizeLines(err.Error()) }
 
-// print writes either the value as JSON or the table as text, depending on the output format.
+// print writes the given value as JSON, or the given table as text, depending on the output format.
 func (o *Output) print(w io.Writer, value any, t table) error {
 	if o.IsJSON() {
 		return printJSON(w, value)
@@ -243,7 +244,7 @@ func (o *Output) printMessage(w io.Writer, text string) error {
 // formatTime formats a time for tables, to the minute. The Z suffix marks it as UTC.
 func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04Z") }
 
-// formatTimeWithSeconds is like formatTime, but includes seconds, for events that happen in quick succession.
+// formatTimeWithSeconds is like formatTime, but includes seconds. Use it for events that happen in quick succession.
 func formatTimeWithSeconds(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
 
 // formatTimeOrNever is like formatTime, but returns "never" if t is nil.

@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-// Commands accept a user's ID, user name or email address, and ignore the case of the address.
+// Commands accept a user's ID, user name or email address. Email addresses are case-insensitive.
 func TestUserLookup_acceptsIDNameOrEmail(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
@@ -73,7 +73,7 @@ func TestUserLookup_rejectsAmbiguousEmail(t *testing.T) {
 	}
 }
 
-// With -o json, commands that normally print a sentence also print valid JSON.
+// With -o json, commands that normally print a sentence print valid JSON instead.
 func TestOutput_printsMessagesAsJSON(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// progressInterval is the time between two progress messages.
+// progressInterval is the time between progress messages.
 const progressInterval = 2 * time.Second
 
 // showProgress periodically calls the status function and prints the result, until stop is called. It prints nothing if

@@ -34,7 +34,7 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 			if err := confirmRestorePlan(cmd, t, &plan, yes); err != nil {
 				return err
 			}
-			body["backup"] = plan.Backup.Name // use the backup's name, because the same time might now select a different backup
+			body["backup"] = plan.Backup.Name // select the backup by name, because a timestamp might now match a different backup
 			for total := (api.Recovered{}); ; {
 				result, err := sendRestoreRequest(t, cmd, o, args, body)
 				if err != nil {
@@ -60,9 +60,10 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// mergeRestoreResults adds the result of one restore request to the running total. Every response repeats the steps that
-// cannot be applied, so earlier copies of those steps are dropped. The exception is steps about names that a deleted
-// organization could not reclaim. Those are reported only once, so they are kept.
+// mergeRestoreResults adds the result of one restore request to the running total.
+//
+// Every response repeats the steps that cannot be applied, so earlier copies of those steps are dropped. There is one
+// exception: if a deleted organization cannot reclaim one of its names, that step is reported only once, so it is kept.
 func mergeRestoreResults(total, result api.Recovered) api.Recovered {
 	earlier := slices.DeleteFunc(total.Steps, func(s api.RecoveryStep) bool {
 		return s.Outcome != "done" && (s.Part != "settings" || s.Change != "returns")
@@ -94,14 +95,14 @@ func formatUndoCommand(organization string, r *api.Recovered) string {
 // responds with Retry-After.
 const backupRetryTimeout = 10 * time.Minute
 
-// enableBackupRetries makes the client retry while the region is busy with a backup. Failures of the backup location
-// are not retried.
+// enableBackupRetries makes the client retry while the region is busy with a backup. The client does not retry errors
+// from the backup location.
 func (c *client) enableBackupRetries() {
 	c.retryTimeout = backupRetryTimeout
 	c.maxRetryAfter = api.BackupLocationRetry
 }
 
-// sendRestoreRequest sends a single request to restore an organization or to preview the restore.
+// sendRestoreRequest sends one request that either restores an organization or previews the restore.
 func sendRestoreRequest(
 	t *target, cmd *cobra.Command, o api.Operation[api.Recovery, api.Recovered], args []string, in any,
 ) (result api.Recovered, err error) {

@@ -20,9 +20,9 @@ func argPlaceholder(kind string) string {
 	}[kind], strings.ToUpper(kind)+"-ID")
 }
 
-// resolvePath returns an API client and the URL path of an operation. The arguments are the names or IDs for the path
-// parameters. If an operation exists both for organizations and for the region, omitting the organization selects the
-// region's variant.
+// resolvePath returns an API client and the URL path of an operation. args holds a name or ID for each path parameter.
+// Some operations have both an organization variant and a region variant. Omitting the organization selects the region
+// variant.
 func (t *target) resolvePath(cmd *cobra.Command, o api.Spec, args []string) (c *client, path string, err error) {
 	subpath, inOrganization := strings.CutPrefix(o.Path, api.OrganizationsPath+"/:id")
 	subpath = strings.TrimPrefix(subpath, api.Base)
@@ -70,8 +70,8 @@ func (c *client) resolveID(ctx context.Context, o api.Spec, organization, listPa
 	return name, nil
 }
 
-// send runs an operation. The in argument is either a request body or a url.Values query. The response is decoded into
-// out, unless out is nil.
+// send runs an operation. The input is either a request body or a query of type url.Values. The response is decoded
+// into out, unless out is nil.
 func (t *target) send(cmd *cobra.Command, o api.Spec, args []string, in, out any) error {
 	c, path, err := t.resolvePath(cmd, o, args)
 	if err != nil {

@@ -13,11 +13,11 @@ import (
 
 // resource defines how commands display one kind of API resource, whose type is T.
 type resource[T any] struct {
-	// A named field, because embedding would make the compiler generate method wrappers for every T.
+	// This field is not embedded, because the compiler would then generate method wrappers for every T.
 	target    *target
-	columns   string                     // columns of the list view, in the format of newListTable
+	columns   string                     // columns of the list view, in the format that newListTable accepts
 	emptyText string                     // printed for an empty list
-	computed  map[string]func(*T) string // computed columns, by header
+	computed  map[string]func(*T) string // computed columns, keyed by header
 	firstRows string                     // labels of the rows that come first in the detail view
 	extraRows func(*T) [][]string        // returns additional rows for the detail view; may be nil
 	table     func(*T) table             // replaces the detail view; if nil, the view has one row per field

@@ -14,7 +14,7 @@ import (
 )
 
 // claimGuard blocks a restore on Kubernetes while stopped nodes still have their volumes. The Helm chart has a similar
-// check, but a rollback bypasses that check by recreating the Job without rendering the chart.
+// check, but a rollback skips it, because Helm then recreates the Job without rendering the chart.
 type claimGuard struct {
 	claims  []string
 	account string
@@ -29,7 +29,7 @@ func (g *claimGuard) addFlags(cmd *cobra.Command) {
 	addServiceAccountFlag(cmd, &g.account)
 }
 
-// check returns an error unless Kubernetes confirms that none of the claims exists.
+// check returns an error unless Kubernetes confirms that none of the volume claims exist.
 func (g *claimGuard) check(ctx context.Context) error {
 	if len(g.claims) == 0 {
 		return nil

@@ -12,8 +12,9 @@ import (
 
 const guardedBackup = "us-20261222T200000Z.backup"
 
-// newGuardedRestore starts a fake Kubernetes API that responds to a request for a claim with status(claim). The
-// returned function builds the arguments for a restore that runs only if us-2 and us-3 have no volume claims.
+// newGuardedRestore starts a fake Kubernetes API. The status function determines the response status for each volume
+// claim. The returned function builds the arguments for a restore that runs only if us-2 and us-3 have no volume
+// claims.
 func newGuardedRestore(t *testing.T, status func(claim string) int) func(args ...string) []string {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /api/v1/namespaces/n/persistentvolumeclaims/{name}", func(w http.ResponseWriter, r *http.Request) {

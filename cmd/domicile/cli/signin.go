@@ -73,8 +73,8 @@ func newSessionEndCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// endSession ends one session. The name argument is first tried as a session ID, and then as the name of a user who has
-// exactly one session.
+// endSession ends one session. It first treats the name as a session ID. If there is no such session, it looks for a
+// user with that name, who must have exactly one session.
 func (t *target) endSession(cmd *cobra.Command, organization, name string) error {
 	_, err := callOperation(t, cmd, api.Do.EndSession, []string{organization, name}, nil)
 	if errorStatus(err) == http.StatusNotFound {

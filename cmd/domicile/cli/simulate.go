@@ -222,8 +222,8 @@ func formatShortDuration(d time.Duration) string {
 	return d.Round(unit).String()
 }
 
-// printVerdict prints the differences and the overall result below the table. With JSON output it prints nothing,
-// because the report already contains both.
+// printVerdict prints the differences and the overall result below the table. It prints nothing if the output format is
+// JSON, because the JSON report already contains both.
 func (f *simulateFlags) printVerdict(w io.Writer, r *simulate.Report) error {
 	if f.output.IsJSON() {
 		return nil

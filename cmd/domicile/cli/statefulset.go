@@ -40,13 +40,13 @@ func (s *statefulSet) fetchReplicaCount(ctx context.Context) (int, error) {
 	return set.Spec.Replicas, err
 }
 
-// sizeAnnotation records the number of nodes, so that the number is known while the region is stopped. The annotation
-// is stored on the first node's volume claim, so it lasts as long as the data does.
+// sizeAnnotation records the number of nodes, so that it is known even while the region is stopped. The annotation is
+// stored on the first node's volume claim, so it lasts as long as the data does.
 type sizeAnnotation struct {
 	Metadata struct {
 		Annotations struct {
 			Nodes int `json:"domicile/nodes,string"`
-			// Policy prevents Helm from deleting the claim. The manifest of a Helm revision that restores a backup
+			// Policy prevents Helm from deleting the claim. When a Helm revision restores a backup, its manifest
 			// includes the claim. If a rollback to that revision fails, Helm assumes that it owns the claim, even if
 			// the StatefulSet has since created a new one.
 			Policy string `json:"helm.sh/resource-policy"`

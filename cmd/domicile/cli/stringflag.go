@@ -16,7 +16,7 @@ type stringsValue struct {
 	isList   bool
 	kindName string
 	kind     text.Kind
-	allowed  []string // allowed values; if empty, any valid string of this kind is allowed
+	allowed  []string // if empty, any valid string is allowed
 }
 
 // StringsVar defines a repeatable flag whose values are normalized and stored in p. The kind argument names the
@@ -37,7 +37,7 @@ func newStringsValue(f *api.Field, isList bool) *stringsValue {
 	return value
 }
 
-// Set implements pflag.Value. An empty string adds nothing to a list, so passing only an empty string clears the field.
+// Set implements pflag.Value. An empty string is not added to a list, so users can pass "" to clear the field.
 func (v *stringsValue) Set(s string) error {
 	if !v.isList {
 		*v.values = []string{s}

@@ -53,8 +53,8 @@ func newSyncLogTryCommand(res resource[api.ScimRehearsal]) *cobra.Command {
 	return cmd
 }
 
-// dryRunRows returns the table rows for a dry run of a SCIM request. They show the effect on each user and group, and
-// the response.
+// dryRunRows returns the table rows for a dry run of a SCIM request. The rows show the response and the effect on each
+// user and group.
 func dryRunRows(r *api.ScimRehearsal) [][]string {
 	var rows [][]string
 	for _, e := range r.Effects {

@@ -20,8 +20,8 @@ func forEachFlag(cmd *cobra.Command, visit func(command string, f *pflag.Flag)) 
 	}
 }
 
-// Every flag that takes a typed API string must normalize valid input. Invalid input is passed on unchanged, so that
-// the API can reject it with a reason.
+// Every flag for a typed API string field must normalize valid input. Invalid input is passed on unchanged, so that the
+// API can reject it with a reason.
 func TestFlags_normalizeTextInput(t *testing.T) {
 	flags, choices, times := 0, 0, 0
 	forEachFlag(New("test"), func(command string, f *pflag.Flag) {

@@ -38,8 +38,8 @@ func newOrgCopyCommand(t *target) *cobra.Command {
 	})
 }
 
-// newTransferCommand adds the destination cluster flags to cmd. It also sets RunE to connect to both clusters and then
-// call the run function.
+// newTransferCommand adds the flags for the destination cluster to cmd. It also sets cmd.RunE to a function that
+// connects to both clusters and then calls run.
 func newTransferCommand(t *target, run func(*orgTransfer, context.Context) error, cmd *cobra.Command) *cobra.Command {
 	o, dst := &orgTransfer{target: t, cmd: cmd}, new(target)
 	cmd.Flags().StringVar(&dst.url, "to-url", "", "URL of the destination cluster")

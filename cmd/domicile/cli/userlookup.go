@@ -23,8 +23,8 @@ const (
 	currentOrDeletedUsers
 )
 
-// resolveUser resolves an ID, user name or email address to a user ID. If the input matches both an ID and a name, the
-// ID takes precedence. It returns an error if several users have the name or address.
+// resolveUser resolves an ID, user name or email address to a user ID. An ID takes precedence over a name. It returns
+// an error if the name or email address matches several users.
 func (c *client) resolveUser(ctx context.Context, path, name string, scope userScope) (string, error) {
 	name, _ = text.ParseName(name)
 	if name == "" {

@@ -17,8 +17,8 @@ import (
 	"domicile/test/region"
 )
 
-// maxBufferedBodySize is the maximum size of a buffered request body, in bytes. A body is buffered so that the request can be
-// retried on another node.
+// maxBufferedBodySize is the maximum size of a buffered request body, in bytes. Bodies are buffered so that requests
+// can be retried on another node.
 const maxBufferedBodySize = 16 << 20
 
 // balancer distributes requests round-robin over the ready nodes of a region. It retries on the next node if it cannot

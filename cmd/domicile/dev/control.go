@@ -115,8 +115,8 @@ func (in *installation) controlHandler() http.Handler {
 	return mux
 }
 
-// allowRejoin lets a removed node rejoin its region, provided that the node's data directory is empty. It does the same
-// as "domicile member allow".
+// allowRejoin lets a removed node rejoin its region, provided that the node's data directory is empty. It is equivalent
+// to "domicile member allow".
 func (in *installation) allowRejoin(ctx context.Context, node *region.Node) {
 	if files, err := os.ReadDir(node.DataDir()); err != nil || len(files) > 0 {
 		return

@@ -24,7 +24,8 @@ import (
 type Options struct {
 	Dir   string // directory for all data and configuration
 	Fresh bool   // whether to delete Dir first
-	// first port; offsets 0-99 are for region us, 100-199 for eu, and 200 and up for the IdP, mail and DNS servers
+	// BasePort is the first port to use. Offsets 0-99 are for the region us, and 100-199 for eu. The rest are for the
+	// IdP, mail and DNS servers.
 	BasePort   int
 	Executable string    // path of the domicile binary
 	Out        io.Writer // receives the summary table and later messages
@@ -58,7 +59,7 @@ type installation struct {
 	Options
 	layouts   []regionLayout
 	regions   []*region.Region
-	stopFuncs []func() // called in reverse order by stop
+	stopFuncs []func() // stop calls these in reverse order
 	failed    chan error
 	dns       *dnstest.Server
 
@@ -175,7 +176,7 @@ func (in *installation) start(ctx context.Context) error {
 // secretFile returns the path of the client secret file. All clients of the demo identity provider share that secret.
 func (in *installation) secretFile() string { return filepath.Join(in.Dir, "idp-client-secret") }
 
-// startProvider starts the demo identity provider with one client per region. There is also a spare client and some
+// startProvider starts the demo identity provider with one client per region. It also adds a spare client and some
 // spare accounts, which do not belong to any organization yet.
 func (in *installation) startProvider(secret seal.Secret) (*oidctest.Provider, error) {
 	cfg := oidctest.Config{Addr: region.LoopbackAddress(in.BasePort + 200), Demo: true}

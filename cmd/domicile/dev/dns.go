@@ -11,8 +11,8 @@ import (
 	"domicile/test/region"
 )
 
-// dnsAddr returns the address of the demo DNS server. The nodes use only this server to verify domains. The "domicile
-// dev dns" command sets its records.
+// dnsAddr returns the listen address of the demo DNS server. The nodes use only this server to verify domains. The
+// "domicile dev dns" command sets its records.
 func (o *Options) dnsAddr() string { return region.LoopbackAddress(o.BasePort + 230) }
 
 func (in *installation) startDNS() error {

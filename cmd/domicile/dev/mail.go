@@ -17,8 +17,8 @@ import (
 	"domicile/test/region"
 )
 
-// smtpAddr returns the SMTP address of the mail sink. The sink receives all emails from both regions and displays them
-// on a web page at inboxAddr.
+// smtpAddr returns the mail sink's SMTP listen address. The sink receives all emails from both regions and displays
+// them on a web page at inboxAddr.
 func (o *Options) smtpAddr() string  { return region.LoopbackAddress(o.BasePort + 225) }
 func (o *Options) inboxAddr() string { return region.LoopbackAddress(o.BasePort + 226) }
 

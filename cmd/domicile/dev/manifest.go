@@ -71,8 +71,8 @@ type IdPManifest struct {
 	Spare  SpareManifest   `json:"spare"`
 }
 
-// SpareManifest describes the unused parts of the demo identity provider: a client that belongs to no organization, and
-// an email domain whose accounts have not been provisioned yet.
+// SpareManifest describes the spare client and email domain of the demo identity provider. The client belongs to no
+// organization, and the domain's accounts have not been provisioned yet.
 type SpareManifest struct {
 	ClientID     string `json:"client_id"`
 	ClientSecret string `json:"client_secret"`
@@ -89,7 +89,7 @@ type LoginManifest struct {
 
 var ownerSuffix = map[bool]string{true: "  owner of their organization"}
 
-// MailManifest holds the addresses of the mail sink.
+// MailManifest describes how to reach the mail sink.
 type MailManifest struct {
 	SMTP  string `json:"smtp"`
 	Inbox string `json:"inbox"`

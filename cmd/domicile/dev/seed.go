@@ -17,7 +17,7 @@ type demoOrganization struct {
 
 type person struct {
 	login, name string
-	groups      []string // if nil, the person is not provisioned and sees the refusal page at sign-in
+	groups      []string // if nil, the user is not provisioned and sees the refusal page at sign-in
 }
 
 // administrators is the group whose members get the administrator role. Like every group, it also becomes a team.
@@ -34,7 +34,7 @@ var demos = map[string]demoOrganization{
 	}},
 }
 
-// spare holds accounts in an unverified domain. Use them with spareClient to try out a connection request.
+// spare holds demo accounts in an unverified domain. Use them with spareClient to try out a connection request.
 var spare = demoOrganization{domain: "hopper.example", people: []person{{"grace", "Grace Brewster", nil}}}
 
 const spareClient = "spare"

@@ -18,7 +18,7 @@ var (
 	putMembership = memberships.upsertSQL("SELECT organization_id, $2::text, id, $4::text" + fromPerson + "$3")
 	putRoles      = roles.upsertSQL("SELECT organization_id, id, unnest($3::text[])" + fromPerson + "$2")
 
-	// A DO block takes no arguments, so the IDs of the rows to delete are passed in transaction-local settings.
+	// A DO block takes no arguments, so transaction-local settings hold the IDs of the rows to delete.
 	setDeleteTarget   = "SELECT set_config('mirror.organization', $1, true), set_config('mirror.id', $2, true)"
 	matchOrganization = "organization_id = current_setting('mirror.organization')"
 	matchID           = "id = current_setting('mirror.id')"

@@ -57,7 +57,7 @@ func (d *Database) Close() {
 	}
 }
 
-// State returns the state stored in the schema. It does not wait for a mirror that is writing.
+// State returns the state stored in the schema. It does not block while a mirror is writing.
 func (d *Database) State(ctx context.Context) (s State, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -68,7 +68,7 @@ func (d *Database) State(ctx context.Context) (s State, err error) {
 	return s, err
 }
 
-// errConcurrentUpdate means that another mirror has changed the schema since its state was read.
+// errConcurrentUpdate means that another mirror changed the schema after this mirror read the stored state.
 var errConcurrentUpdate = errors.New("another mirror updated the schema first")
 
 // update calls the given function in a transaction that has exclusive access to the schema. It returns

@@ -50,14 +50,14 @@ type Mirror struct {
 
 	source           api.EventSource
 	state            State
-	syncedAttributes []string  // attributes that the source had at the last sync; nil before the first sync
+	syncedAttributes []string  // the source's attributes as of the last sync; nil before the first sync
 	failingSince     time.Time // zero if the last attempt succeeded
 	following        bool      // whether the feed has responded since the last failure
 	missedPosition   string    // position from which the feed cannot resume
 }
 
 const (
-	pollWait      = 10 * time.Second       // long-poll duration; an idle mirror updates its timestamp this often
+	pollWait      = 10 * time.Second       // long-poll timeout; also how often an idle mirror updates its timestamp
 	batchDelay    = 100 * time.Millisecond // delay between transactions, so that a busy region's events are batched
 	minRetryDelay = 100 * time.Millisecond
 	maxRetryDelay = 5 * time.Second
@@ -92,8 +92,8 @@ func (m *Mirror) Run(ctx context.Context) error {
 	}
 }
 
-// follow calls step repeatedly until an error occurs. It identifies the source first, because after a failure the same
-// address may be served by a different cluster.
+// follow calls step repeatedly until an error occurs. It identifies the source first, because a different cluster may
+// be serving the same URL after a failure.
 func (m *Mirror) follow(ctx context.Context) error {
 	if err := m.resolveSource(ctx); err != nil {
 		return err

@@ -43,7 +43,7 @@ func sanitizeValue(value any) any {
 	switch value := value.(type) {
 	case string:
 		return sanitize(value)
-	case json.Number: // JSON numbers are unbounded, PostgreSQL's are not
+	case json.Number: // unlike JSON, PostgreSQL limits the size of numbers
 		if _, exponent, _ := strings.Cut(strings.ToLower(string(value)), "e"); len(value) > 1000 ||
 			len(strings.TrimLeft(exponent, "+-")) > 3 {
 			return string(value)

@@ -100,7 +100,8 @@ func (s *stagingArea) replaceTables(
 		if err := s.flush(ctx, t); err != nil {
 			return err
 		}
-		// Without fresh statistics, PostgreSQL may scan one table once for every row of the other.
+		// Without fresh statistics, PostgreSQL may choose a nested loop that scans one table for every row of the
+		// other.
 		merge = append(merge, fmt.Sprintf("ANALYZE pg_temp.%s, domicile.%s", stagingTableName(t), t.name))
 	}
 	for _, t := range slices.Backward(tables) {

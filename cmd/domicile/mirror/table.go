@@ -13,7 +13,7 @@ type table struct {
 	name   string
 	key    []string
 	values []string
-	row    func(*api.Event) []any // returns the key and value columns; nil if one event produces several rows
+	row    func(*api.Event) []any // returns an event's key and value columns; nil for tables in which one event produces several rows
 	// If softDelete is set and a foreign key blocks the deletion of a row, the row is cleared instead. The last value
 	// column of such a table must be "deleted".
 	softDelete bool
@@ -87,8 +87,8 @@ func joinColumns(columns []string, pattern, sep string) string {
 	return strings.Join(all, sep)
 }
 
-// upsertSQL returns a statement that inserts or updates the rows of a query. Unchanged rows are not written, and fire
-// no update trigger.
+// upsertSQL returns a statement that inserts or updates the rows that a query returns. Unchanged rows are not written,
+// so they do not fire update triggers.
 func (t *table) upsertSQL(rows string) string {
 	statement := fmt.Sprintf("INSERT INTO domicile.%s AS t (%s) %s ON CONFLICT (%s) DO ", t.name,
 		joinColumns(t.columns(), "?", ", "), rows, joinColumns(t.key, "?", ", "))
@@ -100,7 +100,7 @@ func (t *table) upsertSQL(rows string) string {
 		joinColumns(t.values, "excluded.?", ", "))
 }
 
-// upsertRowSQL returns a statement that inserts or updates one row from its arguments.
+// upsertRowSQL returns a statement that inserts or updates one row. The statement's parameters are the column values.
 func (t *table) upsertRowSQL() string {
 	arguments := make([]string, len(t.columns()))
 	for i := range arguments {
@@ -112,8 +112,9 @@ func (t *table) upsertRowSQL() string {
 // deleteSQL returns a statement that deletes the rows that match a condition. The condition refers to the table by the
 // alias t.
 //
-// An application's foreign key may reference one of the rows. An error in that case would stop the mirror and block
-// later deactivations. If softDelete is set, the row is therefore marked as deleted instead, and keeps only its key.
+// If an application's foreign key references one of the rows, the deletion may fail. That would stop the mirror and
+// block later deactivations. For tables with softDelete set, such a row is marked as deleted instead, and keeps only
+// its key.
 func (t *table) deleteSQL(condition string) string {
 	all := fmt.Sprintf("DELETE FROM domicile.%s t WHERE %s", t.name, condition)
 	if !t.softDelete {

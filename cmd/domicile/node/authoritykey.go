@@ -9,7 +9,7 @@ import (
 )
 
 // checkNoAuthorityKey returns an error if ca.key is in the same directory as the node's credentials. It only checks
-// that the file exists, because the key does not belong there even if the current user cannot read it.
+// whether the file exists, because the key does not belong there even if the current user cannot read it.
 func checkNoAuthorityKey(cfg config.Config) error {
 	for _, credential := range []string{cfg.Peer.CAFile, cfg.Peer.CertificateFile, cfg.Peer.KeyFile, cfg.KeyringFile} {
 		path := filepath.Join(filepath.Dir(credential), "ca.key")

@@ -112,8 +112,8 @@ func TestDeploy_systemdUnitCanWriteToBackupPath(t *testing.T) {
 	}
 }
 
-// NFS compares numeric user IDs, but the installation package lets each machine choose its own ID for the service user.
-// The manual must therefore explain how to set a fixed ID.
+// NFS compares numeric user IDs, but the installation package lets each machine choose its own ID for the service
+// account. The manual must therefore explain how to set a fixed ID.
 func TestDeploy_docsExplainFixedUserIDForNFS(t *testing.T) {
 	user := regexp.MustCompile(`(?m)^u (\w+) - `).FindSubmatch(readFile(t, "../../../deploy/package/domicile.sysusers"))
 	advice := regexp.MustCompile("(?m)^.*NFS.*`useradd .*--uid \\d+ .* (\\w+)`").FindSubmatch(readFile(t,

@@ -16,8 +16,8 @@ const certificateWarningPeriod = 14 * 24 * time.Hour
 // certificateProblem describes a problem with the public certificate, or returns "" if there is none. The description
 // includes a number of days, so it changes daily.
 //
-// An expired certificate does not stop the node. If it did, all nodes would stop at once, even though they can still
-// work behind a proxy that does not verify the certificate.
+// An expired certificate does not stop the node. Otherwise all nodes would stop at once, even those that still work
+// because their proxy does not verify the certificate.
 func (l *liveSettings) certificateProblem(now time.Time) string {
 	pair := l.certificate.Load()
 	if pair == nil {

@@ -29,8 +29,8 @@ type CheckResult struct {
 }
 
 // Check assembles a node from a configuration file, as Serve does. It only probes the disk and the network, and leaves
-// no files behind. Check is often run just before a restart, so it succeeds even if a running node holds the ports or
-// the data directory's lock.
+// no files behind. Check is often run just before a restart, so it succeeds even if a running node is using the ports
+// or has locked the data directory.
 func Check(ctx context.Context, file string) (CheckResult, error) {
 	cfg, err := config.Load(file)
 	if err != nil {
@@ -40,7 +40,7 @@ func Check(ctx context.Context, file string) (CheckResult, error) {
 		defer os.Remove(cfg.Traces.File) // the assemble function creates this file
 	}
 	export := telemetrySettings(cfg)
-	export.Logs = "" // do not export the logs of a check
+	export.Logs = "" // do not export logs during a check
 	n, err := assembleNode(ctx, cfg, export)
 	if err != nil {
 		return CheckResult{}, err
@@ -72,8 +72,8 @@ type allowList struct {
 	networks []netip.Prefix
 }
 
-// checkAllowLists returns a message for each network that is listed in allow_private but is always blocked. For
-// compatibility with earlier releases, such an entry does not prevent a node from starting.
+// checkAllowLists returns a message for each network in allow_private that cannot be unblocked. For compatibility with
+// earlier releases, such an entry does not prevent a node from starting.
 func checkAllowLists(cfg config.Config) []string {
 	return findBlockedNetworks(cfg, allowList{"idp.allow_private", cfg.IdP.AllowPrivate}, allowList{
 		"applications.allow_private", cfg.Applications.AllowPrivate,
@@ -81,9 +81,9 @@ func checkAllowLists(cfg config.Config) []string {
 		allowList{"phone.allow_private", cfg.Phone.AllowPrivate})
 }
 
-// checkServiceAllowLists is like checkAllowLists, but for the lists whose problems Check reports only as warnings.
-// Earlier releases accepted blocked networks in these lists. Check runs before every start, so an error would keep
-// existing nodes from starting.
+// checkServiceAllowLists is like checkAllowLists, but for the backup and mail OAuth settings. Check reports these
+// problems only as warnings, because earlier releases accepted blocked networks here. Check runs before every start, so
+// an error would keep existing nodes from starting.
 func checkServiceAllowLists(cfg config.Config) []string {
 	return findBlockedNetworks(cfg, allowList{"backup.s3.allow_private", cfg.Backup.S3.AllowPrivate}, allowList{
 		"mail.oauth.allow_private", cfg.Mail.OAuth.AllowPrivate,
@@ -105,15 +105,15 @@ func findBlockedNetworks(cfg config.Config, lists ...allowList) (problems []stri
 	return problems
 }
 
-// checkCanListen checks that the address is local and that the process is allowed to bind the port. It binds a UDP
-// socket to avoid conflicts with a running node.
+// checkCanListen checks that the listen address is local and that the process is allowed to bind the port. It binds a
+// UDP socket to avoid conflicts with a running node.
 func checkCanListen(ctx context.Context, address string) error {
 	socket, err := new(net.ListenConfig).ListenPacket(ctx, "udp", address)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return nil
 	}
 	if err != nil {
-		return errors.Unwrap(err) // the wrapper mentions UDP, which would confuse the operator
+		return errors.Unwrap(err) // the outer error mentions UDP, which would confuse the operator
 	}
 	return socket.Close()
 }
@@ -145,7 +145,7 @@ func hasData(cfg config.Config) bool {
 	return err == nil
 }
 
-// peerAddresses returns the distinct addresses of all configured nodes, including this one.
+// peerAddresses returns the host:port addresses of all configured nodes, including this one, without duplicates.
 func peerAddresses(peers config.Peer) []string {
 	all := append([]string{peers.Advertise}, peers.Seeds...)
 	slices.Sort(all)

@@ -51,8 +51,8 @@ func writeRegionKeys(t *testing.T, dir string) {
 	}
 }
 
-// exportedMetrics returns the labels of each metric that a node exports, by metric name. Histograms also appear under
-// their _bucket, _sum and _count names.
+// exportedMetrics returns the labels of each metric that a node exports, keyed by metric name. Histograms also appear
+// under their _bucket, _sum and _count names.
 func exportedMetrics(t *testing.T) map[string][]string {
 	t.Helper()
 	tn := newTestNode(t)
@@ -149,8 +149,8 @@ func TestDeploy_rulesAndDashboardUseExistingMetrics(t *testing.T) {
 			checkQuery(t, panel.Title, target.Expr, known)
 		}
 	}
-	// The Prometheus Operator renames a metric's label if it clashes with one of the operator's own labels. The chart
-	// and the dashboard undo this only for the "endpoint" label.
+	// The Prometheus Operator renames a metric's label if it clashes with a label that the Prometheus Operator adds
+	// itself. The chart and the dashboard undo the renaming only for the "endpoint" label.
 	for name, labels := range known {
 		for _, reserved := range []string{
 			"cluster", "domicile_cluster", "namespace", "service", "pod", "container", "job", "instance", "region",

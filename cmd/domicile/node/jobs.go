@@ -54,7 +54,7 @@ func newMailOAuth(cfg config.Config, k keys) (*mail.OAuth, error) {
 	}, nil
 }
 
-// defaultEmailLanguage returns the language of emails that are not triggered from a browser.
+// defaultEmailLanguage returns the language for emails that are not triggered by a browser request.
 func defaultEmailLanguage(cfg config.Config) *ui.Language {
 	return ui.New().LanguageFor(cfg.Mail.Language, "")
 }

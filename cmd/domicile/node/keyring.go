@@ -13,7 +13,8 @@ import (
 	"domicile/internal/textfile"
 )
 
-// keyringCommandTimeout is long enough for a key service's client to retry. Each of its attempts can take a minute.
+// keyringCommandTimeout leaves enough time for the command to retry its call to a key service. Each attempt can take a
+// minute.
 const keyringCommandTimeout = 4 * time.Minute
 
 // loadKeyring reads the key ring from keyring_file, or from the output of keyring_command.

@@ -29,8 +29,8 @@ type keyringReloader struct {
 
 func newKeyringReloader() *keyringReloader { return &keyringReloader{requests: make(chan struct{}, 1)} }
 
-// requestReload triggers a reload and returns immediately. A key service may take minutes to respond, which must not delay
-// the reload of other settings.
+// requestReload triggers a reload and returns immediately. A key service may take minutes to respond, and reloading the other
+// settings must not wait for it.
 func (r *keyringReloader) requestReload() {
 	select {
 	case r.requests <- struct{}{}:
@@ -46,7 +46,7 @@ func (r *keyringReloader) lastError() string {
 
 // watchKeyring reloads the key ring until ctx is canceled. If the key ring comes from a file, the file is polled. If it
 // comes from a command, the command runs only on request, because each run may cost money or need a fresh credential.
-// The command is retried only while the region is not ready for the new key ring.
+// The command is retried only if it returned a new key ring that the region is not ready for yet.
 func (n *node) watchKeyring(ctx context.Context) {
 	reloads, fromFile := n.keys.reloads, len(n.cfg.KeyringCommand) == 0
 	interval, retrying := keyringInterval, false
@@ -80,8 +80,8 @@ func (n *node) watchKeyring(ctx context.Context) {
 	}
 }
 
-// recordKeyringReload records the result of a reload. It logs an error when the error first occurs, and again for each
-// explicit reload request.
+// recordKeyringReload records the result of a reload. It logs each error when it first occurs, and again after each explicit
+// reload request.
 func (n *node) recordKeyringReload(err error, loaded, requested bool) {
 	reloads, ring := n.keys.reloads, n.keys.keyring
 	previous := reloads.lastError()
@@ -154,8 +154,10 @@ func checkRemovedKeys(usage api.Keyring, dropped []string) error {
 }
 
 // checkCanActivateKey returns an error if another node might lack the given key, and would therefore be unable to decrypt
-// this node's data. The exception is a key that is already active on another node. Rejecting such a key would protect
-// nothing, and could keep this node from decrypting that node's data.
+// this node's data.
+//
+// A key that is already active on a peer is always accepted. Rejecting it would protect nothing, and could keep this
+// node from decrypting the peer's data.
 func checkCanActivateKey(nodes []api.NodeReport, self, key string) error {
 	var lacking, unreachable []string
 	for _, node := range nodes {

@@ -55,7 +55,7 @@ func TestKeyringReload_rejectsKeyringThatWouldLockNodeOut(t *testing.T) {
 		}
 	}
 
-	// No signal is needed. A node without peers may add and activate a key at once.
+	// No signal is needed. A node without peers can add and activate a key in one step.
 	writeFile(t, tn.path("keyring.json"), original.Encode())
 	hangUp()
 	waitForLog(t, log, "loaded the key ring")

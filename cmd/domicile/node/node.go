@@ -198,9 +198,9 @@ func currentDigest(node *cluster.Node) ledgerDigest {
 	return ledgerDigest{seq, digest}
 }
 
-// GOGC values. The heap consists of many long-lived records, and requests allocate little. The garbage collector can
-// therefore run at half its default frequency. It runs even less often during startup, because loading the ledger
-// creates almost no garbage.
+// These are the node's GOGC values. The heap consists of many long-lived records, and requests allocate little. The
+// garbage collector can therefore run at half its default frequency. It runs even less often during startup, because
+// loading the ledger creates almost no garbage.
 const (
 	servingGCPercent = 200
 	startupGCPercent = 500

@@ -40,7 +40,7 @@ const operatorToken = "made-up-operator-token"
 type testNode struct {
 	t      *testing.T
 	dir    string
-	public string // addresses of the listeners
+	public string // listen addresses
 	ops    string
 	peer   string
 }
@@ -271,7 +271,8 @@ func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 	}
 }
 
-// A region that has shrunk keeps its bootstrap_expect, and a node with a new disk must still be able to rejoin it.
+// A region that has shrunk keeps its original bootstrap_expect. A node with a new disk must still be able to rejoin
+// such a region.
 func TestCheck_warnsAboutTooFewSeeds(t *testing.T) {
 	tn := newTestNode(t)
 	tn.replaceInFile("domicile.yaml", "seeds: ["+tn.peer+"], bootstrap_expect: 1",
@@ -516,7 +517,7 @@ func TestCertificate_expiryIsReportedButNodeStaysReady(t *testing.T) {
 	}
 }
 
-// Files may have a byte order mark, CRLF line endings, trailing spaces, or UTF-16 encoding.
+// Files may be encoded as UTF-16, and may have a byte order mark, CRLF line endings or trailing spaces.
 func TestFiles_acceptCommonTextEncodings(t *testing.T) {
 	crlf := func(text []byte) []byte { return bytes.ReplaceAll(text, []byte("\n"), []byte(" \r\n")) }
 	for name, save := range map[string]func([]byte) []byte{

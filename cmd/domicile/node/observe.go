@@ -72,8 +72,8 @@ func newObservability(
 }
 
 // telemetrySettings returns the telemetry export settings. It reads OTEL_* environment variables only if the configuration
-// enables them. Platforms set these variables for every program, and an upgrade alone must not cause data to leave a
-// node.
+// enables them. Some platforms set these variables for every program, and an upgrade alone must not cause a node to
+// start exporting data.
 func telemetrySettings(cfg config.Config) telemetry.Settings {
 	var getenv func(string) string
 	if cfg.OTelVariables {

@@ -15,7 +15,7 @@ import (
 	"domicile/internal/egress"
 )
 
-// collector records the bodies that it receives, by path.
+// collector records the request bodies that it receives, keyed by URL path.
 type collector struct {
 	*httptest.Server
 	mu     sync.Mutex
@@ -133,8 +133,8 @@ func TestTelemetry_doesNotFollowRedirectToAnotherHost(t *testing.T) {
 
 func TestTracing_continuesTraceFromTrustedProxy(t *testing.T) {
 	c := newCollector(t)
-	// The trace and span IDs are the bytes of "trace-of-a-proxy" and "its-span", so that they can be found in the
-	// protocol buffer.
+	// The trace and span IDs spell "trace-of-a-proxy" and "its-span", so that the test can search for them in the
+	// exported protocol buffers.
 	runAndExport(t,
 		"trusted_proxies: [127.0.0.0/8]\ntraces: {sample: 1e-15, trust_forwarded: true, endpoint: "+c.URL+"}", http.Header{
 			"Traceparent": {"00-74726163652d6f662d612d70726f7879-6974732d7370616e-01"}, "X-Forwarded-For": {"203.0.113.7"},

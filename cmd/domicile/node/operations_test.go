@@ -36,7 +36,7 @@ func TestCheck_rejectsBlockedNetworksInAllowPrivate(t *testing.T) {
 	}
 }
 
-// Without a reload, the node serves a renewed certificate and updates the expiry metric.
+// The node serves a renewed certificate and updates the expiry metric, without needing a reload.
 func TestCertificate_renewalNeedsNoReload(t *testing.T) {
 	tn := newTestNode(t)
 	n, _ := tn.serve()

@@ -27,7 +27,7 @@ type settings map[string]string
 const (
 	levelKey   = "log.level"
 	logoKey    = "brand.logo"
-	keyringKey = "keyring_file" // the file's contents are tracked by watchKeyring
+	keyringKey = "keyring_file" // watchKeyring tracks the file's contents
 )
 
 func newSettings(cfg config.Config) settings {
@@ -102,8 +102,8 @@ func (n *node) applyPeerCredentials(fresh config.Config) error {
 	return n.keys.credentials.Refresh()
 }
 
-// reload rereads the configuration and the files that it refers to, and logs the result in one line. It applies the
-// settings that need no restart. Invalid settings keep their previous values.
+// reload rereads the configuration and the files that it refers to, and applies the settings that do not require a
+// restart. Invalid settings keep their previous values. It logs the result in one line.
 func (n *node) reload(file string) {
 	n.keys.reloads.requestReload()
 	var errs []error

@@ -32,7 +32,7 @@ func (n *node) residencyReport(from int) ([]byte, error) {
 	mounts, _ := os.ReadFile("/proc/mounts") // empty if unknown
 	keyring := "file " + n.cfg.KeyringFile
 	if len(n.cfg.KeyringCommand) > 0 {
-		keyring = "command " + n.cfg.KeyringCommand[0] // its arguments may be secret
+		keyring = "command " + n.cfg.KeyringCommand[0] // omit the arguments, which may contain secrets
 	}
 	called := egress.DefaultCounter.Destinations()
 	return json.Marshal(api.NodeReport{
@@ -88,7 +88,7 @@ func hostOf(address string) string {
 	return ""
 }
 
-// describeVolume describes a directory by its path and file system. The mounts argument is the contents of
+// describeVolume returns a description of a directory's path and file system. The mounts argument holds the contents of
 // /proc/mounts.
 func describeVolume(dir, mounts string) string {
 	if abs, err := filepath.Abs(dir); err == nil {

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// A mirror that receives events from a webhook reaches the correct state and feed position, even if a deactivation is
-// delivered before older events.
+// When events arrive by webhook, a deactivation may be delivered before older events. The mirror must still reach the
+// correct state and feed position.
 func TestMirror_handlesEarlyDeactivation(t *testing.T) {
 	m := &mirror{Rows: make(map[string]json.RawMessage)}
 	deliver := func(id, eventType string, active bool) {

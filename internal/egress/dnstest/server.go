@@ -42,7 +42,7 @@ type Server struct {
 	queries map[string]int        // number of queries by network; guarded by mu
 }
 
-// host holds the addresses to return for successive lookups of one name.
+// host holds the IP addresses to return for successive lookups of one name.
 type host struct {
 	answers [][]netip.Addr
 	queries map[dnsmessage.Type]int // number of queries by type, A or AAAA
@@ -133,8 +133,8 @@ func (s *Server) SetTXTStrings(name string, texts ...string) {
 	s.records[name] = [][]string{texts}
 }
 
-// SetAddresses sets the addresses to return for a name, one list per lookup. A lookup consists of one A query and one
-// AAAA query. The last list is reused for all later lookups.
+// SetAddresses sets the IP addresses to return for a name, one list per lookup. A lookup consists of one A query and
+// one AAAA query. The last list is reused for all later lookups.
 func (s *Server) SetAddresses(name string, answers ...[]netip.Addr) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 )
 
 // AllowLoopbackOnly returns a hook for egress.Config.BeforeConnect that allows only loopback connections. The hook reports
-// the given public addresses as unreachable. If the guard allows any other address, the hook fails the test.
+// the given public IP addresses as unreachable. If the guard lets any other address through, the hook fails the test.
 func AllowLoopbackOnly(t testing.TB, public ...string) func(netip.AddrPort) error {
 	return func(target netip.AddrPort) error {
 		if target.Addr().Unmap().IsLoopback() {

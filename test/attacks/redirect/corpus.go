@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// Evil is the attacker's host, which the URLs in the corpus try to redirect to.
+// Evil is the attacker's host. The URLs in the corpus try to redirect the browser to this host.
 const Evil = "evil.example"
 
-// Targets returns the corpus, without duplicates, for a server at the given origin, such as "https://us.example".
+// Targets returns the corpus of URLs for a server at the given origin, such as "https://us.example". The result has no
+// duplicates.
 func Targets(origin string) []string {
 	var all []string
 	for _, part := range [][]string{

@@ -12,7 +12,8 @@ import (
 
 // Backup configures where the leader stores backups and how long they are kept. It must be the same on every node.
 type Backup struct {
-	// To is a directory that every node mounts, or s3://bucket/prefix. If it is empty, scheduled backups are disabled.
+	// To is the backup location: either a directory that every node mounts, or s3://bucket/prefix. If it is empty,
+	// scheduled backups are disabled.
 	To    string        `yaml:"to"`
 	Every time.Duration `yaml:"every"` // defaults to 1h
 	Keep  Retention     `yaml:"keep"`
@@ -37,10 +38,10 @@ type S3 struct {
 	SecretKeyFile string `yaml:"secret_key_file"` // required unless Role is set
 	// source of temporary credentials: web_identity, container or instance; if empty, static keys are used
 	Role string `yaml:"role,omitempty"`
-	// URL of the credential source, without a path; defaults to Amazon's
+	// URL of the credential source, without a path; defaults to the AWS endpoint
 	RoleEndpoint string `yaml:"role_endpoint,omitempty"`
-	// AllowPrivate lists the private networks in which the service may run. If it is empty, only public addresses are
-	// allowed.
+	// AllowPrivate lists the private networks in which the service may run. If it is empty, only public IP addresses
+	// are allowed.
 	AllowPrivate []netip.Prefix `yaml:"allow_private"`
 }
 

@@ -25,9 +25,9 @@ import (
 	"domicile/text"
 )
 
-// Config is the YAML configuration file of a node. Unknown keys are rejected. Durations use Go syntax, such as "5s".
-// Secrets are given as paths of files that only the service's user can read. The comment on each field states its unit
-// and the meaning of its zero value. deploy/domicile.yaml is a commented example with the same fields.
+// Config is a node's YAML configuration file. Unknown keys are rejected. Durations use Go syntax, such as "5s". Secrets
+// are kept in separate files that only the service account can read. The comment on each field states its unit and the
+// meaning of its zero value. See deploy/domicile.yaml for a commented example with the same fields.
 type Config struct {
 	// Variables lists the environment variables that the configuration file may refer to, as in ${NODE}. If the list is
 	// empty, nothing is substituted.
@@ -40,19 +40,19 @@ type Config struct {
 	Regions []Region `yaml:"regions"`
 	// DataDir is the directory for the log, the snapshots and the node's identity. It is required.
 	DataDir string `yaml:"data_dir"`
-	// Listen is the public address for IdPs, browsers and API clients. It defaults to "127.0.0.1:8080".
+	// Listen is the public listen address for IdPs, browsers and API clients. It defaults to "127.0.0.1:8080".
 	Listen string `yaml:"listen"`
 	// TLSCertificateFile and TLSKeyFile enable TLS on the public listener. If they are empty, the listener serves plain
 	// HTTP, for use behind a proxy that terminates TLS.
 	TLSCertificateFile string `yaml:"tls_certificate_file"`
 	TLSKeyFile         string `yaml:"tls_key_file"`
-	// OpsListen is the private address for /metrics, /healthz, /readyz, /status and /debug. It defaults to
+	// OpsListen is the private listen address for /metrics, /healthz, /readyz, /status and /debug. It defaults to
 	// "127.0.0.1:9080".
 	OpsListen string `yaml:"ops_listen"`
-	// TrustedProxies lists the networks of proxies and load balancers that are trusted to report the client's address.
-	// By default, none are trusted.
+	// TrustedProxies lists the networks of proxies and load balancers that are trusted to report the client's IP
+	// address. By default, none are trusted.
 	TrustedProxies []netip.Prefix `yaml:"trusted_proxies"`
-	// ClientHeader is the only header from which the client's address is read. It defaults to "X-Forwarded-For".
+	// ClientHeader is the only header from which the client's IP address is read. It defaults to "X-Forwarded-For".
 	ClientHeader string `yaml:"client_header,omitempty"`
 	// ProxyProtocol requires trusted layer 4 load balancers to begin each connection with a PROXY protocol header, v1
 	// or v2.
@@ -68,9 +68,10 @@ type Config struct {
 	OperatorTokenFile string `yaml:"operator_token_file"`
 	// Peer configures the connections between the nodes of the region.
 	Peer Peer `yaml:"peer"`
-	// IdP restricts requests to the organizations' identity providers.
+	// IdP restricts outbound requests to the organizations' identity providers.
 	IdP IdP `yaml:"idp"`
-	// Applications restricts requests to the operator's own applications, which are notified when a session ends.
+	// Applications restricts outbound requests to the operator's own applications. The node notifies these applications
+	// when a session ends.
 	Applications Applications `yaml:"applications,omitempty"`
 	// DNS configures the resolvers that are used to verify domains.
 	DNS DNS `yaml:"dns,omitempty"`
@@ -120,7 +121,7 @@ type Peer struct {
 	CAFile          string `yaml:"ca_file"`          // the region's CA certificate; required
 }
 
-// IdP restricts requests to identity providers. Private networks are blocked unless they are listed.
+// IdP restricts outbound requests to identity providers. Private networks are blocked unless they are listed.
 type IdP struct {
 	AllowPrivate []netip.Prefix `yaml:"allow_private"` // private networks of self-hosted identity providers; none by default
 }
@@ -128,8 +129,8 @@ type IdP struct {
 // DNS configures the resolvers that are used to verify domains. All of them are queried, and their responses must
 // agree.
 type DNS struct {
-	// Servers lists up to 8 host:port addresses. If it is empty, the system's resolvers are used, and count as one
-	// resolver.
+	// Servers lists up to 8 host:port addresses. If it is empty, the system's resolvers are used and treated as a
+	// single resolver.
 	Servers []string `yaml:"servers"`
 }
 
@@ -146,15 +147,15 @@ func (d *DNS) validate(errorf func(format string, args ...any)) {
 	}
 }
 
-// Applications restricts requests to the operator's own applications. Private networks are blocked unless they are
-// listed.
+// Applications restricts outbound requests to the operator's own applications. Private networks are blocked unless they
+// are listed.
 type Applications struct {
 	AllowPrivate []netip.Prefix `yaml:"allow_private"` // private networks of the applications; none by default
 	AllowPorts   []uint16       `yaml:"allow_ports"`   // ports that are allowed in addition to 443
 }
 
-// Mail configures emails to operators and to owners, for example when directory sync fails. It must be the same on
-// every node, because the leader sends notifications and every node sends sign-in codes.
+// Mail configures emails to operators and owners, such as the notification that directory sync has failed. It must be
+// the same on every node, because the leader sends notifications and every node sends sign-in codes.
 type Mail struct {
 	SMTP         string    `yaml:"smtp"`          // host:port of the mail server; if empty, no email is sent
 	TLS          string    `yaml:"tls"`           // starttls (default), implicit or none
@@ -162,7 +163,7 @@ type Mail struct {
 	Username     string    `yaml:"username"`      // if empty, no authentication is used
 	PasswordFile string    `yaml:"password_file"` // required if Username is set, unless OAuth is configured
 	OAuth        MailOAuth `yaml:"oauth,omitempty"`
-	// language of emails that are not triggered from a browser: en (default) or de
+	// language for emails that are not triggered by a browser request: en (default) or de
 	Language string `yaml:"language,omitempty"`
 	// Operators lists up to 20 email addresses that are notified of each connection request that needs review. If it is
 	// empty, these emails are not sent.
@@ -177,7 +178,7 @@ type MailOAuth struct {
 	ClientID         string `yaml:"client_id"`          // required if TokenURL is set
 	ClientSecretFile string `yaml:"client_secret_file"` // required if TokenURL is set
 	Scope            string `yaml:"scope"`              // if empty, no scope is requested
-	// private networks that TokenURL may resolve to; if empty, only public addresses are allowed
+	// private networks that TokenURL may resolve to; if empty, only public IP addresses are allowed
 	AllowPrivate []netip.Prefix `yaml:"allow_private"`
 }
 
@@ -235,8 +236,8 @@ type Traces struct {
 	// fraction of successful requests to sample, 0 to 1 (default 0.01); errors are always sampled
 	Sample *float64 `yaml:"sample"`
 	File   string   `yaml:"file"` // optional file to which spans are appended as JSON lines, for development
-	// TrustForwarded makes the node continue any trace that a trusted proxy forwards with a request. The proxies must
-	// then replace any traceparent header that their clients send.
+	// TrustForwarded makes the node continue traces that trusted proxies forward with their requests. If it is set, the
+	// proxies must replace any traceparent header that their clients send.
 	TrustForwarded bool `yaml:"trust_forwarded,omitempty"`
 }
 
@@ -439,8 +440,8 @@ func addressesConflict(one, other string) bool {
 		(a.Addr() == b.Addr() || a.Addr().IsUnspecified() || b.Addr().IsUnspecified())
 }
 
-// parseListenAddress returns the address that a listener would bind. An empty host means all addresses. It resolves
-// port names, but not host names.
+// parseListenAddress returns the IP address and port that a listener would bind. An empty host means all interfaces. It
+// resolves port names, but not host names.
 func parseListenAddress(address string) netip.AddrPort {
 	host, port, _ := net.SplitHostPort(address)
 	number, _ := net.LookupPort("tcp", port)

@@ -11,8 +11,8 @@ import (
 
 var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// expandVariables replaces ${NAME} in every string value. Only the variables listed in the file are replaced; any other "${" is
-// left unchanged. The file has already been parsed, so a variable's value is never interpreted as YAML.
+// expandVariables replaces ${NAME} in every string value. Only the variables listed in c.Variables are replaced; any other "${"
+// is left unchanged. The file has already been parsed, so a variable's value is never interpreted as YAML.
 func (c *Config) expandVariables() error {
 	var pairs []string
 	var errs []error

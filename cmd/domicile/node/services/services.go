@@ -56,7 +56,7 @@ type Parts struct {
 	DNS          *egress.Resolver                          // if nil, the system's resolvers are used
 	Mail         func(context.Context, mail.Message) error // nil if the region sends no email
 	Brand        func() *ui.Brand                          // if nil, the Domicile brand is used
-	// language of emails that are not triggered from a browser; English if nil
+	// language for emails that are not triggered by a browser request; if nil, English is used
 	Language *ui.Language
 	Phone    phone.Sender      // nil if the region sends no text messages
 	Try      ledger.DryRunFunc // performs dry runs for the admin service; fsm.DryRun if nil
@@ -76,7 +76,7 @@ type Parts struct {
 	TrustForwardedTraces bool // see httpapi.Deps
 }
 
-// Services holds the services of one node. The caller must run Recorder and SignIn.
+// Services holds the services of one node. The caller must run the Recorder and SignIn services.
 type Services struct {
 	Recorder *synclog.Recorder
 	SignIn   *oidc.Service

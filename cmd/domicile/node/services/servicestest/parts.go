@@ -20,7 +20,7 @@ import (
 // OperatorToken is the operator token that the test services accept.
 const OperatorToken = "dom_us_operator"
 
-// Regions returns two regions: the one that Parts uses, and a second one that users can choose.
+// Regions returns two regions. Parts uses the first, and the second is an alternative that users can choose.
 func Regions() []directory.Region {
 	return []directory.Region{
 		{ID: "us", Name: "United States", URL: "https://us.example.com", LoginURL: "https://us.example.com/login"},
