@@ -123,7 +123,7 @@ func (s *Service) findKeyByHash(ctx context.Context, hash directory.Hash) (*dire
 
 func invalidKeyError() error {
 	return directory.Errorf(directory.KindUnauthenticated, "",
-		"the API key or link is invalid, revoked or expired, or belongs to another region")
+		"the API key or link is invalid, has expired, was revoked, or belongs to another region")
 }
 
 // Link describes a console link or a setup link.

@@ -28,14 +28,14 @@ func CheckPermission(call api.Call, need api.Permission) error {
 		return operatorOnlyError()
 	case region && len(call.Organizations) > 0 && !listsOrganizations:
 		return directory.Errorf(directory.KindForbidden, "",
-			"this API key is limited to specific organizations and cannot perform operations on the region")
+			"this API key is limited to specific organizations and cannot perform region-wide operations")
 	case !region && !call.CanAccess(call.Organization), region && call.Authority != api.Operator:
 		return ledger.OrganizationNotFoundError(directory.OrganizationID(call.Organization))
 	case call.Can(need):
 		return nil
 	case call.Authority.AtLeast(need.MinAuthority) && call.ViaSetupLink:
 		return directory.Errorf(directory.KindForbidden, "",
-			"you cannot do this with a setup link; ask an owner of the organization")
+			"you cannot do this with a setup link; ask one of the organization's owners")
 	case call.Authority.AtLeast(need.MinAuthority):
 		return directory.Errorf(directory.KindForbidden, "", "this API key lacks the %s permission", need.Scope)
 	case call.Authority == api.BreakGlass && api.Owner.AtLeast(need.MinAuthority):
@@ -50,5 +50,5 @@ func CheckPermission(call api.Call, need api.Permission) error {
 }
 
 func operatorOnlyError() error {
-	return directory.Errorf(directory.KindForbidden, "", "only the operator of the service can do this")
+	return directory.Errorf(directory.KindForbidden, "", "only the service operator can do this")
 }

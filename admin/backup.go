@@ -39,7 +39,7 @@ func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api
 			return err
 		}
 		if err := w.Close(); err != nil {
-			return fmt.Errorf("cannot send the end of the backup: %w", err)
+			return fmt.Errorf("cannot finish sending the backup: %w", err)
 		}
 		if view.Level() < command.FifthLevel {
 			return nil

@@ -164,7 +164,7 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 	created, err := s.connections.PutConnection(ctx, call, in)
 	row.Outcome, row.ID = api.ImportCreated, created.ID
 	row.Notes = append(row.Notes,
-		"the connection has a new redirect URI, which must be registered with the identity provider; see domicile connection get")
+		"the connection has a new redirect URI. Run 'domicile connection get' to see it, and register it with the identity provider")
 	return err
 }
 
@@ -212,7 +212,7 @@ func (s *Service) importSCIMEndpoint(ctx context.Context, call api.Call, in *api
 	switch directory.KindOf(err) {
 	case directory.KindReplayed:
 		return directory.Errorf(directory.KindConflict, "token_sha256",
-			"this token was imported before and has been revoked; retry the import without the token, then give the identity provider a new one (domicile token create)")
+			"this token was revoked after an earlier import. Retry the import without it, then run 'domicile token create' and give the new token to the identity provider")
 	case directory.KindConflict:
 		return directory.Errorf(directory.KindConflict, "token_sha256",
 			"another organization already uses this token; each organization needs its own token")

@@ -246,7 +246,7 @@ func (s *Service) updateOrganization(
 		if org.SignIn.RequireSSO && !wasRequired && call.Authority != api.Operator && o.HasEnabledConnection() &&
 			connection.LastSignInTime(o) == 0 {
 			return directory.Errorf(directory.KindConflict, "sign_in.require_sso",
-				"no user has signed in through the identity provider yet; complete one sign-in first to avoid locking users out")
+				"at least one user must sign in through the identity provider first, so that this change does not lock everyone out")
 		}
 		result, err := s.Propose(ctx, call, &command.UpdateOrganization{
 			ExpectVersion: org.Version, OrganizationFields: command.OrganizationFields(org.OrganizationFields),
@@ -271,7 +271,7 @@ func checkOperatorOnlyFields(authority api.Authority, names []string) error {
 			return f.Path == name && f.Tag.Get("may") == "owner"
 		})
 		if authority != api.Operator && !forOwners {
-			return directory.Errorf(directory.KindForbidden, name, "only the operator of the service can change %s", name)
+			return directory.Errorf(directory.KindForbidden, name, "only the service operator can change %s", name)
 		}
 	}
 	return nil

@@ -48,7 +48,7 @@ func validateProvisioningChange(settings *directory.Settings, o *state.Organizat
 	enabling := next.SCIM == directory.SCIMApproved || next.SCIM == directory.SCIMActive
 	if enabling && !settings.SCIMWithoutSignIn && settings.EffectivePlan(next.Plan).SignIn && !o.HasEnabledConnection() {
 		return directory.Errorf(directory.KindConflict, "scim",
-			"directory sync cannot become %s until single sign-on is set up; enable a connection first, or ask the operator to set scim_without_sign_in", next.SCIM)
+			"cannot set directory sync to %s until single sign-on is set up. Enable a connection first, or ask the operator to set scim_without_sign_in", next.SCIM)
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 func (s *Service) putReferenceIDs(ctx context.Context, call api.Call, in api.References) (api.None, error) {
 	if len(in.Teams) > 0 && !call.HasScope("teams:write") {
 		return api.None{}, directory.Errorf(directory.KindForbidden, "teams",
-			"setting the reference IDs of teams requires the teams:write permission")
+			"setting a team's reference ID requires the teams:write permission")
 	}
 	p := new(command.PutReferences)
 	for _, r := range in.Users {

@@ -99,7 +99,7 @@ func toAPISchemaError(kind directory.Kind, err error) error {
 	if e, ok := errors.AsType[*schema.Error](err); ok {
 		return directory.Errorf(kind, e.Path, "%s", e.Detail)
 	}
-	return &directory.Error{Kind: kind, Detail: "the schema cannot be parsed", Err: err}
+	return &directory.Error{Kind: kind, Detail: "cannot parse the schema", Err: err}
 }
 
 func (s *Service) getSchema(_ context.Context, call api.Call, o *state.Organization, _ api.None) (api.ExtensionSchema, error) {

@@ -83,9 +83,9 @@ func New(deps Deps) (*Service, error) {
 		deps.NewID == nil, deps.Now == nil, deps.Try == nil, deps.RejectsSecrets == nil, deps.LocksOut == nil:
 		return nil, errors.New("admin: a required dependency is missing")
 	case deps.Identity.Region == "" || deps.Identity.Cluster == "":
-		return nil, errors.New("admin: the identity must have a region and a cluster")
+		return nil, errors.New("admin: the node identity is missing its region or cluster ID")
 	case deps.Region.ID != deps.Identity.Region:
-		return nil, errors.New("admin: the region does not match the identity's region")
+		return nil, errors.New("admin: the configured region does not match the region in the node identity")
 	}
 	if deps.DNS == nil {
 		var err error

@@ -116,7 +116,7 @@ func checkRemovedPlansUnused(view *state.View, next *directory.Settings) error {
 	for o := range view.Organizations() {
 		if org := o.Record(); removed[org.Plan] {
 			return directory.Errorf(directory.KindConflict, "plans",
-				"plan %q is in use by organization %s (%s); change that organization's plan first", org.Plan, org.Slug, org.ID)
+				"plan %q is still assigned to organization %s (%s); change that organization's plan first", org.Plan, org.Slug, org.ID)
 		}
 	}
 	return nil

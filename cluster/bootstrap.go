@@ -93,6 +93,6 @@ func (c *BootstrapCheck) setBlocked(blocked error, logger *slog.Logger) {
 	c.blocked = blocked
 	c.mu.Unlock()
 	if before == nil && blocked != nil {
-		logger.Error("bootstrap of the region is blocked", "reason", blocked)
+		logger.Error("cannot bootstrap the region", "reason", blocked)
 	}
 }

@@ -141,7 +141,7 @@ func (n *Node) runComparisons(ctx context.Context) {
 		n.comparisons.update(func(c *comparison) { c.incomplete = incomplete })
 		if !incomplete && len(poll.DifferingVoters()) == 0 && n.divergence.state() == directory.DivergenceNone {
 			n.comparisons.update(func(c *comparison) { c.lastMatch = time.Now() })
-			n.logger.Info("all nodes in service have the same data", "entry", n.latestCheckpoint(subjectState).Index)
+			n.logger.Info("all active nodes have the same data", "entry", n.latestCheckpoint(subjectState).Index)
 			retry = nil
 		}
 	}

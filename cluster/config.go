@@ -179,7 +179,7 @@ func (t Timing) validate() error {
 	case t.Lease > t.Heartbeat:
 		return errors.New("timing: the lease must not be longer than the heartbeat timeout")
 	case t.WriteWait >= requestLifetime:
-		return fmt.Errorf("timing: the write wait must be shorter than the request lifetime of %s", requestLifetime)
+		return fmt.Errorf("timing: the write timeout must be shorter than the request lifetime of %s", requestLifetime)
 	}
 	return nil
 }

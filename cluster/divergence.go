@@ -28,8 +28,8 @@ var disputedKey = []byte("DomicileDisputed")
 
 var (
 	errDiffers  = errors.New("this node's data differs from its leader's")
-	errDisputed = errors.New("the region's nodes hold different data; writes are stopped until an operator chooses which node's data to keep")
-	errExcluded = errors.New("this node is excluded because its data differs from that of the other nodes")
+	errDisputed = errors.New("writes are stopped because the region's nodes hold different data; an operator must choose which node's data to keep")
+	errExcluded = errors.New("this node is excluded because its data differs from the other nodes' data")
 )
 
 // divergence tracks differences between this node's data and that of the other nodes. Each node polls the voters and
@@ -138,7 +138,7 @@ func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
 			own.Index = n.findDivergenceIndex(ctx, own.Index, poll.DifferingVoters())
 		}
 		if n.setNoMajorityIndex(s, own.Index) {
-			n.logger.Error("nodes hold different data, and no version has a majority; start the voters that are down, or run domicile member keep",
+			n.logger.Error("nodes hold different data, and no version has a majority; start the voters that are down, or run 'domicile member keep'",
 				"compared", subjectNames[s], "entry", own.Index, "differing", differing, "writes_stopped", s == subjectEntries)
 		}
 	case agreement.Confirmed:
@@ -146,7 +146,7 @@ func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
 			n.divergence.differsFromLeader.Store(false)
 		}
 		if n.setNoMajorityIndex(s, 0) {
-			n.logger.Info("a majority of the voters agrees with this node's data again", "compared", subjectNames[s])
+			n.logger.Info("this node's data matches a majority of the voters again", "compared", subjectNames[s])
 		}
 	case agreement.Inconclusive:
 	}
@@ -201,7 +201,7 @@ func (n *Node) exclude(ctx context.Context, reason string) {
 	leader := n.leadership.current.Load()
 	n.stopAfterExclusion()
 	if err := exclusion.Write(n.config.DataDir); err != nil {
-		n.logger.Error("failed to store the exclusion; do not restart this node with its current data", "error", err)
+		n.logger.Error("failed to record that this node is excluded; do not restart it with its current data", "error", err)
 	}
 	if leader.isKnown() && !leader.self {
 		// Notify the leader. Otherwise revocations would wait for this node until Timing.Cutoff has passed.
@@ -224,6 +224,6 @@ func (n *Node) exclusionError() error {
 	if exclusion == nil {
 		return nil
 	}
-	return fmt.Errorf("%w (%s); to replace this node: stop it, move its data directory aside for inspection, and start the node again",
+	return fmt.Errorf("%w (%s). To replace this node, stop it, move its data directory aside for inspection, and start it again",
 		errExcluded, exclusion.Reason)
 }

@@ -163,9 +163,9 @@ func (m *membership) bootstrapOrJoin(ctx context.Context) {
 			return
 		}
 		if err := m.tryBootstrapOrJoin(ctx); err != nil {
-			msg := "not a member yet"
+			msg := "this node has not joined the cluster yet"
 			if member {
-				msg = "this node's address has changed and the other nodes have not learned it yet"
+				msg = "the other nodes do not know this node's new network address yet"
 			}
 			m.logger.Log(ctx, level, msg, "reason", err)
 			level = slog.LevelDebug // Log only the first failure at info level.
@@ -192,7 +192,7 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 				return err
 			}
 		}
-		return errors.Join(errors.New("none of the reachable nodes knows of a leader"), callErr)
+		return errors.Join(errors.New("no reachable node reports a leader"), callErr)
 	}
 	objection = cmp.Or(check.run(ctx), objection)
 	if callErr != nil {
@@ -200,7 +200,7 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 		// have the data, so a restore could lose writes.
 		check.setBlocked(nil, m.logger)
 		if m.config.BootstrapExpect > 0 {
-			return fmt.Errorf("cannot bootstrap while a seed is unreachable, because it may hold the region's data: %w",
+			return fmt.Errorf("cannot bootstrap because an unreachable seed node may hold the region's data: %w",
 				callErr)
 		}
 		return errors.Join(m.bootstrap(ctx, responses), callErr)
@@ -281,10 +281,10 @@ func (m *membership) sendHello(ctx context.Context, host string) (helloResponse,
 func (m *membership) bootstrap(ctx context.Context, responses map[string]helloResponse) error {
 	founders := m.founders()
 	if !slices.Contains(founders, m.self.Host) {
-		return errors.New("waiting for a cluster to join")
+		return errors.New("waiting to join an existing cluster")
 	}
 	if len(founders) < m.config.BootstrapExpect {
-		return fmt.Errorf("%d founders are expected, but only %d addresses are configured", m.config.BootstrapExpect,
+		return fmt.Errorf("bootstrapping requires %d nodes, but only %d seed addresses are configured", m.config.BootstrapExpect,
 			len(founders))
 	}
 	var configuration raft.Configuration
@@ -294,9 +294,9 @@ func (m *membership) bootstrap(ctx context.Context, responses map[string]helloRe
 			hello, ok := responses[host]
 			switch {
 			case !ok:
-				return fmt.Errorf("waiting for founder %s", host)
+				return fmt.Errorf("waiting for bootstrap node %s", host)
 			case hello.expect != m.config.BootstrapExpect || hello.founders != strings.Join(founders, ","):
-				return fmt.Errorf("founder %s expects %d founders (%s), but this node expects %d (%s); use the same configuration on both",
+				return fmt.Errorf("node %s expects %d bootstrap nodes (%s), but this node expects %d (%s); use the same configuration on both",
 					host, hello.expect, hello.founders, m.config.BootstrapExpect, strings.Join(founders, ","))
 			}
 			self = hello.self

@@ -40,10 +40,10 @@ func (n *Node) KeepDataOf(ctx context.Context, id, actor string) error {
 		return directory.Errorf(directory.KindConflict, "", "%s is not responding", member.Node)
 	case member.Divergence == directory.DivergenceExcluded:
 		return directory.Errorf(directory.KindConflict, "",
-			"%s is excluded because a majority of the voters has different data", member.Node)
+			"%s is excluded because its data differs from the majority of the voters", member.Node)
 	case member.Divergence == directory.DivergenceNone:
 		return directory.Errorf(directory.KindConflict, "",
-			"there is nothing to decide: %s reports no unresolved divergence", member.Node)
+			"no decision is needed because %s reports no unresolved divergence", member.Node)
 	}
 	id = members[i].ID
 	if err := n.HandOver(ctx, id); err != nil {
@@ -150,7 +150,7 @@ func (n *Node) runResolutionStep(ctx context.Context, s pollSubject, catchUpDead
 		return nil
 	case agreement.Outvoted:
 		return directory.Errorf(directory.KindConflict, "",
-			"a majority of the voters now has different data than %s", n.identity.Node)
+			"a majority of the voters now disagrees with the data on %s", n.identity.Node)
 	}
 	members := n.listParticipants(ctx)
 	if ctx.Err() != nil { // The voters did not respond because the request has ended.
@@ -164,8 +164,7 @@ func (n *Node) runResolutionStep(ctx context.Context, s pollSubject, catchUpDead
 			// Do not demote this voter. It would be promoted again without a comparison, and could later outvote this
 			// node.
 			return directory.Errorf(directory.KindConflict, "",
-				"%s has not been compared yet: if it is running, try again in a minute; "+
-					"otherwise start it, or remove it", member.Node)
+				"the data on %s has not been compared yet. If the node is running, try again in a minute. Otherwise, start or remove it", member.Node)
 		case member.State != directory.MemberUp:
 			down = append(down, member.ID)
 		case !poll.CanDemote() || time.Now().Before(catchUpDeadline):
@@ -174,9 +173,9 @@ func (n *Node) runResolutionStep(ctx context.Context, s pollSubject, catchUpDead
 	}
 	demoted := raft.ServerID(poll.NextDemotion(down))
 	if err := await(ctx, n.raft.DemoteVoter(demoted, 0, 0)); err != nil {
-		return newUnavailableError(err, "%s could not be demoted; try again", peer.NodeName(demoted))
+		return newUnavailableError(err, "cannot demote %s; try again", peer.NodeName(demoted))
 	}
-	n.logger.Warn("demoted a voter whose data is not confirmed to match this node's", "member", peer.NodeName(demoted))
+	n.logger.Warn("demoted a voter because its data could not be confirmed to match this node's data", "member", peer.NodeName(demoted))
 	return nil
 }
 

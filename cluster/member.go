@@ -109,7 +109,7 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 			return m.addServer(ctx, server.Suffrage, joiner)
 		case peer.NodeName(existing.ID) == peer.NodeName(joiner.ID):
 			if _, err := m.call(ctx, existing, callTerm); err == nil {
-				return fmt.Errorf("node name %q is already in use at %s; give each node its own certificate",
+				return fmt.Errorf("node name %q is already used by the node at %s; give each node its own certificate",
 					peer.NodeName(joiner.ID), existing.Host)
 			}
 			m.logger.Info("a node restarted without its data; removing its previous incarnation", "member",
@@ -322,7 +322,7 @@ func (m *membership) checkQuorumWithout(ctx context.Context, leaving raft.Server
 	wg.Wait()
 	if majority := len(others)/2 + 1; int(healthy.Load()) < majority {
 		return directory.Errorf(directory.KindConflict, "",
-			"only %d of the %d remaining voters are healthy, but a majority requires %d; first restart or remove the voters that are down", healthy.Load(), len(others), majority)
+			"only %d of the %d remaining voters are healthy, but a majority requires %d. Restart or remove the unhealthy voters first", healthy.Load(), len(others), majority)
 	}
 	return nil
 }

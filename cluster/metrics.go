@@ -53,7 +53,7 @@ func newMetrics(n *Node) *metrics {
 		crashTakeovers: counter("crash_takeovers_total",
 			"Number of elections that this node started because the leader's process had exited."),
 		refusedPeers: counter("refused_peers_total",
-			"Number of peer connections rejected because the region, cluster, node or certificate was wrong."),
+			"Number of peer connections rejected because of an invalid certificate or a mismatched region, cluster or node."),
 	}
 }
 
@@ -71,7 +71,7 @@ func (n *Node) gauges() []prometheus.Collector {
 	divergence := func(state directory.Divergence) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "domicile_cluster_divergence", ConstLabels: prometheus.Labels{"state": string(state)},
-			Help: "1 if this node's data has diverged from that of other nodes. Either the node is excluded, or no version of the data has a majority.",
+			Help: "1 if this node's data differs from the data on other nodes. Either this node is excluded, or no version of the data is shared by a majority.",
 		}, func() float64 { return boolToFloat(n.divergence.state() == state) })
 	}
 	return []prometheus.Collector{
@@ -79,7 +79,7 @@ func (n *Node) gauges() []prometheus.Collector {
 		divergence(directory.DivergenceDisputed),
 		divergence(directory.DivergenceMismatched),
 		gauge("compared_timestamp_seconds",
-			"Time when all nodes in service were last found to have identical state, or 0 if that has not happened since this node started.", func() float64 {
+			"Time of the last comparison in which all serving nodes had identical state, or 0 if there has been none since this node started.", func() float64 {
 				return float64(max(0, n.comparisons.status().lastMatch.Unix()))
 			}),
 		gauge("is_leader", "1 while this node is the leader.", func() float64 {
@@ -92,7 +92,7 @@ func (n *Node) gauges() []prometheus.Collector {
 			return boolToFloat(n.CheckReady() == nil)
 		}),
 		gauge("quiet",
-			"1 while the region is in quiet mode after a restore, and sends no emails or outbound requests. To end quiet mode, run domicile quiet end.", func() float64 { return boolToFloat(n.IsQuiet()) }),
+			"1 while the region is in quiet mode after a restore. In quiet mode, no emails or outbound requests are sent. Run 'domicile quiet end' to resume sending.", func() float64 { return boolToFloat(n.IsQuiet()) }),
 		gauge("term", "The node's current Raft term.", func() float64 { return float64(n.raft.CurrentTerm()) }),
 		gauge("commit_index", "Index of the last log entry known to be committed.", func() float64 {
 			return float64(n.raft.CommitIndex())
@@ -112,7 +112,7 @@ func (n *Node) gauges() []prometheus.Collector {
 		gauge("sessions", "Number of sessions in the ledger, including expired sessions that have not been deleted yet.",
 			func() float64 { return float64(n.fsm.View().SessionCount()) }),
 		gauge("last_backup_timestamp_seconds",
-			"Start time of the last completed backup on any node, or 0 if there is none.", func() float64 {
+			"Start time of the region's last completed backup, or 0 if there is none.", func() float64 {
 				return float64(n.fsm.View().LatestBackup().At) / 1e6
 			}),
 		gauge("log_bytes", "Size in bytes of the log entries that are not covered by a snapshot.", func() float64 {

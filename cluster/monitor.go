@@ -42,7 +42,7 @@ func (m *monitor) run(ctx context.Context, work *sync.WaitGroup) {
 	work.Go(func() { m.snapshotLoop(ctx) })
 	work.Go(func() {
 		if err := raftfix.BackOffElections(ctx, m.node.raft); err != nil {
-			m.node.logger.Error("elections may fail on slow disks", "error", err)
+			m.node.logger.Error("cannot adjust the election timeout; elections may fail if disks are slow", "error", err)
 		}
 	})
 }

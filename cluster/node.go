@@ -345,7 +345,7 @@ func (n *Node) warnOnClockSkew() {
 	if now-last < int64(clockWarningInterval) || !n.clockWarned.CompareAndSwap(last, now) {
 		return
 	}
-	n.logger.Warn("this node's clock differs from the leader's; sign-ins fail on a node whose clock is off by five minutes",
+	n.logger.Warn("this node's clock differs from the leader's; sign-ins will fail if a clock is off by five minutes or more",
 		"offset", offset.Round(time.Millisecond))
 }
 
@@ -370,11 +370,11 @@ func (n *Node) refreshLoop(ctx context.Context) {
 }
 
 func (n *Node) onStall(op string, d time.Duration) {
-	n.dumpStacksAndExit("the disk hangs", "op", op, "running", d)
+	n.dumpStacksAndExit("the disk is not responding", "op", op, "running", d)
 }
 
 func (n *Node) onDiskFailure(op string, err error) {
-	n.disconnectAndExit(ExitStalled, "the disk failed a write, and its contents are now unknown", "op", op, "error", err)
+	n.disconnectAndExit(ExitStalled, "a disk write failed, leaving the data on disk in an unknown state", "op", op, "error", err)
 }
 
 func (n *Node) onHalt(err error) {

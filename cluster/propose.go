@@ -161,7 +161,7 @@ func (r *request) isDeadlineRejected(result command.Result) bool {
 func (n *Node) renewDeadline(ctx context.Context, r *request) error {
 	const maxRenewals = 2
 	if r.expirations++; r.maybeApplied || r.expirations > maxRenewals {
-		return newUnavailableError(nil, "the outcome of the write is unknown because the clocks of the region's nodes differ")
+		return newUnavailableError(nil, "the write may or may not have been applied because the nodes' clocks are out of sync")
 	}
 	if _, err := n.reads.confirm(ctx); err != nil { // A confirmation updates the clock offset.
 		return newUnavailableError(err, "the write timed out; try again")
@@ -246,7 +246,7 @@ func (n *Node) forward(ctx context.Context, leader *leader, r *request) (command
 // enqueue passes a command to this node's batcher. It rejects forwarded commands while the node is shutting down.
 func (n *Node) enqueue(p *proposal, forwarded bool) error {
 	if forwarded && n.leaving.Load() {
-		return fmt.Errorf("%w: it is shutting down", errNotLeader)
+		return fmt.Errorf("%w because it is shutting down", errNotLeader)
 	}
 	return n.batcher.enqueue(p)
 }
@@ -258,7 +258,7 @@ func (n *Node) checkWritable() error {
 		return newUnavailableError(nil, "%s", errDisputed)
 	}
 	if err := n.storage.CheckHealth(); err != nil {
-		return fmt.Errorf("%w: it is transferring leadership because its disk cannot accept writes: %w", errNotLeader, err)
+		return fmt.Errorf("%w (transferring leadership because its disk cannot accept writes): %w", errNotLeader, err)
 	}
 	return checkApplyLag(n.raft.CommitIndex(), n.fsm.Index(), n.leadership.barrierIndex.Load())
 }

@@ -50,7 +50,7 @@ func (q *quorumMonitor) check(ctx context.Context) {
 		if cause := n.link.CertificateProblem(age); cause != nil {
 			attributes = append(attributes, "cause", cause)
 		}
-		n.logger.Error("a majority of the voters is unreachable; this node cannot accept writes until enough of them are back", attributes...)
+		n.logger.Error("a majority of the voters is unreachable; this node cannot accept writes until quorum is restored", attributes...)
 	}
 }
 

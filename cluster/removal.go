@@ -63,7 +63,7 @@ func (m *membership) checkNotRemoved(from peer.Address) error {
 		m.logger.Warn("rejected a node that was removed from the region; to let it join again, run domicile member allow "+name,
 			"member", name, "address", from.Host, "removed", at)
 	}
-	return newUnavailableError(nil, "%s was removed from the region at %s; to let it join again, run domicile member allow %s",
+	return newUnavailableError(nil, "%s was removed from the region at %s. Run 'domicile member allow %s' to let it rejoin",
 		name, at.Format(time.RFC3339), name)
 }
 

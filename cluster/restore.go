@@ -78,7 +78,7 @@ func (c Config) withQuietMode(view *state.View) *state.View {
 // reject it.
 func (c Config) checkNotRemoved(view *state.View) error {
 	if name := c.Credentials.Identity().Node; view.IsNodeRemoved(name) {
-		return fmt.Errorf("%s was removed from the region; run the restore with the certificate of another node, or of a new node", name)
+		return fmt.Errorf("%s was removed from the region; run the restore with the certificate of a different or new node", name)
 	}
 	return nil
 }
@@ -95,7 +95,7 @@ func (c Config) checkDataDirEmpty() error {
 	}
 	for _, entry := range entries {
 		if entry.Name() != "lost+found" {
-			return fmt.Errorf("the data directory %s is not empty (%s); stop the node, and move any data out of the directory", c.DataDir, entry.Name())
+			return fmt.Errorf("the data directory %s is not empty (found %s); stop the node and move the directory's contents elsewhere", c.DataDir, entry.Name())
 		}
 	}
 	return nil
@@ -107,7 +107,7 @@ func (c Config) checkCanBeSoleFounder(ctx context.Context) error {
 		return errors.New("an advertise address is required")
 	}
 	if len(c.Seeds) > 0 && !slices.Contains(c.Seeds, c.Advertise) {
-		return fmt.Errorf("%s is not among its seeds, so the other nodes, which have no data, could bootstrap a cluster without it; run the restore on one of the seeds, or add this node to the seeds of every node", c.Advertise)
+		return fmt.Errorf("%s is not in the seed list, so the other nodes could bootstrap a separate, empty cluster. Run the restore on a seed node, or add this node to every node's seed list", c.Advertise)
 	}
 	return c.checkSeedsHaveNoData(ctx)
 }
@@ -131,7 +131,7 @@ func (c Config) checkSeedsHaveNoData(ctx context.Context) error {
 			continue
 		}
 		if hello, err := m.sendHello(ctx, seed); err == nil && hello.members > 0 {
-			return fmt.Errorf("%s at %s is running and holds data of this region; either let this node join the running node, or stop the running node and empty its data directory", peer.NodeName(hello.self.ID), seed)
+			return fmt.Errorf("%s at %s is still running with this region's data. Either let this node join the existing cluster, or stop that node and empty its data directory", peer.NodeName(hello.self.ID), seed)
 		}
 	}
 	return ctx.Err()
@@ -158,7 +158,7 @@ func (c Config) initUnusedDisk(disk *storage.Storage, writeLedger func(io.Writer
 		return storage.NodeFile{}, err
 	}
 	if next > 1 {
-		return storage.NodeFile{}, fmt.Errorf("the data directory %s received data during the restore; stop the node",
+		return storage.NodeFile{}, fmt.Errorf("another process wrote to the data directory %s during the restore; stop the node",
 			c.DataDir)
 	}
 	if err := storage.DisableNodeFile(c.DataDir); err != nil {
@@ -170,7 +170,7 @@ func (c Config) initUnusedDisk(disk *storage.Storage, writeLedger func(io.Writer
 // openDisk opens a data directory without starting a node.
 func (c Config) openDisk(dir string) (*storage.Storage, error) {
 	onStall := func(op string, d time.Duration) {
-		c.Logger.Error("the disk hangs", "op", op, "running", d)
+		c.Logger.Error("the disk is not responding", "op", op, "running", d)
 		c.Exit(ExitStalled)
 	}
 	return storage.Open(storage.Config{

@@ -59,7 +59,7 @@ func restoreData(
 		return summary, withOnlyCopyWarning(dir, err)
 	}
 	if view.Seq() == 0 {
-		return summary, fmt.Errorf("%s holds no data to restore, because its node never received a write", dir)
+		return summary, fmt.Errorf("%s contains no data to restore because the node never received a write", dir)
 	}
 	if err := config.checkNotRemoved(view); err != nil {
 		return summary, err
@@ -86,7 +86,7 @@ func restoreData(
 // withOnlyCopyWarning wraps err with a warning not to empty the directory. Storage errors may advise emptying it, but
 // that is safe only while other nodes still have the data.
 func withOnlyCopyWarning(dir string, err error) error {
-	return fmt.Errorf("%s may be the only copy of the region's data; do not empty it: %w", dir, err)
+	return fmt.Errorf("do not empty %s, which may be the only copy of the region's data: %w", dir, err)
 }
 
 func isSameFile(a, b string) bool {

@@ -132,7 +132,7 @@ func (s *peerSession) handleNonblockingCall(f peer.Frame) bool {
 func (s *peerSession) handleBlockingCall(ctx context.Context, f peer.Frame) {
 	w := wire.NewWriter([]byte{byte(statusOK)})
 	handler, ok := slowHandlers[f.Kind]
-	err := fmt.Errorf("call %d is not supported by this release", f.Kind)
+	err := fmt.Errorf("request type %d is not supported by this release", f.Kind)
 	if ok {
 		err = handler(s, ctx, wire.NewReader(string(f.Body)), w)
 	}

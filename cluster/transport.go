@@ -36,7 +36,7 @@ func newTransport(n *Node) *transport {
 		network = n.intercept(network)
 	}
 	fixed := raftfix.NewTransport(network, n.storage.Logs, func() {
-		n.disconnectAndExit(ExitStalled, "the log conflicts with the installed snapshot; the next start will repair it")
+		n.disconnectAndExit(ExitStalled, "the log conflicts with the installed snapshot and will be repaired at the next startup")
 	})
 	idle := newIdleSuppressor(n.stopped)
 	return &transport{

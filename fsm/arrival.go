@@ -20,7 +20,7 @@ func stagePart(tx *txn, p *command.StagePart) (command.Result, *directory.Error)
 		(state.ArchiveParts.Count(tx.state) >= directory.MaxPendingArchiveParts ||
 			tx.state.PendingArchiveBytes()+len(p.Content) > directory.MaxPendingArchiveBytes) {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
-			"at most %d MiB of archives can be pending; finish or discard an import first",
+			"pending archives would exceed the limit of %d MiB; finish or discard an import first",
 			directory.MaxPendingArchiveBytes>>20)
 	}
 	state.ArchiveParts.Put(tx.state, &directory.ArchivePart{
@@ -112,7 +112,7 @@ func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.Arrival, *direc
 	switch {
 	case len(parts) < len(ids):
 		return nil, directory.Errorf(directory.KindConflict, "",
-			"%d of %d parts of the archive are missing; import the earlier archive first", len(ids)-len(parts), len(ids))
+			"%d of %d archive parts are missing; import the earlier archive first", len(ids)-len(parts), len(ids))
 	case size > directory.MaxArchiveBytes:
 		return nil, directory.Errorf(directory.KindTooLarge, "", "an archive must be at most %d MiB",
 			directory.MaxArchiveBytes>>20)
@@ -120,7 +120,7 @@ func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.Arrival, *direc
 	a, err := state.ReadArchive(io.MultiReader(parts...), tx.organizationID, tx.state.Level())
 	if err != nil { // The error is left out of the result, because its text may differ between releases.
 		return nil, directory.Errorf(directory.KindInvalid, "",
-			"the uploaded parts are not a valid archive of this organization")
+			"the uploaded parts do not form a valid archive for this organization")
 	}
 	return a, nil
 }

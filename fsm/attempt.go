@@ -45,7 +45,7 @@ func tooManyAttemptsError() *directory.Error {
 func validateAttempt(tx *txn, cmd *command.CountAttempt) *directory.Error {
 	if len(cmd.Counts) < 1 || len(cmd.Counts) > directory.MaxAttemptCounts {
 		return directory.Errorf(directory.KindInvalid, "counts",
-			"an attempt must be counted against 1 to %d keys",
+			"an attempt must specify between 1 and %d counter keys",
 			directory.MaxAttemptCounts)
 	}
 	if cmd.Expires <= tx.now || cmd.Expires > tx.now+directory.MaxAttemptTTL {
@@ -58,7 +58,7 @@ func validateAttempt(tx *txn, cmd *command.CountAttempt) *directory.Error {
 		}
 		for _, other := range cmd.Counts[:i] {
 			if other.Key == count.Key {
-				return directory.Errorf(directory.KindInvalid, "counts", "an attempt must not list the same key twice")
+				return directory.Errorf(directory.KindInvalid, "counts", "an attempt must not list the same counter key twice")
 			}
 		}
 	}

@@ -58,7 +58,7 @@ func checkRequestConnection(tx *txn, o *state.Organization, p *command.PutConnec
 	for other := range o.ConnectionRequests() {
 		if other.ID != p.ID && other.Connection == p.Connection && other.State.IsEditable() {
 			return directory.Errorf(directory.KindConflict, "connection",
-				"request %s for this connection is already in progress; edit that request instead", other.ID)
+				"this connection already has a request in progress (%s); edit that request instead", other.ID)
 		}
 	}
 	return nil
@@ -86,7 +86,7 @@ func prepareConnectionRequest(
 		return checkVersion(p.ExpectVersion, old.Version)
 	case !old.State.IsEditable():
 		return directory.Errorf(directory.KindConflict, "state",
-			"the connection request cannot be edited in the state %s; create a new one", old.State)
+			"cannot edit a connection request whose state is %s; create a new request", old.State)
 	}
 	// Clone the strings so that the new record does not keep the old record's buffer alive.
 	next.Note, next.Reviewer = strings.Clone(old.Note), strings.Clone(old.Reviewer)
@@ -106,7 +106,7 @@ func transitionConnectionRequest(
 	}
 	if !old.State.CanTransitionTo(r.To) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "state",
-			"cannot change the state of the connection request from %s to %s", old.State, r.To)
+			"cannot change the connection request's state from %s to %s", old.State, r.To)
 	}
 	if len(r.Note) > directory.MaxNote {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "note", "the note must be at most %d bytes",

@@ -43,7 +43,7 @@ func (tx *txn) checkNotDeleting(kind command.Kind) *directory.Error {
 func (tx *txn) checkCopyComplete(d *command.DeleteOrganization) *directory.Error {
 	if freeze, ok := tx.state.Freeze(tx.organizationID); d.Copy != "" && (!ok || freeze.Seq != d.Frozen) {
 		return directory.Errorf(directory.KindStale, "",
-			"the organization resumed accepting writes after its copy was saved")
+			"the saved copy may be out of date because the organization has resumed accepting writes")
 	}
 	return nil
 }

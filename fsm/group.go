@@ -14,7 +14,7 @@ func createGroup(tx *txn, o *state.Organization, g *command.CreateGroup) (comman
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "invalid source %d", g.Source)
 	}
 	if o.IsIDInUse(g.ID) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", g.ID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already used by another user or group", g.ID)
 	}
 	if _, replaced := o.GroupByOrigin(g.ID); replaced {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "another group has replaced group %s", g.ID)
@@ -265,7 +265,7 @@ func checkGroupNameAvailable(tx *txn, o *state.Organization, f *command.GroupFie
 		if holder.ID == id || tx.state.Level() >= command.ThirdLevel && holder.HasDifferentExternalID(f.ExternalID) {
 			continue
 		}
-		return directory.Errorf(directory.KindConflict, "displayName", "displayName %q is taken by group %s",
+		return directory.Errorf(directory.KindConflict, "displayName", "displayName %q is already used by group %s",
 			f.DisplayName, holder.ID)
 	}
 	return nil

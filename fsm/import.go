@@ -65,7 +65,7 @@ func (tx *txn) applyImportStep(step command.Payload) (command.Result, *directory
 //     lets the identity provider take over the imported user.
 func (tx *txn) checkImportConflicts(o *state.Organization, c *command.CreateUser) *directory.Error {
 	if tx.importing && tx.state.IsImportedAnywhere(c.ID) {
-		return directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", c.ID)
+		return directory.Errorf(directory.KindConflict, "id", "ID %s is already used by another user or group", c.ID)
 	}
 	if c.Source != directory.SourceSCIM {
 		return nil
@@ -110,10 +110,10 @@ func putSCIMID(tx *txn, o *state.Organization, p *command.PutSCIMID) (command.Re
 	_, isGroup := o.Group(p.ID)
 	if holder, taken := o.ResolveSCIMID(isGroup, p.SCIMID); taken && holder != p.ID ||
 		o.IsIDInUse(directory.ResourceID(p.SCIMID)) && p.SCIMID != string(p.ID) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "scim_id", "SCIM ID %q is already in use", p.SCIMID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "scim_id", "SCIM ID %q is already used by another user or group", p.SCIMID)
 	}
 	if _, importedHere := o.ImportRecord(p.ID); !importedHere && tx.state.IsImportedAnywhere(p.ID) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already used by another user or group", p.ID)
 	}
 	state.Imports.Put(o, &directory.ImportRecord{Organization: tx.organizationID, ID: p.ID, Group: isGroup, SCIMID: p.SCIMID})
 	return tx.changedResult(tx.now), nil

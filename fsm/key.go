@@ -49,7 +49,7 @@ func createKey(tx *txn, k *command.CreateKey) (command.Result, *directory.Error)
 	}
 	if count >= directory.MaxKeys {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
-			"the limit of %d has been reached; revoke one first", directory.MaxKeys)
+			"at most %d keys or links of this kind are allowed; revoke one first", directory.MaxKeys)
 	}
 	for _, other := range expired {
 		state.Keys.Delete(tx.state, other)

@@ -46,7 +46,7 @@ func transitionMove(tx *txn, o *state.Organization, m *command.StepMove) (comman
 	event, ok := moveSteps[[2]directory.MoveState{old.State, m.To}]
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "",
-			"cannot change the state of the move from %s to %s", old.State, m.To)
+			"cannot change the move's state from %s to %s", old.State, m.To)
 	}
 	next := &directory.Move{Organization: tx.organizationID, State: m.To, Other: old.Other, Modified: tx.now, Version: tx.seq}
 	switch m.To {
@@ -85,7 +85,7 @@ func recordArchiveTransfer(tx *txn, o *state.Organization, a *command.NoteArchiv
 			return command.Result{}, refusal
 		}
 		if move.Other != a.Destination {
-			return command.Result{}, directory.Errorf(directory.KindStale, "", "the destination of the move has changed")
+			return command.Result{}, directory.Errorf(directory.KindStale, "", "the move's destination has changed")
 		}
 	}
 	tx.auditTransfer(event, o, &a.Destination)

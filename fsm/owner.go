@@ -32,7 +32,7 @@ func withOwnerProtection(apply applyFunc) applyFunc {
 		tx.cause, tx.lost = directory.LossStep{}, nil
 		if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) {
 			refusal = directory.Errorf(directory.KindForbidden, refusal.Field,
-				"this request would create or change an owner, which requires an API key with the owners:write permission")
+				"the API key must have the owners:write permission to create or change an owner")
 		}
 		return command.Result{}, refusal
 	}
@@ -68,7 +68,7 @@ func (tx *txn) checkOwnersUnchanged(before, after *state.Organization) *director
 }
 
 func ownerProtectedError(id directory.ResourceID) *directory.Error {
-	return directory.Errorf(directory.KindForbidden, "", "user %s is an owner; only an owner can perform this action", id)
+	return directory.Errorf(directory.KindForbidden, "", "only an owner can perform this action because user %s is an owner", id)
 }
 
 // touchedUsers returns the users whose record or access the command may have changed. The event feed already tracks

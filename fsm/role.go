@@ -39,7 +39,7 @@ func deleteRole(tx *txn, r *command.DeleteRole) (command.Result, *directory.Erro
 	for o := range tx.state.Organizations() {
 		if slices.Contains(usedRoles(o), r.ID) {
 			return command.Result{}, directory.Errorf(directory.KindConflict, "",
-				"role %q is in use in organization %s", r.ID, o.Record().Slug)
+				"role %q is still used by organization %s", r.ID, o.Record().Slug)
 		}
 	}
 	state.Roles.Delete(tx.state, role)

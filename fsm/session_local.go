@@ -128,7 +128,7 @@ func ensureRootUser(tx *txn, o *state.Organization, id directory.ResourceID) (*d
 	case exists && old.Email() == address:
 		return old, nil
 	case !exists && (id == "" || o.IsIDInUse(id)):
-		return nil, directory.Errorf(directory.KindConflict, "user", "ID %q is already in use", id)
+		return nil, directory.Errorf(directory.KindConflict, "user", "ID %q is already used by another user or group", id)
 	}
 	next := directory.User{
 		ID:          id,

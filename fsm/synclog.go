@@ -79,7 +79,7 @@ func markNotified(tx *txn, o *state.Organization, n *command.MarkNotified) (comm
 	counts := o.SyncCounts()
 	if n.Failures > counts.Failures {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "failures",
-			"only %d failures have been recorded, not %d", counts.Failures, n.Failures)
+			"the number of recorded failures is %d, but the request specifies %d", counts.Failures, n.Failures)
 	}
 	if n.Failures <= counts.Notified {
 		return command.Result{}, nil

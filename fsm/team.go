@@ -22,7 +22,7 @@ func putTeam(tx *txn, o *state.Organization, p *command.PutTeam) (command.Result
 	}
 	if group, fromGroup := teamSourceGroup(o, p.ID); fromGroup {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "name",
-			"the team takes its name from the identity provider group %q; rename that group instead", group.DisplayName)
+			"the team is named after the identity provider group %q; rename that group instead", group.DisplayName)
 	}
 	old, exists := o.StoredTeam(p.ID)
 	if !exists && p.ID == "" {
@@ -54,7 +54,7 @@ func checkTeamNameAvailable(o *state.Organization, team *directory.Team) *direct
 	}
 	for group := range o.GroupsByName(team.NameKey) {
 		if id, ok := o.Rules().AutoTeamOf(group); ok && id != team.ID {
-			return directory.Errorf(directory.KindConflict, "name", "a team created from a group is already named %q",
+			return directory.Errorf(directory.KindConflict, "name", "a team named %q has already been created from a group",
 				team.Name)
 		}
 	}
@@ -64,7 +64,7 @@ func checkTeamNameAvailable(o *state.Organization, team *directory.Team) *direct
 func deleteTeam(tx *txn, o *state.Organization, d *command.DeleteTeam) (command.Result, *directory.Error) {
 	if group, fromGroup := teamSourceGroup(o, d.ID); fromGroup {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "",
-			"this team comes from the identity provider group %q; delete that group or exclude it with the group filter", group.DisplayName)
+			"this team was created from the identity provider group %q. To remove the team, delete the group or exclude it with the group filter", group.DisplayName)
 	}
 	team, ok := o.StoredTeam(d.ID)
 	if !ok {

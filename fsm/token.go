@@ -50,7 +50,7 @@ func validateTokenSet(tokens []command.NewToken) *directory.Error {
 	if len(tokens) != 2 || tokens[0].Kind != directory.TokenAccess || tokens[1].Kind != directory.TokenRefresh ||
 		tokens[0].Client != tokens[1].Client {
 		return directory.Errorf(directory.KindInvalid, "token",
-			"a request must create either one token, or an access token and its refresh token")
+			"a request must create either a single token or a pair of access and refresh tokens")
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	}
 	if next.Organization == "" && next.SubscribesToLogs() && tx.state.Level() < command.SeventhLevel {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "types",
-			"only webhooks that belong to an organization can receive that organization's logs")
+			"only an organization's own webhooks can receive its logs")
 	}
 	o, ok := tx.state.Organization(next.Organization)
 	if !ok && next.Organization != "" {
@@ -44,7 +44,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 		}
 	case len(slices.Collect(tx.state.WebhooksOf(next.Organization))) >= directory.MaxWebhooks:
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
-			"the limit of %d has been reached; delete one first", directory.MaxWebhooks)
+			"at most %d webhooks are allowed; delete one first", directory.MaxWebhooks)
 	case ok:
 		next.Cursor = o.PositionBeforeLastEvents(0)
 	default:

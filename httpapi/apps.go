@@ -114,7 +114,7 @@ func (srv *server) getUserinfo(c *gin.Context) error {
 	token, ok := bearerToken(c.Request)
 	if !ok {
 		return directory.Errorf(directory.KindUnauthenticated, "",
-			"an access token is required; send it as Authorization: Bearer <token>")
+			"an access token is required; send it in the header 'Authorization: Bearer <token>'")
 	}
 	claims, err := srv.Apps.UserInfo(c.Request.Context(), token)
 	if err != nil {

@@ -37,7 +37,7 @@ func (m *maliciousIdP) wantSignInFailure(want oidc.Reason, secrets ...string) {
 	page := m.runSignIn(b)
 	message := "sign-in refused"
 	if !strings.Contains(m.logs.String(), `"msg":"sign-in refused"`) {
-		message = "sign-in not started"
+		message = "failed to start sign-in"
 	}
 	reason := m.logs.lastEntry(message)["reason"]
 	if want == oidc.ReasonProviderDown && reason == string(oidc.ReasonProviderUnreadable) {

@@ -39,7 +39,7 @@ func (f *orgFixture) issuerRequests(issuer string) []adminRequest {
 
 const (
 	discoveryErrorPrefix   = "cannot read the issuer's discovery document: "
-	addressNotAllowedError = discoveryErrorPrefix + "address is not allowed"
+	addressNotAllowedError = discoveryErrorPrefix + "network address is not allowed"
 )
 
 // unallocatedIP is a public IP address from a range that has not been allocated.
@@ -80,7 +80,7 @@ func TestAttack40_rebindingAtRegistrationIsBlocked(t *testing.T) {
 	}
 	// errors that are acceptable while the name still resolves to the public IP address
 	first := []string{
-		addressNotAllowedError, discoveryErrorPrefix + "host cannot be reached", discoveryErrorPrefix + "no answer in time",
+		addressNotAllowedError, discoveryErrorPrefix + "host cannot be reached", discoveryErrorPrefix + "request timed out",
 	}
 	for _, internalIP := range []string{"127.0.0.1", "::1", "0.0.0.0", "169.254.169.254"} {
 		for name, answers := range map[string][][]netip.Addr{

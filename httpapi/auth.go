@@ -92,7 +92,7 @@ func (srv *server) authenticateToken(c *gin.Context, token string) (api.Caller, 
 
 func missingTokenError() error {
 	return directory.Errorf(directory.KindUnauthenticated, "",
-		"an operator token or API key is required; send it as Authorization: Bearer <token>")
+		"an operator token or API key is required; send it in the header 'Authorization: Bearer <token>'")
 }
 
 // checkCSRF protects against cross-site request forgery. A write request that is authenticated by a cookie must come
@@ -107,7 +107,7 @@ func (srv *server) checkCSRF(r *http.Request) error {
 	if mediaType, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || mediaType != "application/json" {
 		return &openapi.StatusError{
 			Status: http.StatusUnsupportedMediaType,
-			Detail: "write requests that use a session cookie must have Content-Type: application/json",
+			Detail: "the Content-Type must be application/json for write requests that use a session cookie",
 		}
 	}
 	return nil

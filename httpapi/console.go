@@ -134,7 +134,7 @@ func (srv *server) authorizePage(c *gin.Context, page *pages.Page) (req *pages.R
 	setBrandOrganization(c, o.ID)
 	if !page.Requires.Allows(caller) {
 		return nil, false, directory.Errorf(directory.KindForbidden, "",
-			"your role in %s does not have access to this page", o.Name)
+			"your role in %s does not give you access to this page", o.Name)
 	}
 	return &pages.Request{
 		Context: c.Request.Context(), Console: srv.Console, Caller: caller, ID: c.Param("id"), Query: c.Request.URL.Query(),
@@ -148,7 +148,7 @@ func (srv *server) resolvePageOrganization(c *gin.Context, caller api.Caller, sl
 	if slug == "" {
 		if caller.Authority != api.Operator {
 			return pages.Organization{}, directory.Errorf(directory.KindForbidden, "",
-				"only the operator of the service can do this")
+				"only the service operator can do this")
 		}
 		return pages.Organization{}, nil
 	}
@@ -165,7 +165,7 @@ func (srv *server) resolvePageOrganization(c *gin.Context, caller api.Caller, sl
 // renderOperatorSignIn renders a page that explains how the operator signs in.
 func (srv *server) renderOperatorSignIn(c *gin.Context) error {
 	return srv.render(c, http.StatusUnauthorized, ui.Message{
-		Frame: srv.frame("For the operator"), Tone: ui.ToneNotice, Heading: "Operator sign-in required",
+		Frame: srv.frame("Operator sign-in"), Tone: ui.ToneNotice, Heading: "Operator sign-in required",
 		Text:   "You need a one-time link to open these pages.",
 		Advice: "Run “domicile console” to get one.", Action: "Go to sign-in", Link: pathLogin,
 	})

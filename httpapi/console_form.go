@@ -36,11 +36,11 @@ func (srv *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *
 			if value := form.DisplayValue(field); value != "" {
 				errs = append(errs,
 					directory.Errorf(directory.KindConflict, field,
-						"someone else changed this value to “%s” while you were editing; submit the form again to overwrite it", value))
+						"someone else changed this value to “%s” while you were editing. Submit the form again to overwrite their change", value))
 			} else {
 				errs = append(errs,
 					directory.Errorf(directory.KindConflict, field,
-						"someone else removed this value while you were editing; submit the form again to save your value"))
+						"someone else removed this value while you were editing. Submit the form again to save your value"))
 			}
 		}
 		return directory.JoinErrors(errs...)

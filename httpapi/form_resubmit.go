@@ -13,8 +13,8 @@ import (
 func (srv *server) renderResubmitPage(c *gin.Context) error {
 	page := ui.Message{
 		Frame: srv.frame("Your session has ended"), Tone: ui.ToneNotice, Heading: "Your session has ended",
-		Text:   "Your input has been preserved.",
-		Advice: "Sign in using a new tab, then return to this page and submit the form again. If you got here through a link, open that link again.",
+		Text:   "What you entered has not been lost.",
+		Advice: "Sign in using a new tab, then return to this page and submit the form again. If you originally signed in with a link, open that link in the new tab.",
 		Action: "Sign in using a new tab", Link: withReturnTo(pathLogin, c.Request.URL.RequestURI()), Submitted: c.Request.PostForm,
 	}
 	if c.Param("organization") == "" {

@@ -16,10 +16,10 @@ const pathAddress = "/account/address"
 // be changed.
 var emailChangeNotices = map[local.Reason]string{
 	local.ReasonForm:           "This email address is not supported. It must contain exactly one @ followed by a domain, and use only ASCII characters.",
-	local.ReasonAddressTaken:   "This address already belongs to someone in your organization, or is a break-glass address. The root account needs its own address.",
+	local.ReasonAddressTaken:   "This email address already belongs to someone in your organization or is a break-glass address. The root account needs its own address.",
 	local.ReasonNoCredentials:  "Add a passkey first. Without one, you would not be able to sign in again.",
-	local.ReasonTooManyChanges: "The address has already been changed three times this week. Try again later, or ask the operator of the service to change it.",
-	local.ReasonTooManyEmails:  "We have already sent five codes in the last 15 minutes. Check the spam folder at the new address, or try again later.",
+	local.ReasonTooManyChanges: "The email address has already been changed three times this week. Try again later, or ask the service operator to change it.",
+	local.ReasonTooManyEmails:  "We have already sent five codes in the last 15 minutes. Check the spam folder of your new email address, or try again later.",
 }
 
 // requestEmailChange handles POST /account/keys/address, which starts a change of the root user's email address.
@@ -67,9 +67,9 @@ func (srv *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue 
 		Frame:   srv.frame("Change address"),
 		Tone:    ui.ToneCalm,
 		Heading: "Email address changed",
-		Text:    "The root account’s email address is now %s. All of its sessions have ended.",
+		Text:    "The root account’s email address is now %s. The account has been signed out everywhere.",
 		Values:  []any{changed.Email},
-		Advice:  "Sign in with the same passkey as before. Your recovery codes work with the new address.",
+		Advice:  "Sign in with your existing passkey. Your recovery codes still work with the new email address.",
 		Action:  "Sign in",
 		Link:    pathLocal,
 	})
@@ -104,8 +104,8 @@ func (srv *server) undoEmailChange(c *gin.Context) error {
 		Frame:   srv.frame("Change undone"),
 		Tone:    ui.ToneCalm,
 		Heading: "The change was undone",
-		Text:    "The root account of %s has the address %s again. For now, no one can sign in to this account.",
+		Text:    "The email address of the root account for %s has been changed back to %s. No one can sign in to this account until it is set up again.",
 		Values:  []any{found.Organization, found.Previous},
-		Advice:  "Ask the operator of the service, or another owner of your organization, for a new setup link. Also ask them to check the audit log for other changes.",
+		Advice:  "Ask the service operator or another owner of your organization for a new enrollment link. Also ask them to check the audit log for other changes.",
 	})
 }

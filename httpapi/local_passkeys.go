@@ -140,6 +140,6 @@ func (srv *server) renewRecoveryCodes(c *gin.Context, p local.Caller, _ func(str
 		Codes:         collections.Map(renewed.Recovery, seal.Secret.Reveal),
 		SignInURL:     renewed.RecoveryURL,
 		ContinueURL:   pathKeys,
-		ContinueLabel: "I have saved them",
+		ContinueLabel: "I have saved these codes",
 	})
 }

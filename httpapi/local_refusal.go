@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	noticeUnknownAddress      = "Single sign-on is not set up for this address in this region. Check the address, choose another region, or use your organization’s sign-in link."
+	noticeUnknownAddress      = "Single sign-on is not set up for this email address in this region. Check for typos, choose another region, or use your organization’s sign-in link."
 	noticeNotHere             = "The application requested an organization that is not in this region. Choose another region, or sign in with your email address."
-	noticeUnknownOrganization = "The name must match exactly one organization that uses single sign-on in this region. Check the name, use your email address instead, or choose another region."
+	noticeUnknownOrganization = "We could not identify an organization with this name that uses single sign-on in this region. Check the name, use your email address instead, or choose another region."
 
 	pageRetrySeconds = "5" // how long the browser waits before it reloads a 503 page
 
 	noticeRecovery = "Enter an email address and a recovery code. A recovery code has 20 letters and digits in four groups."
 	noticeEmail    = "Enter a valid email address and organization."
-	noticeCode     = "This code is incorrect. Check the most recent email and enter all eight digits. After five attempts, the code becomes invalid and you must start over to get a new one."
+	noticeCode     = "This code is incorrect. Enter all eight digits from the most recent email. After five failed attempts, you must start over to get a new code."
 	noticePasskey  = "The passkey was not added. Try again, or use another passkey."
 	noticeFull     = "The passkey was not added because you already have the maximum number of passkeys. Remove one first."
 )

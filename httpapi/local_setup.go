@@ -122,7 +122,7 @@ func (srv *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollR
 		Codes:         collections.Map(enrolled.Recovery, seal.Secret.Reveal),
 		SignInURL:     enrolled.RecoveryURL,
 		ContinueURL:   next,
-		ContinueLabel: "I have saved them. Continue to sign-in",
+		ContinueLabel: "I have saved these codes. Continue to sign-in",
 	}
 	if srv.Local.SupportsPasskeys() {
 		page.AddPasskeyURL = local.EnrollmentPath + enrolled.NextToken

@@ -174,7 +174,7 @@ func (srv *server) revokeUserSessions(c *gin.Context) error {
 	token, ok := bearerToken(c.Request)
 	if !ok {
 		return directory.Errorf(directory.KindUnauthenticated, "",
-			"a token from the identity provider is required; send it as Authorization: Bearer <token>")
+			"a token from the identity provider is required; send it in the header 'Authorization: Bearer <token>'")
 	}
 	if err := srv.SignIn.RevokeUser(c.Request.Context(), connectionParam(c), token, body); err != nil {
 		return mapLogoutRefusal(c, err, revocationError)
@@ -235,9 +235,9 @@ func (e logoutError) Error() string { return e.code + ": " + e.detail }
 func revocationError(reason oidc.Reason) logoutError {
 	switch reason {
 	case oidc.ReasonRequest:
-		return logoutError{http.StatusBadRequest, codeInvalidRequest, "the format of sub_id must be iss_sub, email or opaque"}
+		return logoutError{http.StatusBadRequest, codeInvalidRequest, "the sub_id format must be iss_sub, email or opaque"}
 	case oidc.ReasonTokenIssuer, oidc.ReasonTokenAudience:
-		return logoutError{http.StatusForbidden, "insufficient_scope", "the token has the wrong issuer or audience"}
+		return logoutError{http.StatusForbidden, "insufficient_scope", "the token's issuer or audience is invalid"}
 	case oidc.ReasonSubjectUnknown:
 		return logoutError{http.StatusNotFound, "not_found", "user not found in the connection's organization"}
 	case oidc.ReasonSubjectProtected:

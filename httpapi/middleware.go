@@ -203,7 +203,7 @@ func pathRoot(path string) string {
 func routingError(status int) *httpError {
 	detail := "this page does not exist"
 	if status == http.StatusMethodNotAllowed {
-		detail = "this URL does not support the request method; see the Allow header for the supported methods"
+		detail = "this URL does not support the request method. The Allow header lists the supported methods"
 	}
 	return &httpError{status: status, title: http.StatusText(status), detail: detail}
 }

@@ -95,7 +95,7 @@ func (srv *server) renderUnavailable(c *gin.Context, autoRetry bool) error {
 func (srv *server) rejectCrossOriginForm(c *gin.Context) error {
 	return srv.render(c, http.StatusForbidden, ui.Message{
 		Frame: srv.frame("Not accepted"), Tone: ui.ToneTrouble, Heading: "This form was not accepted",
-		Text: "It was not sent from one of our pages.", Action: "Go to sign-in", Link: pathLogin,
+		Text: "The form was not submitted from one of our pages.", Action: "Go to sign-in", Link: pathLogin,
 	})
 }
 

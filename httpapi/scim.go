@@ -118,7 +118,7 @@ func (s *scimAPI) authenticate(c *gin.Context) (scim.Actor, error) {
 	}
 	if wait := s.Limiter.Admit(c.Request.Context(), string(actor.Organization), actor.Rate); wait > 0 {
 		return actor, rateLimitError(wait,
-			"this organization has exceeded its rate limit, so the request was not processed; retry after the delay in the Retry-After header")
+			"the request was not processed because this organization has exceeded its rate limit. Retry after the delay given in the Retry-After header")
 	}
 	return actor, nil
 }

@@ -36,7 +36,7 @@ func (srv *server) phoneRoutes() []route {
 // sessions, because they act on behalf of the root user. If err is not nil, newPhoneCall just returns it.
 func newPhoneCall(principal oidc.Principal, err error) (api.Call, error) {
 	if err == nil && principal.Kind == directory.SessionBreakGlass {
-		err = directory.Errorf(directory.KindForbidden, "", "a break-glass session can only manage connection settings")
+		err = directory.Errorf(directory.KindForbidden, "", "a break-glass session can be used only to manage connection settings")
 	}
 	if err != nil {
 		return api.Call{}, err

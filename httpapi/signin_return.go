@@ -172,7 +172,7 @@ func (srv *server) restartInApplication(c *gin.Context, id directory.Application
 		Frame:   srv.frame("Continue"),
 		Tone:    ui.ToneCalm,
 		Heading: "Continue in the application",
-		Text:    "This sign-in was already completed, or took too long. Start again in the application.",
+		Text:    "This sign-in has already been completed or has expired. Return to the application and start again.",
 		Action:  "Continue",
 		Link:    app.URL,
 	})

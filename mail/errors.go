@@ -36,7 +36,7 @@ func newServerError(step string, err error) error {
 	case reply.Temporary():
 		return fmt.Errorf("%s: the mail server responded with %s", step, formatCodes(reply))
 	}
-	return fmt.Errorf("%s: the mail server responded with %s: %w", step, formatCodes(reply), ErrDenied)
+	return fmt.Errorf("%s: the mail server responded with %s (%w)", step, formatCodes(reply), ErrDenied)
 }
 
 // classifyError converts the result of an SMTP command to one of the errors that Send returns. If the failure is not
@@ -51,11 +51,11 @@ func classifyError(step string, err error) error {
 	case !reply.Temporary() && isSenderError(reply.EnhancedCode):
 		return newServerError(step, err)
 	case !reply.Temporary() && !isAmbiguousPolicyError(reply.EnhancedCode):
-		return fmt.Errorf("%s: %w: the mail server responded with %s", step, ErrRejected, formatCodes(reply))
+		return fmt.Errorf("%s: %w (the mail server responded with %s)", step, ErrRejected, formatCodes(reply))
 	case reply.Temporary() && isSystemError(reply):
 		return newServerError(step, err)
 	}
-	return fmt.Errorf("%s: %w: the mail server responded with %s", step, ErrDeferred, formatCodes(reply))
+	return fmt.Errorf("%s: %w (the mail server responded with %s)", step, ErrDeferred, formatCodes(reply))
 }
 
 // classifyMailFromError classifies a failure of MAIL FROM. Such a failure affects all emails, unless the server
@@ -63,7 +63,7 @@ func classifyError(step string, err error) error {
 func classifyMailFromError(err error) error {
 	reply, ok := errors.AsType[*smtp.SMTPError](err)
 	if ok && reply.Code == codeTooLarge && (reply.EnhancedCode[0] <= 0 || slices.Contains(sizeCodes, reply.EnhancedCode)) {
-		return fmt.Errorf("cannot declare the message size: %w: the mail server responded with %s", ErrRejected, formatCodes(reply))
+		return fmt.Errorf("%w because it is too large: the mail server responded with %s", ErrRejected, formatCodes(reply))
 	}
 	return newServerError("cannot set the sender", err)
 }

@@ -114,7 +114,7 @@ func (s *Sender) Send(ctx context.Context, m Message) error {
 	case s.slots <- struct{}{}:
 		defer func() { <-s.slots }()
 	case <-ctx.Done():
-		return fmt.Errorf("cannot get a free connection to the mail server: %w", ctx.Err())
+		return fmt.Errorf("canceled while waiting for an available connection to the mail server: %w", ctx.Err())
 	}
 	f := &frame{s.config.Brand(ctx, string(m.Organization)), s.config.Region}
 	from := &mail.Address{Name: cmp.Or(s.from.Name, f.Name), Address: s.from.Address}
@@ -177,7 +177,7 @@ func (s *Sender) greet(ctx context.Context, conn net.Conn) (*smtp.Client, error)
 		client = smtp.NewClient(conn)
 	}
 	if err := client.Hello(domainOf(s.from.Address)); err != nil {
-		return nil, newServerError("cannot greet the mail server", err)
+		return nil, newServerError("cannot start an SMTP session with the mail server", err)
 	}
 	return client, nil
 }
@@ -203,7 +203,7 @@ func (s *Sender) authenticate(ctx context.Context, client *smtp.Client) error {
 func (s *Sender) submit(client *smtp.Client, conn net.Conn, to string, message []byte) error {
 	options := &smtp.MailOptions{Size: int64(len(message)), UTF8: !isASCII(to)}
 	if supported, _ := client.Extension("SMTPUTF8"); options.UTF8 && !supported {
-		return fmt.Errorf("%w: the mail server supports only ASCII addresses", ErrRejected)
+		return fmt.Errorf("%w: the mail server supports only ASCII email addresses", ErrRejected)
 	}
 	if err := client.Mail(s.from.Address, options); err != nil {
 		return classifyMailFromError(err)

@@ -77,7 +77,7 @@ func (s *Service) recordOfferedAlgorithm(ctx context.Context, connection *direct
 		Payload: &command.OfferAlgorithm{Connection: connection.ID, Algorithm: algorithm},
 	})
 	if err != nil {
-		s.deps.Logger.WarnContext(ctx, "failed to record the offered signing algorithm",
+		s.deps.Logger.WarnContext(ctx, "failed to record the signing algorithm offered by the identity provider",
 			slog.String("connection", string(connection.ID)), slog.Any("error", err))
 	}
 }

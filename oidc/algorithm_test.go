@@ -178,7 +178,7 @@ func TestAlgorithm_refusesSignInEvenIfRecordingFails(t *testing.T) {
 		return nil
 	})
 	f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
-	if !strings.Contains(f.logs.String(), "failed to record the offered signing algorithm") {
+	if !strings.Contains(f.logs.String(), "failed to record the signing algorithm offered by the identity provider") {
 		t.Errorf("logs %s", f.logs)
 	}
 	f.BeforeApply(nil)

@@ -57,7 +57,7 @@ func (s *Service) StartSignIn(ctx context.Context, req StartRequest) (Redirect, 
 	redirect, refusal := s.startSignIn(ctx, req)
 	s.deps.Metrics.starts.WithLabelValues(outcomeLabel(refusal)).Inc()
 	if refusal != nil {
-		s.logRefusal(ctx, "sign-in not started", refusal, req.Connection)
+		s.logRefusal(ctx, "failed to start sign-in", refusal, req.Connection)
 		s.recordRefusal(ctx, refusal, req.Connection, directory.SignIn{
 			Method:  directory.SignInProvider,
 			Email:   directory.Fold(strings.TrimSpace(req.Email)),

@@ -48,7 +48,7 @@ type Actor struct {
 func (e *Engine) Authenticate(ctx context.Context, org directory.OrganizationID, c Caller) (Actor, error) {
 	bearer, ok := parseBearer(c.Authorization)
 	if !ok {
-		return Actor{}, unauthenticatedError("send the organization's SCIM token in the header Authorization: Bearer <token>")
+		return Actor{}, unauthenticatedError("missing bearer token; send the organization's SCIM token as 'Authorization: Bearer <token>'")
 	}
 	region, ownFormat := seal.TokenRegion(bearer)
 	if ownFormat && region != e.Region.ID {
@@ -122,17 +122,17 @@ func checkSCIMAvailable(o *directory.Organization, settings *directory.Settings)
 	switch settings.SCIMBlockReasonFor(o) {
 	case directory.SCIMBlockedByState:
 		return &Error{Status: statusNotFound, Detail: fmt.Sprintf(
-			"SCIM is not active for this organization (status: %s); the token is valid and will work once SCIM is activated", o.SCIM)}
+			"SCIM is not active for this organization (status: %s). The token is valid and will work once SCIM is activated", o.SCIM)}
 	case directory.SCIMBlockedByPlan:
 		plan := settings.EffectivePlan(o.Plan)
 		return &Error{Status: statusForbidden, Detail: fmt.Sprintf(
-			"this organization's plan %s does not include SCIM; ask the service operator to change the plan",
+			"this organization is on the %s plan, which does not include SCIM; ask the service operator to change the plan",
 			quoteName(cmp.Or(plan.Name, "(none)")))}
 	case directory.SCIMBlockedByPause:
 		return &Error{
 			Status:     statusUnavailable,
 			RetryAfter: pausedRetrySeconds,
-			Detail:     "SCIM is paused for this organization; existing users and groups are not affected; try again later",
+			Detail:     "SCIM is paused for this organization. Existing users and groups are not affected. Try again later",
 		}
 	}
 	return nil
@@ -151,7 +151,7 @@ func (e *Engine) movedError(move *directory.Move) error {
 		return &Error{
 			Status:     statusUnavailable,
 			RetryAfter: movedRetrySeconds,
-			Detail:     "this organization has moved to another cluster at the same address; try again, and contact the service operator if the problem persists",
+			Detail:     "this organization has moved to another cluster, but its URL is unchanged. Try again, and contact the service operator if the problem persists",
 		}
 	}
 	destination := to.Name
@@ -171,7 +171,7 @@ func (e *Engine) wrongRegionError(id string) error {
 	for _, region := range e.Regions {
 		if region.ID == id {
 			return unauthenticatedError(fmt.Sprintf(
-				"this token belongs to region %s (%s); use the base URL that begins with %s; if the organization has moved, create a new token instead",
+				"this token belongs to region %s (%s). Use the base URL that begins with %s, or create a new token if the organization has moved",
 				region.ID, region.Name, region.SCIMBase("")))
 		}
 	}
@@ -182,7 +182,7 @@ func (e *Engine) wrongRegionError(id string) error {
 // message that does not reveal the cause.
 func unauthenticatedError(detail string) error {
 	if detail == "" {
-		detail = "the bearer token is not accepted for this base URL; check the token and the URL, or create a new token"
+		detail = "the bearer token is not valid for this base URL; check the token and the URL, or create a new token"
 	}
 	return directory.Errorf(directory.KindUnauthenticated, "", "%s", detail)
 }

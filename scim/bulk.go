@@ -77,7 +77,7 @@ func (r *request) parseBulk(body []byte) (*bulkJob, error) {
 	if len(body) > MaxBulkBytes {
 		return nil, &Error{
 			Status: statusTooLarge,
-			Detail: "a bulk request may have at most " + strconv.Itoa(MaxBulkBytes) + " bytes (maxPayloadSize)",
+			Detail: "a bulk request cannot exceed " + strconv.Itoa(MaxBulkBytes) + " bytes (maxPayloadSize)",
 		}
 	}
 	o, err := r.parseMessage(body, BulkRequestURN)
@@ -91,7 +91,7 @@ func (r *request) parseBulk(body []byte) (*bulkJob, error) {
 	if len(list) > MaxBulkOperations {
 		return nil, &Error{
 			Status: statusTooLarge,
-			Detail: "a bulk request may have at most " + strconv.Itoa(MaxBulkOperations) + " operations (maxOperations)",
+			Detail: "a bulk request can contain at most " + strconv.Itoa(MaxBulkOperations) + " operations (maxOperations)",
 		}
 	}
 	job := &bulkJob{request: r, posts: make(map[string]*bulkOperation)}
@@ -129,7 +129,7 @@ func (j *bulkJob) parseOperation(v any) (*bulkOperation, error) {
 	}
 	if operation.method == "POST" && operation.bulkID != "" {
 		if _, repeated := j.posts[operation.bulkID]; repeated {
-			return nil, badRequest(schema.InvalidValue, "the bulkId %s is used twice", schema.Quote(operation.bulkID))
+			return nil, badRequest(schema.InvalidValue, "duplicate bulkId %s", schema.Quote(operation.bulkID))
 		}
 		operation.id = directory.ResourceID(j.NewID())
 		j.posts[operation.bulkID] = operation

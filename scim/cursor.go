@@ -70,10 +70,10 @@ func (e *Engine) decodeCursor(text string, aad []byte, count int) (cursor, error
 	}
 	if e.now() > c.issued+directory.Time(cursorTTL.Microseconds()) {
 		return cursor{}, badRequest(schema.ExpiredCursor,
-			"the cursor expired after %s; start again from the first page", cursorTTL)
+			"the cursor has expired (cursors are valid for %s); start again from the first page", cursorTTL)
 	}
 	if count != c.count {
-		return cursor{}, badRequest(schema.InvalidCount, "count must be the same as on the first page: %d, not %d",
+		return cursor{}, badRequest(schema.InvalidCount, "count cannot change between pages: expected %d, got %d",
 			c.count, count)
 	}
 	return c, nil

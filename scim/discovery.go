@@ -79,7 +79,7 @@ func (e *Engine) ServiceProviderConfig(org directory.OrganizationID, q Query) (R
 			SpecURI:     "https://www.rfc-editor.org/info/rfc6750",
 		}, {
 			Type: "oauth2", Name: "OAuth 2.0",
-			Description: "Client credentials, or authorization code with refresh token, at " + e.Region.URL + "/oauth/token.",
+			Description: "Supports the client credentials grant, and the authorization code grant with refresh tokens. The token endpoint is " + e.Region.URL + "/oauth/token.",
 			SpecURI:     "https://www.rfc-editor.org/info/rfc6749",
 		}},
 		Meta: schema.DocumentMeta{ResourceType: "ServiceProviderConfig", Location: e.BaseURL(org) + "/ServiceProviderConfig"},

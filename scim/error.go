@@ -88,8 +88,8 @@ var errorMappings = map[directory.Kind]errorMapping{
 }
 
 const (
-	busyDetail     = "the service is busy, is electing a new leader, or is moving the organization; try again"
-	internalDetail = "the request failed because of an internal error; try again, and if the problem persists, contact the service operator with the time of the request"
+	busyDetail     = "the service is temporarily unavailable because it is busy, electing a new leader or moving the organization; try again"
+	internalDetail = "an internal error occurred. Try again. If the problem persists, contact the service operator and include the time of the request"
 	challenge      = `Bearer realm="SCIM"`
 )
 

@@ -204,7 +204,7 @@ func (r *request) updateGroup(
 	}
 	if slices.Contains(u.Add, u.ID) {
 		return command.Result{}, false, schema.NewError(schema.InvalidValue, "members",
-			"members: a group cannot be its own member")
+			"members: a group cannot be a member of itself")
 	}
 	name := ""
 	if u.Fields != nil {

@@ -40,7 +40,7 @@ func ParseQuery(raw string) (Query, error) {
 	var q Query
 	if len(raw) > maxQueryBytes {
 		return q, badRequest(schema.InvalidValue,
-			"the query string has %d bytes, but at most %d are allowed; use POST /.search for longer queries", len(raw),
+			"the query string is too long (%d bytes, limit %d); use POST /.search instead", len(raw),
 			maxQueryBytes)
 	}
 	for raw != "" {
@@ -111,7 +111,7 @@ func parseInteger(name, text string) (int, error) {
 		}
 	}
 	if err != nil && !isRangeError(err) {
-		return 0, badRequest(schema.InvalidValue, "%s must be a whole number, not %s", name, schema.Quote(text))
+		return 0, badRequest(schema.InvalidValue, "%s must be an integer, not %s", name, schema.Quote(text))
 	}
 	return int(max(-maxNumber, min(n, maxNumber))), nil
 }
@@ -203,7 +203,7 @@ func integerValue(name string, v any) (int, error) {
 	case string:
 		return parseInteger(name, v)
 	}
-	return 0, badRequest(schema.InvalidValue, "%s must be a whole number", name)
+	return 0, badRequest(schema.InvalidValue, "%s must be an integer", name)
 }
 
 func stringListValue(name string, v any) ([]string, error) {

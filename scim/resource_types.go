@@ -64,7 +64,7 @@ const maxDocument = 256 << 10
 func (t *resourceTypes) encode(kind Kind, o schema.Object) (string, error) {
 	document := schema.Encode(t.byKind[kind], o)
 	if len(document) > maxDocument {
-		return "", directory.Errorf(directory.KindTooLarge, "", "the %s would be %d bytes; at most %d are allowed",
+		return "", directory.Errorf(directory.KindTooLarge, "", "the %s would be too large (%d bytes, limit %d)",
 			kind, len(document), maxDocument)
 	}
 	return string(document), nil

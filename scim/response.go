@@ -82,7 +82,7 @@ func (c Conditions) checkIfMatch(version uint64) error {
 		return nil
 	}
 	return &Error{Status: statusPreconditionFailed,
-		Detail: "the resource has changed: it is at version " + etag(version) + ", but If-Match specifies " +
+		Detail: "the resource has changed: its current version is " + etag(version) + ", but If-Match specifies " +
 			truncateETags(c.IfMatch)}
 }
 

@@ -200,10 +200,10 @@ func explainConflict(o *state.Organization, kind Kind, attribute, value string, 
 	}
 	detail := "is already taken by another " + kind.String()
 	if kind == Groups {
-		detail += "; groups can only share a name if each has its own externalId"
+		detail += "; groups can share a name only if they have different externalId values"
 	}
 	if existing, ok := findByUniqueName(o, kind, value); ok && !existing.isVisible() {
-		detail = "is already taken by a user who was not provisioned through SCIM; an owner of the organization can rename that user, or hand the user over with: domicile user convert " + o.Record().Slug + " " + schema.Quote(value) + " --to scim"
+		detail = "is already taken by a user who was not provisioned through SCIM. An organization owner can rename that user, or convert them to a SCIM user by running: domicile user convert " + o.Record().Slug + " " + schema.Quote(value) + " --to scim"
 	}
 	return directory.Errorf(directory.KindConflict, attribute, "%s %s %s", attribute, schema.Quote(value), detail)
 }

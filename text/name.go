@@ -92,7 +92,7 @@ func ParsePatterns(text string) ([]string, error) {
 		name, _ := ParseName(part)
 		if strings.HasPrefix(name, "^") || strings.HasSuffix(name, "$") || strings.Contains(name, ".*") ||
 			strings.HasPrefix(name, "%") || strings.HasSuffix(name, "%") {
-			return nil, message.Errorf("%q is not a valid filter; use a group name with * for any text, such as %q",
+			return nil, message.Errorf("%q is not a valid filter; use a group name with * as a wildcard, such as %q",
 				truncate(name), truncate(suggestPattern(name)))
 		}
 		if name != "" {

@@ -339,7 +339,7 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 	}
 	if loss.Expired(s.now()) {
 		return api.LossRestored{}, directory.Errorf(directory.KindConflict, "",
-			"this loss can no longer be restored; losses are kept for 30 days")
+			"cannot restore the lost access because loss records are kept for only 30 days")
 	}
 	part, err := parseLossPart(o, loss, &in)
 	if err != nil {
@@ -370,7 +370,7 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 	for _, id := range in.Users {
 		if wanted[id] {
 			return api.LossRestored{}, directory.Errorf(directory.KindInvalid, "users",
-				"user %q was not affected by this loss", directory.Truncate(id, 128))
+				"user %q is not listed in this loss record", directory.Truncate(id, 128))
 		}
 	}
 	for batch := range slices.Chunk(ids, directory.MaxLossBatch) {
@@ -397,7 +397,7 @@ func parseLossPart(
 		found := findLossGroups(o, loss, strings.TrimSpace(name))
 		if len(found) == 0 {
 			return part, directory.Errorf(directory.KindInvalid, fmt.Sprintf("groups.%d", i),
-				"no user lost access through group %q in this loss", directory.Truncate(name, 128))
+				"no user lost access through group %q in this loss record", directory.Truncate(name, 128))
 		}
 		part.Groups = append(part.Groups, found...)
 	}

@@ -43,7 +43,7 @@ func (s *Service) PutSettings(ctx context.Context, call api.Call, in api.AccessC
 		current, next := c.o.Rules().Settings(), &c.change.Settings
 		if in.Version != 0 && in.Version != current.Version {
 			staleErr = directory.Errorf(directory.KindStale, "version",
-				"the group mappings have changed since you loaded them; review them again")
+				"the group mappings have changed since you loaded them; reload them and try again")
 			return nil
 		}
 		preview, err := s.previewChange(call, c, api.Paging{})
@@ -55,7 +55,7 @@ func (s *Service) PutSettings(ctx context.Context, call api.Call, in api.AccessC
 		}
 		if preview.Digest != in.Preview {
 			return &api.StalePreviewError{Preview: preview, Err: directory.Errorf(directory.KindConflict, "preview",
-				"groups or mappings have changed since the preview: now %d users would gain access and %d would lose access", preview.Gain, preview.Lose)}
+				"groups or mappings have changed since the preview; %d users would now gain access and %d would lose it", preview.Gain, preview.Lose)}
 		}
 		if c.isNoop() {
 			out = toAPIAccessSettings(c.o, current)
@@ -200,7 +200,7 @@ func removeDuplicates[T comparable](list []T) []T {
 func (n *nameResolver) checkNameMatches(field, kind, id, givenName, name string) {
 	if name != "" && givenName != "" &&
 		directory.Fold(strings.TrimSpace(givenName)) != directory.Fold(strings.TrimSpace(name)) {
-		n.recordError(field, "%s %s is named %q, not %q; correct the name, or replace the ID with the name", kind,
+		n.recordError(field, "%s %s is named %q, not %q. Correct the name, or use the name in place of the ID", kind,
 			directory.Truncate(id, 128), name, directory.Truncate(givenName, 128))
 	}
 }

@@ -113,7 +113,7 @@ func replaceDeletedGroups(
 		if !ok {
 			if len(requested) > 0 {
 				missing = directory.Errorf(directory.KindInvalid, "groups",
-					"cannot replace group %q: there must be exactly one existing group with that name", group.name)
+					"cannot replace group %q because its name does not match exactly one existing group", group.name)
 			}
 			return origin
 		}
@@ -131,7 +131,7 @@ func replaceDeletedGroups(
 		rules.Roles, rules.Teams = removeDuplicates(rules.Roles), removeDuplicates(rules.Teams)
 	}
 	if i := slices.Index(used, false); i >= 0 && missing == nil {
-		missing = directory.Errorf(directory.KindInvalid, "groups", "no mapping refers to a deleted group %q",
+		missing = directory.Errorf(directory.KindInvalid, "groups", "no mapping refers to the deleted group %q",
 			directory.Truncate(requested[i], 128))
 	}
 	return &next, missing

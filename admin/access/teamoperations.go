@@ -91,7 +91,7 @@ func (s *Service) findManagedTeam(ctx context.Context, call api.Call) (*state.Or
 	id := directory.TeamID(call.ID)
 	if !call.Authority.AtLeast(api.Administrator) && !s.isTeamAdministrator(o, call.User, id) {
 		return nil, Team{}, directory.Errorf(directory.KindForbidden, "",
-			"only administrators of the organization or the team can do this")
+			"only organization administrators and team administrators can do this")
 	}
 	team, ok := FindTeam(o, id)
 	if !ok {
@@ -247,7 +247,7 @@ func (s *Service) RemoveMember(ctx context.Context, call api.Call, _ api.None) (
 		for _, reason := range t.Reasons {
 			if reason.Group != nil {
 				return api.None{}, directory.Errorf(directory.KindConflict, "",
-					"the manual assignment was removed, but the user is still in the team through group %q; remove the user from that group in %s",
+					"the manual assignment was removed, but the user still belongs to the team through group %q. Remove the user from that group in %s",
 					reason.Group.DisplayName, o.Record().PrincipalName())
 			}
 		}

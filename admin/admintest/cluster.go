@@ -64,7 +64,7 @@ func (c *FakeCluster) KeepDataOf(_ context.Context, id, _ string) error {
 	case kept < 0:
 		return directory.Errorf(directory.KindNotFound, "", "cluster member %q not found", id)
 	case c.members[kept].Divergence == directory.DivergenceNone:
-		return directory.Errorf(directory.KindConflict, "", "there is nothing to decide")
+		return directory.Errorf(directory.KindConflict, "", "no decision is needed")
 	}
 	c.members[kept].Divergence = directory.DivergenceNone
 	for i, member := range c.members {

@@ -19,7 +19,7 @@ func (log *Log) VerifyContinuity(earlier *Log, at time.Time) error {
 		return log.Organization == "" && !at.Before((row.At + directory.RegionAuditRetention).UTC())
 	}
 	rowError := func(row *directory.AuditRow, problem string) error {
-		return fmt.Errorf("row %s %s: the log was rewritten or restored from a backup", rowID(row), problem)
+		return fmt.Errorf("row %s %s, which means that the log was rewritten or restored from a backup", rowID(row), problem)
 	}
 	added, end := make(map[string]*directory.AuditRow), uint64(0)
 	for _, row := range log.rows {
@@ -45,7 +45,7 @@ func (log *Log) VerifyContinuity(earlier *Log, at time.Time) error {
 	}
 	for chain, rows := range earlier.chains {
 		if len(rows) > 0 && !expired(rows[len(rows)-1]) && !chainContinuesFrom(log.chains[chain], rows[len(rows)-1]) {
-			return errors.New("the log does not connect to the earlier export: either too many rows have been pruned since that export, or the log was rewritten")
+			return errors.New("cannot match the log to the earlier export. Either too many rows have been pruned since then, or the log was rewritten")
 		}
 	}
 	return nil

@@ -121,7 +121,7 @@ type Log struct {
 }
 
 // ErrNotAnExport is returned for a file that does not start with a supported export header.
-var ErrNotAnExport = errors.New("the file is not an export of an audit log, or was written by a newer release")
+var ErrNotAnExport = errors.New("the file is not an audit log export, or was written by a newer release")
 
 // Verify parses an export and checks its hash chains. The error names the first line at which a row was changed,
 // removed, added or moved.
@@ -157,7 +157,7 @@ func (log *Log) verifyAndAddLine(text []byte) error {
 	case len(chain) == 0:
 		log.Pruned += row.Number - 1
 	case row.Previous != chain[len(chain)-1].Hash():
-		return fmt.Errorf("does not follow the previous row: the row before %s is missing or was changed", rowID(row))
+		return fmt.Errorf("breaks the hash chain: the row before %s is missing or was changed", rowID(row))
 	}
 	log.chains[row.Chain()] = append(log.chains[row.Chain()], row)
 	for _, value := range row.Values {

@@ -56,7 +56,7 @@ func (g *BootstrapGuard) Check(ctx context.Context) error {
 		g.lastResult = nil
 	case g.lastResult == nil && !g.warned && ctx.Err() == nil:
 		g.warned = true
-		g.Logger.Warn("cannot check the backup location for backups of an earlier region; a new region will not take or delete backups until the check succeeds", "error", err)
+		g.Logger.Warn("cannot check the backup location for an earlier region's backups; backups are paused if this region is new", "error", err)
 	}
 	return g.lastResult
 }

@@ -42,7 +42,7 @@ func (d Directory) checkMounted() error {
 		return err
 	}
 	if !d.AllowLocalDisk && deviceIDOfFile(info) == deviceIDOfFile(root) {
-		return fmt.Errorf("%s is on the node's own disk, so the backups would be lost with the node; mount a shared file system at this path on all nodes", d.Path)
+		return fmt.Errorf("%s is on the node's local disk, so backups would be lost if the node fails. Mount a shared file system at this path on all nodes", d.Path)
 	}
 	return nil
 }

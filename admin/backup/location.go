@@ -73,7 +73,7 @@ func verifyOwnerFile(ctx context.Context, location Location, identity seal.Ident
 		return fmt.Errorf("cannot read the owner file in %s: %w", location, err)
 	}
 	if want := (locationOwner{identity.Region, identity.Cluster}); found != want {
-		return fmt.Errorf("%s contains the backups of region %q cluster %s; use a separate backup location for region %q cluster %s",
+		return fmt.Errorf("%s already contains backups of region %q (cluster %s); use a separate backup location for region %q (cluster %s)",
 			location, found.Region, found.Cluster, want.Region, want.Cluster)
 	}
 	return nil

@@ -53,7 +53,7 @@ func (s *Store) verifyProbeFile(ctx context.Context, name string) error {
 	defer file.Close()
 	content, err := io.ReadAll(io.LimitReader(file, int64(len(name))+1))
 	if err == nil && string(content) != name {
-		return errors.New("the content differs from what was written")
+		return errors.New("the data that was read does not match the data that was written")
 	}
 	return err
 }
@@ -78,6 +78,6 @@ func (s *Store) IsVersioned() bool {
 
 // These warnings are shown when IsOnDataVolume or IsVersioned returns true.
 const (
-	DataVolumeWarning = "backup.to is on the same volume as data_dir, so the backups would be lost with this node's data; use a bucket or a file system that all nodes mount"
-	VersionsWarning   = "the bucket is versioned, so deleted backups remain as old versions and still contain the data of erased people; add a lifecycle rule that expires noncurrent versions"
+	DataVolumeWarning = "backup.to is on the same volume as data_dir, so a disk failure would destroy both. Use a bucket or a file system that is shared by all nodes"
+	VersionsWarning   = "the bucket has versioning enabled, so deleted backups are retained, including the data of erased people. Add a lifecycle rule that expires noncurrent versions"
 )

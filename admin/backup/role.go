@@ -58,7 +58,7 @@ func (r Role) URL() (*url.URL, error) {
 	}
 	for _, name := range source.unset {
 		if os.Getenv(name) != "" {
-			return nil, fmt.Errorf("%s is set, but belongs to a different credential source", name)
+			return nil, fmt.Errorf("%s must not be set with this credential source", name)
 		}
 	}
 	r.Endpoint = strings.TrimRight(r.Endpoint, "/")

@@ -11,19 +11,19 @@ import (
 	"domicile/internal/egress"
 )
 
-const invalidCredentials = "the storage service rejects the credentials: check the keys or the role in backup.s3"
+const invalidCredentials = "the storage service rejected the credentials; check the access keys or role in backup.s3"
 
 // errArchived is returned for an object that a lifecycle rule has moved to an archive storage class, where it cannot be
 // read.
-var errArchived = errors.New("the backup is in an archive storage class: restore it in the bucket first")
+var errArchived = errors.New("the backup is in an archive storage class; restore the object in the bucket first")
 
 // s3ErrorHints explains the S3 error codes that a misconfiguration can cause.
 var s3ErrorHints = map[string]string{
-	minio.NoSuchBucket:             "the bucket does not exist: check backup.to and backup.s3.endpoint",
-	minio.AccessDenied:             "the credentials lack a permission that is required for the bucket",
+	minio.NoSuchBucket:             "the bucket does not exist; check backup.to and backup.s3.endpoint",
+	minio.AccessDenied:             "the credentials lack a permission required to access the bucket",
 	"InvalidAccessKeyId":           invalidCredentials,
 	"SignatureDoesNotMatch":        invalidCredentials,
-	"AuthorizationHeaderMalformed": "the bucket is in another region: check backup.s3.location",
+	"AuthorizationHeaderMalformed": "the bucket is in another region; check backup.s3.location",
 	"RequestTimeTooSkewed":         "this machine's clock differs too much from the storage service's clock",
 }
 

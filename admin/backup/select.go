@@ -76,7 +76,7 @@ type Discontinuity struct {
 }
 
 func (d *Discontinuity) String() string {
-	return fmt.Sprintf("%s (%d changes) does not continue the older backup %s (%d changes): the region was restored, or bootstrapped without data, after the older backup was taken",
+	return fmt.Sprintf("the history in %s (%d changes) diverges from the older backup %s (%d changes). Between the two backups, the region was restored or was bootstrapped without data",
 		d.Selected.Name, d.Selected.Header.Seq, d.Older.Name, d.Older.Header.Seq)
 }
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-const keepFileContent = "Domicile never deletes the backup with this name. That backup does not prevent an empty region from bootstrapping.\n"
+const keepFileContent = "Domicile never deletes the backup that this file is named after, and ignores that backup when bootstrapping an empty region.\n"
 
 // StartOver protects every unprotected backup with a keep file and returns those backups. It first passes them to the
 // confirm callback, and changes nothing if the callback returns an error. The progress callback receives the number of

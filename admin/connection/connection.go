@@ -389,7 +389,7 @@ func (s *Service) addSecret(next *directory.Connection, secret seal.Secret, repl
 		next.ClientSecret = sealed
 	case rotating:
 		return directory.Errorf(directory.KindConflict, "",
-			"a secret rotation is already in progress; drop the previous secret once sign-in works, or set replace_newest to replace the newest secret")
+			"a secret rotation is already in progress. Drop the previous secret once sign-in works, or set replace_newest to overwrite the newest secret")
 	default:
 		next.PreviousSecret, next.ClientSecret = next.ClientSecret, sealed
 	}
@@ -405,7 +405,7 @@ func (s *Service) dropPreviousSecret(ctx context.Context, call api.Call, _ api.N
 		}
 		if s.acceptsOnlyPreviousSecret(ctx, next) {
 			return directory.Errorf(directory.KindConflict, "",
-				"the identity provider rejects the newest client secret and accepts only the previous one; replace the newest secret first")
+				"the identity provider accepts only the previous client secret; replace the newest secret first")
 		}
 		next.PreviousSecret = nil
 		return nil

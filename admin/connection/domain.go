@@ -157,7 +157,7 @@ func (s *Service) claimDomains(ctx context.Context, call api.Call, names []strin
 func explainDomainConflict(err error, field string) error {
 	if e, ok := errors.AsType[*directory.Error](err); ok && e.Kind == directory.KindConflict {
 		return directory.Errorf(directory.KindConflict, field,
-			"another organization in this region has already verified this domain; contact the operator of the service for help")
+			"another organization in this region has already verified this domain; contact the service operator for help")
 	}
 	return err
 }
@@ -227,7 +227,7 @@ func (s *Service) deleteDomain(ctx context.Context, call api.Call, _ api.None) (
 	}
 	if claim.Domain == nil {
 		return api.None{}, directory.Errorf(directory.KindConflict, "",
-			"this domain was assigned by the operator of the service, and only the operator can remove it")
+			"only the service operator can remove this domain, because the operator assigned it")
 	}
 	_, err = s.Propose(ctx, call, &command.DeleteDomain{Name: call.ID})
 	return api.None{}, err

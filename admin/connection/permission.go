@@ -28,7 +28,7 @@ func (f *connectionRequestFields) restrictToCaller(
 	}
 	if len(f.breakGlass) > 0 && !slices.Equal(f.breakGlass, breakGlass) && !slices.Equal(f.breakGlass, org.BreakGlass) {
 		return directory.Errorf(directory.KindForbidden, "break_glass",
-			"only a signed-in owner of the organization can set break-glass addresses")
+			"only a signed-in owner of the organization can set break-glass email addresses")
 	}
 	f.phone, f.breakGlass = phone, breakGlass
 	if choices := f.toRequestChoices(); choices.ValidateBreakGlass(org) != nil {

@@ -188,7 +188,7 @@ func (s *Service) editConnectionRequest(
 			old, err := findConnectionRequest(o, call, body.Version)
 			if err == nil && !old.State.IsEditable() {
 				err = directory.Errorf(directory.KindConflict, "state",
-					"the connection request cannot be edited in the state %s; create a new one", old.State)
+					"cannot edit a connection request whose state is %s; create a new request", old.State)
 			}
 			return old, err
 		})
@@ -341,7 +341,7 @@ func (f *connectionRequestFields) checkSecretNotLost(o *state.Organization, old 
 		return nil
 	}
 	return directory.Errorf(directory.KindInvalid, "client_secret",
-		"client_secret cannot be reused because issuer or client_id changed; send the new client's secret, or set auth_method to private_key_jwt")
+		"client_secret cannot be reused because issuer or client_id changed. Send the new client's secret, or set auth_method to private_key_jwt")
 }
 
 // checkClientUnused rejects a client that another connection in the region already uses. This avoids reviewing a
@@ -356,10 +356,10 @@ func checkClientUnused(
 		return nil
 	case holder.Organization == request.Organization:
 		return directory.Errorf(directory.KindConflict, "client_id",
-			"client_id is already used with this issuer by the connection %q; create a request to change that connection instead", connectionName(o, holder))
+			"connection %q already uses this issuer and client_id; create a request to change that connection instead", connectionName(o, holder))
 	default:
 		return directory.Errorf(directory.KindConflict, "client_id",
-			"client_id is already used with this issuer by another connection in this region; register a separate client at the identity provider")
+			"another connection in this region already uses this issuer and client_id; register a separate client with the identity provider")
 	}
 }
 
@@ -465,7 +465,7 @@ func (s *Service) isClientRejected(ctx context.Context, call api.Call, connectio
 func validateStep(step directory.ConnectionRequestStep, in *api.ConnectionRequestApproval) error {
 	if step == directory.StepApprove && in.Version == 0 {
 		return directory.Errorf(directory.KindInvalid, "version",
-			"version is required; specify the version of the request that was reviewed")
+			"version is required; specify the version of the connection request that you reviewed")
 	}
 	return input.ValidateNote(in.Note, step == directory.StepReturn)
 }
@@ -501,7 +501,7 @@ func checkSharedCallbackTrust(s *directory.ConnectionSettings, trusted bool) err
 		return nil
 	}
 	return directory.Errorf(directory.KindConflict, "trust_shared_callback",
-		"trust_shared_callback is required: the connection uses the shared redirect address, and the identity provider does not identify itself in its responses (RFC 9207). Its responses cannot be distinguished from another provider's. Unless you trust this provider, register the connection's own redirect address instead")
+		"trust_shared_callback is required because the connection uses the shared redirect URI and the identity provider does not identify itself (RFC 9207). Its responses cannot be distinguished from another provider's. Unless you trust this provider, register the connection's own redirect URI instead")
 }
 
 // checkStepAllowed checks the preconditions of a step before it is proposed, because the ledger's own errors would not
@@ -510,7 +510,7 @@ func checkStepAllowed(
 	view *state.View, o *state.Organization, request *directory.ConnectionRequest, step directory.ConnectionRequestStep,
 ) error {
 	if !request.State.AllowsStep(step) {
-		return directory.Errorf(directory.KindConflict, "state", "the request is %s, so the %q step is not allowed",
+		return directory.Errorf(directory.KindConflict, "state", "the connection request's state is %s, which does not allow the %q action",
 			request.State, step)
 	}
 	if step == directory.StepSubmit || step == directory.StepApprove || step == directory.StepActivate {
@@ -645,7 +645,7 @@ func findConnectionRequest(o *state.Organization, call api.Call, version uint64)
 	}
 	if version != 0 && version != request.Version {
 		return nil, directory.Errorf(directory.KindStale, "version",
-			"the request has changed since you last read it; review it again")
+			"the connection request has changed since you last read it; review it again")
 	}
 	return EffectiveRequest(o, request), nil
 }

@@ -20,7 +20,7 @@ func CheckAttributeList(call api.Call, list, before []string) error {
 	for _, name := range list {
 		if !directory.ContainsAttribute(before, name) && !CanReadAttribute(call, name) {
 			return directory.Errorf(directory.KindForbidden, "attributes",
-				"this API key cannot grant the attribute %s because it cannot read that attribute itself", name)
+				"this API key lacks read access to the attribute %s and cannot grant it", name)
 		}
 	}
 	return nil

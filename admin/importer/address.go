@@ -8,7 +8,7 @@ import (
 	"domicile/internal/collections"
 )
 
-const trustHint = "if the source never verifies email addresses but you trust them, import with --trust-emails"
+const trustHint = "use --trust-emails if you trust the email addresses even though the source system never verifies them"
 
 // findUserByNameOrEmail returns the existing user with the row's username or email address, or nil. It is the fallback when a
 // row's IDs do not match any user.
@@ -18,7 +18,7 @@ func (p *Part) findUserByNameOrEmail(r *personRow) (*directory.User, error) {
 		// A username that is not an email address identifies a user only within the identity provider.
 		provisioned := r.SCIMID != "" && (user.Source == directory.SourceSCIM || user.Email() == "")
 		if !provisioned && directory.EmailDomain(r.UserNameKey) == "" && !slices.Contains(user.Emails, r.email()) {
-			return nil, rejectf("an existing user has this user name, but a name alone does not identify a user; if the row describes that user, set the user's reference ID to the row's ID")
+			return nil, rejectf("a user with this user name already exists, but a name alone does not identify a user. If this row describes the same user, set their reference ID to the row's ID")
 		}
 		return user, nil
 	}
@@ -49,7 +49,7 @@ func (p *Part) checkEmailMatch(user *directory.User, r *personRow) error {
 	case r.isUnverified():
 		return rejectf("the email address is unverified and belongs to an existing user; " + trustHint)
 	case user.EmailUnverified && !p.needsHandover(user, r):
-		return rejectf("an existing user was imported with this email address as unverified, so they may be a different person; erase that user or change their address")
+		return rejectf("this email address was already imported as unverified for another user, who may be a different person. Erase that user or change their email address")
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func (p *Part) checkNotDeprovisioned(r *personRow) error {
 			continue
 		}
 		if p.deprovisioned[name] {
-			return rejectf("the identity provider deleted a user with this name or email address; provision the user again from the identity provider")
+			return rejectf("the identity provider deleted a user with this name or email address; provision the user again from there")
 		}
 		users := slices.Collect(o.UsersByEmail(name))
 		if user, ok := o.UserByName(name); ok {
@@ -86,7 +86,7 @@ func (p *Part) checkNotDeprovisioned(r *personRow) error {
 			// inactive and an active user with the same email address.
 			_, imported := o.ImportRecord(user.ID)
 			if user.Source == directory.SourceSCIM && !user.Active && (!imported || user.Modified != user.Created) {
-				return rejectf("the identity provider deactivated %s, who has the same email address; reactivate that user at the identity provider", user.UserName)
+				return rejectf("this email address also belongs to %s, who was deactivated by the identity provider; reactivate that user there", user.UserName)
 			}
 		}
 	}

@@ -46,7 +46,7 @@ func checkNotMoved(view *state.View, in *api.ImportOrganization) error {
 	if move == nil {
 		return nil
 	}
-	return rejectf("organization %s has moved to %s, cluster %s; run the import there", move.Slug,
+	return rejectf("organization %s has moved to %s (cluster %s); run the import there", move.Slug,
 		move.Other.Region.URL, move.Other.ID)
 }
 

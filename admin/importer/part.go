@@ -96,7 +96,7 @@ func (p *Part) setReferenceID(kind directory.ReferenceKind, id, value string) er
 	case value == "" || current == value:
 		return nil
 	case current != "":
-		return rejectf("a %s with this name already exists with a different reference ID, %q", kind, current)
+		return rejectf("a %s with this name already exists with a different reference ID (%q)", kind, current)
 	}
 	return p.apply(&command.PutReferences{
 		References: []directory.Reference{{Kind: kind, ID: id, Value: value}}, OnlyFirst: true,
@@ -110,7 +110,7 @@ func (p *Part) setSCIMID(id directory.ResourceID, scimID string) error {
 	case current == scimID:
 		return nil
 	case current != string(id):
-		return rejectf("the user or group already exists with a different SCIM ID, %q", current)
+		return rejectf("the user or group already exists with a different SCIM ID (%q)", current)
 	case p.provisioning:
 		return provisioningStartedError()
 	}
@@ -118,7 +118,7 @@ func (p *Part) setSCIMID(id directory.ResourceID, scimID string) error {
 }
 
 func provisioningStartedError() error {
-	return rejectf("the identity provider has already started provisioning and may have deleted this user or group; to import it anyway, revoke the SCIM token before the import and create a new one afterward")
+	return rejectf("the identity provider has already started provisioning and may have deleted this user or group. To import it anyway, revoke the SCIM token, run the import, and then create a new token")
 }
 
 func rejectf(format string, args ...any) error {

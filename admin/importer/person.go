@@ -87,7 +87,7 @@ func (p *Part) findUser(r *personRow) (*directory.User, error) {
 	// would get the erased person's roles.
 	if p.Draft.view.IsErasedIdentity(p.Organization, r.ReferenceID, r.SCIMID,
 		append([]string{r.UserNameKey}, r.Emails[:min(1, len(r.Emails))]...)...) {
-		return nil, rejectf("a user with this ID or email address was erased; if this is a different person, invite them and set their reference ID to the row's ID")
+		return nil, rejectf("a user with this ID or email address was erased. If this is a different person, invite them and set their reference ID to the row's ID")
 	}
 	user, err := p.findUserByNameOrEmail(r)
 	if err != nil {
@@ -152,16 +152,16 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 	case r.UserName == "":
 		return nil, rejectf("the row has no email address, and no existing user has this ID")
 	case r.isUnverified() && p.Draft.view.Level() < command.TenthLevel:
-		return nil, rejectf("the email address is unverified, and the region cannot store unverified addresses until all nodes run this release; retry the import after the upgrade")
+		return nil, rejectf("cannot import an unverified email address until all nodes run this release; retry after the upgrade")
 	case r.SCIMID != "":
 		cmd.Source = directory.SourceSCIM
 	case o.Record().AccountKind(r.UserNameKey) != directory.AccountNone:
-		return nil, rejectf("the email address is the root user's address or a break-glass address")
+		return nil, rejectf("the email address belongs to the root user or a break-glass account")
 	case r.ProviderOnly && len(r.Accounts) > 0, r.ProviderPending:
 		// the user must sign in through an identity provider, even if there is no connection to that provider yet
 		cmd.Source = directory.SourceJIT
 	case directory.EmailDomain(r.UserName) == "" || !slices.Equal(r.Emails, []string{r.UserNameKey}):
-		return nil, rejectf("the user would not be able to sign in: the user name must equal their only email address")
+		return nil, rejectf("the user could not sign in with this user name, which must match their only email address")
 	}
 	err := p.apply(cmd)
 	user, _ := p.currentOrg().User(cmd.ID)
@@ -172,16 +172,16 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 func noteDifferences(user *directory.User, r *personRow, row *api.ImportOutcome) {
 	if r.ID != "" && r.ID != string(user.ID) {
 		addNote(row,
-			"applications will see a new sub claim: the ID is not a UUID, another organization uses it, or the user already existed")
+			"applications will see a new sub claim because the ID is not a UUID, the ID is used by another organization, or the user already existed")
 	}
 	switch {
 	case r.UserName == "" || user.Active == r.Active:
 	case user.Active && user.Source == directory.SourceSCIM:
 		addNote(row,
-			"the existing user is active, and the import did not deactivate them; to end their access, deactivate them again at the identity provider")
+			"the existing user is still active; to revoke their access, deactivate them again at the identity provider")
 	case user.Active:
 		addNote(row,
-			"the existing user is active, and the import did not deactivate them; to end their access, run domicile user update --active false")
+			"the existing user is still active; to revoke their access, run 'domicile user update --active false'")
 	default:
 		addNote(row, "the existing user is inactive and was not reactivated")
 	}
@@ -190,7 +190,7 @@ func noteDifferences(user *directory.User, r *personRow, row *api.ImportOutcome)
 	}
 	if user.Source == directory.SourceInvited && (r.ProviderOnly && len(r.Accounts) > 0 || r.ProviderPending) {
 		addNote(row,
-			"the user already existed and can still sign in with a code by email; to prevent that, require single sign-on")
+			"the user already existed and can still sign in with an emailed code; to prevent this, require single sign-on")
 	}
 	if len(r.Emails) > 0 && !slices.Contains(user.Emails, r.Emails[0]) {
 		addNote(row, "the existing user has a different email address, which was not changed")
@@ -246,11 +246,11 @@ func (p *Part) linkAccounts(user *directory.User, r *personRow, row *api.ImportO
 			addNote(row, "skipped a linked account: its subject must be 1 to %d characters long", maxSubject)
 		case r.isUnverified() && !user.EmailUnverified && p.isLinked(user, account):
 			addNote(row,
-				"an account with an unverified address is linked to %s; if the account belongs to someone else, run domicile link delete",
+				"an account with an unverified email address is linked to %s; if the account belongs to someone else, run 'domicile link delete'",
 				user.UserName)
 		case r.isUnverified() && !user.EmailUnverified: // This also prevents a repeated import from undoing a handover.
 			addNote(row,
-				"skipped a linked account: its email address is unverified, and the existing user may be a different person; "+trustHint)
+				"skipped a linked account because its email address is unverified and the existing user may be a different person; "+trustHint)
 		case ok:
 			p.applyOptional(&command.PutLink{
 				Connection: connection.ID, Subject: account.Subject, User: user.ID, Unverified: r.isUnverified(),

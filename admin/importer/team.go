@@ -68,7 +68,7 @@ func (p *Part) noteDuplicateName(id directory.TeamID, row *api.ImportOutcome) bo
 	duplicate := hasGroupTeam && manualTeam != ""
 	if duplicate {
 		addNote(row,
-			"two teams have this name, so users that the identity provider removes from its group remain in the other team; run domicile team delete %s %s, then import your table and the SCIM lists together", p.currentOrg().Record().Slug, manualTeam)
+			"two teams have this name, so users who are removed from the identity provider's group stay in the manually created team. Run 'domicile team delete %s %s', then import your table and the SCIM lists together", p.currentOrg().Record().Slug, manualTeam)
 	}
 	return duplicate
 }
@@ -169,7 +169,7 @@ func (p *Part) addMember(group, member directory.ResourceID, row *api.ImportOutc
 	case o.IsMember(groupNumber, memberNumber):
 	case p.provisioning:
 		addNote(row,
-			"skipped a membership: the identity provider has already started provisioning and controls the members of its groups")
+			"skipped a membership because the identity provider has started provisioning and now manages its groups' members")
 	default:
 		p.applyOptional(&command.UpdateGroup{
 			ID: group, Mode: command.MembersDelta, Add: []directory.ResourceID{member},

@@ -48,7 +48,7 @@ func ValidateNote(note string, required bool) error {
 	case len(note) > directory.MaxNote:
 		return directory.Errorf(directory.KindInvalid, "note", "the note must be at most %d bytes", directory.MaxNote)
 	case required && note == "":
-		return directory.Errorf(directory.KindInvalid, "note", "a note is required; explain what must change")
+		return directory.Errorf(directory.KindInvalid, "note", "a note is required; describe what needs to change")
 	}
 	return directory.ValidateText("note", strings.NewReplacer("\n", " ", "\t", " ").Replace(note))
 }

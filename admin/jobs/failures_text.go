@@ -26,7 +26,7 @@ func (c emailComposer) composeFailureEmail(o *state.Organization) mail.Message {
 		Language:     c.Language,
 		Name:         o.NameByEmail(org.RootEmail),
 		Organization: org.ID,
-		Subject:      c.Text("Directory sync of %s: %d requests failed", org.Name, int(unreported)),
+		Subject:      c.Text("Directory sync for %s: %d requests failed", org.Name, int(unreported)),
 		Text: []string{
 			c.Text("%d changes from your identity provider were rejected. People and groups in your organization may be out of date.",
 				int(unreported)),
@@ -39,7 +39,7 @@ func (c emailComposer) composeFailureEmail(o *state.Organization) mail.Message {
 		Reason:          strings.Replace(c.Text(reasonOwner), "{organization}", org.Name, 1),
 	}
 	if len(active) > 0 {
-		email.Subject = c.Text("Directory sync of %s: a deactivation failed", org.Name)
+		email.Subject = c.Text("Directory sync for %s: a deactivation failed", org.Name)
 		email.Text = slices.Insert(email.Text, 0, c.failedDeactivationText(active)...)
 	}
 	if len(rows) > 0 && uint64(len(rows)) < unreported {
@@ -52,7 +52,7 @@ func (c emailComposer) composeFailureEmail(o *state.Organization) mail.Message {
 }
 
 func (c emailComposer) formatFailureLine(row *directory.SyncRow) string {
-	detail := cmp.Or(row.Detail, c.Text("The request was refused"))
+	detail := cmp.Or(row.Detail, c.Text("The request was rejected"))
 	return c.FormatTime(fromLedgerTime(row.At)) + " · " + c.describeRequest(row) + ": " +
 		strings.TrimSuffix(detail, ".") + ". " + c.Text(adviceFor(row))
 }
@@ -121,12 +121,12 @@ type advice struct {
 // adviceTable is searched in order, and the first match is used.
 var adviceTable = [...]advice{
 	{
-		409, "", "Another user or group in this organization has the same name. Check for duplicates in the identity provider. If the person was invited here, hand them over to the identity provider.",
+		409, "", "Another user or group in this organization has the same name. Check for duplicates in the identity provider. If the person was added by invitation, let the identity provider take over their account.",
 	},
 	{400, "uniqueness", "Another resource has the same value. Check for duplicates in the identity provider."},
 	{400, "invalidValue", "Correct the value for the person or group in the identity provider, or fix the attribute mapping."},
 	{400, "invalidPath", "The attribute mapping contains an unknown attribute. Remove or correct it in the identity provider."},
-	{400, "noTarget", "The request changes a value that does not exist. Restart the full sync in the identity provider."},
+	{400, "noTarget", "The request tried to change a value that does not exist. Restart the full sync in the identity provider."},
 	{400, "mutability", "The attribute mapping contains a read-only attribute. Remove it from the mapping."},
 	{
 		400, "invalidFilter",
@@ -136,28 +136,28 @@ var adviceTable = [...]advice{
 		400, "tooMany",
 		"The identity provider requests too many results at once. Configure it to search for people individually.",
 	},
-	{403, "", "This connection does not have the required permission. Contact the operator of the service."},
+	{403, "", "This connection does not have the required permission. Contact the service operator."},
 	{
 		404, "", "The identity provider tried to change a user or group that no longer exists here. Restart the full sync in the identity provider.",
 	},
 	{
-		412, "", "The same resource was changed by another request at the same time. Most identity providers retry automatically.",
+		412, "", "Another request changed this resource at the same time. Most identity providers retry automatically.",
 	},
 	{
 		413, "", "The request was too large. Split the group, or configure the identity provider to send its members in smaller batches.",
 	},
 	{501, "", "The identity provider uses a feature that is not supported. Disable that feature in the identity provider."},
 	{
-		400, "", "The identity provider sent an invalid request. Check the sync log, and contact the identity provider’s vendor or the operator of the service.",
+		400, "", "The identity provider sent an invalid request. Check the sync log, and contact the identity provider’s vendor or the service operator.",
 	},
 }
 
 // serverErrorAdvice is the advice for an internal server error.
-const serverErrorAdvice = "This is an error on our side. Identity providers retry automatically. If it persists, contact the operator of the service."
+const serverErrorAdvice = "This is an error on our side. Identity providers retry automatically. If the error persists, contact the service operator."
 
 func adviceFor(row *directory.SyncRow) string {
 	if row.IsRootAddressConflict() {
-		return "Change the root user’s address to a shared address, then provision the person again."
+		return "Change the root user’s email address to a shared mailbox, then provision the person again."
 	}
 	for _, a := range adviceTable {
 		if a.status == row.Status && (a.scimType == "" || a.scimType == row.ScimType) {

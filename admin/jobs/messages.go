@@ -145,7 +145,7 @@ func (c emailComposer) composeRegionEmails(m *directory.Message) (emails []mail.
 			ID:       fmt.Sprintf("errand.region.%d.%d", m.Seq, m.Ordinal),
 			To:       operator,
 			Language: c.Language,
-			Subject:  c.Text("A region webhook was stopped"),
+			Subject:  c.Text("A region-wide webhook was stopped"),
 			Text: []string{
 				c.Text("The application responded with 410 Gone, so we no longer send it events."),
 				c.Text("If this is intended, delete the webhook. Otherwise, fix the application and restart the webhook. Delivery resumes where it left off."),

@@ -79,10 +79,10 @@ func previousEmailAudience(_ emailComposer, _ *directory.Organization, m *direct
 
 // These sentences explain to recipients why they received an email.
 const (
-	reasonOwner      = "You received this email because this address belongs to the owner of {organization}."
+	reasonOwner      = "You received this email because you are the owner of {organization}."
 	reasonOperator   = "You received this email because you are an operator of this region."
-	reasonBreakGlass = "You received this email because this is a break-glass address of {organization}."
-	reasonOther      = "You received this email because this address is, or was, used to sign in to {organization}."
+	reasonBreakGlass = "You received this email because this is a break-glass email address for {organization}."
+	reasonOther      = "You received this email because your email address is or was used to sign in to {organization}."
 )
 
 // contactOwnerAdvice is the advice for recipients who cannot change anything themselves.
@@ -103,23 +103,23 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageConnectionRequest, detail: "changes_requested", to: ownerAudience, page: requestPage,
 		subject: "Your request to connect {issuer} needs changes",
-		summary: "The operator of the service has reviewed your request and asked for changes.",
+		summary: "The service operator has reviewed your request and asked for changes.",
 		advice:  "Edit the request, and submit it again.",
 	}, {
 		kind: directory.MessageConnectionRequest, detail: "approved", to: ownerAudience, page: requestPage,
-		subject: "Your request to connect {issuer} is approved",
+		subject: "Your request to connect {issuer} was approved",
 		summary: "The connection is not active yet.",
 		advice:  "Enable the connection when you are ready.",
 	}, {
 		kind: directory.MessageConnectionRequest, detail: "active", to: ownerAudience, page: requestPage,
 		subject: "Single sign-on through {issuer} is enabled for {organization}",
 		summary: "People in {organization} now sign in through this identity provider.",
-		advice:  "Sign in to check that it works. If it does not, use a break-glass account to fix the connection, or ask the operator of the service to disable it.",
+		advice:  "Sign in to check that it works. If you cannot sign in, use a break-glass account to fix the connection, or ask the service operator to disable it.",
 	}, {
 		kind: directory.MessageConnectionRequest, detail: "disabled", to: ownerAudience, page: requestPage,
 		subject: "Single sign-on through {issuer} is disabled for {organization}",
 		summary: "The connection was disabled, and all of its sessions have ended.",
-		advice:  "If this was a mistake, ask the operator of the service to re-enable the connection.",
+		advice:  "If this was a mistake, ask the service operator to re-enable the connection.",
 	}, {
 		kind: directory.MessageDirectorySync, detail: "requested", to: operatorsAudience, page: reviewsPage,
 		subject: "{organization} wants to use directory sync",
@@ -128,38 +128,38 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageDirectorySync, detail: directory.DetailReturned, to: ownerAudience, page: directorySyncPage,
 		subject: "Your request for directory sync was returned",
-		summary: "The operator of the service reviewed the request for {organization} and did not approve it.",
+		summary: "The service operator reviewed the request for {organization} and did not approve it.",
 		advice:  "Complete any missing steps, then request directory sync again.",
 	}, {
 		kind: directory.MessageDirectorySync, detail: "approved", to: ownerAudience, page: directorySyncPage,
 		subject: "Directory sync is approved for {organization}",
-		summary: "You can now enable it, so that your identity provider can send people and groups.",
+		summary: "You can now enable directory sync so that your identity provider can provision people and groups.",
 		advice:  "Enable directory sync, then create a token for your identity provider.",
 	}, {
 		kind: directory.MessageDirectorySync, detail: "active", to: ownerAudience, page: directorySyncPage,
 		subject: "Directory sync is enabled for {organization}",
-		summary: "Your identity provider can now send people and groups.",
+		summary: "Your identity provider can now provision people and groups.",
 		advice:  "If you have not done so yet, enter the base URL and a token in your identity provider.",
 	}, {
 		kind: directory.MessageSecret, to: ownerAudience, page: signInPage,
-		subject: "Renew the client secret of {organization} before {detail}",
-		summary: "The client secret or certificate that connects {organization} with {issuer} expires on {detail}. After that, no one can sign in.",
+		subject: "Renew the client secret for {organization} before {detail}",
+		summary: "The client secret or certificate that connects {organization} to {issuer} expires on {detail}. After that, no one will be able to sign in.",
 		advice:  "Create a new client secret at the identity provider and enter it in the console, or upload our latest certificate to the identity provider. The old secret or certificate keeps working in the meantime, so no one is locked out.",
 	}, {
 		kind: directory.MessageConnection, detail: directory.DetailAlgorithmOffered, to: ownerAudience, page: signInPage,
 		subject: "{issuer} uses a new signing algorithm",
 		summary: "A sign-in to {organization} was refused because {issuer} used a new signing algorithm while still advertising the previous one.",
-		advice:  "Ask the administrator of the identity provider whether this change is intended. If it is, accept the new algorithm in the connection settings.",
+		advice:  "Ask your identity provider’s administrator whether this change is intended. If it is, accept the new algorithm in the connection settings.",
 	}, {
 		kind: directory.MessageConnection, detail: directory.DetailAlgorithmChanged, to: ownerAudience, page: signInPage,
 		subject: "{issuer} uses a new signing algorithm",
-		summary: "{issuer} now signs sign-ins to {organization} with a new algorithm, and no longer announces the previous one. People can still sign in.",
-		advice:  "If you did not expect this, contact the administrator of the identity provider.",
+		summary: "{issuer} now uses a new algorithm to sign ID tokens for {organization}, and no longer advertises the previous one. People can still sign in.",
+		advice:  "If you did not expect this, contact your identity provider’s administrator.",
 	}, {
 		kind: directory.MessageConnection, to: ownerAudience, page: signInPage, listsChanges: true,
 		subject: "Single sign-on for {organization} was changed",
 		summary: "The connection between {organization} and {issuer} was changed.",
-		advice:  "If you did not expect this, check the audit log and contact the operator of the service.",
+		advice:  "If you did not expect this, check the audit log and contact the service operator.",
 	}, {
 		kind: directory.MessageLoss, to: ownerAndOperatorsAudience, page: lossPage,
 		subject: "Many people in {organization} have lost access",
@@ -178,49 +178,49 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageSuspended, detail: directory.DetailResumed, to: ownerAudience, page: overviewPage,
 		subject: "{organization} is no longer suspended",
-		summary: "The operator of the service has lifted the suspension. Users can sign in to {organization} again.",
+		summary: "The service operator has lifted the suspension. Users can sign in to {organization} again.",
 		advice:  "You don’t need to do anything.",
 	}, {
 		kind: directory.MessageSuspended, to: ownerAudience, page: overviewPage,
 		subject: "{organization} is suspended",
-		summary: "The operator of the service has suspended your organization. All users were signed out. Owners can still sign in to the console.",
-		advice:  "Contact the operator of the service.",
+		summary: "The service operator has suspended your organization. All users were signed out. Owners can still sign in to the console.",
+		advice:  "Contact the service operator.",
 	}, {
 		kind: directory.MessageMove, detail: directory.DetailArrived, inRegion: true, to: ownerAudience, page: movePage,
 		subject: "{organization} has moved",
 		summary: "{organization} has moved to another cluster in {subject}.",
-		advice:  "Complete the remaining tasks now. Until then, changes at your identity provider may not arrive.",
+		advice:  "Complete the remaining tasks now. Until you do, changes made at your identity provider may not be synced.",
 	}, {
 		kind: directory.MessageMove, detail: directory.DetailArrived, to: ownerAudience, page: movePage,
 		subject: "{organization} has moved",
 		summary: "{organization} has moved from {subject} to its new location.",
-		advice:  "Complete the remaining tasks now. Until then, changes at your identity provider may not arrive.",
+		advice:  "Complete the remaining tasks now. Until you do, changes made at your identity provider may not be synced.",
 	}, {
 		kind: directory.MessageMove, inRegion: true, to: ownerAudience, page: movePage,
 		subject: "Your consent is needed to move {organization}",
-		summary: "The operator of the service wants to move {organization} to another cluster in {subject}.",
+		summary: "The service operator wants to move {organization} to another cluster in {subject}.",
 		advice:  "Review what the move means for you. No data is moved until an owner consents.",
 	}, {
 		kind: directory.MessageMove, to: ownerAudience, page: movePage,
 		subject: "Your consent is needed to move {organization}",
-		summary: "The operator of the service wants to move {organization} to {subject}.",
+		summary: "The service operator wants to move {organization} to {subject}.",
 		advice:  "Review what the move means for you. No data is moved until an owner consents.",
 	}, {
 		kind: directory.MessageBreakGlass, to: ownerAndBreakGlassAudience, page: peoplePage,
 		subject:   "Break-glass access to {organization} was used",
-		summary:   "{subject} signed in with break-glass access. The session lasts an hour at most, and can only change the sign-in settings.",
-		advice:    "If you did not expect this, end the session, and replace the passkeys and recovery codes of that address.",
-		actorText: "You signed in with break-glass access. The owner and the other break-glass addresses of {organization} were notified. If this wasn’t you, contact the owner immediately.",
+		summary:   "{subject} signed in with break-glass access. The session lasts up to an hour and can be used only to change the sign-in settings.",
+		advice:    "If you did not expect this, end the session and replace that account’s passkeys and recovery codes.",
+		actorText: "You signed in with break-glass access. We notified the owner of {organization} and its other break-glass accounts. If this wasn’t you, contact the owner immediately.",
 	}, {
 		kind: directory.MessageBreakGlassList, to: ownerAndBreakGlassAudience, page: signInPage,
-		subject:   "The break-glass addresses of {organization} were changed",
-		summary:   "The list of addresses that can sign in to {organization} during an identity provider outage was changed.",
+		subject:   "The break-glass email addresses for {organization} were changed",
+		summary:   "Someone changed the list of email addresses that can sign in to {organization} during an identity provider outage.",
 		advice:    "If you did not expect this, correct the list, and check the audit log.",
 		actorText: "You changed who can sign in to {organization} during an identity provider outage. Everyone on the old and new lists was notified.",
 	}, {
 		kind: directory.MessageDomain, detail: "verified", to: ownerAudience, page: domainsPage,
 		subject: "{subject} is verified for {organization}",
-		summary: "We found the DNS record. People with an address in this domain now sign in to {organization}.",
+		summary: "We found the DNS record. People with an email address in this domain now sign in to {organization}.",
 		advice:  "Do not remove the record. We check it every week.",
 	}, {
 		kind: directory.MessageDomain, detail: "missed", to: ownerAudience, page: domainsPage,
@@ -230,24 +230,24 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageDomain, detail: "lost", to: ownerAudience, page: domainsPage,
 		subject: "{organization} has lost the domain {subject}",
-		summary: "The DNS record has been missing for a week. People with an address in this domain are no longer sent to the identity provider of {organization}, and their accounts are no longer matched by that address.",
+		summary: "The DNS record has been missing for a week. People with an email address in this domain are no longer redirected to the identity provider for {organization}, and are no longer matched to their accounts by email address.",
 		advice:  "Restore the TXT record _domicile-challenge.{subject}, then verify the domain again.",
 	}, {
 		kind: directory.MessageCredentials, to: userAndOwnerAudience, page: peoplePage, listsChanges: true,
 		subject:   "Passkeys or recovery codes for {subject} were changed",
 		summary:   "The passkeys or recovery codes that {subject} uses to sign in to {organization} were changed.",
 		advice:    "If this person did not make the change, remove their passkeys and end their sessions.",
-		actorText: "You changed how you sign in to {organization}. If this wasn’t you, contact an owner or the operator of the service immediately.",
+		actorText: "You changed how you sign in to {organization}. If this wasn’t you, contact an owner or the service operator immediately.",
 	}, {
 		kind: directory.MessageUserEmailChanged, to: previousEmailAudience,
 		subject: "Your email address at {organization} was changed",
-		summary: "An administrator of {organization} changed the email address of your account. You can no longer sign in with {subject}; use the new address instead.",
-		advice:  "If this was a mistake, change the address back on the People page.",
+		summary: "An administrator of {organization} changed your account’s email address. You can no longer sign in with {subject}. Use your new email address instead.",
+		advice:  "If this was a mistake, change the email address back on the People page.",
 	}, {
 		kind: directory.MessageRootEmailReverted, to: ownerAndOperatorsAudience,
 		subject: "Someone may have taken over the root account of {organization}",
-		summary: "The account’s address was changed to {detail}, and the previous address {subject} reported that the change was not authorized. The address has been reset to {subject}. The account’s passkeys and recovery codes were deleted, so no one can sign in to it.",
-		advice:  "The operator of the service should verify who owns {subject}, check the audit log for other changes, and send a new enrollment link to that address (domicile credentials mail).",
+		summary: "The account’s email address was changed to {detail}, but someone at the previous address, {subject}, reported the change as unauthorized. We reset the email address to {subject} and deleted the account’s passkeys and recovery codes, so no one can sign in to the account.",
+		advice:  "The service operator should verify who owns {subject} and check the audit log for other changes. They can then run 'domicile credentials mail' to send a new enrollment link to that email address.",
 	},
 }
 
@@ -260,11 +260,11 @@ var changeLabels = map[string]string{
 	"issuer":                  "Identity provider",
 	"client_id":               "Client ID",
 	"client_secret":           "Client secret",
-	"secret_expires":          "Expiry date of the client secret",
+	"secret_expires":          "Client secret expiry date",
 	"auth_method":             "Client authentication",
 	"scopes":                  "Scopes",
 	"domains":                 "Domains",
-	"just_in_time":            "Create people at their first sign-in",
+	"just_in_time":            "Create accounts on first sign-in",
 	"vouches_for_domains":     "Trust email addresses from this identity provider",
 	"algorithm":               "Signing algorithm",
 	"passkey added":           "New passkey",

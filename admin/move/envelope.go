@@ -87,7 +87,7 @@ func (s *Service) openEnvelope(e *api.Envelope, kind string) ([]byte, error) {
 	case e.Format > formatVersion:
 		return nil, conflictError("the archive is from a newer release; upgrade this cluster first")
 	case e.Format < 1 || e.Kind != kind:
-		return nil, directory.Errorf(directory.KindInvalid, "", "the input is not the %s of an archive", kind)
+		return nil, directory.Errorf(directory.KindInvalid, "", "the input is not an archive %s", kind)
 	case e.For != clusterName(&local):
 		return nil, conflictError("the file was created for %s, but this cluster is %s", e.For, clusterName(&local))
 	}

@@ -116,18 +116,18 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 		return conflictError("the organization already exists in this cluster as %s; if that is a test copy, delete it first", o.Record().Slug)
 	case x.Copy && tombstone.Arrived != 0 && created <= tombstone.Deleted:
 		// The copy would overwrite the record that is needed to restore the original.
-		return conflictError("the original organization was deleted in this cluster after this copy was made; create a new copy")
+		return conflictError("this test copy was created before the original organization was deleted in this cluster; create a new copy")
 	case x.OfCopy && tombstone.Original && move.State != directory.MoveLeft:
-		return conflictError("the original organization was deleted in this cluster, and its test copy would prevent restoring it; use another cluster")
+		return conflictError("the original organization was deleted in this cluster, and importing a test copy would prevent restoring it; use another cluster")
 	case x.Copy:
 	case view.QuietSince() != 0:
 		return errQuiet
 	case created+directory.ArchiveTTL < directory.Time(s.Now().UnixMicro()):
 		return conflictError("the archive's data is more than a week old; " + startOverHint)
 	case move.State == directory.MoveLeft && created <= move.Modified:
-		return conflictError("the organization has moved from this cluster to %s, and its data there is newer than the archive", clusterName(&move.Other))
+		return conflictError("the archive is out of date because the organization has moved from this cluster to %s", clusterName(&move.Other))
 	case created <= tombstone.Deleted, x.Frozen != 0 && created <= tombstone.Discarded:
-		return conflictError("the organization was deleted in this cluster, or its move was discarded, after the archive was last changed; " + startOverHint)
+		return conflictError("the archive is out of date because the organization was deleted in this cluster or its move was discarded; " + startOverHint)
 	}
 	return nil
 }

@@ -64,9 +64,9 @@ func (s *Service) parseDestination(d api.Destination) (directory.Cluster, error)
 	switch {
 	case keyErr != nil || d.Region == "" || d.Name == "" || d.Cluster == "" || hostOf(d.URL) == "" || hostOf(d.LoginURL) == "":
 		return c, directory.Errorf(directory.KindInvalid, "",
-			"invalid destination; use the description exactly as the destination cluster returns it")
+			"invalid destination; pass the destination cluster's description without modifying it")
 	case d.Cluster == s.Identity.Cluster:
-		return c, conflictError("the destination is this cluster")
+		return c, conflictError("cannot move an organization to the cluster that it is already in")
 	}
 	return c, nil
 }
@@ -79,7 +79,7 @@ func hostOf(address string) string {
 	return ""
 }
 
-var errQuiet = conflictError("moves are disabled while the region is in quiet mode, because this region may be only a test restore")
+var errQuiet = conflictError("cannot move organizations in quiet mode because this region may be a test copy")
 
 func conflictError(format string, args ...any) error {
 	return directory.Errorf(directory.KindConflict, "", format, args...)

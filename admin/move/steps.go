@@ -92,7 +92,7 @@ func (s *Service) giveConsent(ctx context.Context, call api.Call, in api.MoveCon
 	}
 	if call.Authority != api.Owner || !strings.HasPrefix(origin, directory.ActorUserPrefix) {
 		return api.MoveStatus{}, directory.Errorf(directory.KindForbidden, "",
-			"only an owner of the organization, or an API key created by an owner, can give consent; the operator and the operator's API keys cannot")
+			"consent must come from an organization owner or an API key created by an owner; the operator and the operator's API keys cannot give consent")
 	}
 	return s.advanceMove(ctx, call, command.StepMove{To: directory.MoveConsented}, func(move *directory.Move) error {
 		if move.State > directory.MoveConsented || move.Other.Region.ID != in.Region {
@@ -137,7 +137,7 @@ func (s *Service) finishMove(ctx context.Context, call api.Call, in api.Envelope
 		case in.Organization != call.Organization:
 			return conflictError("the receipt belongs to another organization")
 		case in.FromKey != move.Other.Key || got.Frozen != move.Frozen:
-			return conflictError("the organization was unfrozen after this archive was created and may now exist in both clusters; delete the organization in the destination cluster and move it again")
+			return conflictError("the organization was unfrozen after this archive was created, so it may now exist in both clusters. Delete it from the destination cluster and move it again")
 		}
 		return nil
 	})

@@ -62,7 +62,7 @@ func ParseNewestFirst(p api.Paging) (size int, older func(seq uint64, ordinal ui
 
 func InvalidTokenError() error {
 	return directory.Errorf(directory.KindInvalid, "page_token",
-		"page_token must be the next_page_token of a previous response")
+		"page_token must be a next_page_token value from a previous response")
 }
 
 // TakePage returns one page of rows, up to the given size. If more rows follow, it also returns the token for the next

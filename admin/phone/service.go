@@ -32,7 +32,7 @@ type Sender interface {
 }
 
 // ErrInvalidNumber is returned if a phone number cannot receive text messages.
-var ErrInvalidNumber error = directory.Errorf(directory.KindInvalid, "number", "no message can be sent to this phone number")
+var ErrInvalidNumber error = directory.Errorf(directory.KindInvalid, "number", "this phone number cannot receive text messages")
 
 // Deps holds the dependencies of a Service. All fields are required unless noted otherwise.
 type Deps struct {

@@ -10,7 +10,7 @@ import (
 )
 
 // reasonMayBeOutdated explains why a deleted connection or webhook is not restored automatically.
-const reasonMayBeOutdated = "this item may have been disabled, or its secret may have been replaced, before it was deleted"
+const reasonMayBeOutdated = "this item may have been disabled or had its secret replaced before it was deleted"
 
 func (p *planner) restoreConnections() {
 	for old := range p.then.Connections() {

@@ -34,7 +34,7 @@ func findTombstone(view *state.View, name string) (*directory.Tombstone, error) 
 	switch tombstone := view.Tombstone(id); {
 	case exists(id) || slugExists && tombstone.Deleted == 0:
 		return nil, directory.Errorf(directory.KindInvalid, "backup",
-			"the organization is not deleted; specify a backup to restore it from")
+			"the organization has not been deleted; specify a backup to restore it from")
 	case tombstone.Deleted == 0:
 		return nil, ledger.OrganizationNotFoundError(id)
 	case tombstone.Copy == "":
@@ -94,7 +94,7 @@ func (r *recovery) openCopy(ctx context.Context, then orgView, t *directory.Tomb
 		return orgView{}, false, nil
 	case kind == directory.KindConflict, err == nil && saved.region.Seq() < t.Frozen:
 		return orgView{}, false, directory.Errorf(directory.KindConflict, "backup",
-			"cannot read %s, the copy of the deleted organization; try again, or move the file elsewhere to restore without it", file.Name)
+			"cannot read the deleted organization's saved copy %s. Try again, or move the file elsewhere to restore without it", file.Name)
 	}
 	return saved, err == nil, err
 }

@@ -293,7 +293,7 @@ func (r *recovery) takeUndoBackup(ctx context.Context, now *state.View) error {
 		saved, err := r.service.Backups.AddWithoutWaiting(ctx, r.service.Now(), r.service.Take)
 		if err != nil {
 			return directory.Errorf(directory.KindConflict, "without_undo",
-				"nothing was changed: cannot take the backup that is needed to undo this restore: %v", err)
+				"nothing was restored because the backup needed to undo this restore failed: %v", err)
 		}
 		r.result.UndoBackup = saved.Name
 	}

@@ -26,7 +26,7 @@ func newSafeguard[T, V any](id, reason string, field func(*T) *V, weakens func(c
 }
 
 // reasonStricter is the usual reason for holding back a step that would weaken security.
-const reasonStricter = "this setting has been made stricter since the backup"
+const reasonStricter = "this setting is stricter now than in the backup"
 
 // restoreFields plans the steps that restore a record. All fields that do not weaken security are restored in a single
 // step. Each field that weakens security gets its own step, which the caller must select.

@@ -108,7 +108,7 @@ func (s *Service) findBackup(ctx context.Context, wanted string) (backup.Backup,
 	i := backup.FindIndex(found, wanted)
 	if i < 0 {
 		return backup.Backup{}, directory.Errorf(directory.KindNotFound, "backup",
-			"no backup matches %q; list the backups, then specify a name or a time such as 2030-01-31T12:00:00Z",
+			"no backup matches %q; specify a name from the list of backups, or a time such as 2030-01-31T12:00:00Z",
 			directory.Truncate(wanted, 200))
 	}
 	return found[i], nil
@@ -128,7 +128,7 @@ func (s *Service) readOrganization(ctx context.Context, from backup.Backup, name
 	switch {
 	case errors.Is(read.err, fs.ErrNotExist) && backup.IsCopy(from.Name):
 		return orgView{}, directory.Errorf(directory.KindNotFound, "backup",
-			"the copy %s has expired or was removed; specify a backup to restore the organization from", from.Name)
+			"the saved copy %s has expired or was removed; specify a backup to restore the organization from", from.Name)
 	case errors.Is(read.err, fs.ErrNotExist):
 		return orgView{}, ledger.NotFoundError("backup", from.Name)
 	case read.err != nil:

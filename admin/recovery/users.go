@@ -38,10 +38,10 @@ func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, deprovision
 	case deleted.Actor == "" || restoredBefore:
 		s = s.requireOptIn("the identity provider may have deleted this user")
 	case slices.ContainsFunc(addressesOf(user), func(address string) bool { return deprovisioned[address] }):
-		s = s.requireOptIn("the identity provider deactivated or deleted a user with this address")
+		s = s.requireOptIn("the identity provider deactivated or deleted a user with this email address")
 	case slices.ContainsFunc(addressesOf(user), p.wasErasedSinceBackup):
 		// The identity provider may have deleted that user, but the erasure removed any record of who did.
-		s = s.requireOptIn("a user with this address was erased")
+		s = s.requireOptIn("a user with this email address was erased")
 	}
 	p.applyStep(s)
 }
@@ -89,7 +89,7 @@ func (p *planner) removeUsers() {
 			ID: current.ID, ExpectVersion: current.Version, KeepInvitations: p.isAtLeastLevelTen(),
 		})
 		if !deleted && current.Source != directory.SourceInvited { // An identity provider cannot restore a deleted user.
-			s = s.requireOptIn("this user came from the identity provider")
+			s = s.requireOptIn("this user was provisioned by the identity provider")
 		}
 		p.applyStep(s)
 	}

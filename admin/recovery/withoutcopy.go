@@ -27,7 +27,7 @@ func checkBackupUsable(then orgView, t *directory.Tombstone) error {
 	beforeArrival := then.region.Timestamp() < t.Arrived || then.region.Timestamp() == t.Arrived && then.IsTestCopy()
 	if t.Deleted == 0 || then.region.Level() < command.SeventhLevel || beforeArrival {
 		return directory.Errorf(directory.KindConflict, "backup",
-			"cannot restore a deleted organization from this backup, because the record of erasures since the backup is incomplete; specify a newer backup")
+			"cannot restore a deleted organization from this backup because the record of users erased since then is incomplete; specify a newer backup")
 	}
 	return nil
 }
@@ -39,7 +39,7 @@ func applyTombstone(fork *state.State, o *state.Organization, t *directory.Tombs
 	for _, hash := range t.Credentials {
 		d.unchanged[hash] = true
 	}
-	d.warnf("group memberships, user data, roles, teams and group mappings come from the backup; check the roles and start a full sync at the identity provider")
+	d.warnf("group memberships, user data, roles, teams and group mappings are restored from the backup and may be out of date. Check the roles, and start a full sync at the identity provider")
 	d.warnf("log entries written after the backup are lost, and pending invitations need a new link")
 	root := o.Record().RootEmail
 	if fork.DropRevokedCredentials(o, t); root != o.Record().RootEmail {
@@ -103,10 +103,10 @@ func (d *draft) reconcileUsers() {
 		}
 	}
 	if added > 0 {
-		d.warnf("users who were added after the backup are missing (count: %d)", added)
+		d.warnf("the restore does not include the %d user(s) added after the backup", added)
 	}
 	if doubted > 0 {
-		d.warnf("some users are restored as deactivated, because their email address may have changed or the identity provider may now manage them (count: %d)", doubted)
+		d.warnf("%d user(s) are restored as deactivated because their email address may have changed or the identity provider may now manage them", doubted)
 	}
 }
 
@@ -129,7 +129,7 @@ func (d *draft) endRestoredAccess(user *directory.User) {
 	ended := d.o.RemoveMembershipsRestoredFrom(0, user.Number)
 	if d.fork.DropRestoredGrants(d.o, 0, user.Number, func(*directory.Grant) bool { return true }) || ended {
 		d.fork.DropStaleOverrides(d.o, user.Number)
-		d.warnf("temporary access that was restored after a loss has ended")
+		d.warnf("access that had been temporarily restored has ended")
 	}
 }
 
@@ -138,7 +138,7 @@ func (d *draft) reconcileConnections() {
 		if d.unchanged[d.o.ConnectionFingerprint(connection)] {
 			continue
 		}
-		d.warnf("connection %s may have been changed, disabled or deleted; it is restored as disabled, with the settings and secret from the backup", connectionName(connection))
+		d.warnf("connection %s is restored as disabled because it may have been changed, disabled or deleted since the backup. Its settings and secret come from the backup", connectionName(connection))
 		next := *connection
 		next.Enabled, next.Version = false, d.fork.NextSeq()
 		d.fork.PutConnection(d.o, &next)
@@ -148,7 +148,7 @@ func (d *draft) reconcileConnections() {
 func (d *draft) reconcileWebhooks() {
 	for _, webhook := range slices.Collect(d.fork.WebhooksOf(d.tombstone.Organization)) {
 		if !d.unchanged[d.o.WebhookFingerprint(webhook)] {
-			d.warnf("webhook %s may have been changed or deleted; it is restored only if you select it, with the secret from the backup", webhook.Name)
+			d.warnf("webhook %s is restored only if you select it, because it may have been changed or deleted since the backup. Its secret comes from the backup", webhook.Name)
 			state.Webhooks.Delete(d.fork, webhook)
 		}
 	}
@@ -170,7 +170,7 @@ func (d *draft) reconcileSettings() {
 			return removed
 		})
 	} else {
-		d.warnf("settings and domains may have changed; as a precaution, attributes are withheld, and single sign-on is required if the organization has a connection")
+		d.warnf("settings and domains may have changed since the backup. As a precaution, attributes are withheld from applications, and single sign-on is required if the organization has a connection")
 		org.SignIn.RequireSSO = org.SignIn.RequireSSO || len(slices.Collect(d.o.Connections())) > 0
 		org.Withheld = withholdAll(org.Withheld, slices.Concat(d.now.Recipients(org.ID), d.fork.Recipients(org.ID)))
 	}

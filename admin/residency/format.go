@@ -55,7 +55,7 @@ func formatReport(r *api.Residency) []byte {
 		collections.Map(r.Transfers, func(t api.Transfer) []any {
 			return []any{t.At, t.Actor, t.Event, t.Subject, t.Cluster}
 		}), "AT", "ACTOR", "EVENT", "SUBJECT", "OTHER CLUSTER")
-	w.WriteString("Check the signature below with: domicile residency verify FILE --ca ca.pem\n")
+	w.WriteString("To verify the signature below, run 'domicile residency verify FILE --ca ca.pem'.\n")
 	return w.Bytes()
 }
 

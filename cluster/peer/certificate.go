@@ -86,7 +86,7 @@ func isRejection(err error) bool {
 // newRejectionError returns an error that lists the possible reasons why a peer rejected this node's certificate. The
 // TLS alert does not include the reason.
 func newRejectionError(peer string) error {
-	return fmt.Errorf("%s rejects this node's certificate: the certificate is revoked or expired, or its CA is not in that node's ca.pem; %s", peer, seal.RenewAdvice)
+	return fmt.Errorf("%s rejected this node's certificate. The certificate is revoked, expired, or signed by a CA that is missing from the peer's ca.pem. To fix this, %s", peer, seal.RenewAdvice)
 }
 
 // checkCredentials reloads this node's certificate, key and CA files, and logs an error if they cannot be used.

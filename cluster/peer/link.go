@@ -256,7 +256,7 @@ func (l *Link) serverHandshake(conn *tls.Conn) (Address, error) {
 // fallbackDelay is how long Dial waits for one address before it tries the next one in parallel.
 const fallbackDelay = 250 * time.Millisecond
 
-var errNoAddress = errors.New("no address found")
+var errNoAddress = errors.New("no IP address found")
 
 // Dial opens a connection to a node for the given protocol. It tries all addresses that the address book has for the
 // node.

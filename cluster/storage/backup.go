@@ -80,7 +80,7 @@ func ReadBackupLabel(r io.Reader) (BackupLabel, error) {
 // fails, the partial output must be discarded.
 func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.Identity) error {
 	if have := view.Identity(); !id.SameCluster(seal.Identity{Region: have.Region, Cluster: have.Cluster}) {
-		return fmt.Errorf("cannot write backup: the ledger belongs to region %q cluster %s, expected region %q cluster %s",
+		return fmt.Errorf("cannot write backup because the ledger belongs to region %q (cluster %s), not region %q (cluster %s)",
 			have.Region, have.Cluster, id.Region, id.Cluster)
 	}
 	older := slices.DeleteFunc(slices.Compact(view.SecretKeyIDs()), func(id string) bool { return id == keyring.ActiveID() })
@@ -161,7 +161,7 @@ func VerifyBackupForCluster(r io.Reader, keyring *seal.Keyring, id seal.Identity
 	}
 	summary := Summarize(view)
 	if summary.Digest != [sha256.Size]byte(reader.digest.Sum(nil)) {
-		return BackupSummary{}, fmt.Errorf("backup verification failed: %w: the restored state differs from the saved state",
+		return BackupSummary{}, fmt.Errorf("%w: the restored state differs from the saved state",
 			errDamagedBackup)
 	}
 	summary.Key, summary.Size = found.Key, reader.size
@@ -203,11 +203,11 @@ func openBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (*backupRe
 		return nil, label{}, fmt.Errorf("read backup: %w", err)
 	}
 	if err := found.check(id); err != nil {
-		return nil, label{}, fmt.Errorf("cannot read backup: %w; a backup can only be restored into the cluster that created it", err)
+		return nil, label{}, fmt.Errorf("cannot read backup: %w. A backup can only be restored into the cluster that created it", err)
 	}
 	plain, err := backupBox(keyring, id).NewReader(in, line)
 	if errors.Is(err, seal.ErrUnknownKey) {
-		return nil, label{}, fmt.Errorf("cannot read backup: %w: add the key %s to the key ring", err, found.Key)
+		return nil, label{}, fmt.Errorf("cannot read backup: %w. Add the key %s to the keyring", err, found.Key)
 	}
 	if err != nil {
 		return nil, label{}, fmt.Errorf("read backup: %w", err)
@@ -233,12 +233,12 @@ func (b *backupReader) Read(p []byte) (int, error) {
 		return 0, fmt.Errorf("read backup: %w", err)
 	}
 	if len(ahead) < sha256.Size {
-		return 0, fmt.Errorf("cannot read backup: %w: it has no digest", errDamagedBackup)
+		return 0, fmt.Errorf("cannot read backup: %w (missing checksum)", errDamagedBackup)
 	}
 	content, rest := ahead[:len(ahead)-sha256.Size], ahead[len(ahead)-sha256.Size:]
 	if len(content) == 0 {
 		if !bytes.Equal(rest, b.digest.Sum(nil)) {
-			return 0, fmt.Errorf("cannot read backup: %w: its digest does not match", errDamagedBackup)
+			return 0, fmt.Errorf("cannot read backup: %w (checksum mismatch)", errDamagedBackup)
 		}
 		return 0, io.EOF
 	}

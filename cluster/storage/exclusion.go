@@ -43,7 +43,7 @@ func ReadExclusion(dir, incarnation string) (*Exclusion, error) {
 		err = json.Unmarshal(raw, &e)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot read %s: %w; this node was excluded from its region and must be replaced", path, err)
+		return nil, fmt.Errorf("cannot read %s: %w. This node was excluded from its region and must be replaced", path, err)
 	}
 	if e.Incarnation != incarnation {
 		return nil, nil

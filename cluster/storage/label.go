@@ -56,7 +56,7 @@ func (l label) check(id seal.Identity) error {
 	if id.SameCluster(seal.Identity{Region: l.Region, Cluster: l.Cluster}) {
 		return nil
 	}
-	return fmt.Errorf("%w: found region %q cluster %s, but this node is in region %q cluster %s", errForeignFile,
+	return fmt.Errorf("%w: found region %q (cluster %s), but this node is in region %q (cluster %s)", errForeignFile,
 		l.Region, l.Cluster, id.Region, id.Cluster)
 }
 
@@ -73,7 +73,7 @@ func readLabel(r io.Reader, kind string) (l label, line []byte, err error) {
 	}
 	format, body, _ := strings.Cut(string(rest), " ")
 	if format != fmt.Sprint(labelFormat) {
-		return label{}, nil, fmt.Errorf("the %s file has format %q, but this release supports format %d; use the release that wrote it or a newer one",
+		return label{}, nil, fmt.Errorf("the %s file has format %q, but this release supports format %d. Use the release that wrote the file, or a newer one",
 			kind, format, labelFormat)
 	}
 	if err := json.Unmarshal([]byte(body), &l); err != nil {

@@ -61,13 +61,13 @@ func parseNodeFile(raw []byte) (NodeFile, error) {
 	var record NodeFile
 	decoder := json.NewDecoder(bytes.NewReader(raw))
 	if err := decoder.Decode(&record); err != nil {
-		return record, fmt.Errorf("the file is damaged (%w); restore it from a copy, or empty the data directory and let this node join again", err)
+		return record, fmt.Errorf("the file is damaged (%w). Restore it from a copy, or empty the data directory and let this node rejoin the cluster", err)
 	}
 	if record.Format != nodeFileFormat {
-		return record, fmt.Errorf("the file has format %d, but this release supports format %d; run the release that wrote it or a newer one", record.Format, nodeFileFormat)
+		return record, fmt.Errorf("the file has format %d, but this release supports format %d. Use the release that wrote the file, or a newer one", record.Format, nodeFileFormat)
 	}
 	if record.Incarnation == "" {
-		return record, errors.New("the file has no incarnation; restore it from a copy, or empty the data directory and let this node join again")
+		return record, errors.New("the incarnation ID is missing. Restore the file from a copy, or empty the data directory and let this node rejoin the cluster")
 	}
 	return record, nil
 }
@@ -77,13 +77,13 @@ func (f NodeFile) check(id seal.Identity) error {
 	const advice = "configure the node with its own data directory and certificate"
 	switch {
 	case f.Region != id.Region:
-		return fmt.Errorf("this data directory belongs to region %q, but the node's certificate is for region %q: %s",
+		return fmt.Errorf("this data directory belongs to region %q, but the node's certificate is for region %q; %s",
 			f.Region, id.Region, advice)
 	case f.Cluster != id.Cluster:
-		return fmt.Errorf("this data directory belongs to cluster %s, but the node's certificate is for cluster %s: %s",
+		return fmt.Errorf("this data directory belongs to cluster %s, but the node's certificate is for cluster %s; %s",
 			f.Cluster, id.Cluster, advice)
 	case f.Node != id.Node:
-		return fmt.Errorf("this data directory belongs to node %q, but the node's certificate is for node %q: %s",
+		return fmt.Errorf("this data directory belongs to node %q, but the node's certificate is for node %q; %s",
 			f.Node, id.Node, advice)
 	}
 	return nil
@@ -138,10 +138,10 @@ func createNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 // contains a log or an interrupted restore.
 func checkNewDirectory(dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, restoringFile)); err == nil {
-		return errors.New("a restore of this directory was interrupted, and the directory may hold the only copy of the region's data; repeat the restore (domicile restore --from-data)")
+		return errors.New("a restore of this directory was interrupted. The directory may hold the only copy of the region's data. Run 'domicile restore --from-data' to repeat the restore")
 	}
 	if _, err := os.Stat(filepath.Join(dir, boltFile)); err == nil {
-		return fmt.Errorf("the directory contains a log (%s) whose owner is unknown; restore %s from a copy, or empty the directory and let this node join again",
+		return fmt.Errorf("the directory contains a log (%s) from an unknown node. Restore %s from a copy, or empty the directory and let this node rejoin the cluster",
 			boltFile, nodeFile)
 	}
 	return nil

@@ -27,7 +27,7 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 		covered = newest.Index
 	}
 	if first > covered+1 {
-		return fmt.Errorf("the log begins at entry %d, but the newest snapshot ends at entry %d, so the entries in between are missing; restore the missing snapshot, or empty the data directory and let this node join again", first, covered)
+		return fmt.Errorf("log entries are missing: the log begins at entry %d, but the newest snapshot ends at entry %d. Restore the missing snapshot, or empty the data directory and let this node rejoin the cluster", first, covered)
 	}
 	if newest == nil {
 		return truncateStaleTail(logs, 0, 0, last, logger)
@@ -41,9 +41,9 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 		return truncateStaleTail(logs, newest.Index, newest.Term, last, logger)
 	}
 	if err := logs.DeleteRange(first, last); err != nil {
-		return fmt.Errorf("cannot delete the log that contradicts snapshot %s: %w", newest.ID, err)
+		return fmt.Errorf("cannot delete the log that conflicts with snapshot %s: %w", newest.ID, err)
 	}
-	logger.Warn("deleted a log that contradicted the newest snapshot; no committed entries were lost",
+	logger.Warn("deleted a log that conflicted with the newest snapshot; no committed entries were lost",
 		"first", first, "last", last, "snapshot", newest.ID, "entry_term", entry.Term, "snapshot_term", newest.Term)
 	return nil
 }

@@ -124,7 +124,7 @@ func (r *resealer) reseal(ctx context.Context, stable raft.StableStore) error {
 	r.soleKey.Store("")
 	next := r.nodeRing.Clone()
 	if current := r.config.Keyring.ActiveID(); !slices.Contains(next.IDs(), current) {
-		return fmt.Errorf("the disk is sealed with key %s, which is missing from the key ring", current)
+		return fmt.Errorf("the disk is sealed with key %s, which is missing from the keyring", current)
 	}
 	if err := stable.Set([]byte(sealedWithKey), []byte(severalKeys)); err != nil {
 		return err
@@ -208,7 +208,7 @@ func (r *resealer) waitForPendingSnapshots(ctx context.Context) error {
 			continue
 		}
 		path := filepath.Join(r.snapshots.dir, entry.Name())
-		r.config.Logger.Info("waiting for a snapshot that is being written", "path", path)
+		r.config.Logger.Info("waiting for a snapshot write to finish", "path", path)
 		for _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist); _, err = os.Stat(path) {
 			if err := errors.Join(err, pause.For(ctx, r.config.Settings.tick)); err != nil {
 				return err

@@ -161,7 +161,7 @@ func (s *sealedSnapshots) unseal(meta *raft.SnapshotMeta, file io.Reader) (plain
 		return nil, 0, err
 	}
 	if !bytes.Equal(line, s.labelLine(meta.Index, meta.Term)) {
-		return nil, 0, fmt.Errorf("%w: the snapshot is labeled entry %d in term %d, but meta.json has entry %d in term %d",
+		return nil, 0, fmt.Errorf("%w: the snapshot's label specifies entry %d in term %d, but meta.json specifies entry %d in term %d",
 			seal.ErrNotAuthentic, found.Index, found.Term, meta.Index, meta.Term)
 	}
 	size, ok := plainSize(meta.Size - int64(len(line)))
@@ -187,18 +187,18 @@ func (s *sealedSnapshots) readNewest(restore func(io.Reader) error) (*raft.Snaps
 	if newest == "" {
 		return nil, nil
 	}
-	const advice = "fix the cause, or empty the data directory and let this node join again"
+	const advice = "Fix the problem, or empty the data directory and let this node rejoin the cluster"
 	if len(metas) == 0 || metas[0].ID != newest {
-		return nil, fmt.Errorf("the newest snapshot %s has no readable meta.json: %s", newest, advice)
+		return nil, fmt.Errorf("cannot read meta.json in the newest snapshot (%s). %s", newest, advice)
 	}
 	meta, plain, err := s.Open(newest)
 	if err != nil {
-		return nil, fmt.Errorf("the newest snapshot cannot be used: %w: %s", err, advice)
+		return nil, fmt.Errorf("the newest snapshot cannot be used: %w. %s", err, advice)
 	}
 	restoreErr := restore(plain)
 	_, err = io.Copy(io.Discard, plain)
 	if err := errors.Join(err, plain.Close()); err != nil {
-		return nil, fmt.Errorf("the newest snapshot cannot be used: cannot open snapshot %s: %w: %s", newest, err, advice)
+		return nil, fmt.Errorf("the newest snapshot cannot be used: cannot open snapshot %s: %w. %s", newest, err, advice)
 	}
 	if restoreErr != nil { // the file is intact, but its content was rejected
 		return nil, fmt.Errorf("the newest snapshot %s cannot be restored: %w", newest, restoreErr)
@@ -288,7 +288,7 @@ func (ss *sealedSink) finish() error {
 		return fmt.Errorf("close snapshot: %w", errors.Join(err, ss.inner.Cancel()))
 	}
 	if size, ok := plainSize(ss.sealed); !ok || size != ss.plain {
-		err := fmt.Errorf("snapshot size mismatch: %d plaintext bytes produced %d encrypted bytes, but that encrypted size corresponds to %d plaintext bytes",
+		err := fmt.Errorf("snapshot size mismatch: wrote %d plaintext bytes, but the encrypted size (%d bytes) implies %d",
 			ss.plain, ss.sealed, size)
 		return fmt.Errorf("close snapshot: %w", errors.Join(err, ss.inner.Cancel()))
 	}

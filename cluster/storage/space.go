@@ -58,7 +58,7 @@ func (s *spaceMonitor) CheckHealth() error {
 	if low == nil {
 		return nil
 	}
-	return fmt.Errorf("%w: only %d MiB free on the disk that holds %s, and writes are rejected below %d MiB; make room on the disk or increase its size",
+	return fmt.Errorf("%w: only %d MiB is free on the disk that holds %s, but writes require at least %d MiB. Free up space or expand the disk",
 		ErrLowSpace, low.free>>20, s.dir, low.limit>>20)
 }
 
@@ -113,7 +113,7 @@ func (s Settings) MinFreeBytes(total uint64) uint64 {
 func (s Settings) checkFreeSpace(dir string, size int64) error {
 	free, total, err := s.DiskSpace(dir)
 	if need := s.MinFreeBytes(total) + uint64(max(size, 0)); err == nil && free < need {
-		return fmt.Errorf("resealing needs %d MiB free on the disk that holds %s; make room on the disk or increase its size",
+		return fmt.Errorf("resealing requires %d MiB of free space on the disk that holds %s. Free up space or expand the disk",
 			need>>20+1, dir)
 	}
 	return nil // spaceMonitor logs measurement errors

@@ -123,7 +123,7 @@ func (w *watchdog) run() {
 		}
 		reported = true
 		w.metrics.stalls.Inc()
-		w.logger.Error("the disk hangs", "op", op, "running", d)
+		w.logger.Error("the disk is not responding", "op", op, "running", d)
 		w.onStall(op, d)
 	}
 }

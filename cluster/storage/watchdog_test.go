@@ -97,7 +97,7 @@ func TestWatchdog_detectsHangingCalls(t *testing.T) {
 			if got := metricValue(t, s.metrics.stalls); got != 1 {
 				t.Errorf("%v stalls counted", got)
 			}
-			if !strings.Contains(bench.log.String(), "the disk hangs") {
+			if !strings.Contains(bench.log.String(), "the disk is not responding") {
 				t.Error("nothing was logged")
 			}
 		})

@@ -18,7 +18,7 @@ func newDevCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dev",
 		Short: "Run two local three-node regions with a demo identity provider, mail server and DNS server",
-		Long:  "Runs the regions us and eu with three nodes each. Every node is a separate process with its own data directory.\nAlso runs a load balancer for each region, a demo OpenID provider, a mail server that captures email, and a DNS\nserver, all on loopback. Prints their addresses, writes them to DIR/dev.json, and runs until you press Ctrl-C.\nA node that exits stays down until you run `domicile dev restart NODE`.",
+		Long:  "Runs two regions, us and eu, with three nodes each. Every node is a separate process with its own data directory.\nAlso runs a load balancer for each region, a demo OpenID provider, a mail server that captures email, and a DNS\nserver, all on the loopback interface. Prints their network addresses, writes them to DIR/dev.json, and runs until\nyou press Ctrl-C. A node that exits stays down until you run 'domicile dev restart NODE'.",
 		Args:  cli.ValidateArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := o.Validate(); err != nil {

@@ -64,7 +64,7 @@ func newPKINodeCommand(out *cli.Output) *cobra.Command {
 			return out.PrintResult(cmd.OutOrStdout(), "node %s: wrote %s.pem and %s.key to %s", node, node, node, dir)
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", ".", "directory that contains ca.pem and ca.key, and where the new files are written")
+	cmd.Flags().StringVar(&dir, "dir", ".", "directory to read ca.pem and ca.key from and write the new files to")
 	cmd.Flags().StringVar(&node, "node", "", "node name, unique in the region, for example us-1")
 	cli.StringsVar(cmd.Flags(), &hosts, "host", "word",
 		"host name or IP address that other nodes use to reach this node (repeatable)")
@@ -98,7 +98,7 @@ func initRegion(dir, region string) error {
 // issueNodeCertificate issues a node certificate signed by the CA in dir, and writes NODE.pem and NODE.key to dir.
 func issueNodeCertificate(dir, node string, hosts []string, write func(string, []byte) error) error {
 	if node == "ca" {
-		return cli.Usagef("a node cannot be named ca, because ca.pem and ca.key are the CA's files; choose another name")
+		return cli.Usagef("the node name 'ca' is reserved for the CA's files (ca.pem and ca.key); choose another name")
 	}
 	caCert, err := textfile.Read(filepath.Join(dir, "ca.pem"))
 	if err != nil {

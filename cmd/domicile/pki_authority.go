@@ -22,14 +22,14 @@ import (
 func newPKIRotateCACommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rotate-ca", Short: "Rotate a region's CA without downtime", Args: cli.ValidateArgs(cobra.NoArgs),
-		Long: "Adds a new CA for the same cluster to ca.pem and replaces ca.key. Copy ca.pem to every node, then give each node a\nnew certificate (pki node --replace). Finally, run this command with --finish --check-nodes to remove the old CA,\nand distribute ca.pem again.",
+		Long: "Adds a new CA for the same cluster to ca.pem and replaces ca.key. Next, copy ca.pem to every node, and give each\nnode a new certificate with 'domicile pki node --replace'. Finally, run this command with --finish --check-nodes\nto remove the old CA, and copy ca.pem to every node again.",
 	}
 	dir := cmd.Flags().String("dir", ".", "directory that contains ca.pem")
 	finish := cmd.Flags().Bool("finish", false, "remove all CAs except the newest")
 	nodes := cli.NewIssuerCheck(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if nodes.IsRequested() && !*finish {
-			return cli.Usagef("checking running nodes requires --finish")
+			return cli.Usagef("--finish is required to check running nodes")
 		}
 		file := filepath.Join(*dir, "ca.pem")
 		authorities, err := seal.LoadAuthorities(file)
@@ -57,7 +57,7 @@ func removeOldCAs(cmd *cobra.Command, dir string, authorities *seal.Authorities,
 	dropped := authorities.RemoveOldCAs()
 	after := listValidCertificates(dir, authorities)
 	if old := slices.DeleteFunc(before, func(name string) bool { return slices.Contains(after, name) }); len(old) > 0 {
-		return "", fmt.Errorf("these certificates depend on the old CA: %s; renew them, or delete them if no node uses them", strings.Join(old, ", "))
+		return "", fmt.Errorf("these certificates still depend on the old CA: %s. Renew them, or delete them if they are unused", strings.Join(old, ", "))
 	}
 	if err := nodes.Run(cmd, authorities.NewestID()); err != nil {
 		return "", err

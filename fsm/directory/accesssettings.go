@@ -141,7 +141,7 @@ func (r *AccessRules) validate(mode string, ownerByGroup bool) error {
 	}
 	if max(len(r.Roles), len(r.Teams)) > MaxGroupMappings {
 		return Errorf(KindTooLarge, field("roles"),
-			"at most %d role mappings are allowed, and the same number of team mappings", MaxGroupMappings)
+			"role mappings and team mappings are limited to %d each", MaxGroupMappings)
 	}
 	for _, mapping := range r.Roles {
 		if mapping.Role == RoleOwner && !ownerByGroup {
@@ -172,7 +172,7 @@ func (r *AccessRules) validateFilter(field string) error {
 	}
 	if len(r.Filter) > MaxFilterNames || patterns > MaxFilterPatterns {
 		return Errorf(KindTooLarge, field,
-			"the filter can have at most %d names, of which at most %d can contain the wildcard *",
+			"the filter can have at most %d names, and at most %d of them can contain a wildcard (*)",
 			MaxFilterNames, MaxFilterPatterns)
 	}
 	return nil

@@ -61,7 +61,7 @@ func ValidateAttributes(field string, names []string) error {
 		if name != CustomAttributes && !ContainsAttribute(StandardAttributes(), name) &&
 			(!IsURN(urn) || isStandardURN(urn) || strings.HasSuffix(name, ":")) {
 			return Errorf(KindInvalid, field,
-				"unknown attribute %q; the standard attributes are %s; for attributes from extension schemas, use %s or URN:name",
+				"unknown attribute %q. The standard attributes are %s. For extension attributes, use %s or URN:name",
 				Truncate(name, maxURNLength), strings.Join(StandardAttributes(), ", "), CustomAttributes)
 		}
 	}

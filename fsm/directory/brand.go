@@ -27,9 +27,9 @@ const (
 func (f *BrandFields) Validate() error {
 	switch {
 	case len(f.Logo) > maxLogo:
-		return Errorf(KindTooLarge, "logo", "the logo must be at most %d KiB", maxLogo>>10)
+		return Errorf(KindTooLarge, "logo", "logo must be at most %d KiB", maxLogo>>10)
 	case max(len(f.Name), len(f.Color), len(f.Support)) > maxBrandText:
-		return Errorf(KindTooLarge, "", "a brand's name, color and support address must each be at most %d bytes", maxBrandText)
+		return Errorf(KindTooLarge, "", "a brand's name, color and support contact must each be at most %d bytes", maxBrandText)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func CheckAuthority(authority string) error {
 	}
 	if strings.ContainsAny(authority, "{}") || strings.Contains(strings.ToLower(authority), "%7b") {
 		return Errorf(KindInvalid, "issuer",
-			"the issuer contains a tenant placeholder, so it would accept accounts from any tenant; use the URL with your own tenant ID")
+			"an issuer with a tenant placeholder would accept accounts from any tenant. Use the URL that contains your own tenant ID")
 	}
 	if idp.ByIssuer(authority).ID != "entra" {
 		return nil
@@ -34,7 +34,7 @@ func CheckAuthority(authority string) error {
 	tenant, _ := entraTenant(u)
 	if slices.Contains([]string{"", "common", "organizations", "consumers", entraConsumers}, tenant) {
 		return Errorf(KindInvalid, "issuer",
-			"this is Microsoft's multi-tenant authority, which accepts accounts from any tenant; use https://%s/{your tenant ID}/v2.0", entraHost)
+			"this issuer is Microsoft's multi-tenant authority, which accepts accounts from any tenant. Use https://%s/{your tenant ID}/v2.0 instead", entraHost)
 	}
 	return nil
 }
@@ -57,7 +57,7 @@ func ResolveIssuer(authority, issuer string) (string, error) {
 		return issuer, nil
 	}
 	return "", Errorf(KindInvalid, "issuer",
-		"the discovery document specifies a different issuer, %q; if that is your identity provider, enter that URL as the issuer",
+		"the discovery document specifies a different issuer, %q. If that URL belongs to your identity provider, use it as the issuer",
 		Truncate(issuer, maxIssuerInError))
 }
 

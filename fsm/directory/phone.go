@@ -102,13 +102,13 @@ func ParsePhone(input string) (string, error) {
 	switch {
 	case strings.Trim(digits, "0123456789") != "":
 		return "", Errorf(KindInvalid, "number",
-			"a phone number must contain digits only, with a + before the country code; remove letters and extensions")
+			"a phone number must contain digits only, apart from the leading +. Remove any letters or extension")
 	case !international:
 		return "", Errorf(KindInvalid, "number",
-			"the country code is missing; start with + and the country code, as in +1 555 010 0199")
+			"the country code is missing; use the format +1 555 010 0199")
 	case strings.HasPrefix(digits, "0"):
 		return "", Errorf(KindInvalid, "number",
-			"the country code is invalid because it begins with 0; start with + and the country code, as in +1 555 010 0199")
+			"a country code never begins with 0; use the format +1 555 010 0199")
 	case len(digits) < minPhoneDigits:
 		return "", Errorf(KindInvalid, "number", "the phone number is too short; include the country code and area code")
 	case len(digits) > maxPhoneDigits:

@@ -3,7 +3,7 @@ package directory
 import "strings"
 
 // RootAddressReserved is the error message for an attempt to give the root user's email address to another user.
-const RootAddressReserved = "this is the root user's address; it can be given to another user only if the root user first changes it at /account/keys, or the operator changes it with domicile org update --root-email"
+const RootAddressReserved = "this email address belongs to the root user. Before another user can have it, the root user must change it at /account/keys, or the operator must run 'domicile org update --root-email'"
 
 // IsRootAddressConflict reports whether the row records a request that failed with RootAddressReserved. It recognizes
 // both the current message and the version of it that the ledger stores.

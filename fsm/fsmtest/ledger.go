@@ -25,8 +25,8 @@ const (
 
 // Underlying causes of KindUnavailable errors. Services never expose them to callers.
 var (
-	errUnavailable = errors.New("the test made the ledger unavailable")
-	errLevel       = errors.New("the command requires a higher level than the ledger has")
+	errUnavailable = errors.New("simulated ledger outage")
+	errLevel       = errors.New("the command requires a higher ledger level")
 )
 
 // Ledger is a single-node region without a Raft log. It implements command.Proposer and state.Viewer, and is safe for
@@ -161,5 +161,5 @@ func (l *Ledger) View(ctx context.Context, f state.Freshness) (*state.View, erro
 }
 
 func newUnavailableError(cause error) error {
-	return directory.Unavailable(RetryAfter, cause, "the ledger is out of reach")
+	return directory.Unavailable(RetryAfter, cause, "the ledger is unavailable")
 }

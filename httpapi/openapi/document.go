@@ -64,7 +64,7 @@ func GenerateDocument(routes []*Route, region directory.Region) ([]byte, error) 
 				},
 				"session": object{
 					"type": "apiKey", "in": "cookie", "name": "__Host-domicile_session",
-					"description": "The session cookie of the organization's root user. Operations on sign-in settings also accept a break-glass session. Operations on the caller's own session accept any signed-in user. Write requests must come from the region's own origin and use application/json.",
+					"description": "The session cookie of the organization's root user. A break-glass session can also manage sign-in settings, and any signed-in user can manage their own session. Write requests must come from the region's own origin and use application/json.",
 				},
 			},
 		},

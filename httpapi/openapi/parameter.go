@@ -19,7 +19,7 @@ const MaxPathID = 128
 func PathID(c *gin.Context, name string) (string, error) {
 	id := c.Param(name)
 	if id == "" || len(id) > MaxPathID || id == "." || id == ".." || strings.ContainsFunc(id, isInvalidIDRune) {
-		return "", directory.Errorf(directory.KindNotFound, "", "no resource found with ID %q", truncateInput(id))
+		return "", directory.Errorf(directory.KindNotFound, "", "resource %q not found", truncateInput(id))
 	}
 	return id, nil
 }

@@ -267,7 +267,7 @@ func (f *mappingForm) recordDeletedGroups(in *api.AccessFields) {
 // replaceDeletedGroups replaces deleted groups in the mappings with new groups of the same name.
 func replaceDeletedGroups(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.TakeOverGroups, api.TakeOver{})
-	return Result{Text: "The mappings now use the new groups."}, err
+	return Result{Text: "The mappings were updated to use the new groups."}, err
 }
 
 // buildTables converts the mappings into the editable tables of the form.
@@ -336,7 +336,7 @@ func readDraft(req *Request) (in mappingDraft, conflict, err error) {
 	case req.Form.Has("draft"):
 		if json.Unmarshal([]byte(req.Form.Get("draft")), &in) != nil {
 			// the content is validated when the mappings are previewed or applied
-			return in, nil, directory.Errorf(directory.KindInvalid, "draft", "the draft of the group mappings is malformed")
+			return in, nil, directory.Errorf(directory.KindInvalid, "draft", "the group mappings draft is malformed")
 		}
 	case req.Form.Has("mode"):
 		if in.AccessFields, err = openapi.ReadForm[api.AccessFields](withoutRemovedRows(req.Form)); err != nil {

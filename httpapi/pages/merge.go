@@ -54,7 +54,7 @@ func mergeValue[T comparable](m *mappingMerger, field string, base, mine, curren
 	if current != base && current != mine {
 		m.conflicts = append(m.conflicts,
 			directory.Errorf(directory.KindConflict, field,
-				"someone else changed this value to “%s” while you were editing; submit the form again to overwrite it",
+				"someone else changed this value to “%s” while you were editing. Submit the form again to overwrite their change",
 				fmt.Sprint(current)))
 	}
 	return mine

@@ -44,7 +44,7 @@ func confirmSuspend(req *Request) (Result, error) {
 	preview, err := previewSignInChange(withFormOrganization(req), api.SignInTrial{Suspended: true})
 	return Result{File: "question", Data: confirmPrompt{
 		Title: "Suspend %s?", TitleArg: req.Form.Get("name"),
-		Text:    "Everyone will be signed out of all applications. Owners will still be able to sign in to the console, but no one else will be able to sign in. Directory sync will continue. You can lift the suspension at any time.",
+		Text:    "Everyone will be signed out of all applications. Only owners will be able to sign in, and only to the console. Directory sync will continue. You can lift the suspension at any time.",
 		Preview: preview, Action: "suspend-now", Hidden: []Value{{"id", req.Form.Get("id")}}, Button: "Suspend",
 	}}, err
 }

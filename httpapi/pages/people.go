@@ -133,7 +133,7 @@ func confirmIfOwner(action Action) Action {
 
 var handOverPrompt = confirmPrompt{
 	Title: "Hand over to the identity provider?", Button: "Hand over",
-	Text: "The selected people will sign in through your identity provider instead of with a passkey or an emailed code. Anyone without an account at the identity provider will lose access. Names, email addresses and groups can then be changed only at the identity provider. You can undo this.",
+	Text: "The selected people will sign in through your identity provider instead of using a passkey or an emailed code. Anyone who has no account there will lose access. You will be able to change their names, email addresses and groups only in your identity provider. You can undo this.",
 }
 
 // convertUsersAction returns an action that changes whether the selected users are managed by the identity provider or
@@ -180,7 +180,7 @@ func showRenamePreview(req *Request) (any, error) {
 func renameAllUsers(req *Request) (Result, error) {
 	result, err := runOp(req, api.Do.RenameUsers, api.UserRenaming{})
 	return Result{
-		Text: "%d people now have their email address as their user name.", Args: []any{result.Count}, Redirect: "/people",
+		Text: "%d people now use their email address as their user name.", Args: []any{result.Count}, Redirect: "/people",
 	}, err
 }
 

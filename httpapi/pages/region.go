@@ -117,7 +117,7 @@ func transferLeadership(req *Request) (Result, error) {
 
 var confirmRemoveNode = confirmPrompt{
 	Title: "Remove %s permanently?", Button: "Remove permanently",
-	Text: "Do not remove a node that is restarting or can be repaired, because it will rejoin automatically. A removed node cannot join again until you allow it.",
+	Text: "If the node is restarting or can be repaired, do not remove it. It will rejoin automatically. A removed node cannot join again until you allow it.",
 }
 
 var confirmEndQuiet = confirmPrompt{

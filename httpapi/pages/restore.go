@@ -99,7 +99,7 @@ func showLoss(req *Request) (any, error) {
 
 var confirmRestoreAll = confirmPrompt{
 	Title: "Restore access for everyone?", Button: "Restore all",
-	Text: "This restores all lost group memberships, teams and roles, including those that were removed on purpose. You can undo it.",
+	Text: "This restores all lost group memberships, teams and roles, including those that were removed intentionally. You can undo this action.",
 }
 
 func restoreAllUsers(req *Request) (Result, error) {

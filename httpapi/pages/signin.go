@@ -267,7 +267,7 @@ func replaceSecret(req *Request) (Result, error) {
 	changed, err := runForm(req, api.Do.RotateSecret, req.Form, req.Form.Get("connection"))
 	if changed.Refused {
 		return Result{
-			Text: "Your identity provider rejects the new secret. The old one still works. Enter a different secret, or wait until your identity provider activates the new one.",
+			Text: "Your identity provider rejected the new secret. The old one still works. Enter a different secret, or wait until your identity provider activates the new one.",
 		}, err
 	}
 	return Result{Text: "The new secret is now in use. The old one remains valid until you remove it."}, err
@@ -368,11 +368,11 @@ func createConnectionRequest(req *Request) (Result, error) {
 		for _, other := range requests {
 			if other.Connection == req.Form.Get("connection") {
 				return Result{ConflictPath: "/requests/" + other.ID}, directory.Errorf(directory.KindConflict, "",
-					"this connection already has a pending change; continue with that request")
+					"this connection already has a pending change request; use that request instead")
 			}
 		}
 	}
-	return Result{Text: "Saved. Test sign-in first, and then submit the request.", Redirect: "/requests/" + request.ID}, err
+	return Result{Text: "Saved. Run a test sign-in before you submit the request.", Redirect: "/requests/" + request.ID}, err
 }
 
 // connectionRequestData is the template data for a connection request's page.
@@ -417,7 +417,7 @@ func editConnectionRequest(req *Request) (Result, error) {
 		return Result{}, err
 	}
 	_, err = runForm(req, api.Do.EditConnectionRequest, mergeConnectionForm(req, data.(connectionRequestData).InitialValues), req.ID)
-	return Result{Text: "Saved. The request is a draft again."}, err
+	return Result{Text: "Saved. The request is now back in draft."}, err
 }
 
 func checkConnectionRequest(req *Request) (Result, error) {

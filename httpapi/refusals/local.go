@@ -16,12 +16,12 @@ func LocalPage(refusal *local.Refusal) Page {
 	case local.ClassExpired:
 		return Page{http.StatusBadRequest, ui.Message{
 			Tone: ui.ToneNotice, Heading: "This sign-in has expired",
-			Text: "It took too long, or was started in another browser. Start again.", Action: "Start again",
+			Text: "The sign-in took too long or was started in another browser. Start again.", Action: "Start again",
 		}}
 	case local.ClassRefused:
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneNotice, Heading: "You were not signed in",
-			Text:   "Your sign-in method is not valid, or no longer valid.",
+			Text:   "Your sign-in method is invalid or no longer accepted.",
 			Advice: "Try another method. If you think this is a mistake, contact an owner of your organization with the reference below.",
 			Action: "Start again",
 		}}
@@ -30,14 +30,14 @@ func LocalPage(refusal *local.Refusal) Page {
 	case local.ClassLink:
 		return Page{http.StatusNotFound, ui.Message{
 			Tone: ui.ToneNotice, Heading: "This link is no longer valid",
-			Text:   "It was already used, is older than 24 hours, was replaced by a newer one, or is incomplete.",
+			Text:   "The link is older than 24 hours, has already been used, was replaced by a newer link, or is incomplete.",
 			Advice: "Ask an owner of your organization, or the operator of this service, to send you a new one.",
 			Action: "Go to sign-in", Link: pathLogin,
 		}}
 	case local.ClassUndoLink:
 		return Page{http.StatusNotFound, ui.Message{
 			Tone: ui.ToneNotice, Heading: "This link is no longer valid",
-			Text:   "It was already used, is more than a week old, or is incomplete. It also stops working if the operator has changed the email address in the meantime.",
+			Text:   "The link is more than a week old, has already been used, or is incomplete. It also stops working if the operator changes the email address.",
 			Advice: "If someone else has taken over the root account, contact the operator of this service or another owner of your organization immediately.",
 			Action: "Go to sign-in", Link: pathLogin,
 		}}
@@ -50,7 +50,7 @@ func LocalPage(refusal *local.Refusal) Page {
 	case local.ClassEmail:
 		return Page{http.StatusServiceUnavailable, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "We cannot send a code right now",
-			Text:   "Our mail server is not responding. There is nothing wrong with the details that you entered.",
+			Text:   "Our mail server is not responding. The problem is not with the details you entered.",
 			Advice: "Try again in a few minutes, or use a passkey if you have one.", Action: "Start again",
 		}}
 	case local.ClassUnavailable:

@@ -31,7 +31,7 @@ func SignInPage(refusal *oidc.Refusal) Page {
 	case refusal.Reason == oidc.ReasonProviderAccount:
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneNotice, Heading: "Your identity provider refused the sign-in",
-			Text:   "Your account at the identity provider may be blocked, or a policy of your organization may not allow this sign-in.",
+			Text:   "Your account at the identity provider may be blocked, or your organization’s policies may not allow this sign-in.",
 			Advice: "Contact your administrator with the reference below.",
 			Action: "Try again",
 		}}
@@ -108,7 +108,7 @@ func NoCookiesPage() Page {
 	return Page{http.StatusBadRequest, ui.Message{
 		Tone: ui.ToneNotice, Heading: "Cookies are required",
 		Text:   "Your browser did not accept our cookie, so we cannot complete your sign-in.",
-		Advice: "Allow cookies for this site and start again. They may be blocked in your browser settings or in an extension. You can also use another browser.",
+		Advice: "Cookies may be blocked in your browser settings or in an extension. Allow cookies for this site and start again, or use another browser.",
 		Action: "Start again",
 	}}
 }
@@ -124,7 +124,7 @@ func pageForClass(class oidc.Class) Page {
 		return Page{http.StatusBadRequest, ui.Message{
 			Tone:    ui.ToneNotice,
 			Heading: "This sign-in has expired",
-			Text:    "It took too long, was already completed, or was started in another browser. Start again.",
+			Text:    "The sign-in took too long, was already completed, or was started in another browser. Start again.",
 			Action:  "Start again",
 		}}
 	case oidc.ClassProvider:
@@ -137,8 +137,8 @@ func pageForClass(class oidc.Class) Page {
 	case oidc.ClassNotProvisioned:
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneNotice, Heading: "You don’t have access",
-			Text:   "The account that you used at your identity provider does not have access.",
-			Advice: "If you have another account, use that one. Otherwise, ask your administrator for access, and give them the reference below. Changes can take a few minutes.",
+			Text:   "The account you signed in with does not have access to this service.",
+			Advice: "If you have another account, try signing in with it. Otherwise, ask your administrator for access and give them the reference below. Access changes can take a few minutes to apply.",
 			Action: "Back to sign-in",
 		}}
 	case oidc.ClassUnavailable:

@@ -10,22 +10,22 @@ import (
 type AccessOperations struct {
 	GetAccess          Operation[None, Access]                        `call:"GET /organizations/:id/access" may:"administrator teams:read" doc:"Get an organization's group mappings"`
 	PreviewAccess      Operation[AccessTrial, AccessPreview]          `call:"POST /organizations/:id/access/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access if the group mappings were changed" is:"large" more:"This is a dry run. The list of users is paginated, but the counts cover all users."`
-	PutAccess          Operation[AccessChange, Access]                `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"large refuses=409" more:"Requires the digest from the preview of these mappings. If the effect of the mappings has changed since that preview, the request is rejected and the error includes a new preview."`
-	TakeOverGroups     Operation[TakeOver, Access]                    `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign the mappings of deleted groups to new groups with the same name" more:"Use this if the identity provider deleted a group and re-created it without its externalId."`
+	PutAccess          Operation[AccessChange, Access]                `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"large refuses=409" more:"Requires the digest returned by the preview. If the changes would now have a different effect, the request is rejected and the error includes a new preview."`
+	TakeOverGroups     Operation[TakeOver, Access]                    `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign deleted groups' mappings to new groups with the same names" more:"Use this if the identity provider deleted a group and re-created it without its externalId."`
 	ListAccessVersions Operation[None, AccessVersions]                `call:"GET /organizations/:id/access/versions" may:"administrator teams:read" doc:"List the previous versions of the group mappings, newest first" is:"refuses=404" more:"To restore a version, preview and apply it like any other change."`
 	ListGroups         Operation[GroupQuery, Groups]                  `call:"GET /organizations/:id/groups" may:"administrator teams:read" doc:"List the groups from the identity provider, with their teams and roles"`
-	DeleteGroup        Operation[None, None]                          `call:"DELETE /organizations/:id/groups/:group" may:"administrator teams:write" doc:"Delete a leftover group that an identity provider created" is:"refuses=409" more:"Allowed only while SCIM is off."`
+	DeleteGroup        Operation[None, None]                          `call:"DELETE /organizations/:id/groups/:group" may:"administrator teams:write" doc:"Delete a leftover group that an identity provider created" is:"refuses=409" more:"Allowed only while SCIM provisioning is disabled."`
 	GetUserAccess      Operation[None, UserAccess]                    `call:"GET /organizations/:id/users/:user/access" may:"administrator teams:read" doc:"Get a user's roles and teams, with the reason for each"`
 	ExplainUserAccess  Operation[ExplanationQuery, AccessExplanation] `call:"GET /organizations/:id/users/:user/access/explanation" may:"administrator teams:read" doc:"Explain why a user does or does not have a role or team"`
-	ListRolesToGive    Operation[None, Roles]                         `call:"GET /organizations/:id/roles" may:"administrator teams:read" doc:"List the assignable roles other than owner and administrator"`
+	ListRolesToGive    Operation[None, Roles]                         `call:"GET /organizations/:id/roles" may:"administrator teams:read" doc:"List the assignable roles, excluding owner and administrator"`
 	GiveRole           Operation[RoleGiven, UserAccess]               `call:"PUT /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Manually assign an organization role to a user" more:"The role is owner, administrator, or a role defined in the region. A user can be assigned either owner or administrator, but not both."`
 	TakeRole           Operation[None, None]                          `call:"DELETE /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Remove a manually assigned role from a user"`
 }
 
 // AccessFields defines how the identity provider's groups are mapped to teams and roles.
 type AccessFields struct {
-	Mode         string       `json:"mode" is:"enum=auto|manual" doc:"In auto mode, a team is created for each group that matches the filter. In manual mode, groups are mapped to manually created teams. The mappings of the inactive mode are kept but have no effect."`
-	OnHold       bool         `json:"waiting" doc:"Whether the group mappings are on hold. While true, groups are synced but grant no access. Useful when connecting for the first time."`
+	Mode         string       `json:"mode" is:"enum=auto|manual" doc:"In auto mode, a team is created for each group that matches the filter. In manual mode, you map groups to teams that you create. The inactive mode's mappings are kept but have no effect."`
+	OnHold       bool         `json:"waiting" doc:"Whether the group mappings are on hold. If true, groups are synced but grant no access. This is useful when you first connect an identity provider."`
 	OwnerByGroup bool         `json:"owner_by_group" label:"owner by group" doc:"Whether groups can grant the owner role."`
 	Auto         AutoAccess   `json:"auto"`
 	Manual       ManualAccess `json:"manual"`
@@ -34,7 +34,7 @@ type AccessFields struct {
 
 // Guard holds the thresholds for the alert that is sent when the identity provider removes access from many users.
 type Guard struct {
-	_ struct{} `is:"partial" doc:"Thresholds for the access loss alert. The alert counts the users who lose a group membership or their account within the time window. If the count exceeds both thresholds, the owners and the operator are notified by email. The changes are still applied, and the lost access can be restored."`
+	_ struct{} `is:"partial" doc:"Thresholds for the access loss alert. If the number of users who lose a group membership or their account within the time window exceeds both thresholds, the owners and the operator are notified by email. The changes are still applied, and the lost access can be restored."`
 
 	People  int   `json:"people" is:"min=0 max=500000" doc:"The threshold as a number of users. Set to 0 to use the default of 10."`
 	Percent int   `json:"percent" is:"min=0 max=100" doc:"The threshold as a percentage of the users that the identity provider manages. Set to 0 to use the default of 10, or to 100 to disable the alert."`
@@ -63,7 +63,7 @@ type ManualAccess struct {
 // GroupRole maps a group to a role in the organization.
 type GroupRole struct {
 	Group string `json:"group" is:"required length=200 text=name" doc:"The ID or name of the group."`
-	Name  string `json:"group_name,omitempty" is:"length=200 text=name" doc:"The name of the group. For a deleted group, this is the most recent name. A request is rejected if the name does not match the group ID."`
+	Name  string `json:"group_name,omitempty" is:"length=200 text=name" doc:"The name of the group. For a deleted group, this is its last known name. The request is rejected if the name and the ID refer to different groups."`
 	Role  string `json:"role" is:"required length=63 text=slug" doc:"The role to grant: administrator, owner, or a role defined in the region."`
 	GroupState
 }
@@ -71,22 +71,22 @@ type GroupRole struct {
 // GroupState indicates whether a mapped group still exists. It is used only in responses.
 type GroupState struct {
 	GroupDeleted  bool   `json:"group_gone,omitempty" doc:"Whether the identity provider deleted the group, in which case the mapping has no effect. Ignored in requests."`
-	ReplacementID string `json:"group_now,omitempty" is:"length=128 text=exact" doc:"The ID of a group that can replace the deleted group in the mappings. Set only if exactly one group now has the same name. Ignored in requests."`
+	ReplacementID string `json:"group_now,omitempty" is:"length=128 text=exact" doc:"The ID of a group that can replace the deleted group in the mappings. Set only if exactly one existing group has the deleted group's name. Ignored in requests."`
 }
 
 // GroupTeam maps a group to a team.
 type GroupTeam struct {
 	Group    string `json:"group" is:"required length=200 text=name" doc:"The ID or name of the group."`
-	Name     string `json:"group_name,omitempty" is:"length=200 text=name" doc:"The name of the group. For a deleted group, this is the most recent name. A request is rejected if the name does not match the group ID."`
+	Name     string `json:"group_name,omitempty" is:"length=200 text=name" doc:"The name of the group. For a deleted group, this is its last known name. The request is rejected if the name and the ID refer to different groups."`
 	Team     string `json:"team" is:"required length=200 text=name" doc:"The ID or name of the team."`
-	TeamName string `json:"team_name,omitempty" is:"length=200 text=name" doc:"The name of the team. A request is rejected if this name does not match the team ID."`
+	TeamName string `json:"team_name,omitempty" is:"length=200 text=name" doc:"The name of the team. The request is rejected if the name and the ID refer to different teams."`
 	Role     string `json:"role" is:"enum=member|administrator" doc:"The role that the group's members have in the team. Defaults to member."`
 	GroupState
 }
 
 // TakeOver is a request to transfer the mappings of deleted groups to new groups with the same names.
 type TakeOver struct {
-	Groups []string `json:"groups" is:"items=1000 length=200 text=name" doc:"The IDs or former names of the deleted groups, as they appear in the mappings. If empty, selects every deleted group whose name is now used by exactly one group."`
+	Groups []string `json:"groups" is:"items=1000 length=200 text=name" doc:"The IDs or former names of the deleted groups, as they appear in the mappings. If empty, the request applies to every deleted group whose name matches exactly one existing group."`
 }
 
 // Conversion lists the users to hand over to the identity provider when new group mappings are applied.
@@ -97,10 +97,10 @@ type Conversion struct {
 // AccessChange is a request to apply previewed group mappings.
 type AccessChange struct {
 	AccessFields
-	Confirm string `json:"confirm" is:"enum=administrator|owner" doc:"The new default role, repeated as confirmation. If the change gives every user a role higher than member, an owner must set this field."`
+	Confirm string `json:"confirm" is:"enum=administrator|owner" doc:"Confirms the new default role. If the change gives every user a role higher than member, an owner must set this field to that role."`
 	Conversion
 	Version uint64 `json:"version" is:"max=9007199254740992" doc:"The version of the mappings that you last read. If it is not the current version, the request fails with 412. If omitted or 0, the mappings are replaced unconditionally."`
-	Preview string `json:"preview" is:"length=64 text=word" doc:"The digest of the preview that you reviewed. If the effect of the mappings has changed since that preview, the request fails with 409 and the error includes a new preview."`
+	Preview string `json:"preview" is:"length=64 text=word" doc:"The digest of the preview that you reviewed. If the changes would now have a different effect, the request fails with 409 and the error includes a new preview."`
 }
 
 // Access is the current version of the group mappings, or an earlier one.
@@ -135,7 +135,7 @@ type AccessPreview struct {
 
 	Collisions []Collision `json:"collisions" doc:"Users that the identity provider could not create because they had already been invited. When you apply the mappings, you can let the identity provider manage these users."`
 
-	Teams []TeamChange   `json:"teams" doc:"The teams that would be created or removed, or whose members would change. Limited to the first 1,000 by name."`
+	Teams []TeamChange   `json:"teams" doc:"The teams that would be created or removed, or whose members would change. Only the first 1,000 are listed, sorted by name."`
 	Roles []RoleChange   `json:"roles"`
 	Page  []PersonChange `json:"changes" doc:"A page of the users whose access would change."`
 	NextPage
@@ -190,7 +190,7 @@ type ExplanationQuery struct {
 
 // AccessExplanation explains why a user does or does not have a role or team membership.
 type AccessExplanation struct {
-	Outcome  string     `json:"outcome" is:"enum=has|unknown|filtered|deactivated|unmapped|waiting|not_provisioned|not_in_group" doc:"The outcome, which is the first of the following that applies. has: the user has the role or team. filtered: the user is in a group of that name, but the group does not match the filter and so has no team. unknown: no such role or team exists. deactivated: the user is deactivated. unmapped: no group is mapped to the role or team. waiting: the group mappings are on hold. not_provisioned: groups do not apply to the user. not_in_group: the user is not in any of the mapped groups."`
+	Outcome  string     `json:"outcome" is:"enum=has|unknown|filtered|deactivated|unmapped|waiting|not_provisioned|not_in_group" doc:"The result of the check. The first value that applies is returned. 'has' means that the user has the role or team. 'filtered' means that the user is in a group with the requested name, but the filter excludes the group, so it has no team. 'unknown' means that no such role or team exists. 'deactivated' means that the user is deactivated. 'unmapped' means that no group is mapped to the role or team. 'waiting' means that the group mappings are on hold. 'not_provisioned' means that groups do not apply to the user. 'not_in_group' means that the user is not in any of the mapped groups."`
 	UserName string     `json:"user_name"`
 	Role     string     `json:"role,omitempty" doc:"The requested role."`
 	TeamName string     `json:"team_name,omitempty" doc:"The name of the requested team."`
@@ -202,7 +202,7 @@ type AccessExplanation struct {
 type GroupWithoutTeam struct {
 	UserGroup
 	Filter   string `json:"filter"`
-	Formerly string `json:"formerly,omitempty" doc:"If the group was renamed, its previous name, which was also the name of its team."`
+	Formerly string `json:"formerly,omitempty" doc:"The previous name of the group and its team. Set if the user lost the team membership when the group was renamed."`
 }
 
 // UserInTeam is a user's membership in a team.
@@ -215,11 +215,11 @@ type UserInTeam struct {
 
 // Reason is one reason why a user has a role.
 type Reason struct {
-	Kind     string     `json:"kind" is:"enum=root|default|group|grant|override" doc:"The source of the role. root: the user is the root user. default: every user has the role. group: the user is in a mapped group. grant: the role was assigned manually. override: the team role was overridden manually."`
+	Kind     string     `json:"kind" is:"enum=root|default|group|grant|override" doc:"The source of the role. 'root' means that the user is the root user. 'default' means that every user has the role. 'group' means that the user is in a mapped group. 'grant' means that the role was assigned manually. 'override' means that the team role was overridden manually."`
 	Role     string     `json:"role"`
 	Group    *UserGroup `json:"group,omitempty"`
 	Restored bool       `json:"restored,omitempty" doc:"Whether the access was lost and then restored by an owner."`
-	Loss     string     `json:"loss_id,omitempty" doc:"The ID of the access loss that the owner reversed."`
+	Loss     string     `json:"loss_id,omitempty" doc:"The ID of the access loss from which the owner restored this access."`
 	Since    *time.Time `json:"since,omitempty" doc:"When the user joined the group or was assigned the role."`
 	Actor    string     `json:"actor,omitempty" doc:"Who added the user to the group or assigned the role."`
 	Request  string     `json:"request_id,omitempty" doc:"The ID of the identity provider request that made the change. Available only while the request is still in the sync log."`

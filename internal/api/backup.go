@@ -18,7 +18,7 @@ type LastBackup struct {
 // BackupWarning describes a problem with scheduled backups on one node.
 type BackupWarning struct {
 	Node string `json:"node"`
-	Code string `json:"code" is:"enum=data_volume|unchecked|earlier_backups" doc:"The type of problem. data_volume: the backups are on the same volume as the node's data. unchecked: the leader cannot check the backup location, so it takes no backups. earlier_backups: the location contains backups of an earlier region, so the leader takes no backups."`
+	Code string `json:"code" is:"enum=data_volume|unchecked|earlier_backups" doc:"The type of problem. 'data_volume' means that the backups are on the same volume as the node's data. 'unchecked' means that backups are not being taken because the leader cannot check the backup location. 'earlier_backups' means that backups are not being taken because the location contains an earlier region's backups."`
 }
 
 // BackupOnDataVolume is a BackupWarning code. The other codes are the values of backup.BlockReason.

@@ -14,14 +14,14 @@ type ClientOperations struct {
 // NewScimClient is a request to create an OAuth 2.0 client for an organization's identity provider.
 type NewScimClient struct {
 	Name         string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the client"`
-	RedirectURIs []string `json:"redirect_uris" is:"items=10 length=2000 text=uri" flag:"redirect-uri" usage:"redirect URI of the identity provider (exact match)" doc:"The identity provider's redirect URIs. Users return to one of these URIs after approving the client. URIs are matched exactly. If the list is empty, the client uses the client credentials grant."`
+	RedirectURIs []string `json:"redirect_uris" is:"items=10 length=2000 text=uri" flag:"redirect-uri" usage:"redirect URI of the identity provider (exact match)" doc:"The identity provider's redirect URIs, which must match exactly. Users are redirected to one of them after approving the client. If the list is empty, the client uses the client credentials grant."`
 }
 
 // ScimClient is an OAuth 2.0 client for SCIM, without its secret.
 type ScimClient struct {
 	ID           string      `json:"id" label:"client id" doc:"The ID of the client, which is also its client_id."`
 	Name         string      `json:"name" is:"length=200"`
-	RedirectURIs []string    `json:"redirect_uris" is:"items=10 length=2000" doc:"The identity provider's redirect URIs. Users return to one of these URIs after approving the client. URIs are matched exactly. If the list is empty, the client uses the client credentials grant."`
+	RedirectURIs []string    `json:"redirect_uris" is:"items=10 length=2000" doc:"The identity provider's redirect URIs, which must match exactly. Users are redirected to one of them after approving the client. If the list is empty, the client uses the client credentials grant."`
 	AuthorizeURL string      `json:"authorize_url" is:"format=uri"`
 	TokenURL     string      `json:"token_url" is:"format=uri"`
 	Created      time.Time   `json:"created_at"`

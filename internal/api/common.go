@@ -20,7 +20,7 @@ func (Secret) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte(redacted)) }
 // cannot overwrite the real secret with the placeholder.
 func (s *Secret) UnmarshalText(text []byte) error {
 	if string(text) == redacted {
-		return errors.New("the value is the redaction placeholder; provide the actual secret")
+		return errors.New("the value is a placeholder for a redacted secret; provide the actual secret")
 	}
 	*s = Secret(text)
 	return nil
@@ -34,8 +34,8 @@ type Paging struct {
 
 // Period limits a log query to a time range.
 type Period struct {
-	Since string `json:"since" is:"text=since" flag:"since" usage:"only entries at or after this date or time, such as 2030-01-31 or 2030-01-31T12:00:00Z" doc:"Only return entries at or after this time. A date means the start of that day in UTC."`
-	Until string `json:"until" is:"text=until" flag:"until" usage:"only entries before this time, or on or before this date" doc:"Only return entries before this time. A date means the end of that day in UTC."`
+	Since string `json:"since" is:"text=since" flag:"since" usage:"only entries at or after this date or time, such as 2030-01-31 or 2030-01-31T12:00:00Z" doc:"Only return entries at or after this time. A date without a time means the start of that day in UTC."`
+	Until string `json:"until" is:"text=until" flag:"until" usage:"only entries before this time, or up to and including this date" doc:"Only return entries before this time. A date without a time means the end of that day in UTC."`
 }
 
 // NextPage is embedded in paginated responses.

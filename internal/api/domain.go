@@ -4,12 +4,12 @@ import "time"
 
 // DomainOperations are the operations on email domains.
 type DomainOperations struct {
-	ClaimDomain  Operation[NewDomain, Domain]  `call:"POST /organizations/:id/domains" may:"break-glass domains:set-up" doc:"Claim an email domain" is:"made refuses=409" more:"The response includes the TXT record that verifies the claim. An existing claim is left unchanged."`
+	ClaimDomain  Operation[NewDomain, Domain]  `call:"POST /organizations/:id/domains" may:"break-glass domains:set-up" doc:"Claim an email domain" is:"made refuses=409" more:"The response includes the TXT record to publish for verification. If the domain is already claimed by this organization, the claim is left unchanged."`
 	ListDomains  Operation[None, Domains]      `call:"GET /organizations/:id/domains" may:"break-glass domains:read" doc:"List an organization's domains and claims"`
 	GetDomain    Operation[None, Domain]       `call:"GET /organizations/:id/domains/:name" may:"break-glass domains:read" doc:"Get a domain or claim"`
 	DeleteDomain Operation[None, None]         `call:"DELETE /organizations/:id/domains/:name" may:"break-glass domains:write" doc:"Remove a domain" is:"refuses=409"`
-	VerifyDomain Operation[None, Domain]       `call:"POST /organizations/:id/domains/:name/verify" may:"break-glass domains:set-up" doc:"Check a domain's TXT record now" is:"asks-others refuses=409|429" more:"Queries all of the region's DNS resolvers. A verified domain is rechecked every week. Its state changes to \"lost\" if three checks over seven days find no record."`
-	LookUpDomain Operation[None, DomainLookup] `call:"GET /domains/:name" may:"operator domains:read" doc:"Look up the organization and connection for an email domain" more:"An unknown domain is not an error. Unverified claims are ignored, and subdomains are treated as separate domains. Only this region is searched."`
+	VerifyDomain Operation[None, Domain]       `call:"POST /organizations/:id/domains/:name/verify" may:"break-glass domains:set-up" doc:"Check a domain's TXT record now" is:"asks-others refuses=409|429" more:"Queries all of the region's DNS resolvers. A verified domain is rechecked every week. Its state changes to \"lost\" if the record is missing in three checks over seven days."`
+	LookUpDomain Operation[None, DomainLookup] `call:"GET /domains/:name" may:"operator domains:read" doc:"Look up the organization and connection for an email domain" more:"Looking up an unknown domain does not return an error. Unverified claims are ignored, and subdomains are treated as separate domains. Only this region is searched."`
 }
 
 // NewDomain is a request to claim a domain.
@@ -20,8 +20,8 @@ type NewDomain struct {
 // Domain is an organization's domain, or an unverified claim to a domain.
 type Domain struct {
 	Name         string        `json:"name" is:"length=253"`
-	State        string        `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"The state of the domain. pending: claimed but not yet verified. verified: verified through DNS. lost: previously verified, but the record has been missing for too long. accepted: added by the operator without verification. unclaimed: listed in a connection request, but the claim was removed."`
-	Belongs      bool          `json:"belongs" label:"leads people here" doc:"Whether the domain currently routes users to the organization."`
+	State        string        `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"The state of the domain. 'pending' means that it is claimed but not yet verified. 'verified' means that it was verified through DNS. 'lost' means that it was verified, but its DNS record has been missing for too long. 'accepted' means that the operator added it without verification. 'unclaimed' means that it is listed in a connection request, but the claim was removed."`
+	Belongs      bool          `json:"belongs" label:"leads people here" doc:"Whether users with an email address in this domain are currently routed to the organization."`
 	Record       *DomainRecord `json:"record,omitempty"`
 	Claimed      *time.Time    `json:"claimed_at"`
 	Verified     *time.Time    `json:"verified_at" none:"never"`
@@ -43,7 +43,7 @@ type DomainRecord struct {
 type DomainLook struct {
 	_ struct{} `doc:"The result of the DNS check performed during this request."`
 
-	Outcome      string           `json:"outcome" is:"enum=found|missing|unclear" doc:"The result of the check. found: every resolver that responded returned the record. missing: no resolver returned it. unclear: the resolvers disagree or none responded, so the check is ignored."`
+	Outcome      string           `json:"outcome" is:"enum=found|missing|unclear" doc:"The result of the check. 'found' means that all responding resolvers returned the record. 'missing' means that no resolver returned it. 'unclear' means that the check is ignored because the resolvers disagreed or did not respond."`
 	Resolvers    []DomainSighting `json:"resolvers" label:"-"`
 	FoundAt      string           `json:"found_at,omitempty" label:"-" doc:"The DNS name at which the record was found, if it differs from the expected name."`
 	RelativeName string           `json:"enter,omitempty" label:"-" doc:"The record name to enter if your DNS provider appends the domain automatically. Set only when found_at is set."`
@@ -51,18 +51,18 @@ type DomainLook struct {
 
 // DomainSighting is the response of one DNS resolver.
 type DomainSighting struct {
-	_ struct{} `doc:"The response of one of the region's DNS resolvers."`
+	_ struct{} `doc:"The response from one of the region's DNS resolvers."`
 
 	Found   bool     `json:"found,omitempty" doc:"Whether the expected record was among the results."`
-	Records []string `json:"records" doc:"Up to 20 TXT records found at the name."`
-	Problem string   `json:"problem,omitempty" doc:"The reason why the lookup failed."`
+	Records []string `json:"records" doc:"The TXT records found at the DNS name, up to a maximum of 20."`
+	Problem string   `json:"problem,omitempty" doc:"Why the lookup failed."`
 }
 
 // DomainLookup identifies the organization and connection that serve an email domain.
 type DomainLookup struct {
 	Name         string `json:"name" is:"length=253"`
 	Known        bool   `json:"known" doc:"Whether the domain belongs to an organization in this region."`
-	SignsIn      bool   `json:"single_sign_on" label:"single sign-on" doc:"Whether the domain's users can sign in through an identity provider. The organization must have an enabled connection and a plan that includes single sign-on, and must not be suspended."`
+	SignsIn      bool   `json:"single_sign_on" label:"single sign-on" doc:"Whether the domain's users can sign in through an identity provider. This requires that the organization is not suspended, has an enabled connection, and is on a plan that includes single sign-on."`
 	Organization string `json:"organization_id,omitempty"`
 	Slug         string `json:"organization_slug,omitempty"`
 	Connection   string `json:"connection_id,omitempty" doc:"The ID of the connection through which the domain's users sign in."`

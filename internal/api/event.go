@@ -7,7 +7,7 @@ import (
 
 // EventOperations are the operations on the event feed.
 type EventOperations struct {
-	ListEvents  Operation[EventQuery, Events] `call:"GET /events" may:"owner events:read" doc:"List the events for *" is:"after-move waits refuses=403|404|410" more:"Events are returned in order, each exactly once. An event is available as soon as the request that caused it has completed. To stream new events as server-sent events, send Accept: text/event-stream. To reconnect without missing events, send Last-Event-ID. Status 410 means that some events are no longer available; read a snapshot to catch up."`
+	ListEvents  Operation[EventQuery, Events] `call:"GET /events" may:"owner events:read" doc:"List the events for *" is:"after-move waits refuses=403|404|410" more:"Events are returned in order, each exactly once. An event is available as soon as the request that caused it has completed. To stream new events as server-sent events, set the Accept header to text/event-stream. To reconnect without missing events, send the Last-Event-ID header. A 410 response means that some events are no longer available. In that case, read a snapshot to catch up."`
 	GetSnapshot Operation[None, Download]     `call:"GET /events/snapshot" may:"owner events:read" doc:"Get a snapshot of * as a series of events" is:"media=application/x-ndjson" more:"Each line holds one event. The last event has the type snapshot.end. Use that event's ID to continue reading the feed."`
 
 	GetEventSource Operation[None, EventSource] `call:"GET /events/source" may:"owner events:read" doc:"Get the event source for *" is:"after-move" more:"Store the source with your copy of the data. Before you resume reading or load a new snapshot, check that the source has not changed."`
@@ -21,10 +21,10 @@ type Event struct {
 	Organization string           `json:"organization" doc:"The ID of the organization."`
 	ReferenceID  string           `json:"organization_reference_id,omitempty" doc:"The organization's ID in your own database."`
 	Cause        *EventCause      `json:"cause,omitempty"`
-	User         *EventUser       `json:"user,omitempty" doc:"The user that the event is about. For user.… events, this is the full record at the time of the event. For other events and for erased users, only the ID is included."`
+	User         *EventUser       `json:"user,omitempty" doc:"The user that the event is about. For user.… events, this is the full record at the time of the event. For other events, or if the user was erased, only the ID is included."`
 	Group        *UserGroup       `json:"group,omitempty"`
 	Team         *EventTeam       `json:"team,omitempty"`
-	Role         string           `json:"role,omitempty" doc:"For team.member.… events, the user's role in the team. For role.changed events, the user's highest built-in role (owner, administrator or member); omitted if the user is deactivated."`
+	Role         string           `json:"role,omitempty" doc:"For team.member.… events, this is the user's role in the team. For role.changed events, it is the user's highest built-in role (owner, administrator or member), and is omitted if the user is deactivated."`
 	Roles        []string         `json:"roles,omitempty" doc:"For role.changed events, the user's additional roles, which are defined by the operator."`
 	Session      *EventSession    `json:"session,omitempty"`
 	Connection   *EventConnection `json:"connection,omitempty"`
@@ -57,7 +57,7 @@ type EventUser struct {
 	Source      string                     `json:"source,omitempty" is:"enum=scim|invited|root|jit"`
 	Created     *time.Time                 `json:"created_at,omitempty"`
 	Modified    *time.Time                 `json:"updated_at,omitempty"`
-	Attributes  map[string]json.RawMessage `json:"attributes,omitempty" doc:"The attributes that the API key or webhook requests, keyed by name."`
+	Attributes  map[string]json.RawMessage `json:"attributes,omitempty" doc:"The user attributes requested by the API key or webhook, keyed by name."`
 }
 
 // EventTeam identifies a team in an event.
@@ -89,10 +89,10 @@ type EventSession struct {
 
 // EventQuery selects the events that follow a position in the feed.
 type EventQuery struct {
-	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"ID of the last event that you received" doc:"The ID of the last event that you received. Use \"latest\" to start after the newest event, or \"oldest\" to get all retained events. If omitted, reading starts at the beginning of the feed, which is possible only if no events have expired."`
+	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"ID of the last event that you received" doc:"The ID of the last event that you received. Use \"latest\" to start after the newest event, or \"oldest\" to get all retained events. If omitted, reading starts at the beginning of the feed. Once any events have expired, you can no longer read from the beginning."`
 	Last  int    `json:"last" is:"min=0 max=1000" doc:"Start reading this many events before the end of the feed. This is an alternative to the after parameter."`
 	Size  int    `json:"page_size" is:"min=1 max=1000 default=200" doc:"The maximum number of events to return."`
-	Logs  bool   `json:"logs" doc:"Whether to include audit log and sign-in log entries, as audit.… and sign-in.… events. Also requires the logs:read permission."`
+	Logs  bool   `json:"logs" doc:"Whether to include audit log and sign-in log entries as audit.… and sign-in.… events. Requires the additional permission logs:read."`
 	Wait  int    `json:"wait" is:"min=0 max=30" doc:"The number of seconds to wait for an event if none is available."`
 }
 

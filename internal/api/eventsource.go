@@ -7,6 +7,6 @@ type EventSource struct {
 	Cluster      string   `json:"cluster"`
 	Organization string   `json:"organization,omitempty" doc:"The ID of the organization that the feed belongs to. Omitted for the region's feed."`
 	Attributes   []string `json:"attributes,omitempty" doc:"The user attributes that the caller receives."`
-	Missing      bool     `json:"gone,omitempty" doc:"Whether the organization is missing from this cluster because it was deleted, has moved, or never existed here."`
+	Missing      bool     `json:"gone,omitempty" doc:"Whether the organization is missing from this cluster. It may have been deleted or moved, or may never have existed here."`
 	MovedTo      string   `json:"moved_to,omitempty" doc:"The URL of the cluster that now hosts the organization."`
 }

@@ -4,7 +4,7 @@ import "encoding/json"
 
 // ImportOperations are the operations that import data from another service.
 type ImportOperations struct {
-	ImportPart Operation[ImportPart, ImportOutcomes] `call:"POST /imports" may:"operator region:write" doc:"Import an organization's users, teams, connections and SCIM endpoint" is:"large refuses=403|409" more:"The import only adds missing data and sends no emails, so it is safe to repeat. A rejected row does not affect the other rows. Split a large import into parts. Each part must include the teams that its rows refer to. The domicile import command builds these requests from files."`
+	ImportPart Operation[ImportPart, ImportOutcomes] `call:"POST /imports" may:"operator region:write" doc:"Import an organization's users, teams, connections and SCIM endpoint" is:"large refuses=403|409" more:"The import only adds missing data and sends no emails, so it is safe to repeat. A rejected row does not affect the other rows. Split a large import into parts. Each part must include the teams that its rows refer to. The 'domicile import' command builds these requests from files."`
 }
 
 // ImportPart is one batch of the data that is imported for an organization.
@@ -22,8 +22,8 @@ type ImportOrganization struct {
 	_ struct{} `doc:"The organization to import into. It is looked up by reference_id, and then by known_as. The import is rejected if the two fields identify different organizations."`
 
 	KnownAs     string                 `json:"known_as,omitempty" is:"length=200 text=name" doc:"The ID, slug, reference ID or name of the organization."`
-	IgnoreNames bool                   `json:"ignore_names,omitempty" doc:"Whether to ignore organization names when matching known_as. Names are less reliable, because owners can choose them freely."`
-	ReferenceID string                 `json:"reference_id,omitempty" is:"length=128 text=exact" doc:"The reference ID of the organization. If the organization has no reference ID yet, this value is assigned to it."`
+	IgnoreNames bool                   `json:"ignore_names,omitempty" doc:"Whether to ignore organization names when matching known_as. Names are less reliable than the other identifiers because owners can choose any name."`
+	ReferenceID string                 `json:"reference_id,omitempty" is:"length=128 text=exact" doc:"The organization's reference ID. If the organization does not have one yet, it is set to this value."`
 	New         *ImportOrganizationNew `json:"new,omitempty"`
 }
 
@@ -47,17 +47,17 @@ type ImportTeam struct {
 
 // ImportPerson is a user to import.
 type ImportPerson struct {
-	ID           string          `json:"id,omitempty" is:"text=exact" doc:"The user ID, which applications receive in the sub claim. The value is ignored unless it is a UUID that is not yet in use in the region."`
+	ID           string          `json:"id,omitempty" is:"text=exact" doc:"The user ID, which applications receive in the sub claim. It must be a UUID that is not already used in the region. Any other value is ignored."`
 	ReferenceID  string          `json:"reference_id,omitempty" is:"text=exact"`
 	SCIMID       string          `json:"scim_id,omitempty" is:"text=exact" doc:"The ID that the identity provider uses for the user. If set, the identity provider manages the user."`
 	Resource     json.RawMessage `json:"resource,omitempty" doc:"A SCIM User resource. Not required for an existing user."`
 	Roles        []string        `json:"roles,omitempty" is:"items=20 text=name" doc:"The user's roles in the organization."`
 	In           []ImportPlace   `json:"in,omitempty" is:"items=1000" doc:"The user's team memberships."`
 	Accounts     []ImportAccount `json:"accounts,omitempty" is:"items=20"`
-	ProviderOnly bool            `json:"provider_only,omitempty" doc:"Whether a new user signs in only through the identity provider and therefore needs no email address. Requires an entry in accounts."`
+	ProviderOnly bool            `json:"provider_only,omitempty" doc:"Whether a new user signs in only through the identity provider and therefore needs no email address. Requires at least one entry in the accounts field."`
 
-	ProviderPending bool  `json:"provider_pending,omitempty" doc:"Like provider_only, but for a user whose identity provider has no connection yet."`
-	EmailUnverified *bool `json:"email_unverified,omitempty" doc:"Whether the email address is unverified in the source system. If true, the address is treated as unverified and is not matched to existing users. If false, the address is marked as verified, even if an earlier import added it as unverified. If omitted, a new user's address is trusted."`
+	ProviderPending bool  `json:"provider_pending,omitempty" doc:"Like provider_only, but for a user whose identity provider is not connected yet."`
+	EmailUnverified *bool `json:"email_unverified,omitempty" doc:"Whether the email address is unverified in the source system. If true, it is treated as unverified and is not used to match existing users. If false, it is marked as verified, even if an earlier import added it as unverified. If omitted, a new user's email address is trusted."`
 	KeepAttributes  bool  `json:"keep_attributes,omitempty" doc:"Whether an existing user keeps their current attributes when they are assigned a scim_id. If true, the attributes in the resource field are ignored."`
 }
 
@@ -76,7 +76,7 @@ type ImportAccount struct {
 
 // ImportSCIM describes the SCIM endpoint that the organization used with its previous service.
 type ImportSCIM struct {
-	_ struct{} `doc:"The SCIM endpoint to take over. Importing it activates SCIM, so include it only in the last part of the import."`
+	_ struct{} `doc:"The existing SCIM endpoint that this region replaces. Importing it activates SCIM, so include it only in the last part of the import."`
 
 	Path        string `json:"path,omitempty" is:"length=200 text=exact" doc:"The base path of the endpoint, such as /scim/v2. Several organizations can share a path."`
 	TokenSHA256 string `json:"token_sha256,omitempty" is:"length=64 text=word" doc:"The hex-encoded SHA-256 hash of the endpoint's bearer token."`

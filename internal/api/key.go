@@ -7,12 +7,12 @@ type KeyOperations struct {
 	CreateKey                      Operation[NewRegionKey, CreatedKey]       `call:"POST /keys" may:"operator keys:write" doc:"Create an API key that acts as the operator, limited to the given permissions" is:"made refuses=403"`
 	ListKeys                       Operation[None, Keys]                     `call:"GET /keys" may:"operator keys:read" doc:"List the region's API keys and the operator's console sessions"`
 	RevokeKey                      Operation[KeyRevocation, None]            `call:"DELETE /keys/:key" may:"operator keys:write" doc:"Revoke a region API key or console session immediately" is:"refuses=404"`
-	ListKeyDescendants             Operation[None, KeyDescendants]           `call:"GET /keys/:key/descendants" may:"operator keys:read" doc:"List the API keys and setup links that were created using a region API key" more:"Includes keys and links that were created indirectly, through other keys. You can also use this for a revoked key."`
+	ListKeyDescendants             Operation[None, KeyDescendants]           `call:"GET /keys/:key/descendants" may:"operator keys:read" doc:"List the API keys and setup links that were created using a region API key" more:"Includes keys and links that were created indirectly through other keys. Also works for revoked keys."`
 	CreateOrganizationKey          Operation[NewKey, CreatedKey]             `call:"POST /organizations/:id/keys" may:"owner keys:write" doc:"Create an API key that acts as an owner of the organization, limited to the given permissions" is:"made"`
 	ListOrganizationKeys           Operation[None, Keys]                     `call:"GET /organizations/:id/keys" may:"owner keys:read" doc:"List an organization's API keys"`
 	RevokeOrganizationKey          Operation[KeyRevocation, None]            `call:"DELETE /organizations/:id/keys/:key" may:"owner keys:write" doc:"Revoke an organization's API key immediately" is:"refuses=404"`
-	ListOrganizationKeyDescendants Operation[None, KeyDescendants]           `call:"GET /organizations/:id/keys/:key/descendants" may:"owner keys:read" doc:"List the API keys and setup links that were created using an organization's API key" more:"Includes keys and links that were created indirectly, through other keys. You can also use this for a revoked key."`
-	CreateSetupLink                Operation[NewSetupLink, CreatedSetupLink] `call:"POST /organizations/:id/setup-links" may:"owner keys:write" doc:"Create a setup link for an administrator who has no account" is:"made" more:"Anyone with the link can complete the listed steps for this organization, and nothing else. The sign-in step allows creating, editing, checking and submitting connection requests. The domains step allows claiming and verifying domains. The directory-sync step allows requesting SCIM and creating tokens. Break-glass addresses and group mappings remain under the control of the organization's owners."`
+	ListOrganizationKeyDescendants Operation[None, KeyDescendants]           `call:"GET /organizations/:id/keys/:key/descendants" may:"owner keys:read" doc:"List the API keys and setup links that were created using an organization's API key" more:"Includes keys and links that were created indirectly through other keys. Also works for revoked keys."`
+	CreateSetupLink                Operation[NewSetupLink, CreatedSetupLink] `call:"POST /organizations/:id/setup-links" may:"owner keys:write" doc:"Create a setup link for an administrator who has no account" is:"made" more:"Anyone with the link can complete the listed steps for this organization, but cannot do anything else. In the sign-in step, they can create, edit, check and submit connection requests. In the domains step, they can claim and verify domains. In the directory-sync step, they can request SCIM and create tokens. The organization's owners keep control of break-glass addresses and group mappings."`
 	ListSetupLinks                 Operation[None, SetupLinks]               `call:"GET /organizations/:id/setup-links" may:"owner keys:read" doc:"List an organization's setup links"`
 	RevokeSetupLink                Operation[None, None]                     `call:"DELETE /organizations/:id/setup-links/:link" may:"owner keys:write" doc:"Revoke a setup link and end its sessions immediately"`
 	CreateConsoleLink              Operation[None, ConsoleLink]              `call:"POST /console-links" may:"operator keys:write" doc:"Create a link that signs the operator in to the console" is:"status=201 refuses=403" more:"The link can be used once and expires after ten minutes. Opening it starts an operator session that lasts 12 hours. To end the session early, revoke it like an API key."`
@@ -21,28 +21,28 @@ type KeyOperations struct {
 // NewKey is a request to create an API key.
 type NewKey struct {
 	Name        string     `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the key, such as the name of the program that uses it"`
-	Permissions []string   `json:"rights" is:"required items=30 enum=organizations:read|organizations:write|sign-in:read|sign-in:write|domains:read|domains:write|directory-sync:read|directory-sync:write|people:read|people:write|sessions:write|teams:read|teams:write|applications:read|applications:write|events:read|events:write|logs:read|keys:read|keys:write|region:read|region:write|owners:write|backups:read|backups:write|nodes:read|nodes:write" flag:"right" usage:"permission to grant, such as people:read or teams:write" doc:"The permissions of the key. A permission has the form subject:read or subject:write, and write includes read. Each operation lists the permission that it requires. Creating, changing and removing owners requires both people:write and owners:write. The region permissions also cover backups and nodes. In addition, region:write allows importing and restoring any organization, including its owners and credentials."`
-	Expires     *time.Time `json:"expires_at" flag:"expires-in" usage:"lifetime of the key, such as 90d (default: one year)" doc:"When the key expires. Defaults to one year from now; the maximum is five years. Keys and links created with this key expire no later than this key does."`
+	Permissions []string   `json:"rights" is:"required items=30 enum=organizations:read|organizations:write|sign-in:read|sign-in:write|domains:read|domains:write|directory-sync:read|directory-sync:write|people:read|people:write|sessions:write|teams:read|teams:write|applications:read|applications:write|events:read|events:write|logs:read|keys:read|keys:write|region:read|region:write|owners:write|backups:read|backups:write|nodes:read|nodes:write" flag:"right" usage:"permission to grant, such as people:read or teams:write" doc:"The key's permissions. Each permission has the form resource:read or resource:write. Write access includes read access. Each operation lists the permission that it requires. To create, change or remove owners, a key needs both people:write and owners:write. The region permissions also cover backups and nodes. A key with region:write can also import and restore any organization, including its owners and credentials."`
+	Expires     *time.Time `json:"expires_at" flag:"expires-in" usage:"lifetime of the key, such as 90d (default: one year)" doc:"When the key expires. The default lifetime is one year, and the maximum is five years. Keys and links created with this key cannot outlive it."`
 	Attributes  []string   `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"user attribute that the key can read, such as department" doc:"The user attributes that the key can read. An organization can withhold any of these attributes."`
 }
 
 // NewRegionKey is a request to create an API key that acts as the operator.
 type NewRegionKey struct {
 	NewKey
-	Organizations []string `json:"organizations" is:"items=100 length=128 text=word" flag:"organization" usage:"organization to limit the key to (default: all)" doc:"The IDs or slugs of the organizations to limit the key to. A limited key cannot access anything else in the region. If empty, the key can access all organizations."`
+	Organizations []string `json:"organizations" is:"items=100 length=128 text=word" flag:"organization" usage:"organization that the key can access (default: all)" doc:"The IDs or slugs of the organizations that the key can access. If set, the key cannot access anything else in the region. If empty, the key can access all organizations."`
 }
 
 // Key describes an API key, without its secret value.
 type Key struct {
 	ID            string     `json:"id"`
-	Kind          string     `json:"kind" is:"enum=program|browser" doc:"The type of key. program: an API key. browser: a console link, including the browser session started from that link."`
+	Kind          string     `json:"kind" is:"enum=program|browser" doc:"The type of key. 'program' is an API key. 'browser' is a console link and the browser session that it starts."`
 	Name          string     `json:"name" is:"length=200"`
 	Hint          string     `json:"hint" label:"ends with" doc:"The last four characters of the key."`
-	Permissions   []string   `json:"rights" none:"all" doc:"The permissions of the key. If empty, the key has all permissions of its creator."`
+	Permissions   []string   `json:"rights" none:"all" doc:"The key's permissions. If empty, the key has all of its creator's permissions."`
 	Organizations []string   `json:"organizations" label:"limited to" none:"all" doc:"The organizations that the key is limited to. If empty, the key is not limited."`
 	Attributes    []string   `json:"attributes" none:"none" doc:"The user attributes that the key can read."`
 	Maker         string     `json:"created_by" label:"made by" doc:"Who created the key, in the same format as in the audit log."`
-	CreatorLeft   bool       `json:"creator_left" label:"maker has left" doc:"Whether the key's creator no longer exists or is no longer an owner. The key remains valid, so check whether it is still needed."`
+	CreatorLeft   bool       `json:"creator_left" label:"maker has left" doc:"Whether the key's creator no longer exists or is no longer an owner. If true, the key is still valid, and you should check whether it is needed."`
 	Created       time.Time  `json:"created_at"`
 	Expires       time.Time  `json:"expires_at"`
 	LastUsed      *time.Time `json:"last_used_at" none:"never" doc:"When the key was last used. Can lag by up to a minute. Null if the key has never been used."`
@@ -52,7 +52,7 @@ type Key struct {
 // CreatedKey is a new API key with its secret value. No other response includes the secret.
 type CreatedKey struct {
 	Key
-	Secret Secret `json:"key" doc:"The API key, to be sent as a bearer token in the Authorization header. It is returned only once."`
+	Secret Secret `json:"key" doc:"The API key. Send it as a bearer token in the Authorization header. It is returned only once."`
 }
 
 // Keys is a list of API keys.
@@ -62,7 +62,7 @@ type Keys struct {
 
 // KeyRevocation holds the options for revoking an API key.
 type KeyRevocation struct {
-	Cascade bool `json:"cascade" flag:"cascade" usage:"also revoke the keys and setup links created with this key" doc:"Whether to also revoke the keys and setup links created with this key, directly or indirectly. You can also use this for a key that is already revoked."`
+	Cascade bool `json:"cascade" flag:"cascade" usage:"also revoke the keys and setup links created with this key" doc:"Whether to also revoke the keys and setup links created with this key, directly or indirectly. This works even if the key is already revoked."`
 }
 
 // KeyDescendant is an API key or setup link that was created with a given API key, either directly or through other

@@ -4,10 +4,10 @@ import "time"
 
 // LossOperations are the operations for listing and restoring access that users have lost.
 type LossOperations struct {
-	ListLosses         Operation[Paging, Losses]                `call:"GET /organizations/:id/losses" may:"owner teams:read" doc:"List the recorded losses of access, newest first" more:"A loss is a record of access that was taken away. It covers group memberships and accounts that the identity provider removed or deactivated. It also covers teams and roles, no matter who removed them. Changes by the identity provider, or by the same user, are grouped into one loss if they are less than ten minutes apart. A loss spans at most one hour and is kept for 30 days."`
+	ListLosses         Operation[Paging, Losses]                `call:"GET /organizations/:id/losses" may:"owner teams:read" doc:"List recorded access losses, newest first" more:"A loss is a record of access that users have lost. It covers group memberships and accounts that the identity provider removed or deactivated. It also covers teams and roles, regardless of who removed them. Changes are grouped into one loss if they are less than ten minutes apart and were all made by the identity provider or by the same user. A loss spans at most one hour and is kept for 30 days."`
 	GetLoss            Operation[Paging, LossWithPeople]        `call:"GET /organizations/:id/losses/:loss" may:"owner teams:read" doc:"Get the details of a loss, including who lost which access and why"`
-	RestoreLoss        Operation[LossRestoration, LossRestored] `call:"POST /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Restore all or part of the access that users lost" is:"refuses=409" more:"A restored group membership is marked as restored and is added on top of the identity provider's data. It lasts until the identity provider adds the user to the group again, or until you end the restoration. Teams and roles are restored as manual assignments, which last until a group grants the same access again. SCIM responses still reflect what the identity provider last sent. Deactivated users are not reactivated, and deleted users must be restored individually."`
-	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Remove the access that was granted when a loss was restored"`
+	RestoreLoss        Operation[LossRestoration, LossRestored] `call:"POST /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Restore all or part of the access that users lost" is:"refuses=409" more:"Restored group memberships are marked as restored and apply in addition to the identity provider's data. Each one lasts until the identity provider adds the user to the group again, or until you end the restoration. Teams and roles are restored as manual assignments, which last until a group grants the same access again. SCIM responses still reflect what the identity provider last sent. Deactivated users are not reactivated, and deleted users must be restored individually."`
+	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Remove the access that was granted by restoring a loss"`
 }
 
 // Loss records the access that was removed by one series of changes. The changes all come from the same source: the
@@ -16,10 +16,10 @@ type Loss struct {
 	ID            string    `json:"id"`
 	Started       time.Time `json:"begun_at" label:"begun"`
 	Last          time.Time `json:"last_at" label:"last"`
-	Actor         string    `json:"actor" label:"by" doc:"Who started the changes. This is either a user, or a token or client that the identity provider uses."`
+	Actor         string    `json:"actor" label:"by" doc:"The actor that initiated the changes. This is either a user or the identity provider's token or client."`
 	People        int       `json:"people" doc:"The number of users who lost access."`
 	Memberships   int       `json:"memberships" doc:"The number of group memberships that were lost."`
-	OverThreshold bool      `json:"much" doc:"Whether the loss exceeded the warning thresholds in the guard setting. If so, the owners and the operator were notified."`
+	OverThreshold bool      `json:"much" doc:"Whether the loss exceeded the alert thresholds in the \"guard\" setting. If so, the owners and the operator were notified."`
 	Partial       bool      `json:"partial,omitempty" doc:"Whether the oldest details of the loss were discarded to save space."`
 	Restored      int       `json:"restored" doc:"The total number of restored group memberships, teams and roles. A group membership is counted only while its restoration is still in effect."`
 	RestoredBy    string    `json:"restored_by,omitempty" label:"restored by"`
@@ -29,7 +29,7 @@ type Loss struct {
 
 // LossCause describes why access was lost.
 type LossCause struct {
-	Description string `json:"why,omitempty" doc:"A human-readable description of the cause. For a whole loss, this is the cause that affected the most users."`
+	Description string `json:"why,omitempty" doc:"A human-readable description of the cause. If a loss has several causes, its description is the one that affected the most users."`
 
 	Reason string `json:"-"` // format string for the Why field, used for translation
 	Values []any  `json:"-"`
@@ -72,11 +72,11 @@ type LossOfUser struct {
 
 // LostThing is an account, group membership, team membership or role that a user lost.
 type LostThing struct {
-	Kind    string     `json:"what" is:"enum=account|group|team|role" doc:"The type of access that was lost. \"group\" is a group membership, including the teams and roles that it granted. \"team\" and \"role\" are used only if no group membership was lost."`
+	Kind    string     `json:"what" is:"enum=account|group|team|role" doc:"The type of access that was lost. The value \"group\" covers a group membership and the teams and roles that it granted. The values \"team\" and \"role\" are used only if no group membership was lost."`
 	ID      string     `json:"id,omitempty" doc:"The ID of the group or team."`
 	Name    string     `json:"name,omitempty"`
 	Role    string     `json:"role,omitempty" doc:"The role in the team or organization."`
-	State   string     `json:"now" is:"enum=lost|restored|returned" doc:"The current state. restored: an owner restored the access. returned: the user regained the access in another way."`
+	State   string     `json:"now" is:"enum=lost|restored|returned" doc:"The current state of the access. \"restored\" means that an owner restored it. \"returned\" means that the user regained it in another way."`
 	At      *time.Time `json:"at,omitempty" doc:"When the access was lost. Omitted for losses that were recorded before v0.6."`
 	Actor   string     `json:"actor,omitempty" label:"by"`
 	Request string     `json:"request_id,omitempty" label:"request" doc:"The ID of the identity provider request that caused the loss."`
@@ -87,13 +87,13 @@ type LostThing struct {
 type LostGroup struct {
 	ID          string `json:"id,omitempty" doc:"The ID of the group. Omitted if the group is no longer known."`
 	DisplayName string `json:"display_name,omitempty"`
-	State       string `json:"now" is:"enum=lost|restored|returned" doc:"The current state. lost: the user is not in the group. restored: an owner restored the membership. returned: the identity provider added the user again."`
+	State       string `json:"now" is:"enum=lost|restored|returned" doc:"The current state of the membership. \"lost\" means that the user is not in the group. \"restored\" means that an owner restored the membership. \"returned\" means that the identity provider added the user again."`
 }
 
 // LossRestoration selects the parts of a loss to restore. Only access that matches all filters is restored.
 type LossRestoration struct {
 	Users  []string   `json:"users" is:"items=1000 length=128 text=word" doc:"The IDs of the users to restore access for. If empty, all affected users are included."`
-	Groups []string   `json:"groups" is:"items=100 length=200 text=name" doc:"Only restore access that was lost through these groups. Accepts IDs and current or former names."`
+	Groups []string   `json:"groups" is:"items=100 length=200 text=name" doc:"Only restore access that was lost through these groups. Specify each group by its ID, its current name or a former name."`
 	Since  *time.Time `json:"since" doc:"Only restore access that was lost at or after this time."`
 	Until  *time.Time `json:"until" doc:"Only restore access that was lost at or before this time."`
 }
@@ -106,5 +106,5 @@ type LossRestored struct {
 
 // RestorationEnd is a request to remove restored access, optionally for only one user.
 type RestorationEnd struct {
-	User string `json:"user" is:"length=128 text=word" doc:"Only remove the restored access of this user. If omitted, restored access is removed for all users."`
+	User string `json:"user" is:"length=128 text=word" doc:"Only remove this user's restored access. If omitted, restored access is removed for all users."`
 }

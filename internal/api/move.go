@@ -8,20 +8,20 @@ import (
 // MoveOperations are the operations that move an organization to another cluster. The first group of operations runs on
 // the source cluster. The second group runs on the destination cluster.
 type MoveOperations struct {
-	GetMove       Operation[None, MoveStatus]        `call:"GET /organizations/:id/move" may:"owner organizations:read" doc:"Get the state of an organization's move" is:"after-move"`
-	RequestMove   Operation[Destination, MoveStatus] `call:"PUT /organizations/:id/move" may:"operator region:write" doc:"Ask the owners of an organization to consent to a move" is:"refuses=409"`
+	GetMove       Operation[None, MoveStatus]        `call:"GET /organizations/:id/move" may:"owner organizations:read" doc:"Get the status of an organization's move" is:"after-move"`
+	RequestMove   Operation[Destination, MoveStatus] `call:"PUT /organizations/:id/move" may:"operator region:write" doc:"Ask an organization's owners to consent to a move" is:"refuses=409"`
 	ConsentToMove Operation[MoveConsent, MoveStatus] `call:"POST /organizations/:id/move/consent" may:"owner organizations:write" doc:"Consent to a move" is:"refuses=409" more:"Only an owner can consent, either directly or with an API key that an owner created. The operator cannot consent, and neither can API keys that the operator created."`
-	CancelMove    Operation[None, None]              `call:"DELETE /organizations/:id/move" may:"owner organizations:write" doc:"Decline or cancel a move" is:"refuses=409" more:"Not allowed while the organization is frozen."`
-	FreezeMove    Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/freeze" may:"operator region:write" doc:"Block writes to an organization so that its next archive is final" is:"refuses=409"`
-	UnfreezeMove  Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/unfreeze" may:"operator region:write" doc:"Allow writes to a frozen organization by unfreezing it" is:"refuses=409" more:"Before you unfreeze the organization, make sure that it has not been imported into the destination cluster. Also make sure that its final archive will not be imported later."`
-	CreateArchive Operation[ArchiveOrder, Download]  `call:"POST /organizations/:id/archive" may:"operator region:write" doc:"Download an organization's archive, encrypted for another cluster" is:"large media=application/jsonl refuses=409" more:"Each line holds one envelope. The parts come first, followed by the index. An archive without the index is incomplete."`
-	FinishMove    Operation[Envelope, MoveStatus]    `call:"POST /organizations/:id/move/finish" may:"operator region:write" doc:"Delete a moved organization from this cluster, using the destination's receipt" is:"after-move refuses=409"`
+	CancelMove    Operation[None, None]              `call:"DELETE /organizations/:id/move" may:"owner organizations:write" doc:"Decline or cancel a move" is:"refuses=409" more:"A move cannot be canceled while the organization is frozen."`
+	FreezeMove    Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/freeze" may:"operator region:write" doc:"Block writes to an organization before creating its final archive" is:"refuses=409"`
+	UnfreezeMove  Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/unfreeze" may:"operator region:write" doc:"Allow writes to a frozen organization again" is:"refuses=409" more:"Before you unfreeze the organization, make sure that it has not been imported into the destination cluster. Also make sure that its final archive will not be imported later."`
+	CreateArchive Operation[ArchiveOrder, Download]  `call:"POST /organizations/:id/archive" may:"operator region:write" doc:"Download an organization's archive, encrypted for another cluster" is:"large media=application/jsonl refuses=409" more:"Each line of the response contains one envelope. The archive parts come first, followed by the index. If the index is missing, the archive is incomplete."`
+	FinishMove    Operation[Envelope, MoveStatus]    `call:"POST /organizations/:id/move/finish" may:"operator region:write" doc:"Delete a moved organization from this cluster by submitting the destination's receipt" is:"after-move refuses=409"`
 
 	GetDestination     Operation[None, Destination]  `call:"GET /destination" may:"operator region:read" doc:"Get the details that another cluster needs to move an organization here"`
-	AddArchivePart     Operation[Envelope, None]     `call:"POST /archive-parts" may:"operator region:write" doc:"Upload a part of an archive" is:"large refuses=409"`
-	ListArchiveParts   Operation[None, ArchiveParts] `call:"GET /archive-parts/:organization" may:"operator region:read" doc:"List the uploaded parts of an organization's archives"`
-	DeleteArchiveParts Operation[None, None]         `call:"DELETE /archive-parts/:organization" may:"operator region:write" doc:"Discard the uploaded parts of an organization's archives"`
-	ImportArchive      Operation[Import, Arrival]    `call:"POST /arrivals" may:"operator region:write" doc:"Create an organization from an uploaded archive" is:"large refuses=409" more:"If the archive was created before the organization was frozen, it is validated but not imported. If you repeat the request, it returns a receipt again."`
+	AddArchivePart     Operation[Envelope, None]     `call:"POST /archive-parts" may:"operator region:write" doc:"Upload an archive part" is:"large refuses=409"`
+	ListArchiveParts   Operation[None, ArchiveParts] `call:"GET /archive-parts/:organization" may:"operator region:read" doc:"List the archive parts uploaded for an organization"`
+	DeleteArchiveParts Operation[None, None]         `call:"DELETE /archive-parts/:organization" may:"operator region:write" doc:"Discard the archive parts uploaded for an organization"`
+	ImportArchive      Operation[Import, Arrival]    `call:"POST /arrivals" may:"operator region:write" doc:"Create an organization from an uploaded archive" is:"large refuses=409" more:"If the archive was created before the organization was frozen, it is validated but not imported. Repeating a successful import returns a receipt again."`
 }
 
 // Destination describes a cluster that organizations can move to. It contains no secrets.
@@ -37,9 +37,9 @@ type Destination struct {
 // MoveStatus describes an organization's most recent move.
 type MoveStatus struct {
 	State    string       `json:"state" is:"enum=none|requested|consented|frozen|left|arrived"`
-	Other    *Destination `json:"other,omitempty" doc:"The cluster that the organization is moving to or arrived from."`
+	Other    *Destination `json:"other,omitempty" doc:"The destination cluster of an outgoing move, or the source cluster of an incoming move."`
 	Modified *time.Time   `json:"updated_at,omitempty" label:"since"`
-	Tasks    []MoveTask   `json:"tasks" doc:"The manual tasks that the move requires. They are no longer returned after the organization has left this cluster."`
+	Tasks    []MoveTask   `json:"tasks" doc:"The manual tasks that the move requires. Tasks are not returned after the organization has left this cluster."`
 
 	WithinRegion bool `json:"within_region,omitempty" label:"-" doc:"Whether the other cluster is in the same region."`
 }
@@ -63,14 +63,14 @@ type MoveConsent struct {
 // ArchiveOrder holds the options for creating an archive.
 type ArchiveOrder struct {
 	Have    []string     `json:"have,omitempty" is:"items=32768 length=22 text=exact" doc:"The IDs of the parts that the destination already has. These parts are omitted from the archive."`
-	CopyFor *Destination `json:"copy_for,omitempty" doc:"If set, a test copy is created for this test region. A test copy excludes secrets, webhooks, logs, and users' names and email addresses."`
+	CopyFor *Destination `json:"copy_for,omitempty" doc:"The test region to create a test copy for, if any. A test copy excludes secrets, webhooks, logs, and users' names and email addresses."`
 }
 
 // Envelope holds either a receipt or one line of an archive. Only the source and destination clusters can read or
 // modify its contents.
 type Envelope struct {
 	_            struct{} `is:"open" doc:"An encrypted archive part, index or receipt. Pass it to the other cluster unchanged."`
-	Format       int      `json:"domicile_archive" is:"required" doc:"The version of the format."`
+	Format       int      `json:"domicile_archive" is:"required" doc:"The version of the archive format."`
 	Kind         string   `json:"kind" is:"length=32 text=exact" doc:"The type of content: part, index or receipt."`
 	Organization string   `json:"organization" is:"length=128 text=exact"`
 	For          string   `json:"for" is:"length=200 text=exact" doc:"The region and cluster that the envelope is intended for."`
@@ -95,7 +95,7 @@ type ArchiveParts struct {
 // Import is a request to create an organization from its uploaded archive parts.
 type Import struct {
 	Index Envelope `json:"index" is:"required"`
-	Slug  string   `json:"slug,omitempty" is:"length=63 text=slug" doc:"A new slug for the organization, if its current slug is already in use in this cluster."`
+	Slug  string   `json:"slug,omitempty" is:"length=63 text=slug" doc:"A new slug for the organization. Set this field if the current slug is already taken in this cluster."`
 }
 
 // Arrival is the result of an import.

@@ -18,15 +18,15 @@ type OrganizationFields struct {
 	Domains      []string     `json:"domains" is:"items=100 length=253 text=domain" flag:"domain" usage:"email domain" doc:"The organization's email domains, in ASCII form. A domain can belong to only one organization in the region."`
 	Root         *Root        `json:"root,omitempty" label:"root"`
 	Profile      string       `json:"scim_profile" may:"owner" is:"enum=interop|strict|entra" flag:"scim-profile" usage:"interop, strict or entra" doc:"How strictly SCIM requests are parsed. Defaults to interop."`
-	SCIM         string       `json:"scim" is:"enum=off|requested|approved|active" flag:"scim" usage:"off, requested, approved or active" doc:"The state of the organization's SCIM setup. The SCIM base URL works only in the \"active\" state. Changing the state to \"approved\" or \"active\" requires active single sign-on, unless the region's settings allow SCIM without it. This requirement does not apply when the organization is created."`
+	SCIM         string       `json:"scim" is:"enum=off|requested|approved|active" flag:"scim" usage:"off, requested, approved or active" doc:"The state of the organization's SCIM setup. The SCIM base URL works only in the \"active\" state. Single sign-on must be active before you change the state to \"approved\" or \"active\", unless the region's settings allow SCIM without single sign-on. This requirement does not apply when you create the organization."`
 	SCIMPaused   bool         `json:"scim_paused" may:"owner" flag:"scim-paused" usage:"pause SCIM and tell the identity provider to retry later; --scim-paused=false to resume" doc:"Whether SCIM is paused. While SCIM is paused, the identity provider receives status 503 and retries later. Pausing does not change any data or access."`
-	Principal    string       `json:"scim_principal" may:"owner" label:"principal" is:"length=100 text=name" flag:"scim-principal" usage:"name shown for the identity provider's SCIM client in lists and logs" doc:"The name shown for the identity provider's SCIM client in lists and logs. Defaults to \"SCIM provisioning\"."`
-	TokenMode    string       `json:"scim_token_mode" may:"owner" label:"token mode" is:"enum=many|single" flag:"scim-token-mode" usage:"many (several tokens can be valid) or single (a new token immediately revokes the old one)" doc:"How many bearer tokens can be valid at the same time. many: several tokens can be valid. single: creating a token immediately revokes the old one."`
-	DeletePolicy string       `json:"delete_policy" may:"owner" is:"enum=delete|deactivate" flag:"delete-policy" usage:"how to handle a SCIM DELETE: delete or deactivate" doc:"How long a user can be restored after the identity provider deletes them. delete: for 30 days. deactivate: until the user is erased."`
+	Principal    string       `json:"scim_principal" may:"owner" label:"principal" is:"length=100 text=name" flag:"scim-principal" usage:"display name of the identity provider's SCIM client in lists and logs" doc:"The display name of the identity provider's SCIM client in lists and logs. Defaults to \"SCIM provisioning\"."`
+	TokenMode    string       `json:"scim_token_mode" may:"owner" label:"token mode" is:"enum=many|single" flag:"scim-token-mode" usage:"many (several tokens can be valid) or single (a new token immediately revokes the old one)" doc:"How many bearer tokens can be valid at the same time. With \"many\", several tokens can be valid. With \"single\", creating a token immediately revokes the old one."`
+	DeletePolicy string       `json:"delete_policy" may:"owner" is:"enum=delete|deactivate" flag:"delete-policy" usage:"how to handle a SCIM DELETE: delete or deactivate" doc:"What happens when the identity provider deletes a user. With \"delete\", the user can be restored for 30 days. With \"deactivate\", the user can be restored at any time until they are erased."`
 	Plan         string       `json:"plan" is:"length=64 text=name" flag:"plan" usage:"one of the region's plans" doc:"One of the plans in the region's settings. If empty, the default plan applies."`
-	Suspended    bool         `json:"suspended" flag:"suspended" usage:"sign out all users and block sign-in (owners can still use the console); --suspended=false to lift the suspension" doc:"Whether the organization is suspended. Suspension signs out all users. Only owners can then sign in, and only to the console. Directory sync continues, so the data is up to date when the suspension is lifted. Only the operator can change this field."`
+	Suspended    bool         `json:"suspended" flag:"suspended" usage:"sign out all users and block sign-in (owners can still use the console); --suspended=false to lift the suspension" doc:"Whether the organization is suspended. Suspending an organization signs out all users and blocks sign-in, except that owners can still sign in to the console. Directory sync continues, so the data is up to date when the suspension is lifted. Only the operator can change this field."`
 	SignIn       SignInPolicy `json:"sign_in" may:"owner"`
-	BreakGlass   []string     `json:"break_glass" may:"owner" label:"break-glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"email address that can sign in if the identity provider fails" doc:"The email addresses that can sign in if the identity provider fails. These accounts can access only the sign-in settings. Each address must be in one of the organization's domains or their subdomains."`
+	BreakGlass   []string     `json:"break_glass" may:"owner" label:"break-glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"email address that can sign in if the identity provider fails" doc:"The email addresses of the break-glass accounts, which can sign in if the identity provider fails. These accounts can access only the sign-in settings. Each email address must be in one of the organization's domains or their subdomains."`
 	Phone        PhonePolicy  `json:"phone" may:"owner" label:"phone" none:"stays as provisioned"`
 	ReferenceID  string       `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"the organization's ID in your own database" doc:"The organization's ID in your own database. Must be unique in the region. Only the operator can change this field."`
 	Withheld     []string     `json:"withheld_attributes,omitempty" may:"owner" is:"items=100 length=400 text=word" flag:"withhold" usage:"user attribute to withhold from all applications, API keys and webhooks" doc:"The user attributes to withhold from all applications, API keys and webhooks."`
@@ -34,7 +34,7 @@ type OrganizationFields struct {
 
 // Root is an organization's root user, which is not visible through SCIM.
 type Root struct {
-	_ struct{} `doc:"The root user, which is not visible through SCIM. Set an empty email address to remove the root user."`
+	_ struct{} `doc:"The root user, which is not visible through SCIM. To remove the root user, set the email address to an empty string."`
 
 	Email string `json:"email" is:"required length=254 text=email" flag:"root-email" usage:"email address of the root user"`
 }
@@ -74,7 +74,7 @@ type Organization struct {
 	ID   string `json:"id"`
 	Slug string `json:"slug" is:"length=63" doc:"A short name that is unique in the region. It can contain lowercase letters, digits and hyphens, but cannot start or end with a hyphen."`
 	OrganizationFields
-	SCIMNote string    `json:"scim_note,omitempty" doc:"The note that the operator added when approving or returning the request for SCIM."`
+	SCIMNote string    `json:"scim_note,omitempty" doc:"The note that the operator added when approving the SCIM request or returning it for changes."`
 	SCIMBase string    `json:"scim_base,omitempty" label:"scim base" is:"format=uri" doc:"The SCIM base URL to configure in the identity provider. Set only while SCIM is active."`
 	SCIMPath string    `json:"scim_path,omitempty" doc:"The SCIM base path that was imported from the previous service. Returned only when you get a single organization."`
 	LoginURL string    `json:"login_url" label:"login" is:"format=uri"`
@@ -92,6 +92,6 @@ type Organizations struct {
 type OrganizationQuery struct {
 	Slug        string  `json:"slug" is:"length=63 text=slug" doc:"Only return the organization with this slug."`
 	ReferenceID *string `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"the organization's ID in your own database" doc:"Only return the organization with this reference ID. An empty value matches nothing."`
-	Search      string  `json:"search" is:"length=200 text=name" doc:"Only return organizations whose name, slug or domain contains this text, ignoring case. An exact match on the reference ID is also returned."`
+	Search      string  `json:"search" is:"length=200 text=name" doc:"Only return organizations whose name, slug or domain contains this text (case-insensitive), or whose reference ID matches it exactly."`
 	Paging
 }

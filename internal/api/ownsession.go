@@ -4,10 +4,10 @@ import "time"
 
 // OwnOperations are the operations that let signed-in users manage their own sessions and phone number.
 type OwnOperations struct {
-	GetSession       Operation[None, Session]               `call:"GET /session" may:"person" doc:"Get the current session" is:"refuses=401|503" more:"Authenticated by the session cookie. The node responds from its own memory and does not contact other nodes."`
-	ListOwnSessions  Operation[None, OwnSessions]           `call:"GET /session/sessions" may:"person" doc:"List the signed-in user's sessions" is:"refuses=401|403|503" more:"Authenticated by the session cookie. Sessions are sorted oldest first."`
-	EndOwnSession    Operation[None, None]                  `call:"DELETE /session/sessions/:session" may:"person" doc:"End one of the signed-in user's sessions" is:"refuses=401|403|404|503" more:"The session is invalid throughout the region by the time this request returns. Only same-origin requests are allowed."`
-	EndOtherSessions Operation[None, EndedSessions]         `call:"DELETE /session/sessions" may:"person" doc:"End all other sessions of the signed-in user" is:"refuses=401|403|503" more:"The current session is not affected. Only same-origin requests are allowed."`
+	GetSession       Operation[None, Session]               `call:"GET /session" may:"person" doc:"Get the current session" is:"refuses=401|503" more:"Requires the session cookie. The node responds from memory without contacting other nodes."`
+	ListOwnSessions  Operation[None, OwnSessions]           `call:"GET /session/sessions" may:"person" doc:"List the signed-in user's sessions" is:"refuses=401|403|503" more:"Requires the session cookie. Sessions are listed oldest first."`
+	EndOwnSession    Operation[None, None]                  `call:"DELETE /session/sessions/:session" may:"person" doc:"End one of the signed-in user's sessions" is:"refuses=401|403|404|503" more:"By the time this request returns, the session is no longer valid anywhere in the region. Only same-origin requests are allowed."`
+	EndOtherSessions Operation[None, EndedSessions]         `call:"DELETE /session/sessions" may:"person" doc:"End all of the signed-in user's other sessions" is:"refuses=401|403|503" more:"The current session is not affected. Only same-origin requests are allowed."`
 	GetOwnPhone      Operation[None, OwnPhone]              `call:"GET /session/phone" may:"person" doc:"Get the signed-in user's phone number" is:"refuses=401|403|503"`
 	PutOwnPhone      Operation[PhoneChoice, OwnPhone]       `call:"PUT /session/phone" may:"person" doc:"Change the signed-in user's phone number" is:"refuses=401|403|409|429|503" more:"Returns 403 if the organization's identity provider manages the number. Only same-origin requests are allowed."`
 	DeleteOwnPhone   Operation[None, OwnPhone]              `call:"DELETE /session/phone" may:"person" doc:"Remove the phone number that the signed-in user set" is:"refuses=401|403|409|429|503" more:"The number from the identity provider, if any, applies again. Only same-origin requests are allowed."`
@@ -20,15 +20,15 @@ type Session struct {
 	User         SessionUser         `json:"user"`
 	Organization SessionOrganization `json:"organization"`
 	Region       string              `json:"region"`
-	Kind         string              `json:"kind" is:"enum=sso|local|break_glass" doc:"How the user signed in. A break_glass session acts as the organization's root user, with access to the sign-in settings only."`
+	Kind         string              `json:"kind" is:"enum=sso|local|break_glass" doc:"How the user signed in. A \"break_glass\" session acts as the organization's root user but can access only the sign-in settings."`
 	Expires      time.Time           `json:"expires_at"`
 }
 
 // SessionUser is the user that a session belongs to.
 type SessionUser struct {
-	ID          string `json:"id" doc:"The ID of the user. In a break_glass session, id and userName are those of the root user."`
+	ID          string `json:"id" doc:"The ID of the user. In a break-glass session, the \"id\" and \"userName\" fields refer to the root user."`
 	UserName    string `json:"userName"`
-	DisplayName string `json:"displayName" doc:"The display name of the user. In a break_glass session, displayName and email refer to the person who signed in, not to the root user."`
+	DisplayName string `json:"displayName" doc:"The display name of the user. In a break-glass session, the \"displayName\" and \"email\" fields refer to the person who signed in, not to the root user."`
 	Email       string `json:"email" doc:"The primary email address. Empty if the user has none."`
 }
 
@@ -42,11 +42,11 @@ type SessionOrganization struct {
 // OwnSession is one of the signed-in user's sessions.
 type OwnSession struct {
 	ID       string     `json:"id"`
-	Kind     string     `json:"kind" is:"enum=sso|local|break_glass" doc:"How the user signed in. A break_glass session acts as the organization's root user, with access to the sign-in settings only."`
+	Kind     string     `json:"kind" is:"enum=sso|local|break_glass" doc:"How the user signed in. A \"break_glass\" session acts as the organization's root user but can access only the sign-in settings."`
 	Current  bool       `json:"current" doc:"Whether this is the session that made the request."`
 	Created  time.Time  `json:"created_at"`
 	LastSeen *time.Time `json:"last_seen_at" doc:"When the session was last used. The value can lag by up to a minute, or by up to a tenth of the idle timeout. Null if the session has not been used since it was created."`
-	Expires  time.Time  `json:"expires_at" doc:"When the session expires unless it is used again."`
+	Expires  time.Time  `json:"expires_at" doc:"When the session will expire if it is not used again."`
 	Browser  string     `json:"browser" doc:"The browser family and operating system, such as Firefox on Linux. Empty if unknown."`
 	Address  string     `json:"address" doc:"The IP address from which the session was created."`
 }

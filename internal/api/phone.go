@@ -6,10 +6,10 @@ import "time"
 type OwnPhone struct {
 	_ struct{} `doc:"The phone number of the signed-in user. Each number is either empty or in ITU-T E.164 format, such as +15550100199."`
 
-	Number        string `json:"number" doc:"The effective number, which applications receive."`
+	Number        string `json:"number" doc:"The phone number that is currently in effect. Applications receive this number."`
 	Confirmed     bool   `json:"confirmed" doc:"Whether the user has confirmed the phone number with a code."`
 	EnteredNumber string `json:"own" doc:"The number that the user set. It takes precedence over the identity provider's number. If must_confirm is true, the number takes effect only after the user confirms it."`
-	Provided      string `json:"provided" doc:"The number from the identity provider. Empty if the identity provider sent no number, or a number without a country code."`
+	Provided      string `json:"provided" doc:"The number from the identity provider. Empty if the identity provider sent no number or if the number has no country code."`
 	MayChange     bool   `json:"may_change" doc:"Whether the user can change the number."`
 	MustConfirm   bool   `json:"must_confirm" doc:"Whether a changed number takes effect only after it is confirmed."`
 }

@@ -10,9 +10,9 @@ type Problem struct {
 	Detail      string  `json:"detail,omitempty"`
 	Field       string  `json:"field,omitempty" doc:"The body field or query parameter that caused the error."`
 	OtherErrors []Fault `json:"also,omitempty" doc:"Additional errors that were found in the same request."`
-	RequestID   string  `json:"request_id,omitempty" doc:"The ID of the request, for finding it in the server logs."`
+	RequestID   string  `json:"request_id,omitempty" doc:"The ID of the request. Use it to find the request in the server logs."`
 
-	Preview *AccessPreview `json:"access_preview,omitempty" doc:"An up-to-date preview. Set if group mappings were rejected because their effect no longer matches the earlier preview."`
+	Preview *AccessPreview `json:"access_preview,omitempty" doc:"An up-to-date preview. Set if the group mappings were rejected because their effect has changed since the last preview."`
 }
 
 // Fault is a validation error in one field of a request.

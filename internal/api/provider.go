@@ -10,7 +10,7 @@ type Provider struct {
 	Fetched         *time.Time           `json:"fetched_at" label:"discovery document" none:"never" doc:"When the discovery document was last fetched, accurate to one hour."`
 	KeysFetched     *time.Time           `json:"keys_fetched_at" label:"keys" none:"never" doc:"When the signing keys were last fetched, accurate to ten minutes."`
 	ConnectionCount int                  `json:"connection_count" label:"connections" doc:"The number of connections to the identity provider across all organizations."`
-	Connections     []ProviderConnection `json:"connections" label:"-" is:"items=20" doc:"Up to 20 of the connections."`
+	Connections     []ProviderConnection `json:"connections" label:"-" is:"items=20" doc:"Up to 20 connections to the identity provider."`
 	Moves           []Move               `json:"moves" label:"-" is:"items=10" doc:"The endpoints that moved to another host, newest first."`
 }
 
@@ -23,7 +23,7 @@ type ProviderConnection struct {
 
 // Move records that an endpoint in the discovery document has moved to another host.
 type Move struct {
-	_ struct{} `doc:"A record that an endpoint in the discovery document has moved to another host."`
+	_ struct{} `doc:"A change to the host of an endpoint in the discovery document."`
 
 	Endpoint string    `json:"endpoint" doc:"The name of the endpoint's field in the discovery document."`
 	From     string    `json:"from" doc:"The previous host."`
@@ -39,6 +39,6 @@ type Providers struct {
 
 // ProviderQuery selects a page of the region's identity providers.
 type ProviderQuery struct {
-	Issuer string `json:"issuer" is:"text=uri" doc:"Only return the identity provider with exactly this issuer."`
+	Issuer string `json:"issuer" is:"text=uri" doc:"Only return the identity provider whose issuer matches this value exactly."`
 	Paging
 }

@@ -4,20 +4,20 @@ import "time"
 
 // RequestOperations are the operations on connection requests.
 type RequestOperations struct {
-	GetConnectionSetup        Operation[None, ConnectionSetup]                           `call:"GET /organizations/:id/connection-setup" may:"break-glass sign-in:read" doc:"Get the URLs that the next new connection will use" more:"Use this to register the URLs at the identity provider before you call createConnectionRequest."`
-	CreateConnectionRequest   Operation[Patch[NewConnectionRequest], ConnectionRequest]  `call:"POST /organizations/:id/connection-requests" may:"break-glass sign-in:set-up" doc:"Request a connection to an identity provider" is:"made asks-others refuses=403|409|429" more:"Creates a draft, which has no effect until it is submitted, approved by the operator, and activated. The identity provider's discovery document is fetched immediately. The response summarizes the document and lists the URLs to register at the identity provider."`
+	GetConnectionSetup        Operation[None, ConnectionSetup]                           `call:"GET /organizations/:id/connection-setup" may:"break-glass sign-in:read" doc:"Get the URLs for the next connection that you create" more:"Register these URLs with the identity provider before you call createConnectionRequest."`
+	CreateConnectionRequest   Operation[Patch[NewConnectionRequest], ConnectionRequest]  `call:"POST /organizations/:id/connection-requests" may:"break-glass sign-in:set-up" doc:"Request a connection to an identity provider" is:"made asks-others refuses=403|409|429" more:"Creates a draft, which has no effect until it is submitted, approved by the operator, and activated. The identity provider's discovery document is fetched immediately. The response summarizes the document and lists the URLs to register with the identity provider."`
 	ListConnectionRequests    Operation[None, ConnectionRequests]                        `call:"GET /organizations/:id/connection-requests" may:"break-glass sign-in:read" doc:"List an organization's connection requests"`
 	GetConnectionRequest      Operation[None, ConnectionRequest]                         `call:"GET /organizations/:id/connection-requests/:request" may:"break-glass sign-in:read" doc:"Get a connection request and the changes that it would make"`
-	EditConnectionRequest     Operation[Patch[ConnectionRequestEdit], ConnectionRequest] `call:"PUT /organizations/:id/connection-requests/:request" may:"break-glass sign-in:set-up" doc:"Update a connection request" is:"asks-others refuses=403|409|412|429" more:"The connection request returns to the draft state. If client_secret is omitted, the existing secret is kept, provided that issuer and client_id are unchanged. If you change either field and the existing secret no longer applies, you must send a new secret; otherwise the update fails with 400."`
+	EditConnectionRequest     Operation[Patch[ConnectionRequestEdit], ConnectionRequest] `call:"PUT /organizations/:id/connection-requests/:request" may:"break-glass sign-in:set-up" doc:"Update a connection request" is:"asks-others refuses=403|409|412|429" more:"The connection request returns to the draft state. If you omit client_secret and do not change issuer or client_id, the existing secret is kept. Changing either field can invalidate the existing secret. In that case, the update fails with 400 unless you send a new secret."`
 	DeleteConnectionRequest   Operation[None, None]                                      `call:"DELETE /organizations/:id/connection-requests/:request" may:"break-glass sign-in:write" doc:"Delete a connection request that is not active" is:"refuses=409"`
 	CheckConnectionRequest    Operation[None, Discovery]                                 `call:"GET /organizations/:id/connection-requests/:request/discovery" may:"break-glass sign-in:read" doc:"Fetch the identity provider's discovery document again" is:"asks-others refuses=400|429"`
 	SubmitConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/submit" may:"break-glass sign-in:set-up" doc:"Submit a connection request for review" is:"refuses=403|409|412" more:"The request must be in the draft or changes_requested state."`
-	WithdrawConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/withdraw" may:"break-glass sign-in:write" doc:"Withdraw a connection request and make it a draft again" is:"refuses=403|409|412" more:"The request must be in the submitted, changes_requested or approved state."`
+	WithdrawConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/withdraw" may:"break-glass sign-in:write" doc:"Withdraw a connection request and return it to the draft state" is:"refuses=403|409|412" more:"The request must be in the submitted, changes_requested or approved state."`
 	ReturnConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/return" may:"operator sign-in:write" doc:"Request changes by returning a connection request to its author" is:"refuses=403|409|412" more:"The request must be in the submitted state. Use the note to explain what must change. The note is sent by email."`
-	ApproveConnectionRequest  Operation[ConnectionRequestApproval, ConnectionRequest]    `call:"POST /organizations/:id/connection-requests/:request/approve" may:"operator sign-in:write" doc:"Approve a connection request" is:"refuses=403|409|412" more:"The request must be in the submitted state. Set the version field to the version that you reviewed. The request's domains do not have to be verified yet, but users are not routed through a domain until it is verified."`
-	ActivateConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/activate" may:"break-glass sign-in:write" doc:"Activate an approved connection request" is:"refuses=403|409|412" more:"Applies the requested changes immediately. They can affect the connection, the organization's break-glass addresses and its phone policy."`
-	DisableConnectionRequest  Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/disable" may:"operator sign-in:write" doc:"Disable the connection that belongs to a connection request" is:"refuses=403|409|412" more:"The request must be in the active state. Ends all sessions that were created through the connection."`
-	EnableConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/enable" may:"operator sign-in:write" doc:"Enable the connection again for a connection request that was disabled" is:"refuses=403|409|412" more:"The request must be in the disabled state."`
+	ApproveConnectionRequest  Operation[ConnectionRequestApproval, ConnectionRequest]    `call:"POST /organizations/:id/connection-requests/:request/approve" may:"operator sign-in:write" doc:"Approve a connection request" is:"refuses=403|409|412" more:"The request must be in the submitted state. Set the \"version\" field to the version that you reviewed. You can approve a request before its domains are verified, but a domain is not used for sign-in until it is verified."`
+	ActivateConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/activate" may:"break-glass sign-in:write" doc:"Activate an approved connection request" is:"refuses=403|409|412" more:"Applies the requested changes immediately. The changes can affect the connection as well as the organization's break-glass addresses and phone policy."`
+	DisableConnectionRequest  Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/disable" may:"operator sign-in:write" doc:"Disable a connection request's connection" is:"refuses=403|409|412" more:"The request must be in the active state. Disabling the connection ends all sessions that were created through it."`
+	EnableConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/enable" may:"operator sign-in:write" doc:"Enable the connection of a disabled connection request" is:"refuses=403|409|412" more:"The request must be in the disabled state."`
 	ReviewConnectionRequests  Operation[ConnectionRequestQuery, ConnectionRequests]      `call:"GET /connection-requests" may:"operator sign-in:read" doc:"List the connection requests of all organizations"`
 }
 
@@ -26,17 +26,17 @@ type RequestFields struct {
 	Registration
 	ClientSecret Secret      `json:"client_secret" is:"length=2048 writeonly text=credential" flag:"client-secret-file" usage:"file containing the client secret, or - for standard input; if omitted, the existing secret is kept" doc:"The client secret. Required when you create a connection or change issuer or client_id. Otherwise, omit it to keep the existing secret."`
 	Domains      []string    `json:"domains" is:"items=100 length=253 text=domain" flag:"domain" usage:"domain whose users sign in through this connection" doc:"The domains whose users sign in through this connection. The identity provider is authoritative for email addresses in these domains. New domains are claimed for the organization and take effect once they are verified. A domain can belong to only one enabled connection."`
-	BreakGlass   []string    `json:"break_glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"email address that can sign in if the identity provider fails; must be in one of the domains" doc:"The email addresses that can sign in if the identity provider fails. These accounts can access only the sign-in settings. Each address must be in one of the organization's domains or their subdomains."`
+	BreakGlass   []string    `json:"break_glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"email address that can sign in if the identity provider fails; must be in one of the domains" doc:"The email addresses of the break-glass accounts, which can sign in if the identity provider fails. These accounts can access only the sign-in settings. Each email address must be in one of the organization's domains or their subdomains."`
 	Phone        PhonePolicy `json:"phone"`
 
 	FreeDomains bool `json:"free_domains" doc:"Whether to reject the request immediately if one of its domains belongs to another connection. By default, this check runs only at activation, because the domain may have become available by then."`
 
-	DirectorySync bool `json:"directory_sync" flag:"directory-sync" usage:"also request SCIM" doc:"Whether to also request SCIM. Approving the connection request then also approves SCIM. An owner can activate SCIM once the connection is active."`
+	DirectorySync bool `json:"directory_sync" flag:"directory-sync" usage:"also request SCIM" doc:"Whether to also request SCIM. If true, approving the connection request also approves SCIM. An owner can activate SCIM once the connection is active."`
 }
 
 // NewConnectionRequest is the input for creating a draft connection request.
 type NewConnectionRequest struct {
-	_ struct{} `doc:"A field becomes part of the connection request only if you set it to a value that differs from the active setting. Activating the request leaves all other fields unchanged."`
+	_ struct{} `doc:"A new connection request. Only the fields that you set and that differ from the active settings are included. Activating the request leaves all other fields unchanged."`
 
 	RequestFields
 	Connection string `json:"connection" is:"length=128 text=word" doc:"The ID of the connection to change. To request a new connection, omit this field and set issuer and client_id."`
@@ -44,7 +44,7 @@ type NewConnectionRequest struct {
 
 // ConnectionRequestEdit is the input for updating a connection request.
 type ConnectionRequestEdit struct {
-	_ struct{} `doc:"Activating the request does not change fields that you omit or that match the active settings. After an update, the request returns to the draft state."`
+	_ struct{} `doc:"An update to a connection request. The update returns the request to the draft state. Fields that you omit, or that match the active settings, are left unchanged when the request is activated."`
 
 	RequestFields
 	Version uint64 `json:"version" is:"max=9007199254740992" doc:"The version that you last read. If it is not the current version, the request fails with 412. If omitted or 0, the version is not checked."`
@@ -58,7 +58,7 @@ type ConnectionRequest struct {
 	Connection   string                 `json:"connection"`
 	State        string                 `json:"state" is:"enum=draft|submitted|changes_requested|approved|active|disabled"`
 	Registration
-	ClientSecret string                    `json:"client_secret_state" label:"client secret" is:"enum=given|kept|missing|not_needed" doc:"The client secret that the connection would use. given: the secret in this request. kept: the connection's existing secret. missing: no secret has been provided yet. not_needed: the connection does not use a secret."`
+	ClientSecret string                    `json:"client_secret_state" label:"client secret" is:"enum=given|kept|missing|not_needed" doc:"The state of the client secret. \"given\" means that this request includes a secret. \"kept\" means that the connection keeps its existing secret. \"missing\" means that no secret has been provided yet. \"not_needed\" means that the connection does not use a secret."`
 	Domains      []ConnectionRequestDomain `json:"domains" label:"domain"`
 	BreakGlass   []string                  `json:"break_glass" label:"break-glass"`
 	Phone        PhonePolicy               `json:"phone" label:"phone" none:"stays as provisioned"`
@@ -86,13 +86,13 @@ type ConnectionRequestOwner struct {
 // ConnectionRequestDomain is a domain that the requested connection would serve.
 type ConnectionRequestDomain struct {
 	Name    string `json:"name"`
-	State   string `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"The state of the domain. pending: claimed but not yet verified. verified: verified through DNS. lost: previously verified, but the record has been missing for too long. accepted: added by the operator without verification. unclaimed: listed in a connection request, but the claim was removed."`
-	Belongs bool   `json:"belongs" label:"leads people here" doc:"Whether the domain currently routes users to the organization."`
+	State   string `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"The state of the domain. A \"pending\" domain is claimed but not yet verified. A \"verified\" domain has been verified through DNS. A \"lost\" domain was verified, but its DNS record has been missing for too long. An \"accepted\" domain was added by the operator without verification. An \"unclaimed\" domain is listed in a connection request, but its claim has been removed."`
+	Belongs bool   `json:"belongs" label:"leads people here" doc:"Whether users in this domain are currently routed to the organization."`
 }
 
 // Change is a field that a connection request would change.
 type Change struct {
-	_ struct{} `doc:"A field that the request would change. Null means that the field has no value. The values of a client secret are never shown."`
+	_ struct{} `doc:"A field that the request would change. Null means that the field has no value. Client secrets are never shown."`
 
 	Field string `json:"field" is:"required"`
 	From  any    `json:"from" is:"required"`
@@ -119,13 +119,13 @@ type ConnectionRequestApproval struct {
 
 // ConnectionRequestQuery selects a page of connection requests across all organizations.
 type ConnectionRequestQuery struct {
-	State string `json:"state" is:"enum=draft|submitted|changes_requested|approved|active|disabled" flag:"state" usage:"only requests in this state: draft, submitted, changes_requested, approved, active or disabled (applies when listing all organizations)" doc:"Only return requests in this state."`
+	State string `json:"state" is:"enum=draft|submitted|changes_requested|approved|active|disabled" flag:"state" usage:"when listing all organizations, only show requests in this state: draft, submitted, changes_requested, approved, active or disabled" doc:"Only return requests in this state."`
 	Paging
 }
 
 // Review is a request that is waiting for the operator's review.
 type Review struct {
-	_ struct{} `doc:"A request that is waiting for the operator's review, either for a connection or for SCIM alone."`
+	_ struct{} `doc:"A request that is awaiting the operator's review. It is either a connection request or a standalone SCIM request."`
 
 	Organization  ConnectionRequestOwner `json:"organization"`
 	Kind          string                 `json:"kind" is:"enum=connection|directory_sync"`
@@ -133,7 +133,7 @@ type Review struct {
 	ID            string                 `json:"id" doc:"The ID of the connection request. Empty if only SCIM is requested."`
 	Issuer        string                 `json:"issuer" doc:"The issuer of the requested connection."`
 	Version       uint64                 `json:"version,omitempty" doc:"The version of the connection request. Pass it when you approve or return the request."`
-	Since         *time.Time             `json:"since" doc:"When the request started waiting for review."`
+	Since         *time.Time             `json:"since" doc:"When the request entered the review queue."`
 }
 
 // Reviews is a page of pending reviews.

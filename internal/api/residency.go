@@ -6,8 +6,8 @@ import "time"
 type ResidencyOperations struct {
 	GetResidency  Operation[None, Residency] `call:"GET /residency" may:"operator region:read" doc:"Report where the region's data is stored, which hosts its nodes contact, and who administers it"`
 	SaveResidency Operation[None, Download]  `call:"GET /residency.txt" may:"operator region:read" doc:"Download the signed residency report" is:"media=text/plain"`
-	GetKeyring    Operation[None, Keyring]   `call:"GET /keyring" may:"operator region:read" doc:"Get the encryption keys in the key ring and what each key is used for"`
-	Reseal        Operation[None, Keyring]   `call:"POST /keyring/reseal" may:"operator region:write" doc:"Re-encrypt all stored secrets with the active key" is:"refuses=409" more:"All nodes must be reachable and have the same active key. If the request times out, repeat it to continue where it stopped."`
+	GetKeyring    Operation[None, Keyring]   `call:"GET /keyring" may:"operator region:read" doc:"Get the encryption keys in the key ring and their usage"`
+	Reseal        Operation[None, Keyring]   `call:"POST /keyring/reseal" may:"operator region:write" doc:"Re-encrypt all stored secrets with the active key" is:"refuses=409" more:"All nodes must be reachable and have the same active key. If the request times out, repeat it to resume re-encryption."`
 }
 
 // ResidencyTitle is the first line of a signed report.
@@ -31,29 +31,29 @@ type Residency struct {
 type NodeReport struct {
 	Node    string `json:"node"`
 	Address string `json:"address"`
-	Problem string `json:"problem,omitempty" doc:"Why the node's details are missing from the report."`
+	Problem string `json:"problem,omitempty" doc:"The reason that the node's details are missing from the report."`
 
 	Version       string    `json:"version"`
 	Machine       string    `json:"machine" doc:"The host name of the node."`
 	Volume        string    `json:"volume" doc:"The data directory and the file system that contains it."`
 	KeyringFrom   string    `json:"keyring_from"`
 	Keys          []string  `json:"keys" doc:"The IDs of the keys in the node's key ring."`
-	KeyringError  string    `json:"keyring_error,omitempty" doc:"Why the node could not load the current key ring from the configured file or command."`
+	KeyringError  string    `json:"keyring_error,omitempty" doc:"The error that prevented the node from loading the current key ring from the configured file or command."`
 	ActiveKey     string    `json:"active_key"`
-	Resealed      bool      `json:"resealed" doc:"Whether the node's log and snapshots depend only on the active key."`
+	Resealed      bool      `json:"resealed" doc:"Whether the node's log and snapshots can be decrypted with the active key alone."`
 	OperatorToken bool      `json:"operator_token" doc:"Whether the node accepts the operator token."`
 	Allowed       []Allowed `json:"allowed"`
 	Since         time.Time `json:"counts_since"`
 	Called        []Called  `json:"called"`
 
-	BackupWarnings []string `json:"backup_warnings,omitempty" doc:"The codes of the node's warnings about scheduled backups. They are the same codes that getLastBackup returns."`
+	BackupWarnings []string `json:"backup_warnings,omitempty" doc:"The node's warning codes for scheduled backups. These are the same codes that getLastBackup returns."`
 }
 
 // Allowed lists the destinations that a node is configured to contact for one kind of outbound connection.
 type Allowed struct {
 	Kind string `json:"kind"`
 	Gets string `json:"gets" doc:"A description of the data that is sent to these destinations."`
-	To   string `json:"to" doc:"The allowed destinations. Empty if none are contacted."`
+	To   string `json:"to" doc:"The allowed destinations. Empty if the node makes no connections of this kind."`
 }
 
 // Called is a destination that a node has connected to.
@@ -70,8 +70,8 @@ type Called struct {
 type RegionAdmin struct {
 	ID            string     `json:"id"`
 	Name          string     `json:"name"`
-	Permissions   []string   `json:"rights" doc:"The permissions of the key. If empty, the key has all permissions."`
-	Organizations []string   `json:"organizations" doc:"The organizations that the key is limited to. If empty, the key is not limited."`
+	Permissions   []string   `json:"rights" doc:"The permissions of the API key. If empty, the key has all permissions."`
+	Organizations []string   `json:"organizations" doc:"The organizations that the API key is restricted to. If empty, the key can access all organizations."`
 	LastUsed      *time.Time `json:"last_used_at"`
 	LastIP        string     `json:"last_ip"`
 }
@@ -88,7 +88,7 @@ type Transfer struct {
 // Keyring reports which data still depends on each encryption key.
 type Keyring struct {
 	Keys    []SealingKey   `json:"keys"`
-	Unknown []string       `json:"unknown" doc:"The nodes and backups whose required keys could not be determined."`
+	Unknown []string       `json:"unknown" doc:"The nodes and backups for which the required encryption keys could not be determined."`
 	Errors  []KeyringError `json:"errors,omitempty" doc:"The nodes that could not load the current key ring from their configured file or command."`
 }
 
@@ -104,6 +104,6 @@ type SealingKey struct {
 	Loaded  []string `json:"loaded_on" doc:"The nodes that have this key in their key ring."`
 	Active  []string `json:"active_on" doc:"The nodes that use this key to encrypt new data."`
 	Secrets int      `json:"secrets"`
-	Backups int      `json:"backups" doc:"The number of stored backups that depend on this key, counting scheduled backups and copies of deleted organizations."`
+	Backups int      `json:"backups" doc:"The number of stored backups that depend on this key. Includes scheduled backups and copies of deleted organizations."`
 	Unused  bool     `json:"unused" doc:"Whether the key is unused, meaning that no data depends on it."`
 }

@@ -4,13 +4,13 @@ import "time"
 
 // SessionOperations are the operations on sessions and the sign-in log.
 type SessionOperations struct {
-	ListSignIns     Operation[SignInQuery, SignInLog]       `call:"GET /organizations/:id/sign-ins" may:"owner logs:read" doc:"List successful and refused sign-ins, newest first" is:"refuses=404" more:"Refusals appear after a few seconds. Entries are kept for one year. The log holds up to 5,000 refusals. It also holds up to 5,000 successful sign-ins, plus one more for each user and each group. Erasing a user removes their entries."`
+	ListSignIns     Operation[SignInQuery, SignInLog]       `call:"GET /organizations/:id/sign-ins" may:"owner logs:read" doc:"List successful and refused sign-ins, newest first" is:"refuses=404" more:"Refused sign-ins appear after a few seconds. Entries are kept for one year. The log holds up to 5,000 refused sign-ins and 5,000 successful sign-ins. The limit for successful sign-ins increases by one for each user and each group. Erasing a user removes their entries."`
 	SaveSignIns     Operation[SignInQuery, Download]        `call:"GET /organizations/:id/sign-ins.csv" may:"owner logs:read" doc:"Download the sign-in log as CSV" is:"media=text/csv"`
 	PreviewSignIn   Operation[SignInTrial, SignInPreview]   `call:"POST /organizations/:id/sign-in-preview" may:"owner logs:read" doc:"Preview which users a change would sign out or lock out" is:"refuses=404|409" more:"This is a dry run and changes nothing."`
 	ListSessions    Operation[SessionQuery, PersonSessions] `call:"GET /organizations/:id/sessions" may:"owner people:read" doc:"List an organization's active sessions" is:"refuses=404"`
 	EndAllSessions  Operation[None, None]                   `call:"DELETE /organizations/:id/sessions" may:"owner sessions:write" doc:"Sign out all users of an organization"`
 	EndSession      Operation[None, None]                   `call:"DELETE /organizations/:id/sessions/:session" may:"owner sessions:write" doc:"End a session immediately on all nodes"`
-	EndUserSessions Operation[None, None]                   `call:"DELETE /organizations/:id/users/:user/sessions" may:"owner sessions:write" doc:"End all sessions of a user"`
+	EndUserSessions Operation[None, None]                   `call:"DELETE /organizations/:id/users/:user/sessions" may:"owner sessions:write" doc:"End all of a user's sessions"`
 }
 
 // PersonSession is a user's browser session.
@@ -20,15 +20,15 @@ type PersonSession struct {
 	ID         string     `json:"id"`
 	User       string     `json:"user"`
 	UserName   string     `json:"user_name"`
-	Kind       string     `json:"kind" is:"enum=sso|local|break_glass" doc:"How the user signed in. sso: through the identity provider. local: with a passkey or code. break_glass: with a break-glass address."`
-	Connection string     `json:"connection,omitempty" doc:"For sso sessions, the connection that the user signed in through."`
-	Email      string     `json:"email,omitempty" doc:"For break_glass sessions, the break-glass address."`
+	Kind       string     `json:"kind" is:"enum=sso|local|break_glass" doc:"How the user signed in. The value is \"sso\" for the identity provider, \"local\" for a passkey or code, or \"break_glass\" for a break-glass address."`
+	Connection string     `json:"connection,omitempty" doc:"The connection that the user signed in through. Set only for single sign-on sessions."`
+	Email      string     `json:"email,omitempty" doc:"The email address that was used to sign in. Set only for break-glass sessions."`
 	Methods    []string   `json:"methods" doc:"The authentication methods that were used (RFC 8176), if known."`
 	Agent      string     `json:"agent" doc:"The browser family."`
 	Address    string     `json:"address" doc:"The IP address from which the session was created."`
 	Created    time.Time  `json:"created_at"`
 	LastSeen   *time.Time `json:"last_seen_at" none:"never" doc:"When the session was last used. Can lag by a few minutes. Null if the session has not been used since it was created."`
-	Expires    time.Time  `json:"expires_at" doc:"When the session expires unless it is used again."`
+	Expires    time.Time  `json:"expires_at" doc:"When the session will expire if it is not used again."`
 }
 
 // PersonSessions is a page of sessions.
@@ -39,6 +39,6 @@ type PersonSessions struct {
 
 // SessionQuery selects a page of an organization's sessions.
 type SessionQuery struct {
-	User string `json:"user" is:"text=word" doc:"Only return sessions of the user with this ID."`
+	User string `json:"user" is:"text=word" doc:"Only return sessions that belong to the user with this ID."`
 	Paging
 }

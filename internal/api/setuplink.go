@@ -7,7 +7,7 @@ import "time"
 type NewSetupLink struct {
 	Steps     []string   `json:"steps" is:"required items=3 enum=sign-in|domains|directory-sync" flag:"step" usage:"step that the link allows: sign-in, domains or directory-sync" doc:"The setup steps that the link allows."`
 	Name      string     `json:"name" is:"length=200 text=name" flag:"name" usage:"name of the link's recipient" doc:"The name of the link's recipient, shown in lists."`
-	ReturnURL string     `json:"return_url" is:"length=2048 text=uri" flag:"return-url" usage:"https URL to return to after the setup, such as your own settings page" doc:"An https URL to return to after the setup, such as your own settings page."`
+	ReturnURL string     `json:"return_url" is:"length=2048 text=uri" flag:"return-url" usage:"HTTPS URL to return to after setup, such as your own settings page" doc:"The HTTPS URL to return to after setup, such as your own settings page."`
 	Expires   *time.Time `json:"expires_at" flag:"expires-in" usage:"lifetime of the link, such as 7d (default 14d)" doc:"When the link expires. Defaults to 14 days from now."`
 }
 
@@ -17,8 +17,8 @@ type SetupLink struct {
 	Name        string     `json:"name" is:"length=200" label:"for"`
 	Steps       []string   `json:"steps"`
 	ReturnURL   string     `json:"return_url,omitempty" label:"returns to"`
-	Maker       string     `json:"created_by" label:"made by" doc:"Who created the link, in the same format as in the audit log."`
-	CreatorLeft bool       `json:"creator_left" label:"maker has left" doc:"Whether the link's creator no longer exists or is no longer an owner."`
+	Maker       string     `json:"created_by" label:"made by" doc:"The actor that created the link, in the format used by the audit log."`
+	CreatorLeft bool       `json:"creator_left" label:"maker has left" doc:"Whether the link's creator has been deleted or is no longer an owner."`
 	Created     time.Time  `json:"created_at"`
 	Expires     time.Time  `json:"expires_at"`
 	Opened      *time.Time `json:"opened_at" none:"not yet" doc:"When the link was first opened. Null if it has not been opened yet."`

@@ -7,17 +7,17 @@ import (
 
 // SyncLogOperations are the operations for reading the sync log and for performing dry runs of SCIM requests.
 type SyncLogOperations struct {
-	ListSyncLog   Operation[SyncQuery, SyncLog]       `call:"GET /organizations/:id/sync-log" may:"owner logs:read" doc:"List the SCIM activity of an organization's identity provider, newest first" more:"Lists every write and every failure from the last 30 days. Successful reads are not logged. The log holds up to 5,000 failures and 2,000 requests that changed nothing. It also holds up to 10,000 changes, plus one more for each user and each group. When a limit is reached, the oldest entries from the busiest day are dropped first."`
+	ListSyncLog   Operation[SyncQuery, SyncLog]       `call:"GET /organizations/:id/sync-log" may:"owner logs:read" doc:"List the SCIM activity of an organization's identity provider, newest first" more:"Lists every write and every failure from the last 30 days. Successful reads are not logged. The log holds up to 10,000 changes, 5,000 failures and 2,000 requests that changed nothing. The limit for changes increases by one for each user and each group. When a limit is reached, the oldest entries from the busiest day are dropped first."`
 	SaveSyncLog   Operation[SyncQuery, Download]      `call:"GET /organizations/:id/sync-log.csv" may:"owner logs:read" doc:"Download the sync log as CSV" is:"media=text/csv"`
-	GetSyncRow    Operation[None, SyncRow]            `call:"GET /organizations/:id/sync-log/:row" may:"owner logs:read" doc:"Get a sync log entry, including its document"`
+	GetSyncRow    Operation[None, SyncRow]            `call:"GET /organizations/:id/sync-log/:row" may:"owner logs:read" doc:"Get a sync log entry, including the stored resource or request body"`
 	ReplaySyncRow Operation[None, ScimRehearsal]      `call:"POST /organizations/:id/sync-log/:row/replay" may:"owner logs:read" doc:"Replay a request from the sync log as a dry run" more:"Fails with 400 if the entry is not a request, or if the request body is no longer stored."`
-	DryRunScim    Operation[ScimTrial, ScimRehearsal] `call:"POST /organizations/:id/scim/dry-run" may:"owner directory-sync:read" doc:"Run a SCIM request as a dry run" is:"large" more:"Nothing is written. The dry run succeeds even if the SCIM request would fail. The status and body fields contain the response that the identity provider would receive."`
+	DryRunScim    Operation[ScimTrial, ScimRehearsal] `call:"POST /organizations/:id/scim/dry-run" may:"owner directory-sync:read" doc:"Run a SCIM request without saving any changes" is:"large" more:"The dry run succeeds even if the SCIM request would fail. The \"status\" and \"body\" fields contain the response that the identity provider would receive."`
 }
 
 // SyncRow is an entry in the sync log. The log records the identity provider's write requests and failed requests. It
 // also records administrative actions, such as converting users.
 type SyncRow struct {
-	_ struct{} `doc:"A sync log entry. It records a request from the identity provider that was a write or that failed. Administrative actions, such as converting users, are also recorded."`
+	_ struct{} `doc:"A sync log entry. It records a write request or a failed request from the identity provider, or an administrative action such as converting users."`
 
 	ID         string          `json:"id"`
 	At         time.Time       `json:"at"`
@@ -27,7 +27,7 @@ type SyncRow struct {
 	Resource   string          `json:"resource,omitempty" doc:"The resource type: User or Group."`
 	ResourceID string          `json:"resource_id,omitempty"`
 	Name       string          `json:"name,omitempty" doc:"The userName or displayName of the resource."`
-	Outcome    string          `json:"outcome" is:"enum=ok|failed|noop" doc:"Whether the request made a change (ok), failed (failed), or had nothing to change (noop)."`
+	Outcome    string          `json:"outcome" is:"enum=ok|failed|noop" doc:"The result of the request. The value is \"ok\" if the request made a change, \"failed\" if it failed, or \"noop\" if there was nothing to change."`
 	Status     int             `json:"status,omitempty" doc:"The HTTP status of a failed request."`
 	ScimType   string          `json:"scim_type,omitempty"`
 	Detail     string          `json:"detail,omitempty"`
@@ -46,7 +46,7 @@ type SyncCounts struct {
 	Failures     uint64     `json:"failures" doc:"The total number of failures, including those that are no longer in the log."`
 	LastFailure  *time.Time `json:"last_failure_at"`
 	NotifiedAt   *time.Time `json:"notified_at" doc:"When the owners were last notified."`
-	MissingUntil *time.Time `json:"missing_until" doc:"If entries were dropped because the log was full, the end of the affected period. Null if no entries are missing."`
+	MissingUntil *time.Time `json:"missing_until" doc:"The end of the period for which entries were dropped because the log was full. Null if no entries are missing."`
 }
 
 // SyncLog is a page of the sync log, newest first.
@@ -66,7 +66,7 @@ type ScimTrial struct {
 
 // ScimRehearsal is the result of a SCIM dry run.
 type ScimRehearsal struct {
-	_ struct{} `doc:"The result of a SCIM dry run. The IDs and versions of resources that would be created are only examples."`
+	_ struct{} `doc:"The result of a SCIM dry run. If the request would create resources, their IDs and versions are only placeholders."`
 
 	Status  int             `json:"status"`
 	Body    json.RawMessage `json:"body,omitempty" label:"-" doc:"The response body that the identity provider would receive."`
@@ -89,7 +89,7 @@ type ScimEffect struct {
 
 // SyncQuery selects a page of the sync log.
 type SyncQuery struct {
-	User    string `json:"user" is:"text=name" flag:"user" usage:"only entries about this user (ID, or part of a name or email address)" doc:"Only return entries about this user. Accepts an ID or a user name. Partial matches on names and email addresses are used if there is no exact match."`
+	User    string `json:"user" is:"text=name" flag:"user" usage:"only entries about this user (ID, or part of a name or email address)" doc:"Only return entries about this user. Accepts an ID or a user name. If there is no exact match, the value is matched against parts of names and email addresses."`
 	Group   string `json:"group" is:"text=name" flag:"group" usage:"only entries about this group (ID, or part of its name)" doc:"Only return entries about this group. Accepts an ID or a display name. Partial matches are used if there is no exact match."`
 	Outcome string `json:"outcome" is:"enum=ok|failed|noop" flag:"outcome" usage:"only entries with this outcome: ok, failed or noop" doc:"Only return entries with this outcome."`
 	Period

@@ -9,7 +9,7 @@ type TeamOperations struct {
 	GetTeam          Operation[None, Team]              `call:"GET /organizations/:id/teams/:team" may:"person teams:read" doc:"Get a team"`
 	UpdateTeam       Operation[Patch[TeamFields], Team] `call:"PATCH /organizations/:id/teams/:team" may:"person teams:write" doc:"Rename a manually created team" is:"refuses=409"`
 	DeleteTeam       Operation[None, None]              `call:"DELETE /organizations/:id/teams/:team" may:"administrator teams:write" doc:"Delete a manually created team" is:"refuses=409" more:"Fails if any group is mapped to the team."`
-	ListTeamMembers  Operation[Paging, TeamMembers]     `call:"GET /organizations/:id/teams/:team/members" may:"person teams:read" doc:"List a team's members, with the reasons for their membership"`
+	ListTeamMembers  Operation[Paging, TeamMembers]     `call:"GET /organizations/:id/teams/:team/members" may:"person teams:read" doc:"List a team's members and why each one belongs to the team"`
 	PutTeamMember    Operation[Given, UserAccess]       `call:"PUT /organizations/:id/teams/:team/members/:user" may:"person teams:write" doc:"Manually add a user to a team, or change the user's role in it" is:"refuses=409"`
 	RemoveTeamMember Operation[None, None]              `call:"DELETE /organizations/:id/teams/:team/members/:user" may:"person teams:write" doc:"Remove a user's manually assigned team membership or role" is:"refuses=409" more:"Returns 409 if the user still belongs to the team through an identity provider group."`
 }
@@ -24,7 +24,7 @@ type Team struct {
 	ID string `json:"id"`
 	TeamFields
 	ReferenceID   string     `json:"reference_id,omitempty" doc:"The team's ID in your own database."`
-	Source        string     `json:"source" is:"enum=hand|group" doc:"How the team was created. hand: manually. group: from an identity provider group."`
+	Source        string     `json:"source" is:"enum=hand|group" doc:"How the team was created. The value is \"hand\" if the team was created manually, or \"group\" if it was created from an identity provider group."`
 	Group         *UserGroup `json:"group,omitempty" doc:"The group that the team was created from."`
 	Members       int        `json:"members"`
 	DuplicateName bool       `json:"same_name,omitempty" label:"same name" doc:"Whether another team has the same name."`
@@ -42,7 +42,7 @@ type TeamQuery struct {
 	Prefix      string  `json:"prefix" is:"text=name" flag:"prefix" usage:"only teams whose name starts with this text" doc:"Only return teams whose name starts with this text, ignoring case."`
 	Search      string  `json:"search" is:"length=200 text=name" flag:"search" usage:"only teams whose name contains this text" doc:"Only return teams whose name contains this text, ignoring case and accents."`
 	ReferenceID *string `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"the team's ID in your own database" doc:"Only return the team with this reference ID. An empty value matches nothing."`
-	Names       bool    `json:"names" doc:"Whether to skip counting members, which is slow for large teams. If true, members is always 0."`
+	Names       bool    `json:"names" doc:"Whether to skip counting members, which is slow for large teams. If true, the \"members\" field is always 0."`
 	Paging
 }
 
@@ -64,7 +64,7 @@ type TeamMembers struct {
 // Given is a request to manually assign a role in a team.
 type Given struct {
 	Role     string     `json:"role" is:"length=63 text=slug" flag:"role" usage:"member or administrator" doc:"The role in the team: member or administrator. Defaults to member."`
-	Override bool       `json:"override" flag:"override" usage:"override the role from group mappings, even if the new role is lower; lasts as long as the user is in the team" doc:"Whether this role overrides any team role from other sources, even a higher one. The override ends when no other source makes the user a team member."`
+	Override bool       `json:"override" flag:"override" usage:"override the role granted by group mappings, even with a lower role, for as long as the user is in the team" doc:"Whether this role overrides the team roles that the user has from other sources, even if they are higher. The override ends when the user no longer belongs to the team for any other reason."`
 	Expires  *time.Time `json:"expires_at,omitempty" flag:"expires" usage:"time until the assignment expires, such as 30d" doc:"When the assignment expires. If omitted, it never expires."`
 }
 

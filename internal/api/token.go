@@ -32,8 +32,8 @@ type ScimToken struct {
 type CreatedScimToken struct {
 	ScimToken
 	Token    Secret   `json:"token" doc:"The bearer token. It is returned only once."`
-	SCIMBase string   `json:"scim_base,omitempty" label:"scim base" none:"none before SCIM is active" is:"format=uri" doc:"The SCIM base URL to configure in the identity provider. Set only while SCIM is active."`
-	Revoked  []string `json:"voided,omitempty" label:"voided" doc:"The IDs of the tokens that were revoked because scim_token_mode is single."`
+	SCIMBase string   `json:"scim_base,omitempty" label:"scim base" none:"not available until SCIM is active" is:"format=uri" doc:"The SCIM base URL to configure in the identity provider. Set only while SCIM is active."`
+	Revoked  []string `json:"voided,omitempty" label:"voided" doc:"The IDs of the tokens that were revoked because the organization's scim_token_mode is \"single\"."`
 }
 
 // ScimTokens is a list of SCIM tokens.

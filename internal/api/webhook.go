@@ -9,18 +9,18 @@ type WebhookOperations struct {
 	GetWebhook            Operation[None, Webhook]                 `call:"GET /webhooks/:webhook" may:"owner events:read" doc:"Get a webhook for *, including its recent deliveries"`
 	UpdateWebhook         Operation[Patch[WebhookFields], Webhook] `call:"PATCH /webhooks/:webhook" may:"owner events:write" doc:"Update a webhook for *"`
 	DeleteWebhook         Operation[None, None]                    `call:"DELETE /webhooks/:webhook" may:"owner events:write" doc:"Delete a webhook for *"`
-	RotateWebhookSecret   Operation[None, CreatedWebhook]          `call:"POST /webhooks/:webhook/rotate-secret" may:"owner events:write" doc:"Rotate a webhook's signing secret for *" is:"refuses=409" more:"Until you finish the rotation, events are signed with both the new and the previous secret."`
-	FinishWebhookRotation Operation[None, Webhook]                 `call:"POST /webhooks/:webhook/finish-rotation" may:"owner events:write" doc:"Finish rotating a webhook's signing secret for *"`
-	ReplayWebhook         Operation[WebhookReplay, Webhook]        `call:"POST /webhooks/:webhook/replay" may:"owner events:write" doc:"Replay or skip a webhook's events for *" is:"query refuses=409|410" more:"Resends events with their original IDs, or skips the event that is failing."`
+	RotateWebhookSecret   Operation[None, CreatedWebhook]          `call:"POST /webhooks/:webhook/rotate-secret" may:"owner events:write" doc:"Rotate the signing secret of a webhook for *" is:"refuses=409" more:"Until you finish the rotation, events are signed with both the new and the previous secret."`
+	FinishWebhookRotation Operation[None, Webhook]                 `call:"POST /webhooks/:webhook/finish-rotation" may:"owner events:write" doc:"Finish rotating the signing secret of a webhook for *"`
+	ReplayWebhook         Operation[WebhookReplay, Webhook]        `call:"POST /webhooks/:webhook/replay" may:"owner events:write" doc:"Replay or skip events on a webhook for *" is:"query refuses=409|410" more:"Resends events with their original IDs, or skips an event that cannot be delivered."`
 	TestWebhook           Operation[None, Delivery]                `call:"POST /webhooks/:webhook/test" may:"owner events:write" doc:"Send a test event to a webhook for *" is:"asks-others"`
 }
 
 // WebhookFields holds the editable fields of a webhook.
 type WebhookFields struct {
 	Name       string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the webhook"`
-	URL        string   `json:"url" is:"required length=2000 text=url" flag:"to" usage:"URL to which events are sent with POST"`
+	URL        string   `json:"url" is:"required length=2000 text=url" flag:"to" usage:"URL that receives events as POST requests"`
 	Types      []string `json:"types" is:"items=30 text=word" none:"all" flag:"type" usage:"event type to send, or a type prefix such as \"user.\"" doc:"The events to send. Each entry is an event type, or a prefix that ends with a dot, such as \"user.\". If empty, all events are sent."`
-	Paused     bool     `json:"paused" flag:"paused" usage:"pause delivery; --paused=false to resume where it stopped"`
+	Paused     bool     `json:"paused" flag:"paused" usage:"pause delivery; use --paused=false to resume where it stopped"`
 	Attributes []string `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"user attribute that the webhook receives, such as department" doc:"The user attributes that the webhook receives. An organization can withhold any of these attributes."`
 }
 
@@ -30,8 +30,8 @@ type Webhook struct {
 	WebhookFields
 	Rotating     bool       `json:"rotating" doc:"Whether events are also signed with the previous secret."`
 	Cursor       string     `json:"cursor" doc:"The ID of the last event that was delivered or abandoned."`
-	FailingSince *time.Time `json:"failing_since" label:"failing since" none:"no" doc:"When attempts to deliver the next event began failing. Null if delivery is not failing."`
-	GoneSince    *time.Time `json:"gone_since" label:"gone since" none:"no" doc:"When the webhook was paused because the receiver responded with 410 Gone. Null if that has not happened. To resume delivery where it stopped, set paused to false."`
+	FailingSince *time.Time `json:"failing_since" label:"failing since" none:"no" doc:"When delivery of the next event first failed. Null if delivery is not failing."`
+	GoneSince    *time.Time `json:"gone_since" label:"gone since" none:"no" doc:"When the webhook was paused because the receiver responded with 410 Gone. Null if the webhook is not paused for this reason. To resume delivery where it stopped, set paused to false."`
 	ResumeAt     *time.Time `json:"waits_until" label:"waits until" none:"no" doc:"When delivery will resume, if the receiver requested a delay with a Retry-After header. Null if there is no such delay."`
 	Created      time.Time  `json:"created_at"`
 	Modified     time.Time  `json:"updated_at"`
@@ -45,7 +45,7 @@ type Delivery struct {
 	Time           time.Time `json:"time"`
 	Status         int       `json:"status" doc:"The HTTP status of the response, or 0 if there was no response."`
 	DurationMillis int       `json:"duration_ms"`
-	Problem        string    `json:"problem,omitempty" doc:"If there was no response, the reason why. If the response was a redirect, the redirect target."`
+	Problem        string    `json:"problem,omitempty" doc:"The reason why no response was received or, if the response was a redirect, the redirect URL."`
 }
 
 // CreatedWebhook is a webhook with its new signing secret. No other response includes the secret.
@@ -61,6 +61,6 @@ type Webhooks struct {
 
 // WebhookReplay is a request to move a webhook to another position in the event feed.
 type WebhookReplay struct {
-	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"resume delivery after this event; use \"oldest\" to resend all retained events" doc:"The ID of the event after which delivery resumes. The event can be earlier or later than the current position. Use \"oldest\" to resend all retained events."`
-	Skip  bool   `json:"skip" flag:"skip" usage:"skip the event that is failing" doc:"Whether to skip the event that is currently failing. This is an alternative to the after parameter."`
+	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"resume delivery after this event; use \"oldest\" to resend all retained events" doc:"Resume delivery after the event with this ID. The event can be before or after the webhook's current cursor. Use \"oldest\" to resend all retained events."`
+	Skip  bool   `json:"skip" flag:"skip" usage:"skip the event that cannot be delivered" doc:"Whether to skip the event that currently cannot be delivered. Use this instead of the after parameter."`
 }

@@ -33,7 +33,7 @@ func (c Collector) WithCounting(ctx context.Context) context.Context {
 // hosts, because the residency report lists only the collector as an allowed destination.
 func (c Collector) Proxy(req *http.Request) (*url.URL, error) {
 	if !strings.EqualFold(req.URL.Hostname(), c.url.Hostname()) {
-		return nil, fmt.Errorf("%w: %s redirects to another host, %s", ErrRefusedURL, c.url.Host, req.URL.Host)
+		return nil, fmt.Errorf("%w: %s redirects to a different host (%s)", ErrRefusedURL, c.url.Host, req.URL.Host)
 	}
 	return c.proxy(req.URL)
 }

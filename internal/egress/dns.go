@@ -38,7 +38,7 @@ func NewResolver(cfg DNSConfig) (*Resolver, error) {
 	r := &Resolver{timeout: positiveOrDefault(cfg.Timeout, defaultDNSTimeout)}
 	for _, server := range cfg.Servers {
 		if host, port, err := net.SplitHostPort(server); err != nil || host == "" || port == "" {
-			return nil, fmt.Errorf("DNS server %q must be host:port", server)
+			return nil, fmt.Errorf("DNS server %q must have the form host:port", server)
 		}
 		if address, err := netip.ParseAddrPort(server); err == nil {
 			r.servers = append(r.servers,

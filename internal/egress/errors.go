@@ -12,12 +12,12 @@ import (
 // These errors are the reasons why a request can fail. Their messages are safe to show to tenants, because they reveal
 // nothing about networks, addresses or other hosts.
 var (
-	ErrRefusedAddress = errors.New("address is not allowed")
+	ErrRefusedAddress = errors.New("network address is not allowed")
 	ErrRefusedURL     = errors.New("URL is not allowed")
 	ErrUnresolved     = errors.New("host name cannot be resolved")
 	ErrUnreachable    = errors.New("host cannot be reached")
 	ErrCertificate    = errors.New("certificate is not trusted")
-	ErrTimeout        = errors.New("no answer in time")
+	ErrTimeout        = errors.New("request timed out")
 	ErrTooLarge       = errors.New("response is too large")
 	ErrNotJSON        = errors.New("response is not JSON")
 )

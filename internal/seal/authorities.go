@@ -24,9 +24,9 @@ const (
 
 // Reasons why a node's certificate is not trusted.
 var (
-	ErrRevoked          = errors.New("it has been revoked")
-	ErrUnknownAuthority = errors.New("it was issued by an unknown authority")
-	ErrExpired          = errors.New("it has expired or is not yet valid")
+	ErrRevoked          = errors.New("certificate has been revoked")
+	ErrUnknownAuthority = errors.New("certificate was issued by an unknown authority")
+	ErrExpired          = errors.New("certificate has expired or is not yet valid")
 )
 
 // Authorities is the content of a CA file, which holds one cluster's CAs and their revocation lists. The file is

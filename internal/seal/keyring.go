@@ -31,7 +31,7 @@ var (
 	ErrUnknownKey = errors.New("sealed with an unknown key")
 
 	// ErrNotAuthentic is returned if data was modified or truncated, or was sealed for a different context.
-	ErrNotAuthentic = errors.New("sealed data is not authentic")
+	ErrNotAuthentic = errors.New("sealed data failed authentication")
 )
 
 // keyID identifies a root key. The ID is stored with all data that the key encrypts. Because the ID is derived from the
@@ -117,7 +117,7 @@ func (k *Keyring) WithoutKey(id string) (*Keyring, error) {
 	keys := maps.Clone(roots.keys)
 	maps.DeleteFunc(keys, func(known keyID, _ [keySize]byte) bool { return known.String() == id && known != roots.active })
 	if len(keys) == len(roots.keys) {
-		return nil, fmt.Errorf("cannot remove key %q: the key is active or is not in the key ring", id)
+		return nil, fmt.Errorf("cannot remove key %q because it is active or is not in the key ring", id)
 	}
 	return newKeyring(roots.active, keys), nil
 }
@@ -148,17 +148,17 @@ func ParseKeyring(raw []byte) (*Keyring, error) {
 		return nil, errors.New("cannot parse key ring: expected a JSON object of the form {\"active\":…,\"keys\":{…}}")
 	}
 	if len(file.Keys) > maxKeys {
-		return nil, fmt.Errorf("cannot parse key ring: it has more than %d keys", maxKeys)
+		return nil, fmt.Errorf("cannot parse key ring: too many keys (the limit is %d)", maxKeys)
 	}
 	keys := make(map[keyID][keySize]byte, len(file.Keys))
 	for name, text := range file.Keys {
 		key, err := base64.StdEncoding.Strict().DecodeString(text)
 		if err != nil || len(key) != keySize {
-			return nil, fmt.Errorf("cannot parse key ring: key %q must be %d bytes, encoded as base64", name, keySize)
+			return nil, fmt.Errorf("cannot parse key ring: key %q must be %d bytes long and base64-encoded", name, keySize)
 		}
 		id := deriveKeyID([keySize]byte(key))
 		if id.String() != name {
-			return nil, fmt.Errorf("cannot parse key ring: the key listed under ID %q actually has the ID %q", name, id)
+			return nil, fmt.Errorf("cannot parse key ring: key %q does not match its computed ID %q", name, id)
 		}
 		keys[id] = [keySize]byte(key)
 	}
@@ -167,7 +167,7 @@ func ParseKeyring(raw []byte) (*Keyring, error) {
 			return newKeyring(id, keys), nil
 		}
 	}
-	return nil, fmt.Errorf("cannot parse key ring: active key %q is not among the keys", file.Active)
+	return nil, fmt.Errorf("cannot parse key ring: active key %q not found", file.Active)
 }
 
 // LoadKeyring reads a key ring file. Like ReadSecretFile, it rejects a file that other users can read.

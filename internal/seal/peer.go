@@ -15,7 +15,7 @@ import (
 )
 
 // RenewAdvice tells the operator how to fix a node whose certificate is not trusted.
-const RenewAdvice = "give the node a new certificate (domicile pki node --replace) and the current ca.pem"
+const RenewAdvice = "run 'domicile pki node --replace' to issue a new certificate, then install it on the node with the current ca.pem"
 
 // PeerCredentials holds the certificate, private key and CAs that a node uses to connect to the other nodes of its
 // region. The three files are reread for every handshake, so they can be replaced without a restart. PeerCredentials is
@@ -231,6 +231,6 @@ func (f *peerFiles) verify(cs tls.ConnectionState, usage x509.ExtKeyUsage) (Iden
 }
 
 func newWrongClusterError(presented, own Identity) error {
-	return fmt.Errorf("the certificate belongs to region %q, cluster %q; this node belongs to region %q, cluster %q",
+	return fmt.Errorf("the certificate belongs to region %q (cluster %q), but this node belongs to region %q (cluster %q)",
 		presented.Region, presented.Cluster, own.Region, own.Cluster)
 }

@@ -84,7 +84,7 @@ func IssueNodeCertificate(
 		notAfter = authority.Leaf.NotAfter
 	}
 	if !notAfter.After(now) {
-		return nil, Secret{}, errors.New("cannot issue node certificate: the certificate would already be expired")
+		return nil, Secret{}, errors.New("cannot issue node certificate: the expiration time is in the past")
 	}
 	template := &x509.Certificate{
 		Subject:               pkix.Name{CommonName: node},
@@ -130,7 +130,7 @@ func AuthorityIdentity(cert *x509.Certificate) (Identity, error) {
 		return Identity{}, err
 	}
 	if !cert.IsCA || identity.Node != "" {
-		return Identity{}, fmt.Errorf("%s is not an authority's certificate", identity)
+		return Identity{}, fmt.Errorf("%s is not a CA certificate", identity)
 	}
 	return identity, nil
 }

@@ -67,7 +67,7 @@ func (a *Authorities) Verify(signed []byte) (Statement, error) {
 	jsonErr := json.Unmarshal(last, &s)
 	leaf, err := x509.ParseCertificate(s.Certificate)
 	if jsonErr != nil || err != nil {
-		return Statement{}, errors.New("the last line is not a signature; the file was truncated or text was added to it")
+		return Statement{}, errors.New("the file does not end with a signature; it was truncated or text was appended to it")
 	}
 	// Check the signature before the certificate chain. That way, a modified file is reported as modified, no matter
 	// which CA file is used.

@@ -41,7 +41,7 @@ func ResolveSettings(file FileSettings, getenv func(string) string) Settings {
 	if env.getEnum("OTEL_SDK_DISABLED", "true", "false") == "true" {
 		env.getenv = nil
 		if file.Traces+file.Metrics+file.Logs != "" {
-			env.warn("OTEL_SDK_DISABLED does not stop exports to the collectors that are set in the configuration file")
+			env.warn("OTEL_SDK_DISABLED does not stop exports to collectors listed in the configuration file")
 		}
 	}
 	s := Settings{
@@ -84,7 +84,7 @@ func (e *environment) warn(format string, args ...any) {
 func (e *environment) getEnum(name string, known ...string) string {
 	value := strings.ToLower(e.get(name))
 	if value != "" && !slices.Contains(known, value) {
-		e.warn("%s is ignored: it must be one of %s", name, strings.Join(known, ", "))
+		e.warn("ignoring %s: the value must be one of %s", name, strings.Join(known, ", "))
 		return ""
 	}
 	return value
@@ -110,12 +110,12 @@ func (e *environment) collectorURL(signal, file string) string {
 	}
 	u, err := url.Parse(e.get(name))
 	if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
-		e.warn("%s is ignored: it must be an http(s) URL", name)
+		e.warn("ignoring %s: the value must be an HTTP or HTTPS URL", name)
 		return ""
 	}
 	if protocol := cmp.Or(e.get("OTEL_EXPORTER_OTLP_"+upper+"_PROTOCOL"),
 		e.get("OTEL_EXPORTER_OTLP_PROTOCOL")); strings.EqualFold(protocol, "grpc") {
-		e.warn("%s is ignored: its protocol is grpc, and only OTLP over HTTP is supported", name)
+		e.warn("ignoring %s because the protocol is grpc; only OTLP over HTTP is supported", name)
 		return ""
 	}
 	if path != "" || u.Path == "" {
@@ -134,7 +134,7 @@ func (e *environment) exportsOTLP(name string) bool {
 		}
 	}
 	if list != "" && list != "none" {
-		e.warn("%s is treated as none: only otlp is supported", name)
+		e.warn("%s is treated as none because only the otlp exporter is supported", name)
 	}
 	return list == ""
 }
@@ -179,7 +179,7 @@ func (e *environment) sampler(file *float64) sampler {
 		if ratio, err := strconv.ParseFloat(arg, 64); err == nil && ratio >= 0 && ratio <= 1 {
 			selected.ratio = ratio
 		} else {
-			e.warn("OTEL_TRACES_SAMPLER_ARG is ignored: it must be between 0 and 1")
+			e.warn("ignoring OTEL_TRACES_SAMPLER_ARG: the value must be between 0 and 1")
 		}
 	}
 	return selected

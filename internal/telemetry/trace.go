@@ -136,7 +136,7 @@ func (t *Tracing) Shutdown(ctx context.Context) error {
 	}
 	err := t.provider.Shutdown(ctx)
 	if err != nil && ctx.Err() != nil {
-		t.log.Warn("the last spans were not exported in time", "error", err)
+		t.log.Warn("timed out while exporting the remaining spans", "error", err)
 		err = nil
 	}
 	if t.file == nil {

@@ -30,7 +30,7 @@ var expectations = []struct{ suffix, want string }{
 func CheckJSON(text []byte) error {
 	if !utf8.Valid(text) { // the decoder would silently replace invalid bytes
 		valid := strings.ToValidUTF8(string(text), "\x00")
-		return fmt.Errorf("has invalid UTF-8 at %s; save it as UTF-8", formatPosition(text, strings.IndexByte(valid, 0)))
+		return fmt.Errorf("contains invalid UTF-8 at %s; save the file as UTF-8", formatPosition(text, strings.IndexByte(valid, 0)))
 	}
 	if len(bytes.TrimSpace(text)) == 0 {
 		return errors.New("is empty")
@@ -77,7 +77,7 @@ func checkDuplicateKeys(decoder *json.Decoder, text []byte) error {
 			current := stack[len(stack)-1]
 			if name, isString := token.(string); isString && !current.value {
 				if current.names[name] {
-					return fmt.Errorf("has a duplicate key %q at %s; remove one of them", name,
+					return fmt.Errorf("has a duplicate key %q at %s; remove the duplicate", name,
 						formatPosition(text, int(decoder.InputOffset())))
 				}
 				current.names[name] = true
@@ -145,7 +145,7 @@ func ExplainYAMLError(text []byte, err error) error {
 	for line := range strings.SplitSeq(string(text), "\n") {
 		lineNum++
 		if !utf8.ValidString(line) {
-			return fmt.Errorf("%w; line %d has invalid UTF-8, so save the file as UTF-8", err, lineNum)
+			return fmt.Errorf("%w; line %d contains invalid UTF-8 (save the file as UTF-8)", err, lineNum)
 		}
 		if strings.HasPrefix(line, "```") {
 			return fmt.Errorf("%w; delete the ``` in line %d", err, lineNum)
@@ -194,7 +194,7 @@ func ParseSingleLine(text []byte) (string, error) {
 	}
 	if i := strings.IndexFunc(line, func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Cf, r) }); i >= 0 {
 		r, _ := utf8.DecodeRuneInString(line[i:])
-		return "", fmt.Errorf("has %s in the middle", describeRune(r))
+		return "", fmt.Errorf("contains %s in the middle of the line", describeRune(r))
 	}
 	return line, nil
 }

@@ -23,7 +23,7 @@ func Read(path string) ([]byte, error) { return read(path, func(fs.FileMode) err
 func ReadPrivate(path string) ([]byte, error) {
 	return read(path, func(mode fs.FileMode) error {
 		if mode&0o007 != 0 {
-			return fmt.Errorf("%s is accessible to all users (mode %04o); use 0600 or 0640", path, mode)
+			return fmt.Errorf("%s is accessible to all users (mode %04o); change the mode to 0600 or 0640", path, mode)
 		}
 		return nil
 	})
@@ -75,7 +75,7 @@ func ReadFileOrStdin(path string, stdin io.Reader) ([]byte, error) {
 	return Read(path)
 }
 
-var errUTF16 = errors.New("has invalid UTF-16; save it as UTF-8")
+var errUTF16 = errors.New("contains invalid UTF-16; save the file as UTF-8")
 
 // Decode removes the byte-order mark, and converts the text to UTF-8 if the mark indicates UTF-16. If the text has no
 // newlines, carriage returns are converted to newlines. Other bytes are unchanged. Decode rejects NUL bytes, because
@@ -113,7 +113,7 @@ func decodeUTF16(raw []byte, order binary.ByteOrder) ([]byte, error) {
 
 func normalizeText(decoded []byte) ([]byte, error) {
 	if bytes.IndexByte(decoded, 0) >= 0 {
-		return nil, errors.New("is not text in a supported encoding; save it as UTF-8")
+		return nil, errors.New("is not a text file or uses an unsupported encoding; save the file as UTF-8")
 	}
 	if bytes.IndexByte(decoded, '\n') < 0 { // some editors end lines with a carriage return alone
 		decoded = bytes.ReplaceAll(decoded, []byte("\r"), []byte("\n"))

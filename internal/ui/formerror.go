@@ -110,7 +110,7 @@ func (f *Form) retainSecrets(l *Language, submitted url.Values, seal func(field,
 		if secret := submitted.Get(c.name); c.kind == "password" && secret != "" && seal != nil {
 			tag := &f.parts[c.start]
 			tag.removeAttr("required")
-			tag.setAttr("placeholder", l.Text("Keep the value you entered"))
+			tag.setAttr("placeholder", l.Text("Leave blank to keep the value you entered"))
 			added[c.start] += hiddenField(FieldKept, c.name+" "+seal(c.name, secret))
 		}
 	}

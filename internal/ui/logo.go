@@ -29,11 +29,11 @@ var (
 // *BrandError.
 func ReadLogo(file string) (Logo, error) {
 	if len(file) > MaxLogo {
-		return Logo{}, newBrandError("logo", "the logo must be at most %d KiB", MaxLogo>>10)
+		return Logo{}, newBrandError("logo", "logo must be at most %d KiB", MaxLogo>>10)
 	}
 	if size, format, err := image.DecodeConfig(strings.NewReader(file)); err == nil && (format == "png" || format == "jpeg") {
 		if max(size.Width, size.Height) > maxLogoSide {
-			return Logo{}, newBrandError("logo", "logo must be at most %d pixels in width and height", maxLogoSide)
+			return Logo{}, newBrandError("logo", "logo must be at most %d pixels wide and high", maxLogoSide)
 		}
 		return Logo{Asset{"image/" + format, []byte(file)}, "logo." + format, size.Width, size.Height}, nil
 	}

@@ -20,7 +20,7 @@ const (
 
 var (
 	errScript   = newBrandError("logo", "logo contains a script; save it as a plain SVG or a PNG")
-	errExternal = newBrandError("logo", "logo refers to another file or URL; save it with embedded images and without links")
+	errExternal = newBrandError("logo", "logo refers to another file or URL; embed all images and remove any links")
 )
 
 func newUnsupportedError(name string) error {

@@ -87,14 +87,14 @@ func (s *Service) redirectErrorIfSilent(r *request, err error) error {
 	if r.Silent {
 		return s.withErrorRedirect(r,
 			authserver.NewError(authserver.CodeUnavailable,
-				"the service is temporarily unavailable and no session was ended; try again shortly"))
+				"the service is temporarily unavailable, but existing sessions have not been ended; try again shortly"))
 	}
 	return err
 }
 
 // ErrRequest means that a pending authorization request cannot be decrypted. The user must start again at the
 // application.
-var ErrRequest = authserver.NewError(authserver.CodeInvalidRequest, "this sign-in link is incomplete or too old")
+var ErrRequest = authserver.NewError(authserver.CodeInvalidRequest, "this sign-in link is incomplete or has expired")
 
 // Resume continues a pending authorization request after the user has signed in. If the request is older than
 // RequestLifetime, the application has probably discarded it. In that case, the user is sent to the application's
@@ -225,7 +225,7 @@ func (s *Service) reauthenticate(r *request, session *directory.Session, target 
 		r.ForceLogin, r.Seq = true, session.Seq
 	case r.isNewSession(session):
 		return AuthorizeResult{}, s.withErrorRedirect(r, authserver.NewError(authserver.CodeLoginRequired,
-			"the user did not reauthenticate, or is not the user that the application requested"))
+			"the user did not reauthenticate, or signed in with a different account than the application requested"))
 	}
 	return s.requireSignIn(r, target)
 }

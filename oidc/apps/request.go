@@ -89,7 +89,7 @@ func (s *Service) parseRequest(view *state.View, values url.Values) (*request, *
 	if text := values.Get("id_token_hint"); text != "" {
 		hint, ok := s.verifyIDTokenHint(view, text)
 		if !ok {
-			return r, authserver.NewError(authserver.CodeInvalidRequest, "id_token_hint must be an ID token from this issuer")
+			return r, authserver.NewError(authserver.CodeInvalidRequest, "id_token_hint must be an ID token issued by this server")
 		}
 		r.Subject = hint.Subject
 	}

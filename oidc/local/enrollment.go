@@ -52,7 +52,7 @@ func (s *Service) OrganizationForToken(token string) directory.OrganizationID {
 var ErrTooManyEmails error = &directory.Error{
 	Kind:       directory.KindTooLarge,
 	Field:      "email",
-	Detail:     "too many emails were sent to this address; try again in 15 minutes",
+	Detail:     "too many emails were sent to this recipient; try again in 15 minutes",
 	RetryAfter: 15 * time.Minute,
 }
 
@@ -83,7 +83,7 @@ func (s *Service) MailSetup(ctx context.Context, call api.Call, in api.SetupMail
 	acct, ok := findAccount(o, normalizeEmail(in.Email))
 	if !ok || acct.mustUseProvider() && acct.invitation == nil {
 		return none, directory.Errorf(directory.KindInvalid, "email",
-			"the address must be the root user's address, a break-glass address, or the address of an invited user who can sign in without an identity provider")
+			"the recipient must be the root user, a break-glass address, or an invited user who can sign in without an identity provider")
 	}
 	allowed, refusal := s.allowEmail(ctx, "", "setup", string(org), acct.email)
 	if refusal != nil {

@@ -14,7 +14,7 @@ import (
 // signInCodeEmail returns the email that contains a challenge's sign-in code.
 func (s *Service) signInCodeEmail(acct *account, c *challenge, l *ui.Language) mail.Message {
 	name, code := acct.organization.Name, c.formatCode()
-	why := l.Text("You received this email because someone requested a sign-in code for your address. If this wasn’t you, you can ignore this email. No one can sign in without the code.")
+	why := l.Text("You received this email because someone requested a sign-in code for your email address. If this wasn’t you, you can ignore this email. No one can sign in without the code.")
 	if acct.kind != directory.AccountInvited {
 		why = l.Text("You received this email because someone started to sign in with your passkey or recovery code. If this wasn’t you, contact an owner of %s immediately.", name)
 	}
@@ -29,7 +29,7 @@ func (s *Service) signInCodeEmail(acct *account, c *challenge, l *ui.Language) m
 }
 
 func codeValidityText(l *ui.Language) string {
-	return l.Text("The code expires in %d minutes. You can use it once, in the browser where you requested it.",
+	return l.Text("The code expires in %d minutes. It works only once, and only in the browser where you requested it.",
 		int(challengeLifetime.Minutes()))
 }
 
@@ -42,11 +42,11 @@ func (c *challenge) formatCode() string {
 func (s *Service) confirmationCodeEmail(org *directory.Organization, c *challenge, l *ui.Language) mail.Message {
 	return mail.Message{
 		ID: "root-address." + seal.NewID(), To: c.Email, Organization: org.ID, Language: l,
-		Subject:         l.Text("%s is your code to confirm your email address for %s", c.formatCode(), org.Name),
+		Subject:         l.Text("%s is your email confirmation code for %s", c.formatCode(), org.Name),
 		Text:            []string{l.Text("Enter this code to confirm the new email address for the root account of %s:", org.Name)},
 		Code:            c.formatCode(),
 		TextAfterButton: []string{codeValidityText(l)},
-		Reason:          l.Text("You received this email because someone entered your address. If you weren’t expecting it, you can ignore this email. Nothing changes without the code."),
+		Reason:          l.Text("You received this email because someone entered your email address. If you weren’t expecting this email, you can ignore it. Nothing will change without the code."),
 	}
 }
 
@@ -55,17 +55,17 @@ func (s *Service) changeNoticeEmail(org *directory.Organization, move directory.
 	l := s.deps.Language
 	return mail.Message{
 		ID: fmt.Sprintf("root-moved.%s.%d", org.ID, move.Seq), To: move.From, Organization: org.ID, Language: l,
-		Subject: l.Text("The address of the root account of %s was changed", org.Name),
+		Subject: l.Text("The root account for %s has a new email address", org.Name),
 		Text: []string{
-			l.Text("Someone who was signed in to the root account of %s changed its address: %s", org.Name, org.RootEmail),
-			l.Text("If you know about this change, you don’t need to do anything. Otherwise, undo it within a week."),
+			l.Text("Someone who was signed in to the root account for %s changed the account’s email address to: %s", org.Name, org.RootEmail),
+			l.Text("If you expected this change, you don’t need to do anything. Otherwise, undo it within a week."),
 		},
 		Facts:  []mail.Fact{{Title: l.Text("Since"), Text: l.FormatTime(move.At.UTC())}},
-		Button: mail.Button{Title: l.Text("It wasn’t me: undo the change"), URL: link},
+		Button: mail.Button{Title: l.Text("Undo this change"), URL: link},
 		TextAfterButton: []string{
-			l.Text("Undoing the change restores your address and deletes all of the account’s sessions, passkeys and recovery codes. The operator of the service or another owner can then send you a new enrollment link."),
+			l.Text("Undoing the change restores your email address, ends all of the account’s sessions, and deletes its passkeys and recovery codes. The service operator or another owner can then send you a new enrollment link."),
 		},
-		Reason: l.Text("You received this email because this account previously used your address."),
+		Reason: l.Text("You received this email because this account previously used your email address."),
 	}
 }
 
@@ -75,10 +75,10 @@ func (s *Service) enrollmentEmail(acct *account, link string) mail.Message {
 	l, name := s.deps.Language, acct.organization.Name
 	msg := mail.Message{
 		ID: "signin-setup." + seal.NewID(), To: acct.email, Organization: acct.organization.ID, Language: l, Name: acct.name,
-		Subject:         l.Text("Set up your sign-in to %s", name),
+		Subject:         l.Text("Set up your sign-in method for %s", name),
 		Button:          mail.Button{Title: l.Text("Set up your sign-in method"), URL: link},
 		TextAfterButton: []string{l.Text("This link is only for you. It can be used once and expires in 24 hours.")},
-		Reason:          l.Text("You received this email because an owner of %s or the operator of the service entered your address. If you weren’t expecting it, contact them before you continue.", name),
+		Reason:          l.Text("You received this email because an owner of %s or the service operator entered your email address. If you weren’t expecting this email, contact them before you continue.", name),
 	}
 	switch {
 	case acct.kind == directory.AccountRoot:
@@ -86,13 +86,13 @@ func (s *Service) enrollmentEmail(acct *account, link string) mail.Message {
 			l.Text("This email address belongs to the root account of %s. The root account signs in with a passkey, not through the identity provider.", name),
 		}
 		msg.TextAfterButton = append(msg.TextAfterButton,
-			l.Text("Save this web address in case you lose the passkey: %s", s.origin+EmergencyPath+acct.brandQuery()))
+			l.Text("Save this link in case you lose your passkey: %s", s.origin+EmergencyPath+acct.brandQuery()))
 	case acct.kind == directory.AccountBreakGlass:
 		msg.Text = []string{
-			l.Text("If the identity provider for %s fails, you can sign in with this email address to repair single sign-on. Set up a passkey now so that you are prepared.", name),
+			l.Text("If the identity provider for %s stops working, you can sign in with this email address to repair single sign-on. Set up a passkey now so that you are prepared.", name),
 		}
 		msg.TextAfterButton = append(msg.TextAfterButton,
-			l.Text("Save this web address for break-glass sign-in: %s", s.origin+EmergencyPath+acct.brandQuery()))
+			l.Text("Save this link for break-glass sign-in: %s", s.origin+EmergencyPath+acct.brandQuery()))
 	case acct.invitation != nil:
 		acct.addInvitation(&msg)
 		msg.Button.Title = l.Text("Accept the invitation")
@@ -132,14 +132,14 @@ func (a *account) addInvitation(msg *mail.Message) {
 	if inviter, ok := a.orgState.UserByActor(a.invitation.Actor); ok {
 		address := inviter.Email()
 		inviterName := cmp.Or(inviter.PersonalName(), a.orgState.NameByEmail(address), address, inviter.UserName)
-		msg.Subject = l.Text("%s invites you to %s", inviterName, name)
-		msg.Text = []string{l.Text("%s invites you to join %s.", inviterName, name)}
+		msg.Subject = l.Text("%s invited you to %s", inviterName, name)
+		msg.Text = []string{l.Text("%s invited you to join %s.", inviterName, name)}
 		if address != "" && address != inviterName {
-			msg.Text = []string{l.Text("%s (%s) invites you to join %s.", inviterName, address, name)}
+			msg.Text = []string{l.Text("%s (%s) invited you to join %s.", inviterName, address, name)}
 		}
 	}
 	msg.Facts = a.invitationFacts(l)
-	msg.Reason = l.Text("You received this email because someone at %s entered your address. If you don’t know them, you can ignore this email.", name)
+	msg.Reason = l.Text("You received this email because someone at %s entered your email address. If you don’t know them, you can ignore this email.", name)
 }
 
 // maxTeams is the maximum number of teams listed in an invitation.

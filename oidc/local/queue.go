@@ -63,7 +63,7 @@ func (s *Service) canSendEmail() bool {
 // refuseEmail logs and counts an email that cannot be sent now. It returns the refusal to show to the user.
 func (s *Service) refuseEmail(ctx context.Context) *Refusal {
 	s.deps.Metrics.emails.WithLabelValues(emailDropped).Inc()
-	s.deps.Logger.WarnContext(ctx, "cannot send sign-in email: no mail server is configured, or the queue is full",
+	s.deps.Logger.WarnContext(ctx, "cannot send sign-in email because no mail server is configured or the queue is full",
 		slog.Int("waiting", len(s.queue.slots)))
 	return refuse(ReasonEmailUnavailable, nil)
 }

@@ -19,7 +19,7 @@ import (
 )
 
 // ErrNotLoopback is returned by New if the listen address is not a loopback address.
-var ErrNotLoopback = errors.New("test provider listens on loopback only")
+var ErrNotLoopback = errors.New("test provider can listen only on a loopback IP address")
 
 // User is an account that can sign in to the provider.
 type User struct {

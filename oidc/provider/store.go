@@ -161,7 +161,7 @@ func (s *ledgerStore) write(ctx context.Context, doc pendingDocument) {
 	defer cancel()
 	err := s.writeWithRetry(ctx, doc)
 	if err != nil && ctx.Err() == nil {
-		s.logger.WarnContext(ctx, "failed to store an identity provider's document", slog.Any("error", err))
+		s.logger.WarnContext(ctx, "failed to store a document from the identity provider", slog.Any("error", err))
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

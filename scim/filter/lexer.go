@@ -107,14 +107,14 @@ func (l *lexer) scanString() (v any, text string, err error) {
 			l.pos++
 			decoded, err := schema.DecodeJSON([]byte(l.text[start:l.pos]))
 			if err != nil {
-				return nil, "", l.errorfAt(start, "the value is not a JSON string; check its escape sequences")
+				return nil, "", l.errorfAt(start, "the value is not a valid JSON string; check its escape sequences")
 			}
 			text, _ = decoded.(string)
 			return text, text, nil
 		}
 	}
 	l.pos = len(l.text)
-	return nil, "", l.errorfAt(start, "the string is not closed; add a closing double quote")
+	return nil, "", l.errorfAt(start, "the string is missing its closing double quote")
 }
 
 // Typographic quotation marks that word processors substitute for " and '.

@@ -240,7 +240,7 @@ func (p *parser) parseValuePath(start int, ref schema.Ref) (Node, error) {
 		return ValuePath{Ref: ref, Filter: n}, nil
 	}
 	if !p.Tolerate(schema.SubAttributeAfterFilter, ref.String()) {
-		return nil, p.errorfAt(after, "a comparison cannot follow the brackets; move it inside them")
+		return nil, p.errorfAt(after, "a comparison cannot follow the closing bracket; move it inside the brackets")
 	}
 	condition, err := p.parseComparison(start, schema.Ref{Attr: sub})
 	if err != nil {
@@ -301,14 +301,14 @@ func (p *parser) fullName(ref schema.Ref) string {
 func (p *parser) parseOperand(ref schema.Ref) (v any, text string, err error) {
 	start := p.pos
 	if p.atEnd() {
-		return nil, "", p.errorf("a value is expected at the end of the input")
+		return nil, "", p.errorf("expected a value, but reached the end of the input")
 	}
 	if p.text[p.pos] == '"' {
 		return p.scanString()
 	}
 	if text, ok := p.scanTypographicString(); ok {
 		if !p.Tolerate(schema.TypographicQuotes, p.fullName(ref)) {
-			return nil, "", p.errorfAt(start, `the value %s must be in plain double quotes`, schema.Quote(text))
+			return nil, "", p.errorfAt(start, `the value %s must be in straight double quotes`, schema.Quote(text))
 		}
 		return text, text, nil
 	}
@@ -348,7 +348,7 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 	if a := ref.Target(); a.Type == schema.TypeComplex {
 		value := a.SubAttribute("value")
 		if value == nil {
-			return nil, errors.New(ref.String() + " is complex and has no value; name a sub-attribute")
+			return nil, errors.New(ref.String() + " is a complex attribute with no \"value\" sub-attribute; specify a sub-attribute")
 		}
 		ref.Sub = value
 	}
@@ -356,7 +356,7 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 	c := Compare{Ref: ref, Op: op, Value: v}
 	if v == nil {
 		if op != Eq && op != Ne {
-			return nil, errors.New("null can only be compared with eq or ne")
+			return nil, errors.New("null can be used only with eq or ne")
 		}
 		return c, nil
 	}
@@ -369,7 +369,7 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 			c.Value = number
 		}
 		if _, ok := c.Value.(json.Number); !ok || op.IsSubstring() {
-			return nil, errors.New(ref.String() + " is a number; compare it with a number, using eq, ne, gt, ge, lt or le")
+			return nil, errors.New(ref.String() + " is numeric and can be compared only with a number, using eq, ne, gt, ge, lt or le")
 		}
 		return c, nil
 	case schema.TypeBinary:

@@ -56,7 +56,7 @@ func (s *Service) Authorize(ctx context.Context, values url.Values) (q *ConsentR
 
 // ErrApproval means that an approval code was rejected. The user can enter another one.
 var ErrApproval = directory.Errorf(directory.KindForbidden, FieldApproval,
-	"this approval code is not valid: it belongs to another client, has already been used, or is older than %d minutes",
+	"this approval code is not valid because it belongs to another client, has already been used, or is more than %d minutes old",
 	int(ApprovalTTL.Minutes()))
 
 // CompleteAuthorization completes an authorization request with the user's decision. It returns the URL that delivers the

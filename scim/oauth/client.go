@@ -35,7 +35,7 @@ func checkSCIMEnabled(view *state.View, org directory.OrganizationID) *authserve
 	switch view.Settings().SCIMBlockReasonFor(o) { // a pause is not an error, because the tokens work again when SCIM resumes
 	case directory.SCIMBlockedByState:
 		return authserver.NewError(authserver.CodeUnauthorizedClient,
-			"SCIM is not active for this organization: its status is %s", o.SCIM)
+			"SCIM is not active for this organization (status: %s)", o.SCIM)
 	case directory.SCIMBlockedByPlan:
 		return authserver.NewError(authserver.CodeUnauthorizedClient, "the organization's plan does not include SCIM")
 	}

@@ -112,7 +112,7 @@ func (r tokenRequest) isValidRefreshToken(view *state.View, hash directory.Hash)
 
 func invalidRefreshTokenError() *authserver.Error {
 	return authserver.NewError(authserver.CodeInvalidGrant,
-		"the refresh token is not valid: it was revoked or belongs to another client")
+		"the refresh token is invalid, has been revoked, or was issued to another client")
 }
 
 // exchangeCode issues an access token and a refresh token for an authorization code.
@@ -138,7 +138,7 @@ func (r tokenRequest) exchangeCode(ctx context.Context) (Tokens, error) {
 	case directory.KindReplayed, directory.KindConflict: // a conflict means that the approval's refresh token already exists
 		return Tokens{}, r.rejectReplay(ctx, c.Approval)
 	case directory.KindUnauthenticated:
-		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the code has expired")
+		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the authorization code has expired")
 	}
 	return Tokens{}, err
 }
@@ -172,7 +172,7 @@ func (r tokenRequest) rejectReplay(ctx context.Context, a approval) error {
 		return err
 	}
 	return authserver.NewError(authserver.CodeInvalidGrant,
-		"the code has already been used, so its tokens were revoked; request a new approval")
+		"the authorization code has already been used, and the tokens issued for it have been revoked. Request a new approval")
 }
 
 // mintAccessToken generates an access token that expires after AccessTokenTTL.

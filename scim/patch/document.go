@@ -207,7 +207,7 @@ func (c *compiler) compileOperation(v any) error {
 	}
 	attributes, ok := value.(schema.Object)
 	if !ok {
-		return schema.NewError(schema.InvalidValue, "", "the %s operation without a path requires an object of attributes as its value", verb)
+		return schema.NewError(schema.InvalidValue, "", "if the %s operation has no path, its value must be an object containing attributes", verb)
 	}
 	return c.compileWithoutPath(verb, nil, attributes)
 }

@@ -229,7 +229,7 @@ func enforceSinglePrimary(v *valueList, path filter.Path) error {
 			continue
 		}
 		if winner >= 0 {
-			return schema.NewError(schema.InvalidValue, path.String(), "%s would make more than one value primary", path)
+			return schema.NewError(schema.InvalidValue, path.String(), "%s would mark more than one value as primary", path)
 		}
 		winner = i
 	}

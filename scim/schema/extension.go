@@ -42,7 +42,7 @@ func ParseExtension(document []byte) (*Schema, error) {
 		return nil, f.err
 	case !isExtensionURN(s.ID):
 		return nil, schemaErrorf("id",
-			"must be a URN such as urn:example:scim:schemas:Badge:1.0:User, with at most %d characters; use only letters, digits and -._~:", maxURN)
+			"must be a URN such as urn:example:scim:schemas:Badge:1.0:User. Use at most %d characters, and only letters, digits and the symbols \"-._~:\"", maxURN)
 	case isStandardURN(s.ID):
 		return nil, schemaErrorf("id", "%s is reserved by the SCIM standard", s.ID)
 	case len(list) == 0:
@@ -176,13 +176,13 @@ func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) 
 	}{
 		{
 			!isAttributeName(a.Name), "name",
-			"must begin with a letter, contain only letters, digits, $, - and _, and have a length of at most " +
+			"must begin with a letter and contain only letters, digits, \"$\", \"-\" and \"_\". The maximum length is " +
 				strconv.Itoa(maxName),
 		},
 		{sub && isComplex, "type", "a sub-attribute cannot be complex"},
 		{
 			a.Required, "required",
-			"must be false; otherwise an identity provider that does not know this schema could not provision any users",
+			"must be false, because a required attribute would block provisioning from identity providers that do not support this schema",
 		},
 		{a.Uniqueness != UniqueNone, "uniqueness", "must be none; only userName and displayName can be unique"},
 		{sub && a.Mutability == WriteOnly, "mutability", "a sub-attribute cannot be writeOnly"},
@@ -275,7 +275,7 @@ func compactAttributes(list []Attribute) []compactAttribute {
 // change. Nothing else may be changed or removed. The error is an *Error that names the attribute.
 func CheckCompatible(old, next *Schema) error {
 	if old.ID != next.ID {
-		return NewError(Mutability, "id", "cannot change id from %s to %s; even its capitalization must stay the same",
+		return NewError(Mutability, "id", "cannot change id from %s to %s; it must match exactly, including capitalization",
 			old.ID, next.ID)
 	}
 	return checkCompatibleAttributes("", old.Attributes, next.Attributes)
@@ -300,7 +300,7 @@ func checkCompatibleAttributes(prefix string, old, next []Attribute) error {
 		} {
 			if characteristic.from != characteristic.to {
 				return NewError(Mutability, name,
-					"cannot change %s of %s from %s to %s, because the attribute may have stored values",
+					"cannot change the %s property of %s from %s to %s because the attribute may have stored values",
 					characteristic.name, name, characteristic.from, characteristic.to)
 			}
 		}
@@ -322,7 +322,7 @@ func CheckConflict(s, other *Schema) error {
 		short, long := pair[0], pair[1]
 		for i := range short.Attributes {
 			if name := short.ID + ":" + short.Attributes[i].Name; strings.EqualFold(name, long.ID) {
-				return NewError(Uniqueness, "id", "%s is ambiguous: it names both a schema and the attribute %s of %s", long.ID,
+				return NewError(Uniqueness, "id", "%s is ambiguous because it refers both to a schema and to attribute %s of schema %s", long.ID,
 					short.Attributes[i].Name, short.ID)
 			}
 		}
@@ -348,11 +348,11 @@ type fieldReader struct {
 func newFieldReader(location string, v any, names ...string) (*fieldReader, error) {
 	o, ok := v.(Object)
 	if !ok && location == "" {
-		return nil, NewError(InvalidSyntax, "", "a schema must be a JSON object, but is %s", describeValue(v))
+		return nil, NewError(InvalidSyntax, "", "a schema must be a JSON object, not %s", describeValue(v))
 	}
 	f := &fieldReader{location: location, o: Object{}}
 	if !ok {
-		return nil, schemaErrorf(location, "must be an object, but is %s", describeValue(v))
+		return nil, schemaErrorf(location, "must be an object, not %s", describeValue(v))
 	}
 	for _, key := range sortedKeys(o) {
 		i := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, key) })
@@ -378,7 +378,7 @@ func (f *fieldReader) get(name string) any { return f.o[name] }
 
 func (f *fieldReader) setTypeError(name, wanted string) {
 	if f.err == nil {
-		f.err = schemaErrorf(f.fieldPath(name), "must be %s, but is %s", wanted, describeValue(f.o[name]))
+		f.err = schemaErrorf(f.fieldPath(name), "must be %s, not %s", wanted, describeValue(f.o[name]))
 	}
 }
 
@@ -426,7 +426,7 @@ func (f *fieldReader) getStrings(name string) []string {
 	for i, item := range f.getList(name) {
 		text, ok := item.(string)
 		if !ok && f.err == nil {
-			f.err = schemaErrorf(f.fieldPath(name)+"["+strconv.Itoa(i)+"]", "must be a string, but is %s", describeValue(item))
+			f.err = schemaErrorf(f.fieldPath(name)+"["+strconv.Itoa(i)+"]", "must be a string, not %s", describeValue(item))
 		}
 		texts = append(texts, text)
 	}

@@ -117,7 +117,7 @@ func (r *jsonReader) readObject(depth int) (any, error) {
 			return nil, err
 		}
 		if _, repeated := o[key]; repeated {
-			return nil, r.fail("the name " + Quote(key) + " appears twice in the same object")
+			return nil, r.fail("the key " + Quote(key) + " appears twice in the same object")
 		}
 		r.skipSpace()
 		if r.peek() != ':' {
@@ -222,7 +222,7 @@ func (r *jsonReader) readString() (string, error) {
 		case c == '\\':
 			return r.readEscapedString(start)
 		case c < 0x20:
-			return "", r.fail("a control character must be escaped in a string")
+			return "", r.fail("unescaped control character in a string")
 		}
 		r.pos++
 	}
@@ -246,7 +246,7 @@ func (r *jsonReader) readEscapedString(start int) (string, error) {
 			}
 			b = utf8.AppendRune(b, char)
 		case c < 0x20:
-			return "", r.fail("a control character must be escaped in a string")
+			return "", r.fail("unescaped control character in a string")
 		default:
 			b = append(b, c)
 			r.pos++

@@ -116,7 +116,7 @@ func (l *Lenience) CheckMessageSchemas(v any, urn string) error {
 		}
 	}
 	if !l.Tolerate(MissingSchemas, "schemas") {
-		return NewError(InvalidSyntax, "schemas", `schemas must contain the URN of the message: ["%s"]`, urn)
+		return NewError(InvalidSyntax, "schemas", `schemas must contain the URN for this request type: ["%s"]`, urn)
 	}
 	return nil
 }

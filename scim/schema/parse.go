@@ -23,7 +23,7 @@ func Parse(rt *ResourceType, body []byte, d Dialect) (Object, []QuirkUse, error)
 func Read(rt *ResourceType, v any, d Dialect) (Object, []QuirkUse, error) {
 	body, ok := v.(Object)
 	if !ok {
-		return nil, nil, NewError(InvalidSyntax, "", "the body must be a JSON object, but is %s", describeValue(v))
+		return nil, nil, NewError(InvalidSyntax, "", "the body must be a JSON object, not %s", describeValue(v))
 	}
 	p := parser{rt: rt, Reader: Reader{Lenience: Lenience{Dialect: d}}}
 	if err := p.checkSchemas(body); err != nil {
@@ -58,7 +58,7 @@ func (p *parser) checkSchemas(body Object) error {
 	list, ok := v.([]any)
 	if !ok {
 		if _, isText := v.(string); !isText || !p.Tolerate(SingleForList, "schemas") {
-			return NewError(InvalidSyntax, "schemas", "schemas must be a list of URNs, but is %s", describeValue(v))
+			return NewError(InvalidSyntax, "schemas", "schemas must be a list of URNs, not %s", describeValue(v))
 		}
 		list = []any{v}
 	}
@@ -148,7 +148,7 @@ func (p *parser) put(o Object, ref Ref, v any) error {
 		o = ensureObject(o, ref.URN)
 	}
 	if old, repeated := o[ref.Attr.Name]; repeated && !Equal(old, value) {
-		return NewError(InvalidSyntax, ref.String(), "%s appears twice with different spellings, and the values differ", ref)
+		return NewError(InvalidSyntax, ref.String(), "%s is specified twice, with different spellings and conflicting values", ref)
 	}
 	o[ref.Attr.Name] = value
 	return nil
@@ -165,10 +165,10 @@ func CheckRawMembers(path string, raw any) error {
 		o, isObject := item.(Object)
 		if _, old := lookupIgnoreCase(o, "operation"); old {
 			return NewError(InvalidValue, path,
-				"%s contains \"operation\", which is SCIM 1.1 syntax; use a SCIM 2.0 application and change members with PATCH operations", path)
+				"%s uses the SCIM 1.1 field \"operation\", which is not supported. Switch to a SCIM 2.0 application and use PATCH operations to change members", path)
 		}
 		if id, _ := lookupIgnoreCase(o, "value"); isObject && IsUnassigned(id) && hasAnyValue(o) {
-			return NewError(InvalidValue, path, "every element of %s must have a \"value\" with the ID of the member", path)
+			return NewError(InvalidValue, path, "every element of %s must have a \"value\" field that contains the member's ID", path)
 		}
 	}
 	return nil

@@ -81,7 +81,7 @@ func (r *Reader) ReadValue(a *Attribute, path string, v any) (any, error) {
 		case !a.IsEmpty(element) || r.selector:
 			out = append(out, element)
 		case !r.Tolerate(LabelsOnly, path):
-			return nil, NewError(InvalidValue, path, "%s has labels such as type or primary, but no value",
+			return nil, NewError(InvalidValue, path, "%s has only descriptive fields, such as type or primary, and no value",
 				elementPath(path, i, len(list)))
 		}
 	}
@@ -143,7 +143,7 @@ func (r *Reader) ReadElement(a *Attribute, path string, v any) (any, error) {
 		case len(list) == 0:
 			return nil, nil
 		case len(list) > 1 || !r.Tolerate(ListForSingle, path):
-			return nil, NewError(InvalidValue, path, "%s must be a single value, not a list of %d", path, len(list))
+			return nil, NewError(InvalidValue, path, "%s must be a single value, not a list of %d values", path, len(list))
 		}
 		v = list[0]
 		if _, nested := v.([]any); nested {
@@ -211,7 +211,7 @@ func (r *Reader) readComplex(a *Attribute, path string, v any) (any, error) {
 	case len(out) > 0 || r.Partial:
 		return out, nil
 	case r.selector && hasAnyValue(o):
-		return nil, NewError(InvalidValue, path, "%s has no sub-attribute that can identify a value", path)
+		return nil, NewError(InvalidValue, path, "%s does not include a sub-attribute that identifies which value to match", path)
 	}
 	return nil, nil
 }
@@ -229,7 +229,7 @@ func (r *Reader) ReadSchemaObject(urn string, v any) (Object, error) {
 	}
 	o, ok := v.(Object)
 	if !ok && !IsUnassigned(v) {
-		return nil, NewError(InvalidValue, urn, "%s must be an object of attributes, but is %s", urn, describeValue(v))
+		return nil, NewError(InvalidValue, urn, "%s must be an object containing attributes, not %s", urn, describeValue(v))
 	}
 	return o, nil
 }
@@ -275,7 +275,7 @@ func (r *Reader) scalarToObject(a *Attribute, path string, v any) (Object, error
 }
 
 func (r *Reader) typeError(a *Attribute, path string, v any) error {
-	return NewError(InvalidValue, path, "%s must be %s, but is %s", path, describeType(a.Type), describeValue(v))
+	return NewError(InvalidValue, path, "%s must be %s, not %s", path, describeType(a.Type), describeValue(v))
 }
 
 func describeType(t Type) string {

@@ -82,7 +82,7 @@ func entraDialect() Dialect {
 	m.contentType, m.spaceAsPlus = mediaSCIM+charsetUTF8, true
 	return Dialect{
 		Name: "entra", Title: "Microsoft Entra ID with the default settings of a new application", Concurrency: 16,
-		Quirks:       "capitalizes operations; sends \"False\" for false; uses filtered paths for values that do not exist yet; sends no User-Agent; removes members with a list of values; sends one PATCH per membership; looks up each resource before creating or updating it",
+		Quirks:       "Capitalizes operation names and sends the string \"False\" for false. Uses filtered paths for values that do not exist yet. Sends no User-Agent. Sends one PATCH per membership change, and removes members by listing their values. Looks up each resource before creating or updating it.",
 		httpBehavior: m, connectionTest: probeEntra,
 		users: userBehavior{
 			mapping: slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("work")},
@@ -114,7 +114,7 @@ func entraCompliantDialect() Dialect {
 	d := entraDialect()
 	d.Name = "entra-compliant"
 	d.Title = "Microsoft Entra ID with aadOptscim062020 in the tenant URL"
-	d.Quirks = "uses lowercase operations and JSON booleans; sends updates without a path, as one object keyed by dotted names and URNs; removes members with a filtered path"
+	d.Quirks = "Uses lowercase operation names and JSON booleans. Sends each update without a path, as one object whose keys are dotted names and URNs. Removes members with a filtered path."
 	d.users.update = patchEntraCompliantUser
 	d.groups.update = updateEntraCompliantGroup
 	return d
@@ -123,7 +123,7 @@ func entraCompliantDialect() Dialect {
 func oktaDialect() Dialect {
 	return Dialect{
 		Name: "okta", Title: "Okta, catalog application", Concurrency: 8,
-		Quirks: "sends a placeholder password with every new user; updates the profile with PUT, and the status with a PATCH that has no path; never deletes users; includes the group name in every Group Push update; imports page by page; accepts Retry-After only in whole seconds",
+		Quirks: "Sends a placeholder password for every new user. Updates profiles with PUT, and changes a user's status with a PATCH that has no path. Never deletes users. Includes the group name in every Group Push update. Imports one page at a time. Accepts Retry-After only in whole seconds.",
 		httpBehavior: httpBehavior{
 			userAgent:         "Okta SCIM Client 1.0.0",
 			accept:            mediaSCIM,
@@ -167,7 +167,7 @@ func oktaWizardDialect() Dialect {
 	d := oktaDialect()
 	d.Name = "okta-wizard"
 	d.Title = "Okta, application from the integration wizard"
-	d.Quirks = "makes every change, including deactivation, with a GET followed by a PUT; the PUT contains the whole user, or the whole group with all its members"
+	d.Quirks = "Makes every change, including deactivation, with a GET followed by a PUT. The PUT contains the entire user, or the entire group with all its members."
 	d.users.update, d.users.read = replaceUser, readsByID
 	d.groups.update, d.groups.readsFirst = replaceGroup, true
 	return d
@@ -180,7 +180,7 @@ func oneLoginDialect() Dialect {
 	m.spaceAsPlus = true
 	return Dialect{
 		Name: "onelogin", Title: "OneLogin, SCIM v2 with a JSON template", Concurrency: 8,
-		Quirks:       "uses a template that sends \"true\" for true, \"\" for missing values, a null id and SCIM 1 schema URNs; sends plain application/json; leaves a trailing ? in PUT URLs; lists all groups first",
+		Quirks:       "Uses a template that sends the string \"true\" for true, \"\" for missing values, a null id, and SCIM 1 schema URNs. Uses the application/json content type. Leaves a trailing \"?\" in PUT URLs. Lists all groups first.",
 		httpBehavior: m, connectionTest: probeOneLogin,
 		users: userBehavior{
 			mapping: slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(),
@@ -212,7 +212,7 @@ func decorateOneLoginUser(r resource) {
 func jumpCloudDialect() Dialect {
 	return Dialect{
 		Name: "jumpcloud", Title: "JumpCloud, custom SCIM", Concurrency: 8,
-		Quirks:       "creates and deletes a user and a group in its connection test; sends one operation per attribute; re-adds existing members; deactivates users before deleting them",
+		Quirks:       "Tests the connection by creating and deleting a user and a group. Sends one operation per attribute. Adds existing members again. Deactivates users before deleting them.",
 		httpBehavior: defaultHTTPBehavior("JumpCloud"), connectionTest: probeJumpCloud,
 		users: userBehavior{
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs()),
@@ -232,7 +232,7 @@ func jumpCloudDialect() Dialect {
 func googleDialect() Dialect {
 	return Dialect{
 		Name: "google", Title: "Google Workspace, catalog application", Concurrency: 4,
-		Quirks:       "provisions only users, not groups",
+		Quirks:       "Provisions only users, not groups.",
 		httpBehavior: defaultHTTPBehavior("Google-Auto-Provisioning"), connectionTest: probeGoogle,
 		users: userBehavior{
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs()),
@@ -248,7 +248,7 @@ func googleDialect() Dialect {
 func keycloakDialect() Dialect {
 	return Dialect{
 		Name: "keycloak", Title: "Keycloak with a SCIM client extension", Concurrency: 8,
-		Quirks: "creates resources without looking them up first; sends \"true\" as a string in PATCH; uses relative references in members; replaces all members at once; times out after 5 seconds and makes up to ten attempts",
+		Quirks: "Creates resources without looking them up first. Sends \"true\" as a string in PATCH requests. Uses relative references for members, and replaces all members at once. Times out after 5 seconds and makes up to ten attempts.",
 		httpBehavior: httpBehavior{
 			userAgent: "Apache-HttpClient/4.5.14 (Java/21)", accept: mediaSCIM, contentType: mediaSCIM, spaceAsPlus: true,
 			timeout: 5 * time.Second, maxAttempts: 10, retryDelay: 500 * time.Millisecond, ignoresRetryAfter: true,
@@ -277,7 +277,7 @@ func authentikDialect() Dialect {
 	m.accept, m.contentType = "*/*", mediaJSON
 	return Dialect{
 		Name: "authentik", Title: "authentik, SCIM provider", Concurrency: 8,
-		Quirks:       "reads ServiceProviderConfig first and relies on it; sends emails of type \"other\"; looks up resources only after a 409; sends one operation per member; puts schemas inside a PATCH value; checks a group's current members before adding new ones",
+		Quirks:       "Reads ServiceProviderConfig first and relies on it. Sends email addresses of type \"other\". Looks up resources only after a 409 response. Includes \"schemas\" in PATCH values. Checks a group's current members before adding new ones, and sends one operation per member.",
 		httpBehavior: m, connectionTest: probeServiceProviderConfig,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("other")}),
@@ -296,7 +296,7 @@ func authentikDialect() Dialect {
 func auth0Dialect() Dialect {
 	return Dialect{
 		Name: "auth0", Title: "Auth0, outbound SCIM event stream", Concurrency: 8,
-		Quirks: "times out after 1.5 seconds, retries once after 250 ms regardless of Retry-After, then redelivers the event later; finds users only by externalId; provisions no groups; sends Content-Type on requests without a body",
+		Quirks: "Times out after 1.5 seconds and retries once after 250 ms, ignoring Retry-After. If the retry fails, redelivers the event later. Finds users only by externalId. Does not provision groups. Sends Content-Type on requests without a body.",
 		httpBehavior: httpBehavior{
 			userAgent:         "node",
 			accept:            mediaSCIM,
@@ -324,7 +324,7 @@ func auth0Dialect() Dialect {
 func pingDialect() Dialect {
 	return Dialect{
 		Name: "ping", Title: "PingFederate, SCIM provisioner", Concurrency: 4,
-		Quirks:       "capitalizes filter operators, uses PUT for all updates, finds a group by listing all groups",
+		Quirks:       "Capitalizes filter operators. Uses PUT for all updates. Finds a group by listing all groups.",
 		httpBehavior: defaultHTTPBehavior("PingFederate"), connectionTest: probePing,
 		users: userBehavior{
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs()),
@@ -347,7 +347,7 @@ func pingDialect() Dialect {
 func pocketIDDialect() Dialect {
 	return Dialect{
 		Name: "pocket-id", Title: "Pocket ID", Concurrency: 1,
-		Quirks:       "reads all resources in pages of 1,000 before each cycle, matches them by externalId and updates them with PUT; the real product deletes all unknown resources, but the simulator deletes only its own",
+		Quirks:       "Reads all resources in pages of 1,000 before each cycle, matches them by externalId, and updates them with PUT. The real product deletes all unknown resources, but the simulator deletes only its own.",
 		httpBehavior: defaultHTTPBehavior("pocket-id"), connectionTest: probePocketID,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work")}),

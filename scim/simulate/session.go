@@ -225,7 +225,7 @@ func (s *session) findResource(ctx context.Context, c *createSpec) (resource, er
 			matches = append(matches, e)
 		case c.find.operator != "":
 			s.findings.add(KindBadResponse, resourceName(e),
-				"was returned although it does not match the filter "+c.find.attr+" eq "+quote(c.key))
+				"was returned but does not match the filter "+c.find.attr+" eq "+quote(c.key))
 		}
 	}
 	if len(matches) > 1 {

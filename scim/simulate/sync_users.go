@@ -135,7 +135,7 @@ func (s *session) refreshUser(ctx context.Context, key int) (missing bool, err e
 	}
 	got := resourceValues(ub.mapping, r)
 	if k.confirmed {
-		s.reportMismatches(p.UserName, "the GET before an update", k.values, got)
+		s.reportMismatches(p.UserName, "the GET response before an update", k.values, got)
 	}
 	k.values = got
 	return false, nil

@@ -54,7 +54,7 @@ func (s *session) verifyCursors(ctx context.Context, listed []resource) error {
 		}
 		for _, e := range entries {
 			if seen[stringAttr(e, "id")] {
-				s.findings.add(KindDuplicate, resourceName(e), "appears twice with cursor pagination")
+				s.findings.add(KindDuplicate, resourceName(e), "appears twice when using cursor pagination")
 			}
 			seen[stringAttr(e, "id")] = true
 		}
@@ -64,7 +64,7 @@ func (s *session) verifyCursors(ctx context.Context, listed []resource) error {
 	}
 	for _, e := range listed {
 		if !seen[stringAttr(e, "id")] {
-			s.findings.add(KindLost, resourceName(e), "is missing with cursor pagination")
+			s.findings.add(KindLost, resourceName(e), "is missing when using cursor pagination")
 		}
 		delete(seen, stringAttr(e, "id"))
 	}
@@ -239,7 +239,7 @@ func (s *session) verifyUser(ctx context.Context, key int, wantGroups map[string
 	}
 	if !maps.Equal(gotGroups, wantGroups) {
 		s.findings.add(KindMismatch, p.UserName,
-			fmt.Sprintf("lists %d groups, but they differ from the %d groups that contain the user",
+			fmt.Sprintf("lists %d groups, which do not match the %d groups that the user belongs to",
 				len(gotGroups), len(wantGroups)))
 	}
 	return nil

@@ -135,7 +135,7 @@ func (p *Plan) checkHeader(t *table) error {
 	}
 	for _, c := range p.options.columnMappings() {
 		if !t.hasColumn(c.field) {
-			p.addNote(Source{Location: t.file}, fmt.Sprintf("column %q was not found for the field %s", c.header, c.field))
+			p.addNote(Source{Location: t.file}, fmt.Sprintf("cannot find the column %q specified for the field %s", c.header, c.field))
 		}
 	}
 	if !slices.ContainsFunc([]string{
@@ -203,7 +203,7 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 		t.escaped[i] = escaped(i) && (allEscaped || c.varied)
 		if c.firstRestriction != "" && c.first != "" {
 			errs = append(errs,
-				fmt.Errorf(`column %q looks like an account state (%s) but is not mapped to a field; map it with --column "%s=%[1]s" (the field can be any of %[4]s), or skip it with --column "%[1]s="`, t.header[i], c.firstRestriction, suggestField(t.header[i]), strings.Join(stateFields, ", ")))
+				fmt.Errorf(`column %q looks like an account state (%s) but is not mapped to a field. Map it with --column "%s=%[1]s" (valid fields: %[4]s), or skip it with --column "%[1]s="`, t.header[i], c.firstRestriction, suggestField(t.header[i]), strings.Join(stateFields, ", ")))
 		}
 	}
 	return errors.Join(errs...)

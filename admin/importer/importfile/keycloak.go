@@ -108,7 +108,7 @@ func (k keycloakExport) addToPlan(p *Plan) error {
 	case len(selected) != 1:
 		return fmt.Errorf("the export contains the realms %s; choose one with --realm", strings.Join(names, ", "))
 	case k[selected[0]].Enabled != nil && !*k[selected[0]].Enabled:
-		return fmt.Errorf(`realm %s is disabled, so its users could not sign in; to import it anyway, set "enabled" to true in the file`, selected[0])
+		return fmt.Errorf(`realm %s is disabled in Keycloak; to import it anyway, set "enabled" to true in the file`, selected[0])
 	case len(k[selected[0]].Organizations) == 0 && p.options.Organization == "":
 		return fmt.Errorf("realm %s has no organizations; use --organization to specify where to import its users", selected[0])
 	}
@@ -165,7 +165,7 @@ func (r *realmImport) addAll() {
 				owners[link.Alias] = providerOwner{o, org}
 			} else if first.target != o {
 				r.addNote(Source{r.file, link.Alias},
-					fmt.Sprintf("an identity provider can serve only one organization, and this one was assigned to %s; create a separate connection for %s", first.target.Description, o.Description))
+					fmt.Sprintf("this identity provider is already assigned to %s and can serve only one organization; create a separate connection for %s", first.target.Description, o.Description))
 			}
 		}
 	}
@@ -195,10 +195,10 @@ func (r *realmImport) addAll() {
 	for _, user := range r.Users {
 		switch source, memberships := (Source{user.where, user.Username}), membershipsOf(user); {
 		case user.ServiceAccountClientID != "":
-			r.addNote(source, "service accounts are not imported; create API keys for programs instead")
+			r.addNote(source, "service accounts are not imported; create API keys instead")
 		case user.FederationLink != "" && !r.options.LDAPUsers:
 			r.addNote(source,
-				"users from LDAP or another user storage provider are not imported, because that provider would no longer be able to revoke their access; provision them through SCIM, or import with --ldap-users")
+				"users from LDAP or another user storage provider are not imported, because the provider could no longer revoke their access. Provision them through SCIM, or import with --ldap-users")
 		case len(memberships) == 0:
 			r.reject(source, err)
 		default:
@@ -214,7 +214,7 @@ func groupPath(path string) string { return "/" + strings.TrimPrefix(path, "/") 
 func (r *realmImport) noteSkippedRoles(group realmGroup) {
 	if slices.ContainsFunc(group.RealmRoles, isCustomRole) || len(group.ClientRoles) > 0 {
 		r.addNote(Source{r.file, group.Name},
-			"the roles of a group are not imported; assign them by importing a table with the columns id, email and role")
+			"group roles are not imported; to assign them, import a table with the columns id, email and role")
 	}
 }
 
@@ -239,14 +239,14 @@ func (r *realmImport) noteOmissions() {
 	source := Source{r.file, r.Realm}
 	if !slices.ContainsFunc(r.Users, func(u *realmUser) bool { return u.ServiceAccountClientID == "" }) {
 		r.addNote(source,
-			"the export contains no users; Keycloak's admin console omits them, so export with kc.sh export instead")
+			"the export contains no users because Keycloak's admin console omits them; run 'kc.sh export' instead")
 	}
 	if n := len(r.FederatedUsers); n > 0 {
 		r.addNote(source,
 			fmt.Sprintf("%d users from LDAP or another user storage provider are not imported, because the export has neither their names nor their email addresses", n))
 	}
 	if len(r.Clients) > 0 {
-		r.addNote(source, "clients are not imported; register your applications with domicile app create")
+		r.addNote(source, "clients are not imported; register your applications with 'domicile app create'")
 	}
 }
 
@@ -362,7 +362,7 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 		}
 		if added {
 			r.addNote(source,
-				"in each additional organization, the user gets a new sub claim, and the old one becomes the reference ID")
+				"the user gets a new sub claim in each additional organization, and the original sub becomes their reference ID")
 		}
 		added = true
 	}

@@ -147,7 +147,7 @@ func (r *realmImport) allowsJustInTime(p *realmProvider, owner providerOwner, do
 		return true
 	}
 	r.addNote(Source{r.file, p.Alias},
-		"a new connection has just_in_time off, because "+condition+"; to turn it on, see domicile connection set")
+		"new connections are created with just_in_time off because "+condition+"; to turn it on, use 'domicile connection set'")
 	return false
 }
 
@@ -191,7 +191,7 @@ func (r *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 	case method == string(directory.AuthPrivateKey):
 		next.AuthMethod, next.ClientSecret = method, ""
 		r.addNote(source,
-			"Keycloak's private key is not imported; run domicile connection get, and register the listed keys with the identity provider")
+			"Keycloak's private key is not imported. Run 'domicile connection get' and register the listed keys with the identity provider")
 	case method == "client_secret_jwt":
 		r.addNote(source, "client_secret_jwt is not supported; configure the identity provider to accept client_secret_post")
 	}

@@ -177,7 +177,7 @@ func (p *Plan) addNote(source Source, reason string) {
 	p.Findings = append(p.Findings, Finding{source, false, reason})
 }
 
-var errNoOrganization = errors.New("no organization is given for this item; specify --organization")
+var errNoOrganization = errors.New("this item has no organization; specify --organization")
 
 // defaultOrganization returns the organization for rows that do not specify one.
 func (p *Plan) defaultOrganization() (*Organization, error) {
@@ -200,7 +200,7 @@ func (p *Plan) checkOrganizationConsistent(named api.ImportOrganization) error {
 	byID, byName := p.known["id "+named.ReferenceID], p.known["name "+directory.Fold(named.KnownAs)]
 	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.isKnownAs(named.KnownAs) &&
 		areSetAndDifferent(byName.ReferenceID, named.ReferenceID) {
-		return fmt.Errorf("%s has the same organization with a different ID, and %s uses this ID for a different organization", byName.Location, byID.Location)
+		return fmt.Errorf("%s gives this organization a different ID, and %s uses this ID for another organization", byName.Location, byID.Location)
 	}
 	return nil
 }
@@ -301,7 +301,7 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 			(other.SCIMID == "") == (next.SCIMID == ""):
 			other.mergeRestrictions(next) // The row's restrictions must apply even though the row is rejected.
 			other.deactivate()
-			return nil, fmt.Errorf("%s describes the same user as this row, but only one of the two is active; if the user is new, they are imported as inactive", other.Location)
+			return nil, fmt.Errorf("%s describes the same user as this row, but only one of the two is active. If the user does not exist yet, they are imported as inactive", other.Location)
 		default:
 			match = other
 		}

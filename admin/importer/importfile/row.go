@@ -66,7 +66,7 @@ func (r *row) checkIDs() error {
 		"id", "scim_id", "external_id", "subject", "team_id", "team_scim_id", "organization_id", "organization",
 	} {
 		if id := r.get(field); reformattedNumber.MatchString(id) {
-			return fmt.Errorf("%s %s is a number that a spreadsheet has changed; export again with the column formatted as text", field, id)
+			return fmt.Errorf("%s %s looks like a number that was reformatted by a spreadsheet; format the column as text and export again", field, id)
 		}
 	}
 	for _, field := range []string{"id", "team_id", "organization_id"} {
@@ -134,7 +134,7 @@ func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
 	role := parseRole(r.get("team_role"))
 	if !directory.RoleID(role).IsTeamRole() {
 		p.addNote(r.source(),
-			fmt.Sprintf("skipped the team role %q: teams support only the roles member and administrator",
+			fmt.Sprintf("skipped the team role %q: a team role must be member or administrator",
 				directory.Truncate(role, 63)))
 		role = string(directory.RoleMember)
 	}

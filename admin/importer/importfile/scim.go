@@ -73,7 +73,7 @@ func (l *scimLists) readDocument(name string, position int, document json.RawMes
 		list.Resources = []json.RawMessage{document}
 		list.StartIndex = position
 	default:
-		return errors.New("the file is neither a Keycloak realm nor a SCIM ListResponse or resource; export the realm with kc.sh, or save the data as CSV")
+		return errors.New("the file is not a Keycloak realm, SCIM ListResponse or SCIM resource; export the realm with kc.sh, or save the data as CSV")
 	}
 	users, groups := len(l.users), len(l.groups)
 	for i, raw := range list.Resources {
@@ -193,7 +193,7 @@ func (l *scimLists) addToPlan(p *Plan) error {
 	l.addMembers(o)
 	if len(l.groups) > 0 && !slices.ContainsFunc(slices.Concat(l.groups, l.users), (*scimResource).hasMembershipAttribute) {
 		p.addNote(Source{Location: l.groups[0].where},
-			"the groups are imported without members, because no group lists members and no user lists groups; save the lists without excludedAttributes (lists from domicile org export never include memberships)")
+			"the groups are imported without members because the lists contain no memberships. Save the lists without excludedAttributes. Lists from 'domicile org export' never include memberships")
 	}
 	return errors.Join(l.checkComplete("users", l.users, l.totals[false]), l.checkComplete("groups", l.groups, l.totals[true]))
 }
@@ -206,7 +206,7 @@ func (l *scimLists) checkComplete(kind string, resources []*scimResource, total 
 		ids[r.ID] = true
 	}
 	if len(ids)+len(l.unreadable) < total {
-		return fmt.Errorf("the lists contain only %d %s of %d (totalResults); save the remaining pages too", len(ids),
+		return fmt.Errorf("the lists contain only %d %s, but totalResults is %d; save the remaining pages too", len(ids),
 			kind, total)
 	}
 	return nil

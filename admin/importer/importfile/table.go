@@ -220,7 +220,7 @@ func (p *Plan) readTable(name string, content []byte) error {
 		}
 	}
 	if maxColumns == 0 {
-		return errors.New("no header row with a column such as email, team or organization was found; map a column, for example with --column email=Contact")
+		return errors.New("no header row found. The table needs a column such as email, team or organization; you can map one with a flag such as --column email=Contact")
 	}
 	t := &table{file: name}
 	newRowReader := func() *csv.Reader {
@@ -256,7 +256,7 @@ func (p *Plan) readRows(t *table, r *csv.Reader) error {
 				errors.New("a cell that contains a quotation mark must be enclosed in quotation marks"))
 			continue
 		case parseErr != nil: // the malformed cell may have consumed the following rows
-			return fmt.Errorf("line %d has a quotation mark that is not closed, or text after a closing quotation mark",
+			return fmt.Errorf("line %d has an unclosed quotation mark, or text after a closing quotation mark",
 				parseErr.StartLine)
 		case err != nil:
 			return err

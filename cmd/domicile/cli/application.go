@@ -14,7 +14,7 @@ func newAppCommand() *cobra.Command {
 	}
 	rotate := newShowCommand(res, "rotate-secret", do.RotateApplicationSecret,
 		"Generate a new secret for an application and show it once")
-	rotate.Long = "Generates a new secret for an application. The previous secret stays valid, so that you can update the application\nwithout downtime. Afterwards, run rotate-secret --finish to revoke the previous secret."
+	rotate.Long = "Generates a new secret for an application. The previous secret stays valid so that you can update the application\nwithout downtime. Afterward, run this command with --finish to revoke the previous secret."
 	finish := rotate.Flags().Bool("finish", false, "revoke the previous secret")
 	run := rotate.RunE
 	rotate.RunE = func(cmd *cobra.Command, args []string) error {

@@ -33,8 +33,8 @@ func newBackupCommand() *cobra.Command {
 // backupWarnings maps the codes of api.BackupWarning to messages.
 var backupWarnings = map[string]string{
 	api.BackupOnDataVolume:              backup.DataVolumeWarning,
-	string(backup.ReasonUnchecked):      "backups are stopped because the leader cannot check the backup location; run domicile backup probe on the leader",
-	string(backup.ReasonEarlierBackups): "backups are stopped because the backup location contains backups of an earlier region; run domicile restore to restore that region, or run domicile backup start-over to continue without its data",
+	string(backup.ReasonUnchecked):      "backups have stopped because the leader cannot check the backup location. Run 'domicile backup probe' on the leader",
+	string(backup.ReasonEarlierBackups): "backups have stopped because the backup location contains backups from an earlier region. Run 'domicile restore' to restore that region, or 'domicile backup start-over' to continue without its data",
 }
 
 func backupWarningRows(last *api.LastBackup) (rows [][]string) {
@@ -65,7 +65,7 @@ func newBackupCreateCommand(t *target) *cobra.Command {
 	var file, keyring string
 	cmd := &cobra.Command{
 		Use: "create", Short: "Write an encrypted backup of a running region to a file", Args: ValidateArgs(cobra.NoArgs),
-		Long: "Writes an encrypted backup that includes every change acknowledged so far. The output file is not created or\nreplaced until the backup is complete and on disk. With --keyring, the backup is verified first.\nWith --out -, the backup is written to standard output. A pipe or device receives the data during the download,\nso use the result only if the exit status is 0.\nStore the backup separately from the keyring, and do not lose the keyring: the backup cannot be decrypted without it.",
+		Long: "Writes an encrypted backup that includes every change acknowledged so far. The output file is created or replaced\nonly after the backup is complete and on disk. With --keyring, the backup is verified first.\n\nWith --out -, the backup is written to standard output. A pipe or device receives data before the download is\ncomplete, so use the result only if the exit status is 0.\n\nStore the backup separately from the keyring. Keep the keyring safe: the backup cannot be decrypted without it.",
 		Example: "domicile backup create --out us.backup --keyring keyring.json\n" +
 			"domicile backup create --out - | ssh store 'cat >us.backup'",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -97,7 +97,7 @@ func newBackupCreateCommand(t *target) *cobra.Command {
 				return t.print(messages, report, report.table())
 			}
 			return t.print(messages, map[string]any{"file": file, "size": size, "verified": false}, table{rows: [][]string{
-				{"file", file}, {"size", formatBytes(size)}, {"verified", "no; pass --keyring or run domicile backup verify"},
+				{"file", file}, {"size", formatBytes(size)}, {"verified", "no; pass --keyring or run 'domicile backup verify'"},
 			}})
 		},
 	}
@@ -150,7 +150,7 @@ func newBackupVerifyCommand(t *target) *cobra.Command {
 		Use:   "verify FILE|NAME|TIME|latest",
 		Short: "Verify that a backup can be restored, and summarize its contents",
 		Args:  ValidateArgs(cobra.ExactArgs(1)),
-		Long:  "Reads a whole backup and restores it into memory. This does not need a running region, but uses as much memory as\na node of the region. With --keyring, the argument is a file, or - for standard input. With --config, the argument\nselects a backup in the backup location. If it is a time, the last backup before that time is used.",
+		Long:  "Reads an entire backup and restores it into memory. This does not require a running region, but uses as much\nmemory as a node. With --keyring, the argument is a file, or - for standard input. With --config, the argument\nselects a backup in the backup location. If you specify a time, the last backup before that time is used.",
 		Example: "domicile backup verify us.backup --keyring keyring.json\n" +
 			"domicile backup verify latest --config /etc/domicile/domicile.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -250,7 +250,7 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 		Use:   "start-over",
 		Short: "Allow an empty region to start despite existing backups, and keep those backups forever",
 		Args:  ValidateArgs(cobra.NoArgs),
-		Long:  "Nodes without data do not bootstrap while the backup location contains backups of their cluster. To recover the\ndata, use domicile restore. Use this command only to continue WITHOUT that data. It writes a .keep file next to\neach backup. Marked backups are never deleted and no longer block bootstrapping, so waiting nodes start within\nseconds. New backups are not marked, so they block bootstrapping again if all disks are lost later.",
+		Long:  "Empty nodes do not bootstrap a cluster while the backup location contains backups of that cluster. To recover the\ndata, run 'domicile restore'. Use this command only to continue WITHOUT that data.\n\nThis command marks each backup with a .keep file. Marked backups are never deleted and no longer block\nbootstrapping, so waiting nodes start within seconds. Later backups are not marked, and will block bootstrapping\nif all disks are lost again.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			l, err := openBackupLocation(cmd.Context(), file)
 			if err != nil {

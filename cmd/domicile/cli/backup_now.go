@@ -52,7 +52,7 @@ func followBackupProgress(body io.Reader, progress io.Writer) (api.BackupProgres
 		var line api.BackupProgress
 		switch err := lines.Decode(&line); {
 		case err != nil:
-			return line, fmt.Errorf("the response was interrupted; run domicile backup list to check whether the backup was created: %w", err)
+			return line, fmt.Errorf("the response was interrupted (%w). Run 'domicile backup list' to check whether the backup was created", err)
 		case line.Error != "":
 			return line, errors.New(sanitize(line.Error))
 		case line.Backup != nil:

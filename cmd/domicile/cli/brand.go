@@ -54,7 +54,7 @@ func newBrandSetCommand(res resource[api.Brand]) *cobra.Command {
 		case err != nil:
 			return err
 		case len(body) == 0:
-			return Usagef("nothing to update; specify at least one flag (see %s --help)", cmd.CommandPath())
+			return Usagef("nothing to update; specify at least one flag (see '%s --help')", cmd.CommandPath())
 		}
 		return res.show(cmd, o, args, body)
 	}

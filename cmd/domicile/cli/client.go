@@ -387,7 +387,7 @@ func listAll[T any](ctx context.Context, c *client, path, field string, query ur
 func parseErrorResponse(resp *http.Response, body []byte) error {
 	var e apiError
 	if json.Unmarshal(body, &e) != nil || e.Status == 0 {
-		return fmt.Errorf("unexpected response from %s: %s; check that this is the URL of a region",
+		return fmt.Errorf("unexpected response from %s (%s); check that the URL points to a Domicile region",
 			resp.Request.URL.Host, resp.Status)
 	}
 	if seconds, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil {

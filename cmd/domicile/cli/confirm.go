@@ -70,7 +70,7 @@ func confirm(cmd *cobra.Command, args []string) error {
 		if cmd.Flags().Lookup("dry-run") != nil {
 			hint = "preview with --dry-run, then "
 		}
-		return Usagef("%s would %s; %sadd --yes to confirm", strings.Join(commandLine, " "), lowerFirst(cmd.Short), hint)
+		return Usagef("'%s' would %s; %sadd --yes to confirm", strings.Join(commandLine, " "), lowerFirst(cmd.Short), hint)
 	}
 	return promptYesNo(cmd, strings.Join(commandLine, " ")+": "+lowerFirst(cmd.Short)+"?")
 }

@@ -32,7 +32,7 @@ func newConnectionCommand() *cobra.Command {
 		newShowCommand(res, "get", do.GetConnection,
 			"Show a connection and the URLs to register with the identity provider"), rotate,
 		newActionCommand(t, "drop-previous-secret", do.DropPreviousSecret,
-			"Delete a connection's previous client secret, which completes a secret rotation", "Deleted the previous client secret."),
+			"Delete a connection's previous client secret to finish a secret rotation", "Deleted the previous client secret."),
 		newConnectionAlgorithmCommand(res),
 		newShowCommand(res, "enable", do.EnableConnection, ""),
 		newShowCommand(res, "disable", do.DisableConnection,
@@ -70,7 +70,7 @@ func newConnectionSetCommand(res resource[api.Connection]) *cobra.Command {
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.NewConnection]())
 	id := cmd.Flags().String("id", "",
-		"ID of the connection to replace (default: the one with the same issuer and client ID; if none exists, a new one is created)")
+		"ID of the connection to replace (default: the connection with the same issuer and client ID, or else a new one)")
 	disabled := cmd.Flags().Bool("disabled", false, "save the connection, but do not allow sign-in through it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := fields.checkRequired(cmd); err != nil {
@@ -113,8 +113,8 @@ func newConnectionAlgorithmCommand(res resource[api.Connection]) *cobra.Command 
 		Short: "Accept the signing algorithm that the identity provider offers, or keep the current one",
 		Args:  ValidateArgs(cobra.ExactArgs(2)),
 	}
-	accept := cmd.Flags().String("accept", "", "algorithm to accept: the offered one (such as ES256) or the current one")
-	anyAlgorithm := cmd.Flags().Bool("any", false, "unpin the algorithm; the algorithm used at the next sign-in is pinned instead")
+	accept := cmd.Flags().String("accept", "", "algorithm to accept: either the newly offered algorithm (such as ES256) or the current one")
+	anyAlgorithm := cmd.Flags().Bool("any", false, "unpin the current algorithm and pin whichever one is used at the next sign-in")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *anyAlgorithm == (*accept != "") {
 			return Usagef("specify exactly one of --accept and --any")

@@ -29,7 +29,7 @@ func newConnectionRequestCommand() *cobra.Command {
 		newShowCommand(check, "check", do.CheckConnectionRequest, "Fetch the identity provider's discovery document again"),
 		newConnectionRequestStepCommand(res, "submit", do.SubmitConnectionRequest, "Submit a request for review"),
 		newConnectionRequestStepCommand(res, "withdraw", do.WithdrawConnectionRequest,
-			"Withdraw a request, turning it back into a draft"),
+			"Withdraw a request and turn it back into a draft"),
 		newConnectionRequestReviewCommand(res, "return", do.ReturnConnectionRequest, "Return a request to its author for changes (operator)"),
 		newConnectionRequestReviewCommand(res, "approve", do.ApproveConnectionRequest, "Approve a request (operator)"),
 		newConnectionRequestStepCommand(res, "activate", do.ActivateConnectionRequest, "Activate an approved request"),
@@ -51,10 +51,10 @@ func newConnectionRequestCreateCommand(res resource[api.ConnectionRequest]) *cob
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.RequestFields]())
 	connection := cmd.Flags().String("connection", "",
-		"ID of the connection to change; unspecified fields keep their current values (default: request a new connection)")
+		"ID of an existing connection to change; unspecified fields keep their values (omit to request a new connection)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *connection == "" && fields.checkRequired(cmd) != nil {
-			return Usagef("specify --issuer and --client-id, or --connection")
+			return Usagef("specify either --connection or both --issuer and --client-id")
 		}
 		body, err := fields.buildBody(cmd)
 		if err != nil {
@@ -91,7 +91,7 @@ func toJSONMap(body any) (map[string]any, error) {
 func newConnectionRequestEditCommand(res resource[api.ConnectionRequest]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   usageLine("edit", api.Do.EditConnectionRequest.Spec),
-		Short: "Update the specified fields of a request; the request becomes a draft again",
+		Short: "Update the specified fields of a request and turn it back into a draft",
 		Args:  ValidateArgs(cobra.ExactArgs(2)),
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.RequestFields]())
@@ -166,7 +166,7 @@ func newConnectionRequestReviewCommand[In any](
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if cmd.Flag("version").Value.String() == "0" {
-			return Usagef("--version is required; pass the version that you reviewed, as shown by domicile request get")
+			return Usagef("--version is required; run 'domicile request get' to see the version you are reviewing")
 		}
 		return run(cmd, args)
 	}

@@ -18,11 +18,11 @@ func newDomainCommand() *cobra.Command {
 		emptyText: "No domains.", firstRows: "name, state, leads people here, verified, checked", extraRows: resolverRows,
 	}
 	return newCommandGroup("domain", "Manage and verify an organization's email domains", t,
-		newListCommand(res, "list", do.ListDomains, "List domains and claims"), newDomainClaimCommand(res),
+		newListCommand(res, "list", do.ListDomains, "List domains and domain claims"), newDomainClaimCommand(res),
 		newShowCommand(res, "get", do.GetDomain, "Show a domain and its DNS verification record"), newDomainVerifyCommand(res),
 		newActionCommand(t, "delete", do.DeleteDomain, "Delete a domain", "Deleted domain %s."),
 		newShowCommand(resource[api.DomainLookup]{target: t, firstRows: "name, known"}, "lookup", do.LookUpDomain,
-			"Show which organization in this region, if any, a domain belongs to"))
+			"Show which organization in this region owns a domain"))
 }
 
 func newDomainClaimCommand(res resource[api.Domain]) *cobra.Command {
@@ -56,7 +56,7 @@ func domainVerificationError(d *api.Domain) error {
 		return nil
 	}
 	if d.CheckResult.FoundAt != "" {
-		return fmt.Errorf("%s is not verified (%s): the record is at %s instead of %s; many DNS providers append the domain automatically, so enter only %s as the name",
+		return fmt.Errorf("%s is not verified (%s): the record is at %s instead of %s. Many DNS providers append the domain automatically, so enter only %s as the record name",
 			d.Name, d.CheckResult.Outcome, d.CheckResult.FoundAt, d.Record.Name, d.CheckResult.RelativeName)
 	}
 	var found []string
@@ -65,7 +65,7 @@ func domainVerificationError(d *api.Domain) error {
 			found = append(found, result)
 		}
 	}
-	return fmt.Errorf("%s is not verified (%s): expected the %s record %s with the value %s, but found: %s",
+	return fmt.Errorf("%s is not verified (%s). Expected a %s record named %s with the value %s, but found: %s",
 		d.Name, d.CheckResult.Outcome, d.Record.Type, d.Record.Name, d.Record.Value, strings.Join(found, "; "))
 }
 

@@ -83,7 +83,7 @@ func newEventsTailCommand(t *target) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&t.owner, "of", "", "organization whose events to include (default: the whole region)")
-	cmd.Flags().StringVar(&after, "after", "latest", "show events after the event with this ID")
+	cmd.Flags().StringVar(&after, "after", "latest", "ID of the event to resume after")
 	cmd.Flags().BoolVar(&logs, "logs", false, "include entries from the organization's audit log and sign-in log")
 	cmd.Flags().IntVar(&last, "last", 10, "number of recent events to show first, unless --after is set")
 	cmd.Flags().BoolVar(&once, "once", false, "print the available events and exit")
@@ -181,9 +181,9 @@ func newWebhookCommand() *cobra.Command {
 		newShowCommand(res, "update", do.UpdateWebhook, "Update a webhook; only the specified fields change",
 			"domicile webhook update WEBHOOK-ID --paused"),
 		newShowCommand(res, "rotate-secret", do.RotateWebhookSecret,
-			"Generate a new signing secret; deliveries are then signed with both the new and the previous secret"),
+			"Generate a new signing secret, and sign deliveries with both the old and new secrets"),
 		newShowCommand(res, "finish-rotation", do.FinishWebhookRotation,
-			"Finish a secret rotation, so that deliveries are signed with the newest secret only"),
+			"Finish a secret rotation and sign deliveries with only the new secret"),
 		newShowCommand(res, "replay", do.ReplayWebhook,
 			"Resume delivery after a given event, or skip an event that the receiver rejects"),
 		newWebhookTestCommand(resource[api.Delivery]{target: t}),

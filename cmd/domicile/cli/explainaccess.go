@@ -55,7 +55,7 @@ func describeMissingAccess(explanation *api.AccessExplanation) string {
 	case "unmapped":
 		return "no group is mapped to it, and it was not assigned manually"
 	case "waiting":
-		return mapped + ", but group mappings have no effect until you run domicile mapping activate"
+		return mapped + ", but group mappings have no effect until you run 'domicile mapping activate'"
 	case "not_provisioned":
 		return mapped + ", but group mappings apply only to users provisioned by the identity provider"
 	}

@@ -25,7 +25,7 @@ import (
 var skippedInExport = map[string]string{
 	api.Do.ExportAudit.ID:        "the entries are in audit.json",
 	api.Do.GetUser.ID:            "the data is in users.json",
-	api.Do.GetSnapshot.ID:        "the data about users is in users.json and groups.json",
+	api.Do.GetSnapshot.ID:        "the user data is in users.json and groups.json",
 	api.Do.ListUserLinks.ID:      "the links are in links.json",
 	api.Do.ListUserAttributes.ID: "the attributes are in scim-users.json",
 	api.Do.ExplainUserAccess.ID:  "can be derived from users.json and access.json",
@@ -43,7 +43,7 @@ var skippedInExport = map[string]string{
 	api.Do.SaveAudit.ID:              csvOfLog,
 	api.Do.SaveSignIns.ID:            csvOfLog,
 	api.Do.SaveSyncLog.ID:            csvOfLog,
-	api.Do.ListEvents.ID:             "events are meant for applications and expire after a few days; the logs record who made each change",
+	api.Do.ListEvents.ID:             "events are intended for applications and expire after a few days. See the logs for who made each change",
 	api.Do.GetConnectionSetup.ID:     "describes a connection that does not exist yet",
 	api.Do.CheckConnectionRequest.ID: "queries the identity provider and returns no stored data",
 }
@@ -76,7 +76,7 @@ func newOrgExportCommand(t *target) *cobra.Command {
 		Long:    "Exports all of an organization's data as JSON files, for example when a customer leaves. The export includes users,\ngroups, teams, settings and logs, but no secrets. index.json describes each file.\nThe directory must be new or empty. If the export fails, no files are left in the directory.",
 		Example: "domicile org export acme --out acme",
 	}
-	cmd.Flags().StringVar(&dir, "out", "", "output directory; the directory gets mode 0700 and its files get mode 0600")
+	cmd.Flags().StringVar(&dir, "out", "", "output directory (mode 0700; files are created with mode 0600)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if dir == "" {
 			return Usagef("--out DIR is required")

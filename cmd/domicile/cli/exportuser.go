@@ -26,7 +26,7 @@ func newUserExportCommand(t *target) *cobra.Command {
 		Long:    "Exports all data that the region stores about a person as JSON, even if the user has been deleted. Use it to respond\nto data access and data portability requests. The log entries in the export may mention other people.",
 		Example: "domicile user export acme ann@acme.example --out ann.json",
 	}
-	cmd.Flags().StringVar(&file, "out", "", "output file to create with mode 0600, or - for standard output; the file must not exist yet")
+	cmd.Flags().StringVar(&file, "out", "", "file to create (mode 0600, must not already exist), or - for standard output")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if file == "" {
 			return Usagef("--out FILE is required")
@@ -53,7 +53,7 @@ func newUserExportCommand(t *target) *cobra.Command {
 			return err
 		}
 		return t.PrintResult(messages,
-			"Exported the data about %s to %s: groups %d, sessions %d, sign-ins %d, losses %d, audit %d, sync-log %d",
+			"Exported the data about %s to %s (groups: %d, sessions: %d, sign-ins: %d, losses: %d, audit log entries: %d, sync log entries: %d)",
 			args[1], file,
 			len(data.User.Groups), len(data.Sessions), len(data.SignIns), len(data.Losses), len(data.Audit), len(data.SyncLog))
 	}

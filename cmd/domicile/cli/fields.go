@@ -133,7 +133,7 @@ func (ff fieldFlags) buildRequest(cmd *cobra.Command, o api.Spec) (any, error) {
 	case isPatch:
 		body, err := ff.buildBody(cmd)
 		if err == nil && len(body) == 0 {
-			err = Usagef("nothing to update; specify at least one flag (see %s --help)", cmd.CommandPath())
+			err = Usagef("nothing to update; specify at least one flag (see '%s --help')", cmd.CommandPath())
 		}
 		return body, err
 	}

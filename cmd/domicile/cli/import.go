@@ -60,7 +60,7 @@ func newImportCommand() *cobra.Command {
 	f.BoolVar(&flags.CreateOrganizations, "create-organizations", false,
 		"create the organizations named in a CSV file if they do not exist")
 	f.StringArrayVar(&flags.columns, "column", nil,
-		"map a field to a CSV column, as `FIELD=HEADER`; use NAME= with no header to skip a field or column")
+		"map a field to a CSV column, as `FIELD=HEADER`; to skip a field or column, give its name with no header (NAME=)")
 	f.BoolVar(&flags.TrustEmails, "trust-emails", false,
 		"treat email addresses as verified even if the files mark them as unverified")
 	f.BoolVar(&flags.LDAPUsers, "ldap-users", false,

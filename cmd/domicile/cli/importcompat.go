@@ -14,7 +14,7 @@ import (
 // newImportField matches the import fields that v0.13 nodes reject.
 var newImportField = regexp.MustCompile(`\.(ignore_names|email_unverified|provider_pending|keep_attributes)$`)
 
-const upgradeHint = "import again after all nodes of the region have been upgraded to this release"
+const upgradeHint = "retry the import after upgrading all of the region's nodes to this release"
 
 // isUnsupportedFieldError reports whether err comes from a v0.13 node that rejected an unknown import field.
 func isUnsupportedFieldError(err error) bool {
@@ -57,9 +57,9 @@ func (r *importRun) postWithoutNewFields(part api.ImportPart) (api.ImportOutcome
 func explainUpgradeNeeded(person api.ImportPerson) string {
 	switch {
 	case person.EmailUnverified != nil && *person.EmailUnverified:
-		return "the email address is unverified, which the region cannot record yet"
+		return "the region does not support unverified email addresses yet"
 	case person.ProviderPending:
-		return "there is no connection to the user's identity provider, so the user would be able to sign in with an email code instead"
+		return "the user's identity provider is not connected, so the user could sign in with an email code instead"
 	}
 	return ""
 }
@@ -76,12 +76,12 @@ func (r *importRun) checkNameMatch(org api.ImportOrganization) (reason string, e
 	err = r.client.call(r.cmd.Context(), http.MethodGet, api.OrganizationsPath+"/"+out.Organization.ID, nil, &found)
 	switch {
 	case errorStatus(err) == http.StatusForbidden:
-		return "the region might match an organization by name; grant the API key the organizations:read permission, or " + upgradeHint, nil
+		return "the region might match this organization to an existing one by name alone. Grant the API key the organizations:read permission, or " + upgradeHint, nil
 	case err != nil:
 		return "", err
 	case slices.Contains([]string{found.ID, found.Slug}, directory.Fold(org.KnownAs)),
 		found.ReferenceID != "" && slices.Contains([]string{org.ReferenceID, org.KnownAs}, found.ReferenceID):
 		return "", nil
 	}
-	return fmt.Sprintf("the region would match organization %s by name; %s", found.Slug, upgradeHint), nil
+	return fmt.Sprintf("the region would match this organization to %s by name alone; %s", found.Slug, upgradeHint), nil
 }

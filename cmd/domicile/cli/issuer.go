@@ -56,16 +56,16 @@ func checkIssuers(members []api.Member, issuer string) error {
 		case m.Issuer == issuer:
 		case m.Issuer != "":
 			problems = append(problems,
-				fmt.Sprintf("%s has a certificate from CA %s: copy the new certificate and key to that node", m.Node, m.Issuer))
+				fmt.Sprintf("%s has a certificate from CA %s (copy the new certificate and key to that node)", m.Node, m.Issuer))
 		case m.State == "down":
-			problems = append(problems, m.Node+" does not respond: start the node, or remove it from the region")
+			problems = append(problems, m.Node+" is not responding (start the node, or remove it from the region)")
 		default:
 			problems = append(problems,
-				"the certificate of "+m.Node+" is unknown: try again, or upgrade the node that responded")
+				"the certificate of "+m.Node+" is unknown (try again, or upgrade the node that handled this request)")
 		}
 	}
 	if len(problems) > 0 {
-		return fmt.Errorf("no CA was removed, because not every node has a certificate from the newest CA %s: %s",
+		return fmt.Errorf("cannot remove a CA until every node has a certificate from the newest CA (%s): %s",
 			issuer, sanitize(strings.Join(problems, "; ")))
 	}
 	return nil

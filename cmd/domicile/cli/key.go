@@ -26,7 +26,7 @@ func newKeyCommand() *cobra.Command {
 			"List the API keys and setup links that an API key created, directly or through other keys"),
 		newKeyRevokeCommand(descendants))
 	cmd.PersistentFlags().StringVar(&t.owner, "of", "",
-		"organization that the API key belongs to; the key acts as an owner there (default: the region)")
+		"organization in which the API key acts as an owner (default: the key belongs to the region)")
 	return cmd
 }
 
@@ -51,7 +51,7 @@ func newKeyRevokeCommand(res resource[api.KeyDescendant]) *cobra.Command {
 			case cascade:
 				message += " The API keys and setup links that it created are also revoked."
 			default:
-				message += " The API keys and setup links that it created still work; to revoke them, repeat the command with --cascade."
+				message += " The API keys and setup links that it created still work. To revoke them, run the command again with --cascade."
 			}
 			if !res.target.IsJSON() {
 				if err := res.target.PrintResult(out, "%s", message); err != nil {
@@ -86,7 +86,7 @@ func newConsoleCommand() *cobra.Command {
 	t := new(target)
 	cmd := &cobra.Command{
 		Use: "console", Short: "Print a link that opens the console in your browser", Args: ValidateArgs(cobra.NoArgs),
-		Long: "Prints a single-use link that opens the console in a browser. The link expires after ten minutes. The browser is\nsigned in as the operator for 12 hours, or until you sign it out with domicile key revoke.",
+		Long: "Prints a single-use link that opens the console in a browser. The link expires after ten minutes. The browser is\nsigned in as the operator for 12 hours, or until you sign it out with 'domicile key revoke'.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			link, err := callOperation(t, cmd, api.Do.CreateConsoleLink, nil, nil)
 			if err != nil {

@@ -83,7 +83,7 @@ func (t *target) printKeyringStatus(cmd *cobra.Command, o api.Operation[api.None
 		cmd.PrintErrf("%s is still using its previous keyring: %s\n", sanitize(nodeErr.Node), sanitize(nodeErr.Error))
 	}
 	if len(ring.Unknown) > 0 {
-		cmd.PrintErrf("Any of the keys may still be needed, because the following could not be checked: %s\n",
+		cmd.PrintErrf("Assume that every key is still needed, because the following could not be checked: %s\n",
 			sanitize(strings.Join(ring.Unknown, ", ")))
 	}
 	return t.print(cmd.OutOrStdout(), ring, tbl)
@@ -98,7 +98,7 @@ func (t *target) removeUnusedKey(cmd *cobra.Command, ring *seal.Keyring, id stri
 	}
 	status, err := callOperation(t, cmd, api.Do.GetKeyring, nil, nil)
 	if err == nil && !slices.ContainsFunc(status.Keys, func(key api.SealingKey) bool { return key.ID == id && key.Unused }) {
-		err = fmt.Errorf("key %s is still needed or does not belong to this region; check with --status", id)
+		err = fmt.Errorf("key %s is still needed or does not belong to this region; run the command with --status for details", id)
 	}
 	return next, err
 }

@@ -47,7 +47,7 @@ func newKubernetesClient(accountDir, notInPod string) (*kubernetesClient, error)
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM([]byte(files["ca.crt"])) {
-		return nil, fmt.Errorf("cannot read the service account: ca.crt in %s contains no certificate", accountDir)
+		return nil, fmt.Errorf("cannot read the service account: no certificate found in %s/ca.crt", accountDir)
 	}
 	c := newClient("https://"+net.JoinHostPort(host, port), seal.NewSecret(files["token"]))
 	c.http.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}

@@ -24,7 +24,7 @@ func newLossCommand() *cobra.Command {
 
 func newLossGetCommand(t *target) *cobra.Command {
 	o := api.Do.GetLoss.Spec
-	return newOperationCommand("get", o, "Show the access that each user lost, when and why it was lost, and who removed it",
+	return newOperationCommand("get", o, "Show what access each user lost, when, why, and who removed it",
 		func(cmd *cobra.Command, args []string, _ any) error {
 			c, path, err := t.resolvePath(cmd, o, args)
 			if err != nil {
@@ -84,16 +84,16 @@ func newLossRestoreCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "restore ORGANIZATION LOSS-ID [ID|NAME|EMAIL...]",
 		Short:   "Restore lost access for all affected users, or only for the specified ones",
-		Long:    "Restored group memberships apply in addition to those from the identity provider. They last until the identity\nprovider adds the user to the group again, or until you run domicile loss end. Teams and roles that were lost for\nother reasons are restored as manual assignments. Deactivated users are not reactivated.\nTo restore deleted users, run domicile user restore.",
+		Long:    "Restored group memberships apply in addition to those from the identity provider. They last until the identity\nprovider adds the user to the group again, or until you run 'domicile loss end'. Teams and roles that were lost for\nother reasons are restored as manual assignments. Deactivated users are not reactivated.\nTo restore deleted users, run 'domicile user restore'.",
 		Example: "domicile loss restore acme 4711 ada@acme.example\ndomicile loss restore acme 4711 --group IT --since '2026-12-22 20:14:03Z'",
 		Args:    ValidateArgs(cobra.MinimumNArgs(2)),
 	}
-	people := cmd.Flags().StringArray("person", nil, "restore only this user, by ID, name or email address (repeatable)")
+	people := cmd.Flags().StringArray("person", nil, "restore access only for the user with this ID, name or email address (repeatable)")
 	groups := cmd.Flags().StringArray("group", nil,
-		"restore only access that was lost through this group, by ID or name (repeatable)")
+		"restore only access that was lost through the group with this ID or name (repeatable)")
 	since := cmd.Flags().String("since", "",
-		"restore only access that was lost at or after this date or time, as shown by loss get")
-	until := cmd.Flags().String("until", "", "restore only access that was lost up to this time, or up to the end of this date")
+		"restore only access that was lost at or after this date or time, as shown by 'domicile loss get'")
+	until := cmd.Flags().String("until", "", "restore only access that was lost up to this date (inclusive) or time")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ids, err := t.resolveUsers(cmd, args[0], append(args[2:], *people...)...)
 		if err != nil {

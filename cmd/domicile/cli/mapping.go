@@ -20,7 +20,7 @@ func newMappingCommand() *cobra.Command {
 		newShowCommand(res, "get", api.Do.GetAccess, "Show the active group mappings"),
 		newMappingExportCommand(t), newMappingPreviewCommand(t), newMappingApplyCommand(t), newMappingHistoryCommand(t),
 		newMappingUndoCommand(t), newMappingTakeOverCommand(res),
-		newMappingWaitCommand(t, "wait", "Receive groups, but postpone applying the group mappings until you run mapping activate", true),
+		newMappingWaitCommand(t, "wait", "Receive groups, but do not apply the group mappings until you run 'domicile mapping activate'", true),
 		newMappingWaitCommand(t, "activate", "Preview the effect of the group mappings, then activate them", false))
 }
 
@@ -60,7 +60,7 @@ func newMappingsTable(a *api.Access) table {
 func formatMappedGroup(name string, state api.GroupState) string {
 	switch name = cmp.Or(name, "unknown group"); {
 	case state.ReplacementID != "":
-		return name + " (deleted; to use the new group with the same name, run domicile mapping take-over)"
+		return name + " (deleted; run 'domicile mapping take-over' to use the new group with the same name)"
 	case state.GroupDeleted:
 		return name + " (deleted)"
 	}
@@ -83,7 +83,7 @@ func newMappingTakeOverCommand(res resource[api.Access]) *cobra.Command {
 func newMappingExportCommand(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use:     "export ORGANIZATION",
-		Short:   "Export the group mappings of both modes, in the input format of mapping apply",
+		Short:   "Export the group mappings for both modes, in the format that 'domicile mapping apply' reads",
 		Args:    ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile mapping export acme > acme.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -126,7 +126,7 @@ func newMappingApplyCommand(t *target) *cobra.Command {
 		Use:     "apply ORGANIZATION FILE",
 		Short:   "Preview the group mappings in a file, then apply them",
 		Args:    ValidateArgs(cobra.ExactArgs(2)),
-		Long:    "Reads group mappings in the output format of domicile mapping export. Groups and teams can be specified by name. If\nboth a name and an ID are given, they must match. Settings that the file omits are reset to their defaults.",
+		Long:    "Reads group mappings in the format that 'domicile mapping export' writes. Groups and teams can be specified by name.\nIf both a name and an ID are given, they must match. Settings that the file omits are reset to their defaults.",
 		Example: "domicile mapping apply acme acme.json",
 	}
 	flags := addApplyFlags(cmd)
@@ -200,7 +200,7 @@ func newMappingUndoCommand(t *target) *cobra.Command {
 		Args:  ValidateArgs(cobra.ExactArgs(1)),
 	}
 	flags := addApplyFlags(cmd)
-	version := cmd.Flags().Uint64("version", 0, "version to restore, as listed by mapping history (default: the previous version)")
+	version := cmd.Flags().Uint64("version", 0, "version to restore, as listed by 'domicile mapping history' (default: the previous version)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		versions, err := t.listMappingVersions(cmd, args[0])
 		if err != nil {
@@ -211,7 +211,7 @@ func newMappingUndoCommand(t *target) *cobra.Command {
 				return t.applyMappings(cmd, args[0], &versions[i].AccessFields, flags)
 			}
 		}
-		return fmt.Errorf("no such version of the group mappings; see domicile mapping history %s", args[0])
+		return fmt.Errorf("group mapping version not found; run 'domicile mapping history %s' to list the versions", args[0])
 	}
 	return cmd
 }
@@ -293,7 +293,7 @@ func newMappingPreviewTable(p *api.AccessPreview) table {
 		t.rows = append(t.rows, []string{"note", warning})
 	}
 	for _, person := range p.Collisions {
-		note := " already exists, so the identity provider could not create the user; use --convert to let it manage the existing user"
+		note := " already exists, so the identity provider could not create this user. Use --convert to let the identity provider manage the existing user"
 		if person.Converted {
 			note = " will be managed by the identity provider"
 		}

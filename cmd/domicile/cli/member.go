@@ -20,14 +20,14 @@ func newMemberCommand() *cobra.Command {
 		},
 	}
 	remove := newActionCommand(t, "remove", do.RemoveMember, "", "Removed node %s from the region.")
-	remove.Long = "Permanently removes a node, by name or ID, from the region. The request is rejected if the remaining voters could not\nform a quorum without the node. The node keeps responding for up to 30 seconds, so that load balancers can notice\nthe removal; stop it after that. No node can join under the same name, even with an empty data directory, until you\nrun domicile member allow."
+	remove.Long = "Permanently removes a node, specified by name or ID, from the region. The request is rejected if the remaining\nvoters could not form a quorum. The node keeps responding for up to 30 seconds so that load balancers can detect\nthe removal. After that, stop the node. No node can join under the same name, even with an empty data directory,\nuntil you run 'domicile member allow'."
 	allow := newActionCommand(t, "allow", do.AllowMember, "", "Node %s can now rejoin with an empty data directory.")
 	allow.Long = "Allows a removed node, specified by name, to rejoin the region. Start the node with an empty data directory."
 	keep := newActionCommand(t, "keep", do.KeepMember, "",
-		"The region now uses the data of %s. Run domicile member list and replace the nodes that are shown as excluded.")
+		"The region now uses the data from node %s. Run 'domicile member list' and replace the nodes that are shown as excluded.")
 	keep.Long = "Keeps one node's data when the nodes have diverged and no version has a majority. The chosen node becomes the leader,\nand writes resume. Nodes with different data are excluded. They serve no requests, and their data directories are\nkept until you replace the nodes."
 	return newCommandGroup("member", "Manage the nodes of a region", t,
-		newListCommand(res, "list", do.ListMembers, "List the region's nodes, as seen by the node that responds"), remove,
+		newListCommand(res, "list", do.ListMembers, "List the region's nodes, as seen by the responding node"), remove,
 		newMemberRemovedCommand(t), allow, newMemberTransferCommand(t),
 		keep, newMemberScaleCommand(t))
 }

@@ -28,10 +28,10 @@ type mirrorFlags struct{ file, name string }
 
 func (s *mirrorFlags) openDatabase() (*mirror.Database, error) {
 	if strings.Contains(s.file, "://") {
-		return nil, Usagef("--to-file must be a file that contains the URL, not the URL itself, because other users can read command lines")
+		return nil, Usagef("--to-file must be a file that contains the URL. Do not pass the URL itself, because command lines are visible to other users")
 	}
 	if !mirror.SchemaName.MatchString(s.name) {
-		return nil, Usagef("--schema must be at most 63 lowercase letters, digits and underscores, for example domicile_eu")
+		return nil, Usagef("--schema must contain only lowercase letters, digits and underscores, and be at most 63 characters long (for example, domicile_eu)")
 	}
 	address, err := seal.ReadTokenFile(s.file)
 	if err != nil {
@@ -74,7 +74,7 @@ func newMirrorCommand() *cobra.Command {
 	}
 	t.addFlags(cmd)
 	cmd.PersistentFlags().StringVar(&schema.file, "to-file", "",
-		"`file` that contains the database URL, postgres://USER:PASSWORD@HOST/DATABASE")
+		"`file` that contains the database URL, in the form postgres://USER:PASSWORD@HOST/DATABASE")
 	cmd.PersistentFlags().StringVar(&schema.name, "schema", "domicile",
 		"database schema for the tables; each region needs a separate schema")
 	_ = cmd.MarkPersistentFlagRequired("to-file")
@@ -151,7 +151,7 @@ func (f eventFeed) Source(ctx context.Context, organization string) (source api.
 	err = f.call(ctx, http.MethodGet, feedPath(organization, "/source"), nil, &source)
 	switch status := errorStatus(err); {
 	case status == http.StatusForbidden && organization == "":
-		err = fmt.Errorf("%w (a mirror needs the events:read permission; if its API key is limited to one organization, also specify --of)", err)
+		err = fmt.Errorf("%w (mirroring requires the events:read permission. If the API key is limited to one organization, also specify --of)", err)
 	case status == http.StatusNotFound && organization == "":
 		err = fmt.Errorf("%w (the region may be running an older release than this mirror)", err)
 	case err == nil && source.Cluster == "":

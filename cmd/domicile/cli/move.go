@@ -19,19 +19,19 @@ import (
 func newMoveCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	res := resource[api.MoveStatus]{target: t, table: newMoveStatusTable}
-	return newCommandGroup("move", "Move an organization to another cluster step by step; org move runs all steps for you", t,
+	return newCommandGroup("move", "Move an organization to another cluster step by step ('domicile org move' runs all the steps for you)", t,
 		newShowCommand(res, "get", do.GetMove, "Show the status of a move and the tasks to complete afterwards"),
 		newMoveDestinationCommand(t),
 		newMoveStepCommand(res, "request", do.RequestMove, "to",
-			"`file` created by running move destination on the destination cluster"),
+			"`file` created by running 'domicile move destination' on the destination cluster"),
 		newShowCommand(res, "consent", do.ConsentToMove, "Consent to a move, using an API key created by an owner"),
 		newActionCommand(t, "cancel", do.CancelMove, "", "Organization %s no longer has a move in progress."),
 		newShowCommand(res, "freeze", do.FreezeMove, ""),
 		newShowCommand(res, "unfreeze", do.UnfreezeMove,
-			"Allow writes to a frozen organization again, provided it has not arrived in the destination cluster"),
+			"Unfreeze an organization that has not yet been imported into the destination cluster"),
 		newMoveArchiveCommand(t), newMoveImportCommand(t),
 		newMoveStepCommand(res, "finish", do.FinishMove, "receipt",
-			"receipt `file` that the move import command wrote on the destination cluster"),
+			"receipt `file` created by running 'domicile move import' on the destination cluster"),
 		newActionCommand(t, "discard", do.DeleteArchiveParts, "", "Discarded the uploaded archive parts of %s."),
 	)
 }
@@ -119,9 +119,9 @@ func newMoveArchiveCommand(t *target) *cobra.Command {
 	}
 	out := cmd.Flags().String("out", "", "output `file`, or - for standard output")
 	since := cmd.Flags().String("since", "",
-		"earlier archive `file` that the destination cluster has already imported; only the changes since then are written")
+		"write only the changes since this archive `file`, which the destination cluster must already have imported")
 	copyFor := cmd.Flags().String("copy-for", "",
-		"write a test copy without personal data; `file` is the test region's output of move destination")
+		"write a test copy without personal data; to create `file`, run 'domicile move destination' on the test region")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		var order api.ArchiveOrder
 		if *out == "" {
@@ -206,7 +206,7 @@ func newMoveImportCommand(t *target) *cobra.Command {
 			file := cmp.Or(*receipt, arrival.Slug+".receipt")
 			if err := WriteFile(cmd.Context(), file,
 				func(w io.Writer) error { return printJSON(w, arrival.Receipt) }); err != nil {
-				return fmt.Errorf("the organization was imported, but the receipt could not be written; run the command again: %w", err)
+				return fmt.Errorf("the organization was imported, but the receipt could not be written (run the command again to retry): %w", err)
 			}
 			cmd.PrintErrf("Next, run this against the old cluster: domicile move finish %s --receipt %s\n", arrival.ID, file)
 		}

@@ -30,7 +30,7 @@ func newProviderShowCommand(res resource[api.Provider]) *cobra.Command {
 				return err
 			}
 			if len(found.Providers) == 0 {
-				return fmt.Errorf("identity provider %s not found; see domicile provider list for the exact issuer URLs", args[0])
+				return fmt.Errorf("identity provider %s not found; run 'domicile provider list' to see the exact issuer URLs", args[0])
 			}
 			return res.print(cmd, &found.Providers[0])
 		},

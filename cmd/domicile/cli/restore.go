@@ -24,7 +24,7 @@ func newRestoreCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore --config FILE --from NAME|--backup FILE|--from-data DIR",
 		Short: "Restore a lost region from a backup or from the disk of one of its nodes", Args: ValidateArgs(cobra.NoArgs),
-		Long: "Rebuilds a region that cannot recover on its own, by creating the data directory of one node. Stop every node first.\nThe restored node starts as the only voter, and the other nodes then join it with empty data directories.\nThe restored region sends no emails, webhooks or logout requests until you run domicile quiet end. That command\nconfirms that this is the production region and not a drill.\n\nUse --from or --backup if the region lost all of its nodes. Both require a data directory without data, and neither\nasks for confirmation. --from reads from the configured backup location. It accepts a backup name, a time (which\nselects the last backup before that time), or latest. --backup reads a file.\n\nUse --from-data DIR if a majority of the nodes is permanently lost. It restores from the disk of one node, which is\nusually more recent than any backup. If DIR is this node's data directory, it is converted in place. DIR can also be\na copy of any node's data directory, which is left unchanged. The command shows how recent the data is and asks for\nconfirmation. Without a terminal, it requires --yes.\n\nThe restore fails in any of these cases:\n  - Another process is using the data directory.\n  - The data belongs to another region or cluster.\n  - A required key is missing from the keyring.\n  - The node is not in its own list of seeds.\n  - A seed is still running with data.",
+		Long: "Rebuilds a region that cannot recover on its own by creating the data directory for one node. Stop every node first.\nThe restored node starts as the only voter, and the other nodes then join it with empty data directories.\nThe restored region sends no emails, webhooks or logout requests until you run 'domicile quiet end'. That command\nconfirms that this is the production region and not a drill.\n\nUse --from or --backup if the region lost all of its nodes. Both require a data directory that holds no data, and\nneither asks for confirmation. --from reads from the configured backup location. It accepts a backup name, a time\n(which selects the last backup before that time), or 'latest'. --backup reads a file.\n\nUse --from-data DIR if a majority of the nodes are permanently lost. It restores from one node's disk, which is\nusually more recent than any backup. If DIR is this node's data directory, it is converted in place. DIR can also be\na copy of any node's data directory, which is left unchanged. The command shows how recent the data is and asks for\nconfirmation. Without a terminal, it requires --yes.\n\nThe restore fails in any of these cases:\n  - Another process is using the data directory.\n  - The data belongs to another region or cluster.\n  - A required key is missing from the keyring.\n  - The node is not in its own list of seeds.\n  - A seed node that has data is still running.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			sources := slices.DeleteFunc([]string{from, backup, data}, func(s string) bool { return s == "" })
 			if file == "" || len(sources) != 1 {
@@ -39,9 +39,9 @@ func newRestoreCommand() *cobra.Command {
 			}
 			next := [][]string{
 				{"data directory", cfg.DataDir},
-				{"next", "start this node, then the others with empty data directories"},
+				{"next", "start this node, then start the other nodes with empty data directories"},
 				{
-					"quiet", "the region sends no emails, webhooks or logout requests until you confirm that it is the production region with domicile quiet end",
+					"quiet", "the region sends no emails, webhooks or logout requests until you run 'domicile quiet end' to confirm that it is the production region",
 				},
 			}
 			if data != "" {
@@ -64,8 +64,8 @@ func newRestoreCommand() *cobra.Command {
 			return out.print(cmd.OutOrStdout(), report, s)
 		},
 	}
-	cmd.Flags().StringVar(&file, "config", "", "configuration file of the node")
-	cmd.Flags().StringVar(&from, "from", "", "backup to restore from the backup location: a `name`, a time, or latest")
+	cmd.Flags().StringVar(&file, "config", "", "the node's configuration file")
+	cmd.Flags().StringVar(&from, "from", "", "backup to restore from the backup location: a `name`, a time, or 'latest'")
 	cmd.Flags().StringVar(&backup, "backup", "", "backup file to restore")
 	cmd.Flags().StringVar(&data, "from-data", "", "data directory of a stopped node")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation with --from-data")
@@ -76,7 +76,7 @@ func newRestoreCommand() *cobra.Command {
 
 func restoreFromFile(cmd *cobra.Command, cfg config.Config, path string) (backupReport, error) {
 	if backup.IsCopy(path) { // A region restored from this copy would lack all other organizations, keys and settings.
-		return backupReport{}, fmt.Errorf("%s is a copy of one deleted organization, not a backup of the region; use domicile org restore", path)
+		return backupReport{}, fmt.Errorf("%s is a copy of one deleted organization, not a backup of the region; use 'domicile org restore' instead", path)
 	}
 	f, err := os.Open(path)
 	if err != nil {
@@ -106,7 +106,7 @@ func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string)
 		return report, err
 	}
 	if doubt != nil && doubt.Serious {
-		return report, fmt.Errorf("nothing was restored, because %s may come from a region that was accidentally started without data; choose a backup explicitly with --from %s or --from %[1]s", found.Name, doubt.Older.Name)
+		return report, fmt.Errorf("nothing was restored because backup %s may come from a region that was accidentally started without data. Choose a backup explicitly with --from %s or --from %[1]s", found.Name, doubt.Older.Name)
 	}
 	err = l.read(cmd, found.Name, func(r *backupReader) error {
 		summary, err := node.Restore(cmd.Context(), cfg, found.Name, r, newWarningLogger(cmd.ErrOrStderr()))
@@ -122,7 +122,7 @@ func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string)
 func restoreFromDataDir(cmd *cobra.Command, cfg config.Config, dir string, yes bool) (ledgerReport, error) {
 	confirmRestore := func(found storage.BackupSummary) error {
 		fmt.Fprintf(cmd.ErrOrStderr(),
-			"%s contains the data of region %s up to change %d at %s: %d organizations, %d users.\nAny later change that the region acknowledged but this node did not receive is LOST. Changes that were in progress\nmay be included even though they were never acknowledged.\nThe other nodes must never start with their old data again. Empty their data directories before you start them.\n",
+			"%s contains data for region %s up to change %d at %s (%d organizations, %d users).\nAny later change that the region acknowledged but this node did not receive is LOST. Changes that were in progress\nmay be included even though they were never acknowledged.\nNever start the other nodes with their old data. Empty their data directories first.\n",
 			dir, found.Region, found.Seq, found.Time.Format(time.RFC3339), found.Organizations, found.Users)
 		if yes {
 			return nil

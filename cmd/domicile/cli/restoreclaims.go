@@ -49,14 +49,14 @@ func (g *claimGuard) check(ctx context.Context) error {
 	for _, name := range g.claims {
 		found, err := claimExists(ctx, k, name)
 		if err != nil {
-			return fmt.Errorf("nothing was restored, because the claim %s could not be checked: %w", name, err)
+			return fmt.Errorf("nothing was restored because volume claim %s could not be checked: %w", name, err)
 		}
 		if found {
 			existing = append(existing, name)
 		}
 	}
 	if len(existing) > 0 {
-		return fmt.Errorf("nothing was restored, because other nodes still have volume claims (%s) and could keep running the old region alongside the restored one; if this restore was started by a rollback, keep the claims and start the region again", strings.Join(existing, ", "))
+		return fmt.Errorf("nothing was restored because other nodes still have volume claims (%s). Those nodes could keep running the old region alongside the restored one. If a rollback triggered this restore, keep the claims and start the region again", strings.Join(existing, ", "))
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func newRoleCommand() *cobra.Command {
 
 func newGiveRoleCommand(t *target) *cobra.Command {
 	cmd := newShowCommand(accessResource(t), "give-role", api.Do.GiveRole, "Manually assign an organization role to a user")
-	cmd.Long = "Assigns an organization role to a user: owner, administrator, or a custom role (see domicile role list)."
+	cmd.Long = "Assigns an organization role to a user: owner, administrator, or a custom role (see 'domicile role list')."
 	cmd.Example = "domicile user give-role acme ada@acme.example administrator --expires 30d"
 	return cmd
 }
@@ -33,6 +33,6 @@ func newTakeRoleCommand(t *target) *cobra.Command {
 	return newOperationCommand("take-role", api.Do.TakeRole.Spec, "Remove a manually assigned role from a user",
 		func(cmd *cobra.Command, args []string, _ any) error {
 			return t.sendAndReport(cmd, api.Do.TakeRole.Spec, args, nil,
-				"%s no longer has a manual assignment of the role %s.", args[1], args[2])
+				"%s is no longer manually assigned the role %s.", args[1], args[2])
 		})
 }

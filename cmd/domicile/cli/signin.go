@@ -31,7 +31,7 @@ func newSessionCommand() *cobra.Command {
 
 func newSessionListCommand(res resource[api.PersonSession]) *cobra.Command {
 	cmd := newListCommand(res, "list", api.Do.ListSessions, "List sessions")
-	user := cmd.Flags().String("user", "", "list only the sessions of this user, specified by ID, user name or email address")
+	user := cmd.Flags().String("user", "", "list only sessions for the user with this ID, user name or email address")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		query := make(url.Values)
 		if *user != "" {
@@ -51,16 +51,16 @@ func newSessionEndCommand(t *target) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use:   "end ORGANIZATION [SESSION-ID|NAME|EMAIL]",
-		Short: "End one session, all sessions of a user, or all sessions in the organization",
+		Short: "End one session, all of a user's sessions, or all sessions in the organization",
 		Args:  ValidateArgs(cobra.RangeArgs(1, 2)),
-		Long:  "Ends the session with the given ID. If a user has only one session, you can give their user name or email address\ninstead. With --user, ends all sessions of that user. With --all, ends all sessions in the organization.",
+		Long:  "Ends the session with the given ID. If a user has only one session, you can give their user name or email address\ninstead. Use --user to end all of a user's sessions, or --all to end all sessions in the organization.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch hasSession := len(args) == 2; {
 			case hasSession && user == "" && !all:
 				return t.endSession(cmd, args[0], args[1])
 			case user != "" && !hasSession && !all:
 				return t.sendAndReport(cmd, api.Do.EndUserSessions.Spec, []string{args[0], user}, nil,
-					"Ended all sessions of user %s.", user)
+					"Ended all sessions for user %s.", user)
 			case all && !hasSession && user == "":
 				return t.sendAndReport(cmd, api.Do.EndAllSessions.Spec, args, nil, "Signed out all users of %s.", args[0])
 			default:
@@ -68,7 +68,7 @@ func newSessionEndCommand(t *target) *cobra.Command {
 			}
 		},
 	}
-	cmd.Flags().StringVar(&user, "user", "", "end all sessions of this user, specified by ID, user name or email address")
+	cmd.Flags().StringVar(&user, "user", "", "end all sessions for the user with this ID, user name or email address")
 	cmd.Flags().BoolVar(&all, "all", false, "sign out all users of the organization")
 	return cmd
 }
@@ -87,7 +87,7 @@ func (t *target) endSession(cmd *cobra.Command, organization, name string) error
 			return lookupErr
 		}
 		if len(sessions) == 0 {
-			return fmt.Errorf("session %q not found, and no user with that name or email address is signed in", name)
+			return fmt.Errorf("%q does not match a session ID, or a signed-in user's name or email address", name)
 		}
 		id, matchErr := requireSingleMatch(sessions, name, func(s api.PersonSession) (string, string) {
 			return s.ID, orDash(s.Agent) + " from " + orDash(s.Address)
@@ -134,7 +134,7 @@ func newLinkCommand() *cobra.Command {
 
 func newLinkListCommand(res resource[api.Link]) *cobra.Command {
 	cmd := newListCommand(res, "list", api.Do.ListLinks, "List links")
-	user := cmd.Flags().String("user", "", "list only the links of this user, specified by ID, user name or email address")
+	user := cmd.Flags().String("user", "", "list only links for the user with this ID, user name or email address")
 	listAllLinks := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *user == "" {
@@ -153,7 +153,7 @@ func newLinkDeleteCommand(t *target) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 2 {
 				return t.sendAndReport(cmd, api.Do.DeleteLinks.Spec, args, nil,
-					"User %s no longer has any links. Their next sign-in is treated as a first sign-in.", args[1])
+					"User %s no longer has any linked identities. Their next sign-in will be treated as their first.", args[1])
 			}
 			return t.sendAndReport(cmd, api.Do.DeleteLink.Spec, args, nil, "Deleted link %s.", args[2])
 		},

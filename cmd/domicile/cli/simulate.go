@@ -111,11 +111,11 @@ func (f *simulateFlags) run(cmd *cobra.Command, args []string) error {
 // buildConfig validates the flags and arguments before any request is sent, and returns the simulator's configuration.
 func (f *simulateFlags) buildConfig(stdin io.Reader, args []string) (simulate.Config, error) {
 	if len(args) == 0 {
-		return simulate.Config{}, Usagef("specify a dialect; run domicile simulate --list to see the available ones")
+		return simulate.Config{}, Usagef("specify a dialect; run 'domicile simulate --list' to see the available dialects")
 	}
 	dialect, ok := simulate.FindDialect(args[0])
 	if !ok {
-		return simulate.Config{}, Usagef("unknown dialect %q; run domicile simulate --list to see the available ones", args[0])
+		return simulate.Config{}, Usagef("unknown dialect %q; run 'domicile simulate --list' to see the available dialects", args[0])
 	}
 	if f.base == "" || f.token == "" && f.tokenFile == "" {
 		return simulate.Config{}, Usagef("--base and either --token-file or --token are required")

@@ -19,7 +19,7 @@ func openStatefulSet(name, account string) (*statefulSet, error) {
 		return nil, Usagef("%q is not a valid StatefulSet name", name)
 	}
 	k, err := newKubernetesClient(account,
-		"this command must run in a Kubernetes pod; elsewhere, use member remove and member allow")
+		"this command must run in a Kubernetes pod; outside Kubernetes, use 'domicile member remove' and 'domicile member allow'")
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func (s *statefulSet) loadSize(ctx context.Context) (int, error) {
 func (s *statefulSet) deleteVolume(ctx context.Context, ordinal int) error {
 	found, err := s.call(ctx, http.MethodDelete, s.dataClaimPath(ordinal), nil, new(struct{}))
 	if err == nil && found {
-		return fmt.Errorf("the old volume of %s is being deleted", s.nodeName(ordinal))
+		return fmt.Errorf("the old volume for node %s is still being deleted", s.nodeName(ordinal))
 	}
 	return err
 }

@@ -54,7 +54,7 @@ func newAuditVerifyCommand(t *target) *cobra.Command {
 				return err
 			}
 			if earlierStatement.At.After(s.At) {
-				return Usagef("--after must be the older of the two exports")
+				return Usagef("the file passed to --after must be the older of the two exports")
 			}
 			if err := log.VerifyContinuity(earlier, s.At); err != nil {
 				return fmt.Errorf("%s: %w", file, err)
@@ -70,7 +70,7 @@ func newAuditVerifyCommand(t *target) *cobra.Command {
 		}})
 	})
 	cmd.Flags().StringVar(&after, "after", "",
-		"earlier export `file`; also verifies that the log has not been rewritten since then")
+		"also verify that the log has not been rewritten since this earlier export `file`")
 	cmd.Flags().StringVar(&afterCA, "after-ca", "",
 		"CA `file` for the earlier export; needed if the CA has been replaced or the organization has moved since that export")
 	return cmd
@@ -133,12 +133,12 @@ func readSignedFile(cmd *cobra.Command, caFlag, ca, file string) (s seal.Stateme
 	case err == nil:
 		return s, nil
 	case errors.Is(err, seal.ErrChanged):
-		return s, fmt.Errorf("%s: %w%s; use the original file, or create a new one", file, err,
+		return s, fmt.Errorf("%s: %w%s. Use the original file, or create a new one", file, err,
 			describeFirstChange(seal.UnverifiedText(data)))
 	case errors.Is(err, seal.ErrUnknownAuthority):
-		return s, fmt.Errorf("%s: signed under a CA that is not in %s; if the CA has been replaced, use %s to pass the ca.pem from the time of signing", file, ca, caFlag)
+		return s, fmt.Errorf("%s was signed under a CA that is not in %s. If the CA has since been replaced, pass the old ca.pem with %s", file, ca, caFlag)
 	case errors.Is(err, seal.ErrRevoked):
-		return s, fmt.Errorf("%s: %w; if you received the file before the revocation, use %s to pass the ca.pem from that time", file, err, caFlag)
+		return s, fmt.Errorf("%s: %w. If you received the file before the revocation, pass the ca.pem from that time with %s", file, err, caFlag)
 	}
 	return s, fmt.Errorf("%s: %w", file, err)
 }
@@ -152,7 +152,7 @@ func describeFirstChange(data []byte) string {
 	case err != nil:
 		return ": " + sanitize(err.Error())
 	}
-	return ": the hashes do not show where the change is; either rows were removed from the start or end, rows without a hash were changed, or the hashes were also replaced"
+	return ". The hashes do not show which row changed. Either rows were removed from the start or end, rows without a hash were edited, or the hashes were replaced too"
 }
 
 func readAuditLog(cmd *cobra.Command, caFlag, ca, file string) (seal.Statement, *auditfile.Log, error) {

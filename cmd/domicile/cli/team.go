@@ -67,9 +67,9 @@ func equalNames(a, b string) bool {
 
 func newTeamRemoveCommand(t *target) *cobra.Command {
 	o := api.Do.RemoveTeamMember.Spec
-	return newOperationCommand("remove", o, "Remove a user's manually assigned membership in a team",
+	return newOperationCommand("remove", o, "Remove a user's manual membership from a team",
 		func(cmd *cobra.Command, args []string, _ any) error {
-			return t.sendAndReport(cmd, o, args, nil, "%s no longer has a manually assigned membership in team %s.",
+			return t.sendAndReport(cmd, o, args, nil, "%s is no longer a manually added member of team %s.",
 				args[2], args[1])
 		})
 }

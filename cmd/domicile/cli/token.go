@@ -14,7 +14,7 @@ func newTokenCommand() *cobra.Command {
 	return newCommandGroup("token", "Manage an organization's SCIM bearer tokens", t,
 		withDefaultName(newShowCommand(res, "create", do.CreateScimToken, "Create a SCIM token and print it; the token is shown only once")),
 		newListCommand(res, "list", do.ListScimTokens, "List an organization's SCIM tokens"),
-		newActionCommand(t, "revoke", do.RevokeScimToken, "Revoke a SCIM token", "Token %s is revoked."))
+		newActionCommand(t, "revoke", do.RevokeScimToken, "Revoke a SCIM token", "Revoked token %s."))
 }
 
 // withDefaultName sets the default of the --name flag to "SCIM". It is used for commands that create a SCIM credential.

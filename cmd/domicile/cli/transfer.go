@@ -25,7 +25,7 @@ type orgTransfer struct {
 func newOrgMoveCommand(t *target) *cobra.Command {
 	return newTransferCommand(t, (*orgTransfer).move, &cobra.Command{
 		Use: "move ORGANIZATION", Short: "Move an organization to another cluster or region",
-		Long:    "The first run requests consent from the organization's owners and exits with status 1. After they have consented,\nrun the command again. It copies the organization while the organization stays in use. It then blocks writes, copies\nthe remaining changes, and deletes the organization from this cluster.\nIf the command is interrupted, run it again to resume.",
+		Long:    "The first run requests consent from the organization's owners and exits with status 1. After they have consented,\nrun the command again. It copies the organization without interrupting service. It then blocks writes, copies the\nremaining changes, and deletes the organization from this cluster.\nIf the command is interrupted, run it again to resume.",
 		Example: "domicile org move acme --to-url https://eu.example.com --to-token-file eu-token",
 	})
 }
@@ -44,8 +44,8 @@ func newTransferCommand(t *target, run func(*orgTransfer, context.Context) error
 	o, dst := &orgTransfer{target: t, cmd: cmd}, new(target)
 	cmd.Flags().StringVar(&dst.url, "to-url", "", "URL of the destination cluster")
 	cmd.Flags().StringVar(&dst.tokenFile, "to-token-file", "",
-		"file that contains the operator token of the destination cluster")
-	cmd.Flags().StringVar(&dst.region, "to-region", "", "with --dev, the destination region")
+		"file that contains the destination cluster's operator token")
+	cmd.Flags().StringVar(&dst.region, "to-region", "", "destination region (for use with --dev)")
 	cmd.Flags().StringVar(&o.slug, "slug", "", slugUsage)
 	cmd.Args = ValidateArgs(cobra.ExactArgs(1))
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
@@ -94,9 +94,9 @@ func (o *orgTransfer) move(ctx context.Context) error {
 		return o.print(o.cmd.OutOrStdout(), &move, newMoveStatusTable(&move))
 	case "requested":
 		return errors.Join(o.print(o.cmd.OutOrStdout(), &move, newMoveStatusTable(&move)),
-			errors.New("the move is waiting for consent; ask an owner to give consent in the console under Hosting region, then run this command again"))
+			errors.New("the move is waiting for consent. Ask an owner to give consent under \"Hosting region\" in the console, then run this command again"))
 	case "consented":
-		o.cmd.PrintErrln("Copying the organization while it stays in use")
+		o.cmd.PrintErrln("Copying the organization (it remains available)")
 		if _, err := o.copyAndImport(ctx, api.ArchiveOrder{}); err != nil {
 			return err
 		}
@@ -109,7 +109,7 @@ func (o *orgTransfer) move(ctx context.Context) error {
 	start := time.Now()
 	arrival, err := o.freezeAndCutOver(ctx)
 	if err != nil {
-		return fmt.Errorf("%w\nThe organization may be frozen. Run this command again to resume the move. Or, if the organization is not in the destination cluster, unfreeze it with: domicile move unfreeze %s", err, o.id)
+		return fmt.Errorf("%w\nThe organization may still be frozen. Run this command again to resume the move. Alternatively, if the organization is not in the destination cluster, run 'domicile move unfreeze %s' to unfreeze it", err, o.id)
 	}
 	o.cmd.PrintErrf("Move complete; the last step took %.1f s\n", time.Since(start).Seconds())
 	return o.printArrival(o.cmd, &arrival)

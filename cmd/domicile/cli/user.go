@@ -84,7 +84,7 @@ func newUserConvertCommand(t *target) *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
 		Use:   "convert ORGANIZATION ID|NAME|EMAIL… --to scim|invited",
-		Short: "Convert invited users to users managed by the identity provider, or the reverse",
+		Short: "Convert invited users to users managed by the identity provider, or vice versa",
 		Args:  ValidateArgs(cobra.MinimumNArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if to != "scim" && to != "invited" {
@@ -105,7 +105,7 @@ func newUserConvertCommand(t *target) *cobra.Command {
 func newUserRenameCommand(t *target) *cobra.Command {
 	var dryRun bool
 	cmd := &cobra.Command{
-		Use: "rename ORGANIZATION", Short: "Change all user names to the users' primary email addresses in one atomic step",
+		Use: "rename ORGANIZATION", Short: "Change every user name to the user's primary email address in one atomic step",
 		Args: ValidateArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			res := resource[api.UserRenamingResult]{target: t, table: newRenameResultTable}

@@ -40,7 +40,7 @@ const portCount = 300
 // is too long for a socket.
 func (o *Options) Validate() error {
 	if o.BasePort < 1 || o.BasePort > 1<<16-portCount {
-		return fmt.Errorf("%d ports are needed, so the base port must be between 1 and %d, not %d", portCount, 1<<16-portCount,
+		return fmt.Errorf("the dev installation needs %d ports, so the base port must be between 1 and %d (got %d)", portCount, 1<<16-portCount,
 			o.BasePort)
 	}
 	dir, err := filepath.Abs(o.Dir)
@@ -263,7 +263,7 @@ func (in *installation) node(name string) *region.Node {
 
 // onNodeExit reports on the terminal that a node has exited. The node is not restarted automatically.
 func (in *installation) onNodeExit(node *region.Node, err error) {
-	fmt.Fprintf(in.Out, "node %s exited (%v); restart it with: domicile dev restart %s --data %s\n", node.Name, err,
+	fmt.Fprintf(in.Out, "node %s exited (%v); run 'domicile dev restart %s --data %s' to restart it\n", node.Name, err,
 		node.Name, in.Dir)
 	in.fail(in.saveManifest())
 }

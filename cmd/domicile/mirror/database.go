@@ -39,7 +39,7 @@ func NewDatabase(url seal.Secret, schema string) (*Database, error) {
 		return nil, fmt.Errorf("cannot read a file that the URL refers to: %w", pathErr)
 	} else if err != nil {
 		return nil, errors.New("the URL must have the form " + example +
-			"?sslmode=verify-full: check its port and parameters, and percent-encode the password")
+			"?sslmode=verify-full. Check the port and parameters, and make sure that the password is percent-encoded")
 	}
 	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, 10*time.Second)
 	config.RuntimeParams["application_name"] = cmp.Or(config.RuntimeParams["application_name"], "domicile mirror")

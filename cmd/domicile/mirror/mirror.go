@@ -142,7 +142,7 @@ func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
 		return false, err
 	}
 	if m.state.Region != "" && !isSameFeed(&m.state.EventSource, &m.source) {
-		return false, permanentErrorf("schema %s is a copy of %s, but the current source is %s; choose another --schema",
+		return false, permanentErrorf("schema %s already mirrors %s and cannot also mirror %s; choose another --schema",
 			m.Database.schema, DescribeFeed(&m.state.EventSource), DescribeFeed(&m.source))
 	}
 	switch same := slices.Equal(m.state.Attributes, m.source.Attributes); {
@@ -154,10 +154,10 @@ func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
 		return false, m.loadSnapshot(ctx, "the schema was created by an older release")
 	case !same && m.syncedAttributes != nil && slices.Equal(m.syncedAttributes, m.source.Attributes):
 		// Stop here, or the two mirrors would keep replacing each other's snapshot.
-		return false, permanentErrorf("another mirror has taken over schema %s, and its API key has different attributes",
+		return false, permanentErrorf("schema %s was taken over by another mirror whose API key has different attributes",
 			m.Database.schema)
 	case !same:
-		return false, m.loadSnapshot(ctx, "the API key has different attributes")
+		return false, m.loadSnapshot(ctx, "the API key's attributes have changed since the last snapshot")
 	case m.state.Position == m.missedPosition:
 		return false, m.loadSnapshot(ctx, ErrMissed.Error())
 	}

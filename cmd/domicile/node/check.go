@@ -98,7 +98,7 @@ func findBlockedNetworks(cfg config.Config, lists ...allowList) (problems []stri
 		for _, network := range list.networks {
 			if !egress.CanAllowNetwork(network) {
 				problems = append(problems,
-					fmt.Sprintf("%s: %s has no effect, because loopback, link-local and other special-use addresses are always blocked; use the machine's private network address instead", list.key, network))
+					fmt.Sprintf("%s: %s has no effect, because loopback, link-local and other special-use IP addresses are always blocked. Use the machine's private IP address instead", list.key, network))
 			}
 		}
 	}
@@ -137,7 +137,7 @@ func checkCanJoin(cfg config.Config) error {
 	if peers := cfg.Peer; hasData(cfg) || peers.BootstrapExpect == 1 || len(peerAddresses(peers)) > 1 {
 		return nil
 	}
-	return fmt.Errorf("this node has no data and cannot create or join a region, because peer.seeds lists no other node; add seeds, or change peer.bootstrap_expect from %d to 1 for a single-node region", cfg.Peer.BootstrapExpect)
+	return fmt.Errorf("this node cannot create or join a region because it has no data and peer.seeds lists no other nodes. Add seeds, or change peer.bootstrap_expect from %d to 1 for a single-node region", cfg.Peer.BootstrapExpect)
 }
 
 func hasData(cfg config.Config) bool {
@@ -165,14 +165,14 @@ func (n *node) warnings(now time.Time) []string {
 	// bootstrap_expect.
 	if listed, wanted := len(peerAddresses(n.cfg.Peer)), n.cfg.Peer.BootstrapExpect; listed < wanted && !hasData(n.cfg) {
 		found = append(found,
-			fmt.Sprintf("this node can join a region but cannot create one: peer.bootstrap_expect is %d, but peer.seeds and peer.advertise list only %d nodes", wanted, listed))
+			fmt.Sprintf("this node can join a region but cannot create one, because peer.bootstrap_expect is %d and only %d nodes are listed in peer.seeds and peer.advertise", wanted, listed))
 	}
 	region, _ := n.cfg.DirectoryRegions()
 	if pair := n.keys.live.certificate.Load(); pair != nil {
 		for _, address := range []string{region.URL, region.LoginURL} {
 			if u, err := url.Parse(address); err == nil && pair.Leaf.VerifyHostname(u.Hostname()) != nil {
 				found = append(found,
-					fmt.Sprintf("the public certificate is not valid for %s; browsers will reject it unless a proxy with a different certificate is in front of this node", u.Hostname()))
+					fmt.Sprintf("the public certificate is not valid for %s. Browsers will reject it unless this node is behind a proxy that has its own certificate", u.Hostname()))
 				break
 			}
 		}
@@ -214,9 +214,9 @@ func mailOAuthWarning(ctx context.Context, cfg config.Config) string {
 	switch err := egress.New(egressConfigForURL(cfg, egress.ToMail, address, oauth.AllowPrivate)).ValidateURL(ctx,
 		oauth.TokenURL); {
 	case errors.Is(err, egress.ErrRefusedAddress):
-		return fmt.Sprintf("sending email will fail: mail.oauth.token_url: %s: %v; a private network must be in mail.oauth.allow_private", address.Host, err)
+		return fmt.Sprintf("sending email will fail because %s (from mail.oauth.token_url) cannot be used: %v. To allow a private network, add it to mail.oauth.allow_private", address.Host, err)
 	case err != nil:
-		return fmt.Sprintf("sending email will fail: mail.oauth.token_url: %s: %v", address.Host, err)
+		return fmt.Sprintf("sending email will fail because %s (from mail.oauth.token_url) cannot be used: %v", address.Host, err)
 	}
 	return ""
 }

@@ -88,13 +88,13 @@ func (n *node) recordKeyringReload(err error, loaded, requested bool) {
 	if err != nil {
 		reloads.lastErr.Store(err.Error())
 		if requested || err.Error() != previous {
-			n.logger.Error("rejected the new key ring; the previous one remains in use", "error", err)
+			n.logger.Error("rejected the new keyring and kept the previous one", "error", err)
 		}
 		return
 	}
 	reloads.lastErr.Store("")
 	if loaded || previous != "" {
-		n.logger.Info("loaded the key ring", "active", ring.ActiveID(), "keys", ring.IDs())
+		n.logger.Info("loaded the keyring", "active", ring.ActiveID(), "keys", ring.IDs())
 	}
 }
 
@@ -147,7 +147,7 @@ func checkRemovedKeys(usage api.Keyring, dropped []string) error {
 		if len(usage.Unknown) > 0 {
 			reasons = append(reasons, "may be needed by "+strings.Join(usage.Unknown, ", "))
 		}
-		return fmt.Errorf("the new key ring lacks key %s, which is still in use (%s); add the key back, and see domicile pki rotate-keyring --status",
+		return fmt.Errorf("the new keyring is missing key %s, which is still needed (%s). Add the key back. For details, run 'domicile pki rotate-keyring --status'",
 			key.ID, strings.Join(reasons, "; "))
 	}
 	return nil
@@ -172,11 +172,11 @@ func checkCanActivateKey(nodes []api.NodeReport, self, key string) error {
 		}
 	}
 	if len(lacking) > 0 {
-		return fmt.Errorf("the new active key %s is not yet on %s; first add this key to the key ring of every node, leaving the old key active",
+		return fmt.Errorf("cannot activate key %s because it is missing on %s. Add the key to every node's keyring before you activate it",
 			key, strings.Join(lacking, ", "))
 	}
 	if len(unreachable) > 0 {
-		return fmt.Errorf("cannot determine whether the new active key %s is on %s; start or upgrade each node that does not respond, or remove it from the region",
+		return fmt.Errorf("cannot confirm that the new active key %s is present on %s. Start or upgrade the unresponsive nodes, or remove them from the region",
 			key, strings.Join(unreachable, ", "))
 	}
 	return nil

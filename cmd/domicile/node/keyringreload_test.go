@@ -58,7 +58,7 @@ func TestKeyringReload_rejectsKeyringThatWouldLockNodeOut(t *testing.T) {
 	// No signal is needed. A node without peers can add and activate a key in one step.
 	writeFile(t, tn.path("keyring.json"), original.Encode())
 	hangUp()
-	waitForLog(t, log, "loaded the key ring")
+	waitForLog(t, log, "loaded the keyring")
 	writeFile(t, tn.path("keyring.json"), rotated.Encode())
 	waitForLog(t, log, `"active":"`+rotated.ActiveID())
 	if got := lastReloadLogEntry(t, log); len(got.Restart) > 0 || n.keys.reloads.lastError() != "" {

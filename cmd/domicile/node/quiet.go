@@ -15,7 +15,7 @@ import (
 // calls, which are triggered by incoming requests.
 
 var errQuiet = directory.Errorf(directory.KindConflict, "",
-	"this region was restored and is in quiet mode, so it sends nothing; to confirm that it is the live region, an operator must run: domicile quiet end")
+	"this region is in quiet mode after a restore and sends no emails, webhooks or logout requests. If this is the production region, run 'domicile quiet end' as an operator")
 
 func blockEmailWhileQuiet(
 	node *cluster.Node, send func(context.Context, mail.Message) error,

@@ -103,7 +103,7 @@ func (m *mirror) save() error {
 func main() {
 	m := new(mirror)
 	if text, err := os.ReadFile(os.Getenv("MIRROR_FILE")); err == nil && json.Unmarshal(text, m) != nil {
-		log.Fatal("MIRROR_FILE does not contain a valid mirror")
+		log.Fatal("MIRROR_FILE does not contain valid mirror data")
 	}
 	for {
 		if err := m.follow(); err != nil {

@@ -74,7 +74,7 @@ func New(t TB) *Server {
 			return s
 		}
 	}
-	t.Fatal("no port is free for UDP and TCP")
+	t.Fatal("no port is available for both UDP and TCP")
 	return nil
 }
 

@@ -15,7 +15,7 @@ func AllowLoopbackOnly(t testing.TB, public ...string) func(netip.AddrPort) erro
 			return nil
 		}
 		if !slices.Contains(public, target.Addr().String()) {
-			t.Errorf("the guard allowed a connection to %s", target)
+			t.Errorf("the egress guard allowed a connection to %s", target)
 		}
 		return syscall.ECONNREFUSED
 	}

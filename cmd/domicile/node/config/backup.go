@@ -106,7 +106,7 @@ func (b *Backup) validate(dev bool, errorf func(format string, args ...any)) {
 func (s *S3) validateCredentials(dev bool, errorf func(format string, args ...any)) {
 	if s.Role == "" {
 		if s.AccessKey == "" || s.SecretKeyFile == "" {
-			errorf("backup.s3.access_key and backup.s3.secret_key_file are required for a bucket unless backup.s3.role is set")
+			errorf("backup.s3.access_key and backup.s3.secret_key_file are required unless backup.s3.role is set")
 		}
 		if s.RoleEndpoint != "" {
 			errorf("backup.s3.role_endpoint has no effect without backup.s3.role")

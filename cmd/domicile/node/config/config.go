@@ -331,7 +331,7 @@ func (c *Config) validate() error {
 	}
 	for i, region := range c.Regions {
 		if directory.ValidateSlug(region.ID) != nil {
-			errorf("regions[%d].id %q must be a lower-case label", i, region.ID)
+			errorf("regions[%d].id %q must be a valid slug (lowercase letters, digits and hyphens)", i, region.ID)
 		}
 		if slices.ContainsFunc(c.Regions[:i], func(r Region) bool { return r.ID == region.ID }) {
 			errorf("regions[%d].id %q is already used by another region", i, region.ID)
@@ -398,7 +398,7 @@ func (c *Config) validateAddresses(errorf func(format string, args ...any)) {
 		if err != nil {
 			errorf("%s %q must be an IP address and a port", listen.key, listen.address)
 		} else if c.Dev && !address.Addr().IsLoopback() {
-			errorf("%s %q is not a loopback address; in dev mode, a node listens on loopback only", listen.key, listen.address)
+			errorf("%s %q must be a loopback address because dev mode listens on loopback only", listen.key, listen.address)
 		}
 	}
 	if _, port, err := net.SplitHostPort(c.Peer.Listen); err != nil || !isPort(port) {
@@ -421,7 +421,7 @@ func (c *Config) validateAddresses(errorf func(format string, args ...any)) {
 	for i, one := range listeners {
 		for _, other := range listeners[i+1:] {
 			if addressesConflict(one.address, other.address) {
-				errorf("%s and %s are the same address (%s); they must be different", one.key, other.key, one.address)
+				errorf("%s and %s cannot use the same listen address (%s)", one.key, other.key, one.address)
 			}
 		}
 	}
@@ -479,7 +479,7 @@ func (m *Mail) validate(dev bool, errorf func(format string, args ...any)) {
 		errorf("mail.tls must not be none when mail.username is set, because credentials would be sent in cleartext")
 	}
 	if len(m.Operators) > maxOperators {
-		errorf("mail.operators has more than %d addresses", maxOperators)
+		errorf("mail.operators must list at most %d email addresses", maxOperators)
 	}
 	for i, operator := range m.Operators {
 		if _, err := mail.ParseAddress(operator); err != nil {
