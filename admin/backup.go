@@ -41,7 +41,7 @@ func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api
 		if err := w.Close(); err != nil {
 			return fmt.Errorf("cannot finish sending the backup: %w", err)
 		}
-		if view.Level() < command.FifthLevel {
+		if view.Level() < command.Level5 {
 			return nil
 		}
 		// The backup is valid even if it cannot be recorded in the ledger. At worst, the operator gets an unnecessary

@@ -27,7 +27,7 @@ func (s *Service) importPart(ctx context.Context, call api.Call, in api.ImportPa
 		if err != nil {
 			return err
 		}
-		if view.Level() < command.EighthLevel || s.deps.Resources == nil {
+		if view.Level() < command.Level8 || s.deps.Resources == nil {
 			return directory.Unavailable(5*time.Second, nil, "cannot import until all nodes in the region are upgraded to this release")
 		}
 		draft := importer.NewDraft(view, s.deps.Try)

@@ -84,7 +84,7 @@ func (s *Service) mintKey(
 	if !byKey && strings.HasPrefix(call.Actor, directory.ActorKeyPrefix) {
 		return nil, "", invalidKeyError() // The caller's key was revoked after the request was authenticated.
 	}
-	if view.Level() >= command.TenthLevel {
+	if view.Level() >= command.Level10 {
 		key.SeparateOwners, key.Creators = true, append(inheritedCreators(view, creator), call.Actor)
 	}
 	if byKey && key.Expires > creator.Expires {

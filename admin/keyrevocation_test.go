@@ -54,7 +54,7 @@ func (k *keyChain) assertChainRevoked(t *testing.T) {
 var cascade = api.KeyRevocation{Cascade: true}
 
 func TestRevokeKey_listsAndRevokesDescendants(t *testing.T) {
-	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
+	for _, level := range []uint64{command.Level9, command.MaxLevel} {
 		k := newKeyChain(t, level)
 		got := apitest.Run(t, k.harness, api.Do.ListKeyDescendants, apitest.AsOperator("", k.first.ID)).Descendants
 		if len(got) != 3 || got[0].ID != k.child.ID || got[1].Creator != "key:"+k.child.ID ||
@@ -73,7 +73,7 @@ func TestRevokeKey_listsAndRevokesDescendants(t *testing.T) {
 }
 
 func TestRevokeKey_cascadeFindsDescendantsOfRevokedKeys(t *testing.T) {
-	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
+	for _, level := range []uint64{command.Level9, command.MaxLevel} {
 		k := newKeyChain(t, level)
 		k.Ledger.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 		apitest.Run(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(k.org, k.child.ID))
@@ -99,7 +99,7 @@ func TestRevokeKey_cascadeInWrongScopeRevokesNothing(t *testing.T) {
 }
 
 func TestRevokeKey_cascadeFindsConcurrentlyCreatedKeys(t *testing.T) {
-	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
+	for _, level := range []uint64{command.Level9, command.MaxLevel} {
 		k := newKeyChain(t, level)
 		child, deletions := k.callAs(t, k.child), 0
 		k.Ledger.BeforeApply(func(c command.Command) error {
@@ -116,7 +116,7 @@ func TestRevokeKey_cascadeFindsConcurrentlyCreatedKeys(t *testing.T) {
 }
 
 func TestRevokeKey_interruptedCascadeCanBeRetried(t *testing.T) {
-	k, deletions := newKeyChain(t, command.NinthLevel), 0
+	k, deletions := newKeyChain(t, command.Level9), 0
 	k.Ledger.BeforeApply(func(command.Command) error {
 		if deletions++; deletions == 2 {
 			return directory.Unavailable(time.Second, nil, "no leader")

@@ -163,12 +163,12 @@ var currentMappings = api.AccessFields{
 }
 
 func TestOwners_onlyAuthorizedCallersCanChangeOwners(t *testing.T) {
-	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
+	for _, level := range []uint64{command.Level9, command.MaxLevel} {
 		for name, r := range ownerChangingRequests(t) {
 			t.Run(fmt.Sprintf("level %d/%s", level, name), func(t *testing.T) {
 				f := newOwnersFixture(t, level)
 				callers := []api.Caller{callWithAuthority(api.Administrator, f.org).Caller}
-				if level >= command.TenthLevel {
+				if level >= command.Level10 {
 					callers = append(callers, f.newKeyCaller("people:write"))
 				}
 				before := f.summarizeState()
@@ -192,7 +192,7 @@ func TestOwners_onlyAuthorizedCallersCanChangeOwners(t *testing.T) {
 }
 
 func TestOwners_administratorsCanManageOtherUsers(t *testing.T) {
-	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
+	for _, level := range []uint64{command.Level9, command.MaxLevel} {
 		f := newOwnersFixture(t, level)
 		admin := callWithAuthority(api.Administrator, f.org)
 		team := apitest.Run(t, f.harness, api.Do.CreateTeam, admin, api.TeamFields{Name: "Payments"}).ID
@@ -292,11 +292,11 @@ func TestOwners_removingSignInMethodsRequiresOwnersPermission(t *testing.T) {
 }
 
 func TestKeys_legacyKeysCanStillInviteOwners(t *testing.T) {
-	f := newOwnersFixture(t, command.NinthLevel)
+	f := newOwnersFixture(t, command.Level9)
 	existing := apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(f.org), api.NewKey{
 		Name: "HR", Permissions: []string{"people:write", "keys:write"},
 	})
-	f.Ledger.MustApply("", &command.RaiseLevel{Level: command.TenthLevel})
+	f.Ledger.MustApply("", &command.RaiseLevel{Level: command.Level10})
 	f.Ledger.Advance(time.Second)
 	child := apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, api.Call{
 		Caller: f.authenticateKey(t, existing), Organization: f.org,

@@ -18,7 +18,7 @@ import (
 
 // hasChecksum reports whether the ledger keeps a running checksum. If it does, all nodes also support the checksum
 // calls.
-func (n *Node) hasChecksum() bool { return n.fsm.View().Level() >= command.NinthLevel }
+func (n *Node) hasChecksum() bool { return n.fsm.View().Level() >= command.Level9 }
 
 // appendMarker appends a marker, which is an entry without commands. Unlike Raft's barrier, a marker reaches the state
 // machine, so all nodes can compare checksums at its index. If release is not empty, the nodes running that release

@@ -29,7 +29,7 @@ type removalRecords struct {
 }
 
 // isSupported reports whether the ledger records removals, which it does starting at level 6.
-func (r *removalRecords) isSupported() bool { return r.view().Level() >= command.SixthLevel }
+func (r *removalRecords) isSupported() bool { return r.view().Level() >= command.Level6 }
 
 // removedAt returns when an operator removed the server, or 0 if it was not removed.
 func (r *removalRecords) removedAt(id raft.ServerID) directory.Time {

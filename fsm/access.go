@@ -203,7 +203,7 @@ func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Re
 	next.Actor = tx.actor
 	next.Modified = tx.now
 	next.Version = tx.seq
-	if tx.state.Level() >= command.TenthLevel {
+	if tx.state.Level() >= command.Level10 {
 		o.TouchTeamsOfFormerGroups()
 	}
 	o.PutAccess(&next)

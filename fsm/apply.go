@@ -255,7 +255,7 @@ func checkVersion(expected, current uint64) *directory.Error {
 // that the resource must not exist. If it has been created in the meantime, the command is rejected. Below level 3,
 // such a command overwrites the resource instead.
 func (tx *txn) checkUpsertVersion(expected, current uint64) *directory.Error {
-	if expected == 0 && current != 0 && tx.state.Level() >= command.ThirdLevel {
+	if expected == 0 && current != 0 && tx.state.Level() >= command.Level3 {
 		return directory.Errorf(directory.KindStale, "",
 			"the resource was created by another request and is now at version %d", current)
 	}
@@ -269,16 +269,16 @@ func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Erro
 	if r.Level <= tx.state.Level() {
 		return command.Result{Version: tx.state.Level()}, nil
 	}
-	if tx.state.Level() < command.FourthLevel && r.Level >= command.FourthLevel {
+	if tx.state.Level() < command.Level4 && r.Level >= command.Level4 {
 		tx.migrateConvertedUsers()
 	}
 	// Record the bootstrap time only for a new ledger, which jumps from level 1 to level 9 or higher in one step. An
 	// upgraded ledger starts at the level of its previous release, and its bootstrap time is unknown.
-	if tx.state.Level() == command.FirstLevel && r.Level >= command.NinthLevel {
+	if tx.state.Level() == command.Level1 && r.Level >= command.Level9 {
 		tx.state.SetBootstrappedAt(tx.now)
 	}
-	startsFeed := tx.state.Level() < command.FifthLevel && r.Level >= command.FifthLevel
-	reachesLevel10 := tx.state.Level() < command.TenthLevel && r.Level >= command.TenthLevel
+	startsFeed := tx.state.Level() < command.Level5 && r.Level >= command.Level5
+	reachesLevel10 := tx.state.Level() < command.Level10 && r.Level >= command.Level10
 	if reachesLevel10 {
 		tx.recordKeyCreators()
 	}

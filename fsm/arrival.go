@@ -55,7 +55,7 @@ func importArchive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Err
 		tx.state.DropErasures(tx.organizationID)
 	}
 	tx.seq = tx.state.AddArrival(a)
-	if cmd.Reason != directory.ArrivalRestored && tx.state.Level() >= command.TenthLevel {
+	if cmd.Reason != directory.ArrivalRestored && tx.state.Level() >= command.Level10 {
 		tx.state.DropErasuresOfExistingUsers(a.Organization)
 	}
 	tx.state.Reseal(tx.organizationID, cmd.Secrets)

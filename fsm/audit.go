@@ -12,7 +12,7 @@ const eventCreated = "organization.created"
 // records administrative changes to an organization. If the command has no organization, the row goes to the region's
 // audit log. Provisioning and sign-ins have their own logs.
 func (tx *txn) audit(event, subject, detail string, changes ...directory.AuditChange) {
-	if tx.state.Level() >= command.SecondLevel {
+	if tx.state.Level() >= command.Level2 {
 		tx.auditRow = &directory.AuditRow{Event: event, Subject: subject, Detail: detail, Changes: changes}
 	}
 }
@@ -25,7 +25,7 @@ func (tx *txn) auditManual(event, subject, detail string, changes ...directory.A
 }
 
 func (tx *txn) shouldAuditManual() bool {
-	return tx.state.Level() >= command.SixthLevel && !directory.IsProviderActor(tx.actor)
+	return tx.state.Level() >= command.Level6 && !directory.IsProviderActor(tx.actor)
 }
 
 // writeAuditRow appends the pending audit row, if any, to the organization's log. From level 6 on, the row also goes to
@@ -47,7 +47,7 @@ func (tx *txn) writeAuditRow() {
 	if refusal == nil {
 		o.AppendAudit(tx.chainAuditRow(row.Truncate(), o.LastAuditRow))
 	}
-	if tx.state.Level() >= command.SixthLevel && (refusal != nil || row.Event == eventCreated || tx.auditInRegion) {
+	if tx.state.Level() >= command.Level6 && (refusal != nil || row.Event == eventCreated || tx.auditInRegion) {
 		if row.Organization = tx.organizationID; row.Organization != "" && !tx.auditInRegion {
 			row.Detail, row.Changes = "", nil
 		}
@@ -58,7 +58,7 @@ func (tx *txn) writeAuditRow() {
 // chainAuditRow links a row to the last row of its hash chain. The row's salts are derived from the request ID. That ID
 // is random, is never exposed, and is discarded soon afterward.
 func (tx *txn) chainAuditRow(row *directory.AuditRow, last func(directory.AuditChain) *directory.AuditRow) *directory.AuditRow {
-	if tx.state.Level() >= command.SeventhLevel {
+	if tx.state.Level() >= command.Level7 {
 		row.LinkTo(last(row.Chain()), tx.id[:])
 	}
 	return row

@@ -12,13 +12,13 @@ import (
 
 func TestChecksum_beginsAtLevelNineAndSurvivesSnapshots(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.EighthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level8})
 	seen := map[state.Checksum]bool{l.fsm.View().Checksum(): true}
 	if !seen[state.Checksum{}] {
 		t.Error("a ledger at level 8 has a checksum, which the release for that level cannot read")
 	}
 	for range 2 {
-		l.mustApply("", &command.RaiseLevel{Level: command.NinthLevel})
+		l.mustApply("", &command.RaiseLevel{Level: command.Level9})
 		if sum := l.fsm.View().Checksum(); seen[sum] {
 			t.Errorf("an entry did not change the checksum %x", sum)
 		}
@@ -41,7 +41,7 @@ func TestMarker_isNoOpAndRequiresLevelNine(t *testing.T) {
 		t.Error("a ledger at level 1 accepted an empty entry")
 	}
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.NinthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level9})
 	before := l.fsm.View().Digest()
 	if applied := l.fsm.Apply(marker).(ApplyResult); applied.Err != nil || l.fsm.View().Digest() != before {
 		t.Errorf("the marker changed the ledger, or failed: %v", applied.Err)

@@ -49,7 +49,7 @@ func putConnection(tx *txn, o *state.Organization, p *command.PutConnection) (co
 // notifyConnectionChange emails the organization's owner when a connection is changed directly, without a connection
 // request.
 func (tx *txn) notifyConnectionChange(id directory.ConnectionID, changes ...string) {
-	if len(changes) > 0 && tx.state.Level() >= command.SecondLevel {
+	if len(changes) > 0 && tx.state.Level() >= command.Level2 {
 		tx.enqueueMessage(directory.Message{
 			Kind: directory.MessageConnection, Subject: string(id), Detail: strings.Join(changes, ", "),
 		})
@@ -93,7 +93,7 @@ func checkConnectionDomains(tx *txn, o *state.Organization, next *directory.Conn
 		other, taken := o.ConnectionByListedDomain(domain)
 		switch {
 		case !taken || other.ID == next.ID:
-		case tx.state.Level() >= command.SixthLevel:
+		case tx.state.Level() >= command.Level6:
 			return directory.Errorf(directory.KindConflict, "domains",
 				"domain %q is already used by another connection", domain)
 		default:
@@ -175,7 +175,7 @@ func changedConnectionFields(old, next *directory.Connection) []string {
 // audit log. If a different algorithm was pinned before, the owner is notified, because no administrator requested the
 // change.
 func pinSignInAlgorithm(tx *txn, o *state.Organization, connection *directory.Connection, algorithm string) {
-	if algorithm == "" || algorithm == connection.Algorithm || tx.state.Level() < command.SecondLevel {
+	if algorithm == "" || algorithm == connection.Algorithm || tx.state.Level() < command.Level2 {
 		return
 	}
 	if connection.Algorithm != "" {

@@ -16,7 +16,7 @@ func putConnectionRequest(tx *txn, o *state.Organization, p *command.PutConnecti
 		return command.Result{}, refusal
 	}
 	org := *o.Record()
-	if tx.state.Level() < command.SixthLevel {
+	if tx.state.Level() < command.Level6 {
 		org = directory.Organization{} // below level 6, only the domains in the request are considered
 	}
 	if refusal := asRefusal(p.ConnectionRequestChoices.ValidateBreakGlass(&org)); refusal != nil {
@@ -152,7 +152,7 @@ func activateRequest(tx *txn, o *state.Organization, request *directory.Connecti
 		return refusal
 	}
 	choices := request.ConnectionRequestChoices
-	if tx.state.Level() >= command.SixthLevel {
+	if tx.state.Level() >= command.Level6 {
 		choices = choices.MergeWith(directory.CurrentChoices(old, o.Record()))
 	}
 	next := choices.ToConnection()

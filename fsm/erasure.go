@@ -21,7 +21,7 @@ func (tx *txn) dropErasuresOfTestCopies() {
 // are removed from the error message. They might identify a person, who could be erased while the result is still
 // stored.
 func (tx *txn) encodeForRetry(result command.Result) string {
-	if result.Error != nil && tx.state.Level() >= command.TenthLevel {
+	if result.Error != nil && tx.state.Level() >= command.Level10 {
 		result.Error = result.Error.WithoutValues()
 	}
 	return encodeResult(&result)

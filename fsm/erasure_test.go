@@ -155,7 +155,7 @@ func TestErasure_leavesNoPersonalData(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLedgerAt(t, command.TenthLevel)
+			l := newLedgerAt(t, command.Level10)
 			// This erasure builds the sync log index, which the next erasure must update.
 			l.mustApply("acme", &command.DeleteUser{ID: userID(1), Erase: true})
 			l.seedPersonalData()
@@ -198,7 +198,7 @@ func (l *ledger) auditHashes() (hashes []directory.Hash) {
 }
 
 func TestErasure_coversRowsThatArriveLate(t *testing.T) {
-	l := newLedgerAt(t, command.TenthLevel)
+	l := newLedgerAt(t, command.Level10)
 	l.seedPersonalData()
 	before := l.now
 	l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
@@ -222,7 +222,7 @@ func TestErasure_coversRowsThatArriveLate(t *testing.T) {
 func TestErasure_keepsDataOfNewUserWithSameAddress(t *testing.T) {
 	const address = "shared@acme.example"
 	for _, deleted := range []bool{false, true} {
-		l := newLedgerAt(t, command.TenthLevel)
+		l := newLedgerAt(t, command.Level10)
 		l.applyAsSCIMRequest(&command.CreateUser{
 			ID: "ann", Source: directory.SourceSCIM, UserFields: personFields(address, "marker-id", "Marker"),
 		}, "")
@@ -297,7 +297,7 @@ func TestErasure_keepsFailureReasonsOfOtherUsers(t *testing.T) {
 		},
 	} {
 		for _, late := range []bool{false, true} {
-			l := newLedgerAt(t, command.TenthLevel)
+			l := newLedgerAt(t, command.Level10)
 			l.seedPersonalData()
 			c.row.At, c.row.Request = l.now, "wanted"
 			if !late {
@@ -322,7 +322,7 @@ func TestErasure_keepsFailureReasonsOfOtherUsers(t *testing.T) {
 
 func TestErasure_keepsRowsOfUsersWithTheSameName(t *testing.T) {
 	const name, reason = "John Smith", "title must be a string"
-	l := newLedgerAt(t, command.TenthLevel)
+	l := newLedgerAt(t, command.Level10)
 	for _, id := range []directory.ResourceID{"first", "second"} {
 		l.applyAsSCIMRequest(&command.CreateUser{
 			ID: id, Source: directory.SourceSCIM, UserFields: personFields(string(id)+"@acme.example", "", name),
@@ -345,7 +345,7 @@ func TestErasure_keepsRowsOfUsersWithTheSameName(t *testing.T) {
 // The result of an erasure must not depend on when the sync log index was built. A restarted node rebuilds the index,
 // and dry runs and rolled-back commands build an index on a copy of the log.
 func TestErasure_doesNotDependOnSyncLogIndex(t *testing.T) {
-	l := newLedgerAt(t, command.TenthLevel)
+	l := newLedgerAt(t, command.Level10)
 	l.mustApply("acme", &command.DeleteUser{ID: userID(1), Erase: true})
 	l.seedPersonalData()
 	l.mustApply("acme", &command.ConvertUsers{IDs: []directory.ResourceID{"ann"}, To: directory.SourceInvited})
@@ -378,7 +378,7 @@ func TestErasure_doesNotDependOnSyncLogIndex(t *testing.T) {
 }
 
 func TestErasure_coversExpiredInvitations(t *testing.T) {
-	l := newLedgerAt(t, command.TenthLevel)
+	l := newLedgerAt(t, command.Level10)
 	invite := func(id directory.ResourceID, address string) {
 		l.mustApply("acme", &command.CreateUser{
 			ID: id, Source: directory.SourceInvited, UserFields: personFields(address, "", address),
@@ -405,7 +405,7 @@ func TestErasure_coversExpiredInvitations(t *testing.T) {
 }
 
 func TestErasure_findsEmailsStoredBeforeUpgrade(t *testing.T) {
-	l := newLedgerAt(t, command.NinthLevel)
+	l := newLedgerAt(t, command.Level9)
 	l.mustApply("acme", &command.CreateUser{
 		ID: "ann", Source: directory.SourceInvited, UserFields: personFields("marker1@acme.example", "", "Marker"),
 	})
@@ -414,7 +414,7 @@ func TestErasure_findsEmailsStoredBeforeUpgrade(t *testing.T) {
 		l.applyAsSCIMRequest(&command.ReplaceUser{ID: "ann", UserFields: personFields(address, "", "Marker")}, "")
 		l.logRefusal(directory.Fold(address), l.now)
 	}
-	l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
 	l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
 	if found := l.findMarkers(); len(found) > 0 {
 		t.Errorf("the snapshot has %q", found)
@@ -423,13 +423,13 @@ func TestErasure_findsEmailsStoredBeforeUpgrade(t *testing.T) {
 
 // An upgrade must preserve stored data, so it does not remove rows that an earlier erasure left behind.
 func TestErasure_isNotReappliedByTheUpgrade(t *testing.T) {
-	l := newLedgerAt(t, command.NinthLevel)
+	l := newLedgerAt(t, command.Level9)
 	l.applyAsSCIMRequest(&command.CreateUser{
 		ID: "ann", Source: directory.SourceSCIM, UserFields: personFields("marker1@acme.example", "marker", "Marker"),
 	}, "")
 	l.applyWithNote(&command.DeleteUser{ID: "ann", Erase: true}, directory.SyncNote{Method: directory.SyncErase})
 	before := slices.Collect(l.organization("acme").SyncLog())
-	l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
 	if after := slices.Collect(l.organization("acme").SyncLog()); len(l.findMarkers()) == 0 ||
 		!reflect.DeepEqual(before, after) {
 		t.Error("the upgrade has changed the sync log")
@@ -441,8 +441,8 @@ func TestErasure_isNotReappliedByTheUpgrade(t *testing.T) {
 
 // Before level 10, erasing a person in a test copy also marked their ID as erased in the original organization.
 func TestErasure_inOldTestCopyLeavesOriginalIntact(t *testing.T) {
-	for _, level := range []uint64{command.NinthLevel, command.TenthLevel} {
-		l := newLedgerAt(t, command.NinthLevel)
+	for _, level := range []uint64{command.Level9, command.Level10} {
+		l := newLedgerAt(t, command.Level9)
 		var archive bytes.Buffer
 		if err := l.fsm.View().WriteArchive(&archive, l.organization("acme"), state.FullScope); err != nil {
 			t.Fatal(err)
@@ -453,7 +453,7 @@ func TestErasure_inOldTestCopyLeavesOriginalIntact(t *testing.T) {
 		part := directory.PartIDOf(archive.Bytes())
 		l.mustApply("acme", &command.StagePart{ID: part, Content: archive.String()})
 		l.mustApply("acme", &command.Arrive{Reason: directory.ArrivalMoved, Parts: []directory.PartID{part}})
-		l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})
+		l.mustApply("", &command.RaiseLevel{Level: command.Level10})
 		if l.fsm.View().IsErased("acme", userID(0)) {
 			t.Errorf("arrived at level %d: the real person counts as erased", level)
 		}
@@ -462,7 +462,7 @@ func TestErasure_inOldTestCopyLeavesOriginalIntact(t *testing.T) {
 
 // The index of the sync log stays correct when rows lose their documents or expire.
 func TestErasure_worksAfterSyncLogRowsExpire(t *testing.T) {
-	l := newLedgerAt(t, command.TenthLevel)
+	l := newLedgerAt(t, command.Level10)
 	for round := range 3 {
 		for i := range 40 {
 			l.logFailures(directory.SyncRow{
@@ -481,7 +481,7 @@ func TestErasure_worksAfterSyncLogRowsExpire(t *testing.T) {
 }
 
 func TestFormerNames_areLimited(t *testing.T) {
-	l := newLedgerAt(t, command.TenthLevel)
+	l := newLedgerAt(t, command.Level10)
 	for i := range directory.MaxFormerNames + 2 {
 		next := testUserFields(0, true)
 		next.Emails = []string{fmt.Sprintf("former-%d@acme.example", i)}
@@ -497,7 +497,7 @@ func TestFormerNames_areLimited(t *testing.T) {
 }
 
 func TestRetry_omitsValuesFromRememberedError(t *testing.T) {
-	l := newLedgerAt(t, command.TenthLevel)
+	l := newLedgerAt(t, command.Level10)
 	c := l.newCommand("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: testUserFields(0, true)})
 	first, retry := l.send(c)[0], l.send(c)[0]
 	if first.Error.Detail != `userName "user.0@acme.example" is taken by user user-0` ||

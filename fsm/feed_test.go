@@ -185,11 +185,11 @@ func TestFeed_reproducesState(t *testing.T) {
 			f := newFSM(t)
 			gen := newGenerator(seed)
 			m := newMirror()
-			gen.level = []uint64{command.FifthLevel, command.MaxLevel}[seed%2]
+			gen.level = []uint64{command.Level5, command.MaxLevel}[seed%2]
 			for i := range 400 {
 				data, commands := gen.nextEntry(f.View())
 				apply(t, f, uint64(i+1), data)
-				if f.View().Level() < command.FifthLevel {
+				if f.View().Level() < command.Level5 {
 					continue
 				}
 				if m.at.Seq == 0 { // start from a snapshot
@@ -218,7 +218,7 @@ func TestFeed_reproducesState(t *testing.T) {
 
 func TestFeed_reportsTeamOfDeletedGroupWhenMappingsChange(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
 	l.withAcme(2)
 	l.applyAsProvider(createStaffGroupCommand("staff", 2))
 	l.applyAsProvider(&command.DeleteGroup{ID: "staff"})
@@ -243,7 +243,7 @@ func TestFeed_reportsTeamOfDeletedGroupWhenMappingsChange(t *testing.T) {
 //   - erased users
 func TestFeed_reproducesStateInRareCases(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.FifthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level5})
 	m := newMirror()
 	l.withAcme(3)
 	l.applyAsProvider(createStaffGroupCommand("staff", 3))

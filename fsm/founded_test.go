@@ -10,7 +10,7 @@ import (
 
 func TestBootstrapTime_isSetOnlyForNewLedgers(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.NinthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level9})
 	founded := l.fsm.View().BootstrappedAt()
 	if founded != l.now {
 		t.Errorf("a new ledger was founded at %d, want %d", founded, l.now)
@@ -30,10 +30,10 @@ func TestBootstrapTime_isSetOnlyForNewLedgers(t *testing.T) {
 		t.Errorf("the restored ledger was founded at %d, want %d", got, founded)
 	}
 
-	for level := uint64(command.SecondLevel); level < command.NinthLevel; level++ {
+	for level := uint64(command.Level2); level < command.Level9; level++ {
 		upgraded := newLedger(t)
 		upgraded.mustApply("", &command.RaiseLevel{Level: level})
-		upgraded.mustApply("", &command.RaiseLevel{Level: command.NinthLevel})
+		upgraded.mustApply("", &command.RaiseLevel{Level: command.Level9})
 		if got := upgraded.fsm.View().BootstrappedAt(); got != 0 {
 			t.Errorf("a ledger that was upgraded from level %d was founded at %d, want 0", level, got)
 		}

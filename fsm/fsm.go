@@ -130,7 +130,7 @@ func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
 			err = fmt.Errorf("panic while applying the entry: %v", r)
 		}
 	}()
-	if len(data) == 0 && f.state.Level() >= command.NinthLevel {
+	if len(data) == 0 && f.state.Level() >= command.Level9 {
 		return nil, nil // An empty entry marks an index at which nodes compare their state.
 	}
 	entry, err := command.DecodeEntry(data)
@@ -149,7 +149,7 @@ func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
 			return nil, err
 		}
 	}
-	if f.state.Level() >= command.NinthLevel {
+	if f.state.Level() >= command.Level9 {
 		f.state.AddToChecksum(data)
 	}
 	return results, nil

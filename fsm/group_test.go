@@ -23,9 +23,9 @@ func TestGroups_mayShareNameIfExternalIDsDiffer(t *testing.T) {
 		return &command.UpdateGroup{ID: id, Fields: &fields}
 	}
 	l.mustApply("acme", create("a", "1"))
-	l.mustApply("", &command.RaiseLevel{Level: command.SecondLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level2})
 	l.mustReject("acme", create("b", "2"), directory.KindConflict)
-	l.mustApply("", &command.RaiseLevel{Level: command.ThirdLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level3})
 	l.mustApply("acme", create("b", "2"))
 	l.mustReject("acme", create("c", "2"), directory.KindConflict)
 	l.mustReject("acme", create("c", ""), directory.KindConflict)

@@ -36,7 +36,7 @@ func TestRaiseLevel_keepsTeamsOfConvertedUsersAtLevelFour(t *testing.T) {
 	}
 	l.mustApply("acme", &command.ConvertUsers{IDs: userIDs(1, 3), To: directory.SourceInvited})
 	l.mustApply("acme", &command.DeleteUser{ID: userID(2)})
-	l.mustApply("", &command.RaiseLevel{Level: command.FourthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
 	l.mustApply("acme", &command.RestoreUser{ID: userID(2)})
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 	for i := range 3 {

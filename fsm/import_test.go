@@ -13,7 +13,7 @@ func createInvitedUserCommand(i int) *command.CreateUser {
 
 func TestImport(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.EighthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level8})
 	l.withAcme(1)
 	messages := l.fsm.View().MessageCount()
 	result := l.mustApply("acme", &command.Import{Steps: []command.Payload{

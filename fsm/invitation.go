@@ -14,7 +14,7 @@ import (
 // who never signed in. An invited user can replace a provisioned user who has the same name and is deactivated, but
 // only if an owner confirms this.
 func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) ([]*directory.User, *directory.Error) {
-	if tx.state.Level() < command.FourthLevel {
+	if tx.state.Level() < command.Level4 {
 		return nil, nil
 	}
 	switch c.Source {
@@ -104,7 +104,7 @@ func (tx *txn) cancelInvitations(o *state.Organization, deprovisioned *directory
 
 // createInvitation stores a new user's invitation. It does nothing unless the user was invited.
 func (tx *txn) createInvitation(o *state.Organization, user *directory.User, expires directory.Time) {
-	if user.Source != directory.SourceInvited || tx.state.Level() < command.FourthLevel {
+	if user.Source != directory.SourceInvited || tx.state.Level() < command.Level4 {
 		return
 	}
 	state.Invitations.Put(o, &directory.Invitation{

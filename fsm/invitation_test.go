@@ -15,7 +15,7 @@ const minute = directory.Time(60_000_000)
 // newInvitationLedger returns a ledger at level 4. Its organization has two teams and the domain acme.example.
 func newInvitationLedger(t *testing.T) *ledger {
 	l := newLedger(t).withAcme(0)
-	l.mustApply("", &command.RaiseLevel{Level: command.FourthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
 	for _, team := range []directory.TeamID{"payments", "support"} {
 		l.mustApply("acme", &command.PutTeam{ID: team, TeamFields: directory.TeamFields{Name: string(team)}, NameKey: string(team)})
 	}
@@ -347,6 +347,6 @@ func TestInvitations_doNotExistBelowLevel4(t *testing.T) {
 	if l.hasPendingInvitation("ada") {
 		t.Error("an invitation exists below level 4")
 	}
-	l.mustApply("", &command.RaiseLevel{Level: command.FourthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
 	l.mustReject("acme", createUserWithEmailCommand("new", directory.SourceSCIM, "ada@acme.example"), directory.KindConflict)
 }

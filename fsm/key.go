@@ -27,7 +27,7 @@ func createKey(tx *txn, k *command.CreateKey) (command.Result, *directory.Error)
 	}
 	// If an API key is revoked while one of its requests is in flight, that request must not be able to create another
 	// key.
-	if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) && tx.state.Level() >= command.TenthLevel {
+	if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) && tx.state.Level() >= command.Level10 {
 		if _, exists := tx.state.KeyByActor(key.Organization, tx.actor); !exists {
 			return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "",
 				"the API key used for this request has been revoked")
@@ -116,7 +116,7 @@ func (tx *txn) recordKeyCreators() {
 // auditKeyCreator adds the original creator of the command's API key to the audit row. It does nothing if the command
 // was not sent with an API key.
 func (tx *txn) auditKeyCreator() {
-	if key, ok := tx.state.KeyByActor(tx.organizationID, tx.actor); ok && tx.state.Level() >= command.TenthLevel {
+	if key, ok := tx.state.KeyByActor(tx.organizationID, tx.actor); ok && tx.state.Level() >= command.Level10 {
 		tx.auditRow.Changes = append(tx.auditRow.Changes, directory.AuditChange{
 			Field: "key_created_by", New: tx.state.CreatorsOf(key)[0],
 		})

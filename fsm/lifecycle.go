@@ -115,7 +115,7 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 		next.Source = to
 		next.Modified = tx.now
 		next.Version = tx.seq
-		if tx.state.Level() >= command.FourthLevel && user.Source == directory.SourceSCIM {
+		if tx.state.Level() >= command.Level4 && user.Source == directory.SourceSCIM {
 			tx.convertGroupAccess(o, user)
 			o.RemoveMembershipsRestoredFrom(0, user.Number) // restored memberships were converted to grants too
 		}

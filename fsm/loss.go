@@ -50,7 +50,7 @@ func (tx *txn) recordMembershipLoss(o *state.Organization, group directory.Numbe
 
 // isFromProvider reports whether the identity provider sent the command. It always returns false below level 4.
 func (tx *txn) isFromProvider() bool {
-	return tx.state.Level() >= command.FourthLevel && directory.IsProviderActor(tx.actor)
+	return tx.state.Level() >= command.Level4 && directory.IsProviderActor(tx.actor)
 }
 
 // appendToLoss adds a step to the actor's open loss, or starts a new loss if there is none. A step records that all of
@@ -62,7 +62,7 @@ func (tx *txn) appendToLoss(o *state.Organization, step directory.LossStep, targ
 		loss = *open
 	}
 	loss.Last = tx.now
-	if tx.state.Level() >= command.SixthLevel {
+	if tx.state.Level() >= command.Level6 {
 		step.At, step.Actor, step.Request = tx.now, strings.Clone(tx.actor), strings.Clone(tx.request)
 		o.AddLossStep(&loss, &step, len(users))
 	}

@@ -21,7 +21,7 @@ func (l *ledger) applyAsProvider(p command.Payload) {
 // newLossLedger returns a ledger at level 4 in which acme has n users, all in the group "staff".
 func newLossLedger(t *testing.T, n int) *ledger {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.FourthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
 	l.withAcme(n)
 	l.applyAsProvider(createStaffGroupCommand("staff", n))
 	return l

@@ -35,7 +35,7 @@ func restoreLoss(tx *txn, o *state.Organization, r *command.RestoreLoss) (comman
 	}
 	changed := false
 	for _, membership := range memberships {
-		if _, ok := o.TargetGroupForRestore(membership); !ok && tx.state.Level() >= command.SixthLevel {
+		if _, ok := o.TargetGroupForRestore(membership); !ok && tx.state.Level() >= command.Level6 {
 			continue // already restored by this loop, possibly through an equivalent group
 		}
 		changed = true

@@ -43,7 +43,7 @@ func updateOrganization(tx *txn, o *state.Organization, u *command.UpdateOrganiz
 	}
 	next := newOrganizationRecord(tx, &u.OrganizationFields, old.Created)
 	next.SCIMSince, next.SCIMNote = old.SCIMSince, old.SCIMNote
-	if next.SCIM != old.SCIM && tx.state.Level() >= command.FourthLevel {
+	if next.SCIM != old.SCIM && tx.state.Level() >= command.Level4 {
 		next.SCIMSince, next.SCIMNote = tx.now, ""
 		if old.SCIM == directory.SCIMRequested {
 			tx.notifyProvisioningState(next.SCIM)
@@ -78,7 +78,7 @@ func deleteOrganization(tx *txn, o *state.Organization, d *command.DeleteOrganiz
 	if refusal := tx.checkCopyComplete(d); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if tx.state.Level() >= command.SeventhLevel {
+	if tx.state.Level() >= command.Level7 {
 		tx.state.PutTombstone(o, d.Copy, d.Frozen)
 	}
 	state.Freezes.Delete(tx.state, &directory.Freeze{Organization: tx.organizationID})
@@ -130,8 +130,8 @@ func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
 		})
 	// Republish regardless of who currently receives the feed. An application may have copied the data with an API key
 	// or webhook that has since been replaced.
-	withheldChanged := tx.state.Level() >= command.TenthLevel && !slices.Equal(old.Withheld, next.Withheld)
-	if tx.state.Level() < command.EighthLevel ||
+	withheldChanged := tx.state.Level() >= command.Level10 && !slices.Equal(old.Withheld, next.Withheld)
+	if tx.state.Level() < command.Level8 ||
 		!affectsRecipient && !withheldChanged && slices.Equal(old.Domains, next.Domains) {
 		return
 	}
@@ -158,7 +158,7 @@ func isDisclosedDifferently(user *directory.User, old, next *directory.Organizat
 // sendEnrollmentLinks emails an enrollment link to the root user if their email address has changed, and to each new
 // break-glass address.
 func sendEnrollmentLinks(tx *txn, old, next *directory.Organization) {
-	if tx.state.Level() < command.SecondLevel {
+	if tx.state.Level() < command.Level2 {
 		return
 	}
 	if next.RootEmail != "" && next.RootEmail != old.RootEmail {

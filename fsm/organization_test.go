@@ -11,7 +11,7 @@ import (
 // the organization restores access. Both changes appear in the audit log.
 func TestUpdateOrganization_suspensionEndsSessions(t *testing.T) {
 	l := newSessionLedger(t, 2)
-	l.mustApply("", &command.RaiseLevel{Level: command.FifthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level5})
 	l.mustApply("acme", &command.ChangeGrants{Put: []command.Grant{{User: userID(1), Role: directory.RoleOwner}}})
 	l.mustApply("acme", &command.CreateUser{ID: "guest", Source: directory.SourceInvited, UserFields: command.UserFields{
 		Active: true, UserName: "guest@elsewhere.example", UserNameKey: "guest@elsewhere.example",

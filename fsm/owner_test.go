@@ -20,7 +20,7 @@ func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
 	run := func(rejected command.Payload) *FSM {
 		entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: testEpoch}
 		for i, p := range []command.Payload{
-			&command.RaiseLevel{Level: command.TenthLevel},
+			&command.RaiseLevel{Level: command.Level10},
 			&command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"}},
 			user("ann"), &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}},
 			rejected, user("bob"),
@@ -89,7 +89,7 @@ func TestRollBack_leavesNoTrace(t *testing.T) {
 
 func TestProtectOwners_allowsDeletionAtDeletedUserLimit(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
 	l.withAcme(2)
 	for i := range 2 {
 		l.mustApply("acme", &command.ChangeGrants{Put: []command.Grant{{User: userID(i), Role: directory.RoleOwner}}})

@@ -10,7 +10,7 @@ import (
 
 // raiseToFourthLevel raises the ledger to level 4 and returns l.
 func (l *ledger) raiseToFourthLevel() *ledger {
-	l.mustApply("", &command.RaiseLevel{Level: command.FourthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
 	return l
 }
 

@@ -208,10 +208,10 @@ func (gen *generator) randomPayload(org directory.OrganizationID) command.Payloa
 	if gen.view.Level() < gen.level {
 		return &command.RaiseLevel{Level: gen.level}
 	}
-	if gen.view.Level() >= command.EighthLevel && gen.IntN(8) == 0 {
+	if gen.view.Level() >= command.Level8 && gen.IntN(8) == 0 {
 		return gen.putReferences(org)
 	}
-	if gen.view.Level() >= command.FourthLevel && gen.IntN(4) == 0 {
+	if gen.view.Level() >= command.Level4 && gen.IntN(4) == 0 {
 		return gen.accessCommand(org)
 	}
 	connection := directory.ConnectionID(gen.randomName(string(org)+"-connection", 2))
@@ -336,7 +336,7 @@ func (gen *generator) organizationFields() command.OrganizationFields {
 			f.Domains = append(f.Domains, fmt.Sprintf("d%d.example", i))
 		}
 	}
-	if gen.view.Level() >= command.EighthLevel && gen.IntN(2) == 0 {
+	if gen.view.Level() >= command.Level8 && gen.IntN(2) == 0 {
 		f.ReferenceID = gen.randomName("customer", 4)
 	}
 	return f

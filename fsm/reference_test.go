@@ -26,7 +26,7 @@ func assignReferencesCommand(values ...string) *command.PutReferences {
 
 func newReferenceLedger(t *testing.T) *ledger {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.EighthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level8})
 	l.withAcme(3)
 	l.mustApply("acme", assignReferencesCommand("a", "b"))
 	return l

@@ -28,7 +28,7 @@ func changeRootAddress(tx *txn, o *state.Organization, r *command.MoveRoot) (com
 	case !ok || len(creds.Passkeys)+len(creds.Recovery) == 0: // the root user would be locked out
 		return command.Result{}, directory.Errorf(directory.KindConflict, "credentials",
 			"the root user has no passkeys or recovery codes")
-	case !o.IsAvailableForRoot(r.To), tx.state.Level() >= command.TenthLevel && o.IsEmailInUse(r.To):
+	case !o.IsAvailableForRoot(r.To), tx.state.Level() >= command.Level10 && o.IsEmailInUse(r.To):
 		return command.Result{}, directory.Errorf(directory.KindConflict, "email",
 			"this email address is already in use in the organization")
 	case len(moves) >= directory.MaxRootEmailChanges:
@@ -59,7 +59,7 @@ func changeRootAddress(tx *txn, o *state.Organization, r *command.MoveRoot) (com
 // provider can deactivate that user. The old record is nil if the user is new.
 func (tx *txn) checkRootAddressReserved(o *state.Organization, old, next *directory.User) *directory.Error {
 	root := o.Record().RootEmail
-	if tx.state.Level() < command.TenthLevel || next.Source == directory.SourceRoot || !next.HasAddress(root) ||
+	if tx.state.Level() < command.Level10 || next.Source == directory.SourceRoot || !next.HasAddress(root) ||
 		old != nil && old.HasAddress(root) {
 		return nil
 	}

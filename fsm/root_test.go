@@ -17,7 +17,7 @@ const (
 // newRootUserLedger returns a ledger in which the root user is signed in with a passkey and has a recovery code.
 func newRootUserLedger(t *testing.T) *ledger {
 	l := newSessionLedger(t, 0)
-	l.mustApply("", &command.RaiseLevel{Level: command.FourthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
 	l.setRootEmail(founder)
 	l.mustApply("acme", l.putPasskeyCommand(founder, 0))
 	l.mustApply("acme", &command.PutRecovery{Email: founder, Handle: "handle-" + founder, Hashes: []directory.Hash{testHash(50)}})

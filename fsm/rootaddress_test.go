@@ -19,10 +19,10 @@ func (l *ledger) replaceUserCommand(id directory.ResourceID, f command.UserField
 
 func TestRootAddress_cannotBeAssignedToUsers(t *testing.T) {
 	l := newRootUserLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.NinthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level9})
 	l.mustApply("acme", &command.CreateUser{ID: "former", Source: directory.SourceSCIM, UserFields: fieldsWithEmails(founder)})
 	l.mustApply("acme", &command.DeleteUser{ID: "former"})
-	l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
 	l.mustApply("acme", &command.CreateUser{
 		ID: "bo", Source: directory.SourceSCIM, UserFields: fieldsWithEmails("bo", "bo@acme.example", founder),
 	})
@@ -52,7 +52,7 @@ func TestRootAddress_cannotBeAssignedToUsers(t *testing.T) {
 // mailbox is lost.
 func TestRootAddress_doesNotBlockUpdatesToExistingUser(t *testing.T) {
 	l := newRootUserLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
 	f := fieldsWithEmails("bo", "bo@acme.example")
 	l.mustApply("acme", &command.CreateUser{ID: "bo", Source: directory.SourceSCIM, UserFields: f})
 	l.setRootEmail("bo@acme.example")

@@ -123,13 +123,13 @@ func TestPutSchema_rejectsRemovingOrRetypingAttributes(t *testing.T) {
 		"no sub-attribute":    {document(badge, strings.Replace(desk, "room", "seat", 1)), false},
 		"cut":                 {document(badge, desk)[:60], false},
 	} {
-		for _, level := range []uint64{command.NinthLevel, command.TenthLevel} {
+		for _, level := range []uint64{command.Level9, command.Level10} {
 			l := newLedger(t).withAcme(0)
 			l.mustApply("", &command.RaiseLevel{Level: level})
 			next := putEmployeeSchemaCommand(c.next)
 			next.ExpectVersion = l.mustApply("acme", putEmployeeSchemaCommand(document(badge, desk))).Version
 			err := l.send(l.newCommand("acme", next))[0].Error
-			if want := c.grows || level < command.TenthLevel; (err == nil) != want {
+			if want := c.grows || level < command.Level10; (err == nil) != want {
 				t.Errorf("%s at level %d: %v", name, level, err)
 			}
 		}

@@ -38,7 +38,7 @@ func openSession(tx *txn, o *state.Organization, cmd *command.OpenSession) (comm
 	session := directory.Session{
 		ID: cmd.ID, Hash: cmd.Hash, Connection: cmd.Connection, Expires: tx.now + directory.Time(cmd.Lifetime),
 	}
-	if tx.state.Level() >= command.SecondLevel {
+	if tx.state.Level() >= command.Level2 {
 		setSessionDetails(&session, &cmd.SessionDetails)
 		session.Subject = cmd.Subject
 		session.ProviderSID = cmd.ProviderSID
@@ -111,7 +111,7 @@ func (tx *txn) createSession(o *state.Organization, user *directory.User, sessio
 	session.User = user.ID
 	session.UserNumber = user.Number
 	session.Created = tx.now
-	if tx.state.Level() >= command.SecondLevel {
+	if tx.state.Level() >= command.Level2 {
 		session = session.Truncate()
 		session.Seq = tx.seq
 	}

@@ -9,7 +9,7 @@ import (
 // logSignIn adds a newly opened session to the sign-in log. The email argument is set only for the root user and
 // break-glass accounts.
 func (tx *txn) logSignIn(o *state.Organization, session *directory.Session, email, measures string, linked bool) {
-	if tx.state.Level() < command.SecondLevel {
+	if tx.state.Level() < command.Level2 {
 		return
 	}
 	o.AppendSignIn(directory.SignIn{
@@ -46,7 +46,7 @@ func recordRefusals(tx *txn, o *state.Organization, r *command.RecordRefusals) (
 		if row.User == "" && tx.state.IsNameErasedSince(o, row.Email, row.At) {
 			continue
 		}
-		if tx.state.Level() < command.SixthLevel && o.Record().AccountKind(row.Email) == directory.AccountNone {
+		if tx.state.Level() < command.Level6 && o.Record().AccountKind(row.Email) == directory.AccountNone {
 			row.Email = ""
 		}
 		row.Seq, row.Ordinal = tx.seq, uint32(i)

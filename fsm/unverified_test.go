@@ -14,7 +14,7 @@ import (
 // identity links. Only one link is marked as unverified, and the user has signed in through that link.
 func newUnverifiedEmailLedger(t *testing.T) *ledger {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.TenthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
 	l.withAcme(0)
 	l.mustApply("acme", &command.PutConnection{
 		ID: "other", Issuer: "https://other.example", ClientID: "client",

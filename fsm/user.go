@@ -10,7 +10,7 @@ import (
 )
 
 func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.Result, *directory.Error) {
-	if !c.Source.Valid() || c.Source == directory.SourceJIT && tx.state.Level() < command.SecondLevel {
+	if !c.Source.Valid() || c.Source == directory.SourceJIT && tx.state.Level() < command.Level2 {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "invalid source %d", c.Source)
 	}
 	if o.IsIDInUse(c.ID) {
@@ -53,7 +53,7 @@ func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.
 		tx.createInvitation(o, user, c.Expires)
 	}
 	tx.subject = userSubject(user, c.Attributes)
-	if user.Source == directory.SourceInvited && tx.state.Level() >= command.SecondLevel {
+	if user.Source == directory.SourceInvited && tx.state.Level() >= command.Level2 {
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: user.UserNameKey})
 	}
 	tx.auditUserCreated(user, replaced)
@@ -73,7 +73,7 @@ func (tx *txn) auditUserCreated(user *directory.User, replaced []*directory.User
 		event, detail = "user.replaced", "took the place of "+strings.Join(ids, ", ")
 	case user.Source == directory.SourceJIT:
 		event, detail = "user.created", "at the first sign-in"
-	case user.Source == directory.SourceInvited && tx.state.Level() >= command.SixthLevel:
+	case user.Source == directory.SourceInvited && tx.state.Level() >= command.Level6:
 		event = "user.invited"
 	default:
 		return
@@ -201,7 +201,7 @@ func deleteUser(tx *txn, o *state.Organization, d *command.DeleteUser) (command.
 	if refusal := checkVersion(d.ExpectVersion, user.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if user.Source == directory.SourceRoot && tx.state.Level() >= command.SecondLevel {
+	if user.Source == directory.SourceRoot && tx.state.Level() >= command.Level2 {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "", "the root user cannot be deleted")
 	}
 	tx.removeUser(o, user, d.Erase)

@@ -16,7 +16,7 @@ func moveUserCommand(id directory.ResourceID, address string) *command.MoveUser 
 // newMoveUserLedger is like newInvitationLedger, but raises the ledger to level 5 and invites the user ada.
 func newMoveUserLedger(t *testing.T) *ledger {
 	l := newInvitationLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.FifthLevel})
+	l.mustApply("", &command.RaiseLevel{Level: command.Level5})
 	l.mustApply("acme", l.invitationCommand("ada", "ada@acme.example"))
 	return l
 }

@@ -16,7 +16,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	if refusal := asRefusal(next.Validate()); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if next.Organization == "" && next.SubscribesToLogs() && tx.state.Level() < command.SeventhLevel {
+	if next.Organization == "" && next.SubscribesToLogs() && tx.state.Level() < command.Level7 {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "types",
 			"only an organization's own webhooks can receive its logs")
 	}
@@ -82,7 +82,7 @@ func ackWebhook(tx *txn, w *command.AckWebhook) (command.Result, *directory.Erro
 	next := *old
 	next.WebhookProgress = old.WithAttempts(w.Cursor, w.Failing, w.Attempts)
 	next.Resume = w.Resume
-	if tx.state.Level() >= command.SixthLevel && !next.Paused &&
+	if tx.state.Level() >= command.Level6 && !next.Paused &&
 		slices.ContainsFunc(w.Attempts, func(d directory.Delivery) bool { return d.IsGone() }) {
 		next.Paused = true
 		next.Gone = tx.now

@@ -240,7 +240,7 @@ func TestReturnToApp_keepsPromptAfterTransactionExpires(t *testing.T) {
 
 // During an upgrade from v0.2, the application's request is stored in a cookie, because v0.2 nodes expect it there.
 func TestReturnToApp_worksDuringUpgrade(t *testing.T) {
-	env := newAppEnvFrom(newTestEnvWithLedger(t, fsmtest.New(t, testIdentity, command.SecondLevel), false))
+	env := newAppEnvFrom(newTestEnvWithLedger(t, fsmtest.New(t, testIdentity, command.Level2), false))
 	b := env.newBrowser()
 	returnTo := env.startPendingRequest(b, "prompt", "login")
 	if _, name, _ := strings.Cut(returnTo, "resume="); len(name) > 16 || len(env.cookiesMatching(b, "domicile_request_"+name)) != 1 {

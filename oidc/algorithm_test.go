@@ -57,7 +57,7 @@ func (f *flow) countNotifications(detail string) (n int) {
 
 // The first sign-in pins the connection's algorithm. The pin remains for as long as the IdP advertises that algorithm.
 func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256, jose.PS256)
 	f.mustSignIn("alice@acme.example")
@@ -103,7 +103,7 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 // Every supported algorithm can be pinned. A token that uses a different algorithm is refused, and its algorithm is
 // recorded as offered.
 func TestAlgorithm_pinsEverySupportedAlgorithm(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	all := []jose.SignatureAlgorithm{
 		jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
@@ -122,7 +122,7 @@ func TestAlgorithm_pinsEverySupportedAlgorithm(t *testing.T) {
 
 // If an IdP switches algorithms abruptly, the new algorithm is accepted as soon as the IdP advertises it.
 func TestAlgorithm_acceptsNewlyAdvertisedAlgorithm(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256)
 	f.mustSignIn("alice@acme.example")
@@ -149,7 +149,7 @@ func TestAlgorithm_acceptsNewlyAdvertisedAlgorithm(t *testing.T) {
 }
 
 func TestAlgorithm_isNotRecordedFromInvalidToken(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256)
 	f.mustSignIn("alice@acme.example")
@@ -166,7 +166,7 @@ func TestAlgorithm_isNotRecordedFromInvalidToken(t *testing.T) {
 
 // The sign-in is refused even if the offered algorithm cannot be written to the ledger.
 func TestAlgorithm_refusesSignInEvenIfRecordingFails(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256)
 	f.mustSignIn("alice@acme.example")
@@ -189,7 +189,7 @@ func TestAlgorithm_refusesSignInEvenIfRecordingFails(t *testing.T) {
 // Logout tokens must also use the pinned algorithm. Unlike an ID token, a logout token with a different algorithm does
 // not cause that algorithm to be recorded as offered.
 func TestAlgorithm_pinAppliesToLogoutTokens(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256)
 	session := f.mustSignIn("alice@acme.example")
@@ -223,7 +223,7 @@ func TestAlgorithm_concurrentFirstSignInsPinOnce(t *testing.T) {
 		"same algorithm": jose.RS256, "different algorithms": jose.ES256,
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFlow(t, command.SecondLevel)
+			f := newFlow(t, command.Level2)
 			f.addAlice(nil)
 			f.addAccount("sub-bob", "bob@acme.example", nil)
 			f.addUser(directory.SourceSCIM, "bob@acme.example", "", true, "bob@acme.example")

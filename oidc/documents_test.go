@@ -25,7 +25,7 @@ var providerDown = oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryF
 // A freshly started node can sign in users while the IdP's discovery and JWKS endpoints are down. It uses the documents
 // that another node stored in the ledger, as long as they are recent enough.
 func TestAttack43_coldNodeUsesStoredDocuments(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.mustSignIn("alice@acme.example")
 	f.flushDocuments()
@@ -51,7 +51,7 @@ func TestAttack43_coldNodeUsesStoredDocuments(t *testing.T) {
 
 // An unresponsive IdP delays the sign-in only briefly.
 func TestAttack43_coldNodeToleratesHangingProvider(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.mustSignIn("alice@acme.example")
 	f.flushDocuments()
@@ -66,7 +66,7 @@ func TestAttack43_coldNodeToleratesHangingProvider(t *testing.T) {
 
 // A node can use rotated keys that another node fetched, even while the IdP's JWKS endpoint is down.
 func TestFlow_usesKeysFetchedByAnotherNode(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.mustSignIn("alice@acme.example")
 	firstNode := f.service
@@ -83,7 +83,7 @@ func TestFlow_usesKeysFetchedByAnotherNode(t *testing.T) {
 }
 
 func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	issuer := f.provider.Issuer()
 	seq := func() uint64 {
@@ -138,7 +138,7 @@ func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
 }
 
 func TestRefreshProviders(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.mustApply(&command.PutConnection{
 		ID: "off", Issuer: "https://off.example", ClientID: "x", ClientSecret: f.sealSecret("x"),
 		ConnectionSettings: f.settings,
@@ -170,7 +170,7 @@ func TestRefreshProviders(t *testing.T) {
 
 // Run writes buffered data and returns when its context is canceled.
 func TestRun(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})

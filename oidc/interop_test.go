@@ -25,7 +25,7 @@ func (f *flow) wantLogged(substrings ...string) {
 
 // The UserInfo endpoint is called only if the ID token matches no user, so its failure does not block other sign-ins.
 func TestUserInfo_isFetchedOnlyWhenNeeded(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	thin := []oidctest.Fault{oidctest.ThinToken}
 	broken := append(thin, oidctest.UserinfoFails)
@@ -48,7 +48,7 @@ func TestUserInfo_isFetchedOnlyWhenNeeded(t *testing.T) {
 // Just-in-time provisioning requires an email address but not a username, so a UserInfo failure matters only if the ID
 // token has no email address.
 func TestJIT_requiresEmailButNotUsername(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.settings.JustInTime = true
 	f.putConnection(flowSecret, "")
 	f.addAccount("sub-carol", "carol@acme.example", map[string]any{"preferred_username": 7})
@@ -61,7 +61,7 @@ func TestJIT_requiresEmailButNotUsername(t *testing.T) {
 // If the connection is marked as authoritative, an email address is trusted even without an email_verified claim. The
 // address is not trusted if the claim is explicitly false.
 func TestFlow_trustsEmailFromAuthoritativeConnection(t *testing.T) {
-	f := newFlow(t, command.ThirdLevel)
+	f := newFlow(t, command.Level3)
 	f.addAccount("sub-guest", "guest@acme.example", map[string]any{"email_verified": nil, "preferred_username": "g"})
 	f.addAccount("sub-other", "other@acme.example", map[string]any{"email_verified": false, "preferred_username": "o"})
 	f.addAccount("sub-away", "away@elsewhere.example", map[string]any{"email_verified": nil, "preferred_username": "a"})
@@ -78,7 +78,7 @@ func TestFlow_trustsEmailFromAuthoritativeConnection(t *testing.T) {
 
 // The sign-in log shows the IdP's clock offset and the diagnostics of a refusal.
 func TestSignInLog_includesDiagnostics(t *testing.T) {
-	for level, want := range map[uint64]string{command.SecondLevel: "", command.ThirdLevel: "iat_from_now=180"} {
+	for level, want := range map[uint64]string{command.Level2: "", command.Level3: "iat_from_now=180"} {
 		f := newFlow(t, level)
 		f.drift = 3 * time.Minute
 		f.addAlice(nil)
@@ -91,7 +91,7 @@ func TestSignInLog_includesDiagnostics(t *testing.T) {
 			rows = append(rows, row.Measures)
 		}
 		if len(rows) != 2 || !slices.Contains(rows, want) ||
-			(level == command.ThirdLevel) != strings.Contains(strings.Join(rows, " "), "status=500 bytes=") {
+			(level == command.Level3) != strings.Contains(strings.Join(rows, " "), "status=500 bytes=") {
 			t.Errorf("level %d: %q", level, rows)
 		}
 	}
@@ -99,7 +99,7 @@ func TestSignInLog_includesDiagnostics(t *testing.T) {
 
 // Users in hundreds of groups can sign in. If a token exceeds the limit, its size is logged.
 func TestFlow_acceptsLargeTokensUpToLimit(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	groups := make([]string, 1500)
 	for i := range groups {
 		groups[i] = fmt.Sprintf("/departments/engineering/europe/teams/team %d/members and guests of the team, with their deputies", i)
@@ -130,7 +130,7 @@ func TestIssuedTo_requiresAzpForMultipleAudiences(t *testing.T) {
 			t.Errorf("aud %v, azp %v: %v", test.audience, test.party, got)
 		}
 	}
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.addAlice(map[string]any{"aud": []string{"client", "account"}, "azp": "client"})
 	f.mustSignIn("alice@acme.example")
 	f.addAlice(map[string]any{"aud": []string{"client", "account"}})
@@ -146,7 +146,7 @@ func TestFlow_toleratesClockSkew(t *testing.T) {
 		6 * time.Minute: false, -6 * time.Minute: false,
 	} {
 		t.Run(drift.String(), func(t *testing.T) {
-			f := newFlow(t, command.SecondLevel)
+			f := newFlow(t, command.Level2)
 			f.settings.MaxAge = 60
 			f.putConnection(flowSecret, "")
 			f.drift = drift
@@ -166,7 +166,7 @@ func TestFlow_toleratesClockSkew(t *testing.T) {
 
 func TestClientAssertion_usesProviderClock(t *testing.T) {
 	for _, drift := range []time.Duration{4 * time.Minute, -4 * time.Minute} {
-		f := newFlow(t, command.SecondLevel)
+		f := newFlow(t, command.Level2)
 		f.settings.AuthMethod = directory.AuthPrivateKey
 		f.putConnection("", "")
 		f.drift = drift
@@ -180,7 +180,7 @@ func TestClientAssertion_usesProviderClock(t *testing.T) {
 // A malformed discovery document and a server error have different refusal reasons, and both are logged with
 // diagnostics.
 func TestStart_distinguishesMalformedResponseFromOutage(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryHTML}})
 	_, err := f.service.StartSignIn(t.Context(), StartRequest{Connection: connection})
 	f.wantRefusal(err, ReasonProviderUnreadable)
@@ -197,7 +197,7 @@ func TestStart_distinguishesMalformedResponseFromOutage(t *testing.T) {
 func TestLink_relinksRecreatedAccount(t *testing.T) {
 	newSubject := oidctest.Faults{Lasting: []oidctest.Fault{oidctest.SubOther}}
 	t.Run("externalId matches", func(t *testing.T) {
-		f := newFlow(t, command.SecondLevel)
+		f := newFlow(t, command.Level2)
 		f.addAccount("sub-alice", "alice@acme.example", nil)
 		f.addUser(directory.SourceSCIM, "alice@acme.example", "another-subject", true, "alice@acme.example")
 		before := f.mustSignIn("alice@acme.example")
@@ -212,7 +212,7 @@ func TestLink_relinksRecreatedAccount(t *testing.T) {
 		f.wantSignInRefused("alice@acme.example", ReasonLinkConflict) // sign-in with the old account
 	})
 	t.Run("owner deletes the link", func(t *testing.T) {
-		f := newFlow(t, command.SecondLevel)
+		f := newFlow(t, command.Level2)
 		f.addAlice(nil)
 		f.mustSignIn("alice@acme.example")
 		f.provider.SetFaults(newSubject)

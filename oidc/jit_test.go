@@ -13,7 +13,7 @@ import (
 // newJITFlow returns a flow with just-in-time provisioning enabled.
 func newJITFlow(t *testing.T) *flow {
 	t.Helper()
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.settings.JustInTime = true
 	f.putConnection(flowSecret, "")
 	f.mustApply(&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{

@@ -29,7 +29,7 @@ func TestMatchUser(t *testing.T) {
 	l.addUser(scim, "shared-2", "", true, "shared@acme.example")
 	l.addUser(invited, "guest@acme.example", "", true, "guest@acme.example")
 	l.addUser(invited, "guest@elsewhere.example", "", true, "guest@elsewhere.example")
-	l.mustApply(&command.RaiseLevel{Level: command.SecondLevel})
+	l.mustApply(&command.RaiseLevel{Level: command.Level2})
 	l.addUser(directory.SourceJIT, "newcomer", "", true, "newcomer@acme.example")
 	l.addUser(scim, "abroad", "", true, "abroad@elsewhere.example")
 	l.addUser(scim, "gone", "GONE", false, "gone@acme.example")
@@ -133,7 +133,7 @@ func TestMatchUser(t *testing.T) {
 // to another IdP.
 func TestMatchUser_trustsConnectionOnlyForItsDomains(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply(&command.RaiseLevel{Level: command.SecondLevel})
+	l.mustApply(&command.RaiseLevel{Level: command.Level2})
 	l.mustApply(&command.PutConnection{
 		ID: "subsidiary", Issuer: "https://sub.example", ClientID: "client", Enabled: true,
 		Domains:            []string{"acme.test", "unproved.example"},
@@ -197,7 +197,7 @@ func TestMatchUser_trustsConnectionOnlyForItsDomains(t *testing.T) {
 // can override this by naming a connection.
 func TestFindConnection(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply(&command.RaiseLevel{Level: command.SecondLevel})
+	l.mustApply(&command.RaiseLevel{Level: command.Level2})
 	put := func(id directory.ConnectionID, enabled bool, domains ...string) {
 		l.mustApply(&command.PutConnection{
 			ID: id, Issuer: testIssuer, ClientID: string(id), Enabled: enabled, Domains: domains,

@@ -18,7 +18,7 @@ type region struct {
 
 func newRegion(t *testing.T, nodes int) *region {
 	t.Helper()
-	r := &region{flow: newFlow(t, command.SecondLevel)}
+	r := &region{flow: newFlow(t, command.Level2)}
 	r.addAlice(nil)
 	r.Stop(time.Unix(2e9, 0))
 	for range nodes {

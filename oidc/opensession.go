@@ -49,7 +49,7 @@ func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 		Issuer:            id.issuer,
 		Subject:           id.subject,
 	}
-	if p.level < command.SecondLevel {
+	if p.level < command.Level2 {
 		return cmd
 	}
 	cmd.SessionDetails = command.SessionDetails{
@@ -59,7 +59,7 @@ func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 	cmd.Context = id.context
 	cmd.Algorithm = id.signed.algorithm
 	cmd.AuthTime = directory.Time(time.Unix(id.authTime, 0).UnixMicro())
-	if p.level >= command.ThirdLevel {
+	if p.level >= command.Level3 {
 		cmd.Measures = id.measures
 	}
 	return cmd

@@ -171,15 +171,15 @@ func (s *Service) flushRefusals(ctx context.Context) {
 // queueRefusalCommands queues the commands that record one organization's refusals. It drops the rows if the
 // organization or connection was deleted, or if the ledger's level does not support refusals yet.
 func (s *Service) queueRefusalCommands(view *state.View, organization directory.OrganizationID, rows []directory.SignIn) {
-	if _, known := view.Organization(organization); !known || view.Level() < command.SecondLevel {
+	if _, known := view.Organization(organization); !known || view.Level() < command.Level2 {
 		s.releaseRefusals(rows, recordDropped)
 		return
 	}
 	for i := range rows {
-		if view.Level() < command.ThirdLevel {
+		if view.Level() < command.Level3 {
 			rows[i].Measures = ""
 		}
-		if rows[i].Method == directory.SignInProvider && view.Level() < command.SixthLevel {
+		if rows[i].Method == directory.SignInProvider && view.Level() < command.Level6 {
 			rows[i].Email = ""
 		}
 	}

@@ -32,7 +32,7 @@ func unsolicitedCallback() Callback {
 // Each refusal appears in the organization's sign-in log, with the same reference as on the error page. The entry
 // contains only the details that are known.
 func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.addAccount("sub-nobody", "nobody@acme.example", nil)
 	f.addAccount("sub-gone", "gone@acme.example", nil)
 	f.addUser(directory.SourceSCIM, "gone@acme.example", "", false, "gone@acme.example")
@@ -90,7 +90,7 @@ func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 // Once the limit is reached, similar refusals are merged into the first matching row. A refusal with a different reason
 // still gets its own row.
 func TestRefusalLog_mergesSimilarRefusals(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	const many = maxUnmergedRefusals + 10
 	for range many {
 		_, err := f.service.FinishSignIn(t.Context(), unsolicitedCallback())
@@ -131,7 +131,7 @@ func TestRefusalLog_mergesSimilarRefusals(t *testing.T) {
 // A failed write is retried. The retry creates no duplicates, even if the first write was applied and only its response
 // was lost. Refusals that arrive in the meantime are written afterward.
 func TestRefusalLog_retriesFailedWrite(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	lost := func(command.Command) error { return directory.Unavailable(time.Second, nil, "no answer") }
 	for i, fail := range []func(func(command.Command) error){f.BeforeApply, f.AfterApply} {
 		_, _ = f.service.FinishSignIn(t.Context(), unsolicitedCallback())
@@ -152,7 +152,7 @@ func TestRefusalLog_retriesFailedWrite(t *testing.T) {
 // A partitioned node keeps its refusals buffered. The refusals are dropped if the ledger rejects the write or if the
 // ledger is still at level 1.
 func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.Stop(time.Now())
 	f.addAlice(nil)
 	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
@@ -253,7 +253,7 @@ func TestRefusalBuffer_isSafeForConcurrentUse(t *testing.T) {
 
 // A refusal is recorded, with the user's email address, even if its connection is deleted before the flush.
 func TestRefusalLog_survivesConnectionDeletion(t *testing.T) {
-	f := newFlow(t, command.SixthLevel)
+	f := newFlow(t, command.Level6)
 	f.addAccount("sub-nobody", "Nobody@acme.example", nil)
 	_, err := f.signIn("nobody@acme.example")
 	f.wantRefusal(err, ReasonNotProvisioned)

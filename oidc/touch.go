@@ -76,7 +76,7 @@ func (s *Service) flushTouches(ctx context.Context) {
 		return
 	}
 	for _, batch := range s.touches.drain() {
-		if view.Level() < command.SecondLevel {
+		if view.Level() < command.Level2 {
 			continue // not supported at this ledger level
 		}
 		if err := s.writeTouchBatch(ctx, &batch); err != nil {

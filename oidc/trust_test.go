@@ -35,7 +35,7 @@ func TestFlow_detectsRelevantChangesBeforeCallback(t *testing.T) {
 		"connection disabled": {func(put *command.PutConnection) { put.Enabled = false }, ReasonConnectionChanged},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFlow(t, command.SecondLevel)
+			f := newFlow(t, command.Level2)
 			f.addAlice(nil)
 			_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 			put := f.currentConnectionCommand()
@@ -81,7 +81,7 @@ func TestFlow_detectsRelevantChangesWhileOpeningSession(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFlow(t, command.SecondLevel)
+			f := newFlow(t, command.Level2)
 			f.addAlice(nil)
 			remaining := test.times
 			f.BeforeApply(func(c command.Command) error {
@@ -110,7 +110,7 @@ func TestFlow_detectsRelevantChangesWhileOpeningSession(t *testing.T) {
 // Transactions from the first release have no trust fingerprint, so they are checked against the connection's version
 // instead.
 func TestTransaction_usesVersionIfFingerprintIsMissing(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	stripFingerprint := func(callback *Callback) {
 		t.Helper()
@@ -154,7 +154,7 @@ func jsonKeys(t *testing.T, object []byte) (names []string) {
 // Each sign-in gets one code exchange, whether or not the exchange succeeds. A sign-in can be retried if it failed
 // before the code was sent.
 func TestFlow_exchangesCodeOnlyOnce(t *testing.T) {
-	f := newFlow(t, command.SecondLevel)
+	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	f.SetUnavailable(true)

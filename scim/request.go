@@ -69,7 +69,7 @@ func (r *request) copyQuirksToNote() {
 	r.note.Quirks, r.note.Ignored = nil, nil
 	for _, u := range r.quirks {
 		r.note.Quirks = appendUnique(r.note.Quirks, u.Name())
-		if u.IsOmission() && r.level >= command.ThirdLevel {
+		if u.IsOmission() && r.level >= command.Level3 {
 			r.note.Ignored = appendUnique(r.note.Ignored, u.Path)
 		}
 	}

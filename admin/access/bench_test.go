@@ -38,7 +38,7 @@ func teamID(i int) directory.TeamID { return directory.TeamID(fmt.Sprintf("%032x
 
 // newBenchLedger returns a ledger with the benchmark organization in auto mode.
 func newBenchLedger(b *testing.B) *fsmtest.Ledger {
-	l := fsmtest.New(b, state.Identity{Region: "eu", Cluster: "cluster-1"}, command.FourthLevel)
+	l := fsmtest.New(b, state.Identity{Region: "eu", Cluster: "cluster-1"}, command.Level4)
 	l.MustApply(acme, &command.CreateOrganization{})
 	for i := range benchUsers {
 		name := fmt.Sprintf("firstname.lastname.%d@customer.example", i)

@@ -21,7 +21,7 @@ type randomOrg struct {
 }
 
 func newRandomOrg(t *testing.T, seed uint64) *randomOrg {
-	r := &randomOrg{newScenarioRunner(t, command.FourthLevel), rand.New(rand.NewPCG(seed, 3))}
+	r := &randomOrg{newScenarioRunner(t, command.Level4), rand.New(rand.NewPCG(seed, 3))}
 	for i := range 12 {
 		r.createUser(fmt.Sprint("person", i), directory.Source(1+r.IntN(20)/14)) // mostly SCIM users, some invited
 	}

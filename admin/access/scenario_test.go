@@ -292,7 +292,7 @@ var scenarios = []struct {
 func TestScenarios(t *testing.T) {
 	for _, scenario := range scenarios {
 		t.Run(scenario.rule, func(t *testing.T) {
-			newScenarioRunner(t, command.FourthLevel).runScenario(scenario.steps, scenario.want)
+			newScenarioRunner(t, command.Level4).runScenario(scenario.steps, scenario.want)
 		})
 	}
 }
@@ -305,7 +305,7 @@ func TestScenarios_upgradePreservesAccess(t *testing.T) {
 		Ada is taken from the provider
 		the provider takes Ada out of group Design`
 	const want = "Ada: member of Sales; Bob: member of Sales; Dan: member of Sales"
-	s := newScenarioRunner(t, command.ThirdLevel)
+	s := newScenarioRunner(t, command.Level3)
 	s.runScenario(steps, want)
 	s.runScenario("the region is upgraded", want)
 	s.runScenario("the provider takes Ada and Bob and Dan out of group Sales", "Ada: member of Sales; Dan: member of Sales")

@@ -43,7 +43,7 @@ func newScenarioRunner(t *testing.T, level uint64) *scenarioRunner {
 	}
 	s.createUser("Dan", directory.SourceInvited)
 	s.createUser("Rita", directory.SourceRoot)
-	if level >= command.FourthLevel {
+	if level >= command.Level4 {
 		s.MustApply("", &command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing"}})
 	}
 	return s
@@ -209,7 +209,7 @@ var sentences = []struct {
 	}},
 	{
 		`the region is upgraded`,
-		func(s *scenarioRunner, _ ...string) { s.MustApply("", &command.RaiseLevel{Level: command.FourthLevel}) },
+		func(s *scenarioRunner, _ ...string) { s.MustApply("", &command.RaiseLevel{Level: command.Level4}) },
 	},
 	{`team (\w+) is the one that was (\w+)`, func(s *scenarioRunner, w ...string) {
 		if now := s.findTeams(w[0]); len(now) != 1 || now[0].ID != s.teams[w[1]] {

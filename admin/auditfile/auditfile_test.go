@@ -99,7 +99,7 @@ func TestVerifyContinuity_detectsRewrittenLogs(t *testing.T) {
 // Logs written by the ledger must pass verification. This includes logs with erased values, pruned rows, or rows that
 // predate hash chains.
 func TestVerify_acceptsLogsWrittenByLedger(t *testing.T) {
-	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.SixthLevel)
+	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.Level6)
 	rows := func() []*directory.AuditRow {
 		mustVerify(t, slices.Collect(l.FSM.View().RegionAuditRowsFrom(0))...)
 		o, _ := l.FSM.View().Organization("acme")

@@ -35,7 +35,7 @@ func ReadLineage(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 	if err != nil {
 		return Lineage{}, err
 	}
-	if view.Level() == command.FirstLevel {
+	if view.Level() == command.Level1 {
 		return Lineage{}, directory.Unavailable(time.Second, nil,
 			"backups cannot start until the ledger is upgraded from level 1; make sure that all nodes are running")
 	}

@@ -395,11 +395,11 @@ func TestStore_hangingLocationFailsWithinTheTimeout(t *testing.T) {
 
 func TestReadLineage(t *testing.T) {
 	identity := state.Identity{Region: "eu", Cluster: "c1"}
-	ledger := fsmtest.New(t, identity, command.FirstLevel)
+	ledger := fsmtest.New(t, identity, command.Level1)
 	if _, err := ReadLineage(t.Context(), ledger); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("a ledger at level 1: %v", err)
 	}
-	if l, err := ReadLineage(t.Context(), fsmtest.New(t, identity, command.EighthLevel)); err != nil ||
+	if l, err := ReadLineage(t.Context(), fsmtest.New(t, identity, command.Level8)); err != nil ||
 		!l.Founded.IsZero() || l.Restored || l.Seq == 0 {
 		t.Errorf("an earlier release's ledger: %+v, %v", l, err)
 	}
@@ -423,7 +423,7 @@ func TestReadLineage(t *testing.T) {
 }
 
 func TestReadLineage_upgradedLedgerStartsWhenOldestNodeJoined(t *testing.T) {
-	ledger := fsmtest.New(t, state.Identity{Region: "eu", Cluster: "c1"}, command.EighthLevel)
+	ledger := fsmtest.New(t, state.Identity{Region: "eu", Cluster: "c1"}, command.Level8)
 	ledger.MustApply("", &command.NoteNodes{Names: []string{"eu-2"}})
 	ledger.MustApply("", &command.NoteNodes{Names: []string{"eu-1"}})
 	oldest, _ := ledger.FSM.View().KnownNode("eu-2")

@@ -245,7 +245,7 @@ func (s *Service) prepareRequest(
 		return nil, nil, err
 	}
 	in := fromAPIRequestFields(&merged)
-	if view.Level() >= command.SixthLevel {
+	if view.Level() >= command.Level6 {
 		in.current = current
 	}
 	in.restoreUnchangedName(o, old, current)

@@ -21,7 +21,7 @@ func (s *Service) getSource(ctx context.Context, call api.Call, _ api.None) (api
 	if err != nil {
 		return api.EventSource{}, err
 	}
-	if view.Level() < command.EighthLevel {
+	if view.Level() < command.Level8 {
 		return api.EventSource{}, directory.Errorf(directory.KindUnavailable, "",
 			"some nodes in the region have not been upgraded to this release yet")
 	}

@@ -151,7 +151,7 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 	switch {
 	case r.UserName == "":
 		return nil, rejectf("the row has no email address, and no existing user has this ID")
-	case r.isUnverified() && p.Draft.view.Level() < command.TenthLevel:
+	case r.isUnverified() && p.Draft.view.Level() < command.Level10:
 		return nil, rejectf("cannot import an unverified email address until all nodes run this release; retry after the upgrade")
 	case r.SCIMID != "":
 		cmd.Source = directory.SourceSCIM

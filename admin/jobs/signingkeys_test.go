@@ -101,7 +101,7 @@ func TestSigningKeys_waitForRequiredLevel(t *testing.T) {
 	if err := k.run(t.Context()); err != nil || created != 0 {
 		t.Errorf("%d keys created, error %v", created, err)
 	}
-	env.MustApply("", &command.RaiseLevel{Level: command.SeventhLevel})
+	env.MustApply("", &command.RaiseLevel{Level: command.Level7})
 	if err := k.run(t.Context()); err != nil || created != 3 || env.keyCount(directory.KeyIDTokenRSA) != 0 {
 		t.Errorf("at level 7: %d keys created, error %v", created, err)
 	}

@@ -129,10 +129,10 @@ func (l Ledger) ProposeCommand(ctx context.Context, c command.Command) (command.
 // store the flag. It applies the command to a copy of the view to run the check, and then clears the flag.
 func (l Ledger) protectOwnersBelowLevelTen(ctx context.Context, c *command.Command) error {
 	view, err := l.Viewer.View(ctx, state.Local())
-	if err == nil && view.Level() >= command.TenthLevel {
+	if err == nil && view.Level() >= command.Level10 {
 		return nil
 	}
-	if view, err = l.Viewer.View(ctx, state.Confirmed()); err != nil || view.Level() >= command.TenthLevel {
+	if view, err = l.Viewer.View(ctx, state.Confirmed()); err != nil || view.Level() >= command.Level10 {
 		return err
 	}
 	result, _ := l.Try(view, *c)

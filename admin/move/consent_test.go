@@ -12,9 +12,9 @@ import (
 )
 
 func TestConsent_acceptsExistingKeysCreatedByOwner(t *testing.T) {
-	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
+	for _, level := range []uint64{command.Level9, command.MaxLevel} {
 		us, eu := newCluster(t, "us", "one"), newCluster(t, "eu", "two")
-		us.log = fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.NinthLevel)
+		us.log = fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.Level9)
 		us.Proposer = us.log
 		us.Viewer = us.log
 		us.Ledger.Try = us.Try

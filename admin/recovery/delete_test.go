@@ -227,7 +227,7 @@ func TestDelete_keepsSecurityChangesWithoutASavedCopy(t *testing.T) {
 }
 
 func TestDelete_holdsBackUncertainItemsAtLevelNine(t *testing.T) {
-	w := newWorldAtLevel(t, command.NinthLevel)
+	w := newWorldAtLevel(t, command.Level9)
 	w.changeWebhook(func(h *command.PutWebhook) { h.Attributes = []string{"title"} })
 	before, name := w.describeState(), w.backup()
 	if w.deleteOrganization(); len(w.savedCopyPaths()) != 0 {

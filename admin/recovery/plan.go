@@ -68,7 +68,7 @@ func (p *planner) includesPart(part string) bool {
 	return len(p.parts) == 0 || slices.Contains(p.parts, part)
 }
 
-func (p *planner) isAtLeastLevelTen() bool { return p.now.region.Level() >= command.TenthLevel }
+func (p *planner) isAtLeastLevelTen() bool { return p.now.region.Level() >= command.Level10 }
 
 func (p *planner) applyStep(s step) {
 	s.Part = p.part

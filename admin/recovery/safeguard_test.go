@@ -133,7 +133,7 @@ func TestRecover_restoresRemovedDomainOnlyIfSelected(t *testing.T) {
 }
 
 func TestRecover_schemaDoesNotShrink(t *testing.T) {
-	for _, level := range []uint64{command.NinthLevel, command.TenthLevel} {
+	for _, level := range []uint64{command.Level9, command.Level10} {
 		w := newWorldAtLevel(t, level)
 		name := w.backup()
 		old, _ := w.organization().Schema("urn:acme:badge")

@@ -25,7 +25,7 @@ type draft struct {
 // checkBackupUsable returns an error unless the tombstone records all erasures since the backup.
 func checkBackupUsable(then orgView, t *directory.Tombstone) error {
 	beforeArrival := then.region.Timestamp() < t.Arrived || then.region.Timestamp() == t.Arrived && then.IsTestCopy()
-	if t.Deleted == 0 || then.region.Level() < command.SeventhLevel || beforeArrival {
+	if t.Deleted == 0 || then.region.Level() < command.Level7 || beforeArrival {
 		return directory.Errorf(directory.KindConflict, "backup",
 			"cannot restore a deleted organization from this backup because the record of users erased since then is incomplete; specify a newer backup")
 	}

@@ -301,7 +301,7 @@ func (s *Service) expedite(
 // acknowledge records the delivery attempts, the webhook's position and its Retry-After deadline in the ledger. If this
 // write is lost, the same events are sent again.
 func (s *Service) acknowledge(ctx context.Context, w *directory.Webhook, ack *command.AckWebhook, expedited *expediteState) {
-	if view, err := s.Viewer.View(ctx, state.Local()); err == nil && view.Level() >= command.SixthLevel &&
+	if view, err := s.Viewer.View(ctx, state.Local()); err == nil && view.Level() >= command.Level6 &&
 		expedited.isThrottled(s.Now()) {
 		ack.Resume = expedited.retryAt
 	}

@@ -45,7 +45,7 @@ func (p *PutTeam) fields(f wire.Fields) {
 	wire.Uint(f, &p.ExpectVersion)
 	wire.Text(f, &p.Name)
 	wire.Text(f, &p.NameKey)
-	f.Later(wire.TenthLevel, func(f wire.Fields) { f.Bool(&p.ShareName) })
+	f.Later(wire.Level10, func(f wire.Fields) { f.Bool(&p.ShareName) })
 }
 
 // DeleteTeam deletes a manually created team and its memberships.

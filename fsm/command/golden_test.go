@@ -158,7 +158,7 @@ func TestResult_golden(t *testing.T) {
 }
 
 func TestDecode_rejectsMalformedInput(t *testing.T) {
-	c := sampleCommand(firstLevelSamples[0])
+	c := sampleCommand(level1Samples[0])
 	encoded := c.Encode()
 	for _, kind := range []byte{0, 127} {
 		unknown := bytes.Clone(encoded)

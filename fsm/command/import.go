@@ -65,5 +65,5 @@ func (p *PutLink) fields(f wire.Fields) {
 	wire.Text(f, &p.Connection)
 	wire.Text(f, &p.Subject)
 	wire.Text(f, &p.User)
-	f.Later(wire.TenthLevel, func(f wire.Fields) { f.Bool(&p.Unverified) })
+	f.Later(wire.Level10, func(f wire.Fields) { f.Bool(&p.Unverified) })
 }

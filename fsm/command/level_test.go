@@ -18,26 +18,26 @@ import (
 // older release would receive it and halt.
 func TestCommand_EncodeWithLevel(t *testing.T) {
 	for _, p := range samples() {
-		want := uint64(command.SecondLevel)
+		want := uint64(command.Level2)
 		switch {
-		case slices.Contains(firstLevelSamples, p) || p.Kind() == command.KindRaiseLevel:
+		case slices.Contains(level1Samples, p) || p.Kind() == command.KindRaiseLevel:
 			want = 1
-		case slices.Contains(tenthLevelSamples, p):
-			want = command.TenthLevel
-		case slices.Contains(ninthLevelSamples, p):
-			want = command.NinthLevel
-		case slices.Contains(eighthLevelSamples, p):
-			want = command.EighthLevel
-		case slices.Contains(seventhLevelSamples, p):
-			want = command.SeventhLevel
-		case slices.Contains(sixthLevelSamples, p):
-			want = command.SixthLevel
-		case slices.Contains(fifthLevelSamples, p):
-			want = command.FifthLevel
-		case slices.Contains(fourthLevelSamples, p):
-			want = command.FourthLevel
-		case slices.Contains(thirdLevelSamples, p):
-			want = command.ThirdLevel
+		case slices.Contains(level10Samples, p):
+			want = command.Level10
+		case slices.Contains(level9Samples, p):
+			want = command.Level9
+		case slices.Contains(level8Samples, p):
+			want = command.Level8
+		case slices.Contains(level7Samples, p):
+			want = command.Level7
+		case slices.Contains(level6Samples, p):
+			want = command.Level6
+		case slices.Contains(level5Samples, p):
+			want = command.Level5
+		case slices.Contains(level4Samples, p):
+			want = command.Level4
+		case slices.Contains(level3Samples, p):
+			want = command.Level3
 		}
 		c := sampleCommand(p)
 		encoded, level := c.EncodeWithLevel()
@@ -60,30 +60,30 @@ var releasedLevels = struct {
 		8: command.KindRotateRefresh, 9: command.KindKeepNode, 10: command.KindFreezeOrganization,
 	},
 	[]string{
-		"command.AckWebhook SixthLevel", "command.CreateUser FourthLevel", "command.CreateUser TenthLevel",
-		"command.DeleteOrganization TenthLevel", "command.DeleteUser TenthLevel", "command.JoinSession EighthLevel",
-		"command.OpenSession SecondLevel",
-		"command.OpenSession ThirdLevel", "command.OrganizationFields FifthLevel", "command.OrganizationFields SecondLevel",
-		"command.PutApplication EighthLevel", "command.PutApplication ThirdLevel", "command.PutConnection SecondLevel",
-		"command.PutConnection SixthLevel", "command.PutConnection ThirdLevel", "command.PutConnectionRequest FourthLevel",
-		"command.PutConnectionRequest SixthLevel", "command.PutConnectionRequest ThirdLevel", "command.PutLink TenthLevel",
-		"command.PutSettings FifthLevel", "command.PutSettings ThirdLevel", "command.PutTeam TenthLevel",
-		"command.RecordRefusals ThirdLevel",
-		"command.ReplaceUser EighthLevel", "command.ReplaceUser TenthLevel", "command.RestoreLoss SixthLevel",
-		"command.noteFields ThirdLevel",
-		"record.Application EighthLevel", "record.Application ThirdLevel", "record.AuditRow SeventhLevel",
-		"record.AuditRow SixthLevel",
-		"record.Connection SecondLevel", "record.Connection SixthLevel", "record.Connection ThirdLevel",
-		"record.ConnectionRequest FourthLevel", "record.ConnectionRequest SixthLevel", "record.ConnectionRequest ThirdLevel",
-		"record.Erased TenthLevel", "record.EventRow EighthLevel", "record.EventRow TenthLevel", "record.Grant SixthLevel",
-		"record.Imported TenthLevel", "record.KeyFields EighthLevel", "record.KeyFields TenthLevel",
-		"record.LaterOrganizationFields EighthLevel", "record.Link TenthLevel", "record.Move EighthLevel",
-		"record.Session EighthLevel",
-		"record.Session SecondLevel", "record.Settings FifthLevel", "record.Settings ThirdLevel", "record.SignIn ThirdLevel",
-		"record.SyncRow ThirdLevel", "record.Tombstone TenthLevel", "record.User TenthLevel", "record.Webhook SixthLevel",
-		"record.WebhookFields EighthLevel", "state.groupFields FourthLevel", "state.lossFields SixthLevel",
-		"state.organizationFields FifthLevel", "state.organizationFields FourthLevel", "state.organizationFields SecondLevel",
-		"state.organizationFields SixthLevel",
+		"command.AckWebhook Level6", "command.CreateUser Level4", "command.CreateUser Level10",
+		"command.DeleteOrganization Level10", "command.DeleteUser Level10", "command.JoinSession Level8",
+		"command.OpenSession Level2",
+		"command.OpenSession Level3", "command.OrganizationFields Level5", "command.OrganizationFields Level2",
+		"command.PutApplication Level8", "command.PutApplication Level3", "command.PutConnection Level2",
+		"command.PutConnection Level6", "command.PutConnection Level3", "command.PutConnectionRequest Level4",
+		"command.PutConnectionRequest Level6", "command.PutConnectionRequest Level3", "command.PutLink Level10",
+		"command.PutSettings Level5", "command.PutSettings Level3", "command.PutTeam Level10",
+		"command.RecordRefusals Level3",
+		"command.ReplaceUser Level8", "command.ReplaceUser Level10", "command.RestoreLoss Level6",
+		"command.noteFields Level3",
+		"record.Application Level8", "record.Application Level3", "record.AuditRow Level7",
+		"record.AuditRow Level6",
+		"record.Connection Level2", "record.Connection Level6", "record.Connection Level3",
+		"record.ConnectionRequest Level4", "record.ConnectionRequest Level6", "record.ConnectionRequest Level3",
+		"record.Erased Level10", "record.EventRow Level8", "record.EventRow Level10", "record.Grant Level6",
+		"record.Imported Level10", "record.KeyFields Level8", "record.KeyFields Level10",
+		"record.LaterOrganizationFields Level8", "record.Link Level10", "record.Move Level8",
+		"record.Session Level8",
+		"record.Session Level2", "record.Settings Level5", "record.Settings Level3", "record.SignIn Level3",
+		"record.SyncRow Level3", "record.Tombstone Level10", "record.User Level10", "record.Webhook Level6",
+		"record.WebhookFields Level8", "state.groupFields Level4", "state.lossFields Level6",
+		"state.organizationFields Level5", "state.organizationFields Level4", "state.organizationFields Level2",
+		"state.organizationFields Level6",
 	},
 }
 

@@ -14,7 +14,7 @@ func noteFields(f wire.Fields, n *directory.SyncNote) {
 	wire.Text(f, &n.Operations)
 	wire.Texts(f, &n.Changes)
 	wire.Texts(f, &n.Quirks)
-	f.Later(wire.ThirdLevel, func(f wire.Fields) { wire.Texts(f, &n.Ignored) })
+	f.Later(wire.Level3, func(f wire.Fields) { wire.Texts(f, &n.Ignored) })
 }
 
 // writeNote writes a command's note with a length prefix. A nil note is written as length zero.
@@ -94,6 +94,6 @@ func (r *RecordRefusals) fields(f wire.Fields) {
 		wire.Text(f, &row.Email)
 		wire.Text(f, &row.Agent)
 		wire.Text(f, &row.Address)
-		f.Later(wire.ThirdLevel, func(f wire.Fields) { wire.Text(f, &row.Measures) })
+		f.Later(wire.Level3, func(f wire.Fields) { wire.Text(f, &row.Measures) })
 	})
 }

@@ -17,7 +17,7 @@ func (*RestoreLoss) Kind() Kind { return KindRestoreLoss }
 func (r *RestoreLoss) fields(f wire.Fields) {
 	wire.Uint(f, &r.Loss)
 	wire.Texts(f, &r.Users)
-	f.Later(wire.SixthLevel, func(f wire.Fields) {
+	f.Later(wire.Level6, func(f wire.Fields) {
 		wire.Uints(f, &r.Selector.Groups)
 		wire.Int(f, &r.Selector.From)
 		wire.Int(f, &r.Selector.Until)

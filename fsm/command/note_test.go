@@ -14,7 +14,7 @@ func TestSyncNote_requiresLevelThreeIfIgnoredIsSet(t *testing.T) {
 	_, without := c.EncodeWithLevel()
 	c.Note = &directory.SyncNote{Method: directory.SyncPost, Ignored: []string{"shoeSize", `members[value eq "7"]`}}
 	encoded, with := c.EncodeWithLevel()
-	if without >= command.ThirdLevel || with != command.ThirdLevel {
+	if without >= command.Level3 || with != command.Level3 {
 		t.Errorf("level is %d without LeftOut and %d with it", without, with)
 	}
 	decoded, err := command.Decode(string(encoded))

@@ -28,14 +28,14 @@ func (o *OrganizationFields) fields(f wire.Fields) {
 	wire.Uint(f, &o.DeletePolicy)
 	f.Bool(&o.SingleToken)
 	wire.Text(f, &o.Plan)
-	f.Later(wire.SecondLevel, func(f wire.Fields) {
+	f.Later(wire.Level2, func(f wire.Fields) {
 		wire.Int(f, &o.SignIn.SessionLifetime)
 		wire.Int(f, &o.SignIn.SessionIdle)
 		f.Bool(&o.SignIn.RequireSSO)
 		wire.Texts(f, &o.BreakGlass)
 		f.Bool(&o.Phone.MayChange)
 		f.Bool(&o.Phone.MustConfirm)
-		f.Later(wire.FifthLevel, func(f wire.Fields) {
+		f.Later(wire.Level5, func(f wire.Fields) {
 			f.Bool(&o.Suspended)
 			record.LaterOrganizationFields(f, (*directory.OrganizationFields)(o))
 		})
@@ -70,7 +70,7 @@ type DeleteOrganization struct {
 
 func (*DeleteOrganization) Kind() Kind { return KindDeleteOrganization }
 func (d *DeleteOrganization) fields(f wire.Fields) {
-	f.Later(wire.TenthLevel, func(f wire.Fields) {
+	f.Later(wire.Level10, func(f wire.Fields) {
 		wire.Text(f, &d.Copy)
 		wire.Uint(f, &d.Frozen)
 	})

@@ -71,9 +71,9 @@ func (p *PutSettings) fields(f wire.Fields) {
 	wire.Uint(f, &p.NewSCIM)
 	f.Bool(&p.SCIMWithoutSignIn)
 	wire.Int(f, &p.RequestRate)
-	f.Later(wire.ThirdLevel, func(f wire.Fields) {
+	f.Later(wire.Level3, func(f wire.Fields) {
 		wire.Uints(f, &p.ProviderPorts)
-		f.Later(wire.FifthLevel, func(f wire.Fields) {
+		f.Later(wire.Level5, func(f wire.Fields) {
 			wire.Uint(f, &p.EventDays)
 			wire.Uint(f, &p.EventMegabytes)
 		})

@@ -12,9 +12,9 @@ var importedFields = command.UserFields{
 	Attributes: `{"userName":"kim@acme.example"}`,
 }
 
-// eighthLevelSamples contains the command that raises the level to 8, and the samples that require that level.
-var eighthLevelSamples = []command.Payload{
-	&command.RaiseLevel{Level: command.EighthLevel},
+// level8Samples contains the command that raises the level to 8, and the samples that require that level.
+var level8Samples = []command.Payload{
+	&command.RaiseLevel{Level: command.Level8},
 	&command.PutApplication{ID: "application-1", ApplicationFields: directory.ApplicationFields{
 		Name: "Desktop", RedirectURIs: []string{"com.example.app:/callback"}, Algorithm: "RS256", RefreshTokens: true,
 		Attributes: []string{"title"},

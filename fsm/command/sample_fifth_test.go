@@ -5,9 +5,9 @@ import (
 	"domicile/fsm/directory"
 )
 
-// fifthLevelSamples contains the command that raises the level to 5, and the samples that require that level.
-var fifthLevelSamples = []command.Payload{
-	&command.RaiseLevel{Level: command.FifthLevel},
+// level5Samples contains the command that raises the level to 5, and the samples that require that level.
+var level5Samples = []command.Payload{
+	&command.RaiseLevel{Level: command.Level5},
 	&command.CreateKey{ID: "key-1", Hash: sampleHash(50), KeyFields: directory.KeyFields{
 		Name: "Payroll", Hint: "x7Qz", Rights: []string{"people:read", "teams:write"}, Expires: start + 3_600_000_000,
 	}},

@@ -2,8 +2,8 @@ package command_test
 
 import "domicile/fsm/command"
 
-// ninthLevelSamples contains the command that raises the level to 9, and the samples that require that level.
-var ninthLevelSamples = []command.Payload{
-	&command.RaiseLevel{Level: command.NinthLevel},
+// level9Samples contains the command that raises the level to 9, and the samples that require that level.
+var level9Samples = []command.Payload{
+	&command.RaiseLevel{Level: command.Level9},
 	&command.KeepNode{Name: "us-2"},
 }

@@ -6,19 +6,19 @@ import (
 	"domicile/internal/seal"
 )
 
-// sixthLevelConnections contains a named connection, and a request that changes only the connection's name.
-var sixthLevelConnections = []command.Payload{
+// level6Connections contains a named connection, and a request that changes only the connection's name.
+var level6Connections = []command.Payload{
 	&command.PutConnection{
 		ID: "connection-6", Issuer: "https://six.example", ClientID: "client", ClientSecret: seal.Sealed("sealed"),
 		Enabled:            true,
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Name: "Headquarters"},
 	},
 	&command.PutConnectionRequest{
-		ID: "request-1", Connection: "connection-6", ConnectionRequestChoices: sixthLevelConnectionRequest(),
+		ID: "request-1", Connection: "connection-6", ConnectionRequestChoices: level6ConnectionRequest(),
 	},
 }
 
-func sixthLevelConnectionRequest() directory.ConnectionRequestChoices {
+func level6ConnectionRequest() directory.ConnectionRequestChoices {
 	wanted := directory.ConnectionRequestChoices{
 		Issuer: "https://six.example", ClientID: "client",
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Name: "Head office"},

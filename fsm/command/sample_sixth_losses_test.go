@@ -5,9 +5,9 @@ import (
 	"domicile/fsm/directory"
 )
 
-// sixthLevelLosses contains the level 6 samples for losses. They refer to a loss created by the replay tests in package
+// level6Losses contains the level 6 samples for losses. They refer to a loss created by the replay tests in package
 // fsm.
-var sixthLevelLosses = []command.Payload{
+var level6Losses = []command.Payload{
 	&command.RestoreLoss{Loss: 11, Users: []directory.ResourceID{"user-1"}, Selector: directory.LossSelector{
 		Groups: []directory.Number{2}, From: 1, Until: start + 3_600_000_000,
 	}},

@@ -6,7 +6,7 @@ import (
 	"domicile/fsm/command"
 )
 
-// sixthLevelSamples contains the command that raises the level to 6, and the samples that require that level.
-var sixthLevelSamples = slices.Concat([]command.Payload{
-	&command.RaiseLevel{Level: command.SixthLevel},
-}, sixthLevelConnections, sixthLevelLosses, sixthLevelWebhooks, regionSamples)
+// level6Samples contains the command that raises the level to 6, and the samples that require that level.
+var level6Samples = slices.Concat([]command.Payload{
+	&command.RaiseLevel{Level: command.Level6},
+}, level6Connections, level6Losses, level6Webhooks, regionSamples)

@@ -5,8 +5,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// sixthLevelWebhooks contains the level 6 samples that record the responses of webhook receivers.
-var sixthLevelWebhooks = []command.Payload{
+// level6Webhooks contains the level 6 samples that record the responses of webhook receivers.
+var level6Webhooks = []command.Payload{
 	&command.AckWebhook{
 		ID: "hook-1", Before: directory.EventPosition{Seq: 3, Ordinal: 1}, Cursor: directory.EventPosition{Seq: 4},
 		Failing: start, Resume: start + 60_000_000,

@@ -10,9 +10,9 @@ import (
 	"domicile/internal/seal"
 )
 
-// firstLevelSamples are the level 1 samples, all of which have been released. The golden replay in package fsm applies
+// level1Samples are the level 1 samples, all of which have been released. The golden replay in package fsm applies
 // them in this order.
-var firstLevelSamples = []command.Payload{
+var level1Samples = []command.Payload{
 	&command.RaiseLevel{Level: 1},
 	&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
@@ -127,8 +127,8 @@ func sampleNote() *directory.SyncNote {
 
 // samples returns the samples of all levels.
 func samples() []command.Payload {
-	return slices.Concat(firstLevelSamples, sessionSamples, connectionSamples, thirdLevelSamples, fourthLevelSamples,
-		fifthLevelSamples, sixthLevelSamples, seventhLevelSamples, eighthLevelSamples, ninthLevelSamples, tenthLevelSamples)
+	return slices.Concat(level1Samples, sessionSamples, connectionSamples, level3Samples, level4Samples,
+		level5Samples, level6Samples, level7Samples, level8Samples, level9Samples, level10Samples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.
@@ -176,7 +176,7 @@ func sampleCommand(p command.Payload) command.Command {
 
 func sampleEntry() command.Entry {
 	entry := command.Entry{Region: "eu", Cluster: "cluster-1", At: start}
-	for _, p := range firstLevelSamples[:3] {
+	for _, p := range level1Samples[:3] {
 		c := sampleCommand(p)
 		entry.Commands = append(entry.Commands, c.Encode())
 	}

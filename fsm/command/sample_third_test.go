@@ -5,9 +5,9 @@ import (
 	"domicile/fsm/directory"
 )
 
-// thirdLevelSamples contains the command that raises the level to 3, and the samples that require that level.
-var thirdLevelSamples = []command.Payload{
-	&command.RaiseLevel{Level: command.ThirdLevel},
+// level3Samples contains the command that raises the level to 3, and the samples that require that level.
+var level3Samples = []command.Payload{
+	&command.RaiseLevel{Level: command.Level3},
 	&command.PutApplication{
 		ID: "app-3",
 		ApplicationFields: directory.ApplicationFields{

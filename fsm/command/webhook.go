@@ -54,5 +54,5 @@ func (w *AckWebhook) fields(f wire.Fields) {
 	record.EventPosition(f, &w.Cursor)
 	wire.Int(f, &w.Failing)
 	wire.List(f, &w.Attempts, record.Delivery)
-	f.Later(wire.SixthLevel, func(f wire.Fields) { wire.Int(f, &w.Resume) })
+	f.Later(wire.Level6, func(f wire.Fields) { wire.Int(f, &w.Resume) })
 }

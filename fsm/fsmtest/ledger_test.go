@@ -108,7 +108,7 @@ func TestLedger_rejectsCommandsAboveItsLevel(t *testing.T) {
 	if _, err := l.Propose(t.Context(), request); !errors.Is(err, errLevel) {
 		t.Errorf("%v", err)
 	}
-	l.MustApply("", &command.RaiseLevel{Level: command.SecondLevel})
+	l.MustApply("", &command.RaiseLevel{Level: command.Level2})
 	if _, err := l.Propose(t.Context(), request); errors.Is(err, errLevel) {
 		t.Errorf("after the level was raised: %v", err)
 	}

@@ -16,11 +16,11 @@ func Application(f wire.Fields, a *directory.Application) {
 	wire.Int(f, &a.Created)
 	wire.Int(f, &a.Modified)
 	wire.Uint(f, &a.Version)
-	f.Later(wire.ThirdLevel, func(f wire.Fields) {
+	f.Later(wire.Level3, func(f wire.Fields) {
 		wire.Text(f, &a.InitiateURI)
 		f.Bool(&a.Default)
 		wire.Text(f, &a.Description)
-		f.Later(wire.EighthLevel, func(f wire.Fields) {
+		f.Later(wire.Level8, func(f wire.Fields) {
 			wire.Text(f, &a.Algorithm)
 			f.Bool(&a.RefreshTokens)
 			wire.Texts(f, &a.Attributes)

@@ -17,7 +17,7 @@ func Connection(f wire.Fields, c *directory.Connection) {
 	wire.Int(f, &c.Created)
 	wire.Int(f, &c.Modified)
 	wire.Uint(f, &c.Version)
-	f.Later(wire.SecondLevel, func(f wire.Fields) {
+	f.Later(wire.Level2, func(f wire.Fields) {
 		ConnectionSettings(f, &c.ConnectionSettings)
 		wire.Int(f, &c.SecretExpires)
 		wire.Blob(f, &c.PreviousSecret)
@@ -25,9 +25,9 @@ func Connection(f wire.Fields, c *directory.Connection) {
 		wire.Texts(f, &c.Domains)
 		wire.Text(f, &c.Algorithm)
 		wire.Text(f, &c.AlgorithmOffered)
-		f.Later(wire.ThirdLevel, func(f wire.Fields) {
+		f.Later(wire.Level3, func(f wire.Fields) {
 			f.Bool(&c.Authoritative)
-			f.Later(wire.SixthLevel, func(f wire.Fields) { wire.Text(f, &c.Name) })
+			f.Later(wire.Level6, func(f wire.Fields) { wire.Text(f, &c.Name) })
 		})
 	})
 }
@@ -65,11 +65,11 @@ func ConnectionRequest(f wire.Fields, cr *directory.ConnectionRequest) {
 	wire.Int(f, &cr.Created)
 	wire.Int(f, &cr.Modified)
 	wire.Uint(f, &cr.Version)
-	f.Later(wire.ThirdLevel, func(f wire.Fields) {
+	f.Later(wire.Level3, func(f wire.Fields) {
 		f.Bool(&cr.Authoritative)
-		f.Later(wire.FourthLevel, func(f wire.Fields) {
+		f.Later(wire.Level4, func(f wire.Fields) {
 			f.Bool(&cr.DirectorySync)
-			f.Later(wire.SixthLevel, func(f wire.Fields) {
+			f.Later(wire.Level6, func(f wire.Fields) {
 				wire.Text(f, &cr.Name)
 				wire.Uint(f, &cr.Kept)
 			})
@@ -96,5 +96,5 @@ func Link(f wire.Fields, l *directory.Link) {
 	wire.Text(f, &l.Subject)
 	wire.Text(f, &l.User)
 	wire.Int(f, &l.Created)
-	f.Later(wire.TenthLevel, func(f wire.Fields) { f.Bool(&l.Unverified) })
+	f.Later(wire.Level10, func(f wire.Fields) { f.Bool(&l.Unverified) })
 }

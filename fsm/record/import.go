@@ -11,7 +11,7 @@ func Imported(f wire.Fields, i *directory.ImportRecord) {
 	f.Bool(&i.Group)
 	wire.Text(f, &i.SCIMID)
 	f.Bool(&i.AwaitsProvisioning)
-	f.Later(wire.TenthLevel, func(f wire.Fields) { wire.Text(f, &i.UnverifiedEmail) })
+	f.Later(wire.Level10, func(f wire.Fields) { wire.Text(f, &i.UnverifiedEmail) })
 }
 
 func SCIMPath(f wire.Fields, p *directory.SCIMPath) { wire.Text(f, &p.Path) }

@@ -31,7 +31,7 @@ func SyncRow(f wire.Fields, row *directory.SyncRow) {
 	wire.Texts(f, &row.Changes)
 	wire.Texts(f, &row.Quirks)
 	wire.Text(f, &row.Document)
-	f.Later(wire.ThirdLevel, func(f wire.Fields) { wire.Texts(f, &row.Ignored) })
+	f.Later(wire.Level3, func(f wire.Fields) { wire.Texts(f, &row.Ignored) })
 }
 
 func SignIn(f wire.Fields, row *directory.SignIn) {
@@ -49,7 +49,7 @@ func SignIn(f wire.Fields, row *directory.SignIn) {
 	f.Bool(&row.Linked)
 	wire.Text(f, &row.Agent)
 	wire.Text(f, &row.Address)
-	f.Later(wire.ThirdLevel, func(f wire.Fields) { wire.Text(f, &row.Measures) })
+	f.Later(wire.Level3, func(f wire.Fields) { wire.Text(f, &row.Measures) })
 }
 
 func AuditRow(f wire.Fields, row *directory.AuditRow) {
@@ -60,14 +60,14 @@ func AuditRow(f wire.Fields, row *directory.AuditRow) {
 	wire.Text(f, &row.Event)
 	wire.Text(f, &row.Subject)
 	wire.Text(f, &row.Detail)
-	f.Later(wire.SixthLevel, func(f wire.Fields) {
+	f.Later(wire.Level6, func(f wire.Fields) {
 		wire.Text(f, &row.Organization)
 		wire.List(f, &row.Changes, func(f wire.Fields, c *directory.AuditChange) {
 			wire.Text(f, &c.Field)
 			wire.Text(f, &c.Old)
 			wire.Text(f, &c.New)
 		})
-		f.Later(wire.SeventhLevel, func(f wire.Fields) {
+		f.Later(wire.Level7, func(f wire.Fields) {
 			wire.Uint(f, &row.Number)
 			f.Fixed(row.Previous[:])
 			wire.List(f, &row.Values, func(f wire.Fields, v *directory.AuditValue) {
@@ -93,10 +93,10 @@ func EventRow(f wire.Fields, row *directory.EventRow) {
 	wire.Text(f, &row.Organization)
 	f.Bool(&row.Suspended)
 	wire.Optional(f, &row.Phone, func(p *directory.Phone, f wire.Fields) { Phone(f, p) })
-	f.Later(wire.EighthLevel, func(f wire.Fields) {
+	f.Later(wire.Level8, func(f wire.Fields) {
 		wire.Text(f, &row.Reference)
 		if row.User != nil {
-			f.Later(wire.TenthLevel, func(f wire.Fields) { f.Bool(&row.User.EmailUnverified) })
+			f.Later(wire.Level10, func(f wire.Fields) { f.Bool(&row.User.EmailUnverified) })
 		}
 	})
 }

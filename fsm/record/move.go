@@ -27,7 +27,7 @@ func Move(f wire.Fields, m *directory.Move) {
 	wire.Text(f, &m.NewSlug)
 	wire.Texts(f, &m.Domains)
 	wire.Texts(f, &m.Connections)
-	f.Later(wire.EighthLevel, func(f wire.Fields) { wire.Text(f, &m.ReferenceID) })
+	f.Later(wire.Level8, func(f wire.Fields) { wire.Text(f, &m.ReferenceID) })
 }
 
 func ArchivePart(f wire.Fields, p *directory.ArchivePart) {
@@ -47,7 +47,7 @@ func Tombstone(f wire.Fields, t *directory.Tombstone) {
 	wire.Deltas(f, &t.Active)
 	wire.Deltas(f, &t.Inactive)
 	wire.List(f, &t.Credentials, func(f wire.Fields, hash *directory.Hash) { f.Fixed(hash[:]) })
-	f.Later(wire.TenthLevel, func(f wire.Fields) {
+	f.Later(wire.Level10, func(f wire.Fields) {
 		wire.Text(f, &t.Copy)
 		wire.Uint(f, &t.Frozen)
 		f.Bool(&t.Detailed)

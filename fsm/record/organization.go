@@ -8,7 +8,7 @@ import (
 // LaterOrganizationFields reads or writes the organization fields that were added at level 8 or later. They come last
 // in both commands and snapshots.
 func LaterOrganizationFields(f wire.Fields, o *directory.OrganizationFields) {
-	f.Later(wire.EighthLevel, func(f wire.Fields) {
+	f.Later(wire.Level8, func(f wire.Fields) {
 		wire.Text(f, &o.ReferenceID)
 		wire.Texts(f, &o.Withheld)
 	})

@@ -14,7 +14,7 @@ func Session(f wire.Fields, s *directory.Session) {
 	wire.Text(f, &s.Connection)
 	wire.Int(f, &s.Created)
 	wire.Int(f, &s.Expires)
-	f.Later(wire.SecondLevel, func(f wire.Fields) {
+	f.Later(wire.Level2, func(f wire.Fields) {
 		wire.Uint(f, &s.Kind)
 		wire.Text(f, &s.Email)
 		wire.Int(f, &s.Idle)
@@ -28,7 +28,7 @@ func Session(f wire.Fields, s *directory.Session) {
 		wire.Text(f, &s.Address)
 		wire.Texts(f, &s.Applications)
 		wire.Uint(f, &s.Seq)
-		f.Later(wire.EighthLevel, func(f wire.Fields) { wire.List(f, &s.Chains, refreshChain) })
+		f.Later(wire.Level8, func(f wire.Fields) { wire.List(f, &s.Chains, refreshChain) })
 	})
 }
 

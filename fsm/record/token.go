@@ -51,9 +51,9 @@ func KeyFields(f wire.Fields, k *directory.KeyFields) {
 		wire.Texts(f, &k.Organizations)
 		wire.Text(f, &k.ReturnURL)
 		wire.Int(f, &k.Expires)
-		f.Later(wire.EighthLevel, func(f wire.Fields) {
+		f.Later(wire.Level8, func(f wire.Fields) {
 			wire.Texts(f, &k.Attributes)
-			f.Later(wire.TenthLevel, func(f wire.Fields) {
+			f.Later(wire.Level10, func(f wire.Fields) {
 				wire.Texts(f, &k.Creators)
 				f.Bool(&k.SeparateOwners)
 			})

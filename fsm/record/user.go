@@ -13,7 +13,7 @@ func RootEmailChange(f wire.Fields, m *directory.RootEmailChange) {
 
 func User(f wire.Fields, u *directory.User) {
 	inlineUser(f, u)
-	f.Later(wire.TenthLevel, func(f wire.Fields) { f.Bool(&u.EmailUnverified) })
+	f.Later(wire.Level10, func(f wire.Fields) { f.Bool(&u.EmailUnverified) })
 }
 
 // inlineUser reads or writes the user fields that existed in the first release. Do not append fields here, because an
@@ -82,7 +82,7 @@ func Schema(f wire.Fields, s *directory.Schema) {
 func Erased(f wire.Fields, e *directory.ErasedUser) {
 	wire.Text(f, &e.User)
 	wire.Int(f, &e.At)
-	f.Later(wire.TenthLevel, func(f wire.Fields) {
+	f.Later(wire.Level10, func(f wire.Fields) {
 		wire.Text(f, &e.Organization)
 		wire.Text(f, &e.Hash)
 	})

@@ -19,7 +19,7 @@ func Webhook(f wire.Fields, w *directory.Webhook) {
 	wire.Int(f, &w.Failing)
 	f.Bool(&w.Notified)
 	wire.List(f, &w.Deliveries, Delivery)
-	f.Later(wire.SixthLevel, func(f wire.Fields) {
+	f.Later(wire.Level6, func(f wire.Fields) {
 		wire.Int(f, &w.Gone)
 		wire.Int(f, &w.Resume)
 	})
@@ -32,7 +32,7 @@ func WebhookFields(f wire.Fields, w *directory.WebhookFields) {
 		wire.Text(f, &w.URL)
 		wire.Texts(f, &w.Types)
 		f.Bool(&w.Paused)
-		f.Later(wire.EighthLevel, func(f wire.Fields) { wire.Texts(f, &w.Attributes) })
+		f.Later(wire.Level8, func(f wire.Fields) { wire.Texts(f, &w.Attributes) })
 	})
 }
 

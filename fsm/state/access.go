@@ -39,7 +39,7 @@ type teamRow struct {
 
 func newAccessState(level uint64) accessState {
 	rules := directory.NewRules(new(directory.AccessSettings))
-	if level < wire.FourthLevel {
+	if level < wire.Level4 {
 		rules = rules.IncludingConvertedUsers()
 	}
 	return accessState{rules: rules, groups: tree.New(func(a, b teamRow) bool { return a.team < b.team })}

@@ -75,7 +75,7 @@ func ReadArchive(in io.Reader, id directory.OrganizationID, maxLevel uint64) (*A
 		return nil, err
 	}
 	o, ok := l.state.Organization(id)
-	if !ok || id == "" || l.state.OrganizationCount() != 1 || l.state.seq > maxArchiveSeq || l.state.level < wire.SeventhLevel {
+	if !ok || id == "" || l.state.OrganizationCount() != 1 || l.state.seq > maxArchiveSeq || l.state.level < wire.Level7 {
 		return nil, fmt.Errorf("%w: not an archive of organization %s", wire.ErrMalformed, id)
 	}
 	return &Arrival{o, l.state}, nil

@@ -307,7 +307,7 @@ func (o *Organization) touchErased(user *directory.User) {
 // changesOf returns the Changes value for an organization, creating it if necessary. It returns nil below level 5,
 // because the feed was introduced at that level.
 func (s *State) changesOf(id directory.OrganizationID) *Changes {
-	if s.level < wire.FifthLevel {
+	if s.level < wire.Level5 {
 		return nil
 	}
 	if s.pendingChanges == nil {

@@ -46,7 +46,7 @@ func erasedUserKey(org directory.OrganizationID, kind, value string) *directory.
 }
 
 func (e *erasure) recordID() {
-	if e.state.level < wire.SeventhLevel {
+	if e.state.level < wire.Level7 {
 		return
 	}
 	row := &directory.ErasedUser{User: directory.ResourceID(strings.Clone(string(e.user.ID))), At: e.state.at}

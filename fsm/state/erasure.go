@@ -53,7 +53,7 @@ func (e *erasure) run() {
 // the same person, with a different ID. The successor must not have been added to the organization yet.
 func (s *State) newErasure(o *Organization, user, successor *directory.User) *erasure {
 	e := &erasure{state: s, organization: o, user: user}
-	if s.level < wire.SixthLevel {
+	if s.level < wire.Level6 {
 		return e
 	}
 	for _, name := range append(slices.Clone(user.Emails), user.UserName, user.UserNameKey) {
@@ -77,7 +77,7 @@ func (s *State) newErasure(o *Organization, user, successor *directory.User) *er
 
 // isFullErasure reports whether the ledger is at level 10 or later. Earlier levels erase less data, and their behavior
 // must not change.
-func (e *erasure) isFullErasure() bool { return e.state.level >= wire.TenthLevel }
+func (e *erasure) isFullErasure() bool { return e.state.level >= wire.Level10 }
 
 func (e *erasure) addName(name personName, successor *directory.User) {
 	o, text := e.organization, name.value

@@ -170,7 +170,7 @@ func (s *State) sweepEvents() {
 			return
 		}
 		tree.Delete(&s.events.rows, oldest)
-		if s.level >= wire.TenthLevel && oldest.Organization != "" { // Rows without an organization are placeholders, not real events.
+		if s.level >= wire.Level10 && oldest.Organization != "" { // Rows without an organization are placeholders, not real events.
 			s.eventsSwept = oldest.EventPosition
 		}
 	}
@@ -194,7 +194,7 @@ const trimInterval = 256
 
 // trimRegionEvents drops the oldest events in the region if the total size of all feeds exceeds the limit.
 func (s *State) trimRegionEvents() {
-	if s.seq%trimInterval != 0 || s.level < wire.SeventhLevel {
+	if s.seq%trimInterval != 0 || s.level < wire.Level7 {
 		return
 	}
 	_, maxSize := s.settings.EventLimits()

@@ -11,7 +11,7 @@ import (
 
 func TestRegionEvents_stayWithinSizeLimit(t *testing.T) {
 	s := New(testIdentity)
-	s.level = wire.SixthLevel
+	s.level = wire.Level6
 	_, maxSize := s.settings.EventLimits()
 	nearlyFull := strings.Repeat("x", maxSize-1000)
 	for i := range trimInterval {
@@ -29,7 +29,7 @@ func TestRegionEvents_stayWithinSizeLimit(t *testing.T) {
 	if s.Begin(1); s.events.rows.Len() != trimInterval {
 		t.Error("events were dropped at level 6, but an older release would keep them")
 	}
-	s.level = wire.SeventhLevel
+	s.level = wire.Level7
 	s.Begin(2)
 	if count, dropped := s.events.rows.Len(), s.EventsDroppedUpTo(); count != directory.MaxFullFeeds ||
 		dropped.Seq != trimInterval-directory.MaxFullFeeds || before.EventsDroppedUpTo().Seq != 0 {

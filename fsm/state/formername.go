@@ -35,7 +35,7 @@ func (o *Organization) formerNamesOf(user directory.ResourceID) iter.Seq[*direct
 // RecordFormerNames compares a user's old record with the current one. It stores each user name, email address and
 // external ID that the user no longer has.
 func (s *State) RecordFormerNames(o *Organization, old *directory.User) {
-	if s.level < wire.TenthLevel {
+	if s.level < wire.Level10 {
 		return
 	}
 	user, ok := o.User(old.ID)

@@ -78,7 +78,7 @@ func (t *tables) CreatorsOf(key *directory.Key) []string {
 // creator.
 func (t *tables) KeyFieldsForRestore(key *directory.Key, level uint64) directory.KeyFields {
 	fields := key.KeyFields
-	if level >= wire.TenthLevel {
+	if level >= wire.Level10 {
 		fields.Creators = t.CreatorsOf(key)
 	}
 	return fields

@@ -46,7 +46,7 @@ func lossFields(f wire.Fields, l *lossFrame) {
 	wire.Text(f, &l.RestoredBy)
 	wire.Deltas(f, &l.users)
 	wire.Uints(f, &l.groups)
-	f.Later(wire.SixthLevel, func(f wire.Fields) {
+	f.Later(wire.Level6, func(f wire.Fields) {
 		wire.Uint(f, &l.Regranted)
 		wire.Uint(f, &l.Steps)
 		wire.Uints(f, &l.stepNumbers)

@@ -32,21 +32,21 @@ func organizationFields(f wire.Fields, d *Organization) {
 	wire.Text(f, &o.Plan)
 	wire.Uint(f, &d.schemasVersion)
 	record.SyncCounts(f, &d.sync.counts)
-	f.Later(wire.SecondLevel, func(f wire.Fields) {
+	f.Later(wire.Level2, func(f wire.Fields) {
 		wire.Int(f, &o.SignIn.SessionLifetime)
 		wire.Int(f, &o.SignIn.SessionIdle)
 		f.Bool(&o.SignIn.RequireSSO)
 		wire.Texts(f, &o.BreakGlass)
 		f.Bool(&o.Phone.MayChange)
 		f.Bool(&o.Phone.MustConfirm)
-		f.Later(wire.FourthLevel, func(f wire.Fields) {
+		f.Later(wire.Level4, func(f wire.Fields) {
 			wire.List(f, &o.RootMoves, record.RootEmailChange)
 			wire.Int(f, &o.SCIMSince)
 			wire.Text(f, &o.SCIMNote)
-			f.Later(wire.FifthLevel, func(f wire.Fields) {
+			f.Later(wire.Level5, func(f wire.Fields) {
 				f.Bool(&o.Suspended)
 				record.EventPosition(f, &d.feed.droppedUpTo)
-				f.Later(wire.SixthLevel, func(f wire.Fields) {
+				f.Later(wire.Level6, func(f wire.Fields) {
 					wire.Int(f, &d.sync.counts.Dropped)
 					record.LaterOrganizationFields(f, &o.OrganizationFields)
 				})
@@ -69,7 +69,7 @@ func groupFields(f wire.Fields, g *groupFrame) {
 	wire.Int(f, &g.Modified)
 	wire.Uint(f, &g.Version)
 	wire.Deltas(f, &g.members)
-	f.Later(wire.FourthLevel, func(f wire.Fields) {
+	f.Later(wire.Level4, func(f wire.Fields) {
 		wire.Text(f, &g.Former)
 		wire.Uints(f, &g.since)
 	})

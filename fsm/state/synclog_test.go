@@ -19,7 +19,7 @@ type fakeProvider struct {
 
 func newFakeProvider(t testing.TB) *fakeProvider {
 	p := &fakeProvider{New(testIdentity), t, directory.StartOfDay(20_000)}
-	p.SetLevel(wire.SixthLevel)
+	p.SetLevel(wire.Level6)
 	p.PutOrganization(&directory.Organization{ID: "acme"})
 	return p
 }
@@ -119,7 +119,7 @@ func TestSyncLog_isUnchangedByRestore(t *testing.T) {
 		p.appendRows(directory.MaxSyncFailures/9, "failure", failedRow)
 		p.advanceDays(1)
 		view := p.Publish()
-		restored, err := Restore(bytes.NewReader(takeSnapshot(t, p.State)), testIdentity, wire.SixthLevel)
+		restored, err := Restore(bytes.NewReader(takeSnapshot(t, p.State)), testIdentity, wire.Level6)
 		if err != nil || restored.Publish().Digest() != view.Digest() {
 			t.Fatalf("day %d: the restored log differs (%v)", day, err)
 		}

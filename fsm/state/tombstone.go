@@ -148,7 +148,7 @@ func (s *State) PutTombstone(o *Organization, copyName string, frozen uint64) {
 	for creds := range o.AllCredentials() {
 		t.Credentials = append(t.Credentials, signInHashes(creds)...)
 	}
-	if s.level >= wire.TenthLevel {
+	if s.level >= wire.Level10 {
 		s.addTombstoneDetails(t, o)
 	}
 	tombstones.Put(s, t)

@@ -4,21 +4,21 @@ package wire
 // supports the next level. After a level has been released, its command kinds, fields and rules must not change. A new
 // feature must therefore use an unreleased level. The RELEASES file lists the released levels.
 const (
-	FirstLevel  = 1 // v0.1
-	SecondLevel = 2 // v0.2: PutConnectionRequest and later command kinds, just-in-time users, the audit log
+	Level1 = 1 // v0.1
+	Level2 = 2 // v0.2: PutConnectionRequest and later command kinds, just-in-time users, the audit log
 	// v0.3: ignored attributes in the sync log, authoritative connections, sign-in initiation URIs, diagnostics for
 	// refused sign-ins
-	ThirdLevel  = 3
-	FourthLevel = 4 // v0.4: teams, roles and group mappings
-	FifthLevel  = 5 // v0.5: API keys and links, suspended organizations, backup records, the event feed, webhooks
+	Level3 = 3
+	Level4 = 4 // v0.4: teams, roles and group mappings
+	Level5 = 5 // v0.5: API keys and links, suspended organizations, backup records, the event feed, webhooks
 	// v0.6: audit log values, the region's audit log, removed nodes, restored regions, causes of lost access, connection names
-	SixthLevel = 6
+	Level6 = 6
 
 	// v0.8: erasure records, tombstones, organization archives and moves, resealing, audit chains, webhooks for all logs
-	SeventhLevel = 7
-	EighthLevel  = 8 // v0.9: reference IDs, attributes, brands, imports, token settings of applications
-	NinthLevel   = 9 // v0.13: the creation time of a ledger, the running checksum and its markers
+	Level7 = 7
+	Level8 = 8 // v0.9: reference IDs, attributes, brands, imports, token settings of applications
+	Level9 = 9 // v0.13: the creation time of a ledger, the running checksum and its markers
 	// v0.14: protected owners, complete erasure, unverified email addresses, copies of deleted organizations, API key
 	// creators
-	TenthLevel = 10
+	Level10 = 10
 )

@@ -210,9 +210,9 @@ func reencodeFields(plan []byte, r *wire.Reader) ([]string, *wire.Writer) {
 func TestWriter_tracksRequiredLevel(t *testing.T) {
 	record := func(second, third uint64) func(wire.Fields) {
 		return func(f wire.Fields) {
-			f.Later(wire.SecondLevel, func(f wire.Fields) {
+			f.Later(wire.Level2, func(f wire.Fields) {
 				wire.Uint(f, &second)
-				f.Later(wire.ThirdLevel, func(f wire.Fields) { wire.Uint(f, &third) })
+				f.Later(wire.Level3, func(f wire.Fields) { wire.Uint(f, &third) })
 			})
 		}
 	}

@@ -102,7 +102,7 @@ func (s *Service) now() directory.Time { return directory.Time(s.Now().UnixMicro
 // request only in a cookie.
 func (s *Service) IsUpgrading(ctx context.Context) bool {
 	view, err := s.Viewer.View(ctx, state.Local())
-	return err == nil && view.Level() < command.ThirdLevel
+	return err == nil && view.Level() < command.Level3
 }
 
 // fromNow returns the current time plus d.

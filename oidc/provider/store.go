@@ -115,7 +115,7 @@ func newPutCommand(view *state.View, doc pendingDocument) *command.PutProvider {
 		Issuer: doc.issuer, Document: doc.document, Seen: stored.Hash(),
 		Fetched: directory.Time(doc.fetched.UnixMicro()), TTL: directory.Time(doc.ttl / time.Microsecond),
 	}
-	if view.Level() < command.SecondLevel || len(doc.text) > directory.MaxProviderDocument || put.Fetched <= stored.Fetched {
+	if view.Level() < command.Level2 || len(doc.text) > directory.MaxProviderDocument || put.Fetched <= stored.Fetched {
 		return nil
 	}
 	if doc.text == stored.Text {

@@ -18,7 +18,7 @@ import (
 func newLedger(t *testing.T) *fsmtest.Ledger {
 	t.Helper()
 	ledger := fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, 1)
-	ledger.MustApply("", &command.RaiseLevel{Level: command.SecondLevel})
+	ledger.MustApply("", &command.RaiseLevel{Level: command.Level2})
 	return ledger
 }
 

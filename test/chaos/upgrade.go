@@ -185,7 +185,7 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 		return ctx.Err()
 	}
 	earlyStatus := http.StatusNoContent // expected status for a level 6 feature, which is used because level 7 adds no new requests
-	if level < command.SixthLevel {
+	if level < command.Level6 {
 		earlyStatus = http.StatusServiceUnavailable
 	}
 	return []step{

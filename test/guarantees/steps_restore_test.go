@@ -194,7 +194,7 @@ func (sc *stepContext) deleteOrganization() {
 	if sc.actor == operator {
 		sc.requireSuccess(deleted)
 	}
-	sc.deletedWithoutCopy = deleted.isSuccess() && (full || sc.level < command.TenthLevel)
+	sc.deletedWithoutCopy = deleted.isSuccess() && (full || sc.level < command.Level10)
 }
 
 // restoreDeletedOrganization restores a deleted organization. If a copy was saved before the deletion, all users must be restored.

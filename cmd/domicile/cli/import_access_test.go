@@ -155,7 +155,7 @@ func TestImport_rejectsUnverifiedEmailUntilUpgrade(t *testing.T) {
 	s := newShell(t, func(p *services.Parts) {
 		p.Ledger = fsmtest.New(t, state.Identity{
 			Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster,
-		}, command.NinthLevel)
+		}, command.Level9)
 	})
 	s.run("org", "create", "acme")
 	report := s.runImport(1,
