@@ -17,7 +17,7 @@ func (s *Service) Authorize(operation api.Spec, call api.Call) (api.Handler, err
 }
 
 // CheckPermission returns an error if the caller lacks the required authority or permission. Every operation is checked
-// automatically, but handlers may call Allow earlier, before they read a large request body.
+// automatically, but handlers may call CheckPermission earlier, before they read a large request body.
 func CheckPermission(call api.Call, need api.Permission) error {
 	region := call.Organization == ""
 	// An API key that is limited to specific organizations may still list organizations. The list contains only those

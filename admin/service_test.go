@@ -38,7 +38,7 @@ func TestNew_rejectsInvalidDeps(t *testing.T) {
 	for name, mutate := range map[string]func(*admin.Deps){
 		"no proposer":    func(d *admin.Deps) { d.Proposer = nil },
 		"no operator":    func(d *admin.Deps) { d.Operator = nil },
-		"no key ring":    func(d *admin.Deps) { d.Keyring = nil },
+		"no keyring":     func(d *admin.Deps) { d.Keyring = nil },
 		"no cluster":     func(d *admin.Deps) { d.Identity.Cluster = "" },
 		"another region": func(d *admin.Deps) { d.Region.ID = "eu" },
 		"no clock":       func(d *admin.Deps) { d.Now = nil },

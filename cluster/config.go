@@ -112,7 +112,7 @@ func (c Config) withDefaults() (Config, error) {
 	case c.Credentials == nil:
 		return c, errors.New("peer credentials are required")
 	case c.Keyring == nil:
-		return c, errors.New("key ring is required")
+		return c, errors.New("keyring is required")
 	case c.BootstrapExpect < 0:
 		return c, fmt.Errorf("the expected number of bootstrap nodes must not be negative (got %d)", c.BootstrapExpect)
 	}

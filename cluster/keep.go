@@ -16,7 +16,7 @@ import (
 	"domicile/internal/pause"
 )
 
-// catchUpTimeout is how long Keep waits for a running voter to copy the log. The timeout applies only if a majority is
+// catchUpTimeout is how long KeepDataOf waits for a running voter to copy the log. The timeout applies only if a majority is
 // possible without that voter.
 const catchUpTimeout = 3 * time.Second
 

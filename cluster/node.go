@@ -61,7 +61,7 @@ type Node struct {
 
 	divergence  divergence
 	comparisons comparisons
-	keeping     chan struct{} // capacity 1; full while Keep demotes voters
+	keeping     chan struct{} // capacity 1; full while KeepDataOf demotes voters
 
 	intercept func(raftfix.Network) raftfix.Network // set by tests to delay individual requests
 

@@ -22,7 +22,7 @@ const (
 )
 
 // readiness holds the results of the readiness checks that need the network or the disk. These checks run in the
-// background, so that Ready never blocks.
+// background, so that CheckReady never blocks.
 type readiness struct {
 	levelSettled       atomic.Bool // the ledger is at the highest level that all nodes support, or the wait timed out
 	otherVoterHasSpace atomic.Bool // this node's disk is nearly full, and another voter is ready and has free space

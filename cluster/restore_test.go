@@ -249,6 +249,6 @@ func TestVerifyBackup_returnsSummary(t *testing.T) {
 		t.Errorf("summary %+v", summary)
 	}
 	if _, err := storage.VerifyBackup(bytes.NewReader(backup), seal.GenerateKeyring()); err == nil {
-		t.Error("the backup was decrypted with the wrong key ring")
+		t.Error("the backup was decrypted with the wrong keyring")
 	}
 }

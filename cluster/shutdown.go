@@ -10,7 +10,7 @@ import (
 // raftStopTimeout limits the wait for Raft to stop, so that a hung disk cannot prevent the process from exiting.
 const raftStopTimeout = 5 * time.Second
 
-// Drain causes Ready to fail, so that load balancers stop sending requests to this node. The node keeps working. To
+// Drain causes CheckReady to fail, so that load balancers stop sending requests to this node. The node keeps working. To
 // shut down gracefully: call Drain, wait a few seconds for the load balancers, stop the HTTP server, and then call
 // Shutdown.
 func (n *Node) Drain() { n.draining.Store(true) }

@@ -20,7 +20,7 @@ import (
 // maxReadyAge is how long a node stays ready after the leader last confirmed its state.
 const maxReadyAge = 2 * time.Second
 
-// maxLoopStall is how long Raft's main loop may be unresponsive before Live fails.
+// maxLoopStall is how long Raft's main loop may be unresponsive before CheckLive fails.
 const maxLoopStall = 30 * time.Second
 
 // Status summarizes the state of a node for operators.
@@ -142,7 +142,7 @@ func (n *Node) SurveyMembers(ctx context.Context) []directory.Member {
 	})
 }
 
-// surveyHealth is like Survey, but omits the issuers, because fetching each one requires a new connection.
+// surveyHealth is like SurveyMembers, but omits the issuers, because fetching each one requires a new connection.
 func (n *Node) surveyHealth(ctx context.Context) []directory.Member {
 	return n.queryMembers(ctx, n.fetchHealth)
 }

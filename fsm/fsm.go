@@ -92,11 +92,11 @@ type ApplyResult struct {
 	Err      error
 }
 
-// Apply implements raft.FSM; it returns an Applied.
+// Apply implements raft.FSM; it returns an ApplyResult.
 func (f *FSM) Apply(log *raft.Log) any { return f.ApplyBatch([]*raft.Log{log})[0] }
 
 // ApplyBatch implements raft.BatchingFSM. It applies the entries in order and publishes one view for the whole batch.
-// The response for each entry is an Applied.
+// The response for each entry is an ApplyResult.
 func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 	responses := make([]any, len(logs))
 	for i, log := range logs {

@@ -8,14 +8,14 @@ import (
 	"domicile/fsm/directory"
 )
 
-// raiseToFourthLevel raises the ledger to level 4 and returns l.
-func (l *ledger) raiseToFourthLevel() *ledger {
+// raiseToLevel4 raises the ledger to level 4 and returns l.
+func (l *ledger) raiseToLevel4() *ledger {
 	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
 	return l
 }
 
 func TestStepProvisioning(t *testing.T) {
-	l := newLedger(t).raiseToFourthLevel().withAcme(0)
+	l := newLedger(t).raiseToLevel4().withAcme(0)
 	step := func(from, to directory.ProvisioningState, note string) *command.StepProvisioning {
 		return &command.StepProvisioning{From: from, To: to, Note: note}
 	}
@@ -52,7 +52,7 @@ func TestStepProvisioning(t *testing.T) {
 // A connection request can also ask for directory sync. Directory sync is approved only the first time that the request
 // is activated.
 func TestStepConnectionRequest_firstActivationApprovesSync(t *testing.T) {
-	l := newLedger(t).raiseToFourthLevel().withAcme(0)
+	l := newLedger(t).raiseToLevel4().withAcme(0)
 	l.mustApply("acme", &command.PutConnectionRequest{
 		ID: "r", Connection: "new",
 		ConnectionRequestChoices: directory.ConnectionRequestChoices{

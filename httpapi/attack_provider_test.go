@@ -129,7 +129,7 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 	}, http.StatusBadRequest, "trust_shared_callback")
 	if approved := env.mustDo(http.StatusOK,
 		approval(`,"trust_shared_callback":true`)); !strings.HasPrefix(approved["note"].(string),
-		"Trusted at the shared redirect address") {
+		"Approved for the shared redirect URI") {
 		t.Errorf("approved with the note %q", approved["note"])
 	}
 	put := adminRequest{

@@ -67,7 +67,7 @@ func TestKeyring_listsKeyForCopyOfDeletedOrganization(t *testing.T) {
 	env.parts.Backups.ReadKeyIDs = func(io.Reader) ([]string, error) { return []string{"key-of-the-copy"}, nil }
 	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: env.createOrganization("acme")})
 	if got := env.do(adminRequest{method: "GET", path: "/api/v1/keyring"}).body; !strings.Contains(got, "key-of-the-copy") {
-		t.Errorf("the key ring is %s", got)
+		t.Errorf("the keyring is %s", got)
 	}
 }
 

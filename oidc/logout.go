@@ -35,7 +35,7 @@ type LogoutRedirect struct {
 // LogoutStateCookieName returns the name of the cookie that holds the state parameter during RP-initiated logout.
 func (s *Service) LogoutStateCookieName() string { return s.cookieName("domicile_logout") }
 
-// HintCookieName returns the name of the cookie that holds SignedIn.LogoutHint.
+// HintCookieName returns the name of the cookie that holds SignInResult.LogoutHint.
 func (s *Service) HintCookieName() string { return s.cookieName("domicile_hint") }
 
 // SignOut ends the session like Close. It also returns a redirect that ends the session at the identity provider

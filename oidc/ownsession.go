@@ -36,7 +36,7 @@ func (s *Service) ListSessions(ctx context.Context, principal Principal) ([]*dir
 
 // EndSession ends one of the signed-in user's sessions. The change takes effect on each node as soon as the node
 // applies the command. If the user has no such session, EndSession returns a *directory.Error with KindNotFound. For
-// other errors, see Sessions.
+// other errors, see ListSessions.
 func (s *Service) EndSession(ctx context.Context, principal Principal, id directory.SessionID) error {
 	sessions, err := s.ListSessions(ctx, principal)
 	if err != nil {
@@ -51,7 +51,7 @@ func (s *Service) EndSession(ctx context.Context, principal Principal, id direct
 }
 
 // EndOtherSessions ends all of the signed-in user's sessions except the current one, and returns how many it ended.
-// Some sessions may have ended even if it returns an error. For the possible errors, see Sessions.
+// Some sessions may have ended even if it returns an error. For the possible errors, see ListSessions.
 func (s *Service) EndOtherSessions(ctx context.Context, principal Principal) (int, error) {
 	sessions, err := s.ListSessions(ctx, principal)
 	if err != nil {

@@ -108,7 +108,7 @@ func (r *refusalBuffer) release(rows int) {
 }
 
 // QueueRefusal queues a refused sign-in for an organization's sign-in log. The row is written within a few seconds. The
-// caller fills in the details of the refusal, and Record sets the timestamp.
+// caller fills in the details of the refusal, and QueueRefusal sets the timestamp.
 func (s *Service) QueueRefusal(organization directory.OrganizationID, row directory.SignIn) {
 	s.bufferRefusal(logKey{organization: organization}, row)
 }

@@ -22,7 +22,7 @@ type Principal struct {
 }
 
 // ResolveSession returns the principal for a session cookie. It reads this node's local view first. If the cookie is well
-// formed but its session is not found, Resolve checks a confirmed (up-to-date) view, because another node may have just
+// formed but its session is not found, ResolveSession checks a confirmed (up-to-date) view, because another node may have just
 // opened the session.
 //
 // Any error is a *directory.Error. KindUnauthenticated means that the session is unknown, expired or ended, or that the

@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// CountMembers returns the number of users that Members would yield. It avoids reading user records where possible,
+// CountMembers returns the number of users that TeamMembers would yield. It avoids reading user records where possible,
 // because listing teams requires a count for each team and some teams contain every user.
 func CountMembers(o *state.Organization, id directory.TeamID, now directory.Time) int {
 	var numbers []directory.Number

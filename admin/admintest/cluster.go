@@ -116,7 +116,7 @@ func (c *FakeCluster) Remove(_ context.Context, id, _ string) error {
 	return nil
 }
 
-// WriteBackup implements admin.Operator. An error set with Fail is returned after the snapshot has been written.
+// WriteBackup implements admin.Operator. An error set with SetError is returned after the snapshot has been written.
 func (c *FakeCluster) WriteBackup(w io.Writer, view *state.View) error {
 	if err := view.Snapshot(w); err != nil {
 		return err

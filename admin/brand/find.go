@@ -26,12 +26,12 @@ func (f Finder) FindBrandOwner(ctx context.Context, name string) (*directory.Org
 }
 
 // Find returns the named organization's brand, or the region's brand if the organization has none. It accepts the same
-// names as Owner.
+// names as FindBrandOwner.
 func (f Finder) Find(ctx context.Context, name string) *ui.Brand {
 	return f.brandFor(f.findBrandedOrganization(ctx, state.Local(), name))
 }
 
-// FindAsset returns one of an organization's brand files. If the file is not in the local view, Asset tries a confirmed
+// FindAsset returns one of an organization's brand files. If the file is not in the local view, FindAsset tries a confirmed
 // view, because the page that links to the file may have come from a node with newer data.
 func (f Finder) FindAsset(ctx context.Context, id, file string) (ui.Asset, bool) {
 	if asset, ok := f.Find(ctx, id).Asset(file); ok {

@@ -149,7 +149,7 @@ func (s *Service) toAPIConnection(o *state.Organization, c *directory.Connection
 // a different party. A new secret replaces the old one immediately. Use rotateSecret to keep both secrets valid for a
 // while.
 //
-// Put returns KindForbidden if the connection is enabled and the plan does not include sign-in. It returns KindConflict
+// PutConnection returns KindForbidden if the connection is enabled and the plan does not include sign-in. It returns KindConflict
 // in these cases:
 //   - Another connection in the region uses the same client.
 //   - One of the domains belongs to another enabled connection in the organization.
@@ -215,7 +215,7 @@ func (s *Service) createConnection(
 	return string(next.ID), s.writeConnection(ctx, call, next)
 }
 
-// checkPutAllowed checks the preconditions for Put. To replace a connection, the connection must exist. To create one,
+// checkPutAllowed checks the preconditions for PutConnection. To replace a connection, the connection must exist. To create one,
 // the organization must be below its connection limit. If the connection is enabled, the plan must also include
 // sign-in.
 func (s *Service) checkPutAllowed(ctx context.Context, call api.Call, enabled bool) error {

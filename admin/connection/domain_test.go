@@ -77,7 +77,7 @@ func TestDomain_belongsToFirstOrganizationToVerifyIt(t *testing.T) {
 	h.verifyDomain(t, first, "acme.example", "found")
 	msg := apitest.WantRejected(t, h, api.Do.VerifyDomain, apitest.AsOwner(second, "acme.example"),
 		directory.KindConflict, "name")
-	if !strings.Contains(msg, "contact the operator of the service") || strings.Contains(msg, "first") {
+	if !strings.Contains(msg, "contact the service operator") || strings.Contains(msg, "first") {
 		t.Fatal(msg)
 	}
 	apitest.WantRejected(t, h, api.Do.ClaimDomain, apitest.AsOwner(h.CreateOrganization(t, "third")),

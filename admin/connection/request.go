@@ -116,7 +116,7 @@ func (s *Service) toAPIConnectionRequest(o *state.Organization, r *directory.Con
 	return resp
 }
 
-// createConnectionRequest creates a draft request and claims its domains. Like Put, it fetches the discovery document
+// createConnectionRequest creates a draft request and claims its domains. Like PutConnection, it fetches the discovery document
 // immediately.
 //
 // It returns KindForbidden if the plan does not include sign-in. It returns KindConflict if a domain belongs to another
@@ -166,7 +166,7 @@ func (s *Service) createConnectionRequest(
 	return s.getRequestWithDiscovery(ctx, call, discovery)
 }
 
-// editConnectionRequest changes a request and resets it to a draft. As with Put, an existing client secret is kept only
+// editConnectionRequest changes a request and resets it to a draft. As with PutConnection, an existing client secret is kept only
 // if the issuer and client ID stay the same. An edit that changes either one without providing a new secret is
 // rejected.
 //
@@ -472,7 +472,7 @@ func validateStep(step directory.ConnectionRequestStep, in *api.ConnectionReques
 
 // trustedNote is prepended to the note when a request is approved with trust_shared_callback. It comes first so that
 // the audit log always records it, even if the rest of the note is long.
-const trustedNote = "Trusted at the shared redirect address, although the provider does not say who it is in its answers."
+const trustedNote = "Approved for the shared redirect URI, although the identity provider does not identify itself in its responses."
 
 // buildStepNote returns the note to store with a step. If an approval requires trust_shared_callback, the note records
 // that the operator set this flag.

@@ -290,7 +290,7 @@ func TestConnectionRequest_requiresTrustForSharedCallback(t *testing.T) {
 		"note", approval)
 	approval.Note = " We know them. "
 	r = apitest.Run(t, h, api.Do.ApproveConnectionRequest, apitest.AsOperator(org, r.ID), approval)
-	if !strings.HasPrefix(r.Note, "Trusted at the shared redirect address") || !strings.HasSuffix(r.Note, "\nWe know them.") {
+	if !strings.HasPrefix(r.Note, "Approved for the shared redirect URI") || !strings.HasSuffix(r.Note, "\nWe know them.") {
 		t.Fatalf("note %q", r.Note)
 	}
 	if row := h.lastAuditRow(t, org); row.Event != "request.approved" || row.Detail != r.Note {

@@ -126,7 +126,7 @@ func (s *Service) decryptSecrets(view *state.View, o *state.Organization) (all [
 		text, err := s.Keyring.Open(stored.Row.SealContext(s.Identity.Region, s.Identity.Cluster, o.Record().ID),
 			*stored.Sealed)
 		if err != nil {
-			return nil, conflictError("cannot decrypt the secret for %s with the current key ring; replace the secret first", stored.Row.ID)
+			return nil, conflictError("cannot decrypt the secret for %s with the current keyring; replace the secret first", stored.Row.ID)
 		}
 		all = append(all, secret{Row: stored.Row.ID, Field: stored.Row.Field, Sealed: *stored.Sealed, Text: text.Reveal()})
 	}

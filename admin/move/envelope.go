@@ -93,7 +93,7 @@ func (s *Service) openEnvelope(e *api.Envelope, kind string) ([]byte, error) {
 	}
 	box, err := s.Keyring.SharedBox(s.Identity, e.ToKey, e.FromKey)
 	if errors.Is(err, seal.ErrUnknownKey) {
-		return nil, conflictError("the file was encrypted with a key that is not in the key ring; request the move again")
+		return nil, conflictError("the file was encrypted with a key that is not in the keyring; request the move again")
 	}
 	sealed, decodeErr := encoding.DecodeString(e.Data)
 	if err != nil || decodeErr != nil {

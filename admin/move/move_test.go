@@ -413,13 +413,13 @@ func TestArchive_rejectsInvalidOrConflictingImports(t *testing.T) {
 		c.log.MustApply("other", &command.CreateOrganization{OrganizationFields: fields})
 	}
 	for want, change := range map[string]func(*cluster, *api.Envelope){
-		"damaged":             func(_ *cluster, e *api.Envelope) { e.Data = e.Data[:len(e.Data)-8] },
-		"was modified":        func(_ *cluster, e *api.Envelope) { e.Organization = "other" },
-		"newer release":       func(_ *cluster, e *api.Envelope) { e.Format++ },
-		"not the part":        func(_ *cluster, e *api.Envelope) { e.Format = 0 },
-		"created for us/two":  func(c *cluster, _ *api.Envelope) { c.Identity.Cluster = "three" },
-		"not in the key ring": func(c *cluster, _ *api.Envelope) { c.Keyring = seal.GenerateKeyring() },
-		"more than a week":    func(c *cluster, _ *api.Envelope) { c.log.Advance(8 * 24 * time.Hour) },
+		"damaged":            func(_ *cluster, e *api.Envelope) { e.Data = e.Data[:len(e.Data)-8] },
+		"was modified":       func(_ *cluster, e *api.Envelope) { e.Organization = "other" },
+		"newer release":      func(_ *cluster, e *api.Envelope) { e.Format++ },
+		"not the part":       func(_ *cluster, e *api.Envelope) { e.Format = 0 },
+		"created for us/two": func(c *cluster, _ *api.Envelope) { c.Identity.Cluster = "three" },
+		"not in the keyring": func(c *cluster, _ *api.Envelope) { c.Keyring = seal.GenerateKeyring() },
+		"more than a week":   func(c *cluster, _ *api.Envelope) { c.log.Advance(8 * 24 * time.Hour) },
 		`short name "acme" is already in use`: func(c *cluster, _ *api.Envelope) {
 			createOther(c, command.OrganizationFields{Slug: acme})
 		},

@@ -277,7 +277,7 @@ func TestWebhook_reportsRedirectTargetWithoutSecrets(t *testing.T) {
 	created := w.create(t, r)
 	delivery, err := w.SendTestEvent(t.Context(), api.Call{Organization: acme, ID: created.ID}, api.None{})
 	if err != nil || delivery.Status != http.StatusMovedPermanently ||
-		delivery.Problem != "the answer leads to "+target.URL+"/events" {
+		delivery.Problem != "redirected to "+target.URL+"/events" {
 		t.Errorf("%+v, %v", delivery, err)
 	}
 }

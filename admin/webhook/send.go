@@ -329,7 +329,7 @@ func (s *Service) deliver(
 	if attempt.Status = resp.Status; err != nil {
 		attempt.Problem = err.Error()
 	} else if resp.Location != "" {
-		attempt.Problem = "the answer leads to " + resp.Location
+		attempt.Problem = "redirected to " + resp.Location
 	}
 	if expedited.retryAt = 0; !isAccepted(attempt) && resp.RetryAfter > 0 {
 		expedited.retryAt = directory.Time(s.Now().Add(min(resp.RetryAfter, maxRetryAfter)).UnixMicro())

@@ -190,8 +190,8 @@ func TestSealedLog_isBoundToRegionClusterAndKey(t *testing.T) {
 		"another region": {
 			ring, seal.Identity{Region: "us", Cluster: testIdentity.Cluster}, seal.ErrNotAuthentic,
 		},
-		"another cluster":  {ring, seal.Identity{Region: "eu", Cluster: "another"}, seal.ErrNotAuthentic},
-		"another key ring": {seal.GenerateKeyring(), testIdentity, seal.ErrUnknownKey},
+		"another cluster": {ring, seal.Identity{Region: "eu", Cluster: "another"}, seal.ErrNotAuthentic},
+		"another keyring": {seal.GenerateKeyring(), testIdentity, seal.ErrUnknownKey},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

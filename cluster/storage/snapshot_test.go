@@ -206,7 +206,7 @@ func TestOpen_rejectsInvalidNewestSnapshot(t *testing.T) {
 		"another cluster": {
 			nil, seal.Identity{Region: "eu", Cluster: "another"}, ring, errForeignFile, []string{testIdentity.Cluster},
 		},
-		"another key ring": {
+		"another keyring": {
 			nil, testIdentity, seal.GenerateKeyring(), seal.ErrUnknownKey, []string{"unknown key: " + ring.ActiveID()},
 		},
 		"altered label":         {flip(60), testIdentity, ring, nil, nil},

@@ -215,7 +215,7 @@ func (s *Storage) CheckHealth() error {
 // IsResealed reports whether the log and the snapshots are sealed entirely with the active key. It never blocks.
 func (s *Storage) IsResealed() bool { return s.resealer.isResealed() }
 
-// IsLowOnSpace reports whether the disk is nearly full. Unlike Healthy, it detects low space even while the disk is
+// IsLowOnSpace reports whether the disk is nearly full. Unlike CheckHealth, it detects low space even while the disk is
 // stalled. It never blocks.
 func (s *Storage) IsLowOnSpace() bool { return s.space.CheckHealth() != nil }
 

@@ -67,7 +67,7 @@ type Arrival struct {
 // sequence numbers. Much larger values could not be represented exactly as JSON numbers.
 const maxArchiveSeq = 1 << 52
 
-// ReadArchive reads an archive that was written by Archive, possibly in another cluster. It returns an error if the
+// ReadArchive reads an archive that was written by WriteArchive, possibly in another cluster. It returns an error if the
 // archive is invalid.
 func ReadArchive(in io.Reader, id directory.OrganizationID, maxLevel uint64) (*Arrival, error) {
 	l := loader{state: New(Identity{}), maxLevel: maxLevel, archive: true}
@@ -106,7 +106,7 @@ func (a *Arrival) tables(yield func(anyTable, store) bool) {
 	}
 }
 
-// AddArrival adds an arriving organization to the ledger. The organization keeps its versions and log positions, so Adopt
+// AddArrival adds an arriving organization to the ledger. The organization keeps its versions and log positions, so AddArrival
 // advances the ledger's seq past them if necessary. It returns the current command's seq after this adjustment.
 func (s *State) AddArrival(a *Arrival) (seq uint64) {
 	o, id := a.Organization, a.record.ID

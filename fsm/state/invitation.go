@@ -67,6 +67,6 @@ func (c *checker) checkInvitations(o *Organization) {
 		user, exists := o.User(invitation.User)
 		_, deleted := o.DeletedUser(invitation.User)
 		c.assert(exists && user.Source == directory.SourceInvited || deleted,
-			"user %s has an invitation but is missing or not an invited user", invitation.User)
+			"an invitation refers to user %s, who does not exist or was not invited", invitation.User)
 	}
 }

@@ -99,7 +99,7 @@ func eraseReference(t *table[*directory.Reference], e *erasure) {
 func (c *checker) checkReferences(v *View, o *Organization) {
 	found, _ := v.OrganizationByReferenceID(o.record.ReferenceID)
 	c.assert(o.record.ReferenceID == "" || found != nil && found.record.ID == o.record.ID,
-		"the reference ID of organization %s does not resolve to that organization", o.record.ID)
+		"organization %s cannot be found by its reference ID", o.record.ID)
 	for r := range references.all(o) {
 		_, deleted := o.DeletedUser(directory.ResourceID(r.ID))
 		c.assert(r.Kind == directory.ReferenceTeam || deleted || o.HasUserOrTeam(r.Kind, r.ID),

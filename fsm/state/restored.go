@@ -194,7 +194,7 @@ func (c *checker) checkRestoredAccess(o *Organization) {
 	for row := range l.restored.All() {
 		_, hasReverse := l.restoredByGroup.Get(groupMember{row.group, row.user})
 		c.assert(hasReverse && !o.IsMember(row.group, row.user),
-			"restored membership of %d in group %d is missing from the reverse index, or duplicates a regular membership", row.user, row.group)
+			"restored membership (user %d, group %d) is missing from the reverse index or duplicates a regular membership", row.user, row.group)
 		memberships[row.loss]++
 	}
 	c.assertCount("restored memberships by group", l.restoredByGroup.Len(), l.restored.Len())

@@ -261,13 +261,13 @@ func TestRestore_rejectsInvalidSnapshots(t *testing.T) {
 	for _, identity := range []Identity{{"us", testIdentity.Cluster}, {testIdentity.Region, "cluster-2"}} {
 		_, err := Restore(bytes.NewReader(data), identity, 1)
 		if got, ok := errors.AsType[ForeignSnapshotError](err); !ok || got.Got != testIdentity || got.Have != identity {
-			t.Errorf("restoring with identity %v: got %v, want ErrForeign", identity, err)
+			t.Errorf("restoring with identity %v: got %v, want a ForeignSnapshotError", identity, err)
 		}
 	}
 	s.SetLevel(3)
 	_, err := Restore(bytes.NewReader(takeSnapshot(t, s)), testIdentity, 2)
 	if got, ok := errors.AsType[UnsupportedLevelError](err); !ok || got.Got != 3 || got.Have != 2 {
-		t.Errorf("restoring level 3 with maximum level 2: got %v, want ErrLevel", err)
+		t.Errorf("restoring level 3 with maximum level 2: got %v, want an UnsupportedLevelError", err)
 	}
 	header := data[:2+int(data[1])]
 	for name, damaged := range map[string][]byte{

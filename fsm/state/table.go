@@ -397,7 +397,7 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 			c.assertCount(fmt.Sprintf("index %d of frame %d", i, t.frame), own.indexes[i].Len(), counts[i])
 		}
 	}
-	c.assert(t.maxRecords == 0 || own.rows.Len() <= t.maxRecords, "the number of records of frame %d exceeds the limit",
+	c.assert(t.maxRecords == 0 || own.rows.Len() <= t.maxRecords, "frame %d has too many records",
 		t.frame)
 }
 

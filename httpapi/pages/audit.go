@@ -23,7 +23,7 @@ type phrase struct {
 	Label      string // a ledger term that ui.Language.Label turns into display text
 	Name, URL  string // a resource's name and, if it has a page, the page's URL
 
-	Change *api.AuditChange // old and new value; the Words field holds the name of the changed field
+	Change *api.AuditChange // old and new value; the Label field holds the name of the changed field
 }
 
 func showAuditLog(req *Request) (any, error) {

@@ -24,7 +24,7 @@ type recoveryData struct {
 	Plan    *api.Recovered // nil until a backup is selected
 	Parts   []string       // distinct parts of the organization that the plan affects
 
-	Steps, OptionalSteps []api.RecoveryStep // the plan's steps; those in Choices are optional and run only if selected
+	Steps, OptionalSteps []api.RecoveryStep // the plan's steps; those in OptionalSteps are optional and run only if selected
 	OmittedSteps         int                // number of steps that are not shown
 }
 

@@ -76,7 +76,7 @@ type singleSignOnData struct {
 // sign in and repair single sign-on even if the identity provider is failing.
 type breakGlassAddress struct {
 	Email            string
-	CredentialsKnown bool // whether Ready is valid; false if the caller may not list credentials
+	CredentialsKnown bool // whether HasCredentials is valid; false if the caller may not list credentials
 	HasCredentials   bool // the account has a passkey or recovery codes
 }
 

@@ -50,7 +50,7 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations, logs, s
 // maxEventsShown is the number of recent events that the page shows.
 const maxEventsShown = 100
 
-// eventRow is an event and the user that it affects. On the region's event page, the At field holds the organization's
+// eventRow is an event and the user that it affects. On the region's event page, the OrganizationName field holds the organization's
 // name.
 type eventRow struct {
 	api.Event
@@ -97,7 +97,7 @@ func (req *Request) inOrganizationScope(organization string) *Request {
 }
 
 // webhookList is the template data for the list of webhooks, and webhookData is the template data for a single
-// webhook's page. The Begins field holds the form's initial values.
+// webhook's page. The InitialValues field holds the form's initial values.
 type (
 	webhookList struct {
 		api.Webhooks

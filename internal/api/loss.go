@@ -31,7 +31,7 @@ type Loss struct {
 type LossCause struct {
 	Description string `json:"why,omitempty" doc:"A human-readable description of the cause. If a loss has several causes, its description is the one that affected the most users."`
 
-	Reason string `json:"-"` // format string for the Why field, used for translation
+	Reason string `json:"-"` // format string for the Description field, used for translation
 	Values []any  `json:"-"`
 }
 

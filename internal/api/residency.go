@@ -6,7 +6,7 @@ import "time"
 type ResidencyOperations struct {
 	GetResidency  Operation[None, Residency] `call:"GET /residency" may:"operator region:read" doc:"Report where the region's data is stored, which hosts its nodes contact, and who administers it"`
 	SaveResidency Operation[None, Download]  `call:"GET /residency.txt" may:"operator region:read" doc:"Download the signed residency report" is:"media=text/plain"`
-	GetKeyring    Operation[None, Keyring]   `call:"GET /keyring" may:"operator region:read" doc:"Get the encryption keys in the key ring and their usage"`
+	GetKeyring    Operation[None, Keyring]   `call:"GET /keyring" may:"operator region:read" doc:"Get the encryption keys in the keyring and their usage"`
 	Reseal        Operation[None, Keyring]   `call:"POST /keyring/reseal" may:"operator region:write" doc:"Re-encrypt all stored secrets with the active key" is:"refuses=409" more:"All nodes must be reachable and have the same active key. If the request times out, repeat it to resume re-encryption."`
 }
 
@@ -37,8 +37,8 @@ type NodeReport struct {
 	Machine       string    `json:"machine" doc:"The host name of the node."`
 	Volume        string    `json:"volume" doc:"The data directory and the file system that contains it."`
 	KeyringFrom   string    `json:"keyring_from"`
-	Keys          []string  `json:"keys" doc:"The IDs of the keys in the node's key ring."`
-	KeyringError  string    `json:"keyring_error,omitempty" doc:"The error that prevented the node from loading the current key ring from the configured file or command."`
+	Keys          []string  `json:"keys" doc:"The IDs of the keys in the node's keyring."`
+	KeyringError  string    `json:"keyring_error,omitempty" doc:"The error that prevented the node from loading the current keyring from the configured file or command."`
 	ActiveKey     string    `json:"active_key"`
 	Resealed      bool      `json:"resealed" doc:"Whether the node's log and snapshots can be decrypted with the active key alone."`
 	OperatorToken bool      `json:"operator_token" doc:"Whether the node accepts the operator token."`
@@ -89,19 +89,19 @@ type Transfer struct {
 type Keyring struct {
 	Keys    []SealingKey   `json:"keys"`
 	Unknown []string       `json:"unknown" doc:"The nodes and backups for which the required encryption keys could not be determined."`
-	Errors  []KeyringError `json:"errors,omitempty" doc:"The nodes that could not load the current key ring from their configured file or command."`
+	Errors  []KeyringError `json:"errors,omitempty" doc:"The nodes that could not load the current keyring from their configured file or command."`
 }
 
-// KeyringError explains why a node is still using its previous key ring.
+// KeyringError explains why a node is still using its previous keyring.
 type KeyringError struct {
 	Node  string `json:"node"`
 	Error string `json:"error"`
 }
 
-// SealingKey is an encryption key in the key ring.
+// SealingKey is an encryption key in the keyring.
 type SealingKey struct {
 	ID      string   `json:"id"`
-	Loaded  []string `json:"loaded_on" doc:"The nodes that have this key in their key ring."`
+	Loaded  []string `json:"loaded_on" doc:"The nodes that have this key in their keyring."`
 	Active  []string `json:"active_on" doc:"The nodes that use this key to encrypt new data."`
 	Secrets int      `json:"secrets"`
 	Backups int      `json:"backups" doc:"The number of stored backups that depend on this key. Includes scheduled backups and copies of deleted organizations."`

@@ -39,7 +39,7 @@ const (
 type header [headerSize]byte
 
 // Box encrypts and authenticates data with AES-256-GCM for one purpose and identity. Another Box can decrypt the data
-// only if it has the same purpose and identity, and its key ring contains the key.
+// only if it has the same purpose and identity, and its keyring contains the key.
 //
 // A Box is safe for concurrent use. Reuse a Box instead of creating one per message, because each Box generates a
 // random salt and caches derived keys. After Keyring.Replace, a Box uses the new keys automatically.
@@ -77,7 +77,7 @@ func (k *Keyring) Box(purpose string, aad ...string) *Box {
 	return b
 }
 
-// currentKeys returns the keys derived from the key ring's current root keys. It does not take a lock.
+// currentKeys returns the keys derived from the keyring's current root keys. It does not take a lock.
 func (b *Box) currentKeys() *boxKeys {
 	if k := b.derived.Load(); k.from == b.roots.Load() {
 		return k

@@ -28,7 +28,7 @@ func TestGolden(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(ring.Encode()) != goldenRing {
-		t.Error("the key ring file format changed")
+		t.Error("the keyring file format changed")
 	}
 	if got, err := ring.Open(testScope, decodeBase64(t, goldenRow)); err != nil || got.Reveal() != testSecret {
 		t.Errorf("row: %v", err)

@@ -21,12 +21,12 @@ import (
 const (
 	keySize = 32 // size in bytes of root keys and derived keys
 
-	// maxKeys limits the size of a key ring. It allows for eight years of monthly rotations.
+	// maxKeys limits the size of a keyring. It allows for eight years of monthly rotations.
 	maxKeys = 100
 )
 
 var (
-	// ErrUnknownKey is returned if data was sealed with a key that is not in the key ring. The error message includes
+	// ErrUnknownKey is returned if data was sealed with a key that is not in the keyring. The error message includes
 	// the key ID.
 	ErrUnknownKey = errors.New("sealed with an unknown key")
 
@@ -61,32 +61,32 @@ type keyringFile struct {
 	Keys   map[string]string `json:"keys"`
 }
 
-// GenerateKeyring returns a key ring with one random key.
+// GenerateKeyring returns a keyring with one random key.
 func GenerateKeyring() *Keyring { return addActiveKey(map[keyID][keySize]byte{}) }
 
-// Replace switches k to the keys in the given key ring. Every Box created from k uses the new keys from its next call
-// on, but a stream in progress keeps its key. The caller must ensure that the new key ring has every key that is still
+// Replace switches k to the keys in the given keyring. Every Box created from k uses the new keys from its next call
+// on, but a stream in progress keeps its key. The caller must ensure that the new keyring has every key that is still
 // needed.
 func (k *Keyring) Replace(next *Keyring) { k.roots.Store(next.roots.Load()) }
 
-// Clone returns a key ring with the current keys of k. Later calls to k.Replace do not affect the clone.
+// Clone returns a keyring with the current keys of k. Later calls to k.Replace do not affect the clone.
 func (k *Keyring) Clone() *Keyring {
 	roots := k.roots.Load()
 	return newKeyring(roots.active, roots.keys)
 }
 
-// Equal reports whether two key rings have the same keys and the same active key.
+// Equal reports whether two keyrings have the same keys and the same active key.
 func (k *Keyring) Equal(other *Keyring) bool {
 	a, b := k.roots.Load(), other.roots.Load()
 	return a.active == b.active && maps.Equal(a.keys, b.keys)
 }
 
-// Rotate returns a key ring with all the keys in k and a new active key. A node that lacks the new key cannot decrypt
-// data that was sealed with it. To rotate safely, first distribute the new key ring with the old key still active (see
+// Rotate returns a keyring with all the keys in k and a new active key. A node that lacks the new key cannot decrypt
+// data that was sealed with it. To rotate safely, first distribute the new keyring with the old key still active (see
 // Activate). Then activate the new key.
 func (k *Keyring) Rotate() *Keyring { return addActiveKey(maps.Clone(k.roots.Load().keys)) }
 
-// addActiveKey adds a random key to keys and returns a key ring in which that key is active.
+// addActiveKey adds a random key to keys and returns a keyring in which that key is active.
 func addActiveKey(keys map[keyID][keySize]byte) *Keyring {
 	for {
 		var key [keySize]byte
@@ -100,7 +100,7 @@ func addActiveKey(keys map[keyID][keySize]byte) *Keyring {
 	}
 }
 
-// Activate returns a copy of the key ring in which the key with the given ID is active.
+// Activate returns a copy of the keyring in which the key with the given ID is active.
 func (k *Keyring) Activate(id string) (*Keyring, error) {
 	keys := k.roots.Load().keys
 	for known := range keys {
@@ -108,16 +108,16 @@ func (k *Keyring) Activate(id string) (*Keyring, error) {
 			return newKeyring(known, keys), nil
 		}
 	}
-	return nil, fmt.Errorf("cannot activate key %q: not found in the key ring", id)
+	return nil, fmt.Errorf("cannot activate key %q: not found in the keyring", id)
 }
 
-// WithoutKey returns a copy of the key ring that omits the key with the given ID. The active key cannot be removed.
+// WithoutKey returns a copy of the keyring that omits the key with the given ID. The active key cannot be removed.
 func (k *Keyring) WithoutKey(id string) (*Keyring, error) {
 	roots := k.roots.Load()
 	keys := maps.Clone(roots.keys)
 	maps.DeleteFunc(keys, func(known keyID, _ [keySize]byte) bool { return known.String() == id && known != roots.active })
 	if len(keys) == len(roots.keys) {
-		return nil, fmt.Errorf("cannot remove key %q because it is active or is not in the key ring", id)
+		return nil, fmt.Errorf("cannot remove key %q because it is active or is not in the keyring", id)
 	}
 	return newKeyring(roots.active, keys), nil
 }
@@ -138,27 +138,27 @@ func (k *Keyring) ActiveID() string { return k.roots.Load().active.String() }
 // are not 32 base64-encoded bytes, and IDs that do not match their keys. Error messages contain key IDs but never keys.
 func ParseKeyring(raw []byte) (*Keyring, error) {
 	if err := textfile.CheckJSON(raw); err != nil {
-		return nil, fmt.Errorf("cannot parse key ring: the content %w", err)
+		return nil, fmt.Errorf("cannot parse keyring: the content %w", err)
 	}
 	decoder := json.NewDecoder(bytes.NewReader(raw))
 	decoder.DisallowUnknownFields()
 	var file keyringFile
 	if err := decoder.Decode(&file); err != nil {
 		// The decoder's error is not wrapped, because it may quote the file.
-		return nil, errors.New("cannot parse key ring: expected a JSON object of the form {\"active\":…,\"keys\":{…}}")
+		return nil, errors.New("cannot parse keyring: expected a JSON object of the form {\"active\":…,\"keys\":{…}}")
 	}
 	if len(file.Keys) > maxKeys {
-		return nil, fmt.Errorf("cannot parse key ring: too many keys (the limit is %d)", maxKeys)
+		return nil, fmt.Errorf("cannot parse keyring: too many keys (the limit is %d)", maxKeys)
 	}
 	keys := make(map[keyID][keySize]byte, len(file.Keys))
 	for name, text := range file.Keys {
 		key, err := base64.StdEncoding.Strict().DecodeString(text)
 		if err != nil || len(key) != keySize {
-			return nil, fmt.Errorf("cannot parse key ring: key %q must be %d bytes long and base64-encoded", name, keySize)
+			return nil, fmt.Errorf("cannot parse keyring: key %q must be %d bytes long and base64-encoded", name, keySize)
 		}
 		id := deriveKeyID([keySize]byte(key))
 		if id.String() != name {
-			return nil, fmt.Errorf("cannot parse key ring: key %q does not match its computed ID %q", name, id)
+			return nil, fmt.Errorf("cannot parse keyring: key %q does not match its computed ID %q", name, id)
 		}
 		keys[id] = [keySize]byte(key)
 	}
@@ -167,23 +167,23 @@ func ParseKeyring(raw []byte) (*Keyring, error) {
 			return newKeyring(id, keys), nil
 		}
 	}
-	return nil, fmt.Errorf("cannot parse key ring: active key %q not found", file.Active)
+	return nil, fmt.Errorf("cannot parse keyring: active key %q not found", file.Active)
 }
 
-// LoadKeyring reads a key ring file. Like ReadSecretFile, it rejects a file that other users can read.
+// LoadKeyring reads a keyring file. Like ReadSecretFile, it rejects a file that other users can read.
 func LoadKeyring(path string) (*Keyring, error) {
 	raw, err := textfile.ReadPrivate(path)
 	if err != nil {
-		return nil, fmt.Errorf("cannot load key ring: %w", err)
+		return nil, fmt.Errorf("cannot load keyring: %w", err)
 	}
 	ring, err := ParseKeyring(raw)
 	if err != nil {
-		return nil, fmt.Errorf("cannot load key ring %s: %w", path, err)
+		return nil, fmt.Errorf("cannot load keyring %s: %w", path, err)
 	}
 	return ring, nil
 }
 
-// Encode returns the key ring in the format that ParseKeyring reads. The result contains the unencrypted keys, so it
+// Encode returns the keyring in the format that ParseKeyring reads. The result contains the unencrypted keys, so it
 // must only be written to a file with mode 0600.
 func (k *Keyring) Encode() []byte {
 	roots := k.roots.Load()
@@ -202,7 +202,7 @@ func (k *Keyring) Encode() []byte {
 // receiver, so that a copy of a Keyring also hides its keys.
 func (k Keyring) Format(f fmt.State, _ rune) {
 	roots := k.roots.Load()
-	fmt.Fprintf(f, "[key ring: active %s of %d]", roots.active, len(roots.keys))
+	fmt.Fprintf(f, "[keyring: active %s of %d]", roots.active, len(roots.keys))
 }
 
 // LogValue returns the same text as Format.

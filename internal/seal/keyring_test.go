@@ -51,14 +51,14 @@ func TestKeyring_roundTrip(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(loaded.Encode()) != string(ring.Encode()) {
-		t.Error("the key ring changed after it was saved and loaded")
+		t.Error("the keyring changed after it was saved and loaded")
 	}
 	if _, err := loaded.Open(testScope, mustSeal(t, ring, "x")); err != nil {
 		t.Error(err)
 	}
 	writeFile(t, path, string(ring.Encode()), 0o644)
 	if _, err := LoadKeyring(path); err == nil || !strings.Contains(err.Error(), path) {
-		t.Errorf("loaded a world-readable key ring: %v", err)
+		t.Errorf("loaded a world-readable keyring: %v", err)
 	}
 }
 
@@ -112,7 +112,7 @@ func FuzzParseKeyring(f *testing.F) {
 		}
 		reparsed, err := ParseKeyring(ring.Encode())
 		if err != nil || string(reparsed.Encode()) != string(ring.Encode()) {
-			t.Fatalf("the key ring changed in a round trip: %v", err)
+			t.Fatalf("the keyring changed in a round trip: %v", err)
 		}
 		if _, err := reparsed.Open(testScope, mustSeal(t, ring, "x")); err != nil {
 			t.Fatal(err)

@@ -26,8 +26,8 @@ func (k *Keyring) Seal(scope Scope, s Secret) (Sealed, error) {
 	return k.rows.Seal(nil, []byte(s.Reveal()), scope.associatedData()), nil
 }
 
-// Open decrypts a secret that was sealed for the same scope. It returns ErrUnknownKey if the key is not in the key
-// ring, and ErrNotAuthentic if the data was modified or sealed for another scope.
+// Open decrypts a secret that was sealed for the same scope. It returns ErrUnknownKey if the key is not in the keyring,
+// and ErrNotAuthentic if the data was modified or sealed for another scope.
 func (k *Keyring) Open(scope Scope, s Sealed) (Secret, error) {
 	if err := scope.validate(); err != nil {
 		return Secret{}, fmt.Errorf("open: %w", err)

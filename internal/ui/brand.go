@@ -17,7 +17,7 @@ type Brand struct {
 	Color           string // button color, such as "#1f6153"
 	ButtonTextColor string // color of the text on buttons
 	Support         string // support URL, if any
-	LogoURL         string // logo URL; if it is empty, Domicile's logo is shown unless Own is true
+	LogoURL         string // logo URL; if it is empty, Domicile's logo is shown unless FromOrganization is true
 	IconURL         string // favicon URL; empty for the default
 	StyleSheetURL   string // URL of the style sheet with the brand's colors; empty for the default colors
 

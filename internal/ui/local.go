@@ -54,7 +54,7 @@ type RecoveryCodes struct {
 	SignInURL     string // URL at which the codes can be used
 	AddPasskeyURL string // URL to add a passkey; empty if not offered
 	ContinueURL   string // URL of the next page
-	ContinueLabel string // text to display for Link
+	ContinueLabel string // text to display for ContinueURL
 }
 
 // Text returns the text for the user to save: the email address, the sign-in URL and the codes.
@@ -74,7 +74,7 @@ type ManageCredentials struct {
 	Email        string
 	Passkeys     []Passkey
 	Action       string // base URL for the forms, which append /passkey, /remove, /codes or /address
-	Options      string // see LocalSignIn.Options; also empty if Fresh is false
+	Options      string // see LocalSignIn.Options; also empty if RecentSignIn is false
 	IsRoot       bool   // the user is a root user and can change their email address
 	CanHaveCodes bool   // the user can have recovery codes
 	CodesLeft    int    // number of unused recovery codes
@@ -93,7 +93,7 @@ type RevertEmailChange struct {
 	Action        string // URL that the form is submitted to
 }
 
-// Passkey is a row in the list on the Keys page.
+// Passkey is a row in the list on the ManageCredentials page.
 type Passkey struct {
 	ID       string // identifies the passkey in forms
 	Name     string

@@ -40,7 +40,7 @@ type Identity struct {
 	User, Email, Name, Organization, Role, Teams, Session, Phone, PhoneVerified string
 }
 
-// HeaderValues returns the header values in the same order as Headers.
+// HeaderValues returns the header values in the same order as IdentityHeaderNames.
 func (i *Identity) HeaderValues() []string {
 	return []string{i.User, i.Email, i.Name, i.Organization, i.Role, i.Teams, i.Session, i.Phone, i.PhoneVerified}
 }

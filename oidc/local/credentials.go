@@ -23,7 +23,7 @@ type Caller struct {
 
 // Credentials describes a user's passkeys and recovery codes.
 type Credentials struct {
-	Prompt         PasskeyPrompt // data for registering a passkey; empty if passkeys are unsupported or Fresh is false
+	Prompt         PasskeyPrompt // data for registering a passkey; empty if passkeys are unsupported or RecentSignIn is false
 	Email          string
 	Passkeys       []directory.Passkey
 	IsRoot         bool // whether this is the root user, whose email address can be changed

@@ -51,7 +51,7 @@ type PasskeyPrompt struct {
 func (s *Service) SupportsPasskeys() bool { return s.relyingParty != nil }
 
 // BeginPasskeySignIn starts a sign-in with a passkey. It does not write to the ledger. If passkeys are not supported,
-// it returns an empty Prompt. Any error is a *Refusal.
+// it returns an empty PasskeyPrompt. Any error is a *Refusal.
 func (s *Service) BeginPasskeySignIn(ctx context.Context) (PasskeyPrompt, error) {
 	prompt, refusal := s.beginPasskeySignIn()
 	return prompt, s.logRefusal(ctx, "ask", refusal)

@@ -131,7 +131,7 @@ const (
 )
 
 // Faults is a script of faults to inject. Each fault in the Once list is injected only at the first opportunity. Each
-// fault in the Lasting list is injected every time, until the next call to Script.
+// fault in the Lasting list is injected every time, until the next call to SetFaults.
 type Faults struct {
 	Once    []Fault
 	Lasting []Fault

@@ -41,7 +41,7 @@ func ParseSort(rt *schema.ResourceType, sortBy, sortOrder string) (Sort, error) 
 // IsZero reports whether no sorting was requested.
 func (s Sort) IsZero() bool { return s.ref.Attr == nil }
 
-// Attribute returns the top-level key of the attribute to sort by (see Attributes). It returns "" for the zero Sort.
+// Attribute returns the top-level key of the attribute to sort by (see ReferencedAttributes). It returns "" for the zero Sort.
 func (s Sort) Attribute() string {
 	if s.IsZero() {
 		return ""

@@ -24,7 +24,7 @@ var forwardedParams = []string{
 
 // Form fields that the authorization page adds to the request parameters.
 const (
-	// FieldApproval holds the approval code that Approve issued.
+	// FieldApproval holds the approval code that IssueApprovalCode issued.
 	FieldApproval = "approval"
 	// FieldDeny denies the request if it is present, regardless of its value.
 	FieldDeny = "deny"
@@ -60,7 +60,7 @@ var ErrApproval = directory.Errorf(directory.KindForbidden, FieldApproval,
 	int(ApprovalTTL.Minutes()))
 
 // CompleteAuthorization completes an authorization request with the user's decision. It returns the URL that delivers the
-// authorization code to the client. If the user denied the request, Decide returns an access_denied error with Redirect
+// authorization code to the client. If the user denied the request, CompleteAuthorization returns an access_denied error with Redirect
 // set. It can also return ErrApproval or any error that Authorize returns.
 func (s *Service) CompleteAuthorization(ctx context.Context, values url.Values) (location string, err error) {
 	defer s.countRequest("decide", &err)

@@ -132,7 +132,7 @@ func PrimaryOrFirst(list []any) any {
 }
 
 // KeepLabels preserves labels when a client replaces a list with a single unlabeled value. It returns the new list,
-// with the labels copied from the old list's preferred element (see Preferred). A "display" label that only repeats the
+// with the labels copied from the old list's preferred element (see PrimaryOrFirst). A "display" label that only repeats the
 // old value is not copied.
 func KeepLabels(a *Attribute, old, bare []any) []any {
 	before, _ := PrimaryOrFirst(old).(Object)

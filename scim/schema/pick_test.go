@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Pick returns the same values as decoding the entire stored resource.
+// DecodeAttributes returns the same values as decoding the entire stored resource.
 func TestDecodeAttributes(t *testing.T) {
 	badge := &Schema{ID: "URN:example:Badge", Name: "Badge", Attributes: []Attribute{{Name: "displayName"}, {Name: "title"}}}
 	rt := User().With(Extension{Schema: badge})

@@ -159,7 +159,7 @@ func connectProvider(t *testing.T, operator, owner context.Context, home, slug s
 	takeScreenshots(t, owner, "console-test")
 	clickAndWait(t, owner, "go back to the request", ".back a")
 	submitForm(t, owner, "submit")
-	awaitText(t, owner, console+"/requests/", "The operator of the service is reviewing your request.")
+	awaitText(t, owner, console+"/requests/", "The service operator is reviewing your request.")
 
 	runStep(t, operator, "open the pending reviews", chromedp.Navigate(home+"/region/reviews"))
 	clickAndWait(t, operator, "open the request", fmt.Sprintf(`a[href*=%q]`, slug))

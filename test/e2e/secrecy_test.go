@@ -201,10 +201,10 @@ func (c *secretCollector) recordKeys(t *testing.T) {
 		Keys map[string]string `json:"keys"`
 	}
 	if err := json.Unmarshal(raw, &ring); err != nil || len(ring.Keys) == 0 {
-		t.Fatalf("the key ring: %v", err)
+		t.Fatalf("the keyring: %v", err)
 	}
 	for id, key := range ring.Keys {
-		c.record("key ring's key "+id, strings.TrimRight(key, "="))
+		c.record("keyring's key "+id, strings.TrimRight(key, "="))
 	}
 	for _, file := range []string{"ca.key", c.Nodes[0].Name + ".key"} {
 		raw, err := os.ReadFile(c.PKIFile(file))

@@ -70,7 +70,7 @@ func TestBackupVerify_rejectsInvalidInput(t *testing.T) {
 	}{
 		{1, "not a backup file", []string{file, "--keyring", ring}},
 		{1, "no such file", []string{file + ".none", "--keyring", ring}},
-		{1, "load key ring", []string{file, "--keyring", file}},
+		{1, "load keyring", []string{file, "--keyring", file}},
 		{2, "--keyring FILE", []string{file}},
 		{2, "usage", []string{"--keyring", ring}},
 	} {

@@ -43,8 +43,8 @@ func TestWebhookTest_failsUnlessReceiverAccepts(t *testing.T) {
 		`"status": 404`: "the receiver did not accept the event: 404",
 		`"status": 410`: "the receiver did not accept the event: 410",
 		`"status": 500`: "the receiver did not accept the event: 500",
-		`"status": 301, "problem": "the answer leads to https://new.example/"`: "the receiver did not accept the event: 301 the answer leads to https://new.example/",
-		`"status": 0, "problem": "host cannot be reached"`:                     "the receiver did not accept the event: host cannot be reached",
+		`"status": 301, "problem": "redirected to https://new.example/"`: "the receiver did not accept the event: 301 redirected to https://new.example/",
+		`"status": 0, "problem": "host cannot be reached"`:               "the receiver did not accept the event: host cannot be reached",
 	} {
 		region := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method != http.MethodPost || r.URL.Path != "/api/v1/webhooks/hook-1/test" {

@@ -52,7 +52,7 @@ func addFieldFlags(cmd *cobra.Command, requestType reflect.Type) fieldFlags {
 }
 
 // repeatableUsage is appended to the usage text of a list flag.
-const repeatableUsage = "; can be repeated, and replaces the existing values"
+const repeatableUsage = " (repeatable; replaces the existing values)"
 
 // addFlag adds a flag for a field, and returns a getter for its value.
 func addFlag(cmd *cobra.Command, field *api.Field, name, usage string) func(*cobra.Command) (any, error) {

@@ -93,7 +93,7 @@ func (f *mirrorFixture) runMirrorOnce(args ...string) string {
 	return f.run(append([]string{"mirror", "--once", "--to-file", f.urlFile}, args...)...)
 }
 
-// runMirrorOnceWithoutSnapshot is like catchUp, but fails the test if the mirror reads a snapshot.
+// runMirrorOnceWithoutSnapshot is like runMirrorOnce, but fails the test if the mirror reads a snapshot.
 func (f *mirrorFixture) runMirrorOnceWithoutSnapshot(args ...string) {
 	f.t.Helper()
 	if log := f.runMirrorOnce(args...); strings.Contains(log, "snapshot") {

@@ -78,7 +78,7 @@ func TestConnectionRequestCommand(t *testing.T) {
 		fmt.Sprint(next.Version))
 	s.runJSON(&next, "request", "approve", "acme", next.ID, "--version", fmt.Sprint(next.Version),
 		"--trust-shared-callback", "--note", "fine")
-	if !strings.HasPrefix(next.Note, "Trusted at") || !strings.HasSuffix(next.Note, "\nfine") {
+	if !strings.HasPrefix(next.Note, "Approved for the shared") || !strings.HasSuffix(next.Note, "\nfine") {
 		t.Fatalf("note %q", next.Note)
 	}
 	s.run("request", "delete", "acme", next.ID)

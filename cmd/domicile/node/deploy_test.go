@@ -32,7 +32,7 @@ func writeFile(t *testing.T, name string, content []byte) {
 	}
 }
 
-// writeRegionKeys writes the keys for a new region "us" to dir: the CA, the key ring, and a certificate for node us-1.
+// writeRegionKeys writes the keys for a new region "us" to dir: the CA, the keyring, and a certificate for node us-1.
 func writeRegionKeys(t *testing.T, dir string) {
 	t.Helper()
 	ca, caKey, err := seal.NewAuthority("us", time.Now())

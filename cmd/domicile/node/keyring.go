@@ -17,7 +17,7 @@ import (
 // minute.
 const keyringCommandTimeout = 4 * time.Minute
 
-// loadKeyring reads the key ring from keyring_file, or from the output of keyring_command.
+// loadKeyring reads the keyring from keyring_file, or from the output of keyring_command.
 func loadKeyring(ctx context.Context, cfg config.Config) (*seal.Keyring, error) {
 	if len(cfg.KeyringCommand) == 0 {
 		return seal.LoadKeyring(cfg.KeyringFile)

@@ -14,7 +14,7 @@ func TestKeyringCommand(t *testing.T) {
 		return loadKeyring(t.Context(), config.Config{KeyringCommand: []string{"sh", "-c", script, string(ring.Encode())}})
 	}
 	if got, err := load(`printf '\357\273\277%s\r\n' "$0"`); err != nil || got.ActiveID() != ring.ActiveID() {
-		t.Errorf("key ring with a BOM and CRLF: %v", err)
+		t.Errorf("keyring with a BOM and CRLF: %v", err)
 	}
 	for script, want := range map[string]string{
 		`echo "$0"; exit 2`: "exit status 2", "true": "keyring_command sh", "yes": "its output",

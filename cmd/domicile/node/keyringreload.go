@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// keyringInterval is how often the key ring file is read.
+	// keyringInterval is how often the keyring file is read.
 	keyringInterval = 2 * time.Second
-	// maxKeyringInterval caps the backoff after a key ring is rejected. The backoff is needed because each attempt may
+	// maxKeyringInterval caps the backoff after a keyring is rejected. The backoff is needed because each attempt may
 	// query every node and read the backups.
 	maxKeyringInterval = time.Minute
 )
@@ -38,15 +38,15 @@ func (r *keyringReloader) requestReload() {
 	}
 }
 
-// lastError returns the reason why the last reload of the key ring failed, or "" if it succeeded.
+// lastError returns the reason why the last reload of the keyring failed, or "" if it succeeded.
 func (r *keyringReloader) lastError() string {
 	msg, _ := r.lastErr.Load().(string)
 	return msg
 }
 
-// watchKeyring reloads the key ring until ctx is canceled. If the key ring comes from a file, the file is polled. If it
+// watchKeyring reloads the keyring until ctx is canceled. If the keyring comes from a file, the file is polled. If it
 // comes from a command, the command runs only on request, because each run may cost money or need a fresh credential.
-// The command is retried only if it returned a new key ring that the region is not ready for yet.
+// The command is retried only if it returned a new keyring that the region is not ready for yet.
 func (n *node) watchKeyring(ctx context.Context) {
 	reloads, fromFile := n.keys.reloads, len(n.cfg.KeyringCommand) == 0
 	interval, retrying := keyringInterval, false
@@ -98,7 +98,7 @@ func (n *node) recordKeyringReload(err error, loaded, requested bool) {
 	}
 }
 
-// replaceKeyring switches the node to a new key ring, unless that could leave this node or its peers unable to decrypt
+// replaceKeyring switches the node to a new keyring, unless that could leave this node or its peers unable to decrypt
 // data. Adding keys is always safe.
 func (n *node) replaceKeyring(ctx context.Context, next *seal.Keyring) error {
 	ring, nextIDs := n.keys.keyring, next.IDs()
@@ -128,7 +128,7 @@ func (n *node) replaceKeyring(ctx context.Context, next *seal.Keyring) error {
 	return nil
 }
 
-// checkRemovedKeys returns an error if a key that was removed from the key ring may still be needed.
+// checkRemovedKeys returns an error if a key that was removed from the keyring may still be needed.
 func checkRemovedKeys(usage api.Keyring, dropped []string) error {
 	for _, key := range usage.Keys {
 		if key.Unused || !slices.Contains(dropped, key.ID) {

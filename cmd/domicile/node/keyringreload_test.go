@@ -44,8 +44,8 @@ func TestKeyringReload_rejectsKeyringThatWouldLockNodeOut(t *testing.T) {
 	original := n.keys.keyring.Clone()
 	rotated := original.Rotate()
 	for want, content := range map[string][]byte{
-		"parse key ring": rotated.Encode()[:60],
-		"the new key ring lacks key " + original.ActiveID(): seal.GenerateKeyring().Encode(),
+		"parse keyring": rotated.Encode()[:60],
+		"the new keyring lacks key " + original.ActiveID(): seal.GenerateKeyring().Encode(),
 	} {
 		writeFile(t, tn.path("keyring.json"), content)
 		hangUp()

@@ -16,8 +16,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// OpenBackups returns the store for the configured backup location, and the key ring that decrypts its backups. It does
-// not need a running node, and reads only the peer credentials, the key ring and the bucket's secret key.
+// OpenBackups returns the store for the configured backup location, and the keyring that decrypts its backups. It does
+// not need a running node, and reads only the peer credentials, the keyring and the bucket's secret key.
 func OpenBackups(ctx context.Context, cfg config.Config) (*backup.Store, *seal.Keyring, error) {
 	if cfg.Backup.To == "" {
 		return nil, nil, errors.New("no backup location is configured; set backup.to")

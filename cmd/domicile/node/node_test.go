@@ -305,7 +305,7 @@ func TestCheck_succeedsWhileNodeIsRunning(t *testing.T) {
 	}
 }
 
-// Check reads the log of a stopped node, and fails if the key ring cannot decrypt it.
+// Check reads the log of a stopped node, and fails if the keyring cannot decrypt it.
 func TestCheck_rejectsKeyringThatCannotDecryptData(t *testing.T) {
 	tn := newTestNode(t)
 	t.Run("run once", func(t *testing.T) {

@@ -156,7 +156,7 @@ func (n *node) reload(file string) {
 // nonNil returns a non-nil copy of keys, so that an empty list is logged as [] instead of null.
 func nonNil(keys []string) []string { return append([]string{}, keys...) }
 
-// reloadOnSignal reloads the configuration whenever a signal arrives, and also watches the key ring. It runs until ctx
+// reloadOnSignal reloads the configuration whenever a signal arrives, and also watches the keyring. It runs until ctx
 // is canceled.
 func (n *node) reloadOnSignal(ctx context.Context, signals <-chan os.Signal, file string) {
 	var watcher sync.WaitGroup

@@ -19,8 +19,8 @@ func TestResidencyReport_includesKeyringError(t *testing.T) {
 	n, log, hangUp := tn.serveWithReload()
 	writeFile(t, tn.path("keyring.json"), []byte("{"))
 	hangUp()
-	waitForLog(t, log, "rejected the new key ring")
-	if report, err := n.residencyReport(0); err != nil || !strings.Contains(string(report), `"keyring_error":"cannot load key ring`) {
+	waitForLog(t, log, "rejected the new keyring")
+	if report, err := n.residencyReport(0); err != nil || !strings.Contains(string(report), `"keyring_error":"cannot load keyring`) {
 		t.Errorf("got %s, %v", report, err)
 	}
 }

@@ -57,10 +57,10 @@ type Config struct {
 	// ProxyProtocol requires trusted layer 4 load balancers to begin each connection with a PROXY protocol header, v1
 	// or v2.
 	ProxyProtocol bool `yaml:"proxy_protocol,omitempty"`
-	// KeyringFile is the path of the region's key ring, which "domicile pki init" creates. It must have the same
+	// KeyringFile is the path of the region's keyring, which "domicile pki init" creates. It must have the same
 	// contents on every node of the region. Exactly one of KeyringFile and KeyringCommand is required.
 	KeyringFile string `yaml:"keyring_file"`
-	// KeyringCommand is a command and its arguments. The command must print the key ring, and runs whenever the node
+	// KeyringCommand is a command and its arguments. The command must print the keyring, and runs whenever the node
 	// starts or reloads. It is an alternative to KeyringFile.
 	KeyringCommand []string `yaml:"keyring_command,omitempty"`
 	// OperatorTokenFile is the path of the file that contains the operator token for the administration API. If it is
