@@ -136,16 +136,16 @@ func TestRestore_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	}
 	wantError(t, newDirConfig(), backup, "address already in use") // The node is still running.
 	c.Kill(1)
-	wantError(t, newDirConfig(), backup, "is running and holds data of this region")
+	wantError(t, newDirConfig(), backup, "is still running with this region's data")
 	killAll(c)
 	wantError(t, c.Config(1), backup, "is not empty")
 
 	config := newDirConfig()
 	config.Seeds = []string{"127.0.0.1:1", "127.0.0.1:2"}
-	wantError(t, config, backup, "not among its seeds")
+	wantError(t, config, backup, "not in the seed list")
 	config = newDirConfig()
 	config.Keyring = seal.GenerateKeyring()
-	wantError(t, config, backup, "add the key "+c.Keyring.ActiveID())
+	wantError(t, config, backup, "Add the key "+c.Keyring.ActiveID())
 	damaged := bytes.Clone(backup)
 	damaged[len(damaged)/2] ^= 1
 	wantError(t, newDirConfig(), damaged, "not authentic")
@@ -182,7 +182,7 @@ func TestRestore_interruptedDirectoryIsRejected(t *testing.T) {
 	if err := os.Remove(filepath.Join(config.DataDir, "node.json")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := cluster.Start(t.Context(), config); err == nil || !strings.Contains(err.Error(), "whose owner is unknown") {
+	if _, err := cluster.Start(t.Context(), config); err == nil || !strings.Contains(err.Error(), "from an unknown node") {
 		t.Errorf("start: %v", err)
 	}
 	if _, err := cluster.Restore(t.Context(), config, bytes.NewReader(backup)); err == nil {

@@ -129,7 +129,7 @@ func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	}
 	wantError(c.Config(0), dir, "address already in use") // The node is still running.
 	c.Kill(0)
-	wantError(c.Config(0), dir, "is running and holds data of this region")
+	wantError(c.Config(0), dir, "is still running with this region's data")
 	c.Kill(1)
 	config := c.Config(1)
 	config.DataDir = filepath.Join(t.TempDir(), "data")
@@ -144,7 +144,7 @@ func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	wantError(config, dir, "unknown key")
 	config = c.Config(0)
 	config.Seeds = []string{"127.0.0.1:1"}
-	wantError(config, dir, "not among its seeds")
+	wantError(config, dir, "not in the seed list")
 	other := clustertest.New(t, 1, clustertest.Options{Region: "eu"})
 	killAll(other)
 	wantError(other.Config(0), dir, `belongs to region "test"`)

@@ -125,7 +125,7 @@ func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 		text   string
 	}{
 		"it@acme.example":  {oidc.ReasonNewcomerReserved, "The root user can do this at /account/keys"},
-		"far@else.example": {oidc.ReasonNewcomerDomain, "not in a verified domain of this connection"},
+		"far@else.example": {oidc.ReasonNewcomerDomain, "does not belong to any of this connection"},
 	} {
 		other := e.newBrowser()
 		idpURL := e.sendCrossSiteRequest(other, http.MethodGet, "/login/initiate/"+string(sub.connection), nil).header.Get("Location")
@@ -191,9 +191,9 @@ func TestConsole_warningsStayUntilResolved(t *testing.T) {
 		At: directory.Time(e.ledger.Now().UnixMicro()), Method: directory.SignInProvider,
 		Reason: string(oidc.ReasonNotProvisioned), Reference: "4F2A9C01", Connection: tn.connection,
 	}}})
-	tn.checkConsolePage(b, "", []string{red, "No person here matches this account."}, nil)
+	tn.checkConsolePage(b, "", []string{red, "No one in your organization matches this account."}, nil)
 	e.signIn(e.newBrowser(), "ada@acme.example")
-	tn.checkConsolePage(b, "", nil, []string{red, "No person here matches this account."})
+	tn.checkConsolePage(b, "", nil, []string{red, "No one in your organization matches this account."})
 
 	tn.propose(&command.PutConnectionRequest{
 		ID: "r", Connection: "new",

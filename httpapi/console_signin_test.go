@@ -53,7 +53,7 @@ func TestConsole_runsTestSignInWithoutWritingToLedger(t *testing.T) {
 
 	for email, wantText := range map[string]string{
 		"ada@acme.example": "You would be signed in as ada@acme.example.",
-		"eve@acme.example": "No person here matches this account.",
+		"eve@acme.example": "No one in your organization matches this account.",
 	} {
 		b := owner()
 		b.StopAt = func(u *url.URL) bool { return strings.HasPrefix(other.Issuer(), u.Scheme+"://"+u.Host) }

@@ -137,7 +137,7 @@ func TestLocal_invitationWorksWithoutJavaScript(t *testing.T) {
 	if page := env.getPage(env.newBrowser(), root); strings.Contains(page.body, "Sign in with email codes") {
 		t.Errorf("the root user is offered sign-in with only an emailed code:\n%s", page.body)
 	}
-	env.wantPage(env.post(env.newBrowser(), root+"/mail", nil), http.StatusForbidden, "not valid, or no longer valid")
+	env.wantPage(env.post(env.newBrowser(), root+"/mail", nil), http.StatusForbidden, "invalid or no longer accepted")
 }
 
 // Responses must not reveal which users exist. They are identical for known and unknown email addresses, and for
@@ -233,7 +233,7 @@ func TestAttack55_challengesCannotBeReused(t *testing.T) {
 	other := env.newBrowser()
 	env.getPage(other, "/login/local")
 	// this browser has a different challenge
-	env.wantPage(env.post(other, "/login/local/passkey", form), http.StatusForbidden, "not valid, or no longer valid")
+	env.wantPage(env.post(other, "/login/local/passkey", form), http.StatusForbidden, "invalid or no longer accepted")
 	env.wantSignedOut(other)
 
 	// Send the challenge in a cookie that is meant for a different purpose.
@@ -276,9 +276,9 @@ func TestLocal_preventsCSRFAndSessionFixation(t *testing.T) {
 		"/account/keys/address", "/account/address",
 	} {
 		env.wantPage(env.post(env.newBrowser(), path, nil, "Sec-Fetch-Site", "cross-site"), http.StatusForbidden,
-			"not sent from one of our pages")
+			"not submitted from one of our pages")
 		env.wantPage(env.post(env.newBrowser(), path, nil, "Sec-Fetch-Site", "", "Origin", "https://evil.example"),
-			http.StatusForbidden, "not sent from one of our pages")
+			http.StatusForbidden, "not submitted from one of our pages")
 	}
 	b := env.newBrowser()
 	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
@@ -349,7 +349,7 @@ func TestLocal_managesPasskeysAndRecoveryCodes(t *testing.T) {
 	env.wantPage(env.post(b, "/account/keys/remove", url.Values{"id": {"?"}}), http.StatusBadRequest,
 		"Invalid passkey ID")
 	env.wantPage(env.signInWithPasskey(env.newBrowser(), "/login/local", key), http.StatusForbidden,
-		"not valid, or no longer valid")
+		"invalid or no longer accepted")
 	env.wantRedirect(env.signInWithPasskey(env.newBrowser(), "/login/local", second), "/")
 
 	env.ledger.Advance(16 * time.Minute)
@@ -387,7 +387,7 @@ func TestAttack55_removedBreakGlassAddressIsRefused(t *testing.T) {
 	env.enroll(breakGlassEmail, key)
 	env.setBreakGlass()
 	b := env.newBrowser()
-	env.wantPage(env.signInWithPasskey(b, "/login/emergency", key), http.StatusForbidden, "not valid, or no longer valid")
+	env.wantPage(env.signInWithPasskey(b, "/login/emergency", key), http.StatusForbidden, "invalid or no longer accepted")
 	if emails := env.takeEmails(); len(emails) != 0 {
 		t.Errorf("unexpected emails: %v", emails)
 	}

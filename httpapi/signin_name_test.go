@@ -45,7 +45,7 @@ func TestSignIn_findsOrganizationByName(t *testing.T) {
 	for _, input := range []string{"Twin Works", "twinworks", "Zuse", "!", "/", "?"} {
 		authURL, page := e.startSignIn(e.newBrowser(), url.Values{"organization": {input}})
 		if authURL != "" || page.status != http.StatusNotFound || page.body != unknown.body ||
-			!strings.Contains(page.body, "exactly one organization") {
+			!strings.Contains(page.body, "could not identify an organization") {
 			t.Errorf("%q redirects to %q, %d\n%s", input, authURL, page.status, page.body)
 		}
 	}

@@ -368,7 +368,7 @@ func TestConditionalRequests(t *testing.T) {
 	}
 	_, err = env.Delete(t.Context(), env.actor, scim.Users, id, scim.Conditions{IfMatch: `W/"0"`})
 	if scimErr := wantError(t, err, 412, ""); !strings.HasSuffix(scimErr.Detail,
-		`it is at version `+r.ETag+`, but If-Match specifies W/"0"`) {
+		`its current version is `+r.ETag+`, but If-Match specifies W/"0"`) {
 		t.Errorf("the detail is %q", scimErr.Detail)
 	}
 	_, err = env.Delete(t.Context(), env.actor, scim.Users, "nobody", scim.Conditions{IfMatch: "*"})

@@ -52,7 +52,7 @@ func TestParsePatterns(t *testing.T) {
 		got := rejected
 		if all, err := text.ParsePatterns(given); err == nil {
 			got = strings.Join(all, " | ")
-		} else if !strings.Contains(err.Error(), "with * for any text") {
+		} else if !strings.Contains(err.Error(), "with * as a wildcard") {
 			t.Errorf("%q: %v", given, err)
 		}
 		if got != want {

@@ -63,7 +63,7 @@ func TestVerify_detectsTampering(t *testing.T) {
 		"line 3 does not follow": mustEncode(t, r[0], r[2]),
 		"line 4 does not follow": mustEncode(t, r[0], r[1], r[1]),
 		"line 3 is damaged":      append(mustEncode(t, r[0]), '{'),
-		"not an export":          nil,
+		"not an audit log export":          nil,
 	} {
 		if _, err := Verify(file); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

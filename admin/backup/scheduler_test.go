@@ -199,7 +199,7 @@ func TestScheduler_rejectsLocationOfOtherRegionOrCluster(t *testing.T) {
 // If a file system is not mounted, its mount point is an empty directory on the node's own disk.
 func TestDirectory_rejectsUnmountedPath(t *testing.T) {
 	f := newFixture(Directory{Path: "/etc"})
-	if err := f.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "own disk") || f.taken != 0 {
+	if err := f.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "local disk") || f.taken != 0 {
 		t.Errorf("%v, %d taken", err, f.taken)
 	}
 	f.Location = Directory{Path: filepath.Join(t.TempDir(), "gone")}

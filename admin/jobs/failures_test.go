@@ -233,14 +233,14 @@ func TestFailureEmail_listsNewestFailures(t *testing.T) {
 	env.addFailures("acme", rows...)
 	o, _ := env.FSM.View().Organization("acme")
 	l := env.newComposer().composeFailureEmail(o)
-	if l.To != "rosa@acme.example" || l.Subject != "Directory sync of The acme: 14 requests failed" ||
+	if l.To != "rosa@acme.example" || l.Subject != "Directory sync for The acme: 14 requests failed" ||
 		l.ID != "sync-failures.acme.14" {
 		t.Errorf("unexpected email: %+v", l)
 	}
 	for _, want := range []string{
 		"14 changes from your identity provider were rejected", "The latest 10:",
 		"Nov 22, 2026, 12:00 PM UTC · Change g1: value 11. Correct the value",
-		"Nov 22, 2026, 12:00 PM UTC · Request: The request was refused. This is an error on our side",
+		"Nov 22, 2026, 12:00 PM UTC · Request: The request was rejected. This is an error on our side",
 		"\n    https://us.example.com/console/acme/directory-sync\n",
 	} {
 		if !strings.Contains(l.String(), want) {

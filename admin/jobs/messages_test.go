@@ -78,14 +78,14 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 		{directory.MessageConnectionRequest, "gone", "disabled", owner, nil},
 		{directory.MessageDirectorySync, "", "requested", operators, []string{"An owner of The acme has requested"}},
 		{directory.MessageDirectorySync, "", "returned", owner, []string{"did not approve it"}},
-		{directory.MessageDirectorySync, "", "approved", owner, []string{"You can now enable it"}},
-		{directory.MessageDirectorySync, "", "active", owner, []string{"can now send"}},
+		{directory.MessageDirectorySync, "", "approved", owner, []string{"You can now enable directory sync"}},
+		{directory.MessageDirectorySync, "", "active", owner, []string{"can now provision"}},
 		{directory.MessageSuspended, "", "", owner, []string{"All users were signed out"}},
 		{directory.MessageSuspended, "", "resumed", owner, []string{"lifted the suspension"}},
 		{directory.MessageSecret, "idp", "2026-12-01T12:00:00Z", owner, []string{
 			"with https://idp.example expires on Dec 1, 2026, 12:00 PM UTC."}},
 		{directory.MessageBreakGlass, "ana@acme.example", "", ownerAndBreakGlass, []string{"ana@acme.example signed in"}},
-		{directory.MessageBreakGlassList, "", "", ownerAndBreakGlass, []string{"The list of addresses"}},
+		{directory.MessageBreakGlassList, "", "", ownerAndBreakGlass, []string{"the list of email addresses"}},
 		{directory.MessageBreakGlassList, "", "bo@acme.example, old@acme.example", []string{
 			"ana@acme.example", "bo@acme.example", "old@acme.example", "rosa@acme.example"}, nil},
 		{directory.MessageDomain, "acme.example", "verified", owner, []string{"We found the DNS record"}},
@@ -101,11 +101,11 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 		{directory.MessageConnection, "idp", directory.DetailAlgorithmOffered, owner, []string{
 			"A sign-in to The acme was refused", "accept the new algorithm"}},
 		{directory.MessageConnection, "idp", directory.DetailAlgorithmChanged, owner, []string{
-			"https://idp.example now signs sign-ins to The acme", "no longer announces the previous one"}},
+			"https://idp.example now uses a new algorithm to sign ID tokens for The acme", "no longer advertises the previous one"}},
 		{
 			directory.MessageRootEmailReverted, "rosa@acme.example", "eve@evil.example",
 			append([]string{"desk@saas.example"}, "review@saas.example", "rosa@acme.example"), []string{
-				"changed to eve@evil.example, and the previous address rosa@acme.example"},
+				"changed to eve@evil.example, but someone at the previous address, rosa@acme.example"},
 		},
 		{directory.MessageDomain, "acme.example", "painted", nil, nil},
 		{99, "x", "", nil, nil},

@@ -18,7 +18,7 @@ func TestCopy_doesNotReplaceItsDeletedOriginal(t *testing.T) {
 	two.log.Advance(time.Minute)
 	two.log.MustApply(acme, &command.EraseUser{ID: "bob"})
 	two.log.MustApply(acme, &command.DeleteOrganization{})
-	wantError(t, "after this copy was made")(two.importArchive(old))
+	wantError(t, "created before the original organization was deleted")(two.importArchive(old))
 	if !two.view().IsErased(acme, "bob") {
 		t.Error("the erasure record was lost")
 	}

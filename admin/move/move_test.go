@@ -301,7 +301,7 @@ func TestMove_requiresOwnerConsent(t *testing.T) {
 	ctx := t.Context()
 	us := newSourceCluster(t, 0)
 	eu := newCluster(t, "eu", "two")
-	wantError(t, "is this cluster")(us.requestMove(ctx, operator, toAPIDestination(us.localCluster())))
+	wantError(t, "the cluster that it is already in")(us.requestMove(ctx, operator, toAPIDestination(us.localCluster())))
 	script := toAPIDestination(eu.localCluster())
 	script.LoginURL = "javascript://x/%0aalert(1)"
 	wantError(t, "invalid destination")(us.requestMove(ctx, operator, script))
@@ -420,7 +420,7 @@ func TestArchive_rejectsInvalidOrConflictingImports(t *testing.T) {
 		"created for us/two": func(c *cluster, _ *api.Envelope) { c.Identity.Cluster = "three" },
 		"not in the keyring": func(c *cluster, _ *api.Envelope) { c.Keyring = seal.GenerateKeyring() },
 		"more than a week":   func(c *cluster, _ *api.Envelope) { c.log.Advance(8 * 24 * time.Hour) },
-		`short name "acme" is already in use`: func(c *cluster, _ *api.Envelope) {
+		`short name "acme" is already used`: func(c *cluster, _ *api.Envelope) {
 			createOther(c, command.OrganizationFields{Slug: acme})
 		},
 		`domain "acme.example"`: func(c *cluster, _ *api.Envelope) {

@@ -251,7 +251,7 @@ func TestSendCode_reportsFailingOrMissingSender(t *testing.T) {
 	wantError(t, "sender fails", err, directory.KindUnavailable, "could not be sent")
 	h.sendErr = phone.ErrInvalidNumber
 	_, _, err = h.SendCode(t.Context(), callAs("ada"))
-	wantError(t, "invalid number", err, directory.KindInvalid, "no message can be sent")
+	wantError(t, "invalid number", err, directory.KindInvalid, "cannot receive text messages")
 	if logs := h.logs.String(); !strings.Contains(logs, "the line is dead") || strings.Contains(logs, provided[1:]) {
 		t.Errorf("unexpected log output:\n%s", logs)
 	}

@@ -213,8 +213,8 @@ func TestDelete_keepsSecurityChangesWithoutASavedCopy(t *testing.T) {
 			done := w.restore(api.Recovery{Backup: backup})
 			w.wantHeldBack(done, "cat", "entra", "hook", "sign_in.require_sso", "token", "withheld_attributes:title")
 			for _, want := range []string{
-				"group memberships", "connection https://login.example/1", "webhook App", "are missing (count: 1)",
-				"may now manage them (count: 1)",
+				"group memberships", "connection https://login.example/1", "webhook App", "added after the backup (1 in total)",
+				"(1 in total) are restored as deactivated",
 			} {
 				if !strings.Contains(strings.Join(done.Doubts, "\n"), want) {
 					t.Errorf("no warning about %q in %q", want, done.Doubts)

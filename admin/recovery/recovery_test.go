@@ -305,7 +305,7 @@ func TestRecover_deletedOrganizationDropsFormerRootAndBreakGlassAccounts(t *test
 		t.Errorf("the organization was restored as %+v", org)
 	}
 	if !strings.Contains(warnings, "root user was replaced") ||
-		!strings.Contains(warnings, "added after the backup are missing (count: 1)") {
+		!strings.Contains(warnings, "added after the backup (1 in total)") {
 		t.Errorf("unexpected warnings: %s", warnings)
 	}
 	w.MustApply(acme, createUserCommand("next", directory.SourceSCIM))

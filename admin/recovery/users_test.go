@@ -158,7 +158,7 @@ func TestRecover_reportsThatTeamMembersRequireRestoringRoles(t *testing.T) {
 	name := w.backup()
 	w.changeEveryResource()
 	for _, step := range w.restore(api.Recovery{Backup: name, Parts: []string{"people", "teams"}}).Steps {
-		if step.ID == "support" && strings.Contains(step.Reason, `part "roles"`) {
+		if step.ID == "support" && strings.Contains(step.Reason, `also restore "roles"`) {
 			return
 		}
 	}

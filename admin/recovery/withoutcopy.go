@@ -103,10 +103,10 @@ func (d *draft) reconcileUsers() {
 		}
 	}
 	if added > 0 {
-		d.warnf("the restore does not include the %d user(s) added after the backup", added)
+		d.warnf("the restore omits users who were added after the backup (%d in total)", added)
 	}
 	if doubted > 0 {
-		d.warnf("%d user(s) are restored as deactivated because their email address may have changed or the identity provider may now manage them", doubted)
+		d.warnf("some users (%d in total) are restored as deactivated because their email address may have changed or the identity provider may now manage them", doubted)
 	}
 }
 

@@ -123,7 +123,7 @@ func TestVerifyBackupForCluster_rejectsInvalidBackups(t *testing.T) {
 		"another region":  {backup, ring, us, errForeignFile, `region "eu"`},
 		"another cluster": {backup, ring, other, errForeignFile, testIdentity.Cluster},
 		"another keyring": {
-			backup, seal.GenerateKeyring(), testIdentity, seal.ErrUnknownKey, "add the key " + ring.ActiveID(),
+			backup, seal.GenerateKeyring(), testIdentity, seal.ErrUnknownKey, "Add the key " + ring.ActiveID(),
 		},
 		"relabeled": {bytes.Replace(backup, []byte(`"eu"`), []byte(`"us"`), 1), ring, us, seal.ErrNotAuthentic, ""},
 		"another seq": {

@@ -61,12 +61,12 @@ func TestLoadNodeFile_rejectsInvalidDirectories(t *testing.T) {
 		"newer format": {
 			dirWithFile(nodeFile, `{"format":2,"region":"eu"}`), testIdentity, []string{"format 2", "a newer one"},
 		},
-		"damaged": {dirWithFile(nodeFile, `{"format":1,`), testIdentity, []string{"damaged", "join again"}},
+		"damaged": {dirWithFile(nodeFile, `{"format":1,`), testIdentity, []string{"damaged", "rejoin the cluster"}},
 		"empty":   {dirWithFile(nodeFile, ``), testIdentity, []string{"damaged"}},
-		"no incarnation": {
-			dirWithFile(nodeFile, `{"format":1,"region":"eu"}`), testIdentity, []string{"no incarnation"},
+		"incarnation ID is missing": {
+			dirWithFile(nodeFile, `{"format":1,"region":"eu"}`), testIdentity, []string{"incarnation ID is missing"},
 		},
-		"log without node.json": {dirWithFile(boltFile, "log"), testIdentity, []string{"whose owner is unknown", "join again"}},
+		"log without node.json": {dirWithFile(boltFile, "log"), testIdentity, []string{"from an unknown node", "rejoin the cluster"}},
 		"not a directory":       {filepath.Join(dirWithFile("file", ""), "file"), testIdentity, []string{"not a directory"}},
 	}
 	for name, test := range tests {

@@ -42,7 +42,7 @@ func TestOpen_repairsLogToMatchSnapshot(t *testing.T) {
 
 			s, err := bench.tryOpen()
 			if test.wantErr != "" {
-				assertErrorContains(t, err, test.wantErr, "join again")
+				assertErrorContains(t, err, test.wantErr, "rejoin the cluster")
 				return
 			}
 			if err != nil {
@@ -52,7 +52,7 @@ func TestOpen_repairsLogToMatchSnapshot(t *testing.T) {
 			if last, err := s.Logs.LastIndex(); last != test.wantLast || err != nil {
 				t.Errorf("the log ends at %d, %v, want %d", last, err, test.wantLast)
 			}
-			repaired := strings.Contains(bench.log.String(), "deleted a log that contradicted")
+			repaired := strings.Contains(bench.log.String(), "deleted a log that conflicted")
 			if want := len(test.entries) > 0 && test.wantLast == 0; repaired != want {
 				t.Errorf("repaired: %v, want %v", repaired, want)
 			}

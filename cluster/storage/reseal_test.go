@@ -230,7 +230,7 @@ func TestReseal_requiresFreeSpaceAndResumesAfterRestart(t *testing.T) {
 	bench.ring.Replace(bench.ring.Rotate())
 	second := bench.ring.ActiveID()
 	waitUntil(t, "the resealer reports low disk space", func() bool {
-		return strings.Contains(bench.log.String(), "make room")
+		return strings.Contains(bench.log.String(), "Free up space")
 	})
 	storeEntries(t, s.Logs, newLogEntries(1, 3, 1))
 	closeStorage(t, s)

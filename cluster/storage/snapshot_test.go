@@ -266,7 +266,7 @@ func TestOpen_rejectsInvalidNewestSnapshot(t *testing.T) {
 			if err == nil {
 				closeStorage(t, s)
 			}
-			assertErrorContains(t, err, append(test.wantText, newest, "join again")...)
+			assertErrorContains(t, err, append(test.wantText, newest, "rejoin the cluster")...)
 			if test.wantErr != nil && !errors.Is(err, test.wantErr) {
 				t.Errorf("got error %v, want %v", err, test.wantErr)
 			}
@@ -314,7 +314,7 @@ func TestOpen_rejectsSnapshotWithInvalidMetadata(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, err := bench.tryOpen()
-			assertErrorContains(t, err, newest, "meta.json", "join again")
+			assertErrorContains(t, err, newest, "meta.json", "rejoin the cluster")
 		})
 	}
 }

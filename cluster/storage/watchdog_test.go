@@ -219,7 +219,7 @@ func TestCheckHealth_reportsLowSpace(t *testing.T) {
 	}
 	free.Store(0)
 	pollUntil(t, "low storage", func() bool { return s.CheckHealth() != nil })
-	assertErrorContains(t, s.CheckHealth(), "storage_low", bench.dir, "make room")
+	assertErrorContains(t, s.CheckHealth(), "storage_low", bench.dir, "Free up space")
 	broken.Store(true)
 	pollUntil(t, "a failed measurement", func() bool {
 		return strings.Contains(bench.log.String(), "cannot measure free disk space")

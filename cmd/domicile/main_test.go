@@ -18,7 +18,7 @@ func TestUsage_reportsInvalidCommandLines(t *testing.T) {
 		part string
 	}{
 		"extra argument":     {[]string{"dev", "stop"}, 2, "accepts 1 arg"},
-		"unknown PKI":        {[]string{"pki", "frobnicate"}, 2, "no command"},
+		"unknown PKI":        {[]string{"pki", "frobnicate"}, 2, "no subcommand"},
 		"required flag":      {[]string{"pki", "init"}, 2, `required flag(s) "region" not set; usage: domicile pki init`},
 		"two required flags": {[]string{"pki", "node", "--dir", dir}, 2, `"host", "node" not set`},
 		"invalid flag value": {[]string{"dev", "--base-port", "many"}, 2, "invalid argument"},

@@ -221,7 +221,7 @@ func TestLoadPeerCredentials_rejectsInvalidFiles(t *testing.T) {
 		"not signed by the authority":  {cert, key, otherCA, "unknown authority"},
 		"key of another certificate":   {cert, otherKey, us.cert, "private key"},
 		"expired":                      {old, oldKey, us.cert, "expired"},
-		"a node as authority":          {cert, key, cert, "not an authority"},
+		"a node as authority":          {cert, key, cert, "not a CA certificate"},
 		"an authority as node":         {us.cert, us.key, us.cert, "not a node"},
 		"no authority":                 {cert, key, []byte("\n"), "no PEM certificate"},
 		"key among authorities":        {cert, key, join(us.cert, []byte(us.key.Reveal())), "PRIVATE KEY"},

@@ -291,7 +291,7 @@ func TestTracing_shutdownSucceedsIfCollectorIsDown(t *testing.T) {
 	if err := tracing.Shutdown(ctx); err != nil {
 		t.Error(err)
 	}
-	if !strings.Contains(logged.String(), "not exported in time") {
+	if !strings.Contains(logged.String(), "timed out while exporting") {
 		t.Errorf("unexpected log output %q", logged.String())
 	}
 }

@@ -50,7 +50,7 @@ func TestExplainYAMLError_reportsInvisibleCharacters(t *testing.T) {
 		"a: b\u200b":                     "broken; line 1 has an invisible character (U+200B)",
 		"a:\n  -\u00a0b: c":              "broken; line 2 has a no-break space",
 		"a:\n\tb: c":                     "broken; line 2 has a tab where YAML requires a space",
-		"a: b\nc: caf\xe9":               "broken; line 2 has invalid UTF-8, so save the file as UTF-8",
+		"a: b\nc: caf\xe9":               "broken; line 2 contains invalid UTF-8 (save the file as UTF-8)",
 		"a:\tb\t\n# \u00a0\nc: x\u00a0y": "broken",
 	} {
 		if err := ExplainYAMLError([]byte(text), broken); err.Error() != want &&

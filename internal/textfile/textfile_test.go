@@ -72,7 +72,7 @@ func TestRead(t *testing.T) {
 		t.Errorf("a large file: %v", err)
 	}
 	write([]byte("a\x00"), 0o600)
-	if _, err := ReadPrivate(file); err == nil || !strings.Contains(err.Error(), file+" is not text") {
+	if _, err := ReadPrivate(file); err == nil || !strings.Contains(err.Error(), file+" is not a text file") {
 		t.Errorf("binary file: %v", err)
 	}
 }

@@ -200,7 +200,7 @@ func TestUndoEmailChange(t *testing.T) {
 		}
 		emails := h.takeEmails()
 		if len(emails) != 1 || emails[0].To != rootAddress ||
-			!strings.Contains(emails[0].String(), "changed its address: "+sharedAddress) {
+			!strings.Contains(emails[0].String(), "changed the account’s email address to: "+sharedAddress) {
 			t.Fatalf("unexpected emails: %v", emails)
 		}
 		_, token, _ := strings.Cut(emails[0].String(), origin+UndoAddressPath)

@@ -201,7 +201,7 @@ func TestService_requiresSCIMEnabled(t *testing.T) {
 	}{
 		"active": {change: func(*command.OrganizationFields) {}},
 		"paused": {change: func(f *command.OrganizationFields) { f.SCIMPaused = true }},
-		"off":    {change: func(f *command.OrganizationFields) { f.SCIM = directory.SCIMOff }, want: "its status is off"},
+		"off":    {change: func(f *command.OrganizationFields) { f.SCIM = directory.SCIMOff }, want: "(status: off)"},
 		"plan without SCIM": {
 			change: func(f *command.OrganizationFields) { f.Plan = "free" }, plans: []directory.Plan{{Name: "free"}},
 			want: "plan",

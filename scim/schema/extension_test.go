@@ -98,7 +98,7 @@ func TestParseExtension_errors(t *testing.T) {
 		{"invalid JSON", `{`, "", "JSON"},
 		{"not an object", `[]`, "", "object"},
 		{"no id", `{"attributes":[{"name":"a"}]}`, "id", "URN"},
-		{"id is not a string", `{"id":1,"attributes":[{"name":"a"}]}`, "id", "must be a string, but is the number 1"},
+		{"id is not a string", `{"id":1,"attributes":[{"name":"a"}]}`, "id", "must be a string, not the number 1"},
 		{"id is not a URN", head("http://example.com/x"), "id", "URN"},
 		{"special character", head("urn:example:x[1]"), "id", "URN"},
 		{"a slash", head("urn:example:a/b"), "id", "URN"},

@@ -169,9 +169,9 @@ func TestParse_errors(t *testing.T) {
 		{"blank userName", `{"userName":"  "}`, InvalidValue, "userName is required"},
 		{
 			"text for a complex attribute", `{"userName":"u","name":"plain"}`, InvalidValue,
-			`name must be an object, but is "plain"`,
+			`name must be an object, not "plain"`,
 		},
-		{"boolean for text", `{"userName":true}`, InvalidValue, "userName must be a string, but is true"},
+		{"boolean for text", `{"userName":true}`, InvalidValue, "userName must be a string, not true"},
 		{"list for a single-valued attribute", `{"userName":["u","v"]}`, InvalidValue, "list of 2"},
 		{"list in a list", `{"userName":"u","emails":[[{"value":"x"}]]}`, "", ""},
 		{

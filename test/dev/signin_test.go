@@ -51,7 +51,7 @@ func TestBrowser_wrongRegionRevealsNothing(t *testing.T) {
 	pageTextFor := func(email string) string {
 		runStep(t, browser, "open the sign-in page", chromedp.Navigate(us.LoginURL))
 		submitEmail(t, browser, email)
-		awaitText(t, browser, us.LoginURL+"/start", "Single sign-on is not set up for this address in this region")
+		awaitText(t, browser, us.LoginURL+"/start", "Single sign-on is not set up for this email address in this region")
 		_, text := currentPage(browser)
 		return text
 	}
@@ -61,7 +61,7 @@ func TestBrowser_wrongRegionRevealsNothing(t *testing.T) {
 		t.Errorf("the pages differ; for a user in the EU region:\n%s\nfor an unknown user of the same organization:\n%s\nfor an unknown domain:\n%s", otherRegion, unknownUser, unknownDomain)
 	}
 	submitEmail(t, browser, "emmy@nordwind.example")
-	awaitText(t, browser, us.LoginURL+"/start", "Single sign-on is not set up for this address in this region")
+	awaitText(t, browser, us.LoginURL+"/start", "Single sign-on is not set up for this email address in this region")
 	clickAndWait(t, browser, "choose the region", `button.region`)
 	awaitText(t, browser, eu.LoginURL, "Hosted in European Union")
 	clickAndWait(t, browser, "continue", buttonStart)

@@ -167,7 +167,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 		}
 	}
 	destroy(r.Nodes[0])
-	wantRestoreError("is running and holds data of this region")
+	wantRestoreError("is still running with this region's data")
 	destroy(r.Nodes[1])
 	destroy(r.Nodes[2])
 	// The other two nodes start first, with no data. They must wait for the restored node, even though both are

@@ -108,7 +108,7 @@ func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 	ada := f.provisionUser(t, r.Nodes[2], newIdPUser("ada", "Ada"))
 	r.must(runCLI(t, r.Region, r.Nodes[1], "backup", "now"))
 	r.requireError(runCLI(t, r.Region, r.Nodes[2], "org", "restore", "acme", "--from", "2100-01-01T00:00:00Z",
-		"--dry-run"), "rejects the credentials")
+		"--dry-run"), "rejected the credentials")
 
 	r.must(r.SimulateDiskLoss())
 	r.must(r.AwaitUnready(t.Context(), "domicile backup start-over"))

@@ -58,7 +58,7 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 		t.Fatalf("the node exited with %v, %v; want exit status %d", exit, err, cluster.ExitStalled)
 	}
 	log, err := os.ReadFile(leader.LogFile())
-	if err != nil || !strings.Contains(string(log), "the disk failed a write") {
+	if err != nil || !strings.Contains(string(log), "a disk write failed") {
 		t.Errorf("the log does not explain why the node exited (%v)", err)
 	}
 	if err := r.Launch(t.Context(), leader); err != nil {
@@ -119,7 +119,7 @@ func TestRestore_recoversRegionFromLastDisk(t *testing.T) {
 	if err := survivor.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	wantRestoreError("is running and holds data of this region", "--yes")
+	wantRestoreError("is still running with this region's data", "--yes")
 	for _, node := range []*region.Node{r.Nodes[0], r.Nodes[2]} {
 		if err := node.Kill(); err != nil {
 			t.Fatal(err)

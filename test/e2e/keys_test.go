@@ -150,9 +150,9 @@ func TestRevokedNode_reportsRevocation(t *testing.T) {
 	}
 	mustSucceed(t, runPKI(t, r, "revoke", r.PKIFile("us-3.pem"), "--yes"))
 	copyPKIFile(t, r, "ca.pem", r.Nodes[:2]...)
-	waitForReason("rejects this node's certificate")
+	waitForReason("rejected this node's certificate")
 	copyPKIFile(t, r, "ca.pem", revoked)
-	waitForReason("certificate of us-3: it has been revoked")
+	waitForReason("certificate of us-3: certificate has been revoked")
 	for _, node := range r.Nodes {
 		if got := countInLog(node, "refused a peer connection") + countInLog(node, "bad certificate"); got > 2 {
 			t.Errorf("%s logged %d refusals", node.Name, got)
@@ -210,7 +210,7 @@ func TestRotateKeyring_needsNoRestart(t *testing.T) {
 	mustSucceed(t, err)
 	reload(f.Nodes[:2]...)
 	waitForKey(next, "two nodes have the key", func(key api.SealingKey) bool { return len(key.Loaded) == 2 })
-	wantRejected(activated, f.Nodes[1], "is not yet on us-3")
+	wantRejected(activated, f.Nodes[1], "is missing on us-3")
 	reload(f.Nodes[2])
 	waitForKey(next, "all nodes have the key", func(key api.SealingKey) bool { return len(key.Loaded) == 3 })
 
@@ -286,11 +286,11 @@ func TestAuditFiles_canBeVerifiedOffline(t *testing.T) {
 			return region.Run(t.Context(), binary, append([]string{command, "verify", file, "--ca", ca}, args...)...)
 		}
 		mustSucceed(t, verify(earlierCA))
-		mustFail(t, verify(f.PKIFile("ca.pem")), "if the CA has been replaced, use --ca to pass the ca.pem")
-		want := "changed after it was signed; use the original file"
+		mustFail(t, verify(f.PKIFile("ca.pem")), "If the CA has since been replaced, pass the old ca.pem with --ca")
+		want := "changed after it was signed. Use the original file"
 		if command == "audit" {
 			mustFail(t, verify(earlierCA, "--after", file, "--after-ca", f.PKIFile("ca.pem")),
-				"use --after-ca to pass the ca.pem")
+				"pass the old ca.pem with --after-ca")
 			want = "was changed: row "
 		}
 		text, err := os.ReadFile(file)

@@ -220,7 +220,7 @@ func TestTable_suggestedFieldPreservesColumnMeaning(t *testing.T) {
 		"is_banned": "disabled", "account_non_locked": "active", "canLogin": "active", "is_verified": "email_verified",
 	} {
 		_, err := tryRead(acme, "email,"+column+"\na@a.example,0\nb@a.example,1\n")
-		if want := fmt.Sprintf(`map it with --column "%s=%s"`, field, column); !strings.Contains(fmt.Sprint(err), want) {
+		if want := fmt.Sprintf(`Map it with --column "%s=%s"`, field, column); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}

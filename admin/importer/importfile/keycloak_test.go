@@ -103,7 +103,7 @@ func TestKeycloak_doesNotLeakGroupsAcrossOrganizations(t *testing.T) {
 
 func TestKeycloak_reportsGroupRolesAndMissingMembers(t *testing.T) {
 	p := mustRead(t, Options{}, twoCustomers)
-	checkFinding(t, p, "Merger", "roles of a group")
+	checkFinding(t, p, "Merger", "group roles")
 	checkFinding(t, p, "lost", "not in any users file")
 }
 

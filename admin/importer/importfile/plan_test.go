@@ -84,10 +84,10 @@ func TestTable_acceptsSpreadsheetVariants(t *testing.T) {
 
 func TestTable_rejectsInvalidRows(t *testing.T) {
 	for row, want := range map[string]string{
-		"1.2E+11,b@a.example,1":           "a spreadsheet has changed",
-		`"1,23457E+17",b@a.example,1`:     "a spreadsheet has changed",
-		`"4,711",b@a.example,1`:           "a spreadsheet has changed",
-		"4711.0,b@a.example,1":            "a spreadsheet has changed",
+		"1.2E+11,b@a.example,1":           "reformatted by a spreadsheet",
+		`"1,23457E+17",b@a.example,1`:     "reformatted by a spreadsheet",
+		`"4,711",b@a.example,1`:           "reformatted by a spreadsheet",
+		"4711.0,b@a.example,1":            "reformatted by a spreadsheet",
 		"#N/A,b@a.example,1":              "id #N/A is a spreadsheet error",
 		"#BEZUG!,b@a.example,1":           "a spreadsheet error",
 		"2,#NAME?,1":                      "email #NAME? is a spreadsheet error",
@@ -146,7 +146,7 @@ func TestRead_rejectsInvalidFiles(t *testing.T) {
 		"id,name\n1,Sales\n":                  "no email, team or organization column",
 		"id,user_id,email\n":                  "--column id=HEADER",
 		"PK\x03\x04\x00":                      "save the sheet as CSV",
-		"email,name\na@a.example,\"Ann\nb@a.": "line 2 has a quotation mark",
+		"email,name\na@a.example,\"Ann\nb@a.": "line 2 has an unclosed quotation mark",
 		`{"realm":"a",`:                       "f: ",
 		`{"realm":"a","users":7}`:             "must not be a JSON number",
 		`[{"realm":"a"},{"realm":"b"}]`:       "--realm",
@@ -183,7 +183,7 @@ func TestKeycloak_importsRealm(t *testing.T) {
 		t.Error(sent)
 	}
 	if findings := fmt.Sprint(p.Findings); !strings.Contains(findings, "github") ||
-		!strings.Contains(findings, "bob} true no organization is given for this item") {
+		!strings.Contains(findings, "bob} true this item has no organization") {
 		t.Error(findings)
 	}
 }

@@ -139,8 +139,8 @@ func TestOrg_createsUpdatesListsAndDeletes(t *testing.T) {
 	if s.runJSON(&all, "org", "list"); len(all) != 2 {
 		t.Fatalf("unexpected list: %+v", all)
 	}
-	s.expectError(1, `the short name "acme" is already in use`, "org", "create", "acme")
-	s.expectError(1, `the short name "acme" is already in use`, "org", "create", "Acme")
+	s.expectError(1, `the short name "acme" is already used`, "org", "create", "acme")
+	s.expectError(1, `the short name "acme" is already used`, "org", "create", "Acme")
 	s.expectError(1, "the short name must be", "org", "create", "acme_inc")
 	s.expectError(1, "must be one word", "org", "create", "Acme Inc")
 	s.expectError(1, `organization "nobody" not found`, "org", "get", "nobody")
@@ -268,8 +268,8 @@ func TestTarget_validatesRegionAndTokenFlags(t *testing.T) {
 		"region without dev":     {[]string{"org", "list", "--region", "us"}, 2, "requires --dev"},
 		"invalid output format":  {[]string{"org", "list", "-o", "xml", "--dev", dir}, 2, "must be table or json"},
 		"unknown flag":           {[]string{"org", "list", "--colour"}, 2, "unknown flag"},
-		"unknown command":        {[]string{"org", "destroy"}, 2, "no command"},
-		"unknown group":          {[]string{"frobnicate"}, 2, "no command"},
+		"unknown command":        {[]string{"org", "destroy"}, 2, "no subcommand"},
+		"unknown group":          {[]string{"frobnicate"}, 2, "no subcommand"},
 		"unknown root flag":      {[]string{"--frobnicate"}, 2, "unknown flag"},
 		"no argument":            {[]string{"org", "get"}, 2, "usage: domicile org get SLUG|ID"},
 		"help":                   {[]string{"org"}, 0, ""},

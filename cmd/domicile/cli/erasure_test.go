@@ -24,7 +24,7 @@ import (
 func (s *shell) moveAcme(to *shell) {
 	s.t.Helper()
 	target := []string{"org", "move", "acme", "--to-url", to.url, "--to-token-file", to.tokenFile}
-	s.expectError(1, "ask an owner to give consent", target...)
+	s.expectError(1, "Ask an owner to give consent", target...)
 	o, _ := s.ledgerView().OrganizationBySlug("acme")
 	s.ledger.MustApply(o.Record().ID, &command.StepMove{To: directory.MoveConsented})
 	s.run(target...)

@@ -104,7 +104,7 @@ func TestImport_unverifiedEmailMatchesNoUser(t *testing.T) {
 		t.Error("--trust-emails has no effect")
 	}
 	r.runImport(0, append(r.writeRealmExport("s3cret", stranger), "--dry-run")...).wantFinding(t, "realm.json:#1",
-		"an account with an unverified address is linked to ann@acme.example")
+		"an account with an unverified email address is linked to ann@acme.example")
 }
 
 func TestImport_unlinksUnverifiedAccountOnSCIMTakeover(t *testing.T) {
@@ -253,7 +253,7 @@ func TestImport_inactiveUserCanBeActivated(t *testing.T) {
 	identityProvider{s, token.SCIMBase, string(token.Token)}.call(201, "POST", "/Users",
 		`{"userName":"bob","active":false,"emails":[{"value":"bob@guest.example"}]}`)
 	s.expectError(1, "at the identity provider", "user", "update", "acme", "bob", "--active", "true")
-	s.expectError(1, "the identity provider deactivated bob", "user", "update", "acme", bob, "--active", "true")
+	s.expectError(1, "bob, who was deactivated by the identity provider", "user", "update", "acme", bob, "--active", "true")
 }
 
 func TestImport_rejectsOversizedFile(t *testing.T) {
@@ -279,7 +279,7 @@ func TestMove_reportsUsersImportedInBothClusters(t *testing.T) {
 	one.runImport(0, realm, "--organization", "acme")
 	two.run("import", realm, "--organization", "beta")
 	move := []string{"org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile}
-	one.expectError(1, "ask an owner to give consent", move...)
+	one.expectError(1, "Ask an owner to give consent", move...)
 	one.consentToMove("us")
 	one.expectError(1, bobID+" (in beta)", move...)
 	two.run("user", "delete", "beta", bobID, "--erase", "--yes")
@@ -310,5 +310,5 @@ func TestImport_newSCIMIDDoesNotReactivateUser(t *testing.T) {
 `), "--organization", "acme")
 	report.wantCounts(t, "people", map[string]int{"created": 2, "refused": 4})
 	report.wantFinding(t, "t.csv:3", "the identity provider deleted")
-	report.wantFinding(t, "t.csv:4", "the identity provider deactivated bob")
+	report.wantFinding(t, "t.csv:4", "bob, who was deactivated by the identity provider")
 }

@@ -123,7 +123,7 @@ func TestImport_importsCSVFile(t *testing.T) {
 	}
 	applied.wantCounts(t, "people", map[string]int{"created": 4, "refused": 2})
 	applied.wantCounts(t, "teams", map[string]int{"created": 2})
-	applied.wantFinding(t, "users.csv:5", "a spreadsheet has changed")
+	applied.wantFinding(t, "users.csv:5", "reformatted by a spreadsheet")
 	applied.wantFinding(t, "users.csv:6", "root user's address")
 	applied.wantFinding(t, "users.csv:7", "skipped a role")
 	applied.wantFinding(t, "users.csv:8", "organization not found")

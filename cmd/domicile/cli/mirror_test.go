@@ -309,7 +309,7 @@ func testMirrorMoves(f *mirrorFixture) {
 	f.runMirrorOnce()
 	f.runMirrorOnce("--of", "acme", "--schema", "acme")
 	f.withCluster(eu).runMirrorOnce("--schema", "eu")
-	f.expectError(1, "ask an owner to give consent", "org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
+	f.expectError(1, "Ask an owner to give consent", "org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
 	f.consentToMove("eu")
 	f.run("org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
 	f.runMirrorOnceWithoutSnapshot()
@@ -336,7 +336,7 @@ func testMirrorErrors(f *mirrorFixture) {
 	f.runMirrorOnce(copier...)
 
 	f.withCluster(newOtherCluster(f.t, 1)).wantMirrorError("is a copy of region us")
-	f.withCluster(newOtherCluster(f.t, 0)).wantMirrorError("the current source is region us (cluster cluster-2)")
+	f.withCluster(newOtherCluster(f.t, 0)).wantMirrorError("cannot also mirror region us (cluster cluster-2)")
 	f.wantMirrorError("is a copy of region us", "--of", "acme")
 	f.wantMirrorError(`"people" already exists`, "--schema", "public")
 	f.wantMirrorError("password authentication failed", to(f.server.URL("copier:wrong", f.database))...)

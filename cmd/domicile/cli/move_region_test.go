@@ -20,7 +20,7 @@ func TestMove_reportsMoveToAnotherClusterInSameRegion(t *testing.T) {
 	})
 	two.run("role", "create", "--id", "billing", "--name", "Billing")
 	move := []string{"org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile}
-	one.expectError(1, "ask an owner to give consent", move...)
+	one.expectError(1, "Ask an owner to give consent", move...)
 	id := one.consentToMove("us")
 	one.run(move...)
 

@@ -119,7 +119,7 @@ func TestOrgMove_resumesAndPreservesData(t *testing.T) {
 	one, _ := newShellWithCustomer(t)
 	two := newOtherCluster(t, 0)
 	one.expectError(2, "specify the destination", "org", "move", "acme")
-	one.expectError(1, "ask an owner to give consent", "org", "move", "acme", "--to-url", two.url, "--to-token-file",
+	one.expectError(1, "Ask an owner to give consent", "org", "move", "acme", "--to-url", two.url, "--to-token-file",
 		two.tokenFile)
 	id := one.consentToMove("us")
 	before := one.exportFiles("index", "audit", "move", "roles") // omit the files that depend on the region
@@ -168,7 +168,7 @@ func TestMove_worksByCopyingFilesManually(t *testing.T) {
 	eu.expectError(1, "corrupt or truncated", "move", "import", writeFile(t, "half", string(first[:len(first)/2])))
 	eu.expectError(1, "not an organization archive", "move", "import", eu.tokenFile)
 	us.expectError(1, "created for eu/cluster-2", "move", "import", "first")
-	eu.expectError(1, `the short name "acme" is already in use`, "move", "import", writeWindowsFile(string(first)))
+	eu.expectError(1, `the short name "acme" is already used`, "move", "import", writeWindowsFile(string(first)))
 	us.run("user", "invite", "acme", "late@acme.example")
 	us.run("move", "freeze", "acme")
 	us.run("move", "archive", "acme", "--since", "first", "--out", "final")

@@ -31,7 +31,7 @@ func TestSettingsCommand(t *testing.T) {
 	s.expectError(1, `the plan "basic" does not include SCIM`, "token", "create", "acme")
 	s.run("org", "update", "acme", "--plan", "business")
 	s.run("token", "create", "acme")
-	s.expectError(1, "is in use by organization acme", "settings", "set", "--plan", "basic=sign-in")
+	s.expectError(1, "organization acme still uses", "settings", "set", "--plan", "basic=sign-in")
 	s.expectError(2, "--plan must have the form", "settings", "set", "--plan", "basic")
 	s.expectError(2, "--plan must have the form", "settings", "set", "--plan", "basic=mail")
 	s.expectError(1, "new_scim must be", "settings", "set", "--new-scim", "on")

@@ -144,7 +144,7 @@ func TestDomainCommand(t *testing.T) {
 	s.expectError(1, wanted+"v=spf1 -all | domicile-verification=wrong", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name+".corp.example", created.Record.Value)
 	s.expectError(1,
-		"the record is at _domicile-challenge.corp.example.corp.example instead of _domicile-challenge.corp.example; many DNS providers append the domain "+
+		"the record is at _domicile-challenge.corp.example.corp.example instead of _domicile-challenge.corp.example. Many DNS providers append the domain "+
 			"automatically, so enter only _domicile-challenge as the name", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name, `"`+created.Record.Value+`"`)
 	if out := collapseSpaces(s.run("domain", "verify", "acme", "corp.example")); !strings.Contains(out, "state verified") {
@@ -222,5 +222,5 @@ func TestSignInLogCommand(t *testing.T) {
 		t.Fatalf("sign-ins of an unknown user: %q", out)
 	}
 	s.expectError(2, "--limit", "sign-in", "list", "acme", "--limit", "-1")
-	s.expectError(2, "no command", "sign-in", "lost")
+	s.expectError(2, "no subcommand", "sign-in", "lost")
 }

@@ -48,7 +48,7 @@ func TestCheck_onlyWarnsAboutBackupsAndMail(t *testing.T) {
 			"backup.s3.allow_private: 127.0.0.0/8 has no effect", "add the network to backup.s3.allow_private",
 		},
 		mail: {
-			"mail.oauth.allow_private: 127.0.0.0/8 has no effect", "must be in mail.oauth.allow_private",
+			"mail.oauth.allow_private: 127.0.0.0/8 has no effect", "add it to mail.oauth.allow_private",
 		},
 	} {
 		tn := newTestNode(t)

@@ -45,7 +45,7 @@ func TestKeyringReload_rejectsKeyringThatWouldLockNodeOut(t *testing.T) {
 	rotated := original.Rotate()
 	for want, content := range map[string][]byte{
 		"parse keyring": rotated.Encode()[:60],
-		"the new keyring lacks key " + original.ActiveID(): seal.GenerateKeyring().Encode(),
+		"the new keyring is missing key " + original.ActiveID(): seal.GenerateKeyring().Encode(),
 	} {
 		writeFile(t, tn.path("keyring.json"), content)
 		hangUp()
@@ -88,14 +88,14 @@ func TestCheckCanActivateKey(t *testing.T) {
 	prepared := api.NodeReport{Node: "us-2", Keys: []string{"new", "old"}, ActiveKey: "old"}
 	active := api.NodeReport{Node: "us-2", Keys: []string{"new", "old"}, ActiveKey: "new"}
 	lacking := api.NodeReport{Node: "us-3", Keys: []string{"old"}, ActiveKey: "old"}
-	down := api.NodeReport{Node: "us-3", Problem: "the node does not respond"}
+	down := api.NodeReport{Node: "us-3", Problem: "the node is not responding"}
 	for _, test := range []struct {
 		nodes []api.NodeReport
 		want  string
 	}{
 		{[]api.NodeReport{self, prepared}, "<nil>"},
-		{[]api.NodeReport{self, prepared, lacking}, "is not yet on us-3"},
-		{[]api.NodeReport{self, prepared, down}, "cannot determine whether the new active key new is on us-3"},
+		{[]api.NodeReport{self, prepared, lacking}, "is missing on us-3"},
+		{[]api.NodeReport{self, prepared, down}, "cannot confirm that the new active key new is present on us-3"},
 		{[]api.NodeReport{self, down, active}, "<nil>"},
 	} {
 		if err := checkCanActivateKey(test.nodes, "us-1", "new"); !strings.Contains(fmt.Sprint(err), test.want) {
