@@ -39,7 +39,7 @@ func TestEnrollmentEmail_describesInvitation(t *testing.T) {
 	h.MustApply(acme, &command.PutTeam{ID: "t1", TeamFields: directory.TeamFields{Name: "Engines"}, NameKey: "engines"})
 	end := directory.Time(h.Now().Add(100 * time.Hour).UnixMicro())
 	for _, c := range []struct{ actor, name, subject, text string }{
-		{"user:ada", "Grace Hopper", "Ada Byron invites you to Acme", "Ada Byron (ada@acme.example) invited you to join Acme."},
+		{"user:ada", "Grace Hopper", "Ada Byron invited you to Acme", "Ada Byron (ada@acme.example) invited you to join Acme."},
 		{"user:gone", maliciousName, "You are invited to Acme", "You are invited to join Acme."},
 		{"operator", "grace@partner.example", "You are invited to Acme", "You are invited to join Acme."},
 	} {
