@@ -376,7 +376,7 @@ func (c codebase) checkDeterminism() {
 					clock = spec.Name.Name
 				}
 			}
-			c.checkPureImport(spec, f.pkg, name, allowed)
+			c.checkDeterministicImport(spec, f.pkg, name, allowed)
 		}
 		ast.Inspect(f.tree, func(n ast.Node) bool {
 			switch n := n.(type) {
@@ -400,7 +400,7 @@ func (c codebase) checkDeterminism() {
 	}
 }
 
-func (c codebase) checkPureImport(spec *ast.ImportSpec, pkg, name string, allowed []string) {
+func (c codebase) checkDeterministicImport(spec *ast.ImportSpec, pkg, name string, allowed []string) {
 	if slices.Contains(purePackages, name) || isPackageOrSubpackage(name, module) {
 		return
 	}

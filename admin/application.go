@@ -19,7 +19,7 @@ import (
 // toAPIApplication converts an application to its API form, which omits the secret.
 func (s *Service) toAPIApplication(a *directory.Application) api.Application {
 	fields := api.ApplicationFields(a.ApplicationFields)
-	fields.Algorithm = a.KeyUse().Algorithm()
+	fields.Algorithm = a.SigningKeyUse().Algorithm()
 	return api.Application{
 		ID:                string(a.ID),
 		ApplicationFields: fields,

@@ -244,7 +244,7 @@ func lookupKindAndName(view *state.View, o *state.Organization, id string) (kind
 		return "connection", cmp.Or(c.Name, c.Issuer)
 	}
 	if request, ok := o.ConnectionRequest(directory.ConnectionRequestID(id)); ok {
-		effective := connection.EffectiveRequest(o, request)
+		effective := connection.ResolveRequest(o, request)
 		return "connection_request", cmp.Or(effective.Name, effective.Issuer)
 	}
 	if token, ok := o.Token(directory.TokenID(id)); ok {

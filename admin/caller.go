@@ -10,10 +10,10 @@ import (
 	"domicile/internal/api"
 )
 
-// CallerBySession returns the caller for a user who is signed in to the console. For a break-glass or root session, it
+// ResolveSessionCaller returns the caller for a user who is signed in to the console. For a break-glass or root session, it
 // checks that the email address is still configured, because a session can remain active briefly after its address is
 // removed.
-func (s *Service) CallerBySession(ctx context.Context, user *directory.User, session *directory.Session) (api.Caller, error) {
+func (s *Service) ResolveSessionCaller(ctx context.Context, user *directory.User, session *directory.Session) (api.Caller, error) {
 	o, err := s.findSessionOrganization(ctx, session)
 	if err != nil {
 		return api.Caller{}, err
@@ -40,7 +40,7 @@ func (s *Service) ListAdministeredTeams(
 	if err != nil {
 		return nil, err
 	}
-	teams := o.Access(user, directory.Time(s.deps.Now().UnixMicro())).Teams
+	teams := o.DeriveAccess(user, directory.Time(s.deps.Now().UnixMicro())).Teams
 	return slices.DeleteFunc(teams, func(t directory.TeamAccess) bool { return t.Role != directory.RoleAdministrator }), nil
 }
 
@@ -62,7 +62,7 @@ func userAuthority(o *state.Organization, user *directory.User, now directory.Ti
 		o.IsLockedOut(user, now) {
 		return 0
 	}
-	return authorities[o.Access(user, now).Role]
+	return authorities[o.DeriveAccess(user, now).Role]
 }
 
 // authorities maps organization roles to authorities in the console.

@@ -61,7 +61,7 @@ func TestDirectorySync(t *testing.T) {
 func TestDirectorySync_oneConcurrentRequestWins(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	apitest.WantOneWinner(t, directory.KindConflict, "scim", func(int) error {
+	apitest.WantExactlyOneSuccess(t, directory.KindConflict, "scim", func(int) error {
 		_, err := api.Run(t.Context(), h.Service, api.Do.RequestDirectorySync, apitest.AsOwner(org), api.None{})
 		return err
 	})

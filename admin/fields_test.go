@@ -80,7 +80,7 @@ func TestFields_surviveRoundTrip(t *testing.T) {
 func (h *harness) reloadFromSnapshot(t *testing.T) {
 	t.Helper()
 	var snapshot bytes.Buffer
-	if err := h.Ledger.FSM.View().Snapshot(&snapshot); err != nil {
+	if err := h.Ledger.FSM.View().WriteSnapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
 	if err := h.Ledger.FSM.Restore(io.NopCloser(&snapshot)); err != nil {

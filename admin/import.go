@@ -96,7 +96,7 @@ func (s *Service) importOrganization(
 		return err
 	case found != nil:
 		row.ID, call.Organization, row.Match = string(found.ID), string(found.ID), &api.ImportMatch{Slug: found.Slug, By: by}
-		if moving := view.Move(found.ID).CheckWritable(); moving != nil {
+		if moving := view.LatestMove(found.ID).CheckWritable(); moving != nil {
 			return moving
 		}
 		if in.ReferenceID == "" || found.ReferenceID != "" {

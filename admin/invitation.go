@@ -20,7 +20,7 @@ func (s *Service) inviteUser(ctx context.Context, call api.Call, in api.NewUser)
 	if err := validateInvitedUser(&in); err != nil {
 		return api.User{}, err
 	}
-	fields := invitedUserFields(&in)
+	fields := newInvitedUserFields(&in)
 	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return api.User{}, err
@@ -57,7 +57,7 @@ func (s *Service) sendInvitation(
 	ctx context.Context, call api.Call, in api.InvitationAgain,
 ) (out api.UserWithGroups, err error) {
 	id := directory.ResourceID(call.ID)
-	err = s.ReadAndChange(ctx, call, func(_ *state.View, o *state.Organization) error {
+	err = s.ReadModifyWrite(ctx, call, func(_ *state.View, o *state.Organization) error {
 		resend := &command.SendInvitation{ID: id}
 		if in.Expires != nil {
 			resend.Expires = directory.Time(in.Expires.UnixMicro())
@@ -99,9 +99,9 @@ func validateEmail(address string) error {
 
 const maxDisplayName = 200
 
-// invitedUserFields returns the fields of an invited user in the form that SCIM stores, so that the user can be handed
+// newInvitedUserFields returns the fields of an invited user in the form that SCIM stores, so that the user can be handed
 // over to the IdP later.
-func invitedUserFields(in *api.NewUser) command.UserFields {
+func newInvitedUserFields(in *api.NewUser) command.UserFields {
 	person := directory.Person{UserName: in.Email, DisplayName: in.DisplayName, Email: in.Email}
 	key := directory.Fold(in.Email)
 	return command.UserFields{

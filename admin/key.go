@@ -85,7 +85,7 @@ func (s *Service) mintKey(
 		return nil, "", invalidKeyError() // The caller's key was revoked after the request was authenticated.
 	}
 	if view.Level() >= command.Level10 {
-		key.SeparateOwners, key.Creators = true, append(inheritedCreators(view, creator), call.Actor)
+		key.SeparateOwners, key.Creators = true, append(buildCreatorList(view, creator), call.Actor)
 	}
 	if byKey && key.Expires > creator.Expires {
 		if expires != nil {
@@ -126,10 +126,10 @@ func (s *Service) mintKey(
 	return view, plaintext, err
 }
 
-// inheritedCreators returns the creator list that a new key inherits from the key that creates it. The creator may be
+// buildCreatorList returns the creator list that a new key inherits from the key that creates it. The creator may be
 // nil. When the list reaches maxCreators, the oldest revoked key is dropped, so that repeated key rotation cannot grow
 // the list without limit.
-func inheritedCreators(view *state.View, creator *directory.Key) []string {
+func buildCreatorList(view *state.View, creator *directory.Key) []string {
 	if creator == nil {
 		return nil
 	}

@@ -50,7 +50,7 @@ func TestKeys_surviveSnapshot(t *testing.T) {
 }
 
 // A key is flagged once the user who created it is no longer an owner.
-func TestKeys_flaggedWhenCreatorLosesAccess(t *testing.T) {
+func TestKeys_areFlaggedWhenCreatorLosesAccess(t *testing.T) {
 	h := newHarness(t)
 	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
 		Slug: "acme",

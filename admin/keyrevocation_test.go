@@ -102,7 +102,7 @@ func TestRevokeKey_cascadeFindsConcurrentlyCreatedKeys(t *testing.T) {
 	for _, level := range []uint64{command.Level9, command.MaxLevel} {
 		k := newKeyChain(t, level)
 		child, deletions := k.callAs(t, k.child), 0
-		k.Ledger.BeforeApply(func(c command.Command) error {
+		k.Ledger.SetBeforeApplyHook(func(c command.Command) error {
 			if c.Payload.Kind() == command.KindDeleteKey {
 				if deletions++; deletions == 2 {
 					apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, child, creatorKey)
@@ -117,7 +117,7 @@ func TestRevokeKey_cascadeFindsConcurrentlyCreatedKeys(t *testing.T) {
 
 func TestRevokeKey_interruptedCascadeCanBeRetried(t *testing.T) {
 	k, deletions := newKeyChain(t, command.Level9), 0
-	k.Ledger.BeforeApply(func(command.Command) error {
+	k.Ledger.SetBeforeApplyHook(func(command.Command) error {
 		if deletions++; deletions == 2 {
 			return directory.Unavailable(time.Second, nil, "no leader")
 		}

@@ -51,7 +51,7 @@ func (s *Service) renameUsers(ctx context.Context, call api.Call, in api.UserRen
 	renames, collisions := o.PlanRenames()
 	plan := api.UserRenamingResult{
 		DryRun: in.DryRun, Count: len(renames), CollisionCount: len(collisions),
-		Renames: collections.Map(renames[:min(len(renames), maxRenamesListed)], func(r directory.Rename) api.Renaming {
+		Renames: collections.Map(renames[:min(len(renames), maxRenamesListed)], func(r directory.UserRename) api.Renaming {
 			return api.Renaming{ID: string(r.User.ID), From: r.User.UserName, To: r.To}
 		}),
 		Collisions: collections.Map(collisions[:min(len(collisions), maxRenamesListed)],

@@ -23,7 +23,7 @@ func (s *Service) regionOperations() []api.Handler {
 		api.Bind(do.ListMembers, s.listMembers),
 		api.Bind(do.RemoveMember, s.removeMember),
 		api.Bind(do.AllowMember, s.allowMember),
-		api.Bind(do.KeepMember, s.keepMemberData),
+		api.Bind(do.KeepMember, s.resolveDivergence),
 		api.Bind(do.TransferLeader, s.transferLeader),
 		api.Bind(do.GetQuiet, s.getQuietMode),
 		api.Bind(do.EndQuiet, s.endQuietMode),

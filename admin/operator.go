@@ -55,7 +55,7 @@ func (s *Service) removeMember(ctx context.Context, call api.Call, _ api.None) (
 	return api.None{}, s.deps.Operator.Remove(ctx, call.ID, call.Caller.Actor)
 }
 
-func (s *Service) keepMemberData(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+func (s *Service) resolveDivergence(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	return api.None{}, s.deps.Operator.KeepDataOf(ctx, call.ID, call.Caller.Actor)
 }
 

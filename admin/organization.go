@@ -217,7 +217,7 @@ func (s *Service) updateOrganization(
 		return api.Organization{}, err
 	}
 	var org directory.Organization
-	err := s.ReadAndChange(ctx, call, func(view *state.View, o *state.Organization) error {
+	err := s.ReadModifyWrite(ctx, call, func(view *state.View, o *state.Organization) error {
 		org = *o.Record()
 		wasRequired := org.SignIn.RequireSSO
 		patched, err := ledger.ApplyPatch(in, api.OrganizationChange{OrganizationFields: toAPIOrganizationFields(&org)})

@@ -70,7 +70,7 @@ func TestCreateOrganization_rejectsInvalidInput(t *testing.T) {
 func TestCreateOrganization_oneConcurrentRequestWins(t *testing.T) {
 	h := newHarness(t)
 	acme := api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme"}}
-	apitest.WantOneWinner(t, directory.KindConflict, "slug", func(int) error {
+	apitest.WantExactlyOneSuccess(t, directory.KindConflict, "slug", func(int) error {
 		_, err := api.Run(t.Context(), h.Service, api.Do.CreateOrganization, apitest.AsOperator(), acme)
 		return err
 	})

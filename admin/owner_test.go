@@ -93,7 +93,7 @@ func (h *harness) authenticateKey(t *testing.T, key api.CreatedKey) api.Caller {
 func (f *ownersFixture) summarizeState() (lines []string) {
 	o := f.StoredOrganization(f.org)
 	for user := range o.AllUsers() {
-		lines = append(lines, fmt.Sprint(user.ID, user.Version, o.Access(user, 0).Role))
+		lines = append(lines, fmt.Sprint(user.ID, user.Version, o.DeriveAccess(user, 0).Role))
 	}
 	return append(lines, fmt.Sprint(
 		len(slices.Collect(o.DeletedUsers())), len(slices.Collect(o.AuditRows())), len(slices.Collect(o.SyncLog())),
@@ -121,7 +121,7 @@ func newConvertUsersRequest(to string, ids ...string) request {
 	return newRequest(api.Do.ConvertUsers, api.UserConversion{IDs: ids, To: to})
 }
 
-func ownerChangingRequests(t *testing.T) map[string]request {
+func newOwnerChangeRequests(t *testing.T) map[string]request {
 	do, none := api.Do, api.None{}
 	return map[string]request{
 		"invite an owner": newRequest(do.InviteUser,
@@ -164,10 +164,10 @@ var currentMappings = api.AccessFields{
 
 func TestOwners_onlyAuthorizedCallersCanChangeOwners(t *testing.T) {
 	for _, level := range []uint64{command.Level9, command.MaxLevel} {
-		for name, r := range ownerChangingRequests(t) {
+		for name, r := range newOwnerChangeRequests(t) {
 			t.Run(fmt.Sprintf("level %d/%s", level, name), func(t *testing.T) {
 				f := newOwnersFixture(t, level)
-				callers := []api.Caller{callWithAuthority(api.Administrator, f.org).Caller}
+				callers := []api.Caller{newCallWithAuthority(api.Administrator, f.org).Caller}
 				if level >= command.Level10 {
 					callers = append(callers, f.newKeyCaller("people:write"))
 				}
@@ -194,7 +194,7 @@ func TestOwners_onlyAuthorizedCallersCanChangeOwners(t *testing.T) {
 func TestOwners_administratorsCanManageOtherUsers(t *testing.T) {
 	for _, level := range []uint64{command.Level9, command.MaxLevel} {
 		f := newOwnersFixture(t, level)
-		admin := callWithAuthority(api.Administrator, f.org)
+		admin := newCallWithAuthority(api.Administrator, f.org)
 		team := apitest.Run(t, f.harness, api.Do.CreateTeam, admin, api.TeamFields{Name: "Payments"}).ID
 		rules := currentMappings
 		rules.Auto.Filter = []string{"board"}
@@ -217,7 +217,7 @@ func TestOwners_administratorsCanManageOtherUsers(t *testing.T) {
 	}
 }
 
-func TestOwners_concurrentPromotionIsDetected(t *testing.T) {
+func TestOwners_protectsUserPromotedByConcurrentRequest(t *testing.T) {
 	for kind, r := range map[command.Kind]request{
 		command.KindDeleteUser:   newRequest(api.Do.DeleteUser, api.UserDeletion{}, "member-id"),
 		command.KindMoveUser:     newRequest(api.Do.UpdateUser, parseUserPatch(t, `{"email":"eve@acme.example"}`), "member-id"),
@@ -230,7 +230,7 @@ func TestOwners_concurrentPromotionIsDetected(t *testing.T) {
 			return nil
 		})
 		if err := r.run(f,
-			callWithAuthority(api.Administrator, f.org).Caller); directory.KindOf(err) != directory.KindForbidden {
+			newCallWithAuthority(api.Administrator, f.org).Caller); directory.KindOf(err) != directory.KindForbidden {
 			t.Errorf("%s: %v", kind, err)
 		}
 	}
@@ -238,14 +238,14 @@ func TestOwners_concurrentPromotionIsDetected(t *testing.T) {
 
 func TestDeleteUser_administratorsCannotErase(t *testing.T) {
 	f := newOwnersFixture(t, command.MaxLevel)
-	apitest.WantRejected(t, f.harness, api.Do.DeleteUser, callWithAuthority(api.Administrator, f.org, "member-id"),
+	apitest.WantRejected(t, f.harness, api.Do.DeleteUser, newCallWithAuthority(api.Administrator, f.org, "member-id"),
 		directory.KindForbidden, "", api.UserDeletion{Erase: true})
 	apitest.Run(t, f.harness, api.Do.DeleteUser, apitest.AsOwner(f.org, "member-id"), api.UserDeletion{Erase: true})
 }
 
 func TestOwners_operatorIsExemptFromOwnerProtection(t *testing.T) {
 	f := newOwnersFixture(t, command.MaxLevel)
-	f.Ledger.BeforeApply(func(sent command.Command) error {
+	f.Ledger.SetBeforeApplyHook(func(sent command.Command) error {
 		if sent.ProtectOwners {
 			t.Errorf("the operator's %s command has ProtectOwners set", sent.Payload.Kind())
 		}
@@ -330,7 +330,7 @@ func TestKeys_legacyKeysCanStillInviteOwners(t *testing.T) {
 		api.NewKey{Name: "Wider", Permissions: []string{"people:write", "owners:write"}})
 }
 
-func TestKeys_teamPermissionsAllowAssigningAndPreviewingOwners(t *testing.T) {
+func TestKeys_teamPermissionsAllowAssigningOwnerRole(t *testing.T) {
 	f := newOwnersFixture(t, command.MaxLevel)
 	if err := newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "owner").run(f,
 		f.newKeyCaller("teams:write")); err != nil {
@@ -341,14 +341,14 @@ func TestKeys_teamPermissionsAllowAssigningAndPreviewingOwners(t *testing.T) {
 	}
 }
 
-func TestTakeOver_onlyOwnersCanReplaceOwnerGroup(t *testing.T) {
+func TestTakeOverGroups_onlyOwnersCanReplaceOwnerGroup(t *testing.T) {
 	f := newOwnersFixture(t, command.MaxLevel)
 	f.mustApply(&command.DeleteGroup{ID: "board"})
 	f.mustApply(&command.CreateGroup{
 		ID: "board-2", Source: directory.SourceSCIM,
 		GroupFields: command.GroupFields{DisplayName: "board", DisplayNameKey: "board", Attributes: "{}"},
 	})
-	apitest.WantRejected(t, f.harness, api.Do.TakeOverGroups, callWithAuthority(api.Administrator, f.org),
+	apitest.WantRejected(t, f.harness, api.Do.TakeOverGroups, newCallWithAuthority(api.Administrator, f.org),
 		directory.KindForbidden, "")
 	apitest.Run(t, f.harness, api.Do.TakeOverGroups, apitest.AsOwner(f.org))
 }

@@ -67,7 +67,7 @@ func TestPermissions_setupLinksAllowOnlySetupOperations(t *testing.T) {
 }
 
 // The sessions:write permission lets a key sign users out, and nothing else. The people:write permission includes it.
-func TestPermissions_sessionsPermissionAllowsOnlySigningUsersOut(t *testing.T) {
+func TestSessionsPermission_allowsOnlyEndingSessions(t *testing.T) {
 	narrow := api.Caller{Authority: api.Operator, Permissions: []string{"sessions:write"}}
 	wide := api.Caller{Authority: api.Operator, Permissions: []string{"people:write"}}
 	reader := api.Caller{Authority: api.Operator, Permissions: []string{"people:read"}}

@@ -30,7 +30,7 @@ func TestQuietMode_lastsUntilOperatorEndsIt(t *testing.T) {
 	}
 	view := h.Ledger.FSM.View()
 	var snapshot bytes.Buffer
-	if err := view.WithQuietSince(view.Timestamp()).Snapshot(&snapshot); err != nil {
+	if err := view.WithQuietSince(view.Timestamp()).WriteSnapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
 	if err := h.Ledger.FSM.Restore(io.NopCloser(&snapshot)); err != nil {

@@ -42,12 +42,12 @@ func (s *Service) putSchema(ctx context.Context, call api.Call, in api.Extension
 	if parsed.ID != call.ID {
 		return api.PutSchema{}, directory.Errorf(directory.KindInvalid, "id", "id must be %q to match the URL", call.ID)
 	}
-	put := &directory.Schema{URN: call.ID, Resource: in.Resource, Document: string(schema.CanonicalSchema(parsed))}
+	put := &directory.Schema{URN: call.ID, Resource: in.Resource, Document: string(schema.EncodeCanonicalSchema(parsed))}
 	if err := put.Validate(); err != nil {
 		return api.PutSchema{}, err
 	}
 	isNew := false
-	err = s.ReadAndChange(ctx, call, func(_ *state.View, o *state.Organization) error {
+	err = s.ReadModifyWrite(ctx, call, func(_ *state.View, o *state.Organization) error {
 		old, exists := o.Schema(put.URN)
 		if err := checkSchemaCompatible(o, old, parsed, put.Resource); err != nil {
 			return err

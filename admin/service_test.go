@@ -22,7 +22,7 @@ func newHarness(t *testing.T) *harness {
 // kind is applied.
 func (h *harness) runBeforeNextCommand(kind command.Kind, do func() error) {
 	first := true
-	h.Ledger.BeforeApply(func(c command.Command) error {
+	h.Ledger.SetBeforeApplyHook(func(c command.Command) error {
 		if c.Payload.Kind() != kind || !first {
 			return nil
 		}

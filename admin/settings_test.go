@@ -72,7 +72,7 @@ func TestSettings_oneConcurrentUpdateWins(t *testing.T) {
 	h := newHarness(t)
 	h.PutSettings(t, api.Settings{RequestRate: 1})
 	base := apitest.Run(t, h, api.Do.GetSettings, apitest.AsOperator())
-	apitest.WantOneWinner(t, directory.KindStale, "", func(i int) error {
+	apitest.WantExactlyOneSuccess(t, directory.KindStale, "", func(i int) error {
 		_, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, apitest.AsOperator(),
 			apitest.SettingsPatch(api.Settings{RequestRate: 10 + i, Version: base.Version}))
 		return err

@@ -86,7 +86,7 @@ func (s *Service) listUsers(ctx context.Context, call api.Call, in api.UserQuery
 	if in.Order != "" {
 		return s.listUsersByName(call, o, &query, size, after)
 	}
-	rows, position, err := s.candidateUsersAfter(o, &query, after)
+	rows, position, err := s.findCandidateUsers(o, &query, after)
 	if err != nil {
 		return api.Users{}, err
 	}
@@ -99,7 +99,7 @@ func (s *Service) listUsers(ctx context.Context, call api.Call, in api.UserQuery
 
 func toAPIUsersWithRoles(call api.Call, o *state.Organization, users []*directory.User, now directory.Time) []api.User {
 	return collections.Map(users, func(u *directory.User) api.User {
-		out, userAccess := toAPIUser(call, o, u), o.Access(u, now)
+		out, userAccess := toAPIUser(call, o, u), o.DeriveAccess(u, now)
 		out.Role, out.Roles = string(userAccess.Role), collections.Map(userAccess.Roles,
 			func(r directory.RoleID) string { return string(r) })
 		return out
@@ -128,7 +128,7 @@ func parseUserQuery(view *state.View, o *state.Organization, in *api.UserQuery) 
 	if q.Role != "" && !view.HasRole(q.Role) {
 		return q, directory.Errorf(directory.KindInvalid, "role", "role %q not found", q.Role)
 	}
-	if address, err := text.ParseEmail(in.Named); err == nil && address != "" && !hasAnyUser(usersNamed(o, q.exactName, "")) {
+	if address, err := text.ParseEmail(in.Named); err == nil && address != "" && !hasAnyUser(findUsersByNameOrEmail(o, q.exactName, "")) {
 		q.exactName = directory.Fold(address) // domains such as bücher.example are stored in their ASCII form
 	}
 	if in.Team != "" {
@@ -155,16 +155,16 @@ func (q *userQuery) matches(o *state.Organization, u *directory.User, now direct
 		(q.search == "" || u.MatchesSearch(q.search)) && q.Matches(o, u, now)
 }
 
-// candidateUsersAfter returns the users that might match a query, starting after the given cursor. The caller must still filter
-// these users. The sort order depends on the query, so candidateUsersAfter also returns a function that formats cursors for that
+// findCandidateUsers returns the users that might match a query, starting after the given cursor. The caller must still filter
+// these users. The sort order depends on the query, so findCandidateUsers also returns a function that formats cursors for that
 // order.
-func (s *Service) candidateUsersAfter(
+func (s *Service) findCandidateUsers(
 	o *state.Organization, q *userQuery, after string,
 ) (iter.Seq[*directory.User], func(*directory.User) string, error) {
 	if q.prefix != "" || q.exactName != "" {
 		rows := o.UsersByNamePrefix(q.prefix)
 		if q.exactName != "" {
-			rows = usersNamed(o, q.exactName, q.prefix)
+			rows = findUsersByNameOrEmail(o, q.exactName, q.prefix)
 		}
 		return collections.Filter(rows, func(u *directory.User) bool { return u.UserNameKey > after }),
 			func(u *directory.User) string { return u.UserNameKey }, nil
@@ -180,18 +180,18 @@ func (s *Service) candidateUsersAfter(
 	position := func(u *directory.User) string { return directory.FormatPair(uint64(u.Source), uint32(u.Number)) }
 	switch {
 	case q.reference != nil:
-		return userByReferenceID(o, *q.reference), position, nil
+		return findUsersByReferenceID(o, *q.reference), position, nil
 	case q.Filter != access.Filter{}:
-		return q.CandidateUsers(o, directory.Number(number), directory.Time(s.deps.Now().UnixMicro())), position, nil
+		return q.FindCandidates(o, directory.Number(number), directory.Time(s.deps.Now().UnixMicro())), position, nil
 	case q.search != "":
 		return o.SearchUsers(q.search, directory.Number(number)), position, nil
 	}
-	return usersBySource(o, directory.Source(source), directory.Number(number)), position, nil
+	return usersSortedBySource(o, directory.Source(source), directory.Number(number)), position, nil
 }
 
-// usersNamed returns the users whose case-folded userName or email address equals the given name, sorted by userName.
+// findUsersByNameOrEmail returns the users whose case-folded userName or email address equals the given name, sorted by userName.
 // It skips users whose userName does not start with the given prefix.
-func usersNamed(o *state.Organization, name, prefix string) iter.Seq[*directory.User] {
+func findUsersByNameOrEmail(o *state.Organization, name, prefix string) iter.Seq[*directory.User] {
 	users := slices.Collect(o.UsersByEmail(name))
 	if u, ok := o.UserByName(name); ok && !slices.Contains(users, u) {
 		users = append(users, u)
@@ -202,7 +202,7 @@ func usersNamed(o *state.Organization, name, prefix string) iter.Seq[*directory.
 	})
 }
 
-func userByReferenceID(o *state.Organization, reference string) iter.Seq[*directory.User] {
+func findUsersByReferenceID(o *state.Organization, reference string) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		id, _ := o.ResolveReferenceID(directory.ReferenceUser, reference)
 		if u, ok := o.User(directory.ResourceID(id)); ok {
@@ -211,9 +211,9 @@ func userByReferenceID(o *state.Organization, reference string) iter.Seq[*direct
 	}
 }
 
-// usersBySource returns an iterator over users, sorted by source and then oldest first. It starts after the given
+// usersSortedBySource returns an iterator over users, sorted by source and then oldest first. It starts after the given
 // source and number.
-func usersBySource(o *state.Organization, source directory.Source, number directory.Number) iter.Seq[*directory.User] {
+func usersSortedBySource(o *state.Organization, source directory.Source, number directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for ; source.Valid(); source, number = source+1, 0 {
 			for u := range o.UsersAfter(source, number) {
@@ -253,7 +253,7 @@ func (s *Service) deleteUser(ctx context.Context, call api.Call, in api.UserDele
 		method = directory.SyncErase
 	}
 	id := directory.ResourceID(call.ID)
-	return api.None{}, s.ReadAndChange(ctx, call, func(_ *state.View, o *state.Organization) error {
+	return api.None{}, s.ReadModifyWrite(ctx, call, func(_ *state.View, o *state.Organization) error {
 		u, ok := o.User(id)
 		switch {
 		case !ok:

@@ -67,9 +67,9 @@ func TestInviteUser(t *testing.T) {
 	}
 }
 
-// callWithAuthority returns a call from a user who has the given authority. The first ID is the organization ID. The
+// newCallWithAuthority returns a call from a user who has the given authority. The first ID is the organization ID. The
 // remaining IDs identify the resources in the path.
-func callWithAuthority(authority api.Authority, ids ...string) api.Call {
+func newCallWithAuthority(authority api.Authority, ids ...string) api.Call {
 	call := apitest.AsOwner(ids...)
 	call.Authority = authority
 	return call
@@ -80,7 +80,7 @@ func TestInviteUser_assignsRolesAndTeams(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	payments := apitest.Run(t, h, api.Do.CreateTeam, apitest.AsOperator(org), api.TeamFields{Name: "Payments"})
 	soon, past := time.Now().Add(time.Hour), time.Now().Add(-time.Hour)
-	ann := apitest.Run(t, h, api.Do.InviteUser, callWithAuthority(api.Administrator, org), api.NewUser{
+	ann := apitest.Run(t, h, api.Do.InviteUser, newCallWithAuthority(api.Administrator, org), api.NewUser{
 		Email: "ann@acme.example", Role: "administrator", Expires: &soon,
 		Teams: []api.InvitedTeam{{Team: "PAYMENTS", Role: "administrator"}, {Team: payments.ID}},
 	})
@@ -113,11 +113,11 @@ func TestInviteUser_assignsRolesAndTeams(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			test.in.Email = "bob@acme.example"
-			apitest.WantRejected(t, h, api.Do.InviteUser, callWithAuthority(test.authority, org), test.kind, test.field,
+			apitest.WantRejected(t, h, api.Do.InviteUser, newCallWithAuthority(test.authority, org), test.kind, test.field,
 				test.in)
 		})
 	}
-	apitest.Run(t, h, api.Do.InviteUser, callWithAuthority(api.Owner, org),
+	apitest.Run(t, h, api.Do.InviteUser, newCallWithAuthority(api.Owner, org),
 		api.NewUser{Email: "bob@acme.example", Role: "owner"})
 }
 
@@ -132,12 +132,12 @@ func TestInviteUser_deactivatedUserRequiresOwnerConfirmation(t *testing.T) {
 		UserName: stored.UserName, UserNameKey: stored.UserNameKey, Emails: stored.Emails, Attributes: stored.Attributes.Text(),
 	}})
 	ann := api.NewUser{Email: "ann@acme.example"}
-	apitest.WantRejected(t, h, api.Do.InviteUser, callWithAuthority(api.Owner, org), directory.KindConflict, "confirm", ann)
+	apitest.WantRejected(t, h, api.Do.InviteUser, newCallWithAuthority(api.Owner, org), directory.KindConflict, "confirm", ann)
 	ann.Confirm = true
-	apitest.WantRejected(t, h, api.Do.InviteUser, callWithAuthority(api.Administrator, org), directory.KindForbidden,
+	apitest.WantRejected(t, h, api.Do.InviteUser, newCallWithAuthority(api.Administrator, org), directory.KindForbidden,
 		"confirm", ann)
-	apitest.Run(t, h, api.Do.InviteUser, callWithAuthority(api.Owner, org), ann)
-	apitest.WantRejected(t, h, api.Do.InviteUser, callWithAuthority(api.Owner, org), directory.KindConflict, "userName", ann)
+	apitest.Run(t, h, api.Do.InviteUser, newCallWithAuthority(api.Owner, org), ann)
+	apitest.WantRejected(t, h, api.Do.InviteUser, newCallWithAuthority(api.Owner, org), directory.KindConflict, "userName", ann)
 }
 
 func TestSendInvitation(t *testing.T) {
@@ -149,12 +149,12 @@ func TestSendInvitation(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.SendInvitation, apitest.AsOperator(org, ann.ID), directory.KindConflict, "")
 	h.Ledger.Advance(2 * time.Minute)
 	end := h.Ledger.Now().Add(time.Hour)
-	if resent := apitest.Run(t, h, api.Do.SendInvitation, callWithAuthority(api.Administrator, org, ann.ID),
+	if resent := apitest.Run(t, h, api.Do.SendInvitation, newCallWithAuthority(api.Administrator, org, ann.ID),
 		api.InvitationAgain{Expires: &end}); resent.Invitation.Expires == nil {
 		t.Errorf("the resent invitation has no expiry: %+v", resent.Invitation)
 	}
 	apitest.WantRejected(t, h, api.Do.SendInvitation, apitest.AsOperator(org, ann.ID), directory.KindConflict, "")
-	apitest.WantRejected(t, h, api.Do.SendInvitation, callWithAuthority(api.Administrator, org, boss.ID),
+	apitest.WantRejected(t, h, api.Do.SendInvitation, newCallWithAuthority(api.Administrator, org, boss.ID),
 		directory.KindForbidden, "")
 	apitest.WantRejected(t, h, api.Do.SendInvitation, apitest.AsOperator(org, "nobody"), directory.KindNotFound, "")
 	apitest.Run(t, h, api.Do.ConvertUsers, apitest.AsOperator(org), api.UserConversion{IDs: []string{boss.ID}, To: "scim"})

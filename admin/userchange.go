@@ -16,7 +16,7 @@ import (
 // email address belongs to another user.
 func (s *Service) updateUser(ctx context.Context, call api.Call, in api.Patch[api.UserChange]) (api.UserWithGroups, error) {
 	id := directory.ResourceID(call.ID)
-	err := s.ReadAndChange(ctx, call, func(_ *state.View, o *state.Organization) error {
+	err := s.ReadModifyWrite(ctx, call, func(_ *state.View, o *state.Organization) error {
 		u, ok := o.User(id)
 		if !ok {
 			return userNotFoundError(id)

@@ -27,7 +27,7 @@ func TestUpdateUser_changesEmail(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"})
-	got := apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Administrator, org, ann.ID),
+	got := apitest.Run(t, h, api.Do.UpdateUser, newCallWithAuthority(api.Administrator, org, ann.ID),
 		parseUserPatch(t, `{"email":" Ann.Lee@Acme.example "}`))
 	if got.UserName != "Ann.Lee@Acme.example" || fmt.Sprint(got.Emails) != "[ann.lee@acme.example]" ||
 		got.DisplayName != got.UserName || got.Invitation == nil {
@@ -81,14 +81,14 @@ func TestUpdateUser_rejectsInvalidEmailChanges(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := api.Run(t.Context(), h.Service, api.Do.UpdateUser,
-				callWithAuthority(test.authority, org, test.id), parseUserPatch(t, `{"email":"`+test.address+`"}`))
+				newCallWithAuthority(test.authority, org, test.id), parseUserPatch(t, `{"email":"`+test.address+`"}`))
 			apitest.WantError(t, err, test.kind, test.field)
 		})
 	}
 	apitest.Run(t, h, api.Do.GiveRole, api.Call{
 		Caller: apitest.AsOperator(org).Caller, Organization: org, ID: ann, ChildID: "owner",
 	}, api.RoleGiven{})
-	apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Owner, org, boss),
+	apitest.Run(t, h, api.Do.UpdateUser, newCallWithAuthority(api.Owner, org, boss),
 		parseUserPatch(t, `{"email":"chief@acme.example"}`))
 }
 

@@ -59,7 +59,7 @@ func (s *Service) listUsersByName(
 func (s *Service) collectMatchingUsers(
 	o *state.Organization, q *userQuery, matches func(*directory.User) bool,
 ) ([]*directory.User, error) {
-	rows, _, err := s.candidateUsersAfter(o, q, "")
+	rows, _, err := s.findCandidateUsers(o, q, "")
 	if err != nil {
 		return nil, err
 	}

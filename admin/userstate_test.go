@@ -15,14 +15,14 @@ func TestUpdateUser_onlyOwnersCanActivateUsers(t *testing.T) {
 	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"}).ID
 	wantRejected := func(authority api.Authority, patch string, want directory.Kind) {
 		t.Helper()
-		if _, err := api.Run(t.Context(), h.Service, api.Do.UpdateUser, callWithAuthority(authority, org, ann),
+		if _, err := api.Run(t.Context(), h.Service, api.Do.UpdateUser, newCallWithAuthority(authority, org, ann),
 			parseUserPatch(t, patch)); directory.KindOf(err) != want {
 			t.Errorf("%s: %v, want %v", patch, err, want)
 		}
 	}
 	wantRejected(api.Administrator, `{"active":false}`, directory.KindForbidden)
-	apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Owner, org, ann), parseUserPatch(t, `{"active":false}`))
-	if renamed := apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Administrator, org, ann),
+	apitest.Run(t, h, api.Do.UpdateUser, newCallWithAuthority(api.Owner, org, ann), parseUserPatch(t, `{"active":false}`))
+	if renamed := apitest.Run(t, h, api.Do.UpdateUser, newCallWithAuthority(api.Administrator, org, ann),
 		parseUserPatch(t, `{"display_name":"Ann"}`)); renamed.Active {
 		t.Error("changing the name reactivated the user")
 	}
@@ -32,7 +32,7 @@ func TestUpdateUser_onlyOwnersCanActivateUsers(t *testing.T) {
 	}
 	wantRejected(api.Administrator, `{"active":true}`, directory.KindForbidden)
 	wantRejected(api.Owner, `{"active":true,"email":"lee@acme.example"}`, directory.KindInvalid)
-	if !apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Owner, org, ann),
+	if !apitest.Run(t, h, api.Do.UpdateUser, newCallWithAuthority(api.Owner, org, ann),
 		parseUserPatch(t, `{"active":true}`)).Active {
 		t.Error("the user was not reactivated")
 	}

@@ -92,11 +92,11 @@ func (b *batcher) enqueue(p *proposal) error {
 	b.bytes += len(p.command)
 	b.pending.Add(1)
 	b.mu.Unlock()
-	b.signal()
+	b.wakeUp()
 	return nil
 }
 
-func (b *batcher) signal() {
+func (b *batcher) wakeUp() {
 	select {
 	case b.wake <- struct{}{}:
 	default:
@@ -138,7 +138,7 @@ func (b *batcher) run(ctx context.Context) {
 			entries.Go(func() {
 				b.deliverResults(ctx, batch, future)
 				b.inFlight.Add(-1)
-				b.signal()
+				b.wakeUp()
 			})
 		}
 	}

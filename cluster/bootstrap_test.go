@@ -47,7 +47,7 @@ func (f *fakeBootstrapChecks) awaitBlocked(t *testing.T, c *clustertest.Cluster)
 	}
 }
 
-func TestBootstrap_oneObjectionStopsAllFounders(t *testing.T) {
+func TestBootstrap_oneFailedCheckBlocksAllNodes(t *testing.T) {
 	var f fakeBootstrapChecks
 	f.objects[1].Store(true)
 	c := clustertest.New(t, 3, clustertest.Options{Configure: f.configure})
@@ -63,7 +63,7 @@ func TestBootstrap_oneObjectionStopsAllFounders(t *testing.T) {
 
 // No node bootstraps the cluster while one node's check is still running. The founder that has no check simulates a
 // node running an earlier release.
-func TestBootstrap_waitsForASlowCheck(t *testing.T) {
+func TestBootstrap_waitsForSlowCheck(t *testing.T) {
 	var calls atomic.Int64
 	slow := &cluster.BootstrapCheck{Check: func(ctx context.Context) error {
 		<-ctx.Done()
@@ -87,7 +87,7 @@ func TestBootstrap_waitsForASlowCheck(t *testing.T) {
 	}
 }
 
-func TestBootstrap_restoredAndJoiningNodesAreExempt(t *testing.T) {
+func TestBootstrap_checkDoesNotBlockRestoredOrJoiningNodes(t *testing.T) {
 	var f fakeBootstrapChecks
 	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{Configure: f.configure})
 	killAll(c)

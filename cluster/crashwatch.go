@@ -109,7 +109,7 @@ func (w *crashWatch) run(ctx context.Context) {
 			continue
 		}
 		if w.waitForCrash(ctx, leader) {
-			w.takeOver(ctx, leader)
+			w.electNewLeader(ctx, leader)
 		}
 		// Do not redial in a tight loop while Raft still reports the same leader.
 		select {
@@ -166,11 +166,11 @@ func (w *crashWatch) isProcessDown(ctx context.Context, to peer.Address) bool {
 // isConnRefused reports whether err shows that no process is listening. A timeout would not prove that.
 func isConnRefused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
 
-// takeOver starts an election if another voter confirms that the leader has crashed, and retries until there is a new
+// electNewLeader starts an election if another voter confirms that the leader has crashed, and retries until there is a new
 // leader. At first, only the best candidate starts an election. This avoids a split vote, after which a candidate must
 // wait a full election timeout to retry. If the best candidate does not win within a few attempts, the other voters try
 // one at a time.
-func (w *crashWatch) takeOver(ctx context.Context, lost *leader) {
+func (w *crashWatch) electNewLeader(ctx context.Context, lost *leader) {
 	term := w.raft.CurrentTerm()
 	for attempt := range takeoverAttempts {
 		poll := w.pollVoters(ctx, lost)
@@ -245,7 +245,7 @@ func (w *crashWatch) pollVoters(ctx context.Context, lost *leader) crashPoll {
 	for range others {
 		theirs := <-reports
 		poll.confirmed = poll.confirmed || theirs.leaderDown
-		if theirs.isBetterThan(mine) {
+		if theirs.isBetterCandidateThan(mine) {
 			poll.ahead++
 		}
 		if theirs.id < mine.id {
@@ -270,7 +270,7 @@ type voterReport struct {
 	last       uint64 // index of the voter's last log entry; 0 if it did not respond
 }
 
-func (r voterReport) isBetterThan(other voterReport) bool {
+func (r voterReport) isBetterCandidateThan(other voterReport) bool {
 	return r.last > other.last || r.last == other.last && r.id < other.id
 }
 

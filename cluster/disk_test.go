@@ -153,8 +153,8 @@ func TestDisk_hungFollowerDoesNotStopWrites(t *testing.T) {
 	c.WaitForEqualDigests()
 }
 
-// setFull marks a node's disk as full or not full, and waits until the node has noticed.
-func setFull(t *testing.T, node *cluster.Node, disk *cluster.FaultyDisk, full bool) {
+// setDiskFull marks a node's disk as full or not full, and waits until the node has noticed.
+func setDiskFull(t *testing.T, node *cluster.Node, disk *cluster.FaultyDisk, full bool) {
 	t.Helper()
 	disk.Full.Store(full)
 	clustertest.Eventually(t, "the node has measured its disk", func() bool {
@@ -168,9 +168,9 @@ func TestDisk_nodeWithFreeSpaceBecomesLeader(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	for round := range 5 {
 		withSpace := c.Followers()[round%2]
-		setFull(t, c.Node(withSpace), disks(withSpace), false)
+		setDiskFull(t, c.Node(withSpace), disks(withSpace), false)
 		for _, node := range []int{(withSpace + 1) % 3, (withSpace + 2) % 3} {
-			setFull(t, c.Node(node), disks(node), true)
+			setDiskFull(t, c.Node(node), disks(node), true)
 		}
 		propose(t, c.Node(withSpace), clustertest.CreateOrganizationCommand(round))
 		if leader := c.WaitForLeader(); leader != withSpace {
@@ -184,7 +184,7 @@ func TestDisk_leaderStaysIfAllDisksAreFull(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	leader, followers := c.WaitForLeader(), c.Followers()
 	for _, node := range append(followers, leader) {
-		setFull(t, c.Node(node), disks(node), true)
+		setDiskFull(t, c.Node(node), disks(node), true)
 	}
 	for _, to := range []string{"", c.Name(followers[0])} {
 		err := c.Node(leader).HandOver(t.Context(), to)
@@ -193,7 +193,7 @@ func TestDisk_leaderStaysIfAllDisksAreFull(t *testing.T) {
 			t.Errorf("HandOver(%q) = %v, want an error that mentions the disk", to, err)
 		}
 	}
-	setFull(t, c.Node(followers[1]), disks(followers[1]), false)
+	setDiskFull(t, c.Node(followers[1]), disks(followers[1]), false)
 	propose(t, c.Node(leader), clustertest.CreateOrganizationCommand(1))
 }
 

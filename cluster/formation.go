@@ -53,7 +53,7 @@ func (s *peerSession) handleHello(_ context.Context, r *wire.Reader, w *wire.Wri
 	w.Text(hello.founders)
 	w.Text(string(hello.leader.ServerAddress()))
 	if r.Len() > 0 {
-		wire.Texts(wire.ForWriter(w), &hello.addresses)
+		wire.TextList(wire.ForWriter(w), &hello.addresses)
 	}
 	return nil
 }
@@ -63,7 +63,7 @@ func (m *membership) newHelloResponse() helloResponse {
 		self:      m.self,
 		members:   len(m.servers()),
 		expect:    m.config.BootstrapExpect,
-		founders:  strings.Join(m.founders(), ","),
+		founders:  strings.Join(m.founderAddresses(), ","),
 		leader:    m.leadership.current.Load().address,
 		addresses: m.link.KnownAddresses(),
 	}
@@ -78,14 +78,14 @@ func decodeHelloResponse(r *wire.Reader) (helloResponse, error) {
 		leader:   peer.ParseAddress(raft.ServerAddress(r.Text())),
 	}
 	if r.Len() > 0 {
-		wire.Texts(wire.ForReader(r), &hello.addresses)
+		wire.TextList(wire.ForReader(r), &hello.addresses)
 	}
 	return hello, r.Finish()
 }
 
-// founders returns the addresses of the nodes that may bootstrap the cluster. The result depends only on the
+// founderAddresses returns the addresses of the nodes that may bootstrap the cluster. The result depends only on the
 // configuration, never on which nodes respond, so two sets of nodes cannot bootstrap separate clusters.
-func (m *membership) founders() []string {
+func (m *membership) founderAddresses() []string {
 	all := slices.Concat(m.config.Seeds, []string{m.self.Host})
 	slices.Sort(all)
 	all = slices.Compact(all)
@@ -96,8 +96,8 @@ func (m *membership) founders() []string {
 // configurations that do not include it, so without this key it would look like a removed node.
 var joiningKey = []byte("DomicileJoining")
 
-// markJoining sets joiningKey if the data directory is empty, and reports whether the key is set.
-func markJoining(disk *storage.Storage) (bool, error) {
+// markJoiningIfEmpty sets joiningKey if the data directory is empty, and reports whether the key is set.
+func markJoiningIfEmpty(disk *storage.Storage) (bool, error) {
 	hasState, err := raft.HasExistingState(disk.Logs, disk.Stable, disk.Snapshots)
 	if err != nil {
 		return false, fmt.Errorf("cannot read the log: %w", err)
@@ -270,7 +270,7 @@ func (m *membership) sendHello(ctx context.Context, host string) (helloResponse,
 	}
 	m.link.RecordAddress(hello.self)
 	for _, address := range hello.addresses {
-		m.link.RecordReportedAddress(peer.ParseAddress(raft.ServerAddress(address)))
+		m.link.RecordAddressIfUnknown(peer.ParseAddress(raft.ServerAddress(address)))
 	}
 	return hello, nil
 }
@@ -279,7 +279,7 @@ func (m *membership) sendHello(ctx context.Context, host string) (helloResponse,
 // keeps wiped nodes from creating a second cluster when the original cluster is down or has been restored from a
 // backup. All founders write the same configuration, so it does not matter which of them goes first.
 func (m *membership) bootstrap(ctx context.Context, responses map[string]helloResponse) error {
-	founders := m.founders()
+	founders := m.founderAddresses()
 	if !slices.Contains(founders, m.self.Host) {
 		return errors.New("waiting to join an existing cluster")
 	}

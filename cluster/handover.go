@@ -88,7 +88,7 @@ func (m *membership) handOver(ctx context.Context, to string) error {
 	if m.raft.State() != raft.Leader {
 		return errNotLeader
 	}
-	candidates, err := m.successorCandidates(to)
+	candidates, err := m.findSuccessorCandidates(to)
 	if err != nil || len(candidates) == 0 {
 		return err
 	}
@@ -108,8 +108,8 @@ func (m *membership) handOver(ctx context.Context, to string) error {
 	return err
 }
 
-// successorCandidates returns the voters that may take over. The result is empty if the requested node is already the leader.
-func (m *membership) successorCandidates(to string) ([]raft.Server, error) {
+// findSuccessorCandidates returns the voters that may take over. The result is empty if the requested node is already the leader.
+func (m *membership) findSuccessorCandidates(to string) ([]raft.Server, error) {
 	if to == "" {
 		others := slices.DeleteFunc(m.voters(), func(s raft.Server) bool { return s.ID == m.self.ID })
 		if len(others) == 0 {
@@ -143,7 +143,7 @@ func (m *membership) chooseSuccessor(ctx context.Context, candidates []raft.Serv
 	}
 	results := make(chan result, len(candidates))
 	for _, candidate := range candidates {
-		go func() { results <- result{candidate, m.reasonCannotLead(ctx, candidate)} }()
+		go func() { results <- result{candidate, m.explainWhyCannotLead(ctx, candidate)} }()
 	}
 	var reasons []string
 	for range candidates {

@@ -21,13 +21,13 @@ func TestIdleSuppressor_holdsRepeatedRequests(t *testing.T) {
 		"heartbeat": {Term: 3}, "entries": {Term: 3, PrevLogEntry: 7, PrevLogTerm: 3, Entries: []*raft.Log{{Index: 8}}},
 		"first": newEmptyRequest(7, 6),
 	} {
-		if s.holdIfRedundant("b-1", request) {
+		if s.blockIfRedundant("b-1", request) {
 			t.Errorf("%s: got a synthetic response", name)
 		}
 	}
 	s.recordResponse("b-1", newEmptyRequest(7, 6), true)
 	start := time.Now()
-	if s.holdIfRedundant("b-1", newEmptyRequest(7, 6)) || time.Since(start) < maxHold/2 {
+	if s.blockIfRedundant("b-1", newEmptyRequest(7, 6)) || time.Since(start) < maxHold/2 {
 		t.Errorf("a repeated request was not held: hold returned after %s", time.Since(start))
 	}
 	for name, change := range map[string]func(){
@@ -45,13 +45,13 @@ func TestIdleSuppressor_holdsRepeatedRequests(t *testing.T) {
 		s.applied.Store(6)
 		s.recordResponse("b-1", newEmptyRequest(7, 6), true)
 		time.AfterFunc(time.Millisecond, change)
-		if !s.holdIfRedundant("b-1", newEmptyRequest(7, 6)) {
+		if !s.blockIfRedundant("b-1", newEmptyRequest(7, 6)) {
 			t.Errorf("%s: the held request was not released", name)
 		}
 	}
 	// The commit index has already changed. A request that arrives afterwards must not be held.
 	s.recordResponse("b-1", newEmptyRequest(7, 6), true)
-	if !s.holdIfRedundant("b-1", newEmptyRequest(7, 6)) {
+	if !s.blockIfRedundant("b-1", newEmptyRequest(7, 6)) {
 		t.Error("a request was held although the commit index had changed")
 	}
 	// A request does not count as a repeat if the previous request was rejected, went to another follower, or was in
@@ -60,7 +60,7 @@ func TestIdleSuppressor_holdsRepeatedRequests(t *testing.T) {
 	s.recordResponse("c-1", newEmptyRequest(7, 7), true)
 	later := newEmptyRequest(7, 7)
 	later.Term = 4
-	if s.holdIfRedundant("b-1", newEmptyRequest(7, 7)) || s.holdIfRedundant("c-1", later) {
+	if s.blockIfRedundant("b-1", newEmptyRequest(7, 7)) || s.blockIfRedundant("c-1", later) {
 		t.Error("got a synthetic response for a request that the follower has not acknowledged")
 	}
 }
@@ -97,7 +97,7 @@ func TestIdleSuppressor_requiresRecentHeartbeat(t *testing.T) {
 				s.notify()
 			})
 			start := time.Now()
-			if got := s.holdIfRedundant("b-1", newEmptyRequest(7, 6)); got != test.want || time.Since(start) > maxHold/2 {
+			if got := s.blockIfRedundant("b-1", newEmptyRequest(7, 6)); got != test.want || time.Since(start) > maxHold/2 {
 				t.Errorf("hold() = %v after %s", got, time.Since(start))
 			}
 		})

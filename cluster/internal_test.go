@@ -108,7 +108,7 @@ func TestCheckApplyLag_rejectsWritesAboveLimit(t *testing.T) {
 	}
 }
 
-func FuzzAnswers(f *testing.F) {
+func FuzzDecodeResponse(f *testing.F) {
 	index := readIndex{term: 3, seq: 9, at: 77, voters: []string{"a-1@h:1", "b-2@h:2"}}
 	w := wire.NewWriter([]byte{byte(statusOK)})
 	index.encode(w)
@@ -154,7 +154,7 @@ func TestMembership_allNodesChooseTheSameFounders(t *testing.T) {
 	want := []string{"a:1", "b:1", "c:1"}
 	for _, self := range seeds {
 		m := &membership{config: Config{Seeds: seeds, BootstrapExpect: 3}, self: peer.Address{Host: self}}
-		if got := m.founders(); !slices.Equal(got, want) {
+		if got := m.founderAddresses(); !slices.Equal(got, want) {
 			t.Errorf("%s chose the founders %v, want %v", self, got, want)
 		}
 	}

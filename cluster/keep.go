@@ -57,8 +57,8 @@ func (n *Node) KeepDataOf(ctx context.Context, id, actor string) error {
 	return err
 }
 
-// handleKeep serves callKeep.
-func (s *peerSession) handleKeep(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
+// handleKeepData serves callKeep.
+func (s *peerSession) handleKeepData(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
 	id, actor := r.Text(), r.Text()
 	if err := r.Err(); err != nil {
 		return err
@@ -171,7 +171,7 @@ func (n *Node) runResolutionStep(ctx context.Context, s pollSubject, catchUpDead
 			return waitForCatchUp(ctx, member.Node) // The node is copying the log, and may be needed for a majority.
 		}
 	}
-	demoted := raft.ServerID(poll.NextDemotion(down))
+	demoted := raft.ServerID(poll.NextVoterToDemote(down))
 	if err := await(ctx, n.raft.DemoteVoter(demoted, 0, 0)); err != nil {
 		return newUnavailableError(err, "cannot demote %s; try again", peer.NodeName(demoted))
 	}

@@ -120,7 +120,7 @@ func (l *leadership) run(ctx context.Context, notify <-chan bool) {
 			endTerm = cancel
 			work.Go(func() {
 				defer cancel()
-				l.establish(term)
+				l.establishTerm(term)
 			})
 		}
 	}
@@ -144,9 +144,9 @@ func (l *leadership) refresh() {
 	close(old.changed)
 }
 
-// establish commits a barrier in the new leader's term. No read is confirmed until the barrier is applied, because the
+// establishTerm commits a barrier in the new leader's term. No read is confirmed until the barrier is applied, because the
 // state may still be missing entries that were acknowledged in earlier terms.
-func (l *leadership) establish(ctx context.Context) {
+func (l *leadership) establishTerm(ctx context.Context) {
 	for ctx.Err() == nil {
 		term, last := l.raft.CurrentTerm(), l.raft.LastIndex()
 		err := l.commitBarrier(ctx)

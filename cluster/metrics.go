@@ -116,7 +116,7 @@ func (n *Node) gauges() []prometheus.Collector {
 				return float64(n.fsm.View().LatestBackup().At) / 1e6
 			}),
 		gauge("log_bytes", "Size in bytes of the log entries that are not covered by a snapshot.", func() float64 {
-			return float64(n.storage.LogBytes())
+			return float64(n.storage.LogBytesSinceSnapshot())
 		}),
 		gauge("queue_commands", "Number of commands that the leader has accepted but not yet completed.", func() float64 {
 			return float64(n.batcher.pending.Load())

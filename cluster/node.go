@@ -162,7 +162,7 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 		Identity:  n.identity,
 		OnStall:   n.onStall,
 		Stall:     config.Timing.DiskStall,
-		Restore:   func(in io.Reader) error { return n.instrumentedFSM().Restore(io.NopCloser(in)) },
+		Restore:   func(in io.Reader) error { return n.newInstrumentedFSM().Restore(io.NopCloser(in)) },
 		OnFailure: n.onDiskFailure,
 		Logger:    n.logger,
 		Settings:  settings,
@@ -173,7 +173,7 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	if err := raftfix.UndoPartialBootstrap(n.storage.Logs, n.storage.Stable, n.storage.Snapshots); err != nil {
 		return err
 	}
-	joining, err := markJoining(n.storage)
+	joining, err := markJoiningIfEmpty(n.storage)
 	if err != nil {
 		return err
 	}
@@ -194,15 +194,15 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	return nil
 }
 
-// instrumentedFSM returns the state machine, wrapped to measure apply times and count restores.
-func (n *Node) instrumentedFSM() timedFSM {
+// newInstrumentedFSM returns the state machine, wrapped to measure apply times and count restores.
+func (n *Node) newInstrumentedFSM() timedFSM {
 	return timedFSM{countingFSM{FSM: n.fsm, installing: &n.installing}, &n.backlog}
 }
 
 func (n *Node) startRaft() error {
 	n.transport = newTransport(n)
 	stateMachine := recordingFSM{
-		notifyingFSM{timedFSM: n.instrumentedFSM(), idle: n.transport.idle, sender: n.transport.sender}, n,
+		notifyingFSM{timedFSM: n.newInstrumentedFSM(), idle: n.transport.idle, sender: n.transport.sender}, n,
 	}
 	guarded := n.transport.GuardConfigurations(n.storage.Logs, func(err error) { n.onDiskFailure(storage.OpStoreLogs, err) })
 	logs := earlySendLog{LogStore: notifyingLog{LogStore: guarded, idle: n.transport.idle}, sender: n.transport.sender}
@@ -358,7 +358,7 @@ func (n *Node) refreshLoop(ctx context.Context) {
 	for {
 		if n.reads.age() >= interval/2 && !n.signedOff.Load() && !n.divergence.isExcluded() {
 			confirmCtx, cancel := context.WithTimeout(ctx, 2*time.Second)
-			_, _ = n.confirmedView(confirmCtx, 0) // A failure is reflected in reads.age, which keeps growing.
+			_, _ = n.waitForConfirmedView(confirmCtx, 0) // A failure is reflected in reads.age, which keeps growing.
 			cancel()
 		}
 		select {

@@ -91,8 +91,8 @@ func (m *membership) isCaughtUp(ctx context.Context, server raft.Server) bool {
 	return problem == ""
 }
 
-// reasonCannotLead returns the reason why a node cannot become the leader now, or "" if it can.
-func (m *membership) reasonCannotLead(ctx context.Context, server raft.Server) string {
+// explainWhyCannotLead returns the reason why a node cannot become the leader now, or "" if it can.
+func (m *membership) explainWhyCannotLead(ctx context.Context, server raft.Server) string {
 	p, problem := m.checkProgress(ctx, server)
 	if problem == "" && p.unwritable {
 		return "has a full or stalled disk"

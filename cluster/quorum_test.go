@@ -36,7 +36,7 @@ func TestQuorum_lossIsLoggedOnce(t *testing.T) {
 }
 
 // If a new node becomes unreachable, the reported outage does not include any time before the node joined.
-func TestLiveness_unreachableTimeStartsAfterJoining(t *testing.T) {
+func TestLiveness_downtimeExcludesTimeBeforeJoining(t *testing.T) {
 	var lines logRecorder
 	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
 	c.WaitReady()

@@ -33,7 +33,7 @@ func (n *Node) View(ctx context.Context, f state.Freshness) (*state.View, error)
 		return nil, newUnavailableError(nil, "%s", errExcluded)
 	}
 	if f.IsConfirmed() {
-		return n.confirmedView(ctx, seq)
+		return n.waitForConfirmedView(ctx, seq)
 	}
 	if n.divergence.differsFromLeader.Load() {
 		return nil, newUnavailableError(nil, "%s", errDiffers)
@@ -47,7 +47,7 @@ func (n *Node) View(ctx context.Context, f state.Freshness) (*state.View, error)
 	return n.waitForView(ctx, seq)
 }
 
-func (n *Node) confirmedView(ctx context.Context, seq uint64) (*state.View, error) {
+func (n *Node) waitForConfirmedView(ctx context.Context, seq uint64) (*state.View, error) {
 	round, err := n.reads.confirm(ctx)
 	if err != nil {
 		return nil, newUnavailableError(err, "this node could not confirm that its data is current; try again")
@@ -221,7 +221,7 @@ func readIndexFields(f wire.Fields, i *readIndex) {
 	wire.Uint(f, &i.term)
 	wire.Uint(f, &i.seq)
 	wire.Int(f, &i.at)
-	wire.Texts(f, &i.voters)
+	wire.TextList(f, &i.voters)
 }
 
 func (i *readIndex) encode(w *wire.Writer) {

@@ -24,8 +24,8 @@ func TestReady_nodeStaysReadyIfAllDisksAreFull(t *testing.T) {
 		clustertest.Eventually(t, fmt.Sprintf("Ready of node %d is %v", node, want),
 			func() bool { return errors.Is(c.Node(node).CheckReady(), want) }, func() any { return c.Node(node).CheckReady() })
 	}
-	setFull(t, c.Node(0), disks(0), true)
-	setFull(t, c.Node(1), disks(1), true)
+	setDiskFull(t, c.Node(0), disks(0), true)
+	setDiskFull(t, c.Node(1), disks(1), true)
 	want(0, storage.ErrLowSpace)
 	want(1, storage.ErrLowSpace)
 	for i, member := range c.Node(2).SurveyMembers(t.Context()) {
@@ -34,7 +34,7 @@ func TestReady_nodeStaysReadyIfAllDisksAreFull(t *testing.T) {
 		}
 	}
 
-	setFull(t, c.Node(2), disks(2), true)
+	setDiskFull(t, c.Node(2), disks(2), true)
 	for node := range 3 {
 		want(node, nil)
 		if _, err := c.Node(node).View(t.Context(), state.Local()); err != nil || !hasOrganization(t, c.Node(node), 1) {
@@ -42,7 +42,7 @@ func TestReady_nodeStaysReadyIfAllDisksAreFull(t *testing.T) {
 		}
 	}
 
-	setFull(t, c.Node(2), disks(2), false)
+	setDiskFull(t, c.Node(2), disks(2), false)
 	want(0, storage.ErrLowSpace)
 	// A draining voter cannot take over the requests, even if it has free space.
 	c.Node(2).Drain()

@@ -62,7 +62,7 @@ func Restore(ctx context.Context, config Config, backup io.ReadSeeker) (storage.
 	if err := errors.Join(config.checkNotRemoved(view), ctx.Err()); err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
-	if err := config.writeRestoredDataDir(config.withQuietMode(view).Snapshot); err != nil {
+	if err := config.writeRestoredDataDir(config.withQuietMode(view).WriteSnapshot); err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
 	return summary, nil

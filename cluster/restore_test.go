@@ -171,7 +171,7 @@ func TestRestore_rejectsUnsafeOrInvalidInput(t *testing.T) {
 }
 
 // After an interrupted restore, the directory cannot be used to start a node or to run another restore.
-func TestRestore_interruptedDirectoryIsRejected(t *testing.T) {
+func TestRestore_rejectsPartiallyRestoredDirectory(t *testing.T) {
 	c, backup, _ := newClusterWithBackup(t, 1, clustertest.Options{})
 	killAll(c)
 	c.Wipe(0)
@@ -191,7 +191,7 @@ func TestRestore_interruptedDirectoryIsRejected(t *testing.T) {
 }
 
 // A voter cannot be removed if the remaining voters need it for a majority.
-func TestRemove_keepsAMajority(t *testing.T) {
+func TestRemove_failsIfQuorumWouldBeLost(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	leader := c.WaitForLeader()

@@ -71,12 +71,12 @@ func restoreData(
 	}
 	view = config.withQuietMode(view)
 	if !inPlace {
-		return summary, config.writeRestoredDataDir(view.Snapshot)
+		return summary, config.writeRestoredDataDir(view.WriteSnapshot)
 	}
 	if err := storage.DisableNodeFile(dir); err != nil {
 		return summary, err
 	}
-	nodeFile, err := config.initFromLedger(disk, view.Snapshot)
+	nodeFile, err := config.initFromLedger(disk, view.WriteSnapshot)
 	if err != nil {
 		return summary, err
 	}

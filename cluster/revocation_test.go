@@ -13,13 +13,13 @@ import (
 	"domicile/fsm/state"
 )
 
-func createTokenCommand(organization directory.OrganizationID, n int) command.Command {
+func newCreateTokenCommand(organization directory.OrganizationID, n int) command.Command {
 	return command.Command{Organization: organization, Payload: &command.CreateToken{Tokens: []command.NewToken{{
 		ID: directory.TokenID(fmt.Sprintf("token-%d", n)), Hash: directory.Hash{1, byte(n), byte(n >> 8)}, Name: "IdP",
 	}}}}
 }
 
-func revokeTokenCommand(organization directory.OrganizationID, n int) command.Command {
+func newRevokeTokenCommand(organization directory.OrganizationID, n int) command.Command {
 	return command.Command{
 		Organization: organization, Payload: &command.RevokeToken{ID: directory.TokenID(fmt.Sprintf("token-%d", n))},
 	}
@@ -47,8 +47,8 @@ func TestPropose_revocationIsEffectiveOnAllNodes(t *testing.T) {
 	organization := clustertest.CreateOrganizationCommand(0)
 	propose(t, c.Node(0), organization)
 	for n := range 100 {
-		propose(t, c.Node(n%3), createTokenCommand(organization.Organization, n))
-		propose(t, c.Node((n+n/3)%3), revokeTokenCommand(organization.Organization, n))
+		propose(t, c.Node(n%3), newCreateTokenCommand(organization.Organization, n))
+		propose(t, c.Node((n+n/3)%3), newRevokeTokenCommand(organization.Organization, n))
 		for node := range 3 {
 			if acceptsToken(t, c.Node(node), organization.Organization, n) {
 				t.Fatalf("node %d accepts token %d after its revocation was acknowledged", node, n)
@@ -59,7 +59,7 @@ func TestPropose_revocationIsEffectiveOnAllNodes(t *testing.T) {
 
 // A partitioned node delays revocations only until it starts to reject local views. Writes that revoke nothing are not
 // delayed.
-func TestPropose_revocationWaitsForTheCutoff(t *testing.T) {
+func TestPropose_partitionedNodeDelaysRevocationOnlyBriefly(t *testing.T) {
 	const cutoff = 1500 * time.Millisecond
 	c := clustertest.New(t, 3, clustertest.Options{
 		Configure: func(_ int, config *cluster.Config) { config.Timing.Cutoff = cutoff },
@@ -68,7 +68,7 @@ func TestPropose_revocationWaitsForTheCutoff(t *testing.T) {
 	organization := clustertest.CreateOrganizationCommand(0)
 	propose(t, c.Node(0), organization)
 	for n := range 2 {
-		propose(t, c.Node(0), createTokenCommand(organization.Organization, n))
+		propose(t, c.Node(0), newCreateTokenCommand(organization.Organization, n))
 	}
 	isolated, via := c.Followers()[0], c.Followers()[1]
 	clustertest.Eventually(t, "the follower accepts the token", func() bool {
@@ -88,7 +88,7 @@ func TestPropose_revocationWaitsForTheCutoff(t *testing.T) {
 	if d := timePropose(clustertest.CreateOrganizationCommand(1)); d > cutoff/2 {
 		t.Errorf("a write that revokes nothing waited %s for an unreachable node", d)
 	}
-	first := timePropose(revokeTokenCommand(organization.Organization, 0))
+	first := timePropose(newRevokeTokenCommand(organization.Organization, 0))
 	if acceptsToken(t, c.Node(isolated), organization.Organization, 0) {
 		t.Errorf("the unreachable node accepts a token whose revocation was acknowledged after %s", first)
 	}
@@ -96,10 +96,10 @@ func TestPropose_revocationWaitsForTheCutoff(t *testing.T) {
 		t.Errorf("the revocation took %s, which is longer than the cutoff", first)
 	}
 	// A new leader may not start measuring the node's confirmation age until it sees this revocation.
-	timePropose(revokeTokenCommand(organization.Organization, 1))
+	timePropose(newRevokeTokenCommand(organization.Organization, 1))
 	time.Sleep(cutoff)
-	propose(t, c.Node(via), createTokenCommand(organization.Organization, 2))
-	if d := timePropose(revokeTokenCommand(organization.Organization, 2)); d > cutoff/2 {
+	propose(t, c.Node(via), newCreateTokenCommand(organization.Organization, 2))
+	if d := timePropose(newRevokeTokenCommand(organization.Organization, 2)); d > cutoff/2 {
 		t.Errorf("the revocation waited %s for a node that is already past its cutoff", d)
 	}
 }

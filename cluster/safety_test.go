@@ -315,7 +315,7 @@ func TestReadIndex_waitsForLeaderToApplyCommits(t *testing.T) {
 }
 
 // Survey distinguishes running nodes from stopped ones, and a removed node reports that it is not ready.
-func TestSurvey_reportsDownNodes(t *testing.T) {
+func TestSurvey_reportsStoppedNodes(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	leader, down := c.WaitForLeader(), c.Followers()[0]

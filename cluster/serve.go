@@ -59,7 +59,7 @@ var slowHandlers = map[peer.Kind]func(*peerSession, context.Context, *wire.Reade
 	callConfirmationAge: (*peerSession).handleConfirmationAge,
 	callSignOff:         (*peerSession).handleSignOff,
 	callChecksum:        (*peerSession).handleChecksum,
-	callKeep:            (*peerSession).handleKeep,
+	callKeep:            (*peerSession).handleKeepData,
 }
 
 // maxSlowCalls limits the number of concurrent slow calls per peer.

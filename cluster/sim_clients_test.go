@@ -21,7 +21,7 @@ type clientHistory struct {
 	seen         uint64 // the highest seq in any response
 }
 
-func (c *clientHistory) next() int {
+func (c *clientHistory) nextNumber() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.created++
@@ -35,7 +35,7 @@ func (c *clientHistory) record(seq uint64, acknowledged ...directory.Organizatio
 	c.acknowledged = append(c.acknowledged, acknowledged...)
 }
 
-func (c *clientHistory) history() (seen uint64, acknowledged []directory.OrganizationID) {
+func (c *clientHistory) snapshot() (seen uint64, acknowledged []directory.OrganizationID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.seen, slices.Clip(c.acknowledged)
@@ -47,7 +47,7 @@ func (w *world) write(m *machine) bool {
 	if n == nil {
 		return false
 	}
-	create := clustertest.CreateOrganizationCommand(w.clients.next())
+	create := clustertest.CreateOrganizationCommand(w.clients.nextNumber())
 	result, err := n.Propose(context.Background(), create)
 	if err == nil {
 		w.clients.record(result.Seq, create.Organization)
@@ -64,7 +64,7 @@ func (w *world) read(m *machine) bool {
 	if n == nil {
 		return false
 	}
-	seen, acknowledged := w.clients.history()
+	seen, acknowledged := w.clients.snapshot()
 	view, err := n.View(context.Background(), state.Confirmed())
 	if err != nil {
 		return false

@@ -99,7 +99,7 @@ func TestDivergence_resolutionDoesNotWaitForASlowSnapshot(t *testing.T) {
 		if err := diverged.node().KeepDataOf(context.Background(), leader.name, "operator"); err != nil {
 			w.t.Fatal(err)
 		}
-		w.mustHaveResolutionAuditEvent(leader, leader)
+		w.checkResolutionAudited(leader, leader)
 		w.mustServe(time.Minute, behind)
 	})
 }

@@ -51,11 +51,11 @@ func (w *world) forkState(m *machine, variant uint64) {
 	w.expectDivergence.Store(true)
 	stateMachine := m.node().FSM()
 	var before, after bytes.Buffer
-	must(stateMachine.View().Snapshot(&before))
+	must(stateMachine.View().WriteSnapshot(&before))
 	changed, err := state.Restore(&before, stateMachine.View().Identity(), command.MaxLevel)
 	must(err)
 	changed.PutLatestBackup(&directory.Backup{At: 1, Seq: variant})
-	must(changed.Publish().Snapshot(&after))
+	must(changed.Publish().WriteSnapshot(&after))
 	must(stateMachine.Restore(io.NopCloser(&after)))
 }
 
@@ -84,7 +84,7 @@ func (w *world) mustRejectAllRequests(m *machine) {
 	}
 }
 
-func (w *world) mustHaveResolutionAuditEvent(reader, kept *machine) {
+func (w *world) checkResolutionAudited(reader, kept *machine) {
 	w.t.Helper()
 	if !slices.ContainsFunc(slices.Collect(reader.node().FSM().View().RegionAuditRows()), func(row *directory.AuditRow) bool {
 		return row.Event == "member.kept" && row.Subject == kept.name && row.Actor == "operator"
@@ -93,7 +93,7 @@ func (w *world) mustHaveResolutionAuditEvent(reader, kept *machine) {
 	}
 }
 
-func (w *world) replace(machines ...*machine) {
+func (w *world) wipeAndRejoin(machines ...*machine) {
 	w.t.Helper()
 	for _, m := range machines {
 		w.kill(m)
@@ -138,7 +138,7 @@ func TestDivergence_followerIsExcludedWithinASecond(t *testing.T) {
 			w.t.Errorf("the log of the excluded node changed from %d to %d entries", last, now)
 		}
 
-		w.replace(diverged)
+		w.wipeAndRejoin(diverged)
 		w.mustConverge()
 	})
 }
@@ -168,7 +168,7 @@ func TestDivergence_leaderIsExcludedWithinASecond(t *testing.T) {
 
 // At the same index, one node has a command, while the other nodes have the no-op entry that Raft writes at the start
 // of a term. Nothing is written afterward.
-func TestDivergence_extraCommandIsFoundInAnIdleRegion(t *testing.T) {
+func TestDivergence_extraCommandIsDetectedInIdleRegion(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.expectDivergence.Store(true)
 		_, successor, odd := w.startThreeNodes()
@@ -193,7 +193,7 @@ func TestDivergence_extraCommandIsFoundInAnIdleRegion(t *testing.T) {
 }
 
 // The node has no entries after its snapshot, so its checksum comes from the snapshot alone.
-func TestDivergence_isFoundAfterARestartFromASnapshot(t *testing.T) {
+func TestDivergence_isDetectedAfterRestartFromSnapshot(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		_, diverged, _ := w.startThreeNodes()
 		w.forkLog([]*machine{diverged})
@@ -269,11 +269,11 @@ func TestDivergence_tieStopsWritesUntilTheOperatorDecides(t *testing.T) {
 		}
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
 		w.mustServe(15*time.Second, leader, absent)
-		w.mustHaveResolutionAuditEvent(absent, leader)
+		w.checkResolutionAudited(absent, leader)
 	})
 }
 
-func TestDivergence_returningVoterWithTheEntryBreaksTheTie(t *testing.T) {
+func TestDivergence_restartedVoterBreaksTie(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, diverged, witness := w.startThreeNodes()
 		heal := w.faults.add(dropEntries(func(m message) bool { return m.to == diverged.name }))
@@ -287,7 +287,7 @@ func TestDivergence_returningVoterWithTheEntryBreaksTheTie(t *testing.T) {
 	})
 }
 
-func TestDivergence_slowVoterWithTheEntryBreaksTheTie(t *testing.T) {
+func TestDivergence_slowVoterBreaksTie(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, diverged, witness := w.startThreeNodes()
 		heal := w.faults.add(dropEntries(func(m message) bool { return m.to == diverged.name }))
@@ -395,7 +395,7 @@ func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 		}
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, leader, third)
 		w.mustServe(time.Second, kept)
-		w.replace(leader, third)
+		w.wipeAndRejoin(leader, third)
 		w.mustConverge()
 		if o, _ := leader.node().FSM().View().Organization(clustertest.CreateOrganizationCommand(-1).Organization); o.Record().Name != "Organization -2" {
 			w.t.Errorf("the region has %q, which is not the kept version", o.Record().Name)
@@ -405,7 +405,7 @@ func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 
 // Two of five voters are down. The operator keeps a version of the data that is on only one of the three running
 // voters.
-func TestDivergence_operatorKeepsTheMinorityWhileVotersAreDown(t *testing.T) {
+func TestDivergence_operatorCanKeepMinorityDataWhileVotersAreDown(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.bootstrap(5)
 		leader := w.leader()
@@ -469,7 +469,7 @@ func TestDivergence_nodesKeepServingIfNoStateHasMajority(t *testing.T) {
 		w.awaitDivergence(2*time.Second, directory.DivergenceExcluded, leader, third)
 		w.mustServe(time.Second, kept)
 		// Replaying the log would not reproduce the state that was kept, so the replacement nodes need the snapshot.
-		w.replace(leader, third)
+		w.wipeAndRejoin(leader, third)
 		w.mustConverge()
 		w.mustPassFullComparison()
 	})
@@ -496,7 +496,7 @@ func TestDivergence_fullComparisonRequiresSameRelease(t *testing.T) {
 	})
 }
 
-func TestDivergence_restoredRegionRaisesNoAlarm(t *testing.T) {
+func TestDivergence_isNotReportedAfterRestore(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		_, diverged, _ := w.startThreeNodes()
 		w.forkLog([]*machine{diverged})

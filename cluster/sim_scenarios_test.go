@@ -82,7 +82,7 @@ func TestSimulation_slowDisksCauseNoElection(t *testing.T) {
 			}
 		}
 		if w.leader() != leader || leader.node().Raft().CurrentTerm() != term {
-			w.t.Errorf("there was an election:\n%s", w.describe())
+			w.t.Errorf("there was an election:\n%s", w.describeNodes())
 		}
 	})
 }
@@ -103,7 +103,7 @@ func TestSimulation_killedLeaderIsReplacedOnSlowDisks(t *testing.T) {
 }
 
 // A candidate denies pre-votes to rivals while its own election is in progress, but grants them afterwards.
-func TestSimulation_candidateGrantsNoPreVote(t *testing.T) {
+func TestSimulation_candidateDeniesPreVotes(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) {
 			c.Timing = cluster.Timing{Heartbeat: 2 * time.Second, Election: 2 * time.Second}
@@ -314,7 +314,7 @@ func TestSimulation_nonvoterIsNeverElected(t *testing.T) {
 	})
 }
 
-func TestSimulation_followerWithAFullDiskSurvivesAMembershipChange(t *testing.T) {
+func TestSimulation_followerWithFullDiskSurvivesMembershipChange(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		_, full, _ := w.startThreeNodes()
 		w.faults.add(fullDisk(full))
@@ -336,7 +336,7 @@ func fullDisk(m *machine) fault {
 }
 
 // Without a restart, Raft would keep using a configuration that it failed to store (hashicorp/raft issue 726).
-func TestSimulation_leaderThatCannotStoreAConfigurationRestarts(t *testing.T) {
+func TestSimulation_leaderRestartsIfConfigurationWriteFails(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, second, _ := w.startThreeNodes()
 		n := leader.node()
@@ -404,7 +404,7 @@ func countVoters(m *machine) (count int) {
 	return count
 }
 
-func TestSimulation_soleFounderSurvivesACrashDuringBootstrap(t *testing.T) {
+func TestSimulation_singleNodeSurvivesCrashDuringBootstrap(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		var crashed atomic.Bool
 		w.faults.add(fault{write: func(p *process, op string, write func() error) error {

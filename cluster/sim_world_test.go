@@ -317,11 +317,11 @@ func eventually(limit time.Duration, condition func() bool) bool {
 func (w *world) await(what string, limit time.Duration, condition func() bool) {
 	w.t.Helper()
 	if !eventually(limit, condition) {
-		w.t.Fatalf("timed out after %s waiting until %s\n%s", limit, what, w.describe())
+		w.t.Fatalf("timed out after %s waiting until %s\n%s", limit, what, w.describeNodes())
 	}
 }
 
-func (w *world) describe() string {
+func (w *world) describeNodes() string {
 	var lines []string
 	for _, m := range w.allMachines() {
 		if n := m.node(); n == nil {

@@ -59,7 +59,7 @@ func (t *transport) AppendEntries(
 		return err
 	}
 	raftfix.LimitCommitIndex(args)
-	if t.idle.holdIfRedundant(id, args) {
+	if t.idle.blockIfRedundant(id, args) {
 		*resp = raft.AppendEntriesResponse{
 			RPCHeader: args.RPCHeader, Term: args.Term, LastLog: args.PrevLogEntry, Success: true,
 		}

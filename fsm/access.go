@@ -160,7 +160,7 @@ func (tx *txn) validateGrant(o *state.Organization, user *directory.User, grant 
 		return refusal
 	}
 	if grant.Expired(tx.now) {
-		return pastExpiryError()
+		return expiryInPastError()
 	}
 	if grant.Team == "" {
 		return tx.checkRoleExists("role", grant.Role)
@@ -204,7 +204,7 @@ func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Re
 	next.Modified = tx.now
 	next.Version = tx.seq
 	if tx.state.Level() >= command.Level10 {
-		o.TouchTeamsOfFormerGroups()
+		o.SaveFormerGroupTeamsForFeed()
 	}
 	o.PutAccess(&next)
 	tx.changeUserSource(o, p.Convert, directory.SourceSCIM)
@@ -261,7 +261,7 @@ func (tx *txn) dropConvertedGrants(o *state.Organization, user *directory.User) 
 func (tx *txn) grantsFromGroups(o *state.Organization, user *directory.User) (grants []*directory.Grant) {
 	provisioned := *user
 	provisioned.Source, provisioned.Active = directory.SourceSCIM, true
-	access := o.Access(&provisioned, tx.now)
+	access := o.DeriveAccess(&provisioned, tx.now)
 	add := func(team directory.TeamID, reason directory.Reason) {
 		if reason.Kind == directory.ReasonGroup && (team != "" || reason.Role != directory.RoleMember) {
 			grants = append(grants, &directory.Grant{

@@ -65,7 +65,7 @@ func putSigningKey(tx *txn, p *command.PutSigningKey) (command.Result, *director
 		return command.Result{}, directory.Errorf(directory.KindStale, "", "the newest signing key is %q, not %q",
 			newest.ID, p.Expect)
 	}
-	for _, use := range directory.KeyUses() {
+	for _, use := range directory.AllKeyUses() {
 		for _, key := range tx.state.SigningKeys(use) {
 			if key.ID == p.ID {
 				return command.Result{}, directory.Errorf(directory.KindConflict, "id", "signing key %s already exists", p.ID)

@@ -79,7 +79,7 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindDeleteSchema:            orgHandler(deleteSchema),
 	command.KindStageMembers:            orgHandler(stageMembers),
 	command.KindAppendSyncLog:           orgHandler(appendSyncLog),
-	command.KindMarkNotified:            orgHandler(markNotified),
+	command.KindMarkNotified:            orgHandler(markSyncFailuresNotified),
 	command.KindRestoreUser:             orgHandler(restoreUser),
 	command.KindEraseUser:               orgHandler(eraseUser),
 	command.KindConvertUsers:            orgHandler(convertUsers),
@@ -99,11 +99,11 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindCountAttempt:            typedHandler(countAttempt),
 	command.KindPutPasskey:              orgHandler(putPasskey),
 	command.KindDeleteCredentials:       orgHandler(deleteCredentials),
-	command.KindPutSetupLink:            orgHandler(putSetupLink),
+	command.KindPutSetupLink:            orgHandler(putEnrollmentLink),
 	command.KindDeletePasskey:           orgHandler(deletePasskey),
 	command.KindPutRecovery:             orgHandler(putRecoveryCodes),
 	command.KindOpenLocalSession:        orgHandler(openLocalSession),
-	command.KindDeleteLink:              orgHandler(deleteLink),
+	command.KindDeleteLink:              orgHandler(deleteAccountLink),
 	command.KindJoinSession:             orgHandler(addApplicationToSession),
 	command.KindRotateRefresh:           orgHandler(rotateRefreshToken),
 	command.KindAckMessages:             typedHandler(ackMessages),
@@ -120,14 +120,14 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindSendInvitation:          orgHandler(sendInvitation),
 	command.KindPutPhone:                orgHandler(putPhone),
 	command.KindConfirmPhone:            orgHandler(confirmPhone),
-	command.KindMoveRoot:                orgHandler(changeRootAddress),
+	command.KindMoveRoot:                orgHandler(changeRootEmail),
 	command.KindStepProvisioning:        orgHandler(transitionProvisioning),
 	command.KindRestoreLoss:             orgHandler(restoreLoss),
 	command.KindEndRestored:             orgHandler(revokeRestoredAccess),
 	command.KindCreateKey:               typedHandler(createKey),
 	command.KindOpenKey:                 typedHandler(recordLinkOpened),
 	command.KindDeleteKey:               typedHandler(deleteKey),
-	command.KindMoveUser:                orgHandler(moveUser),
+	command.KindMoveUser:                orgHandler(changeUserEmail),
 	command.KindPutWebhook:              typedHandler(putWebhook),
 	command.KindDeleteWebhook:           typedHandler(deleteWebhook),
 	command.KindAckWebhook:              typedHandler(ackWebhook),
@@ -138,16 +138,16 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindEndQuiet:                typedHandler(endQuietMode),
 	command.KindStepMove:                orgHandler(transitionMove),
 	command.KindNoteArchive:             orgHandler(recordArchiveTransfer),
-	command.KindStagePart:               typedHandler(stagePart),
-	command.KindDropParts:               typedHandler(dropParts),
+	command.KindStagePart:               typedHandler(stageArchivePart),
+	command.KindDropParts:               typedHandler(dropArchiveParts),
 	command.KindArrive:                  typedHandler(importArchive),
 	command.KindReseal:                  typedHandler(resealSecrets),
-	command.KindPutReferences:           orgHandler(putReferences),
+	command.KindPutReferences:           orgHandler(putReferenceIDs),
 
 	command.KindImport:      typedHandler(runImport),
 	command.KindPutSCIMID:   orgHandler(putSCIMID),
 	command.KindPutSCIMPath: orgHandler(putSCIMPath),
-	command.KindPutLink:     orgHandler(putLink),
+	command.KindPutLink:     orgHandler(putAccountLink),
 }
 
 // typedHandler adapts a function that takes a concrete payload type to an applyFunc.
@@ -170,7 +170,7 @@ func orgHandler[P command.Payload](apply func(*txn, *state.Organization, P) (com
 // applyCommand applies a command at most once; a retry gets the remembered result. A non-nil error halts the node.
 // Refusals are returned in the result instead.
 func (f *FSM) applyCommand(c *command.Command) (command.Result, error) {
-	if row, ok := f.state.RememberedResult(c.RequestID); ok {
+	if row, ok := f.state.StoredResult(c.RequestID); ok {
 		r := wire.NewReader(row.Result)
 		result := command.DecodeResult(r)
 		return result, r.Finish()
@@ -183,7 +183,7 @@ func (f *FSM) applyCommand(c *command.Command) (command.Result, error) {
 	}
 	result.Seq, result.Error = tx.seq, refusal
 	if refusal == nil || refusal.Kind != directory.KindExpired {
-		f.state.RememberResult(dedup.Result{ID: c.RequestID, Deadline: c.Deadline, Result: tx.encodeForRetry(result)})
+		f.state.StoreResult(dedup.Result{ID: c.RequestID, Deadline: c.Deadline, Result: tx.encodeForRetry(result)})
 	}
 	return result, nil
 }
@@ -287,7 +287,7 @@ func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Erro
 		tx.state.BeginFeed(tx.seq)
 	}
 	if reachesLevel10 {
-		tx.dropErasuresOfTestCopies()
+		tx.dropTestCopyErasureRecords()
 	}
 	return tx.changedResult(tx.now), nil
 }

@@ -11,7 +11,7 @@ import (
 	"domicile/fsm/state"
 )
 
-func stagePart(tx *txn, p *command.StagePart) (command.Result, *directory.Error) {
+func stageArchivePart(tx *txn, p *command.StagePart) (command.Result, *directory.Error) {
 	if tx.checkOrganizationAbsent() != nil { // this is a repeated import; the request that sends the archive's index reports the outcome
 		return command.Result{}, nil
 	}
@@ -29,9 +29,9 @@ func stagePart(tx *txn, p *command.StagePart) (command.Result, *directory.Error)
 	return tx.changedResult(tx.now), nil
 }
 
-func dropParts(tx *txn, _ *command.DropParts) (command.Result, *directory.Error) {
+func dropArchiveParts(tx *txn, _ *command.DropParts) (command.Result, *directory.Error) {
 	tx.state.DropArchiveParts(tx.organizationID)
-	tx.state.RecordDiscard(tx.organizationID)
+	tx.state.RecordAbandonedMove(tx.organizationID)
 	return tx.changedResult(tx.now), nil
 }
 
@@ -48,13 +48,13 @@ func importArchive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Err
 	}
 	o := a.Organization // not published yet, so its records can still be modified in place
 	o.Record().Slug = cmp.Or(cmd.Slug, o.Record().Slug)
-	if refusal := tx.validateArrival(a, cmd.Reason); refusal != nil {
+	if refusal := tx.validateArrivingOrganization(a, cmd.Reason); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if cmd.Reason != directory.ArrivalRestored {
 		tx.state.DropErasures(tx.organizationID)
 	}
-	tx.seq = tx.state.AddArrival(a)
+	tx.seq = tx.state.AddArrivingOrganization(a)
 	if cmd.Reason != directory.ArrivalRestored && tx.state.Level() >= command.Level10 {
 		tx.state.DropErasuresOfExistingUsers(a.Organization)
 	}
@@ -98,7 +98,7 @@ func (tx *txn) checkOrganizationAbsent() *directory.Error {
 }
 
 // readStagedArchive reads the command's organization from the staged parts of its archive.
-func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.Arrival, *directory.Error) {
+func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.ArrivingOrganization, *directory.Error) {
 	if refusal := tx.checkOrganizationAbsent(); refusal != nil {
 		return nil, refusal
 	}
@@ -125,13 +125,13 @@ func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.Arrival, *direc
 	return a, nil
 }
 
-// validateArrival rejects an arriving organization that conflicts with an existing one. It also rejects an organization
+// validateArrivingOrganization rejects an arriving organization that conflicts with an existing one. It also rejects an organization
 // whose roles or plan do not exist in this region.
-func (tx *txn) validateArrival(a *state.Arrival, kind directory.ArrivalKind) *directory.Error {
+func (tx *txn) validateArrivingOrganization(a *state.ArrivingOrganization, kind directory.ArrivalKind) *directory.Error {
 	if arrivalEvents[kind] == "" {
 		return directory.Errorf(directory.KindInvalid, "", "unknown arrival kind %d", kind)
 	}
-	if refusal := tx.state.Move(tx.organizationID).CheckWritable(); refusal != nil && kind != directory.ArrivalMoved {
+	if refusal := tx.state.LatestMove(tx.organizationID).CheckWritable(); refusal != nil && kind != directory.ArrivalMoved {
 		return refusal
 	}
 	fields := command.OrganizationFields(a.Record().OrganizationFields)
@@ -142,7 +142,7 @@ func (tx *txn) validateArrival(a *state.Arrival, kind directory.ArrivalKind) *di
 		return directory.Errorf(directory.KindConflict, "",
 			"another organization already uses the same identity provider client or the same credential")
 	}
-	for _, role := range usedRoles(a.Organization) {
+	for _, role := range findRolesInUse(a.Organization) {
 		if !tx.state.HasRole(role) {
 			return directory.Errorf(directory.KindConflict, "",
 				"the organization uses the role %q; create it in this cluster first", role)

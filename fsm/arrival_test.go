@@ -38,8 +38,8 @@ func encodeArchive(t testing.TB, view *state.View, o *state.Organization) []byte
 	return archive.Bytes()
 }
 
-// arrivalCommands returns the commands that create an organization from an archive.
-func arrivalCommands(archive []byte) []command.Payload {
+// archiveImportCommands returns the commands that create an organization from an archive.
+func archiveImportCommands(archive []byte) []command.Payload {
 	return []command.Payload{
 		&command.StagePart{Content: string(archive)},
 		&command.Arrive{Reason: directory.ArrivalMoved, Parts: []directory.PartID{{}}},
@@ -56,7 +56,7 @@ func archiveFrames(archive []byte) (frames []string) {
 
 // After an organization is archived, deleted and imported again, its data is byte-for-byte identical. A node that
 // restores a snapshot at any step stays in sync with the other nodes.
-func TestArrive_reproducesArchivedOrganization(t *testing.T) {
+func TestImportArchive_reproducesOrganization(t *testing.T) {
 	for seed := range uint64(8) {
 		f, gen := newRandomRegion(t, seed, 200)
 		twin := cloneViaSnapshot(t, f)
@@ -88,7 +88,7 @@ func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 			before, _ := f.View().Organization(id)
 			archive := encodeArchive(t, f.View(), before)
 			do(id, &command.DeleteOrganization{})
-			do(id, arrivalCommands(archive)...)
+			do(id, archiveImportCommands(archive)...)
 			after, _ := f.View().Organization(id)
 			wantFrames := archiveFrames(archive)
 			gotFrames := archiveFrames(encodeArchive(t, f.View(), after))
@@ -101,7 +101,7 @@ func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 					len(gotFrames))
 			}
 			restored, _ := twin.View().Organization(id)
-			for row := range restored.Events(directory.EventPosition{}) {
+			for row := range restored.EventsAfter(directory.EventPosition{}) {
 				if row.Kind == directory.OrganizationDeleted {
 					t.Errorf("seed %d: after a snapshot, the feed of %s still has the deletion event", seed, id)
 				}
@@ -114,10 +114,10 @@ func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 	}
 }
 
-// dryRunArrival performs a dry run of importing an archive into an empty region.
-func dryRunArrival(t testing.TB, id directory.OrganizationID, archive []byte) (result command.Result, view *state.View) {
+// dryRunArchiveImport performs a dry run of importing an archive into an empty region.
+func dryRunArchiveImport(t testing.TB, id directory.OrganizationID, archive []byte) (result command.Result, view *state.View) {
 	_, view = DryRun(newFSM(t).View(), command.Command{Payload: &command.RaiseLevel{Level: command.MaxLevel}})
-	for _, p := range arrivalCommands(archive) {
+	for _, p := range archiveImportCommands(archive) {
 		result, view = DryRun(view, command.Command{Organization: id, Payload: p})
 	}
 	return result, view
@@ -125,7 +125,7 @@ func dryRunArrival(t testing.TB, id directory.OrganizationID, archive []byte) (r
 
 // An archive is untrusted input. If it contains region-wide records, such as the operator's API keys, they must not be
 // imported.
-func TestArrive_ignoresRegionRecords(t *testing.T) {
+func TestImportArchive_ignoresRegionRecords(t *testing.T) {
 	s := state.New(testIdentity)
 	s.SetLevel(command.MaxLevel)
 	s.PutOrganization(&directory.Organization{ID: "acme"})
@@ -134,19 +134,19 @@ func TestArrive_ignoresRegionRecords(t *testing.T) {
 	}
 	state.Roles.Put(s, &directory.Role{ID: "billing"})
 	var whole bytes.Buffer
-	if err := s.Publish().Snapshot(&whole); err != nil {
+	if err := s.Publish().WriteSnapshot(&whole); err != nil {
 		t.Fatal(err)
 	}
-	result, view := dryRunArrival(t, "acme", whole.Bytes())
+	result, view := dryRunArchiveImport(t, "acme", whole.Bytes())
 	if _, own := view.Key("acme", ""); result.Error != nil || !own || state.Keys.Count(view) != 1 || view.HasRole("billing") {
 		t.Errorf("%v; %d keys and %d roles arrived", result.Error, state.Keys.Count(view), state.Roles.Count(view))
 	}
-	if result, _ := dryRunArrival(t, "other", whole.Bytes()); directory.KindOf(result.Err()) != directory.KindInvalid {
+	if result, _ := dryRunArchiveImport(t, "other", whole.Bytes()); directory.KindOf(result.Err()) != directory.KindInvalid {
 		t.Errorf("import under another ID: got %v, want KindInvalid", result.Error)
 	}
 }
 
-func FuzzArrive(f *testing.F) {
+func FuzzImportArchive(f *testing.F) {
 	for seed := range uint64(4) {
 		region, _ := newRandomRegion(f, seed, 40)
 		for o := range region.View().Organizations() {
@@ -154,10 +154,10 @@ func FuzzArrive(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, id string, archive []byte) {
-		_, view := dryRunArrival(t, directory.OrganizationID(id), archive)
+		_, view := dryRunArchiveImport(t, directory.OrganizationID(id), archive)
 		if o, arrived := view.Organization(directory.OrganizationID(id)); arrived && view.CheckOrganization(o) == nil {
 			var snapshot bytes.Buffer
-			if err := view.Snapshot(&snapshot); err != nil {
+			if err := view.WriteSnapshot(&snapshot); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := state.Restore(&snapshot, testIdentity, command.MaxLevel); err != nil {

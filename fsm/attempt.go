@@ -13,10 +13,10 @@ func countAttempt(tx *txn, cmd *command.CountAttempt) (command.Result, *director
 	if cmd.Void {
 		return command.Result{}, nil
 	}
-	counted := make([]directory.Attempt, len(cmd.Counts))
+	counted := make([]directory.AttemptCounter, len(cmd.Counts))
 	newKeys := 0
 	for i, count := range cmd.Counts {
-		next := directory.Attempt{Key: count.Key, Expires: cmd.Expires}
+		next := directory.AttemptCounter{Key: count.Key, Expires: cmd.Expires}
 		if current, ok := tx.state.Attempt(count.Key); !ok {
 			newKeys++
 		} else if !current.Expired(tx.now) {

@@ -48,7 +48,7 @@ func (l *ledger) encodeBenchEntries(n, size int, payload func(i int) command.Pay
 			c.Actor = "token:2819c223-7f76-453a-919d-413861904646"
 			commands = append(commands, c)
 		}
-		entries = append(entries, l.encode(commands...))
+		entries = append(entries, l.encodeEntry(commands...))
 	}
 	return entries
 }
@@ -166,7 +166,7 @@ func BenchmarkRestore(b *testing.B) {
 	l := newBenchLedger(b, 0)
 	l.applyPerUser(func(i int) command.Payload { return benchUserCommand(i) })
 	var snapshot bytes.Buffer
-	if err := l.fsm.View().Snapshot(&snapshot); err != nil {
+	if err := l.fsm.View().WriteSnapshot(&snapshot); err != nil {
 		b.Fatal(err)
 	}
 	b.ReportAllocs()
@@ -366,7 +366,7 @@ func BenchmarkPutAccess(b *testing.B) {
 			return &command.PutAccess{ExpectVersion: o.Rules().Settings().Version, Settings: settings}
 		}))
 		events, size := 0, 0
-		for row := range l.fsm.View().Events(directory.EventPosition{Seq: before, Ordinal: 1 << 31}) {
+		for row := range l.fsm.View().EventsAfter(directory.EventPosition{Seq: before, Ordinal: 1 << 31}) {
 			events, size = events+row.EventCount(), size+row.Size()
 		}
 		b.ReportMetric(float64(events), "events/op")

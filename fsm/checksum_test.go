@@ -26,7 +26,7 @@ func TestChecksum_beginsAtLevelNineAndSurvivesSnapshots(t *testing.T) {
 	}
 
 	var snapshot bytes.Buffer
-	if err := l.fsm.View().Snapshot(&snapshot); err != nil {
+	if err := l.fsm.View().WriteSnapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
 	restored, err := state.Restore(&snapshot, testIdentity, command.MaxLevel)
@@ -35,7 +35,7 @@ func TestChecksum_beginsAtLevelNineAndSurvivesSnapshots(t *testing.T) {
 	}
 }
 
-func TestMarker_isNoOpAndRequiresLevelNine(t *testing.T) {
+func TestEmptyEntry_isNoOpAndRequiresLevelNine(t *testing.T) {
 	marker := &raft.Log{Index: 100, Type: raft.LogCommand}
 	if applied := New(testIdentity, func(error) {}).Apply(marker).(ApplyResult); applied.Err == nil {
 		t.Error("a ledger at level 1 accepted an empty entry")

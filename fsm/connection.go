@@ -12,7 +12,7 @@ import (
 )
 
 func putConnection(tx *txn, o *state.Organization, p *command.PutConnection) (command.Result, *directory.Error) {
-	old, refusal := findOwnConnection(tx, p.ID)
+	old, refusal := findOrganizationConnection(tx, p.ID)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
@@ -56,9 +56,9 @@ func (tx *txn) notifyConnectionChange(id directory.ConnectionID, changes ...stri
 	}
 }
 
-// findOwnConnection returns the organization's connection with the given ID, or nil if the ID is unused. It returns a
+// findOrganizationConnection returns the organization's connection with the given ID, or nil if the ID is unused. It returns a
 // conflict if the connection belongs to another organization.
-func findOwnConnection(tx *txn, id directory.ConnectionID) (*directory.Connection, *directory.Error) {
+func findOrganizationConnection(tx *txn, id directory.ConnectionID) (*directory.Connection, *directory.Error) {
 	old, ok := tx.state.Connection(id)
 	if ok && old.Organization != tx.organizationID {
 		return nil, directory.Errorf(directory.KindConflict, "id", "connection %s already exists", id)

@@ -50,7 +50,7 @@ func TestConnection_domainsAreExclusive(t *testing.T) {
 	if row := l.auditLines()[0]; row != "connection.changed second domains" {
 		t.Errorf("audit %q", row)
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 // describeAlgorithmState returns a string that shows the connection's pinned algorithm, its offered algorithm, and whether its
@@ -141,7 +141,7 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 		if got := l.formatMessages(directory.MessageConnection); got != wantEmail {
 			t.Errorf("step %d: messages %q, want %q", i, got, wantEmail)
 		}
-		l.checkAndRestore()
+		l.checkAndReloadFromSnapshot()
 	}
 	l.mustApply("acme", signIn("RS256"))
 	l.mustReject("acme", pin("ES256"), directory.KindConflict)
@@ -166,7 +166,7 @@ func TestConnection_firstSignInPinsAlgorithm(t *testing.T) {
 	two = l.signInCommand(1, 1)
 	two.Algorithm = "RS256"
 	l.mustApply("acme", two)
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 func TestConnection_pinsNoAlgorithmAtLevelOne(t *testing.T) {

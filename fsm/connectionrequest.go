@@ -26,7 +26,7 @@ func putConnectionRequest(tx *txn, o *state.Organization, p *command.PutConnecti
 	if refusal := prepareConnectionRequest(o, p, next); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := checkRequestConnection(tx, o, p); refusal != nil {
+	if refusal := checkRequestedConnection(tx, o, p); refusal != nil {
 		return command.Result{}, refusal
 	}
 	next.Connection = p.Connection
@@ -46,13 +46,13 @@ func putConnectionRequest(tx *txn, o *state.Organization, p *command.PutConnecti
 	return tx.changedResult(next.Created), nil
 }
 
-// checkRequestConnection checks that the requested connection is new or belongs to the organization. It also checks
+// checkRequestedConnection checks that the requested connection is new or belongs to the organization. It also checks
 // that no other request for that connection is in progress.
-func checkRequestConnection(tx *txn, o *state.Organization, p *command.PutConnectionRequest) *directory.Error {
+func checkRequestedConnection(tx *txn, o *state.Organization, p *command.PutConnectionRequest) *directory.Error {
 	if p.Connection == "" {
 		return directory.Errorf(directory.KindInvalid, "connection", "a connection request must specify a connection")
 	}
-	if _, refusal := findOwnConnection(tx, p.Connection); refusal != nil {
+	if _, refusal := findOrganizationConnection(tx, p.Connection); refusal != nil {
 		return refusal
 	}
 	for other := range o.ConnectionRequests() {
@@ -147,7 +147,7 @@ func transitionConnectionRequest(
 // activateRequest applies a request's settings to its connection. It moves the client secret to the connection instead
 // of copying it. Otherwise, reactivating the request later would bring back an outdated secret.
 func activateRequest(tx *txn, o *state.Organization, request *directory.ConnectionRequest) *directory.Error {
-	old, refusal := findOwnConnection(tx, request.Connection)
+	old, refusal := findOrganizationConnection(tx, request.Connection)
 	if refusal != nil {
 		return refusal
 	}

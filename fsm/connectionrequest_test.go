@@ -263,7 +263,7 @@ func TestStepConnectionRequest_newerRequestReplacesActiveOne(t *testing.T) {
 
 // When a request changes the authentication method, the connection keeps its secret and expiry time only if the kind of
 // credential stays the same. Nothing is kept when switching between a secret and a certificate.
-func TestStepConnectionRequest_keepsSecretOnlyForSameCredentialKind(t *testing.T) {
+func TestStepConnectionRequest_keepsSecretOnlyIfCompatible(t *testing.T) {
 	for name, c := range map[string]struct {
 		from, to directory.AuthMethod
 		secret   string // the secret in the request

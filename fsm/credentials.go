@@ -15,7 +15,7 @@ const (
 	maxAAGUID  = 16
 )
 
-func putSetupLink(tx *txn, o *state.Organization, p *command.PutSetupLink) (command.Result, *directory.Error) {
+func putEnrollmentLink(tx *txn, o *state.Organization, p *command.PutSetupLink) (command.Result, *directory.Error) {
 	switch {
 	case p.Hash == directory.Hash{}:
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "hash", "an enrollment link requires a hash")

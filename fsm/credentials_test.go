@@ -106,7 +106,7 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 		"acme  a@acme.example passkey added"); got != directory.MaxPasskeys {
 		t.Errorf("%d messages", got)
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 // Deleting the last passkey deletes the whole credentials record, so that its user handle and email address can be
@@ -133,7 +133,7 @@ func TestCredentials_areDeletedWhenEmpty(t *testing.T) {
 		t.Error("the handle is still in the index")
 	}
 	l.mustApply("acme", l.putPasskeyCommand("a@acme.example", 0))
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 func TestPutRecovery_validatesAndReplacesCodes(t *testing.T) {
@@ -161,7 +161,7 @@ func TestPutRecovery_validatesAndReplacesCodes(t *testing.T) {
 			t.Errorf("code %d: found = %v", n, ok)
 		}
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 	l.mustApply("acme", put("a@acme.example", nil))
 	if _, ok := l.organization("acme").Credentials("a@acme.example"); ok {
 		t.Error("credentials without recovery codes or passkeys were not deleted")
@@ -174,7 +174,7 @@ func TestPutRecovery_validatesAndReplacesCodes(t *testing.T) {
 	if got := l.formatMessages(directory.MessageCredentials); got != "" {
 		t.Errorf("messages of a deleted organization: %q", got)
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 // When an email address no longer has an account in the organization, its credentials are deleted. This keeps the next
@@ -270,7 +270,7 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 			})
 			for _, p := range slices.Concat(c.remove, c.undo) {
 				l.mustApply("acme", p)
-				l.checkAndRestore()
+				l.checkAndReloadFromSnapshot()
 			}
 			_, found := l.organization("acme").Credentials(address)
 			_, key := l.fsm.View().CredentialsByPasskey("key-0")
@@ -312,7 +312,7 @@ func TestDeleteCredentials_endsSessions(t *testing.T) {
 	}
 	l.mustReject("acme", &command.DeleteCredentials{Email: addresses[0]}, directory.KindNotFound)
 	l.mustReject("nowhere", &command.DeleteCredentials{Email: addresses[0]}, directory.KindNotFound)
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
@@ -346,7 +346,7 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 	}
 	l.mustApply("", count(0, 4, end)) // another service may use a higher limit
 	l.mustApply("", count(1, 3, end))
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 	l.now = end
 	l.mustApply("", count(0, 3, end+1000))
 	if a, ok := l.fsm.View().Attempt(testHash(0)); !ok || a.Tries != 1 || a.Expires != end+1000 {
@@ -355,7 +355,7 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 	if _, ok := l.fsm.View().Attempt(testHash(1)); ok {
 		t.Error("an expired counter was not deleted")
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 // An attempt for an unknown email address is validated like any other, but is not stored.
@@ -400,10 +400,10 @@ func TestCountAttempt_limitsNumberOfCounters(t *testing.T) {
 	}
 	l.mustReject("", one(next), directory.KindTooLarge)
 	l.mustApply("", one(0))
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
-func TestPutSetupLink_linksAreSingleUseAndExpire(t *testing.T) {
+func TestEnrollmentLinks_areSingleUseAndExpire(t *testing.T) {
 	const address = "a@acme.example"
 	l := newSessionLedger(t, 0)
 	l.invite("a", address)
@@ -466,5 +466,5 @@ func TestPutSetupLink_linksAreSingleUseAndExpire(t *testing.T) {
 		t.Error("the credentials were not deleted")
 	}
 	l.mustReject("acme", passkeyViaLink(2, 9, 0), directory.KindStale)
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }

@@ -9,7 +9,7 @@ import (
 
 // A failed deactivation request often mentions a second user, such as a manager. Erasing that second user must not hide
 // the failure.
-func TestErasure_keepsAnotherUsersFailedDeactivation(t *testing.T) {
+func TestErasure_keepsFailedDeactivationOfOtherUser(t *testing.T) {
 	l := newLedgerAt(t, command.Level10)
 	l.mustApply("acme", &command.CreateUser{
 		ID: "manager", Source: directory.SourceSCIM, UserFields: personFields("marker@acme.example", "", "Marker"),
@@ -30,7 +30,7 @@ func TestErasure_keepsAnotherUsersFailedDeactivation(t *testing.T) {
 			marked++
 		}
 	}
-	if left := l.findMarkers(); marked != 2 || len(left) > 0 {
+	if left := l.findPersonalDataMarkers(); marked != 2 || len(left) > 0 {
 		t.Errorf("%d of 2 entries are still marked as failed deactivations; remaining values of the erased user: %q",
 			marked, left)
 	}

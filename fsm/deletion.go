@@ -14,7 +14,7 @@ import (
 // that seq, and the copy must stay valid.
 func freezeOrganization(tx *txn, _ *state.Organization, _ *command.FreezeOrganization) (command.Result, *directory.Error) {
 	next := &directory.Freeze{Organization: tx.organizationID, Seq: tx.seq, Expires: tx.now + directory.FreezeTTL}
-	if active, ok := tx.state.Freeze(tx.organizationID); ok {
+	if active, ok := tx.state.ActiveFreeze(tx.organizationID); ok {
 		next.Seq = active.Seq
 	}
 	state.Freezes.Put(tx.state, next)
@@ -23,7 +23,7 @@ func freezeOrganization(tx *txn, _ *state.Organization, _ *command.FreezeOrganiz
 
 // checkNotDeleting rejects writes while an organization is being copied in preparation for its deletion.
 func (tx *txn) checkNotDeleting(kind command.Kind) *directory.Error {
-	if _, frozen := tx.state.Freeze(tx.organizationID); !frozen {
+	if _, frozen := tx.state.ActiveFreeze(tx.organizationID); !frozen {
 		return nil
 	}
 	switch kind {
@@ -38,10 +38,10 @@ func (tx *txn) checkNotDeleting(kind command.Kind) *directory.Error {
 	return directory.Unavailable(5*time.Second, nil, "the organization is being deleted")
 }
 
-// checkCopyComplete rejects a deletion if the freeze expired while the organization was being copied. Such a copy may
+// checkFreezeNotExpired rejects a deletion if the freeze expired while the organization was being copied. Such a copy may
 // be missing later writes.
-func (tx *txn) checkCopyComplete(d *command.DeleteOrganization) *directory.Error {
-	if freeze, ok := tx.state.Freeze(tx.organizationID); d.Copy != "" && (!ok || freeze.Seq != d.Frozen) {
+func (tx *txn) checkFreezeNotExpired(d *command.DeleteOrganization) *directory.Error {
+	if freeze, ok := tx.state.ActiveFreeze(tx.organizationID); d.Copy != "" && (!ok || freeze.Seq != d.Frozen) {
 		return directory.Errorf(directory.KindStale, "",
 			"the saved copy may be out of date because the organization has resumed accepting writes")
 	}

@@ -25,7 +25,7 @@ func TestDryRun_matchesRealCommand(t *testing.T) {
 			c := l.newCommand("acme", p)
 			c.Note = &directory.SyncNote{Method: directory.SyncPost}
 			preview, after := DryRun(before, c)
-			if second, _ := DryRun(before, c); !sameResults([]command.Result{second}, []command.Result{preview}) {
+			if second, _ := DryRun(before, c); !equalResults([]command.Result{second}, []command.Result{preview}) {
 				t.Errorf("second dry run: %+v, first: %+v", second, preview)
 			}
 			if before.Digest() != digest || after == before {
@@ -35,7 +35,7 @@ func TestDryRun_matchesRealCommand(t *testing.T) {
 				t.Error(err)
 			}
 			applied := l.send(c)
-			if !sameResults(applied, []command.Result{preview}) {
+			if !equalResults(applied, []command.Result{preview}) {
 				t.Errorf("dry run: %+v, real command: %+v", preview, applied[0])
 			}
 			fork, _ := DryRun(l.fsm.View(), l.newCommand("", &command.RaiseLevel{}))

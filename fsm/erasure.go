@@ -6,9 +6,9 @@ import (
 	"domicile/fsm/command"
 )
 
-// dropErasuresOfTestCopies removes the erasure records that test copies left behind. Below level 10, erasing a user
+// dropTestCopyErasureRecords removes the erasure records that test copies left behind. Below level 10, erasing a user
 // marked that user ID as erased in every organization.
-func (tx *txn) dropErasuresOfTestCopies() {
+func (tx *txn) dropTestCopyErasureRecords() {
 	for _, o := range slices.Collect(tx.state.Organizations()) {
 		if tx.state.Tombstone(o.Record().ID).Arrived != 0 {
 			// The organization was imported from an archive, so the region may have held a test copy of it earlier.

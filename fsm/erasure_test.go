@@ -59,11 +59,11 @@ func (l *ledger) logRefusal(address string, at directory.Time) {
 	})
 }
 
-// findMarkers returns all matches of marker in a snapshot of the ledger.
-func (l *ledger) findMarkers() []string {
+// findPersonalDataMarkers returns all matches of marker in a snapshot of the ledger.
+func (l *ledger) findPersonalDataMarkers() []string {
 	l.Helper()
 	var snapshot bytes.Buffer
-	if err := l.fsm.View().Snapshot(&snapshot); err != nil {
+	if err := l.fsm.View().WriteSnapshot(&snapshot); err != nil {
 		l.Fatal(err)
 	}
 	if err := l.fsm.View().Check(); err != nil {
@@ -147,7 +147,7 @@ func TestErasure_leavesNoPersonalData(t *testing.T) {
 		},
 		"on a node that has restarted": func(l *ledger) {
 			var snapshot bytes.Buffer
-			if err := l.fsm.View().Snapshot(&snapshot); err != nil {
+			if err := l.fsm.View().WriteSnapshot(&snapshot); err != nil {
 				l.Fatal(err)
 			}
 			l.restart(&snapshot)
@@ -161,7 +161,7 @@ func TestErasure_leavesNoPersonalData(t *testing.T) {
 			l.seedPersonalData()
 			hashes := l.auditHashes()
 			erase(l)
-			if found := l.findMarkers(); len(found) > 0 {
+			if found := l.findPersonalDataMarkers(); len(found) > 0 {
 				t.Errorf("the snapshot has %q", found)
 			}
 			if got := l.auditHashes(); len(got) < len(hashes) || !slices.Equal(got[:len(hashes)], hashes) {
@@ -197,7 +197,7 @@ func (l *ledger) auditHashes() (hashes []directory.Hash) {
 	return hashes
 }
 
-func TestErasure_coversRowsThatArriveLate(t *testing.T) {
+func TestErasure_appliesToLogRowsThatArriveLate(t *testing.T) {
 	l := newLedgerAt(t, command.Level10)
 	l.seedPersonalData()
 	before := l.now
@@ -210,7 +210,7 @@ func TestErasure_coversRowsThatArriveLate(t *testing.T) {
 		directory.SyncRow{Resource: "User", ID: "marker-scim", Document: `{"title":"marker"}`},
 		directory.SyncRow{Resource: "Group", ID: "group", Document: `{"members":[{"display":"Marker Four","value":"ann"}]}`},
 	)
-	if found := l.findMarkers(); len(found) > 0 {
+	if found := l.findPersonalDataMarkers(); len(found) > 0 {
 		t.Errorf("the snapshot has %q", found)
 	}
 	l.logFailures(directory.SyncRow{Resource: "User", Name: "marker4@acme.example"})
@@ -262,7 +262,7 @@ func TestErasure_keepsDataOfNewUserWithSameAddress(t *testing.T) {
 		if got := zedRows(); !reflect.DeepEqual(got, want) || len(want) < 3 {
 			t.Errorf("deleted %t: the rows of the next holder are %+v, want %+v", deleted, got, want)
 		}
-		if found := l.findMarkers(); len(found) > 0 {
+		if found := l.findPersonalDataMarkers(); len(found) > 0 {
 			t.Errorf("deleted %t: the snapshot has %q", deleted, found)
 		}
 	}
@@ -313,7 +313,7 @@ func TestErasure_keepsFailureReasonsOfOtherUsers(t *testing.T) {
 				t.Errorf("%s, late %t: name %q and detail %q, want %q and %q", name, late, row.Name, row.Detail,
 					c.row.Name, c.want)
 			}
-			if found := l.findMarkers(); len(found) > 0 {
+			if found := l.findPersonalDataMarkers(); len(found) > 0 {
 				t.Errorf("%s, late %t: the snapshot has %q", name, late, found)
 			}
 		}
@@ -368,7 +368,7 @@ func TestErasure_doesNotDependOnSyncLogIndex(t *testing.T) {
 	restarted.fsm = cloneViaSnapshot(t, l.fsm)
 	for _, l := range []*ledger{l, &restarted} {
 		l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
-		if found := l.findMarkers(); len(found) > 0 {
+		if found := l.findPersonalDataMarkers(); len(found) > 0 {
 			t.Errorf("the snapshot has %q", found)
 		}
 	}
@@ -393,7 +393,7 @@ func TestErasure_coversExpiredInvitations(t *testing.T) {
 	}, "")
 	l.now += oneDay
 	l.mustApply("", &command.AckMessages{})
-	if found := l.findMarkers(); len(found) > 0 {
+	if found := l.findPersonalDataMarkers(); len(found) > 0 {
 		t.Errorf("the snapshot has %q", found)
 	}
 	if refusals := slices.Collect(l.organization("acme").Refusals()); len(refusals) != 1 {
@@ -416,7 +416,7 @@ func TestErasure_findsEmailsStoredBeforeUpgrade(t *testing.T) {
 	}
 	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
 	l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
-	if found := l.findMarkers(); len(found) > 0 {
+	if found := l.findPersonalDataMarkers(); len(found) > 0 {
 		t.Errorf("the snapshot has %q", found)
 	}
 }
@@ -430,7 +430,7 @@ func TestErasure_isNotReappliedByTheUpgrade(t *testing.T) {
 	l.applyWithNote(&command.DeleteUser{ID: "ann", Erase: true}, directory.SyncNote{Method: directory.SyncErase})
 	before := slices.Collect(l.organization("acme").SyncLog())
 	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
-	if after := slices.Collect(l.organization("acme").SyncLog()); len(l.findMarkers()) == 0 ||
+	if after := slices.Collect(l.organization("acme").SyncLog()); len(l.findPersonalDataMarkers()) == 0 ||
 		!reflect.DeepEqual(before, after) {
 		t.Error("the upgrade has changed the sync log")
 	}
@@ -440,7 +440,7 @@ func TestErasure_isNotReappliedByTheUpgrade(t *testing.T) {
 }
 
 // Before level 10, erasing a person in a test copy also marked their ID as erased in the original organization.
-func TestErasure_inOldTestCopyLeavesOriginalIntact(t *testing.T) {
+func TestErasure_doesNotAffectOriginalOfOldTestCopy(t *testing.T) {
 	for _, level := range []uint64{command.Level9, command.Level10} {
 		l := newLedgerAt(t, command.Level9)
 		var archive bytes.Buffer
@@ -473,14 +473,14 @@ func TestErasure_worksAfterSyncLogRowsExpire(t *testing.T) {
 			ID: userID(5 + round), Source: directory.SourceSCIM, UserFields: personFields("marker@acme.example", "", ""),
 		}, "")
 		l.applyAsSCIMRequest(&command.DeleteUser{ID: userID(5 + round), Erase: true}, "")
-		if found := l.findMarkers(); len(found) > 0 {
+		if found := l.findPersonalDataMarkers(); len(found) > 0 {
 			t.Errorf("round %d: the snapshot has %q", round, found)
 		}
 		l.now += 20 * oneDay
 	}
 }
 
-func TestFormerNames_areLimited(t *testing.T) {
+func TestFormerNames_oldestIsDroppedAtLimit(t *testing.T) {
 	l := newLedgerAt(t, command.Level10)
 	for i := range directory.MaxFormerNames + 2 {
 		next := testUserFields(0, true)

@@ -36,7 +36,7 @@ func newMirror() *mirror {
 // catchUp applies the view's events that the mirror has not seen yet.
 func (m *mirror) catchUp(t *testing.T, v *state.View) {
 	t.Helper()
-	for row := range v.Events(m.at) {
+	for row := range v.EventsAfter(m.at) {
 		for i := range uint32(row.EventCount()) {
 			at := directory.EventPosition{Seq: row.Seq, Ordinal: row.Ordinal + i}
 			if !m.at.Before(at) {
@@ -145,7 +145,7 @@ func mirrorFromView(v *state.View) *mirror {
 			}
 		}
 		for user := range o.AllUsers() {
-			access := o.Access(user, 0) // expired grants count until they are swept
+			access := o.DeriveAccess(user, 0) // expired grants count until they are swept
 			m.users[organization+string(user.ID)] = formatMirrorUser(user, o.Phone(user.Number)) +
 				o.ReferenceID(directory.ReferenceUser, string(user.ID)) +
 				" | " + formatMirrorRoles(access.Role, access.Roles)
@@ -273,7 +273,7 @@ func TestFeed_reproducesStateInRareCases(t *testing.T) {
 		t.Error("setting a phone number produced no event")
 	}
 	updated := 0
-	for row := range l.fsm.View().Events(m.at) {
+	for row := range l.fsm.View().EventsAfter(m.at) {
 		if row.Kind == directory.UserUpdated && row.ID == userID(0) {
 			updated++
 		}
@@ -281,7 +281,7 @@ func TestFeed_reproducesStateInRareCases(t *testing.T) {
 	if updated != 1 {
 		t.Errorf("got %d events for a phone number that no longer applies, want 1", updated)
 	}
-	for row := range l.fsm.View().Events(directory.EventPosition{}) {
+	for row := range l.fsm.View().EventsAfter(directory.EventPosition{}) {
 		if row.ID == userID(2) && row.User != nil {
 			t.Errorf("%s still contains the record of an erased user", row.Kind)
 		}

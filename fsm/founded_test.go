@@ -19,7 +19,7 @@ func TestBootstrapTime_isSetOnlyForNewLedgers(t *testing.T) {
 	l.now += 1_000_000
 	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 	var snapshot bytes.Buffer
-	if err := l.fsm.View().Snapshot(&snapshot); err != nil {
+	if err := l.fsm.View().WriteSnapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
 	restored, err := state.Restore(&snapshot, testIdentity, command.MaxLevel)

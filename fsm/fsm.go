@@ -141,7 +141,7 @@ func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
 		return nil, fmt.Errorf("%w: the entry is from region %q, cluster %s, but this node is in region %q, cluster %s",
 			ErrForeign, got.Region, got.Cluster, f.identity.Region, f.identity.Cluster)
 	}
-	f.state.Begin(entry.At)
+	f.state.BeginEntry(entry.At)
 	feed.EmitExpired(f.state)
 	results = make([]command.Result, len(entry.Commands))
 	for i := range entry.Commands {
@@ -170,7 +170,7 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 
 // Persist implements raft.FSMSnapshot.
 func (s snapshot) Persist(sink raft.SnapshotSink) error {
-	if err := s.view.Snapshot(sink); err != nil {
+	if err := s.view.WriteSnapshot(sink); err != nil {
 		return errors.Join(err, sink.Cancel())
 	}
 	return sink.Close()

@@ -18,13 +18,13 @@ import (
 )
 
 func TestHandlers_coverEveryKind(t *testing.T) {
-	for _, kind := range command.Kinds() {
+	for _, kind := range command.AllKinds() {
 		if handlers[kind] == nil {
 			t.Errorf("kind %s has no apply function", kind)
 		}
 	}
-	if len(handlers) != len(command.Kinds()) {
-		t.Errorf("%d apply functions for %d kinds", len(handlers), len(command.Kinds()))
+	if len(handlers) != len(command.AllKinds()) {
+		t.Errorf("%d apply functions for %d kinds", len(handlers), len(command.AllKinds()))
 	}
 }
 
@@ -38,7 +38,7 @@ func TestRetry_returnsFirstResult(t *testing.T) {
 	seq := l.fsm.View().Seq()
 	check := func(when string) {
 		t.Helper()
-		if got := l.send(first, rejected); !sameResults(got, want) {
+		if got := l.send(first, rejected); !equalResults(got, want) {
 			t.Errorf("%s: results %+v, want %+v", when, got, want)
 		}
 		if l.fsm.View().Seq() != seq {
@@ -66,7 +66,7 @@ func TestRetry_duplicateInSameEntryIsAppliedOnce(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	c := l.newCommand("acme", createUserCommand(0))
 	results := l.send(c, c)
-	if results[0].Error != nil || !sameResults(results[:1], results[1:]) {
+	if results[0].Error != nil || !equalResults(results[:1], results[1:]) {
 		t.Errorf("results %+v", results)
 	}
 }
@@ -80,7 +80,7 @@ func TestDeadline_isRejectedIfExpiredOrTooDistant(t *testing.T) {
 		if r.Error == nil || r.Error.Kind != directory.KindExpired {
 			t.Errorf("%s: result %+v, want expired", name, r)
 		}
-		if _, remembered := l.fsm.state.RememberedResult(c.RequestID); remembered {
+		if _, remembered := l.fsm.state.StoredResult(c.RequestID); remembered {
 			t.Errorf("%s: the refusal is remembered", name)
 		}
 		c.Deadline = l.now
@@ -121,11 +121,11 @@ func TestApplyBatch_haltsOnInvalidEntry(t *testing.T) {
 		"other region":  {foreign("us", testIdentity.Cluster), "another region"},
 		"other cluster": {foreign(testIdentity.Region, "cluster-2"), "another region or cluster"},
 		"unknown kind":  {entry.Encode(), "kind 127 is unknown"},
-		"newer level":   {l.encode(level), "run a newer release"},
+		"newer level":   {l.encodeEntry(level), "run a newer release"},
 		"not an entry":  {[]byte("\x07"), "malformed"},
 		"empty":         {nil, "malformed"},
 	} {
-		t.Run(name, func(t *testing.T) { assertHalts(t, cloneViaSnapshot(t, l.fsm), l.encode(good), c.data, c.want) })
+		t.Run(name, func(t *testing.T) { assertHalts(t, cloneViaSnapshot(t, l.fsm), l.encodeEntry(good), c.data, c.want) })
 	}
 }
 
@@ -190,7 +190,7 @@ func TestApply_neverPartlyAppliesDamagedEntries(t *testing.T) {
 func TestApplyBatch_skipsNonCommandEntries(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	c := l.newCommand("acme", createUserCommand(0))
-	list := toRaftLogs(20, l.encode(c), nil)
+	list := toRaftLogs(20, l.encodeEntry(c), nil)
 	list[1].Type = raft.LogConfiguration
 	responses := l.fsm.ApplyBatch(list)
 	if len(responses) != 2 || responses[0].(ApplyResult).Err != nil || responses[1] != nil {

@@ -129,7 +129,7 @@ func (tx *txn) addMember(o *state.Organization, group, member directory.Number) 
 	if o.HasOverrides() && !o.IsMember(group, member) {
 		tx.state.DropStaleOverrides(o, member)
 	}
-	return o.AddMember(group, member, tx.membershipStart())
+	return o.AddMember(group, member, tx.membershipStartTime())
 }
 
 func deleteGroup(tx *txn, o *state.Organization, d *command.DeleteGroup) (command.Result, *directory.Error) {
@@ -190,9 +190,9 @@ func (tx *txn) recordFormerGroup(o *state.Organization, group *directory.Group, 
 	}
 }
 
-// membershipStart returns the start time of a new membership in Unix seconds, or 0 below level 4. The time appears in
+// membershipStartTime returns the start time of a new membership in Unix seconds, or 0 below level 4. The time appears in
 // explanations of a user's access.
-func (tx *txn) membershipStart() uint32 {
+func (tx *txn) membershipStartTime() uint32 {
 	if tx.state.Level() < command.Level4 {
 		return 0
 	}
@@ -222,7 +222,7 @@ func resolveMemberChange(
 	if refusal != nil {
 		return memberChange{}, refusal
 	}
-	change := memberChange{add: numbers, remove: lookupExistingNumbers(o, remove)}
+	change := memberChange{add: numbers, remove: lookupResourceNumbers(o, remove)}
 	if staged == (directory.ChangeID{}) {
 		return change, nil
 	}
@@ -240,8 +240,8 @@ func resolveMemberChange(
 	return change, nil
 }
 
-// lookupExistingNumbers maps resource IDs to their internal numbers, skipping IDs that do not exist.
-func lookupExistingNumbers(o *state.Organization, ids []directory.ResourceID) []directory.Number {
+// lookupResourceNumbers maps resource IDs to their internal numbers, skipping IDs that do not exist.
+func lookupResourceNumbers(o *state.Organization, ids []directory.ResourceID) []directory.Number {
 	numbers, _ := o.ResolveNumbers(ids)
 	return numbers
 }

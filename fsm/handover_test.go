@@ -17,7 +17,7 @@ func (l *ledger) sortedTeamNames(id directory.ResourceID) []string {
 		l.Fatalf("no user %s", id)
 	}
 	names := []string{}
-	for _, team := range o.Access(user, l.now).Teams {
+	for _, team := range o.DeriveAccess(user, l.now).Teams {
 		names = append(names, team.Name)
 	}
 	slices.Sort(names)
@@ -26,7 +26,7 @@ func (l *ledger) sortedTeamNames(id directory.ResourceID) []string {
 
 // When the ledger reaches level 4, users who were already converted to manual management keep the access that they had
 // from groups. The same applies to deleted users who are restored later.
-func TestRaiseLevel_keepsTeamsOfConvertedUsersAtLevelFour(t *testing.T) {
+func TestRaiseLevel_convertedUsersKeepTheirTeams(t *testing.T) {
 	l := newLedger(t).withAcme(3)
 	for _, name := range []string{"design", "sales"} {
 		l.mustApply("acme", &command.CreateGroup{

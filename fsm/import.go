@@ -21,10 +21,10 @@ var importSteps = map[command.Kind]applyFunc{
 	command.KindUpdateGroup:        orgHandler(updateGroup),
 	command.KindPutTeam:            orgHandler(putTeam),
 	command.KindChangeGrants:       orgHandler(changeGrants),
-	command.KindPutReferences:      orgHandler(putReferences),
+	command.KindPutReferences:      orgHandler(putReferenceIDs),
 	command.KindPutSCIMID:          orgHandler(putSCIMID),
 	command.KindPutSCIMPath:        orgHandler(putSCIMPath),
-	command.KindPutLink:            orgHandler(putLink),
+	command.KindPutLink:            orgHandler(putAccountLink),
 }
 
 func runImport(tx *txn, cmd *command.Import) (command.Result, *directory.Error) {
@@ -104,7 +104,7 @@ func putSCIMID(tx *txn, o *state.Organization, p *command.PutSCIMID) (command.Re
 	if refusal := asRefusal(directory.ValidateSCIMID(p.SCIMID)); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if _, ok := o.Number(p.ID); !ok {
+	if _, ok := o.NumberOf(p.ID); !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user or group %q not found", p.ID)
 	}
 	_, isGroup := o.Group(p.ID)
@@ -128,7 +128,7 @@ func putSCIMPath(tx *txn, o *state.Organization, p *command.PutSCIMPath) (comman
 	return tx.changedResult(tx.now), nil
 }
 
-func putLink(tx *txn, o *state.Organization, p *command.PutLink) (command.Result, *directory.Error) {
+func putAccountLink(tx *txn, o *state.Organization, p *command.PutLink) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(p.Connection)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", p.Connection)

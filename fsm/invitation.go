@@ -120,7 +120,7 @@ func (tx *txn) createInvitation(o *state.Organization, user *directory.User, exp
 func (tx *txn) resolveInvitationGrants(o *state.Organization, p *command.Invitation) ([]*directory.Grant, *directory.Error) {
 	switch {
 	case p.Expires != 0 && p.Expires <= tx.now:
-		return nil, pastExpiryError()
+		return nil, expiryInPastError()
 	case len(p.Grants) > directory.MaxGrantsBatch:
 		return nil, directory.Errorf(directory.KindTooLarge, "teams",
 			"an invitation can include at most %d team memberships and roles", directory.MaxGrantsBatch)
@@ -146,7 +146,7 @@ func sendInvitation(tx *txn, o *state.Organization, s *command.SendInvitation) (
 		return command.Result{}, directory.Errorf(directory.KindConflict, "",
 			"user %s has no pending invitation because they already accepted it or were never invited", s.ID)
 	case s.Expires != 0 && s.Expires <= tx.now:
-		return command.Result{}, pastExpiryError()
+		return command.Result{}, expiryInPastError()
 	case s.ExpectSent != 0 && s.ExpectSent != current.Sent:
 		return command.Result{}, directory.Errorf(directory.KindStale, "", "a newer invitation link has already been sent")
 	}
@@ -162,6 +162,6 @@ func sendInvitation(tx *txn, o *state.Organization, s *command.SendInvitation) (
 	return tx.changedResult(user.Created), nil
 }
 
-func pastExpiryError() *directory.Error {
+func expiryInPastError() *directory.Error {
 	return directory.Errorf(directory.KindInvalid, "expires_at", "the date is in the past; choose a later date")
 }

@@ -45,7 +45,7 @@ func (l *ledger) describeAccess(id directory.ResourceID) []string {
 	if !ok {
 		return nil
 	}
-	access := o.Access(user, l.now)
+	access := o.DeriveAccess(user, l.now)
 	roles := []string{string(access.Role)}
 	for _, team := range access.Teams {
 		roles = append(roles, fmt.Sprint(team.ID, " ", team.Role))
@@ -69,7 +69,7 @@ func (l *ledger) hasPendingInvitation(id directory.ResourceID) bool {
 }
 
 // When an invitation expires, the invited user is removed only if they never signed in.
-func TestInvitations_expiryRemovesOnlyUsersWhoDidNotAccept(t *testing.T) {
+func TestInvitations_expiryRemovesOnlyPendingUsers(t *testing.T) {
 	accept := map[string]func(l *ledger){
 		"signed in": func(l *ledger) {
 			session := l.signInCommand(0, 0)
@@ -123,7 +123,7 @@ func TestInvitations_areUnusableAsSoonAsTheyExpire(t *testing.T) {
 	late := directory.ResourceID("")
 	session := l.signInCommand(0, 0)
 	passkey := &command.PutPasskey{Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"}}
-	for user := range l.organization("acme").Users(directory.SourceInvited, 0) {
+	for user := range l.organization("acme").UsersBySource(directory.SourceInvited, 0) {
 		late = max(late, user.ID)
 	}
 	session.User, passkey.Email = late, fmt.Sprintf("user.%s@acme.example", late[len("user-"):])

@@ -31,10 +31,10 @@ func (l *ledger) newCommand(org directory.OrganizationID, p command.Payload) com
 // send applies the commands as a single log entry.
 func (l *ledger) send(commands ...command.Command) []command.Result {
 	l.Helper()
-	return apply(l, l.fsm, l.index, l.encode(commands...))
+	return apply(l, l.fsm, l.index, l.encodeEntry(commands...))
 }
 
-func (l *ledger) encode(commands ...command.Command) []byte {
+func (l *ledger) encodeEntry(commands ...command.Command) []byte {
 	entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: l.now}
 	for i := range commands {
 		entry.Commands = append(entry.Commands, commands[i].Encode())

@@ -32,7 +32,7 @@ func restoreUser(tx *txn, o *state.Organization, u *command.RestoreUser) (comman
 		return command.Result{}, directory.Errorf(directory.KindConflict, "userName",
 			"the user name %q now belongs to user %s; rename that user first", deleted.User.UserName, holder.ID)
 	}
-	if refusal := tx.checkRootAddressReserved(o, nil, deleted.User); refusal != nil {
+	if refusal := tx.checkRootEmailNotReused(o, nil, deleted.User); refusal != nil {
 		return command.Result{}, refusal
 	}
 	user := *deleted.User
@@ -41,7 +41,7 @@ func restoreUser(tx *txn, o *state.Organization, u *command.RestoreUser) (comman
 	o.PutUser(nil, &user)
 	for _, number := range deleted.Groups {
 		if group, ok := o.GroupByNumber(number); ok {
-			o.AddMember(number, user.Number, tx.membershipStart())
+			o.AddMember(number, user.Number, tx.membershipStartTime())
 			touchGroup(tx, o, group)
 		}
 	}
@@ -158,7 +158,7 @@ func renameUsers(tx *txn, o *state.Organization, _ *command.RenameUsers) (comman
 	return tx.changedResult(tx.now), nil
 }
 
-func applyRename(tx *txn, rename directory.Rename) *directory.User {
+func applyRename(tx *txn, rename directory.UserRename) *directory.User {
 	user := *rename.User
 	user.UserName, user.UserNameKey = rename.To, rename.To
 	document, _ := directory.ReplaceUserName(user.Attributes.Text(), user.UserName)

@@ -58,8 +58,8 @@ func (l *ledger) lossEmailCount() (n int) {
 	return n
 }
 
-// countTeamsAfterRestore restores the FSM from a snapshot and then returns the number of teams that user i is in.
-func (l *ledger) countTeamsAfterRestore(i int) int {
+// countTeamsAfterSnapshotRestore restores the FSM from a snapshot and then returns the number of teams that user i is in.
+func (l *ledger) countTeamsAfterSnapshotRestore(i int) int {
 	l.Helper()
 	before := l.fsm.View().Digest()
 	l.fsm = cloneViaSnapshot(l, l.fsm)
@@ -68,7 +68,7 @@ func (l *ledger) countTeamsAfterRestore(i int) int {
 	}
 	o := l.organization("acme")
 	user, _ := o.User(userID(i))
-	return len(o.Access(user, l.now).Teams)
+	return len(o.DeriveAccess(user, l.now).Teams)
 }
 
 // One alert email is sent per loss. It is sent only if both the count threshold and the percentage threshold are
@@ -109,7 +109,7 @@ func TestRestoreLoss(t *testing.T) {
 	l.applyAsProvider(&command.DeleteGroup{ID: "staff"})
 	l.applyAsProvider(&command.ReplaceUser{ID: userID(2), UserFields: testUserFields(2, false)})
 	loss, _ := newestLoss(l.organization("acme"))
-	if loss.People != 3 || loss.Memberships != 3 || l.countTeamsAfterRestore(0) != 0 {
+	if loss.People != 3 || loss.Memberships != 3 || l.countTeamsAfterSnapshotRestore(0) != 0 {
 		t.Fatalf("unexpected loss %+v", loss)
 	}
 	restore := &command.RestoreLoss{Loss: loss.Seq, Users: []directory.ResourceID{userID(0), userID(1), userID(2)}}
@@ -120,18 +120,18 @@ func TestRestoreLoss(t *testing.T) {
 	if user, _ := l.organization("acme").User(userID(2)); user.Active || l.organization("acme").RestoredMembershipCount() != 2 {
 		t.Error("access was restored for a deactivated user")
 	}
-	if l.countTeamsAfterRestore(0) != 1 || l.countTeamsAfterRestore(1) != 1 {
+	if l.countTeamsAfterSnapshotRestore(0) != 1 || l.countTeamsAfterSnapshotRestore(1) != 1 {
 		t.Error("the restored memberships have no effect")
 	}
 	group := createStaffGroupCommand("staff-2", 1) // contains only the first user
 	l.applyAsProvider(group)
 	o := l.organization("acme")
 	found, _ := o.Group("staff-2")
-	if o.CountMembersUpTo(found.Number, 9) != 1 || o.RestoredMembershipCount() != 1 || l.countTeamsAfterRestore(0) != 1 || l.countTeamsAfterRestore(1) != 1 {
+	if o.CountMembersUpTo(found.Number, 9) != 1 || o.RestoredMembershipCount() != 1 || l.countTeamsAfterSnapshotRestore(0) != 1 || l.countTeamsAfterSnapshotRestore(1) != 1 {
 		t.Error("provisioned and restored memberships are mixed up")
 	}
 	l.mustApply("acme", &command.EndRestored{Loss: loss.Seq, Users: restore.Users})
-	if l.countTeamsAfterRestore(0) != 1 || l.countTeamsAfterRestore(1) != 0 {
+	if l.countTeamsAfterSnapshotRestore(0) != 1 || l.countTeamsAfterSnapshotRestore(1) != 0 {
 		t.Error("EndRestored removed a provisioned membership or kept a restored one")
 	}
 	l.mustReject("acme", &command.RestoreLoss{Loss: 1}, directory.KindNotFound)

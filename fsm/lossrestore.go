@@ -40,7 +40,7 @@ func restoreLoss(tx *txn, o *state.Organization, r *command.RestoreLoss) (comman
 		}
 		changed = true
 		tx.state.DropStaleOverrides(o, membership.User) // the restored membership must not reactivate a stale override
-		o.RestoreMembership(loss.Seq, membership.User, membership.Group, tx.membershipStart())
+		o.RestoreMembership(loss.Seq, membership.User, membership.Group, tx.membershipStartTime())
 	}
 	for _, fact := range grants {
 		changed = tx.restoreAsGrant(o, loss, fact) || changed
@@ -82,7 +82,7 @@ func findRestorableAccess(
 func (tx *txn) restoreAsGrant(o *state.Organization, loss *directory.Loss, fact directory.LossFact) bool {
 	step, ok := o.LossStep(loss.Seq, fact.Step)
 	user, userExists := o.UserByNumber(fact.User)
-	if !ok || !userExists || step.IsCoveredBy(o.Access(user, tx.now)) {
+	if !ok || !userExists || step.IsCoveredBy(o.DeriveAccess(user, tx.now)) {
 		return false
 	}
 	if step.Team == "" && tx.checkRoleExists("role", step.Role) != nil {
@@ -117,7 +117,7 @@ func revokeRestoredAccess(tx *txn, o *state.Organization, r *command.EndRestored
 	}
 	changed := false
 	for _, id := range r.Users {
-		number, ok := o.Number(id)
+		number, ok := o.NumberOf(id)
 		if !ok {
 			deleted, ok := o.DeletedUser(id)
 			if !ok {
@@ -145,7 +145,7 @@ func (tx *txn) dropRedundantRestoredGrants() {
 	for _, o := range tx.state.ChangedOrganizations() {
 		for _, number := range slices.Sorted(maps.Keys(o.Changes().People)) {
 			if user, ok := o.UserByNumber(number); ok {
-				access := o.Access(user, tx.now)
+				access := o.DeriveAccess(user, tx.now)
 				tx.state.DropRestoredGrants(o, 0, number, func(grant *directory.Grant) bool {
 					return isCoveredByGroup(&access, grant)
 				})

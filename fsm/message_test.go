@@ -42,7 +42,7 @@ func TestRemindSecret(t *testing.T) {
 	if remind(4) {
 		t.Error("a reminder for the previous secret was sent for the new one")
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 // ackAllMessages acknowledges all pending outbox messages.
@@ -75,7 +75,7 @@ func TestAckMessages(t *testing.T) {
 		t.Errorf("remaining messages: %+v", left)
 	}
 	l.mustReject("", &command.AckMessages{IDs: make([]directory.MessageID, command.MaxMessageIDs+1)}, directory.KindTooLarge)
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 	l.now = waiting[0].At + directory.MessageTTL
 	l.mustApply("", &command.AckMessages{})
 	if n := l.fsm.View().MessageCount(); n != 0 {
@@ -105,5 +105,5 @@ func TestMessages_haveUniquePositions(t *testing.T) {
 	}; !slices.Equal(ids, want) {
 		t.Errorf("ids %v, want %v", ids, want)
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }

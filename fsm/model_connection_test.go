@@ -43,9 +43,9 @@ func (m *model) writeOrganization(id directory.OrganizationID, o *modelOrg, next
 	})
 }
 
-// modelDomainsValid is a simplified check of a domain list. It assumes that the generator puts a space in every invalid
+// areModelDomainsValid is a simplified check of a domain list. It assumes that the generator puts a space in every invalid
 // domain.
-func modelDomainsValid(list []string) bool {
+func areModelDomainsValid(list []string) bool {
 	for i, domain := range list {
 		if strings.Contains(domain, " ") || slices.Contains(list[:i], domain) {
 			return false
@@ -54,9 +54,9 @@ func modelDomainsValid(list []string) bool {
 	return true
 }
 
-// modelBreakGlassValid is a simplified check of break-glass addresses. It assumes that the generator omits the @ from
+// areModelBreakGlassAddressesValid is a simplified check of break-glass addresses. It assumes that the generator omits the @ from
 // every malformed address.
-func modelBreakGlassValid(list, domains []string) bool {
+func areModelBreakGlassAddressesValid(list, domains []string) bool {
 	for i, address := range list {
 		_, domain, ok := strings.Cut(address, "@")
 		if !ok || !slices.Contains(domains, domain) || slices.Contains(list[:i], address) {
@@ -84,7 +84,7 @@ func (m *model) checkRegistrationUnused(c *directory.Connection) {
 // modelCheckDomains rejects the command if c has invalid domains, or if c is enabled and shares a domain with another
 // enabled connection.
 func modelCheckDomains(o *modelOrg, c *directory.Connection) {
-	rejectIf(!modelDomainsValid(c.Domains), directory.KindInvalid)
+	rejectIf(!areModelDomainsValid(c.Domains), directory.KindInvalid)
 	for _, other := range o.connections {
 		both := func(domain string) bool { return slices.Contains(other.Domains, domain) }
 		rejectIf(c.Enabled && other.Enabled && other.ID != c.ID && slices.ContainsFunc(c.Domains, both), directory.KindConflict)

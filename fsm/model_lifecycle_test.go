@@ -30,7 +30,7 @@ func newLifecycleModel() lifecycleModel {
 	}
 }
 
-func (l *lifecycleModel) sweep(now directory.Time) {
+func (l *lifecycleModel) removeExpired(now directory.Time) {
 	maps.DeleteFunc(l.staged, func(_ directory.ChangeID, c directory.StagedChange) bool { return c.Expires <= now })
 	maps.DeleteFunc(l.deleted, func(_ directory.ResourceID, d modelDeletedUser) bool { return d.Expires != 0 && d.Expires <= now })
 }
@@ -123,7 +123,7 @@ func (m *model) appendSyncRows(o *modelOrg, actor string, rows []directory.SyncR
 	}
 }
 
-func (m *model) applyLifecycle(o *modelOrg, payload command.Payload) command.Result {
+func (m *model) applyLifecycleCommand(o *modelOrg, payload command.Payload) command.Result {
 	switch p := payload.(type) {
 	case *command.StageMembers:
 		return m.stageMembers(o, p)
@@ -210,8 +210,8 @@ func (o *modelOrg) isIDTaken(id directory.ResourceID) bool {
 	return deleted || o.hasUserOrGroup(id)
 }
 
-// retainDeleted records a user who is about to be deleted, so that the user can be restored.
-func (m *model) retainDeleted(o *modelOrg, u directory.User) {
+// retainDeletedUser records a user who is about to be deleted, so that the user can be restored.
+func (m *model) retainDeletedUser(o *modelOrg, u directory.User) {
 	deleted := modelDeletedUser{user: u}
 	deleted.Organization = o.record.ID
 	deleted.Seq = m.seq
@@ -300,7 +300,7 @@ func (m *model) renameUsers(o *modelOrg) command.Result {
 }
 
 func (o *modelOrg) compareLifecycle(d *state.Organization) error {
-	changes, numbers := d.StagedCounts()
+	changes, numbers := d.CountStagedChanges()
 	if changes != len(o.staged) {
 		return fmt.Errorf("%d staged changes, the model has %d", changes, len(o.staged))
 	}

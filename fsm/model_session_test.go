@@ -176,7 +176,7 @@ func (m *model) applyCredentialsCommand(id directory.OrganizationID, o *modelOrg
 	var c directory.Credentials
 	change := func(email, handle string) {
 		rejectIf(!strings.Contains(email, "@"), directory.KindInvalid)
-		owner, known := o.lookupAddress(email)
+		owner, known := o.lookupEmail(email)
 		rejectIf(!known, directory.KindForbidden)
 		var ok bool
 		if c, ok = o.credentials[email]; ok {
@@ -263,9 +263,9 @@ func (m *model) applyCredentialsCommand(id directory.OrganizationID, o *modelOrg
 	return m.changedResult(c.Created)
 }
 
-// lookupAddress reports whether an email address belongs to the root user, a break-glass account or an invited user.
+// lookupEmail reports whether an email address belongs to the root user, a break-glass account or an invited user.
 // For an invited user, it also returns the user ID. The root user and break-glass accounts take precedence.
-func (o *modelOrg) lookupAddress(email string) (invited directory.ResourceID, known bool) {
+func (o *modelOrg) lookupEmail(email string) (invited directory.ResourceID, known bool) {
 	if email != "" && email == o.record.RootEmail || slices.Contains(o.record.BreakGlass, email) {
 		return "", true
 	}
@@ -283,7 +283,7 @@ func (m *model) dropOrphanedRecords() {
 	for _, o := range m.orgs {
 		o.dropSignInsOfUnknownUsers()
 		maps.DeleteFunc(o.credentials, func(email string, c directory.Credentials) bool {
-			invited, known := o.lookupAddress(email)
+			invited, known := o.lookupEmail(email)
 			return !known || invited != "" && invited != c.User
 		})
 	}
@@ -292,7 +292,7 @@ func (m *model) dropOrphanedRecords() {
 // endLocalSessions ends the local and break-glass sessions for the email address of the given credentials.
 func (m *model) endLocalSessions(id directory.OrganizationID, o *modelOrg, c directory.Credentials) {
 	root, _ := o.oldestRootUser()
-	invited, _ := o.lookupAddress(c.Email)
+	invited, _ := o.lookupEmail(c.Email)
 	m.endSessions(func(s directory.Session) bool {
 		switch {
 		case s.Organization != id || s.Kind == directory.SessionSSO:

@@ -91,7 +91,7 @@ func (o *modelOrg) compareSignIns(d *state.Organization) error {
 	return nil
 }
 
-func (gen *generator) recordRefusals(org directory.OrganizationID) *command.RecordRefusals {
+func (gen *generator) randomRecordRefusalsCommand(org directory.OrganizationID) *command.RecordRefusals {
 	r := new(command.RecordRefusals)
 	for range gen.IntN(4) {
 		row := directory.SignIn{

@@ -113,7 +113,7 @@ func (m *model) beginEntry(at directory.Time) {
 	maps.DeleteFunc(m.transactions, func(_ directory.Hash, end directory.Time) bool { return end < m.at })
 	m.endSessions(m.isExpired)
 	for _, o := range m.orgs {
-		o.sweep(m.at)
+		o.removeExpired(m.at)
 		o.dropSignInsOfUnknownUsers()
 	}
 	for len(m.order) > 0 && m.results[m.order[0]].deadline < m.at {
@@ -207,7 +207,7 @@ func (m *model) dispatch(id directory.OrganizationID, payload command.Payload) c
 		return m.applySessionCommand(id, o, payload)
 	case *command.StageMembers, *command.AppendSyncLog, *command.MarkNotified, *command.RestoreUser, *command.EraseUser,
 		*command.ConvertUsers, *command.RenameUsers:
-		return m.applyLifecycle(o, payload)
+		return m.applyLifecycleCommand(o, payload)
 	default:
 		return m.applyGroupCommand(o, payload)
 	}
@@ -222,7 +222,7 @@ func (m *model) putOrganization(id directory.OrganizationID, f *command.Organiza
 	}
 	rejectIf(f.SCIM > directory.SCIMActive || f.DeletePolicy > directory.PolicyDeactivate, directory.KindInvalid)
 	unchanged := o != nil && slices.Equal(o.record.BreakGlass, f.BreakGlass)
-	rejectIf(!unchanged && !modelBreakGlassValid(f.BreakGlass, f.Domains), directory.KindInvalid)
+	rejectIf(!unchanged && !areModelBreakGlassAddressesValid(f.BreakGlass, f.Domains), directory.KindInvalid)
 	rejectIf(o != nil && f.SCIM != o.record.SCIM && !o.record.SCIM.CanTransitionTo(f.SCIM), directory.KindConflict)
 	next := directory.Organization{
 		ID: id, OrganizationFields: directory.OrganizationFields{
@@ -306,7 +306,7 @@ func (m *model) applyUserCommand(id directory.OrganizationID, o *modelOrg, paylo
 	rejectIf(d.ExpectVersion != 0 && d.ExpectVersion != u.Version, directory.KindStale)
 	rejectIf(u.Source == directory.SourceRoot && m.level >= 2, directory.KindForbidden)
 	if !d.Erase {
-		m.retainDeleted(o, u)
+		m.retainDeletedUser(o, u)
 	}
 	m.removeFromGroups(o, d.ID)
 	delete(o.users, d.ID)

@@ -31,7 +31,7 @@ var allowedDuringMove = []command.Kind{
 
 // checkNotMoving rejects writes to an organization that is frozen for a move or has moved to another cluster.
 func (tx *txn) checkNotMoving(kind command.Kind) *directory.Error {
-	if refusal := tx.state.Move(tx.organizationID).CheckWritable(); refusal != nil &&
+	if refusal := tx.state.LatestMove(tx.organizationID).CheckWritable(); refusal != nil &&
 		!slices.Contains(allowedDuringMove, kind) {
 		return refusal
 	}
@@ -39,7 +39,7 @@ func (tx *txn) checkNotMoving(kind command.Kind) *directory.Error {
 }
 
 func transitionMove(tx *txn, o *state.Organization, m *command.StepMove) (command.Result, *directory.Error) {
-	old := tx.state.Move(tx.organizationID)
+	old := tx.state.LatestMove(tx.organizationID)
 	if refusal := checkVersion(m.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
@@ -80,7 +80,7 @@ func recordArchiveTransfer(tx *txn, o *state.Organization, a *command.NoteArchiv
 	event := "archive.copied"
 	if !a.Copy {
 		event = "archive.taken"
-		move := tx.state.Move(tx.organizationID)
+		move := tx.state.LatestMove(tx.organizationID)
 		if refusal := move.CheckConsent(); refusal != nil {
 			return command.Result{}, refusal
 		}

@@ -75,7 +75,7 @@ func updateOrganization(tx *txn, o *state.Organization, u *command.UpdateOrganiz
 }
 
 func deleteOrganization(tx *txn, o *state.Organization, d *command.DeleteOrganization) (command.Result, *directory.Error) {
-	if refusal := tx.checkCopyComplete(d); refusal != nil {
+	if refusal := tx.checkFreezeNotExpired(d); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if tx.state.Level() >= command.Level7 {
@@ -138,15 +138,15 @@ func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
 	o, _ := tx.state.WritableOrganization(next.ID)
 	for user := range o.AllUsers() {
 		if affectsRecipient || old.IsEmailVerified(user) != next.IsEmailVerified(user) ||
-			withheldChanged && isDisclosedDifferently(user, old, next) {
+			withheldChanged && hasDisclosureChanged(user, old, next) {
 			o.RepublishUser(user)
 		}
 	}
 }
 
-// isDisclosedDifferently reports whether an update to the organization changes which of the user's attributes are
+// hasDisclosureChanged reports whether an update to the organization changes which of the user's attributes are
 // withheld.
-func isDisclosedDifferently(user *directory.User, old, next *directory.Organization) bool {
+func hasDisclosureChanged(user *directory.User, old, next *directory.Organization) bool {
 	for name := range user.AllAttributes() {
 		if directory.ContainsAttribute(old.Withheld, name) != directory.ContainsAttribute(next.Withheld, name) {
 			return true

@@ -10,7 +10,7 @@ import (
 
 // A change to any field must be reported. The report must use the same field name that earlier releases wrote to audit
 // rows. The test fails if a field has no audit tag.
-func TestOrganizationChanges_coversEveryField(t *testing.T) {
+func TestChangedOrganizationFields_coversEveryField(t *testing.T) {
 	org := new(directory.Organization)
 	var change func(fields reflect.Value)
 	change = func(fields reflect.Value) {

@@ -37,7 +37,7 @@ func TestUpdateOrganization_suspensionEndsSessions(t *testing.T) {
 		logouts != "acme notified user-0 session-0" {
 		t.Errorf("remaining sessions: %q; logouts sent to applications: %q", sessions, logouts)
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 	l.mustReject("acme", l.signInCommand(0, 2), directory.KindForbidden)
 	l.mustReject("acme", local(3, "guest@elsewhere.example", "guest"), directory.KindForbidden)
 	l.mustApply("acme", l.signInCommand(1, 4))
@@ -46,7 +46,7 @@ func TestUpdateOrganization_suspensionEndsSessions(t *testing.T) {
 	l.mustApply("acme", &command.UpdateOrganization{OrganizationFields: fields})
 	l.mustApply("acme", l.signInCommand(0, 2))
 	l.mustApply("acme", local(3, "guest@elsewhere.example", "guest"))
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 	for _, want := range []string{"organization.resumed acme suspended", "organization.suspended acme suspended"} {
 		found := 0
 		for _, row := range l.auditLines() {

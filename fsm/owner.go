@@ -52,7 +52,7 @@ func (tx *txn) checkOwnersUnchanged(before, after *state.Organization) *director
 	// If the list of deleted users is full, deleting a user evicts the oldest entry. Allow that even if the evicted
 	// user was an owner. The caller did not choose that user, and rejecting the eviction would block all deletions.
 	atLimit := state.DeletedUsers.Count(after) == directory.MaxDeletedUsers
-	for _, id := range touchedUsers(before, after) {
+	for _, id := range findAffectedUsers(before, after) {
 		was := before.OwnerStatus(id, tx.now)
 		is := after.OwnerStatus(id, tx.now)
 		switch {
@@ -71,9 +71,9 @@ func ownerProtectedError(id directory.ResourceID) *directory.Error {
 	return directory.Errorf(directory.KindForbidden, "", "only an owner can perform this action because user %s is an owner", id)
 }
 
-// touchedUsers returns the users whose record or access the command may have changed. The event feed already tracks
+// findAffectedUsers returns the users whose record or access the command may have changed. The event feed already tracks
 // them, so the cost is proportional to the size of the change.
-func touchedUsers(before, after *state.Organization) (ids []directory.ResourceID) {
+func findAffectedUsers(before, after *state.Organization) (ids []directory.ResourceID) {
 	changes := after.Changes()
 	if changes == nil { // A ledger below level 5 has no feed.
 		for _, o := range []*state.Organization{before, after} {

@@ -10,7 +10,7 @@ import (
 )
 
 // A rejected command in the middle of an entry is rolled back without affecting the commands around it.
-func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
+func TestOwnerProtection_rollsBackOnlyRejectedCommand(t *testing.T) {
 	user := func(id directory.ResourceID) *command.CreateUser {
 		name := string(id) + "@acme.example"
 		return &command.CreateUser{ID: id, Source: directory.SourceInvited, UserFields: command.UserFields{
@@ -62,7 +62,7 @@ func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
 }
 
 // A rollback discards everything that the command wrote. Writes from earlier entries in the same batch are kept.
-func TestRollBack_leavesNoTrace(t *testing.T) {
+func TestRollBack_discardsAllWritesOfCommand(t *testing.T) {
 	for seed := range uint64(3) {
 		plain := newFSM(t)
 		disturbed := newFSM(t)
@@ -76,7 +76,7 @@ func TestRollBack_leavesNoTrace(t *testing.T) {
 				disturbed.state.RollBack(checkpoint)
 			}
 			want := apply(t, plain, uint64(i+1), data)
-			if got, err := disturbed.applyEntry(data); err != nil || !sameResults(got, want) {
+			if got, err := disturbed.applyEntry(data); err != nil || !equalResults(got, want) {
 				t.Fatalf("seed %d, entry %d: results %+v, %v; want %+v", seed, i, got, err, want)
 			}
 		}
@@ -87,7 +87,7 @@ func TestRollBack_leavesNoTrace(t *testing.T) {
 	}
 }
 
-func TestProtectOwners_allowsDeletionAtDeletedUserLimit(t *testing.T) {
+func TestOwnerProtection_allowsDeletionAtDeletedUserLimit(t *testing.T) {
 	l := newLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
 	l.withAcme(2)
@@ -122,7 +122,7 @@ func TestProtectOwners_allowsDeletionAtDeletedUserLimit(t *testing.T) {
 
 // An administrator can change any access setting except those that set the default role or grant the owner role.
 // Explicitly setting a field to its default value does not count as a change.
-func TestSameOwnerRules(t *testing.T) {
+func TestHaveSameOwnerMappings(t *testing.T) {
 	owners := []directory.GroupRole{{Group: "board", Role: directory.RoleOwner}}
 	current := directory.AccessSettings{OwnerByGroup: true, Manual: directory.AccessRules{Roles: owners}}
 	for name, test := range map[string]struct {

@@ -35,7 +35,7 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 		// that the buffer can be freed.
 		next.Metadata.Text, next.Keys.Text = strings.Clone(next.Metadata.Text), strings.Clone(next.Keys.Text)
 		cached.Text = p.Text
-		next.Moves = appendProviderMoves(next.Moves, p.Moves, at)
+		next.Moves = appendEndpointChanges(next.Moves, p.Moves, at)
 	}
 	cached.Fetched = at
 	cached.TTL = p.TTL
@@ -84,9 +84,9 @@ func makeRoomForProvider(tx *txn, exists bool) *directory.Error {
 	return nil
 }
 
-// appendProviderMoves appends endpoint changes to a list, and keeps only the most recent directory.MaxProviderMoves
+// appendEndpointChanges appends endpoint changes to a list, and keeps only the most recent directory.MaxProviderMoves
 // entries. It clones the strings of the new entries.
-func appendProviderMoves(moves, more []directory.EndpointMove, at directory.Time) []directory.EndpointMove {
+func appendEndpointChanges(moves, more []directory.EndpointMove, at directory.Time) []directory.EndpointMove {
 	all := append([]directory.EndpointMove{}, moves...)
 	for _, m := range more {
 		all = append(all, directory.EndpointMove{

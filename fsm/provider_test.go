@@ -49,18 +49,18 @@ func TestPutProvider(t *testing.T) {
 	} {
 		before := l.fsm.View().Seq()
 		r := l.mustApply("", l.putProviderCommand(c.document, c.text, c.at))
-		if got := l.storedDocuments(); got != c.want {
+		if got := l.formatStoredDocuments(); got != c.want {
 			t.Errorf("%s: stored %q, want %q", c.name, got, c.want)
 		}
 		if p, ok := l.fsm.View().Provider(anIssuer); ok && (r.Changed != (p.Version > before) || r.Version != p.Version) {
 			t.Errorf("%s: result %+v, stored version %d", c.name, r, p.Version)
 		}
-		l.checkAndRestore()
+		l.checkAndReloadFromSnapshot()
 	}
 	l.now += 10 * aMinute
 	l.mustApply("", l.putProviderCommand(keys, "", l.now-aMinute))
 	l.mustApply("", l.putProviderCommand(metadata, "", l.now))
-	if got := l.storedDocuments(); got != "m2 10 k2 1" {
+	if got := l.formatStoredDocuments(); got != "m2 10 k2 1" {
 		t.Errorf("after ten minutes, stored %q", got)
 	}
 	l.now += anHour
@@ -69,13 +69,13 @@ func TestPutProvider(t *testing.T) {
 	l.mustApply("", short)
 	l.now += 2 * aMinute
 	l.mustApply("", l.putProviderCommand(metadata, "", l.now))
-	if p, _ := l.fsm.View().Provider(anIssuer); l.storedDocuments() != "m2 0 k2 63" || p.Metadata.TTL != 0 {
-		t.Errorf("a short-lived document was not refreshed on every fetch: %q, %+v", l.storedDocuments(), p.Metadata)
+	if p, _ := l.fsm.View().Provider(anIssuer); l.formatStoredDocuments() != "m2 0 k2 63" || p.Metadata.TTL != 0 {
+		t.Errorf("a short-lived document was not refreshed on every fetch: %q, %+v", l.formatStoredDocuments(), p.Metadata)
 	}
 }
 
-// storedDocuments returns the text of each stored document, followed by its age in minutes.
-func (l *ledger) storedDocuments() (text string) {
+// formatStoredDocuments returns the text of each stored document, followed by its age in minutes.
+func (l *ledger) formatStoredDocuments() (text string) {
 	p, ok := l.fsm.View().Provider(anIssuer)
 	if !ok {
 		return ""
@@ -125,7 +125,7 @@ func TestPutProvider_rejectsInvalidCommands(t *testing.T) {
 			l.mustReject("", put, c.want)
 		})
 	}
-	if got := l.storedDocuments(); got != "k 0" {
+	if got := l.formatStoredDocuments(); got != "k 0" {
 		t.Errorf("stored %q after the rejected commands", got)
 	}
 }
@@ -161,7 +161,7 @@ func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 	if after, _ := l.fsm.View().Provider(anIssuer); !reflect.DeepEqual(after.Moves, p.Moves) {
 		t.Errorf("storing keys changed the moves: %+v", after.Moves)
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 // When the cache is full, unused issuers are evicted. If every issuer is used by a connection, the new issuer is

@@ -46,7 +46,7 @@ func TestStepProvisioning(t *testing.T) {
 	messages := strings.Split(l.formatMessages(directory.MessageDirectorySync), "; ")
 	assertList(t, "messages", messages, "acme   requested", "acme   returned", "acme   requested", "acme   requested",
 		"acme   approved", "acme   active")
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 // A connection request can also ask for directory sync. Directory sync is approved only the first time that the request
@@ -77,5 +77,5 @@ func TestStepConnectionRequest_firstActivationApprovesSync(t *testing.T) {
 	if messages := l.formatMessages(directory.MessageDirectorySync); messages != "acme   approved" {
 		t.Errorf("messages %q", messages)
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }

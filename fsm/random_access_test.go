@@ -7,23 +7,23 @@ import (
 	"domicile/fsm/directory"
 )
 
-// accessCommand returns a random command that changes roles, teams, grants or group mappings.
-func (gen *generator) accessCommand(org directory.OrganizationID) command.Payload {
+// randomAccessCommand returns a random command that changes roles, teams, grants or group mappings.
+func (gen *generator) randomAccessCommand(org directory.OrganizationID) command.Payload {
 	switch n := gen.IntN(40); {
 	case n < 4:
 		p := &command.PutRole{ID: gen.randomRoleID(), RoleFields: directory.RoleFields{Name: gen.randomName("Role ", 3)}}
 		if role, ok := gen.view.Role(p.ID); ok {
-			p.ExpectVersion = gen.expectedVersion(role.Version)
+			p.ExpectVersion = gen.randomExpectedVersion(role.Version)
 		}
 		return p
 	case n < 5:
 		return &command.DeleteRole{ID: gen.randomRoleID()}
 	case n < 11:
-		return gen.putTeam(org)
+		return gen.randomPutTeamCommand(org)
 	case n < 13:
 		return &command.DeleteTeam{ID: gen.randomTeamID(org)}
 	case n < 18:
-		return gen.invitationCommand(org)
+		return gen.randomInvitationCommand(org)
 	case n < 32:
 		g := new(command.ChangeGrants)
 		for range max(0, gen.IntN(4)-1) {
@@ -34,14 +34,14 @@ func (gen *generator) accessCommand(org directory.OrganizationID) command.Payloa
 		}
 		return g
 	case n < 37:
-		return gen.putAccess(org)
+		return gen.randomPutAccessCommand(org)
 	default:
-		return gen.restoreLossCommand(org)
+		return gen.randomRestoreLossCommand(org)
 	}
 }
 
-// restoreLossCommand returns a command that either restores recently lost access or revokes previously restored access.
-func (gen *generator) restoreLossCommand(org directory.OrganizationID) command.Payload {
+// randomRestoreLossCommand returns a command that either restores recently lost access or revokes previously restored access.
+func (gen *generator) randomRestoreLossCommand(org directory.OrganizationID) command.Payload {
 	r := new(command.RestoreLoss)
 	o, ok := gen.view.Organization(org)
 	if !ok {
@@ -71,16 +71,16 @@ func (gen *generator) restoreLossCommand(org directory.OrganizationID) command.P
 	return r
 }
 
-// invitationCommand returns a command that creates or resends an invitation, which may expire before it is accepted.
-func (gen *generator) invitationCommand(org directory.OrganizationID) command.Payload {
+// randomInvitationCommand returns a command that creates or resends an invitation, which may expire before it is accepted.
+func (gen *generator) randomInvitationCommand(org directory.OrganizationID) command.Payload {
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(3) == 0 {
-		for user := range o.Users(directory.SourceInvited, 0) {
+		for user := range o.UsersBySource(directory.SourceInvited, 0) {
 			if _, open := o.Invitation(user.ID); open {
 				return &command.SendInvitation{ID: user.ID, Expires: gen.now + directory.Time(gen.IntN(60_000_000))}
 			}
 		}
 	}
-	c := &command.CreateUser{ID: gen.randomResourceID(), Source: directory.SourceInvited, UserFields: gen.userFields()}
+	c := &command.CreateUser{ID: gen.randomResourceID(), Source: directory.SourceInvited, UserFields: gen.randomUserFields()}
 	c.Confirmed = gen.IntN(2) == 0
 	if grant := gen.randomGrant(org); gen.IntN(2) == 0 {
 		grant.Override = false
@@ -114,14 +114,14 @@ func (gen *generator) randomTeamID(org directory.OrganizationID) directory.TeamI
 	return ids[gen.IntN(len(ids))]
 }
 
-func (gen *generator) putTeam(org directory.OrganizationID) *command.PutTeam {
+func (gen *generator) randomPutTeamCommand(org directory.OrganizationID) *command.PutTeam {
 	p := &command.PutTeam{
 		ID: directory.TeamID(gen.randomName("team", 4)), TeamFields: directory.TeamFields{Name: gen.randomName("Group", 8)},
 	}
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(2) == 0 {
 		p.ID = gen.randomTeamID(org)
 		if team, ok := o.StoredTeam(p.ID); ok {
-			p.ExpectVersion = gen.expectedVersion(team.Version)
+			p.ExpectVersion = gen.randomExpectedVersion(team.Version)
 		}
 	}
 	p.NameKey = directory.Fold(p.Name)
@@ -151,7 +151,7 @@ func (gen *generator) randomGrant(org directory.OrganizationID) command.Grant {
 	return g
 }
 
-func (gen *generator) putAccess(org directory.OrganizationID) *command.PutAccess {
+func (gen *generator) randomPutAccessCommand(org directory.OrganizationID) *command.PutAccess {
 	p := new(command.PutAccess)
 	o, ok := gen.view.Organization(org)
 	if !ok {

@@ -6,36 +6,36 @@ import (
 	"domicile/internal/seal"
 )
 
-// connectionCommand returns a random command for connection requests, domains, applications, signing keys or identity
+// randomConnectionCommand returns a random command for connection requests, domains, applications, signing keys or identity
 // providers.
-func (gen *generator) connectionCommand(org directory.OrganizationID) command.Payload {
+func (gen *generator) randomConnectionCommand(org directory.OrganizationID) command.Payload {
 	switch n := gen.IntN(40); {
 	case n < 6:
-		return gen.putConnectionRequest(org)
+		return gen.randomPutConnectionRequestCommand(org)
 	case n < 19:
-		return gen.stepConnectionRequest(org)
+		return gen.randomStepConnectionRequestCommand(org)
 	case n < 20:
 		return &command.DeleteConnectionRequest{ID: gen.randomConnectionRequestID()}
 	case n < 24:
 		return &command.PutDomain{Name: gen.randomDomain(), Challenge: gen.randomName("challenge", 3)}
 	case n < 31:
-		return gen.checkDomain(org)
+		return gen.randomCheckDomainCommand(org)
 	case n < 32:
 		return &command.DeleteDomain{Name: gen.randomDomain()}
 	case n < 35:
-		return gen.putApplication()
+		return gen.randomPutApplicationCommand()
 	case n < 36:
 		return &command.DeleteApplication{ID: gen.randomApplicationID()}
 	case n < 38:
-		return gen.putSigningKey()
+		return gen.randomPutSigningKeyCommand()
 	default:
-		return gen.putProvider()
+		return gen.randomPutProviderCommand()
 	}
 }
 
-// putProvider returns a command that stores a fetched document. The command usually has the correct hash of the stored
+// randomPutProviderCommand returns a command that stores a fetched document. The command usually has the correct hash of the stored
 // copy.
-func (gen *generator) putProvider() *command.PutProvider {
+func (gen *generator) randomPutProviderCommand() *command.PutProvider {
 	p := &command.PutProvider{
 		Issuer: gen.randomName("https://idp", 3), Document: directory.ProviderDocument(1 + gen.IntN(2)),
 		Fetched: gen.now + 60_000_000 - directory.Time(gen.IntN(60))*120_000_000,
@@ -55,8 +55,8 @@ func (gen *generator) putProvider() *command.PutProvider {
 	return p
 }
 
-// algorithmCommand returns a command that offers or pins a signing algorithm.
-func (gen *generator) algorithmCommand(org directory.OrganizationID) command.Payload {
+// randomAlgorithmCommand returns a command that offers or pins a signing algorithm.
+func (gen *generator) randomAlgorithmCommand(org directory.OrganizationID) command.Payload {
 	connection := directory.ConnectionID(gen.randomName(string(org)+"-connection", 2))
 	if gen.IntN(2) == 0 {
 		return &command.OfferAlgorithm{Connection: connection, Algorithm: gen.randomAlgorithm()}
@@ -112,7 +112,7 @@ func (gen *generator) randomBreakGlassAddresses(domains ...string) (list []strin
 	return list
 }
 
-func (gen *generator) connectionSettings() directory.ConnectionSettings {
+func (gen *generator) randomConnectionSettings() directory.ConnectionSettings {
 	s := directory.ConnectionSettings{
 		AuthMethod: directory.AuthBasic, MaxAge: int64(gen.IntN(2)) * 60, JustInTime: gen.IntN(2) == 0,
 	}
@@ -136,12 +136,12 @@ func (gen *generator) randomSecretExpiry() directory.Time {
 	return testEpoch * directory.Time(gen.IntN(3)) / 2
 }
 
-func (gen *generator) putConnectionRequest(org directory.OrganizationID) *command.PutConnectionRequest {
+func (gen *generator) randomPutConnectionRequestCommand(org directory.OrganizationID) *command.PutConnectionRequest {
 	p := &command.PutConnectionRequest{
 		ID: gen.randomConnectionRequestID(), Connection: directory.ConnectionID(gen.randomName(string(org)+"-connection", 3)),
 	}
 	p.Issuer, p.ClientID, p.ClientSecret = gen.randomName("https://idp", 2), gen.randomName("client", 9), gen.randomSecret()
-	p.SecretExpires, p.ConnectionSettings = gen.randomSecretExpiry(), gen.connectionSettings()
+	p.SecretExpires, p.ConnectionSettings = gen.randomSecretExpiry(), gen.randomConnectionSettings()
 	p.Domains = gen.randomDomains()
 	p.BreakGlass, p.Phone.MayChange = gen.randomBreakGlassAddresses(p.Domains...), gen.IntN(2) == 0
 	if o, ok := gen.view.Organization(org); ok {
@@ -163,8 +163,8 @@ func (gen *generator) putConnectionRequest(org directory.OrganizationID) *comman
 	return p
 }
 
-// stepConnectionRequest returns a command whose state transition is usually valid.
-func (gen *generator) stepConnectionRequest(org directory.OrganizationID) *command.StepConnectionRequest {
+// randomStepConnectionRequestCommand returns a command whose state transition is usually valid.
+func (gen *generator) randomStepConnectionRequestCommand(org directory.OrganizationID) *command.StepConnectionRequest {
 	r := &command.StepConnectionRequest{
 		ID: gen.randomConnectionRequestID(), To: directory.ConnectionRequestState(gen.IntN(7)), Note: gen.randomName("note ", 3),
 	}
@@ -176,7 +176,7 @@ func (gen *generator) stepConnectionRequest(org directory.OrganizationID) *comma
 		if _, ok := o.ConnectionRequest(r.ID); ok && gen.IntN(3) > 0 {
 			continue
 		}
-		r.ID, r.ExpectVersion = request.ID, gen.expectedVersion(request.Version)
+		r.ID, r.ExpectVersion = request.ID, gen.randomExpectedVersion(request.Version)
 		if gen.IntN(5) == 0 {
 			continue
 		}
@@ -189,9 +189,9 @@ func (gen *generator) stepConnectionRequest(org directory.OrganizationID) *comma
 	return r
 }
 
-// checkDomain returns a CheckDomain command. The command usually refers to an existing domain claim and has the correct
+// randomCheckDomainCommand returns a CheckDomain command. The command usually refers to an existing domain claim and has the correct
 // challenge.
-func (gen *generator) checkDomain(org directory.OrganizationID) *command.CheckDomain {
+func (gen *generator) randomCheckDomainCommand(org directory.OrganizationID) *command.CheckDomain {
 	d := &command.CheckDomain{Name: gen.randomDomain(), Challenge: "challenge0", Found: gen.IntN(3) > 0}
 	if o, ok := gen.view.Organization(org); ok {
 		for domain := range o.Domains() {
@@ -203,12 +203,12 @@ func (gen *generator) checkDomain(org directory.OrganizationID) *command.CheckDo
 	return d
 }
 
-func (gen *generator) putSigningKey() *command.PutSigningKey {
+func (gen *generator) randomPutSigningKeyCommand() *command.PutSigningKey {
 	p := &command.PutSigningKey{
 		ID: gen.randomName("key", 9), Use: directory.KeyIDToken, Private: seal.Sealed("private"), Public: gen.randomName("public", 9),
 	}
 	if gen.IntN(3) == 0 {
-		p.Use = directory.KeyUses()[gen.IntN(len(directory.KeyUses()))]
+		p.Use = directory.AllKeyUses()[gen.IntN(len(directory.AllKeyUses()))]
 	}
 	if keys := gen.view.SigningKeys(p.Use); len(keys) > 0 && gen.IntN(8) > 0 {
 		p.Expect = keys[len(keys)-1].ID

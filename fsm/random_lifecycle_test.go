@@ -5,21 +5,21 @@ import (
 	"domicile/fsm/directory"
 )
 
-// lifecycleCommand returns a random command that stages a change, writes to the sync log, or manages users (restore,
+// randomLifecycleCommand returns a random command that stages a change, writes to the sync log, or manages users (restore,
 // erase, convert or rename).
-func (gen *generator) lifecycleCommand(org directory.OrganizationID) command.Payload {
-	user, _ := gen.preferExisting(org, gen.randomResourceID(), gen.randomGroupID())
+func (gen *generator) randomLifecycleCommand(org directory.OrganizationID) command.Payload {
+	user, _ := gen.pickUserAndGroup(org, gen.randomResourceID(), gen.randomGroupID())
 	switch n := gen.IntN(20); {
 	case n < 5:
-		return &command.StageMembers{Change: gen.changeID(), Add: gen.randomResourceIDs(org), Remove: gen.randomResourceIDs(org)}
+		return &command.StageMembers{Change: gen.randomChangeID(), Add: gen.randomResourceIDs(org), Remove: gen.randomResourceIDs(org)}
 	case n < 8:
-		return &command.AppendSyncLog{Rows: gen.syncRows()}
+		return &command.AppendSyncLog{Rows: gen.randomSyncRows()}
 	case n < 10:
 		return &command.MarkNotified{Failures: uint64(gen.IntN(20))}
 	case n < 14:
-		return &command.RestoreUser{ID: gen.deletedUserID(org)}
+		return &command.RestoreUser{ID: gen.randomDeletedUserID(org)}
 	case n < 16:
-		return &command.EraseUser{ID: gen.deletedUserID(org)}
+		return &command.EraseUser{ID: gen.randomDeletedUserID(org)}
 	case n < 19:
 		return &command.ConvertUsers{IDs: append(gen.randomResourceIDs(org), user), To: directory.Source(1 + gen.IntN(20)/9)}
 	default:
@@ -27,13 +27,15 @@ func (gen *generator) lifecycleCommand(org directory.OrganizationID) command.Pay
 	}
 }
 
-// changeID returns a random ID for a staged change. The ID is sometimes zero.
-func (gen *generator) changeID() directory.ChangeID { return directory.ChangeID{15: byte(gen.IntN(4))} }
+// randomChangeID returns a random ID for a staged change. The ID is sometimes zero.
+func (gen *generator) randomChangeID() directory.ChangeID {
+	return directory.ChangeID{15: byte(gen.IntN(4))}
+}
 
-// stagedChangeID usually returns the ID of an existing staged change or the zero ID. In rare cases, it returns an
+// randomStagedChangeID usually returns the ID of an existing staged change or the zero ID. In rare cases, it returns an
 // unknown ID.
-func (gen *generator) stagedChangeID(org directory.OrganizationID) directory.ChangeID {
-	change := gen.changeID()
+func (gen *generator) randomStagedChangeID(org directory.OrganizationID) directory.ChangeID {
+	change := gen.randomChangeID()
 	if o, ok := gen.view.Organization(org); ok {
 		if _, ok := o.StagedChange(change); ok || gen.IntN(20) == 0 {
 			return change
@@ -42,8 +44,8 @@ func (gen *generator) stagedChangeID(org directory.OrganizationID) directory.Cha
 	return directory.ChangeID{}
 }
 
-// deletedUserID returns the ID of a deleted user, or a random ID if the organization has none.
-func (gen *generator) deletedUserID(org directory.OrganizationID) directory.ResourceID {
+// randomDeletedUserID returns the ID of a deleted user, or a random ID if the organization has none.
+func (gen *generator) randomDeletedUserID(org directory.OrganizationID) directory.ResourceID {
 	id := gen.randomResourceID()
 	if o, ok := gen.view.Organization(org); ok {
 		for found := range o.DeletedUsers() {
@@ -71,7 +73,7 @@ func (gen *generator) randomSyncNote() *directory.SyncNote {
 	return note
 }
 
-func (gen *generator) syncRows() []directory.SyncRow {
+func (gen *generator) randomSyncRows() []directory.SyncRow {
 	var rows []directory.SyncRow
 	for range gen.IntN(4) {
 		row := directory.SyncRow{

@@ -5,12 +5,12 @@ import (
 	"domicile/fsm/directory"
 )
 
-// provisioningCommand returns a random command for settings, OAuth clients, tokens or schemas.
-func (gen *generator) provisioningCommand(org directory.OrganizationID) command.Payload {
+// randomProvisioningCommand returns a random command for settings, OAuth clients, tokens or schemas.
+func (gen *generator) randomProvisioningCommand(org directory.OrganizationID) command.Payload {
 	urn := gen.randomURN()
 	switch n := gen.IntN(20); {
 	case n < 2:
-		return gen.putSettings()
+		return gen.randomPutSettingsCommand()
 	case n < 5:
 		return &command.CreateSCIMClient{
 			ID: gen.randomSCIMClientID(org), Name: gen.randomName("Client ", 3), SecretHash: gen.randomHash(9),
@@ -19,13 +19,13 @@ func (gen *generator) provisioningCommand(org directory.OrganizationID) command.
 	case n < 6:
 		return &command.DeleteSCIMClient{ID: gen.randomSCIMClientID(org)}
 	case n < 12:
-		return gen.createToken(org)
+		return gen.randomCreateTokenCommand(org)
 	case n < 13:
 		return &command.RevokeToken{ID: gen.randomTokenID()}
 	case n < 15:
-		return gen.touchTokens()
+		return gen.randomTouchTokensCommand()
 	case n < 18:
-		return gen.putSchema(org, urn)
+		return gen.randomPutSchemaCommand(org, urn)
 	default:
 		return &command.DeleteSchema{URN: urn}
 	}
@@ -52,8 +52,8 @@ func (gen *generator) randomURN() string {
 	return gen.randomName("urn:xx:s", 3)
 }
 
-func (gen *generator) putSettings() *command.PutSettings {
-	p := &command.PutSettings{ExpectVersion: gen.expectedVersion(gen.view.Settings().Version)}
+func (gen *generator) randomPutSettingsCommand() *command.PutSettings {
+	p := &command.PutSettings{ExpectVersion: gen.randomExpectedVersion(gen.view.Settings().Version)}
 	for range gen.IntN(3) {
 		p.Plans = append(p.Plans, directory.Plan{Name: gen.randomName("plan", 2), SCIM: gen.IntN(2) == 0})
 	}
@@ -65,9 +65,9 @@ func (gen *generator) putSettings() *command.PutSettings {
 	return p
 }
 
-// createToken returns a command that is usually valid. It creates a bearer token, an access token, or an access token
+// randomCreateTokenCommand returns a command that is usually valid. It creates a bearer token, an access token, or an access token
 // with a refresh token.
-func (gen *generator) createToken(org directory.OrganizationID) *command.CreateToken {
+func (gen *generator) randomCreateTokenCommand(org directory.OrganizationID) *command.CreateToken {
 	cmd := new(command.CreateToken)
 	client := gen.randomSCIMClientID(org)
 	for _, kind := range [][]directory.TokenKind{
@@ -91,7 +91,7 @@ func (gen *generator) createToken(org directory.OrganizationID) *command.CreateT
 	return cmd
 }
 
-func (gen *generator) touchTokens() *command.TouchTokens {
+func (gen *generator) randomTouchTokensCommand() *command.TouchTokens {
 	cmd := new(command.TouchTokens)
 	for range gen.IntN(4) {
 		cmd.Uses = append(cmd.Uses, command.TokenUse{
@@ -102,11 +102,11 @@ func (gen *generator) touchTokens() *command.TouchTokens {
 	return cmd
 }
 
-func (gen *generator) putSchema(org directory.OrganizationID, urn string) *command.PutSchema {
+func (gen *generator) randomPutSchemaCommand(org directory.OrganizationID, urn string) *command.PutSchema {
 	p := &command.PutSchema{URN: urn, Resource: "User", Document: gen.randomName(`{"n":`, 2) + "}"}
 	if o, ok := gen.view.Organization(org); ok {
 		if schema, ok := o.Schema(urn); ok {
-			p.ExpectVersion = gen.expectedVersion(schema.Version)
+			p.ExpectVersion = gen.randomExpectedVersion(schema.Version)
 		}
 	}
 	switch gen.IntN(12) {
@@ -122,9 +122,9 @@ func (gen *generator) putSchema(org directory.OrganizationID, urn string) *comma
 	return p
 }
 
-// extensionAttributes returns a JSON fragment that adds an extension schema to a SCIM document. The fragment is usually
+// randomExtensionAttributes returns a JSON fragment that adds an extension schema to a SCIM document. The fragment is usually
 // empty.
-func (gen *generator) extensionAttributes() string {
+func (gen *generator) randomExtensionAttributes() string {
 	if gen.IntN(4) == 0 {
 		return gen.randomName(`,"urn:xx:s`, 3) + `":{"a":1}`
 	}

@@ -7,21 +7,21 @@ import (
 	"domicile/fsm/directory"
 )
 
-// sessionCommand returns a random command for sessions, local sign-in, attempt counters or outbox messages.
-func (gen *generator) sessionCommand(org directory.OrganizationID) command.Payload {
-	user, _ := gen.preferExisting(org, gen.randomResourceID(), gen.randomGroupID())
+// randomSessionCommand returns a random command for sessions, local sign-in, attempt counters or outbox messages.
+func (gen *generator) randomSessionCommand(org directory.OrganizationID) command.Payload {
+	user, _ := gen.pickUserAndGroup(org, gen.randomResourceID(), gen.randomGroupID())
 	switch n := gen.IntN(44); {
 	case n < 5:
-		return gen.endSessions(org, user)
+		return gen.randomEndSessionsCommand(org, user)
 	case n < 9:
-		return gen.touchSessions(org)
+		return gen.randomTouchSessionsCommand(org)
 	case n < 14:
 		return &command.JoinSession{
 			Session: gen.randomSessionHash(org), Application: gen.randomApplicationID(), Code: gen.randomHash(250),
 			CodeExpiry: gen.now + directory.Time(gen.IntN(20_000_000)) - 1_000_000,
 		}
 	case n < 16:
-		return gen.countAttempt()
+		return gen.randomCountAttemptCommand()
 	case n < 20:
 		p := &command.PutPasskey{Email: gen.randomEmail(org), Handle: gen.randomName("handle", 12), Passkey: directory.Passkey{
 			ID: gen.randomName("key", 20), PublicKey: gen.randomName("public", 9), SignCount: uint32(gen.IntN(9)), Name: "key",
@@ -34,7 +34,7 @@ func (gen *generator) sessionCommand(org directory.OrganizationID) command.Paylo
 			Expires: gen.now + directory.Time(gen.IntN(60_000_000)) - 1_000_000,
 		}
 	case n < 22:
-		return gen.deletePasskey(org)
+		return gen.randomDeletePasskeyCommand(org)
 	case n < 23 && gen.IntN(4) == 0:
 		return &command.DeleteCredentials{Email: gen.randomEmail(org)}
 	case n < 25:
@@ -45,23 +45,23 @@ func (gen *generator) sessionCommand(org directory.OrganizationID) command.Paylo
 		}
 		return p
 	case n < 34:
-		return gen.openLocalSession(org)
+		return gen.randomOpenLocalSessionCommand(org)
 	case n < 35:
-		return gen.deleteLink(org, user)
+		return gen.randomDeleteLinkCommand(org, user)
 	case n < 36:
-		return gen.algorithmCommand(org)
+		return gen.randomAlgorithmCommand(org)
 	case n < 37:
 		return &command.RemindSecret{
 			Connection: directory.ConnectionID(gen.randomName(string(org)+"-connection", 2)), Stage: uint8(gen.IntN(5)),
 		}
 	case n < 38:
-		return gen.putApplication()
+		return gen.randomPutApplicationCommand()
 	case n < 39 && gen.IntN(3) == 0:
 		return &command.DeleteApplication{ID: gen.randomApplicationID()}
 	case n < 40:
-		return gen.ackMessages()
+		return gen.randomAckMessagesCommand()
 	default:
-		return gen.recordRefusals(org)
+		return gen.randomRecordRefusalsCommand(org)
 	}
 }
 
@@ -69,7 +69,7 @@ func (gen *generator) randomApplicationID() directory.ApplicationID {
 	return directory.ApplicationID(gen.randomName("application", 3))
 }
 
-func (gen *generator) putApplication() *command.PutApplication {
+func (gen *generator) randomPutApplicationCommand() *command.PutApplication {
 	p := &command.PutApplication{
 		ID: gen.randomApplicationID(),
 		ApplicationFields: directory.ApplicationFields{
@@ -80,7 +80,7 @@ func (gen *generator) putApplication() *command.PutApplication {
 		p.BackChannelURI = "https://app.example/logout"
 	}
 	if current, ok := gen.view.Application(p.ID); ok {
-		p.ExpectVersion = gen.expectedVersion(current.Version)
+		p.ExpectVersion = gen.randomExpectedVersion(current.Version)
 	}
 	return p
 }
@@ -132,7 +132,7 @@ func (gen *generator) randomSetup(org directory.OrganizationID, email string) (b
 	return by
 }
 
-func (gen *generator) countAttempt() *command.CountAttempt {
+func (gen *generator) randomCountAttemptCommand() *command.CountAttempt {
 	cmd := &command.CountAttempt{Expires: gen.now + directory.Time(gen.IntN(60_000_000)) - 1_000_000, Void: gen.IntN(2) == 0}
 	for range gen.IntN(3) {
 		cmd.Counts = append(cmd.Counts, command.AttemptCount{Key: gen.randomHash(6), Limit: gen.IntN(6)})
@@ -140,7 +140,7 @@ func (gen *generator) countAttempt() *command.CountAttempt {
 	return cmd
 }
 
-func (gen *generator) endSessions(org directory.OrganizationID, user directory.ResourceID) *command.EndSessions {
+func (gen *generator) randomEndSessionsCommand(org directory.OrganizationID, user directory.ResourceID) *command.EndSessions {
 	e := &command.EndSessions{Cause: "test"}
 	session, ok := gen.view.Session(gen.randomSessionHash(org))
 	if !ok {
@@ -168,7 +168,7 @@ func (gen *generator) endSessions(org directory.OrganizationID, user directory.R
 	return e
 }
 
-func (gen *generator) touchSessions(org directory.OrganizationID) *command.TouchSessions {
+func (gen *generator) randomTouchSessionsCommand(org directory.OrganizationID) *command.TouchSessions {
 	s := new(command.TouchSessions)
 	for range gen.IntN(4) {
 		s.Uses = append(s.Uses, command.SessionUse{
@@ -178,8 +178,8 @@ func (gen *generator) touchSessions(org directory.OrganizationID) *command.Touch
 	return s
 }
 
-// sessionDetails returns random details for a new session.
-func (gen *generator) sessionDetails() command.SessionDetails {
+// randomSessionDetails returns random details for a new session.
+func (gen *generator) randomSessionDetails() command.SessionDetails {
 	details := command.SessionDetails{
 		Methods: []string{"pwd", gen.randomName("amr", 3)}, Agent: "Firefox", Address: gen.randomName("192.0.2.", 9),
 	}
@@ -189,11 +189,11 @@ func (gen *generator) sessionDetails() command.SessionDetails {
 	return details
 }
 
-func (gen *generator) openLocalSession(org directory.OrganizationID) *command.OpenLocalSession {
+func (gen *generator) randomOpenLocalSessionCommand(org directory.OrganizationID) *command.OpenLocalSession {
 	cmd := &command.OpenLocalSession{
-		ID: gen.sessionID(), Hash: gen.randomHash(120), Email: gen.randomEmail(org), User: gen.randomResourceID(),
+		ID: gen.nextSessionID(), Hash: gen.randomHash(120), Email: gen.randomEmail(org), User: gen.randomResourceID(),
 		Challenge: gen.randomHash(250), ChallengeExpiry: gen.now + directory.Time(gen.IntN(20_000_000)) - 1_000_000,
-		Lifetime: int64(gen.IntN(60_000_000)), SessionDetails: gen.sessionDetails(),
+		Lifetime: int64(gen.IntN(60_000_000)), SessionDetails: gen.randomSessionDetails(),
 	}
 	o, ok := gen.view.Organization(org)
 	if !ok {
@@ -210,14 +210,14 @@ func (gen *generator) openLocalSession(org directory.OrganizationID) *command.Op
 	case n == 3 && ok && len(credentials.Passkeys) > 0:
 		cmd.Passkey, cmd.SignCount = credentials.Passkeys[0].ID, uint32(gen.IntN(9))
 	case n > 5:
-		for invited := range o.Users(directory.SourceInvited, 0) {
+		for invited := range o.UsersBySource(directory.SourceInvited, 0) {
 			cmd.Email, cmd.User = invited.UserNameKey, invited.ID
 		}
 	}
 	return cmd
 }
 
-func (gen *generator) deletePasskey(org directory.OrganizationID) *command.DeletePasskey {
+func (gen *generator) randomDeletePasskeyCommand(org directory.OrganizationID) *command.DeletePasskey {
 	p := &command.DeletePasskey{Email: gen.randomEmail(org), ID: gen.randomName("key", 20)}
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(4) > 0 {
 		if credentials, ok := o.Credentials(p.Email); ok && len(credentials.Passkeys) > 0 {
@@ -227,7 +227,7 @@ func (gen *generator) deletePasskey(org directory.OrganizationID) *command.Delet
 	return p
 }
 
-func (gen *generator) deleteLink(org directory.OrganizationID, user directory.ResourceID) *command.DeleteLink {
+func (gen *generator) randomDeleteLinkCommand(org directory.OrganizationID, user directory.ResourceID) *command.DeleteLink {
 	d := &command.DeleteLink{Connection: "org0-connection0", Issuer: "https://idp0", Subject: gen.randomSubject(user)}
 	if o, ok := gen.view.Organization(org); ok {
 		for link := range o.LinksOf(user) {
@@ -239,9 +239,9 @@ func (gen *generator) deleteLink(org directory.OrganizationID, user directory.Re
 	return d
 }
 
-// ackMessages returns a command that acknowledges some pending messages. Sometimes the command also includes an unknown
+// randomAckMessagesCommand returns a command that acknowledges some pending messages. Sometimes the command also includes an unknown
 // message ID.
-func (gen *generator) ackMessages() *command.AckMessages {
+func (gen *generator) randomAckMessagesCommand() *command.AckMessages {
 	m := new(command.AckMessages)
 	for message := range gen.view.Messages() {
 		if gen.IntN(3) == 0 {

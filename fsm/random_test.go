@@ -31,7 +31,7 @@ type generator struct {
 	past []command.Command
 
 	level            uint64                // target level of the ledger
-	favorConnections bool                  // whether about half of the commands come from connectionCommand
+	favorConnections bool                  // whether about half of the commands come from randomConnectionCommand
 	without          map[command.Kind]bool // kinds that are never generated
 }
 
@@ -131,9 +131,9 @@ func (gen *generator) randomResourceIDs(org directory.OrganizationID) []director
 	return ids
 }
 
-// expectedVersion returns a value for ExpectVersion. It is usually 0 (any version) or the current version, and
+// randomExpectedVersion returns a value for ExpectVersion. It is usually 0 (any version) or the current version, and
 // sometimes a wrong one.
-func (gen *generator) expectedVersion(current uint64) uint64 {
+func (gen *generator) randomExpectedVersion(current uint64) uint64 {
 	switch gen.IntN(6) {
 	case 0:
 		return 3
@@ -165,19 +165,19 @@ func (gen *generator) currentVersions(
 	return u, g, c, d.Record().Version
 }
 
-// preferExisting usually returns the IDs of an existing user and an existing group. Otherwise it returns the given IDs.
-func (gen *generator) preferExisting(
+// pickUserAndGroup usually returns the IDs of an existing user and an existing group. Otherwise it returns the given IDs.
+func (gen *generator) pickUserAndGroup(
 	org directory.OrganizationID, user, group directory.ResourceID,
 ) (u, g directory.ResourceID) {
 	o, ok := gen.view.Organization(org)
 	if !ok || gen.IntN(3) == 0 {
 		return user, group
 	}
-	for found := range o.Users(directory.SourceSCIM, gen.IntN(o.UserCount(directory.SourceSCIM)+1)) {
+	for found := range o.UsersBySource(directory.SourceSCIM, gen.IntN(o.UserCount(directory.SourceSCIM)+1)) {
 		user = found.ID
 		break
 	}
-	for found := range o.Groups(directory.SourceSCIM, gen.IntN(o.GroupCount(directory.SourceSCIM)+1)) {
+	for found := range o.GroupsBySource(directory.SourceSCIM, gen.IntN(o.GroupCount(directory.SourceSCIM)+1)) {
 		group = found.ID
 		break
 	}
@@ -196,88 +196,88 @@ func (gen *generator) randomUserSessionHash(org directory.OrganizationID, user d
 	return gen.randomHash(60)
 }
 
-// sessionID returns a new session ID. As in production, IDs are never reused.
-func (gen *generator) sessionID() directory.SessionID {
+// nextSessionID returns a new session ID. As in production, IDs are never reused.
+func (gen *generator) nextSessionID() directory.SessionID {
 	return directory.SessionID(fmt.Sprint("session", len(gen.past)))
 }
 
 func (gen *generator) randomPayload(org directory.OrganizationID) command.Payload {
 	if _, ok := gen.view.Organization(org); !ok && gen.IntN(2) == 0 {
-		return &command.CreateOrganization{OrganizationFields: gen.organizationFields()}
+		return &command.CreateOrganization{OrganizationFields: gen.randomOrganizationFields()}
 	}
 	if gen.view.Level() < gen.level {
 		return &command.RaiseLevel{Level: gen.level}
 	}
 	if gen.view.Level() >= command.Level8 && gen.IntN(8) == 0 {
-		return gen.putReferences(org)
+		return gen.randomPutReferencesCommand(org)
 	}
 	if gen.view.Level() >= command.Level4 && gen.IntN(4) == 0 {
-		return gen.accessCommand(org)
+		return gen.randomAccessCommand(org)
 	}
 	connection := directory.ConnectionID(gen.randomName(string(org)+"-connection", 2))
 	if gen.IntN(12) == 0 {
 		connection = "org0-connection0"
 	}
 	if gen.favorConnections && gen.IntN(2) == 0 {
-		return gen.connectionCommand(org)
+		return gen.randomConnectionCommand(org)
 	}
 	if gen.IntN(6) == 0 {
-		return gen.provisioningCommand(org)
+		return gen.randomProvisioningCommand(org)
 	}
 	if gen.IntN(6) == 0 {
-		return gen.lifecycleCommand(org)
+		return gen.randomLifecycleCommand(org)
 	}
 	if gen.IntN(4) == 0 {
-		return gen.sessionCommand(org)
+		return gen.randomSessionCommand(org)
 	}
 	if gen.IntN(5) == 0 {
-		return gen.connectionCommand(org)
+		return gen.randomConnectionCommand(org)
 	}
-	user, group := gen.preferExisting(org, gen.randomResourceID(), gen.randomGroupID())
+	user, group := gen.pickUserAndGroup(org, gen.randomResourceID(), gen.randomGroupID())
 	_, groupVersion, _, _ := gen.currentVersions(org, group, connection)
 	userVersion, _, connectionVersion, orgVersion := gen.currentVersions(org, user, connection)
 	switch n := gen.IntN(100); {
 	case n < 1:
 		return &command.RaiseLevel{Level: uint64(gen.IntN(3))}
 	case n < 5:
-		return &command.CreateOrganization{OrganizationFields: gen.organizationFields()}
+		return &command.CreateOrganization{OrganizationFields: gen.randomOrganizationFields()}
 	case n < 7:
 		return &command.UpdateOrganization{
-			ExpectVersion: gen.expectedVersion(orgVersion), OrganizationFields: gen.organizationFields(),
+			ExpectVersion: gen.randomExpectedVersion(orgVersion), OrganizationFields: gen.randomOrganizationFields(),
 		}
 	case n < 8 && gen.IntN(8) == 0:
 		return &command.DeleteOrganization{}
 	case n < 12:
-		return gen.createToken(org)
+		return gen.randomCreateTokenCommand(org)
 	case n < 15:
 		return &command.RevokeToken{ID: gen.randomTokenID()}
 	case n < 19:
-		return gen.putConnection(org, connection, gen.expectedVersion(connectionVersion))
+		return gen.randomPutConnectionCommand(org, connection, gen.randomExpectedVersion(connectionVersion))
 	case n < 20:
 		return &command.DeleteConnection{ID: connection}
 	case n < 36:
 		return &command.CreateUser{
-			ID: gen.randomResourceID(), Source: directory.Source(1 + gen.IntN(26)/8), UserFields: gen.userFields(),
+			ID: gen.randomResourceID(), Source: directory.Source(1 + gen.IntN(26)/8), UserFields: gen.randomUserFields(),
 		}
 	case n < 47:
-		return &command.ReplaceUser{ID: user, ExpectVersion: gen.expectedVersion(userVersion), UserFields: gen.userFields()}
+		return &command.ReplaceUser{ID: user, ExpectVersion: gen.randomExpectedVersion(userVersion), UserFields: gen.randomUserFields()}
 	case n < 51:
-		return &command.DeleteUser{ID: user, ExpectVersion: gen.expectedVersion(userVersion), Erase: gen.IntN(2) == 0}
+		return &command.DeleteUser{ID: user, ExpectVersion: gen.randomExpectedVersion(userVersion), Erase: gen.IntN(2) == 0}
 	case n < 58:
 		return &command.CreateGroup{
-			ID: gen.randomGroupID(), Source: directory.SourceSCIM, GroupFields: gen.groupFields(), Members: gen.randomResourceIDs(org),
-			Staged: gen.stagedChangeID(org),
+			ID: gen.randomGroupID(), Source: directory.SourceSCIM, GroupFields: gen.randomGroupFields(), Members: gen.randomResourceIDs(org),
+			Staged: gen.randomStagedChangeID(org),
 		}
 	case n < 73:
-		return gen.updateGroup(org, group, groupVersion)
+		return gen.randomUpdateGroupCommand(org, group, groupVersion)
 	case n < 76:
-		return &command.DeleteGroup{ID: group, ExpectVersion: gen.expectedVersion(groupVersion)}
+		return &command.DeleteGroup{ID: group, ExpectVersion: gen.randomExpectedVersion(groupVersion)}
 	case n < 95:
 		return &command.OpenSession{
-			ID: gen.sessionID(), Hash: gen.randomHash(120), User: user, Connection: connection,
+			ID: gen.nextSessionID(), Hash: gen.randomHash(120), User: user, Connection: connection,
 			ConnectionVersion: connectionVersion, Transaction: gen.randomHash(250), Lifetime: int64(gen.IntN(60_000_000)),
 			TransactionExpiry: gen.now + directory.Time(gen.IntN(20_000_000)) - 1_000_000,
-			Issuer:            "https://idp0", Subject: gen.randomSubject(user), SessionDetails: gen.sessionDetails(),
+			Issuer:            "https://idp0", Subject: gen.randomSubject(user), SessionDetails: gen.randomSessionDetails(),
 			ProviderSID: gen.randomName("sid", 9),
 			Algorithm:   gen.randomAlgorithm(),
 		}
@@ -286,14 +286,14 @@ func (gen *generator) randomPayload(org directory.OrganizationID) command.Payloa
 	}
 }
 
-// putConnection returns a command that usually keeps the connection's issuer and client ID. This exercises updates that
+// randomPutConnectionCommand returns a command that usually keeps the connection's issuer and client ID. This exercises updates that
 // must not end sessions.
-func (gen *generator) putConnection(
+func (gen *generator) randomPutConnectionCommand(
 	org directory.OrganizationID, id directory.ConnectionID, expect uint64,
 ) *command.PutConnection {
 	p := &command.PutConnection{
 		ID: id, ExpectVersion: expect, Issuer: gen.randomName("https://idp", 2), ClientID: gen.randomName("client", 4),
-		ClientSecret: seal.Sealed(gen.randomName("sealed", 9)), ConnectionSettings: gen.connectionSettings(),
+		ClientSecret: seal.Sealed(gen.randomName("sealed", 9)), ConnectionSettings: gen.randomConnectionSettings(),
 		Enabled:       gen.IntN(5) > 0,
 		SecretExpires: gen.randomSecretExpiry(), PreviousSecret: gen.randomSecret(), Domains: gen.randomDomains(),
 	}
@@ -305,22 +305,22 @@ func (gen *generator) putConnection(
 	return p
 }
 
-func (gen *generator) updateGroup(org directory.OrganizationID, id directory.ResourceID, version uint64) *command.UpdateGroup {
+func (gen *generator) randomUpdateGroupCommand(org directory.OrganizationID, id directory.ResourceID, version uint64) *command.UpdateGroup {
 	update := &command.UpdateGroup{
-		ID: id, ExpectVersion: gen.expectedVersion(version), Mode: command.MembersMode(gen.IntN(3)),
-		Add: gen.randomResourceIDs(org), Remove: gen.randomResourceIDs(org), Staged: gen.stagedChangeID(org),
+		ID: id, ExpectVersion: gen.randomExpectedVersion(version), Mode: command.MembersMode(gen.IntN(3)),
+		Add: gen.randomResourceIDs(org), Remove: gen.randomResourceIDs(org), Staged: gen.randomStagedChangeID(org),
 	}
 	if gen.IntN(40) == 0 {
 		update.Mode = 3
 	}
 	if gen.IntN(3) == 0 {
-		fields := gen.groupFields()
+		fields := gen.randomGroupFields()
 		update.Fields = &fields
 	}
 	return update
 }
 
-func (gen *generator) organizationFields() command.OrganizationFields {
+func (gen *generator) randomOrganizationFields() command.OrganizationFields {
 	f := command.OrganizationFields{Slug: gen.randomName("slug", 4), Name: gen.randomName("Name ", 2), Profile: directory.ProfileStrict}
 	f.SCIM, f.DeletePolicy = directory.ProvisioningState(gen.IntN(25)/6), directory.DeletePolicy(gen.IntN(20)/9)
 	f.SCIMPaused, f.SingleToken, f.Plan, f.Principal = gen.IntN(5) == 0, gen.IntN(4) == 0, gen.randomName("plan",
@@ -342,14 +342,14 @@ func (gen *generator) organizationFields() command.OrganizationFields {
 	return f
 }
 
-func (gen *generator) userFields() command.UserFields {
+func (gen *generator) randomUserFields() command.UserFields {
 	name := gen.randomName("User", 14)
 	if gen.IntN(4) == 0 {
 		name = gen.randomName("mail", 6) + "@d0.example" // users who sign in locally have names of this form
 	}
 	f := command.UserFields{
 		Active: gen.IntN(4) > 0, UserName: name, UserNameKey: directory.Fold(name), DisplayName: gen.randomName("Display ", 2),
-		Attributes: gen.randomName(`{"n":`, 3) + gen.extensionAttributes() + "}",
+		Attributes: gen.randomName(`{"n":`, 3) + gen.randomExtensionAttributes() + "}",
 	}
 	if gen.IntN(2) == 0 {
 		f.ExternalID = gen.randomName("ext", 5)
@@ -360,11 +360,11 @@ func (gen *generator) userFields() command.UserFields {
 	return f
 }
 
-func (gen *generator) groupFields() command.GroupFields {
+func (gen *generator) randomGroupFields() command.GroupFields {
 	name := gen.randomName("Group", 8)
 	f := command.GroupFields{
 		DisplayName: name, DisplayNameKey: directory.Fold(name),
-		Attributes: gen.randomName(`{"n":`, 2) + gen.extensionAttributes() + "}",
+		Attributes: gen.randomName(`{"n":`, 2) + gen.randomExtensionAttributes() + "}",
 	}
 	if gen.IntN(2) == 0 {
 		f.ExternalID = gen.randomName("ext", 3)

@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/state"
 )
 
-func putReferences(tx *txn, o *state.Organization, p *command.PutReferences) (command.Result, *directory.Error) {
-	if refusal := validateReferences(o, p); refusal != nil {
+func putReferenceIDs(tx *txn, o *state.Organization, p *command.PutReferences) (command.Result, *directory.Error) {
+	if refusal := validateReferenceIDs(o, p); refusal != nil {
 		return command.Result{}, refusal
 	}
 	changed := slices.DeleteFunc(slices.Clone(p.References), func(r directory.Reference) bool {
@@ -38,9 +38,9 @@ func putReferences(tx *txn, o *state.Organization, p *command.PutReferences) (co
 	return tx.changedResult(tx.now), nil
 }
 
-// validateReferences rejects a command that would give two users or two teams the same reference ID. The reference ID
+// validateReferenceIDs rejects a command that would give two users or two teams the same reference ID. The reference ID
 // of a deleted resource can be reused, and two resources can swap their reference IDs.
-func validateReferences(o *state.Organization, p *command.PutReferences) *directory.Error {
+func validateReferenceIDs(o *state.Organization, p *command.PutReferences) *directory.Error {
 	if len(p.References) > directory.MaxReferencesBatch {
 		return directory.Errorf(directory.KindTooLarge, "", "at most %d reference IDs can be set in one request",
 			directory.MaxReferencesBatch)

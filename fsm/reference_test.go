@@ -37,7 +37,7 @@ func (l *ledger) collectUserEvents(p command.Payload) (events []string) {
 	l.now++
 	before := l.fsm.View().PositionBeforeLastEvents(0)
 	l.mustApply("acme", p)
-	for row := range l.fsm.View().Events(before) {
+	for row := range l.fsm.View().EventsAfter(before) {
 		if strings.HasPrefix(row.Kind.String(), "user.") {
 			events = append(events, fmt.Sprint(row.Kind, " ", row.ID, " ", row.Reference))
 		}

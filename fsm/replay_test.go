@@ -170,7 +170,7 @@ func TestReplay_golden(t *testing.T) {
 			r.check(t, applied)
 		})
 	}
-	for _, kind := range command.Kinds() {
+	for _, kind := range command.AllKinds() {
 		if applied[kind] == 0 {
 			t.Errorf("no golden replay applies %s: run with -update after giving it a golden command", kind)
 		}
@@ -250,7 +250,7 @@ func (r replay) encodeCommands(t *testing.T) [][]byte {
 }
 
 // Every command of a scenario must succeed. Otherwise the replays would only exercise error paths.
-func TestReplay_scenariosAreAccepted(t *testing.T) {
+func TestReplay_allScenarioCommandsSucceed(t *testing.T) {
 	for _, r := range replays {
 		f := newFSM(t)
 		for i, data := range r.encodeCommands(t) {

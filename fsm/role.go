@@ -37,7 +37,7 @@ func deleteRole(tx *txn, r *command.DeleteRole) (command.Result, *directory.Erro
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "role %q not found", r.ID)
 	}
 	for o := range tx.state.Organizations() {
-		if slices.Contains(usedRoles(o), r.ID) {
+		if slices.Contains(findRolesInUse(o), r.ID) {
 			return command.Result{}, directory.Errorf(directory.KindConflict, "",
 				"role %q is still used by organization %s", r.ID, o.Record().Slug)
 		}
@@ -47,8 +47,8 @@ func deleteRole(tx *txn, r *command.DeleteRole) (command.Result, *directory.Erro
 	return tx.changedResult(role.Created), nil
 }
 
-// usedRoles returns the roles that are used in role assignments or in group mappings, whether automatic or manual.
-func usedRoles(o *state.Organization) (roles []directory.RoleID) {
+// findRolesInUse returns the roles that are used in role assignments or in group mappings, whether automatic or manual.
+func findRolesInUse(o *state.Organization) (roles []directory.RoleID) {
 	settings := o.Rules().Settings()
 	for _, mapping := range slices.Concat(settings.Auto.Roles, settings.Manual.Roles) {
 		roles = append(roles, mapping.Role)

@@ -8,9 +8,9 @@ import (
 	"domicile/fsm/state"
 )
 
-func changeRootAddress(tx *txn, o *state.Organization, r *command.MoveRoot) (command.Result, *directory.Error) {
+func changeRootEmail(tx *txn, o *state.Organization, r *command.MoveRoot) (command.Result, *directory.Error) {
 	if r.RevertSeq != 0 {
-		return revertRootAddress(tx, o, r.RevertSeq)
+		return revertRootEmail(tx, o, r.RevertSeq)
 	}
 	if refusal := tx.checkSingleUse(r.Challenge, r.ChallengeExpiry, "code"); refusal != nil {
 		return command.Result{}, refusal
@@ -28,7 +28,7 @@ func changeRootAddress(tx *txn, o *state.Organization, r *command.MoveRoot) (com
 	case !ok || len(creds.Passkeys)+len(creds.Recovery) == 0: // the root user would be locked out
 		return command.Result{}, directory.Errorf(directory.KindConflict, "credentials",
 			"the root user has no passkeys or recovery codes")
-	case !o.IsAvailableForRoot(r.To), tx.state.Level() >= command.Level10 && o.IsEmailInUse(r.To):
+	case !o.IsEmailAvailableForRoot(r.To), tx.state.Level() >= command.Level10 && o.IsEmailInUse(r.To):
 		return command.Result{}, directory.Errorf(directory.KindConflict, "email",
 			"this email address is already in use in the organization")
 	case len(moves) >= directory.MaxRootEmailChanges:
@@ -42,7 +42,7 @@ func changeRootAddress(tx *txn, o *state.Organization, r *command.MoveRoot) (com
 	nextCreds.Modified = tx.now
 	nextCreds.Version = tx.seq
 	clearCredentials(tx, o, old.RootEmail)
-	next := setRootAddress(tx, old, r.To,
+	next := setRootEmail(tx, old, r.To,
 		append(moves, directory.RootEmailChange{Seq: tx.seq, From: old.RootEmail, At: tx.now}))
 	tx.state.PutCredentials(o, &nextCreds)
 	if next.AccountKind(old.RootEmail) == directory.AccountBreakGlass {
@@ -54,24 +54,24 @@ func changeRootAddress(tx *txn, o *state.Organization, r *command.MoveRoot) (com
 	return tx.changedResult(old.Created), nil
 }
 
-// checkRootAddressReserved rejects a command that gives the root user's email address to another user, because that
+// checkRootEmailNotReused rejects a command that gives the root user's email address to another user, because that
 // user could not sign in with it. A user who already has the address can still be updated, so that the identity
 // provider can deactivate that user. The old record is nil if the user is new.
-func (tx *txn) checkRootAddressReserved(o *state.Organization, old, next *directory.User) *directory.Error {
+func (tx *txn) checkRootEmailNotReused(o *state.Organization, old, next *directory.User) *directory.Error {
 	root := o.Record().RootEmail
-	if tx.state.Level() < command.Level10 || next.Source == directory.SourceRoot || !next.HasAddress(root) ||
-		old != nil && old.HasAddress(root) {
+	if tx.state.Level() < command.Level10 || next.Source == directory.SourceRoot || !next.HasEmailAddress(root) ||
+		old != nil && old.HasEmailAddress(root) {
 		return nil
 	}
 	return directory.Errorf(directory.KindConflict, "email", directory.RootAddressReserved)
 }
 
-// revertRootAddress reverts the change with the given seq, restoring the root user's previous email address. It also
+// revertRootEmail reverts the change with the given seq, restoring the root user's previous email address. It also
 // deletes all credentials, because whoever made the change may have added passkeys first.
 //
 // Access to the mailbox alone must not unlock the account. Someone who can vouch for the account holder must therefore
 // send a new enrollment link.
-func revertRootAddress(tx *txn, o *state.Organization, seq uint64) (command.Result, *directory.Error) {
+func revertRootEmail(tx *txn, o *state.Organization, seq uint64) (command.Result, *directory.Error) {
 	old := o.Record()
 	moves := o.Record().RevertibleRootEmailChanges(tx.now)
 	i := slices.IndexFunc(moves, func(m directory.RootEmailChange) bool { return m.Seq == seq })
@@ -82,7 +82,7 @@ func revertRootAddress(tx *txn, o *state.Organization, seq uint64) (command.Resu
 	// End the sessions even if reverting does not change the email address.
 	endLocalSessions(tx, o, &directory.Credentials{Email: old.RootEmail})
 	clearCredentials(tx, o, old.RootEmail, moves[i].From)
-	setRootAddress(tx, old, moves[i].From, moves[:i])
+	setRootEmail(tx, old, moves[i].From, moves[:i])
 	tx.audit("root.taken_back", moves[i].From, "")
 	tx.enqueueMessage(directory.Message{
 		Kind: directory.MessageRootEmailReverted, Subject: moves[i].From, Detail: old.RootEmail,
@@ -90,9 +90,9 @@ func revertRootAddress(tx *txn, o *state.Organization, seq uint64) (command.Resu
 	return tx.changedResult(old.Created), nil
 }
 
-// setRootAddress changes the root user's email address and ends the user's sessions, so that a stolen session does not
+// setRootEmail changes the root user's email address and ends the user's sessions, so that a stolen session does not
 // carry over to the new address. The user must then sign in again, which gives applications the new address.
-func setRootAddress(
+func setRootEmail(
 	tx *txn, old *directory.Organization, address string, moves []directory.RootEmailChange,
 ) *directory.Organization {
 	next := *old

@@ -43,15 +43,15 @@ func (l *ledger) signInRoot(address string, n int) {
 	})
 }
 
-func (l *ledger) moveRootCommand(from, to string, n int) *command.MoveRoot {
+func (l *ledger) changeRootEmailCommand(from, to string, n int) *command.MoveRoot {
 	return &command.MoveRoot{From: from, To: to, Challenge: testHash(300 + n), ChallengeExpiry: l.now + 600_000_000}
 }
 
 // A company's founder changes the root user's email address to a shared mailbox. The root user keeps its credentials
 // but is signed out. The identity provider can then provision a regular user with the founder's personal email address.
-func TestMoveRoot(t *testing.T) {
+func TestChangeRootEmail(t *testing.T) {
 	l := newRootUserLedger(t)
-	l.mustApply("acme", l.moveRootCommand(founder, shared, 1))
+	l.mustApply("acme", l.changeRootEmailCommand(founder, shared, 1))
 	o := l.organization("acme")
 	credentials, ok := o.Credentials(shared)
 	if !ok || len(credentials.Passkeys) != 1 || len(credentials.Recovery) != 1 || credentials.Handle != "handle-"+founder {
@@ -77,11 +77,11 @@ func TestMoveRoot(t *testing.T) {
 		Active: true, UserName: founder, UserNameKey: founder, Emails: []string{founder}, Attributes: "{}",
 	}})
 	// changing the email address back would lock out the user who now has it
-	l.mustReject("acme", l.moveRootCommand(shared, founder, 2), directory.KindConflict)
-	l.checkAndRestore()
+	l.mustReject("acme", l.changeRootEmailCommand(shared, founder, 2), directory.KindConflict)
+	l.checkAndReloadFromSnapshot()
 }
 
-func TestMoveRoot_rejectsInvalidMoves(t *testing.T) {
+func TestChangeRootEmail_rejectsInvalidChanges(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.invite("guest", "guest@contractor.org")
 	org := l.organization("acme").Record()
@@ -102,26 +102,26 @@ func TestMoveRoot_rejectsInvalidMoves(t *testing.T) {
 		"invited user":        {founder, "guest@contractor.org", directory.KindConflict},
 		"outdated address":    {"old@acme.example", shared, directory.KindStale},
 	} {
-		t.Run(name, func(t *testing.T) { l.mustReject("acme", l.moveRootCommand(c.from, c.to, 1), c.want) })
+		t.Run(name, func(t *testing.T) { l.mustReject("acme", l.changeRootEmailCommand(c.from, c.to, 1), c.want) })
 	}
-	late := l.moveRootCommand(founder, shared, 1)
+	late := l.changeRootEmailCommand(founder, shared, 1)
 	late.ChallengeExpiry = l.now - 1
 	l.mustReject("acme", late, directory.KindUnauthenticated)
-	l.mustApply("acme", l.moveRootCommand(founder, shared, 1))
-	l.mustReject("acme", l.moveRootCommand(shared, "next@acme.example", 1), directory.KindReplayed)
+	l.mustApply("acme", l.changeRootEmailCommand(founder, shared, 1))
+	l.mustReject("acme", l.changeRootEmailCommand(shared, "next@acme.example", 1), directory.KindReplayed)
 	l.mustApply("acme", &command.DeleteCredentials{Email: shared})
 	// without credentials, the root user could not sign in
-	l.mustReject("acme", l.moveRootCommand(shared, "next@acme.example", 2), directory.KindConflict)
-	l.checkAndRestore()
+	l.mustReject("acme", l.changeRootEmailCommand(shared, "next@acme.example", 2), directory.KindConflict)
+	l.checkAndReloadFromSnapshot()
 }
 
 // If an attacker changes the root user's email address, the owner of the old address can revert the change. The
 // attacker then loses all credentials and sessions, regardless of any changes made in the meantime.
-func TestMoveRoot_revertLocksOutNewAddress(t *testing.T) {
+func TestRevertRootEmail_locksOutNewAddress(t *testing.T) {
 	l := newRootUserLedger(t)
-	first := l.mustApply("acme", l.moveRootCommand(founder, "eve@evil.example", 1)).Seq
+	first := l.mustApply("acme", l.changeRootEmailCommand(founder, "eve@evil.example", 1)).Seq
 	l.mustApply("acme", l.putPasskeyCommand("eve@evil.example", 7))
-	second := l.mustApply("acme", l.moveRootCommand("eve@evil.example", "eve@other.example", 2)).Seq
+	second := l.mustApply("acme", l.changeRootEmailCommand("eve@evil.example", "eve@other.example", 2)).Seq
 	l.signInRoot("eve@other.example", 3)
 
 	l.mustReject("acme", &command.MoveRoot{RevertSeq: 1}, directory.KindStale)
@@ -136,37 +136,37 @@ func TestMoveRoot_revertLocksOutNewAddress(t *testing.T) {
 	}
 	l.mustReject("acme", &command.MoveRoot{RevertSeq: first}, directory.KindStale)  // already reverted
 	l.mustReject("acme", &command.MoveRoot{RevertSeq: second}, directory.KindStale) // discarded when the first change was reverted
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 // Reverting also signs out an attacker who changed the email address and then changed it back.
-func TestMoveRoot_revertEndsSessionsEvenIfEmailIsUnchanged(t *testing.T) {
+func TestRevertRootEmail_endsSessionsEvenIfEmailIsUnchanged(t *testing.T) {
 	l := newRootUserLedger(t)
-	first := l.mustApply("acme", l.moveRootCommand(founder, "eve@evil.example", 1)).Seq
-	l.mustApply("acme", l.moveRootCommand("eve@evil.example", founder, 2))
+	first := l.mustApply("acme", l.changeRootEmailCommand(founder, "eve@evil.example", 1)).Seq
+	l.mustApply("acme", l.changeRootEmailCommand("eve@evil.example", founder, 2))
 	l.signInRoot(founder, 3)
 	l.mustApply("acme", &command.MoveRoot{RevertSeq: first})
 	if o := l.organization("acme"); o.Record().RootEmail != founder || o.CredentialsCount() != 0 ||
 		l.fsm.View().SessionCount() != 0 {
 		t.Errorf("%d credentials and %d sessions are left", o.CredentialsCount(), l.fsm.View().SessionCount())
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
-func TestMoveRoot_revertExpires(t *testing.T) {
+func TestRevertRootEmail_failsAfterDeadline(t *testing.T) {
 	l := newRootUserLedger(t)
-	first := l.mustApply("acme", l.moveRootCommand(founder, shared, 1)).Seq
-	second := l.mustApply("acme", l.moveRootCommand(shared, "b@acme.example", 2)).Seq
-	l.mustApply("acme", l.moveRootCommand("b@acme.example", "c@acme.example", 3))
-	l.mustReject("acme", l.moveRootCommand("c@acme.example", "d@acme.example", 4), directory.KindTooLarge)
+	first := l.mustApply("acme", l.changeRootEmailCommand(founder, shared, 1)).Seq
+	second := l.mustApply("acme", l.changeRootEmailCommand(shared, "b@acme.example", 2)).Seq
+	l.mustApply("acme", l.changeRootEmailCommand("b@acme.example", "c@acme.example", 3))
+	l.mustReject("acme", l.changeRootEmailCommand("c@acme.example", "d@acme.example", 4), directory.KindTooLarge)
 	l.now += directory.RootEmailRevertPeriod
 	l.mustReject("acme", &command.MoveRoot{RevertSeq: first}, directory.KindStale)
-	next := l.mustApply("acme", l.moveRootCommand("c@acme.example", "d@acme.example", 5)).Seq
+	next := l.mustApply("acme", l.changeRootEmailCommand("c@acme.example", "d@acme.example", 5)).Seq
 	l.mustReject("acme", &command.MoveRoot{RevertSeq: second}, directory.KindStale)
 	if moves := l.organization("acme").Record().RootMoves; len(moves) != 1 {
 		t.Errorf("moves %+v", moves)
 	}
 	l.setRootEmail("operator@acme.example") // the operator's change cannot be reverted
 	l.mustReject("acme", &command.MoveRoot{RevertSeq: next}, directory.KindStale)
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }

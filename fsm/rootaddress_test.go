@@ -17,7 +17,7 @@ func (l *ledger) replaceUserCommand(id directory.ResourceID, f command.UserField
 	return &command.ReplaceUser{ID: id, ExpectVersion: user.Version, UserFields: f}
 }
 
-func TestRootAddress_cannotBeAssignedToUsers(t *testing.T) {
+func TestRootEmail_cannotBeAssignedToOtherUsers(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.Level9})
 	l.mustApply("acme", &command.CreateUser{ID: "former", Source: directory.SourceSCIM, UserFields: fieldsWithEmails(founder)})
@@ -39,9 +39,9 @@ func TestRootAddress_cannotBeAssignedToUsers(t *testing.T) {
 	l.mustReject("acme", &command.MoveUser{ID: "bo", ExpectVersion: move.ExpectVersion, UserFields: move.UserFields},
 		directory.KindConflict)
 	l.mustReject("acme", &command.RestoreUser{ID: "former"}, directory.KindConflict)
-	l.mustReject("acme", l.moveRootCommand(founder, "bo@acme.example", 1), directory.KindConflict)
+	l.mustReject("acme", l.changeRootEmailCommand(founder, "bo@acme.example", 1), directory.KindConflict)
 
-	l.mustApply("acme", l.moveRootCommand(founder, shared, 2))
+	l.mustApply("acme", l.changeRootEmailCommand(founder, shared, 2))
 	l.mustApply("acme", &command.RestoreUser{ID: "former"})
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)
@@ -50,7 +50,7 @@ func TestRootAddress_cannotBeAssignedToUsers(t *testing.T) {
 
 // The operator can give the root user an email address that another user already has, for example when the root user's
 // mailbox is lost.
-func TestRootAddress_doesNotBlockUpdatesToExistingUser(t *testing.T) {
+func TestRootEmail_doesNotBlockUpdatesToExistingUser(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
 	f := fieldsWithEmails("bo", "bo@acme.example")

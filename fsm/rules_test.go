@@ -118,7 +118,7 @@ func TestOpenSession_rejectsInvalidSignIns(t *testing.T) {
 }
 
 // A refused sign-in does not consume the sign-in transaction, so the user can try again.
-func TestOpenSession_refusalConsumesNothing(t *testing.T) {
+func TestOpenSession_canBeRetriedAfterRefusal(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	cmd := l.signInCommand(0, 0)
 	cmd.User = "nobody"

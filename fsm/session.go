@@ -283,12 +283,12 @@ func rotateRefreshToken(tx *txn, o *state.Organization, r *command.RotateRefresh
 	if !ok || session.Organization != tx.organizationID || session.Expired(tx.now) {
 		return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "session", "the session has ended")
 	}
-	chain, ok := session.Chain(r.Application, r.Chain)
+	chain, ok := session.FindRefreshChain(r.Application, r.Chain)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "chain",
 			"the refresh token is no longer valid")
 	}
-	if used, ok := chain.InGracePeriod(r.TokenIndex, tx.now); ok {
+	if used, ok := chain.UseTimeIfInGracePeriod(r.TokenIndex, tx.now); ok {
 		return command.Result{Modified: used}, nil
 	}
 	if r.TokenIndex != chain.TokenIndex {
@@ -299,7 +299,7 @@ func rotateRefreshToken(tx *txn, o *state.Organization, r *command.RotateRefresh
 	return tx.changedResult(session.Created), nil
 }
 
-func deleteLink(tx *txn, o *state.Organization, d *command.DeleteLink) (command.Result, *directory.Error) {
+func deleteAccountLink(tx *txn, o *state.Organization, d *command.DeleteLink) (command.Result, *directory.Error) {
 	link, ok := o.Link(d.Connection, d.Issuer, d.Subject)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "the identity is not linked to any user")

@@ -23,7 +23,7 @@ func openLocalSession(tx *txn, o *state.Organization, cmd *command.OpenLocalSess
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	used, refusal := useCredentials(tx, o, cmd)
+	used, refusal := credentialsAfterSignIn(tx, o, cmd)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
@@ -58,7 +58,7 @@ func openLocalSession(tx *txn, o *state.Organization, cmd *command.OpenLocalSess
 	return tx.changedResult(tx.now), nil
 }
 
-func uniqueRootKey(o *state.Organization, id directory.ResourceID) string {
+func uniqueRootUserNameKey(o *state.Organization, id directory.ResourceID) string {
 	if _, taken := o.UserByName(rootKey); taken {
 		return rootKey + string(id)
 	}
@@ -87,9 +87,9 @@ func authorizeLocalSignIn(
 	return directory.AccountInvited, nil
 }
 
-// useCredentials returns the updated credentials after a sign-in. It removes the recovery code that was used, or
+// credentialsAfterSignIn returns the updated credentials after a sign-in. It removes the recovery code that was used, or
 // updates the passkey's counter. It returns nil if the sign-in used neither.
-func useCredentials(tx *txn, o *state.Organization, cmd *command.OpenLocalSession) (*directory.Credentials, *directory.Error) {
+func credentialsAfterSignIn(tx *txn, o *state.Organization, cmd *command.OpenLocalSession) (*directory.Credentials, *directory.Error) {
 	recovery := cmd.Recovery != directory.Hash{}
 	if !recovery && cmd.Passkey == "" {
 		return nil, nil
@@ -141,7 +141,7 @@ func ensureRootUser(tx *txn, o *state.Organization, id directory.ResourceID) (*d
 	if exists {
 		next = *old
 	} else {
-		next.Number, next.UserNameKey = o.NextNumber(), uniqueRootKey(o, id)
+		next.Number, next.UserNameKey = o.NextNumber(), uniqueRootUserNameKey(o, id)
 	}
 	next.UserName = "root"
 	next.Emails = nil

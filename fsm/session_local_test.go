@@ -69,11 +69,11 @@ func TestOpenLocalSession_signsInRootUser(t *testing.T) {
 		moved.Version == root.Version {
 		t.Errorf("the root user is %+v", moved)
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 // The root user can sign in even if another user has taken rootKey as a user name.
-func TestOpenLocalSession_succeedsIfRootKeyIsTaken(t *testing.T) {
+func TestOpenLocalSession_succeedsIfRootUserNameIsTaken(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	squatter := testUserFields(0, true)
 	squatter.UserName, squatter.UserNameKey = rootKey, rootKey
@@ -82,7 +82,7 @@ func TestOpenLocalSession_succeedsIfRootKeyIsTaken(t *testing.T) {
 	if root, ok := l.organization("acme").RootUser(); !ok || root.UserNameKey == rootKey {
 		t.Errorf("the root user is %+v", root)
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 // Unlike other users, the root user cannot be deleted, converted or renamed.
@@ -100,7 +100,7 @@ func TestRootUser_cannotBeDeletedConvertedOrRenamed(t *testing.T) {
 	deactivated := command.UserFields{UserName: "root", UserNameKey: rootKey, Attributes: "{}"}
 	l.mustApply("acme", &command.ReplaceUser{ID: root.ID, UserFields: deactivated})
 	l.mustReject("acme", l.localSignInCommand(1, "root@acme.example"), directory.KindForbidden)
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 func TestOpenLocalSession_rejectsInvalidSignIns(t *testing.T) {
@@ -167,7 +167,7 @@ func TestOpenLocalSession_signsInInvitedUser(t *testing.T) {
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
 	l.mustApply("acme", signInAs(4, "ann", "ann@acme.example")) // SSO is not required while no connection is enabled
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 func TestOpenLocalSession_signsInBreakGlassAccount(t *testing.T) {
@@ -192,7 +192,7 @@ func TestOpenLocalSession_signsInBreakGlassAccount(t *testing.T) {
 	if s, _ := l.fsm.View().Session(testHash(1)); s.Expires != l.now+60_000_000 {
 		t.Error("a shorter lifetime was extended")
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 func TestOpenLocalSession_recordsUseOfCredentials(t *testing.T) {
@@ -223,5 +223,5 @@ func TestOpenLocalSession_recordsUseOfCredentials(t *testing.T) {
 	if _, ok := l.fsm.View().CredentialsByRecoveryCode(testHash(500)); ok {
 		t.Error("the used recovery code is still indexed")
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }

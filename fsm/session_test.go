@@ -60,8 +60,8 @@ func (l *ledger) formatSessions() string {
 	return strings.Join(list, " ")
 }
 
-// checkAndRestore checks the ledger's consistency and then replaces the FSM with one restored from a snapshot.
-func (l *ledger) checkAndRestore() {
+// checkAndReloadFromSnapshot checks the ledger's consistency and then replaces the FSM with one restored from a snapshot.
+func (l *ledger) checkAndReloadFromSnapshot() {
 	l.Helper()
 	if err := l.fsm.View().Check(); err != nil {
 		l.Error(err)
@@ -87,7 +87,7 @@ func TestOpenSession_storesSessionDetails(t *testing.T) {
 	cmd.Methods = append(cmd.Methods, make([]string, 20)...)
 	cmd.Agent, cmd.Address = strings.Repeat("x", 300), strings.Repeat("é", 200)
 	r := l.mustApply("acme", cmd)
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 	got, _ := l.fsm.View().Session(testHash(0))
 	if got.Seq != r.Seq || got.Subject != string(userID(0)) || got.ProviderSID != "sid-0" || got.Context != "urn:mfa" ||
 		got.AuthTime != l.now-1 || got.Idle != 600_000_000 || got.Kind != directory.SessionSSO {
@@ -165,7 +165,7 @@ func TestEndSessions(t *testing.T) {
 			if r.Changed != (strings.Count(c.left, " ") < 3) {
 				t.Errorf("result %+v", r)
 			}
-			l.checkAndRestore()
+			l.checkAndReloadFromSnapshot()
 		})
 	}
 }
@@ -227,7 +227,7 @@ func TestTouchSessions(t *testing.T) {
 	if s, _ := l.fsm.View().Session(testHash(0)); s.Seen != l.now || s.EndsAt() != l.now+600_000_000 {
 		t.Errorf("session %+v", s)
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 	l.now += 599_999_999
 	l.mustApply("", &command.TouchSessions{})
 	if l.formatSessions() == "" {
@@ -241,7 +241,7 @@ func TestTouchSessions(t *testing.T) {
 		t.Error("an idle session still exists")
 	}
 	l.mustReject("", &command.TouchSessions{Uses: make([]command.SessionUse, command.MaxSessionUses+1)}, directory.KindTooLarge)
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 // Using a session before its idle timeout extends the session, even if the use is recorded after the timeout. Using it
@@ -294,7 +294,7 @@ func TestJoinSession(t *testing.T) {
 	if n := len(session.Applications); n != directory.MaxSessionApplications || slices.Contains(session.Applications, "quiet") {
 		t.Errorf("%d applications, want the limit with the oldest evicted: %v", n, session.Applications)
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 // Applications that joined a session are notified when it ends, whatever the cause.
@@ -326,7 +326,7 @@ func TestSessions_applicationsAreNotifiedWhenSessionEnds(t *testing.T) {
 				l.fsm.View().SessionCount() != 0 {
 				t.Errorf("messages %q, want %q; %d sessions", got, want, l.fsm.View().SessionCount())
 			}
-			l.checkAndRestore()
+			l.checkAndReloadFromSnapshot()
 		})
 	}
 }
@@ -347,5 +347,5 @@ func TestDeleteLink(t *testing.T) {
 	relink := l.signInCommandWithDetails(0, 2)
 	relink.Subject = "another name"
 	l.mustApply("acme", relink) // the user may be linked again
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }

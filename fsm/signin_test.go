@@ -57,7 +57,7 @@ func TestSignIns_recordOneRowPerSession(t *testing.T) {
 			t.Errorf("row %+v", row)
 		}
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 // The ledger stores the refusals that services report. It overwrites any fields that only the ledger may set.
@@ -115,7 +115,7 @@ func TestRecordRefusals(t *testing.T) {
 	if _, refused := l.organization("acme").SignInCounts(); refused != 6 {
 		t.Errorf("%d rows after the rejected commands", refused)
 	}
-	l.checkAndRestore()
+	l.checkAndReloadFromSnapshot()
 }
 
 // An erased user is removed from the sign-in log, regardless of what caused the erasure. A deleted user stays in the
@@ -151,7 +151,7 @@ func TestSignIns_areRemovedOnErasure(t *testing.T) {
 			}; !slices.Equal(got, want) {
 				t.Errorf("%q, want %q", got, want)
 			}
-			l.checkAndRestore()
+			l.checkAndReloadFromSnapshot()
 		})
 	}
 }

@@ -16,9 +16,9 @@ func stageMembers(tx *txn, o *state.Organization, s *command.StageMembers) (comm
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	part := directory.StagedPart{Add: add, Remove: lookupExistingNumbers(o, s.Remove)}
+	part := directory.StagedPart{Add: add, Remove: lookupResourceNumbers(o, s.Remove)}
 	next := &directory.StagedChange{ID: s.Change, Organization: tx.organizationID, Expires: tx.now + directory.StagedTTL}
-	changes, numbers := o.StagedCounts()
+	changes, numbers := o.CountStagedChanges()
 	if old, ok := o.StagedChange(s.Change); ok {
 		next.Parts = slices.Clip(old.Parts) // the slice is shared, so force the append below to copy it
 		changes--

@@ -90,7 +90,7 @@ func TestStagedChange_updatesGroup(t *testing.T) {
 				t.Errorf("result %+v", result)
 			}
 			l.assertMembers("group", c.want...)
-			if changes, numbers := l.organization("acme").StagedCounts(); changes != 0 || numbers != 0 {
+			if changes, numbers := l.organization("acme").CountStagedChanges(); changes != 0 || numbers != 0 {
 				t.Errorf("%d changes with %d numbers are left", changes, numbers)
 			}
 		})
@@ -112,7 +112,7 @@ func TestStageMembers_enforcesConstraints(t *testing.T) {
 	l.mustApply("acme", &command.StageMembers{Change: testChangeID(2), Add: []directory.ResourceID{"group"}})
 	l.mustReject("acme", &command.UpdateGroup{ID: "group", Mode: command.MembersDelta, Staged: testChangeID(2)},
 		directory.KindInvalid)
-	if changes, numbers := l.organization("acme").StagedCounts(); changes != 2 || numbers != 2 {
+	if changes, numbers := l.organization("acme").CountStagedChanges(); changes != 2 || numbers != 2 {
 		t.Errorf("%d changes with %d numbers, want 2 and 2", changes, numbers)
 	}
 	for n := byte(3); n <= directory.MaxStagedChanges; n++ {
@@ -142,13 +142,13 @@ func TestStagedChange_expires(t *testing.T) {
 	l.mustApply("acme", &command.StageMembers{Change: testChangeID(1)})
 	l.now += directory.StagedTTL - 1
 	l.mustApply("acme", &command.StageMembers{Change: testChangeID(2)})
-	if changes, _ := l.organization("acme").StagedCounts(); changes != 2 {
+	if changes, _ := l.organization("acme").CountStagedChanges(); changes != 2 {
 		t.Errorf("%d changes, want 2", changes)
 	}
 	l.now++
 	l.mustReject("acme", &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, Staged: testChangeID(1)},
 		directory.KindStale)
-	if changes, numbers := l.organization("acme").StagedCounts(); changes != 1 || numbers != 0 {
+	if changes, numbers := l.organization("acme").CountStagedChanges(); changes != 1 || numbers != 0 {
 		t.Errorf("%d changes with %d numbers, want the second only", changes, numbers)
 	}
 }

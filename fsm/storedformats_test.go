@@ -80,7 +80,7 @@ func TestStoredFormats_matchTheSource(t *testing.T) {
 }
 
 // The golden list changes only when an error is added or removed, never when one is reworded.
-func TestStoredFormats_arePinned(t *testing.T) {
+func TestStoredFormats_matchGoldenList(t *testing.T) {
 	data, err := os.ReadFile("testdata/storedformats.golden")
 	if err != nil {
 		t.Fatal(err)
@@ -124,7 +124,7 @@ func TestStoredFormats_roundTrip(t *testing.T) {
 
 func TestStoredFormats_canOmitValues(t *testing.T) {
 	const stored = `slug "…" is taken`
-	if got := directory.StoredError(directory.KindConflict, "slug",
+	if got := directory.ParseStoredError(directory.KindConflict, "slug",
 		`slug "acme" is taken`).WithoutValues().StoredDetail(); got != stored {
 		t.Errorf("got %q, want %q", got, stored)
 	}

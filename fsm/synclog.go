@@ -75,7 +75,7 @@ func appendSyncLog(tx *txn, _ *state.Organization, a *command.AppendSyncLog) (co
 	return tx.changedResult(tx.now), nil
 }
 
-func markNotified(tx *txn, o *state.Organization, n *command.MarkNotified) (command.Result, *directory.Error) {
+func markSyncFailuresNotified(tx *txn, o *state.Organization, n *command.MarkNotified) (command.Result, *directory.Error) {
 	counts := o.SyncCounts()
 	if n.Failures > counts.Failures {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "failures",

@@ -124,7 +124,7 @@ func TestAppendSyncLog_enforcesConstraints(t *testing.T) {
 	}
 }
 
-func TestMarkNotified_enforcesConstraints(t *testing.T) {
+func TestMarkSyncFailuresNotified_enforcesConstraints(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.mustApply("acme", &command.AppendSyncLog{Rows: []directory.SyncRow{{Status: 400}, {Status: 404}}})
 	l.mustReject("nowhere", &command.MarkNotified{}, directory.KindNotFound)

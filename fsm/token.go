@@ -72,7 +72,7 @@ func validateNewToken(tx *txn, o *state.Organization, t *command.NewToken, earli
 	if t.Client != "" {
 		return directory.Errorf(directory.KindInvalid, "client", "a bearer token cannot belong to an OAuth client")
 	}
-	if !o.Record().SingleToken && o.TokenCount() >= directory.MaxTokens {
+	if !o.Record().SingleToken && o.BearerTokenCount() >= directory.MaxTokens {
 		return directory.Errorf(directory.KindTooLarge, "",
 			"an organization can have at most %d SCIM tokens; revoke one first", directory.MaxTokens)
 	}

@@ -61,7 +61,7 @@ func (h history) replay(t *testing.T, batch, restores int, seed uint64) {
 		n := min(1+r.IntN(batch), len(h.entries)-done)
 		for i, response := range f.ApplyBatch(toRaftLogs(uint64(done+1), h.entries[done:done+n]...)) {
 			applied := response.(ApplyResult)
-			if applied.Err != nil || !sameResults(applied.Results, h.results[done+i]) {
+			if applied.Err != nil || !equalResults(applied.Results, h.results[done+i]) {
 				t.Fatalf("entry %d: results %+v %v, want %+v", done+i, applied.Results, applied.Err, h.results[done+i])
 			}
 		}
@@ -78,7 +78,7 @@ func (h history) replay(t *testing.T, batch, restores int, seed uint64) {
 	}
 }
 
-func sameResults(a, b []command.Result) bool { return reflect.DeepEqual(a, b) }
+func equalResults(a, b []command.Result) bool { return reflect.DeepEqual(a, b) }
 
 // cloneViaSnapshot takes a snapshot of f and restores it into a new FSM.
 func cloneViaSnapshot(t testing.TB, f *FSM) *FSM {

@@ -34,7 +34,7 @@ func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.
 	}
 	user := newUserRecord(tx, c.ID, &c.UserFields)
 	user.Source, user.Created = c.Source, tx.now
-	if refusal := tx.checkRootAddressReserved(o, nil, user); refusal != nil {
+	if refusal := tx.checkRootEmailNotReused(o, nil, user); refusal != nil {
 		return command.Result{}, refusal
 	}
 	user.Number = o.NextNumber()
@@ -96,7 +96,7 @@ func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (comman
 	}
 	next := newUserRecord(tx, u.ID, &u.UserFields)
 	next.Source = old.Source
-	if refusal := tx.checkRootAddressReserved(o, old, next); refusal != nil {
+	if refusal := tx.checkRootEmailNotReused(o, old, next); refusal != nil {
 		return command.Result{}, refusal
 	}
 	adopted := u.Adopt && old.Source != directory.SourceRoot &&
@@ -112,7 +112,7 @@ func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (comman
 		markLinksVerified(o, u.ID)
 	}
 	next.EmailUnverified = !u.VerifyEmail && isEmailUnverified(o, old, next.Email())
-	if sameUser(old, next) && !adopted {
+	if equalUsers(old, next) && !adopted {
 		tx.subject = userSubject(old, u.Attributes)
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
 	}
@@ -128,7 +128,7 @@ func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (comman
 	return tx.changedResult(old.Created), nil
 }
 
-func moveUser(tx *txn, o *state.Organization, u *command.MoveUser) (command.Result, *directory.Error) {
+func changeUserEmail(tx *txn, o *state.Organization, u *command.MoveUser) (command.Result, *directory.Error) {
 	old, ok := o.User(u.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", u.ID)
@@ -144,7 +144,7 @@ func moveUser(tx *txn, o *state.Organization, u *command.MoveUser) (command.Resu
 	next.Number = old.Number
 	next.Created = old.Created
 	next.Active = true
-	if refusal := tx.checkRootAddressReserved(o, old, next); refusal != nil {
+	if refusal := tx.checkRootEmailNotReused(o, old, next); refusal != nil {
 		return command.Result{}, refusal
 	}
 	next.EmailUnverified = isEmailUnverified(o, old, next.Email())
@@ -257,7 +257,7 @@ func newUserRecord(tx *txn, id directory.ResourceID, f *command.UserFields) *dir
 	return user
 }
 
-func sameUser(a, b *directory.User) bool {
+func equalUsers(a, b *directory.User) bool {
 	return a.Active == b.Active && a.UserName == b.UserName && a.UserNameKey == b.UserNameKey &&
 		a.ExternalID == b.ExternalID && a.DisplayName == b.DisplayName && a.Attributes == b.Attributes &&
 		slices.Equal(a.Emails, b.Emails) && a.EmailUnverified == b.EmailUnverified

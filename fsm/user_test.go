@@ -8,13 +8,13 @@ import (
 	"domicile/fsm/directory"
 )
 
-// moveUserCommand returns a command that changes a user's email address.
-func moveUserCommand(id directory.ResourceID, address string) *command.MoveUser {
+// changeUserEmailCommand returns a command that changes a user's email address.
+func changeUserEmailCommand(id directory.ResourceID, address string) *command.MoveUser {
 	return &command.MoveUser{ID: id, UserFields: createUserWithEmailCommand(id, 0, address).UserFields}
 }
 
-// newMoveUserLedger is like newInvitationLedger, but raises the ledger to level 5 and invites the user ada.
-func newMoveUserLedger(t *testing.T) *ledger {
+// newEmailChangeLedger is like newInvitationLedger, but raises the ledger to level 5 and invites the user ada.
+func newEmailChangeLedger(t *testing.T) *ledger {
 	l := newInvitationLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.Level5})
 	l.mustApply("acme", l.invitationCommand("ada", "ada@acme.example"))
@@ -23,13 +23,13 @@ func newMoveUserLedger(t *testing.T) *ledger {
 
 // A pending invitation and its grants move to the new email address. Afterward, only enrollment links for the new
 // address are valid.
-func TestMoveUser_movesPendingInvitation(t *testing.T) {
-	l := newMoveUserLedger(t)
+func TestChangeUserEmail_transfersPendingInvitation(t *testing.T) {
+	l := newEmailChangeLedger(t)
 	link := func(address string, n int) *command.PutSetupLink {
 		return &command.PutSetupLink{Email: address, Handle: "handle-" + address, Hash: testHash(n), Expires: l.now + 60*minute}
 	}
 	l.mustApply("acme", link("ada@acme.example", 1))
-	l.mustApply("acme", moveUserCommand("ada", "ada@else.example"))
+	l.mustApply("acme", changeUserEmailCommand("ada", "ada@else.example"))
 	if _, ok := l.organization("acme").Credentials("ada@acme.example"); ok {
 		t.Error("the link for the old address still works")
 	}
@@ -48,15 +48,15 @@ func TestMoveUser_movesPendingInvitation(t *testing.T) {
 }
 
 // The old email address can no longer be used to access the account. Existing sessions and passkeys are revoked.
-func TestMoveUser_revokesAccessOfOldAddress(t *testing.T) {
-	l := newMoveUserLedger(t)
+func TestChangeUserEmail_revokesAccessOfOldAddress(t *testing.T) {
+	l := newEmailChangeLedger(t)
 	l.mustApply("acme", &command.PutPasskey{
 		Email: "ada@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"},
 	})
 	session := l.signInCommand(0, 0)
 	session.User = "ada"
 	l.mustApply("acme", session)
-	l.mustApply("acme", moveUserCommand("ada", "lee@acme.example"))
+	l.mustApply("acme", changeUserEmailCommand("ada", "lee@acme.example"))
 	o := l.organization("acme")
 	if _, ok := o.Credentials("ada@acme.example"); ok || l.fsm.View().SessionCount() != 0 {
 		t.Errorf("old address has credentials = %t; %d sessions", ok, l.fsm.View().SessionCount())
@@ -73,8 +73,8 @@ func TestMoveUser_revokesAccessOfOldAddress(t *testing.T) {
 	l.assertAccess("ada", "member", "payments administrator")
 }
 
-func TestMoveUser_rejectsInvalidMoves(t *testing.T) {
-	l := newMoveUserLedger(t)
+func TestChangeUserEmail_rejectsInvalidChanges(t *testing.T) {
+	l := newEmailChangeLedger(t)
 	l.setRootEmail("root@acme.example")
 	l.mustApply("acme", createUserWithEmailCommand("bob", directory.SourceSCIM, "bob", "bob@acme.example"))
 	l.mustApply("acme", createUserWithEmailCommand("gone", directory.SourceSCIM, "gone@acme.example"))
@@ -83,29 +83,29 @@ func TestMoveUser_rejectsInvalidMoves(t *testing.T) {
 	idle := createUserWithEmailCommand("idle", directory.SourceInvited, "idle@acme.example")
 	idle.Active = false
 	l.mustApply("acme", idle)
-	stale := moveUserCommand("ada", "lee@acme.example")
+	stale := changeUserEmailCommand("ada", "lee@acme.example")
 	stale.ExpectVersion = 1
-	two := moveUserCommand("ada", "lee@acme.example")
+	two := changeUserEmailCommand("ada", "lee@acme.example")
 	two.Emails = append(two.Emails, "other@acme.example")
 	for name, test := range map[string]struct {
 		change *command.MoveUser
 		kind   directory.Kind
 	}{
-		"another user's address":       {moveUserCommand("ada", "bob@acme.example"), directory.KindConflict},
-		"another user's name":          {moveUserCommand("ada", "idle@acme.example"), directory.KindConflict},
-		"the root user's address":      {moveUserCommand("ada", "root@acme.example"), directory.KindConflict},
-		"deprovisioned user's address": {moveUserCommand("ada", "gone@acme.example"), directory.KindConflict},
-		"root user":                    {moveUserCommand("root", "lee@acme.example"), directory.KindConflict},
-		"deactivated user":             {moveUserCommand("idle", "lee@acme.example"), directory.KindConflict},
-		"no address":                   {moveUserCommand("ada", "lee"), directory.KindInvalid},
+		"another user's address":       {changeUserEmailCommand("ada", "bob@acme.example"), directory.KindConflict},
+		"another user's name":          {changeUserEmailCommand("ada", "idle@acme.example"), directory.KindConflict},
+		"the root user's address":      {changeUserEmailCommand("ada", "root@acme.example"), directory.KindConflict},
+		"deprovisioned user's address": {changeUserEmailCommand("ada", "gone@acme.example"), directory.KindConflict},
+		"root user":                    {changeUserEmailCommand("root", "lee@acme.example"), directory.KindConflict},
+		"deactivated user":             {changeUserEmailCommand("idle", "lee@acme.example"), directory.KindConflict},
+		"no address":                   {changeUserEmailCommand("ada", "lee"), directory.KindInvalid},
 		"two addresses":                {two, directory.KindInvalid},
 		"stale version":                {stale, directory.KindStale},
-		"nobody":                       {moveUserCommand("nobody", "lee@acme.example"), directory.KindNotFound},
+		"nobody":                       {changeUserEmailCommand("nobody", "lee@acme.example"), directory.KindNotFound},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.mustReject("acme", test.change, test.kind)
 		})
 	}
 	l.assertAccess("ada", "member", "payments administrator")
-	l.mustApply("acme", moveUserCommand("ada", "lee@acme.example"))
+	l.mustApply("acme", changeUserEmailCommand("ada", "lee@acme.example"))
 }

@@ -75,7 +75,7 @@ func ackWebhook(tx *txn, w *command.AckWebhook) (command.Result, *directory.Erro
 	if !ok || old.Cursor != w.Before {
 		return command.Result{}, nil
 	}
-	if move := tx.state.Move(tx.organizationID); move.State == directory.MoveLeft && w.Cursor == move.FinalEvent().EventPosition {
+	if move := tx.state.LatestMove(tx.organizationID); move.State == directory.MoveLeft && w.Cursor == move.FinalEvent().EventPosition {
 		state.Webhooks.Delete(tx.state, old) // the webhook was kept only to deliver this event
 		return tx.changedResult(old.Created), nil
 	}

@@ -9,7 +9,7 @@ import (
 
 // The client's IP address is read from the configured header, in any format that trusted proxies use. Other headers are
 // ignored. Throttling one client does not affect others, and a client cannot evade the limit by sending its own header.
-func TestClientAddress_comesOnlyFromConfiguredHeader(t *testing.T) {
+func TestClientIP_comesOnlyFromConfiguredHeader(t *testing.T) {
 	env := newRateLimitedEnv(t)
 	newSender := func(header string) func(headers ...string) int {
 		env.parts.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}

@@ -56,7 +56,7 @@ func (p *provisionedOrg) applyMappings(rules string) {
 	})
 }
 
-func (p *provisionedOrg) userAccess(index int) map[string]any {
+func (p *provisionedOrg) getUserAccess(index int) map[string]any {
 	p.t.Helper()
 	return p.mustDo(http.StatusOK, adminRequest{method: "GET", path: p.path + "/users/" + p.users[index] + "/access"})
 }
@@ -66,8 +66,8 @@ func (p *provisionedOrg) listLosses() []any {
 	return p.mustDo(http.StatusOK, adminRequest{method: "GET", path: p.path + "/losses"})["losses"].([]any)
 }
 
-// latestLoss returns the API path of the most recent loss. It also returns the lost items, grouped by user.
-func (p *provisionedOrg) latestLoss() (path string, byUser map[string][]map[string]any) {
+// getLatestLoss returns the API path of the most recent loss. It also returns the lost items, grouped by user.
+func (p *provisionedOrg) getLatestLoss() (path string, byUser map[string][]map[string]any) {
 	p.t.Helper()
 	path, byUser = p.path+"/losses/"+p.listLosses()[0].(map[string]any)["id"].(string), make(map[string][]map[string]any)
 	for _, user := range p.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "?page_size=200"})["users"].([]any) {
@@ -80,11 +80,11 @@ func (p *provisionedOrg) latestLoss() (path string, byUser map[string][]map[stri
 }
 
 // If a renamed group no longer matches the filter, a loss is recorded.
-func TestLosses_areRecordedWhenRenamedGroupFailsFilter(t *testing.T) {
+func TestLosses_areRecordedWhenRenamedGroupNoLongerMatchesFilter(t *testing.T) {
 	p := newProvisionedOrg(t, 20)
 	group := p.createGroup("site-a", p.users)
 	p.applyMappings(`{"auto":{"filter":["site-*"]}}`)
-	if teams := p.userAccess(0)["teams"].([]any); len(teams) != 1 || len(p.listLosses()) != 0 {
+	if teams := p.getUserAccess(0)["teams"].([]any); len(teams) != 1 || len(p.listLosses()) != 0 {
 		t.Fatalf("teams %v, losses %v", teams, p.listLosses())
 	}
 	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Standort A", p.users))
@@ -93,13 +93,13 @@ func TestLosses_areRecordedWhenRenamedGroupFailsFilter(t *testing.T) {
 	if loss["people"] != 20.0 || loss["much"] != true || loss["why"] != why {
 		t.Errorf("loss %v", loss)
 	}
-	path, byUser := p.latestLoss()
+	path, byUser := p.getLatestLoss()
 	item := byUser[p.users[3]][0]
 	if item["what"] != "team" || item["name"] != "site-a" || item["why"] != why || item["now"] != "lost" || item["at"] == nil ||
 		item["request_id"] == nil || !strings.HasPrefix(item["actor"].(string), "token:") {
 		t.Errorf("lost %v", item)
 	}
-	unmapped := p.userAccess(3)["groups_without_team"].([]any)
+	unmapped := p.getUserAccess(3)["groups_without_team"].([]any)
 	if len(unmapped) != 1 || unmapped[0].(map[string]any)["display_name"] != "Standort A" ||
 		unmapped[0].(map[string]any)["filter"] != "site-*" {
 		t.Errorf("groups without a team: %v", unmapped)
@@ -114,8 +114,8 @@ func TestLosses_areRecordedWhenRenamedGroupFailsFilter(t *testing.T) {
 			t.Fatalf("restored %v", got)
 		}
 	}
-	if teams := p.userAccess(3)["teams"].([]any); len(teams) != 1 || teams[0].(map[string]any)["name"] != "site-a" ||
-		len(p.userAccess(5)["teams"].([]any)) != 0 {
+	if teams := p.getUserAccess(3)["teams"].([]any); len(teams) != 1 || teams[0].(map[string]any)["name"] != "site-a" ||
+		len(p.getUserAccess(5)["teams"].([]any)) != 0 {
 		t.Errorf("teams after a partial restore: %v", teams)
 	}
 	// the group is mapped to the team again, so the restored memberships are no longer needed
@@ -124,7 +124,7 @@ func TestLosses_areRecordedWhenRenamedGroupFailsFilter(t *testing.T) {
 		t.Errorf("%v restored memberships remain in addition to those from the group", loss["restored"])
 	}
 	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Standort A", nil))
-	if teams := p.userAccess(3)["teams"].([]any); len(teams) != 0 {
+	if teams := p.getUserAccess(3)["teams"].([]any); len(teams) != 0 {
 		t.Errorf("teams after emptying the group: %v", teams)
 	}
 }
@@ -136,7 +136,7 @@ func TestLosses_areRecordedWhenMappingsChange(t *testing.T) {
 	p.createGroup("IT", p.users[2:])
 	p.applyMappings(`{"auto":{"roles":[{"group":"IT","role":"administrator"}]}}`)
 	p.applyMappings(`{"auto":{"filter":["it"]}}`)
-	path, byUser := p.latestLoss()
+	path, byUser := p.getLatestLoss()
 	if item := byUser[p.users[0]][0]; item["why"] != "the filter was changed to it, which excludes the group site-a" ||
 		item["actor"] != "operator" {
 		t.Errorf("lost %v", item)
@@ -146,12 +146,12 @@ func TestLosses_areRecordedWhenMappingsChange(t *testing.T) {
 		t.Errorf("lost %v", item)
 	}
 	p.mustDo(http.StatusOK, adminRequest{method: "POST", path: path + "/restore", body: `{"groups":["IT"]}`})
-	if p.userAccess(2)["role"] != "administrator" || len(p.userAccess(0)["teams"].([]any)) != 0 {
+	if p.getUserAccess(2)["role"] != "administrator" || len(p.getUserAccess(0)["teams"].([]any)) != 0 {
 		t.Error("want only the access lost through the group IT to be restored")
 	}
 	if got := p.do(adminRequest{method: "DELETE", path: path + "/restore"}); got.status != http.StatusNoContent ||
-		p.userAccess(2)["role"] != "member" {
-		t.Errorf("ending the restoration: status %d, role %v", got.status, p.userAccess(2)["role"])
+		p.getUserAccess(2)["role"] != "member" {
+		t.Errorf("ending the restoration: status %d, role %v", got.status, p.getUserAccess(2)["role"])
 	}
 	if losses := p.listLosses(); len(losses) != 1 {
 		t.Errorf("ending a restoration was recorded as a loss: %v", losses)
@@ -173,19 +173,19 @@ func TestMappings_switchToRecreatedGroup(t *testing.T) {
 	if got := getMapping(); got["group_name"] != "IT" || got["group_gone"] != true || got["group_now"] != nil {
 		t.Errorf("mapping of the deleted group: %v", got)
 	}
-	if _, byUser := p.latestLoss(); byUser[p.users[0]][0]["why"] != "the group IT was deleted" {
+	if _, byUser := p.getLatestLoss(); byUser[p.users[0]][0]["why"] != "the group IT was deleted" {
 		t.Errorf("lost %v", byUser)
 	}
 	takeOver := p.path + "/access/take-over"
 	p.wantProblem(adminRequest{method: "POST", path: takeOver, body: `{"groups":["IT"]}`}, http.StatusBadRequest, "groups")
 	next := p.createGroup("IT", p.users)
-	if got := getMapping(); got["group_now"] != next || p.userAccess(0)["role"] != "member" {
+	if got := getMapping(); got["group_now"] != next || p.getUserAccess(0)["role"] != "member" {
 		t.Errorf("mapping of the recreated group: %v", got)
 	}
 	p.wantProblem(adminRequest{method: "POST", path: takeOver, body: `{"groups":["Sales"]}`}, http.StatusBadRequest, "groups")
 	for range 2 {
 		p.mustDo(http.StatusOK, adminRequest{method: "POST", path: takeOver, body: `{}`})
-		if got := getMapping(); got["group"] != next || got["group_gone"] != nil || p.userAccess(0)["role"] != "administrator" {
+		if got := getMapping(); got["group"] != next || got["group_gone"] != nil || p.getUserAccess(0)["role"] != "administrator" {
 			t.Errorf("mapping after switching to the new group: %v", got)
 		}
 	}
@@ -199,7 +199,7 @@ func TestRestoreLoss_skipsChangesBeforeStartTime(t *testing.T) {
 	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Staff", p.users[1:]))
 	time.Sleep(2 * time.Millisecond)
 	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Staff", nil))
-	path, byUser := p.latestLoss()
+	path, byUser := p.getLatestLoss()
 	first, later := byUser[p.users[0]][0], byUser[p.users[1]][0]
 	if first["at"] == later["at"] || first["request_id"] == later["request_id"] ||
 		first["why"] != "removed from the group Staff" {
@@ -213,7 +213,7 @@ func TestRestoreLoss_skipsChangesBeforeStartTime(t *testing.T) {
 	got := p.mustDo(http.StatusOK, adminRequest{
 		method: "POST", path: path + "/restore", body: fmt.Sprintf(`{"since":%q}`, later["at"]),
 	})
-	if got["restored"] != 13.0 || len(p.userAccess(0)["teams"].([]any)) != 0 || len(p.userAccess(13)["teams"].([]any)) != 1 {
+	if got["restored"] != 13.0 || len(p.getUserAccess(0)["teams"].([]any)) != 0 || len(p.getUserAccess(13)["teams"].([]any)) != 1 {
 		t.Errorf("restored %v", got)
 	}
 }
@@ -225,7 +225,7 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	site := p.createGroup("Site", p.users)
 	p.mustSendSCIM(http.StatusOK, "PUT", "/Groups/"+staff, groupDocument("Staff", p.users[1:]))
 	p.mustSendSCIM(http.StatusNoContent, "DELETE", "/Groups/"+site, "")
-	path, _ := p.latestLoss()
+	path, _ := p.getLatestLoss()
 	page, cookie := "/console/acme/restore"+path[strings.LastIndex(path, "/"):], p.signInAsOperator()
 	got := p.do(adminRequest{method: "GET", path: page, linkCookie: cookie}).body
 	for _, want := range []string{"removed from the group Staff", "the group Site was deleted", "Restore"} {
@@ -250,14 +250,14 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	if got := p.postFormWithLinkCookie(page, cookie, fields...); got.status != http.StatusOK {
 		t.Errorf("restoring a step: status %d\n%s", got.status, got.body)
 	}
-	if teams := p.userAccess(0)["teams"].([]any); len(teams) != 1 || teams[0].(map[string]any)["name"] != "Site" {
+	if teams := p.getUserAccess(0)["teams"].([]any); len(teams) != 1 || teams[0].(map[string]any)["name"] != "Site" {
 		t.Errorf("teams of the first user: %v", teams)
 	}
 	if got := p.postFormWithLinkCookie(page, cookie, "do=restore-step", "since=now"); got.status != http.StatusBadRequest {
 		t.Errorf("with an invalid time: status %d", got.status)
 	}
 	p.postFormWithLinkCookie(page, cookie, "do=restore", "users="+p.users[0])
-	if teams := p.userAccess(0)["teams"].([]any); len(teams) != 2 {
+	if teams := p.getUserAccess(0)["teams"].([]any); len(teams) != 2 {
 		t.Errorf("teams of the first user: %v", teams)
 	}
 
@@ -270,7 +270,7 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 		t.Errorf("the mappings page does not offer the recreated group\n%s", got)
 	}
 	if got := p.postFormWithLinkCookie("/console/acme/rules", cookie, "do=take-over"); got.status != http.StatusOK ||
-		p.userAccess(3)["role"] != "administrator" {
+		p.getUserAccess(3)["role"] != "administrator" {
 		t.Errorf("switching to the new group: status %d", got.status)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestNodes_canBeListedMadeLeaderAndRemoved(t *testing.T) {
+func TestNodes_supportListingLeadershipTransferAndRemoval(t *testing.T) {
 	env := newAdminEnv(t)
 	list := func() map[string]bool { // maps each node name to whether it is the leader
 		isLeader := make(map[string]bool)

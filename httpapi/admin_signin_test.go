@@ -190,7 +190,7 @@ func TestConnectionRequests_concurrentEditsConflict(t *testing.T) {
 }
 
 // An owner cannot use the issuer URL to reach internal hosts or to learn anything about them (attacks 26, 38 and 39).
-func TestConnectionRequests_rejectsUnsafeIssuers(t *testing.T) {
+func TestConnectionRequests_rejectUnsafeIssuers(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	internalIssuer := admintest.NewIssuer(t)

@@ -447,7 +447,7 @@ func TestAdmin_reportsServerErrorsWithoutDetails(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			env.ledger.BeforeApply(func(command.Command) error { return test.err })
+			env.ledger.SetBeforeApplyHook(func(command.Command) error { return test.err })
 			env.wantProblem(create, test.status, "")
 			got := env.do(create)
 			if got.header.Get("Retry-After") != test.retry || strings.Contains(got.body, "secret-detail") {
@@ -459,13 +459,13 @@ func TestAdmin_reportsServerErrorsWithoutDetails(t *testing.T) {
 		t.Fatal("the cause of the internal error was not logged")
 	}
 	t.Run("panic", func(t *testing.T) {
-		env.ledger.BeforeApply(func(command.Command) error { panic("someone@acme.example") })
+		env.ledger.SetBeforeApplyHook(func(command.Command) error { panic("someone@acme.example") })
 		problem := env.wantProblem(create, http.StatusInternalServerError, "")
 		if logs := env.logs.String(); strings.Contains(logs, "someone@") || !strings.Contains(logs, "handler panicked") {
 			t.Fatalf("%v logged as %s", problem, logs)
 		}
 	})
-	env.ledger.BeforeApply(nil)
+	env.ledger.SetBeforeApplyHook(nil)
 	env.mustDo(http.StatusCreated, create)
 }
 
@@ -473,7 +473,7 @@ func TestAdmin_reportsServerErrorsWithoutDetails(t *testing.T) {
 func TestAdmin_recordsOperatorAsActor(t *testing.T) {
 	env := newAdminEnv(t)
 	var actors []string
-	env.ledger.BeforeApply(func(c command.Command) error {
+	env.ledger.SetBeforeApplyHook(func(c command.Command) error {
 		actors = append(actors, c.Actor)
 		return nil
 	})

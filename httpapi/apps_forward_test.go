@@ -75,7 +75,7 @@ func TestForwardAuth_identifiesUserForEveryMethod(t *testing.T) {
 // A break-glass session cannot access applications. This applies to both forward auth and OpenID Connect.
 func TestForwardAuth_rejectsBreakGlassSession(t *testing.T) {
 	env := newAppEnv(t, false)
-	env.setBreakGlass("fire@acme.example")
+	env.setBreakGlassAddresses("fire@acme.example")
 	b := env.newBreakGlassBrowser("fire@acme.example")
 	a := env.get(b, apps.PathVerify)
 	if a.status != http.StatusForbidden {
@@ -155,12 +155,12 @@ func TestAttack50_forwardAuthIgnoresSpoofedInput(t *testing.T) {
 			env.checkIdentity(a, "", "")
 		}
 	}
-	env.checkSpoofedCookies()
+	env.checkSpoofedCookiesAreIgnored()
 	env.checkHeadersBehindProxy()
 }
 
-// checkSpoofedCookies checks that the session token is ignored unless the cookie name matches exactly.
-func (env *appEnv) checkSpoofedCookies() {
+// checkSpoofedCookiesAreIgnored checks that the session token is ignored unless the cookie name matches exactly.
+func (env *appEnv) checkSpoofedCookiesAreIgnored() {
 	env.testEnv.t.Helper()
 	b := env.newSignedInBrowser(appUserEmail)
 	session := env.cookiesMatching(b, "domicile_session")[0]
@@ -263,7 +263,7 @@ func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
 		if err != nil || a.status != http.StatusSeeOther || location.Path != "/login" {
 			t.Fatalf("%s: %d to %q", rd, a.status, location)
 		}
-		if got := env.finalRedirectTarget(b,
+		if got := env.followFinalRedirects(b,
 			env.signInUntilCallback(b, appUserEmail, location.Query().Get("return_to"))); got != want {
 			t.Errorf("%s: redirected to %q after sign-in, want %q", rd, got, want)
 		}
@@ -279,9 +279,9 @@ func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
 	}
 }
 
-// finalRedirectTarget follows the intermediate redirects at the end of a sign-in, and returns the URL that they lead
+// followFinalRedirects follows the intermediate redirects at the end of a sign-in, and returns the URL that they lead
 // to.
-func (env *appEnv) finalRedirectTarget(b *oidctest.Browser, address string) string {
+func (env *appEnv) followFinalRedirects(b *oidctest.Browser, address string) string {
 	env.testEnv.t.Helper()
 	for range 5 {
 		location := env.get(b, address).header.Get("Location")

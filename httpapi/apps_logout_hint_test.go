@@ -31,7 +31,7 @@ func (env *appEnv) wantPostLogoutRedirect(a reply) {
 	}
 }
 
-func TestAppLogout_endsSessionFromHintWithoutCookie(t *testing.T) {
+func TestAppLogout_usesHintWhenCookieIsMissing(t *testing.T) {
 	env := newAppEnv(t, false)
 	phone := env.newSignedInBrowser(appUserEmail)
 	laptop := env.newSignedInBrowser(appUserEmail)
@@ -65,7 +65,7 @@ func TestAppLogout_endsSessionFromHintWithoutCookie(t *testing.T) {
 	env.wantPostLogoutRedirect(env.get(cookieless, appLogoutPath(hint))) // The session has ended, so no confirmation is needed.
 }
 
-func TestAppLogout_keepsAnotherUsersSession(t *testing.T) {
+func TestAppLogout_doesNotEndSessionOfAnotherUser(t *testing.T) {
 	env, phone, hint := newAppLogoutEnv(t)
 	env.addProvisionedUser("sam", "sam@acme.example")
 	sam := env.newSignedInBrowser("sam@acme.example")

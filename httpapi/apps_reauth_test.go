@@ -298,7 +298,7 @@ func checkRefusedReauthentication(t *testing.T, env *appEnv, b *oidctest.Browser
 	returnTo := env.startPendingRequest(b, "prompt", "login")
 	env.provider.SetFaults(oidctest.Faults{Once: []oidctest.Fault{oidctest.ResponseError}})
 	page := env.testEnv.completeSignIn(b, env.startSignInReturningTo(b, returnTo).String(), appUserEmail)
-	form := hiddenFieldsOfForm(t, page.body, "connection")
+	form := findHiddenFormFields(t, page.body, "connection")
 	abandonURL := form.Get("return_to") + "&abandon=yes"
 	if page.status != http.StatusForbidden ||
 		!strings.Contains(page.body, strings.ReplaceAll(`<a href="`+abandonURL+`">`, "&", "&amp;")) {

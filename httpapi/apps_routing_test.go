@@ -237,7 +237,7 @@ func TestDirectSignIn_redirectsToIdPOnlyOnce(t *testing.T) {
 		`value="`+appUserEmail+`"`)
 }
 
-func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
+func TestAccountChooser_appearsIfHintNamesAnotherUser(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
 	env.addProvisionedUser("alan", colleagueEmail)
@@ -272,7 +272,7 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 
 // If the identity provider returns a different user than the login hint named, the user is always asked which account
 // to use. The sign-in never continues automatically.
-func TestAccountChoice_appearsIfProviderReturnsAnotherUser(t *testing.T) {
+func TestAccountChooser_appearsIfIdPReturnsAnotherUser(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
 	b := env.newBrowser()
@@ -283,7 +283,7 @@ func TestAccountChoice_appearsIfProviderReturnsAnotherUser(t *testing.T) {
 
 // If an application requests a specific organization, it never receives a user from another organization, no matter
 // what the user does.
-func TestAccountChoice_excludesOtherOrganizations(t *testing.T) {
+func TestAccountChooser_excludesOtherOrganizations(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
 	globex := env.addGlobexTenant()
@@ -348,7 +348,7 @@ func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 func TestIdPInitiatedSignIn_allowsOnlyApplicationsAsExternalTargets(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
-	env.setInitiateURI("https://www.shop.example/login", false)
+	env.setInitiateLoginURI("https://www.shop.example/login", false)
 	for target, allowed := range map[string]bool{
 		"https://shop.example/reports?year=2026&of=a%20b": true, "https://www.shop.example/login": true,
 		"https://shop.example/" + strings.Repeat("p", 600): true, "https://shop.example/" + strings.Repeat("p", 700): false,
@@ -378,7 +378,7 @@ func TestRegionSwitch_restartsSignInThroughApplication(t *testing.T) {
 	if location := choose(returnTo); !strings.HasPrefix(location, "https://eu.example.com/login?") {
 		t.Errorf("without an initiate_login_uri: %s", location)
 	}
-	env.setInitiateURI(shopLogin, false)
+	env.setInitiateLoginURI(shopLogin, false)
 	for _, candidate := range []string{returnTo, "/login/back/x?app=shop"} {
 		// the second candidate is the return URL that is used after a refused sign-in
 		if location := choose(candidate); location != shopLoginEU {
@@ -393,7 +393,7 @@ func TestRegionSwitch_restartsSignInThroughApplication(t *testing.T) {
 func TestMovedOrganization_showsLinkToNewRegion(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
-	env.setInitiateURI(shopLogin, false)
+	env.setInitiateLoginURI(shopLogin, false)
 	env.moveToOtherRegion()
 	b := env.newBrowser()
 	for _, page := range []reply{

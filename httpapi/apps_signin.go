@@ -52,11 +52,11 @@ func (srv *server) authorizeApp(c *gin.Context) error {
 
 // resumeAuthorization resumes or abandons a pending authorization request.
 func (srv *server) resumeAuthorization(c *gin.Context, pending string, abandon bool) error {
-	pending = srv.pendingRequest(c, pending)
+	pending = srv.resolveResumeParam(c, pending)
 	if abandon {
 		return srv.handleAppError(c, srv.Apps.CancelAuthorization(c.Request.Context(), pending))
 	}
-	next, err := srv.Apps.Resume(c.Request.Context(), srv.sessionToken(c.Request), pending)
+	next, err := srv.Apps.ResumeAuthorization(c.Request.Context(), srv.sessionToken(c.Request), pending)
 	return srv.continueAuthorization(c, next, err)
 }
 
@@ -85,9 +85,9 @@ func (srv *server) resumeURL(c *gin.Context, request string) string {
 	return resumePath + name
 }
 
-// pendingRequest returns the sealed authorization request for a resume parameter. The parameter usually contains the
+// resolveResumeParam returns the sealed authorization request for a resume parameter. The parameter usually contains the
 // request itself. In the v0.2 format, it contains the name of a cookie that holds the request.
-func (srv *server) pendingRequest(c *gin.Context, text string) string {
+func (srv *server) resolveResumeParam(c *gin.Context, text string) string {
 	if len(text) > maxRequestName {
 		return text
 	}
@@ -209,9 +209,9 @@ func (srv *server) postAppLogout(c *gin.Context) error {
 	})
 }
 
-// postLogoutURL returns the application's post-logout redirect URL, or "" if there is none. It is called when the
+// postLogoutRedirectURL returns the application's post-logout redirect URL, or "" if there is none. It is called when the
 // browser returns from signing out at the identity provider.
-func (srv *server) postLogoutURL(c *gin.Context) string {
+func (srv *server) postLogoutRedirectURL(c *gin.Context) string {
 	value := cookieValue(c.Request, srv.cookieName(postLogoutCookie))
 	if value == "" || srv.Apps == nil {
 		return ""

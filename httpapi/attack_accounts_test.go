@@ -134,7 +134,7 @@ func TestAttack30_accountCannotBePreHijacked(t *testing.T) {
 
 // If a user was deactivated or deleted through SCIM, signing in does not restore the user, even with just-in-time
 // provisioning enabled.
-func TestAttack33_justInTimeDoesNotRestoreRemovedUsers(t *testing.T) {
+func TestAttack33_jitProvisioningDoesNotRestoreRemovedUsers(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.settings.JustInTime = true

@@ -107,7 +107,7 @@ func (m *maliciousIdP) resetForNextSignIn() {
 // The attacker uses DNS rebinding to point the host name of a working identity provider at an internal IP address. This
 // happens either before the sign-in or after one of the identity provider's responses. The node must resolve and check
 // the name again for every network connection.
-func TestAttack40_rebindingDuringSignInIsBlocked(t *testing.T) {
+func TestAttack40_dnsRebindingDuringSignInIsBlocked(t *testing.T) {
 	m := newMaliciousIdP(t)
 	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {
 		for _, internalIP := range []string{
@@ -209,9 +209,9 @@ func TestAttack39_redirectDuringRegistrationIsNotFollowed(t *testing.T) {
 	env.mustDo(http.StatusCreated, f.issuerRequests(m.issuer)[0])
 }
 
-// invalidCertificates returns certificates that must fail verification. Each map key is the subdomain of acme.example
+// newInvalidCertificates returns certificates that must fail verification. Each map key is the subdomain of acme.example
 // that presents the certificate.
-func (m *maliciousIdP) invalidCertificates(t *testing.T) map[string]tls.Certificate {
+func (m *maliciousIdP) newInvalidCertificates(t *testing.T) map[string]tls.Certificate {
 	untrustedCA, now := newTestCA(t), time.Now()
 	return map[string]tls.Certificate{
 		"expired":     m.ca.issueCertificate(t, "expired.acme.example", now.Add(-time.Hour)),
@@ -227,7 +227,7 @@ func (m *maliciousIdP) invalidCertificates(t *testing.T) map[string]tls.Certific
 // because the request could leak a code or the client secret. The test is repeated for each endpoint.
 func TestAttack58_invalidCertificateIsRejectedAtEachEndpoint(t *testing.T) {
 	m := newMaliciousIdP(t)
-	certs := m.invalidCertificates(t)
+	certs := m.newInvalidCertificates(t)
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	env.setEgress(egress.Config{AllowLoopback: true, RootCAs: m.roots, Resolver: m.dns.Resolver()})

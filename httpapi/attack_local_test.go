@@ -20,7 +20,7 @@ func TestAttack55_breakGlassSessionIsLimitedAndAudited(t *testing.T) {
 	e := newLocalEnv(t).testEnv
 	env := &localEnv{e, e.addTenant("globex", "globex.example")}
 	env.addProvisionedUser("sub-bob", "bob@globex.example")
-	env.setBreakGlass(breakGlassEmail)
+	env.setBreakGlassAddresses(breakGlassEmail)
 	key := env.newAuthenticator()
 	codes := env.enroll(breakGlassEmail, key)
 	checkSSOWorks := func() {

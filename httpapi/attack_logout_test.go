@@ -36,12 +36,12 @@ func TestAttack12_tokensOfWrongTypeAreRejected(t *testing.T) {
 		"ID token without nonce":    idToken(oidctest.NonceMissing),
 		"ID token with the event":   idToken(oidctest.EventsClaim),
 		"access token with events":  idToken(oidctest.EventsClaim, oidctest.NonceMissing, oidctest.TypAccessToken),
-		"logout token of other typ": acme.logoutToken("sub-alice", "", oidctest.LogoutWrongTyp),
+		"logout token of other typ": acme.newLogoutToken("sub-alice", "", oidctest.LogoutWrongTyp),
 		"revocation token":          revocation,
 	} {
 		t.Run(name+" as a logout token", func(t *testing.T) {
 			e.t = t
-			wantJSONError(t, acme.postLogoutToken(token), http.StatusBadRequest, "invalid_request")
+			wantJSONError(t, acme.sendLogoutToken(token), http.StatusBadRequest, "invalid_request")
 			e.wantSignedIn(b, true)
 		})
 	}
@@ -49,7 +49,7 @@ func TestAttack12_tokensOfWrongTypeAreRejected(t *testing.T) {
 		"ID token":               idToken(),
 		"ID token without nonce": idToken(oidctest.NonceMissing),
 		"access token":           idToken(oidctest.TypAccessToken, oidctest.NonceMissing),
-		"logout token":           acme.logoutToken("sub-alice", ""),
+		"logout token":           acme.newLogoutToken("sub-alice", ""),
 	} {
 		t.Run(name+" as a revocation token", func(t *testing.T) {
 			e.t = t
@@ -79,7 +79,7 @@ func TestAttack51_forgedBackChannelLogoutIsRejected(t *testing.T) {
 	acme.provider.AddUser(oidctest.User{Subject: "unused"})
 	alice := acme.signInWithNewBrowser("alice@acme.example")
 	mallory := evil.signInWithNewBrowser("alice@evil.example")
-	sid := acme.providerSIDs()[0]
+	sid := acme.idpSessionIDs()[0]
 
 	for _, fault := range []oidctest.Fault{
 		oidctest.LogoutAlgNone, oidctest.LogoutWrongAlg, oidctest.LogoutSigBad, oidctest.LogoutWrongAud,
@@ -92,14 +92,14 @@ func TestAttack51_forgedBackChannelLogoutIsRejected(t *testing.T) {
 	} {
 		t.Run(string(fault), func(t *testing.T) {
 			e.t = t
-			token := acme.logoutToken("sub-alice", sid, fault)
+			token := acme.newLogoutToken("sub-alice", sid, fault)
 			if fault == oidctest.BigToken { // exceeds the request size limit
-				if a := acme.postLogoutToken(token); a.status != http.StatusRequestEntityTooLarge {
+				if a := acme.sendLogoutToken(token); a.status != http.StatusRequestEntityTooLarge {
 					t.Errorf("status %d", a.status)
 				}
 				return
 			}
-			wantJSONError(t, acme.postLogoutToken(token), http.StatusBadRequest, "invalid_request")
+			wantJSONError(t, acme.sendLogoutToken(token), http.StatusBadRequest, "invalid_request")
 		})
 	}
 	e.t = t
@@ -107,24 +107,24 @@ func TestAttack51_forgedBackChannelLogoutIsRejected(t *testing.T) {
 
 	t.Run("expired, even allowing for clock skew", func(t *testing.T) {
 		e.t = t
-		token := acme.logoutToken("sub-alice", sid)
+		token := acme.newLogoutToken("sub-alice", sid)
 		e.ledger.Advance(7*time.Minute + time.Second)
-		wantJSONError(t, acme.postLogoutToken(token), http.StatusBadRequest, "invalid_request")
+		wantJSONError(t, acme.sendLogoutToken(token), http.StatusBadRequest, "invalid_request")
 		e.wantSignedIn(alice, true)
 	})
 	t.Run("other tenant's provider at our connection", func(t *testing.T) {
 		e.t = t
-		wantJSONError(t, acme.postLogoutToken(evil.logoutToken("sub-alice", "")), http.StatusBadRequest, "invalid_request")
+		wantJSONError(t, acme.sendLogoutToken(evil.newLogoutToken("sub-alice", "")), http.StatusBadRequest, "invalid_request")
 		foreign, err := evil.provider.LogoutToken("client-acme", "sub-alice", sid)
 		if err != nil {
 			t.Fatal(err)
 		}
-		wantJSONError(t, acme.postLogoutToken(foreign), http.StatusBadRequest, "invalid_request")
+		wantJSONError(t, acme.sendLogoutToken(foreign), http.StatusBadRequest, "invalid_request")
 		e.wantSignedIn(alice, true)
 	})
 	t.Run("other tenant's provider at its own connection", func(t *testing.T) {
 		e.t = t
-		if a := evil.postLogoutToken(evil.logoutToken("sub-alice", "")); a.status != http.StatusOK {
+		if a := evil.sendLogoutToken(evil.newLogoutToken("sub-alice", "")); a.status != http.StatusOK {
 			t.Errorf("status %d", a.status)
 		}
 		e.wantSignedIn(mallory, false)
@@ -132,19 +132,19 @@ func TestAttack51_forgedBackChannelLogoutIsRejected(t *testing.T) {
 	})
 	t.Run("our token at another tenant's connection", func(t *testing.T) {
 		e.t = t
-		wantJSONError(t, evil.postLogoutToken(acme.logoutToken("sub-alice", sid)), http.StatusBadRequest, "invalid_request")
+		wantJSONError(t, evil.sendLogoutToken(acme.newLogoutToken("sub-alice", sid)), http.StatusBadRequest, "invalid_request")
 		e.wantSignedIn(alice, true)
 	})
 	t.Run("replayed", func(t *testing.T) {
 		e.t = t
-		token := acme.logoutToken("sub-alice", sid)
-		if a := acme.postLogoutToken(token); a.status != http.StatusOK {
+		token := acme.newLogoutToken("sub-alice", sid)
+		if a := acme.sendLogoutToken(token); a.status != http.StatusOK {
 			t.Errorf("status %d", a.status)
 		}
 		e.wantSignedIn(alice, false)
 		newBrowser := acme.signInWithNewBrowser("alice@acme.example")
 		e.activeNode.Store(1)
-		if a := acme.postLogoutToken(token); a.status != http.StatusOK {
+		if a := acme.sendLogoutToken(token); a.status != http.StatusOK {
 			// the token refers to an IdP session, but our session for it has already ended
 			t.Errorf("status %d", a.status)
 		}
@@ -156,7 +156,7 @@ func TestAttack52_forgedFrontChannelLogoutHasNoEffect(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	evil := e.addTenant("evil", "evil.example")
 	b := acme.signInWithNewBrowser("alice@acme.example")
-	sid, issuer := acme.providerSIDs()[0], acme.provider.Issuer()
+	sid, issuer := acme.idpSessionIDs()[0], acme.provider.Issuer()
 	for name, test := range map[string]struct {
 		target *tenant
 		query  url.Values

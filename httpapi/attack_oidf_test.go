@@ -70,7 +70,7 @@ func (env *oidfEnv) wantSingleRequestTo(path string) *http.Request {
 	return found[0]
 }
 
-func (env *oidfEnv) authorizationURL(b *oidctest.Browser) string {
+func (env *oidfEnv) fetchAuthorizationURL(b *oidctest.Browser) string {
 	env.testEnv.t.Helper()
 	idpURL, _ := env.startOrgSignIn(b, env.slug)
 	return idpURL.String()
@@ -80,7 +80,7 @@ func (m *oidfModule) run(t *testing.T, mode directory.ResponseMode) {
 	env := newOIDFEnv(t, mode)
 	env.configureIdP(m.algorithm)
 	b := env.newBrowser()
-	idpURL := env.authorizationURL(b)
+	idpURL := env.fetchAuthorizationURL(b)
 	env.configureIdP(m.algorithm, m.faults...)
 	page := env.completeSignIn(b, idpURL, "alice@acme.example")
 	if m.want != "" {
@@ -135,7 +135,7 @@ func basicModules() []oidfModule {
 // checkScopes checks that the required scopes are requested, and that the user was linked based on the userinfo claims
 // alone.
 func checkScopes(t *testing.T, env *oidfEnv) {
-	query := mustParseURL(t, env.authorizationURL(env.newBrowser())).Query()
+	query := mustParseURL(t, env.fetchAuthorizationURL(env.newBrowser())).Query()
 	scopes := strings.Fields(query.Get("scope"))
 	for _, scope := range []string{"openid", "profile", "email"} {
 		if !slices.Contains(scopes, scope) {
@@ -236,14 +236,14 @@ func (env *oidfEnv) checkClaimSourcesIgnored(t *testing.T, source map[string]any
 	}
 	env.addIdPUser("sub-alice", "alice@acme.example", claims)
 	b := env.newBrowser()
-	if page := env.completeSignIn(b, env.authorizationURL(b), "alice@acme.example"); page.status != http.StatusOK {
+	if page := env.completeSignIn(b, env.fetchAuthorizationURL(b), "alice@acme.example"); page.status != http.StatusOK {
 		t.Errorf("the sign-in ended with %d: %v", page.status, env.logs.lastEntry("sign-in refused"))
 	}
 	env.addProvisionedUser("sub-bob", "bob@acme.example")
 	claims["email"], claims["preferred_username"] = nil, nil
 	env.addIdPUser("sub-mallory", "mallory@acme.example", claims)
 	b = env.newBrowser()
-	env.wantRefusal(b, env.completeSignIn(b, env.authorizationURL(b), "mallory@acme.example"), oidc.ReasonNotProvisioned)
+	env.wantRefusal(b, env.completeSignIn(b, env.fetchAuthorizationURL(b), "mallory@acme.example"), oidc.ReasonNotProvisioned)
 }
 
 // TestOIDF_passesFormPostPlan runs the basic modules with the form_post response mode, plus a module that returns an error in

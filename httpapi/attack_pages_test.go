@@ -244,7 +244,7 @@ func newEnumerationEnv(t *testing.T) (*testEnv, *tenant) {
 	acme.propose(&command.ReplaceUser{
 		ID: formerGuest, UserFields: newUserFields("gone@acme.example", false, "gone@acme.example"),
 	})
-	acme.setBreakGlass("spare@acme.example")
+	acme.setBreakGlassAddresses("spare@acme.example")
 	e.signIn(e.newBrowser(), "alice@acme.example") // cache the identity provider's discovery document and keys
 	return e, acme
 }

@@ -38,7 +38,7 @@ func rewriteQuery(u *url.URL, pairs ...string) string {
 // forwarded request uses the code challenge and nonce from a sign-in that the attacker started. Acme's identity
 // provider does not send the iss parameter, so the code could end up at the attacker's token endpoint. The attack fails
 // because acme's identity provider rejects the redirect URI that belongs to "evil".
-func TestAttack16_mixUpWithoutIssuerFails(t *testing.T) {
+func TestAttack16_mixUpFailsEvenWithoutIssuerParameter(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	evil := e.addTenant("evil", "evil.example")
@@ -147,7 +147,7 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 
 // An identity provider uses the shared redirect URI and advertises the iss parameter. The parameter must remain
 // required even if the identity provider later stops advertising it.
-func TestAttack16_sharedRedirectURIKeepsRequiringIssuerParameter(t *testing.T) {
+func TestAttack16_issuerParameterStaysRequiredForSharedRedirectURI(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.settings.SharedRedirect, acme.settings.NamesIssuer = true, true

@@ -33,7 +33,7 @@ func TestAttack45_returnURLsCannotRedirectToOtherOrigins(t *testing.T) {
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	base := mustParseURL(t, e.server.URL+"/signin-oidc/x?code=y")
-	targets := redirect.Targets(e.server.URL)
+	targets := redirect.TargetURLs(e.server.URL)
 	for _, g := range e.returnURLInputs(acme) {
 		t.Run(g.name, func(t *testing.T) {
 			e.t = t
@@ -211,7 +211,7 @@ func TestAttack45_applicationURIsMustMatchExactly(t *testing.T) {
 		apps.PathLogout+"?client_id=shop&post_logout_redirect_uri="+url.QueryEscape(shopLogoutURI))); got != shopLogoutURI {
 		t.Fatalf("the registered address leads to %q", got)
 	}
-	for _, target := range redirect.Targets("https://shop.example") {
+	for _, target := range redirect.TargetURLs("https://shop.example") {
 		form := url.Values{"client_id": {"shop"}, "post_logout_redirect_uri": {target}}
 		for name, a := range map[string]reply{
 			"logout":           env.get(b, apps.PathLogout+"?"+form.Encode()),

@@ -47,7 +47,7 @@ const unallocatedIP = "3000::1"
 
 // The issuer's host name resolves first to a public IP address and later to an internal one, or to both at once. The
 // error tells the owner only that the address is not allowed.
-func TestAttack40_rebindingAtRegistrationIsBlocked(t *testing.T) {
+func TestAttack40_dnsRebindingAtRegistrationIsBlocked(t *testing.T) {
 	env := newAdminEnv(t)
 	f, trap := env.newOrgFixture("acme"), newTrapListener(t)
 	env.setEgress(egress.Config{AllowPorts: []uint16{trap.portNumber}, AllowHTTP: true, ConnectTimeout: 200 * time.Millisecond})

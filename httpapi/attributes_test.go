@@ -21,9 +21,9 @@ func (f *orgFixture) provisionEmployee() string {
 			`":{"department":"Sums"}}`)["id"].(string)
 }
 
-// newRegionKeyHeader creates a region-wide API key with the given JSON fields, and returns it as an Authorization
+// createRegionKeyAuthHeader creates a region-wide API key with the given JSON fields, and returns it as an Authorization
 // header value.
-func (env *adminEnv) newRegionKeyHeader(jsonFields string) string {
+func (env *adminEnv) createRegionKeyAuthHeader(jsonFields string) string {
 	return "Bearer " + env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: "/api/v1/keys", body: `{"name":"Mirror",` + jsonFields + `}`,
 	})["key"].(string)
@@ -53,8 +53,8 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	ada := f.provisionEmployee()
-	listing := env.newRegionKeyHeader(`"rights":["events:write","people:read","keys:write"],"attributes":["title","department"]`)
-	plain := env.newRegionKeyHeader(`"rights":["events:read","people:read"]`)
+	listing := env.createRegionKeyAuthHeader(`"rights":["events:write","people:read","keys:write"],"attributes":["title","department"]`)
+	plain := env.createRegionKeyAuthHeader(`"rights":["events:read","people:read"]`)
 	checkAttributes := func(key, want string) {
 		t.Helper()
 		for what, got := range map[string]map[string]json.RawMessage{
@@ -167,7 +167,7 @@ func TestReferenceIDs_canBeSetAndQueried(t *testing.T) {
 			t.Fatalf("%d %s", got.status, got.body)
 		}
 	}
-	put.token = env.newRegionKeyHeader(`"rights":["people:write"]`)
+	put.token = env.createRegionKeyAuthHeader(`"rights":["people:write"]`)
 	env.wantProblem(put, http.StatusForbidden, "teams")
 
 	for value, want := range map[string]int{"7": 1, "8": 0, "": 0} {

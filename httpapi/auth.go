@@ -73,7 +73,7 @@ func (srv *server) authenticateCaller(c *gin.Context, linkApplies func(api.Calle
 	case sessionErr != nil:
 		return api.Caller{}, sessionErr
 	}
-	caller, err := srv.Console.CallerBySession(c.Request.Context(), principal.User, principal.Session)
+	caller, err := srv.Console.ResolveSessionCaller(c.Request.Context(), principal.User, principal.Session)
 	caller.Name, _ = displayNameAndEmail(principal)
 	return caller, err
 }

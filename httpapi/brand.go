@@ -55,25 +55,25 @@ func (srv *server) applyBrand(c *gin.Context, page ui.Page) ui.Page {
 	return ui.WithBrand(page, srv.brands.Find(c.Request.Context(), name))
 }
 
-// saveBrand stores the request's organization in a cookie if the organization has a brand. A later page reads the
+// setBrandCookie stores the request's organization in a cookie if the organization has a brand. A later page reads the
 // cookie with restoreBrand.
-func (srv *server) saveBrand(c *gin.Context) {
-	if o, ok := srv.brands.FindBrandOwner(c.Request.Context(), srv.brandOrganization(c)); ok {
+func (srv *server) setBrandCookie(c *gin.Context) {
+	if o, ok := srv.brands.FindOrganizationWithBrand(c.Request.Context(), srv.brandOrganization(c)); ok {
 		srv.setCookie(c, srv.cookieName(brandCookie), o.Slug, brandMaxAge)
 	} else {
 		srv.deleteCookiesIfSet(c, srv.cookieName(brandCookie))
 	}
 }
 
-// restoreBrand selects the brand of the organization that saveBrand stored.
-func (srv *server) restoreBrand(c *gin.Context) {
+// restoreBrandFromCookie selects the brand of the organization that saveBrand stored.
+func (srv *server) restoreBrandFromCookie(c *gin.Context) {
 	setBrandOrganization(c, cookieValue(c.Request, srv.cookieName(brandCookie)))
 }
 
 // brandedLink rewrites a link to a sign-in page so that the page shows the current brand. It returns other links
 // unchanged.
 func (srv *server) brandedLink(c *gin.Context, link string) string {
-	o, branded := srv.brands.FindBrandOwner(c.Request.Context(), srv.brandOrganization(c))
+	o, branded := srv.brands.FindOrganizationWithBrand(c.Request.Context(), srv.brandOrganization(c))
 	to, err := url.Parse(link)
 	if !branded || err != nil || to.Host != "" {
 		return link

@@ -59,7 +59,7 @@ func (srv *server) pageRoutes(root string, all []pages.Page) []route {
 // managementLinks returns a link to the organization if the user can manage it. Otherwise it returns links to the teams
 // that the user administers.
 func (srv *server) managementLinks(ctx context.Context, principal oidc.Principal) ([]ui.Destination, error) {
-	caller, err := srv.Console.CallerBySession(ctx, principal.User, principal.Session)
+	caller, err := srv.Console.ResolveSessionCaller(ctx, principal.User, principal.Session)
 	if err != nil {
 		return nil, err
 	}

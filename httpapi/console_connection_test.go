@@ -117,7 +117,7 @@ func TestConsole_flagsUnusedConnection(t *testing.T) {
 func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 	e, tn, _ := newTenantWithOwner(t)
 	sub := tn.addSubsidiary("sub.example") // has just-in-time provisioning enabled
-	tn.setBreakGlass("it@acme.example")
+	tn.setBreakGlassAddresses("it@acme.example")
 	sub.addIdPUser("it", "it@acme.example", nil)
 	sub.addIdPUser("far", "far@else.example", nil)
 	for email, want := range map[string]struct {
@@ -151,7 +151,7 @@ func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 // The holder of a setup link is not allowed to see whether a break-glass address has been set up.
 func TestConsole_hidesBreakGlassStatusFromSetupLinks(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
-	tn.setBreakGlass("it@acme.example")
+	tn.setBreakGlassAddresses("it@acme.example")
 	tn.checkConsolePage(b, "/sign-in", []string{"it@acme.example", "sign-in not set up yet"}, []string{">ready"})
 	link, err := api.Run(t.Context(), e.nodes[0].services().Console, api.Do.CreateSetupLink, api.Call{
 		Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: string(tn.id),

@@ -61,7 +61,7 @@ func TestRecovery_regionAPIKeyCanRestoreOwner(t *testing.T) {
 	}
 }
 
-func TestKeyring_listsKeyForCopyOfDeletedOrganization(t *testing.T) {
+func TestKeyring_listsKeyUsedByDeletedOrganizationCopy(t *testing.T) {
 	env := newAdminEnv(t)
 	env.enableBackups()
 	env.parts.Backups.ReadKeyIDs = func(io.Reader) ([]string, error) { return []string{"key-of-the-copy"}, nil }

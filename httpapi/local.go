@@ -118,8 +118,8 @@ func (srv *server) browserInfo(c *gin.Context) local.Browser {
 	}
 }
 
-// signInWithPasskey returns the handler for POST /login/local/passkey or POST /login/emergency/passkey.
-func (srv *server) signInWithPasskey(p *localSignInPage) handler {
+// passkeySignInHandler returns the handler for POST /login/local/passkey or POST /login/emergency/passkey.
+func (srv *server) passkeySignInHandler(p *localSignInPage) handler {
 	return func(c *gin.Context) error {
 		formValue, handled, err := srv.parseForm(c)
 		if handled {
@@ -148,7 +148,7 @@ func (srv *server) startRecoveryCodeSignIn(c *gin.Context) error {
 
 // startEmailSignIn handles POST /login/local/mail.
 func (srv *server) startEmailSignIn(c *gin.Context) error {
-	network, site := limit.Networks(c.ClientIP())
+	network, site := limit.NetworkKeys(c.ClientIP())
 	return srv.startCodeSignIn(c, invitedSignIn, noticeEmail, func(formValue func(string) string) (local.Cookie, error) {
 		return srv.Local.RequestEmailCode(c.Request.Context(), local.EmailCodeRequest{
 			Email: normalizeEmail(formValue("email")), Organization: srv.resolveSlug(c, formValue("organization"), true),
@@ -180,13 +180,13 @@ func (srv *server) startCodeSignIn(
 // redirectToCodePage redirects to the page for entering the emailed code.
 func (srv *server) redirectToCodePage(c *gin.Context, p *localSignInPage, cookie local.Cookie, returnTo string) error {
 	srv.setCookie(c, cookie.Name, cookie.Value, cookie.MaxAge)
-	srv.saveBrand(c)
+	srv.setBrandCookie(c)
 	return redirect(c, withReturnTo(p.codePath(), returnTo))
 }
 
 // withReturnTo appends the return_to query parameter to the path of one of our pages.
 func withReturnTo(page, returnTo string) string {
-	return page + safeQuery(url.Values{"return_to": {returnTo}})
+	return page + buildSafeQuery(url.Values{"return_to": {returnTo}})
 }
 
 // codePageHandler returns the handler for GET /login/local/code or GET /login/emergency/code.
@@ -195,7 +195,7 @@ func (srv *server) codePageHandler(p *localSignInPage) handler {
 }
 
 func (srv *server) renderCodePage(c *gin.Context, p *localSignInPage, status int, returnTo, notice string) error {
-	srv.restoreBrand(c)
+	srv.restoreBrandFromCookie(c)
 	page := ui.EmailCodePrompt{
 		Frame:    srv.frame(p.title),
 		Action:   p.codePath(),
@@ -207,14 +207,14 @@ func (srv *server) renderCodePage(c *gin.Context, p *localSignInPage, status int
 	return srv.render(c, status, page)
 }
 
-// signInWithCode returns the handler for POST /login/local/code or POST /login/emergency/code.
-func (srv *server) signInWithCode(p *localSignInPage) handler {
+// codeSignInHandler returns the handler for POST /login/local/code or POST /login/emergency/code.
+func (srv *server) codeSignInHandler(p *localSignInPage) handler {
 	return func(c *gin.Context) error {
 		formValue, handled, err := srv.parseForm(c)
 		if handled {
 			return err
 		}
-		srv.restoreBrand(c)
+		srv.restoreBrandFromCookie(c)
 		done, err := srv.Local.SignInWithCode(c.Request.Context(), srv.browserInfo(c), formValue("code"))
 		switch class := localRefusalClass(err); {
 		case class == local.ClassForm, class == local.ClassWrongCode:

@@ -72,7 +72,7 @@ func newLocalEnv(t *testing.T) *localEnv {
 	e.replaceNodes(2)
 	env := &localEnv{e, &tenant{env: e, id: "acme", slug: "acme"}}
 	env.createOrg("Acme <Works>", "acme.example")
-	env.setBreakGlass(breakGlassEmail)
+	env.setBreakGlassAddresses(breakGlassEmail)
 	env.addUser(directory.SourceInvited, invitedEmail, invitedEmail)
 	return env
 }
@@ -105,8 +105,8 @@ var (
 	enrollmentLinkPattern = regexp.MustCompile(`(?m)^ +http\S+(/login/setup/\S+)$`)
 )
 
-// passkeyOptions returns the WebAuthn options that are embedded in the page.
-func (env *localEnv) passkeyOptions(page reply) []byte {
+// extractPasskeyOptions returns the WebAuthn options that are embedded in the page.
+func (env *localEnv) extractPasskeyOptions(page reply) []byte {
 	env.testEnv.t.Helper()
 	match := passkeyOptionsPattern.FindStringSubmatch(page.body)
 	if page.status != http.StatusOK || match == nil {
@@ -144,7 +144,7 @@ func (env *localEnv) sendEnrollmentLink(to string) string {
 func (env *localEnv) enroll(to string, key *localtest.Authenticator) []string {
 	env.testEnv.t.Helper()
 	b, link := env.newBrowser(), env.sendEnrollmentLink(to)
-	response, err := key.Create(env.passkeyOptions(env.getPage(b, link)))
+	response, err := key.Create(env.extractPasskeyOptions(env.getPage(b, link)))
 	if err != nil {
 		env.testEnv.t.Fatal(err)
 	}
@@ -163,7 +163,7 @@ func (env *localEnv) enroll(to string, key *localtest.Authenticator) []string {
 // signInWithPasskey opens the sign-in page at path, signs its challenge with the passkey and submits the response.
 func (env *localEnv) signInWithPasskey(b *oidctest.Browser, path string, key *localtest.Authenticator) reply {
 	env.testEnv.t.Helper()
-	response, err := key.Get(env.passkeyOptions(env.getPage(b, path)))
+	response, err := key.Get(env.extractPasskeyOptions(env.getPage(b, path)))
 	if err != nil {
 		env.testEnv.t.Fatal(err)
 	}

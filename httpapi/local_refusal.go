@@ -38,7 +38,7 @@ func (srv *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo 
 	if refusal.Reason == local.ReasonReplayed && srv.isSignedIn(c) { // the user double-clicked or pressed Back
 		return redirect(c, oidc.SanitizeReturnTo(returnTo))
 	}
-	response := refusals.LocalPage(refusal)
+	response := refusals.LocalSignInPage(refusal)
 	if refusal.Reason == local.ReasonChallengeMissing && len(c.Request.Cookies()) == 0 {
 		response = refusals.NoCookiesPage()
 	}

@@ -71,7 +71,7 @@ func (srv *server) enrollWithEmailCode(c *gin.Context) error {
 	if _, handled, err := srv.parseForm(c); handled {
 		return err
 	}
-	network, site := limit.Networks(c.ClientIP())
+	network, site := limit.NetworkKeys(c.ClientIP())
 	cookie, err := srv.Local.SkipEnrollment(c.Request.Context(), c.Param("token"), cmp.Or(site, network), srv.browserInfo(c))
 	if err != nil {
 		return srv.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")

@@ -223,7 +223,7 @@ func TestAttack55_challengesCannotBeReused(t *testing.T) {
 	key := env.newAuthenticator()
 	env.enroll(rootEmail, key)
 	b := env.newBrowser()
-	response, err := key.Get(env.passkeyOptions(env.getPage(b, "/login/local")))
+	response, err := key.Get(env.extractPasskeyOptions(env.getPage(b, "/login/local")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -254,7 +254,7 @@ func TestAttack55_challengesCannotBeReused(t *testing.T) {
 
 	// Respond after the challenge has expired.
 	late := env.newBrowser()
-	if response, err = key.Get(env.passkeyOptions(env.getPage(late, "/login/local"))); err != nil {
+	if response, err = key.Get(env.extractPasskeyOptions(env.getPage(late, "/login/local"))); err != nil {
 		t.Fatal(err)
 	}
 	env.ledger.Advance(10*time.Minute + time.Second)
@@ -332,7 +332,7 @@ func TestLocal_managesPasskeysAndRecoveryCodes(t *testing.T) {
 	second := env.newAuthenticator()
 	page := env.getPage(b, "/account/keys")
 	env.wantPage(page, http.StatusOK, "10 left")
-	response, err := second.Create(env.passkeyOptions(page))
+	response, err := second.Create(env.extractPasskeyOptions(page))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -385,7 +385,7 @@ func TestAttack55_removedBreakGlassAddressIsRefused(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()
 	env.enroll(breakGlassEmail, key)
-	env.setBreakGlass()
+	env.setBreakGlassAddresses()
 	b := env.newBrowser()
 	env.wantPage(env.signInWithPasskey(b, "/login/emergency", key), http.StatusForbidden, "invalid or no longer accepted")
 	if emails := env.takeEmails(); len(emails) != 0 {

@@ -25,7 +25,7 @@ const fieldLocalSession = "alone"
 const codeInvalidRequest = string(authserver.CodeInvalidRequest)
 
 var (
-	protocolLogout = &protocol{toLogoutHTTPError, writeOAuthError}
+	protocolLogout = &errorProtocol{toLogoutHTTPError, writeOAuthError}
 	classLogout    = &routeClass{name: "logout", protocol: protocolLogout, maxBody: 64 << 10, timeout: 20 * time.Second}
 )
 
@@ -33,15 +33,15 @@ var (
 func (srv *server) logoutRoutes() []route {
 	return []route{
 		{http.MethodGet, pathLogout, classSignIn, srv.getLogoutPage, nil},
-		{http.MethodPost, pathLogout, classSignIn, srv.logout, nil},
+		{http.MethodPost, pathLogout, classSignIn, srv.handleLogout, nil},
 		{http.MethodGet, directory.PathSignedOut, classSignIn, srv.finishLogout, nil},
 		{
 			http.MethodPost, "/backchannel-logout/:connection", classLogout,
-			srv.withThrottle(limit.Logout, srv.backchannelLogout), nil,
+			srv.withThrottle(limit.Logout, srv.handleBackchannelLogout), nil,
 		},
 		{
 			http.MethodGet, "/frontchannel-logout/:connection", classLogout,
-			srv.withThrottle(limit.Logout, srv.frontchannelLogout), nil,
+			srv.withThrottle(limit.Logout, srv.handleFrontchannelLogout), nil,
 		},
 		{http.MethodPost, "/revoke/:connection", classLogout, srv.withThrottle(limit.Logout, srv.revokeUserSessions), nil},
 	}
@@ -65,9 +65,9 @@ func (srv *server) getLogoutPage(c *gin.Context) error {
 	}
 }
 
-// logout handles POST /logout. It ends the session on all nodes in the region. If the identity provider supports
+// handleLogout handles POST /logout. It ends the session on all nodes in the region. If the identity provider supports
 // logout, the browser is then redirected there to end the IdP session too.
-func (srv *server) logout(c *gin.Context) error {
+func (srv *server) handleLogout(c *gin.Context) error {
 	if !srv.isSameOrigin(c.Request) {
 		return srv.rejectCrossOriginForm(c)
 	}
@@ -80,7 +80,7 @@ func (srv *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 	var idpLogout oidc.LogoutRedirect
 	if session := srv.sessionToken(c.Request); session != "" { // without a session, there is no need to contact the cluster
 		_, _ = srv.currentUser(c) // called only to select the brand of the signed-out page
-		srv.saveBrand(c)
+		srv.setBrandCookie(c)
 		var err error
 		idpLogout, err = srv.SignIn.SignOut(c.Request.Context(), session, cookieValue(c.Request, srv.SignIn.HintCookieName()))
 		if err != nil {
@@ -123,14 +123,14 @@ func (srv *server) finishLogout(c *gin.Context) error {
 	name := srv.SignIn.LogoutStateCookieName()
 	mismatch := srv.SignIn.RecordLogoutReturn(c.Query("state"), cookieValue(c.Request, name))
 	srv.deleteCookiesIfSet(c, name, srv.cookieName(postLogoutCookie))
-	if location := srv.postLogoutURL(c); location != "" && !mismatch {
+	if location := srv.postLogoutRedirectURL(c); location != "" && !mismatch {
 		return redirectExternal(c, location)
 	}
 	return srv.showSignedOut(c, "Your session has ended. You were also signed out at your identity provider.")
 }
 
 func (srv *server) showSignedOut(c *gin.Context, text string) error {
-	srv.restoreBrand(c)
+	srv.restoreBrandFromCookie(c)
 	return srv.render(c, http.StatusOK, ui.Message{
 		Frame: srv.frame("Signed out"), Tone: ui.ToneCalm, Heading: "You are signed out", Text: text,
 		Action: "Sign in", Link: srv.brandedLink(c, pathLogin),
@@ -145,8 +145,8 @@ func cookieValue(r *http.Request, name string) string {
 	return cookie.Value
 }
 
-// backchannelLogout handles POST /backchannel-logout/:connection (OpenID Connect Back-Channel Logout 1.0 §2.5, §2.8).
-func (srv *server) backchannelLogout(c *gin.Context) error {
+// handleBackchannelLogout handles POST /backchannel-logout/:connection (OpenID Connect Back-Channel Logout 1.0 §2.5, §2.8).
+func (srv *server) handleBackchannelLogout(c *gin.Context) error {
 	if err := c.Request.ParseForm(); err != nil {
 		return bodyReadError(err)
 	}
@@ -184,9 +184,9 @@ func (srv *server) revokeUserSessions(c *gin.Context) error {
 	return nil
 }
 
-// frontchannelLogout handles GET /frontchannel-logout/:connection (OpenID Connect Front-Channel Logout 1.0 §2). Only
+// handleFrontchannelLogout handles GET /frontchannel-logout/:connection (OpenID Connect Front-Channel Logout 1.0 §2). Only
 // the identity provider's pages may embed the response in a frame.
-func (srv *server) frontchannelLogout(c *gin.Context) error {
+func (srv *server) handleFrontchannelLogout(c *gin.Context) error {
 	if c.Request.Method == http.MethodHead {
 		return routingError(http.StatusMethodNotAllowed) // a HEAD request must not end a session
 	}

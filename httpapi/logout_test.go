@@ -66,8 +66,8 @@ func (e *testEnv) wantSignedIn(b *oidctest.Browser, want bool) {
 	e.activeNode.Store(0)
 }
 
-// providerSIDs returns the identity provider's session IDs for all sessions that were opened through the connection.
-func (tn *tenant) providerSIDs() []string {
+// idpSessionIDs returns the identity provider's session IDs for all sessions that were opened through the connection.
+func (tn *tenant) idpSessionIDs() []string {
 	o, _ := tn.env.ledger.FSM.View().Organization(tn.id)
 	var list []string
 	for session := range o.Sessions() {
@@ -80,15 +80,15 @@ func (tn *tenant) providerSIDs() []string {
 
 const formType = "application/x-www-form-urlencoded"
 
-// postLogoutToken posts a logout token to the connection's back-channel logout endpoint.
-func (tn *tenant) postLogoutToken(token string) reply {
+// sendLogoutToken posts a logout token to the connection's back-channel logout endpoint.
+func (tn *tenant) sendLogoutToken(token string) reply {
 	tn.env.t.Helper()
 	return tn.env.send(http.MethodPost, tn.connectionURL("/backchannel-logout/"), formType,
 		url.Values{"logout_token": {token}}.Encode())
 }
 
-// logoutToken returns a logout token that the tenant's identity provider has signed for the tenant's client.
-func (tn *tenant) logoutToken(sub, sid string, faults ...oidctest.Fault) string {
+// newLogoutToken returns a logout token that the tenant's identity provider has signed for the tenant's client.
+func (tn *tenant) newLogoutToken(sub, sid string, faults ...oidctest.Fault) string {
 	tn.env.t.Helper()
 	tn.provider.SetFaults(oidctest.Faults{Lasting: faults})
 	defer tn.provider.SetFaults(oidctest.Faults{})
@@ -143,7 +143,7 @@ func TestOIDF_passesBackchannelLogoutPlan(t *testing.T) {
 		if done := e.signIn(other, "alice@acme.example"); done.status != http.StatusSeeOther {
 			t.Fatalf("second sign-in %d", done.status)
 		}
-		if sids := acme.providerSIDs(); len(sids) != 2 || sids[0] != sids[1] || sids[0] == "" {
+		if sids := acme.idpSessionIDs(); len(sids) != 2 || sids[0] != sids[1] || sids[0] == "" {
 			t.Fatalf("IdP session IDs = %q, want the same ID twice", sids)
 		}
 		logoutResp := e.do(b, http.MethodPost, "/logout", nil)
@@ -167,7 +167,7 @@ func TestOIDF_passesBackchannelLogoutPlan(t *testing.T) {
 		t.Run(module, func(t *testing.T) {
 			e.t = t
 			b := acme.signInWithNewBrowser("alice@acme.example")
-			wantJSONError(t, acme.postLogoutToken(acme.logoutToken("sub-alice", acme.providerSIDs()[0], fault)),
+			wantJSONError(t, acme.sendLogoutToken(acme.newLogoutToken("sub-alice", acme.idpSessionIDs()[0], fault)),
 				http.StatusBadRequest, "invalid_request")
 			e.wantSignedIn(b, true)
 			e.do(b, http.MethodPost, "/logout", nil)
@@ -221,7 +221,7 @@ func TestOIDF_passesRPInitiatedLogoutPlan(t *testing.T) {
 	t.Run("oidcc-client-test-rp-frontchannel-rpinitlogout", func(t *testing.T) {
 		e.t = t
 		b := acme.signInWithNewBrowser("alice@acme.example")
-		a := e.sendFrontchannelLogout(acme, url.Values{"iss": {acme.provider.Issuer()}, "sid": {acme.providerSIDs()[0]}})
+		a := e.sendFrontchannelLogout(acme, url.Values{"iss": {acme.provider.Issuer()}, "sid": {acme.idpSessionIDs()[0]}})
 		if a.status != http.StatusOK || a.header.Get("Cache-Control") != "no-store" || a.header.Get("X-Frame-Options") != "" ||
 			a.header.Get("Content-Security-Policy") != "default-src 'none'; frame-ancestors "+acme.provider.Issuer() {
 			t.Errorf("%d %v", a.status, a.header)
@@ -255,8 +255,8 @@ func TestBackchannelLogout_endsOnlyMatchingSessions(t *testing.T) {
 	second := acme.signInWithNewBrowser("alice@acme.example")
 	bob := acme.signInWithNewBrowser("bob@acme.example")
 	firstSID := ""
-	for _, sid := range acme.providerSIDs() {
-		if a := acme.postLogoutToken(acme.logoutToken("sub-nobody", sid)); a.status != http.StatusOK {
+	for _, sid := range acme.idpSessionIDs() {
+		if a := acme.sendLogoutToken(acme.newLogoutToken("sub-nobody", sid)); a.status != http.StatusOK {
 			t.Errorf("session and subject that do not match: %d", a.status)
 		}
 		if firstSID == "" {
@@ -264,18 +264,18 @@ func TestBackchannelLogout_endsOnlyMatchingSessions(t *testing.T) {
 		}
 	}
 	e.wantSignedIn(first, true)
-	a := acme.postLogoutToken(acme.logoutToken("", firstSID))
+	a := acme.sendLogoutToken(acme.newLogoutToken("", firstSID))
 	if a.status != http.StatusOK || a.body != "" || a.header.Get("Cache-Control") != "no-store" {
 		t.Errorf("%d %q %v", a.status, a.body, a.header)
 	}
 	e.wantSignedIn(first, false)
 	e.wantSignedIn(second, true)
-	if a := acme.postLogoutToken(acme.logoutToken("sub-alice", "")); a.status != http.StatusOK {
+	if a := acme.sendLogoutToken(acme.newLogoutToken("sub-alice", "")); a.status != http.StatusOK {
 		t.Errorf("by subject: %d", a.status)
 	}
 	e.wantSignedIn(second, false)
 	e.wantSignedIn(bob, true)
-	if a := acme.postLogoutToken(acme.logoutToken("sub-alice", "sid-of-nobody")); a.status != http.StatusOK {
+	if a := acme.sendLogoutToken(acme.newLogoutToken("sub-alice", "sid-of-nobody")); a.status != http.StatusOK {
 		t.Errorf("unknown session ID: %d", a.status)
 	}
 	if text := e.logs.String(); strings.Contains(text, "sub-alice") || strings.Contains(text, firstSID) {
@@ -287,20 +287,20 @@ func TestBackchannelLogout_endsOnlyMatchingSessions(t *testing.T) {
 // a lost response succeeds, unless the user has signed in again since then.
 func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
 	e, acme := newLogoutEnv(t)
-	token := acme.logoutToken("sub-alice", "")
-	if a := acme.postLogoutToken(token); a.status != http.StatusOK {
+	token := acme.newLogoutToken("sub-alice", "")
+	if a := acme.sendLogoutToken(token); a.status != http.StatusOK {
 		t.Fatalf("%d", a.status)
 	}
 	e.activeNode.Store(1)
-	if a := acme.postLogoutToken(token); a.status != http.StatusOK {
+	if a := acme.sendLogoutToken(token); a.status != http.StatusOK {
 		t.Errorf("retry: %d", a.status)
 	}
 	e.activeNode.Store(0)
 	b := acme.signInWithNewBrowser("alice@acme.example")
-	wantJSONError(t, acme.postLogoutToken(token), http.StatusBadRequest, "invalid_request")
+	wantJSONError(t, acme.sendLogoutToken(token), http.StatusBadRequest, "invalid_request")
 	e.wantSignedIn(b, true)
 	same := []string{
-		acme.logoutToken("sub-alice", "", oidctest.LogoutSameJTI), acme.logoutToken("sub-bob", "", oidctest.LogoutSameJTI),
+		acme.newLogoutToken("sub-alice", "", oidctest.LogoutSameJTI), acme.newLogoutToken("sub-bob", "", oidctest.LogoutSameJTI),
 	}
 	acme.addProvisionedUser("sub-bob", "bob@acme.example")
 	bob := acme.signInWithNewBrowser("bob@acme.example")
@@ -309,7 +309,7 @@ func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
 	for i := range cap(statuses) {
 		group.Go(func() {
 			e.activeNode.Store(int64(i % len(e.nodes)))
-			statuses <- acme.postLogoutToken(same[i%2]).status
+			statuses <- acme.sendLogoutToken(same[i%2]).status
 		})
 	}
 	group.Wait()
@@ -336,12 +336,12 @@ func TestBackchannelLogout_rejectsInvalidRequests(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
 	address := acme.connectionURL("/backchannel-logout/")
-	if a := e.send(http.MethodGet, address+"?logout_token="+acme.logoutToken("sub-alice", ""), "",
+	if a := e.send(http.MethodGet, address+"?logout_token="+acme.newLogoutToken("sub-alice", ""), "",
 		""); a.status != http.StatusMethodNotAllowed ||
 		a.header.Get("Allow") != http.MethodPost {
 		t.Errorf("GET: %d, Allow %q", a.status, a.header.Get("Allow"))
 	}
-	validToken := acme.logoutToken("sub-alice", "")
+	validToken := acme.newLogoutToken("sub-alice", "")
 	validBody := url.Values{"logout_token": {validToken}}.Encode()
 	for name, body := range map[string]string{
 		"empty body":     "",
@@ -367,28 +367,28 @@ func TestBackchannelLogout_rejectsInvalidRequests(t *testing.T) {
 		http.StatusRequestEntityTooLarge, "invalid_request")
 
 	e.ledger.SetUnavailable(true)
-	wantJSONError(t, acme.postLogoutToken(validToken), http.StatusServiceUnavailable, "temporarily_unavailable")
+	wantJSONError(t, acme.sendLogoutToken(validToken), http.StatusServiceUnavailable, "temporarily_unavailable")
 	e.ledger.SetUnavailable(false)
 	e.wantSignedIn(b, true)
-	if a := acme.postLogoutToken(validToken); a.status != http.StatusOK {
+	if a := acme.sendLogoutToken(validToken); a.status != http.StatusOK {
 		t.Errorf("the same token after the outage: %d", a.status)
 	}
 	e.wantSignedIn(b, false)
 
 	acme.putConnection(false)
-	wantJSONError(t, acme.postLogoutToken(acme.logoutToken("sub-alice", "")), http.StatusBadRequest, "invalid_request")
+	wantJSONError(t, acme.sendLogoutToken(acme.newLogoutToken("sub-alice", "")), http.StatusBadRequest, "invalid_request")
 }
 
 // If a token cannot be verified because the identity provider is down, the response is a retryable error, not a
 // permanent rejection.
 func TestBackchannelLogout_isRetryableWhileProviderIsDown(t *testing.T) {
 	e, acme := newLogoutEnv(t)
-	token := acme.logoutToken("sub-alice", "")
+	token := acme.newLogoutToken("sub-alice", "")
 	acme.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.KeysFail, oidctest.DiscoveryFails}})
-	wantJSONError(t, acme.postLogoutToken(token), http.StatusServiceUnavailable, "temporarily_unavailable")
+	wantJSONError(t, acme.sendLogoutToken(token), http.StatusServiceUnavailable, "temporarily_unavailable")
 	acme.provider.SetFaults(oidctest.Faults{})
 	e.ledger.Advance(time.Minute)
-	if a := acme.postLogoutToken(token); a.status != http.StatusOK {
+	if a := acme.sendLogoutToken(token); a.status != http.StatusOK {
 		t.Errorf("once the provider is back: %d %s", a.status, a.body)
 	}
 }

@@ -26,12 +26,12 @@ type routeHandler struct {
 	route   route
 	span    serverSpan
 	metrics *telemetry.RouteClassMetrics
-	headers []header
+	headers []staticHeader
 }
 
-// header is a response header that is the same for all responses on a route. The responses share one slice of values.
+// staticHeader is a response header that is the same for all responses on a route. The responses share one slice of values.
 // This is safe because the slice's capacity equals its length, so appending to it makes a copy.
-type header struct {
+type staticHeader struct {
 	name  string
 	value []string
 }
@@ -122,7 +122,7 @@ func bearerToken(r *http.Request) (string, bool) {
 }
 
 // responseHeaders returns the headers that are set on every response in a route class.
-func (srv *server) responseHeaders(cl *routeClass) []header {
+func (srv *server) responseHeaders(cl *routeClass) []staticHeader {
 	fixed := map[string]string{
 		"X-Content-Type-Options": "nosniff",
 	}
@@ -144,9 +144,9 @@ func (srv *server) responseHeaders(cl *routeClass) []header {
 	if srv.secure {
 		fixed["Strict-Transport-Security"] = "max-age=31536000"
 	}
-	var headers []header
+	var headers []staticHeader
 	for name, value := range fixed {
-		headers = append(headers, header{name, slices.Clip([]string{value})})
+		headers = append(headers, staticHeader{name, slices.Clip([]string{value})})
 	}
 	return headers
 }
@@ -158,7 +158,7 @@ func (srv *server) registerUnmatchedHandlers(engine *gin.Engine) {
 		handlers := make(map[string]*routeHandler)
 		for _, root := range []string{scimRoot, apiRoot, "/"} {
 			cl := *classUnmatched
-			cl.protocol = protocolForRoot(root)
+			cl.protocol = errorProtocolForRoot(root)
 			handle := func(c *gin.Context) error {
 				if status == http.StatusNotFound && isConsolePathWithSlash(c.Request) {
 					return redirect(c, strings.TrimRight(c.Request.URL.EscapedPath(), "/"))
@@ -208,7 +208,7 @@ func routingError(status int) *httpError {
 	return &httpError{status: status, title: http.StatusText(status), detail: detail}
 }
 
-// retrySeconds rounds d up to whole seconds for the Retry-After header. The result is at least 1.
-func retrySeconds(d time.Duration) int {
+// retryAfterSeconds rounds d up to whole seconds for the Retry-After header. The result is at least 1.
+func retryAfterSeconds(d time.Duration) int {
 	return max(1, int((d+time.Second-1)/time.Second))
 }

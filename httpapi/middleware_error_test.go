@@ -64,7 +64,7 @@ func TestMiddleware_rendersErrorsForEachProtocol(t *testing.T) {
 		return err
 	}
 	for name, test := range map[string]struct {
-		protocol *protocol
+		protocol *errorProtocol
 		handle   handler
 		status   int
 		retry    string

@@ -19,7 +19,7 @@ import (
 )
 
 var (
-	protocolOAuth = &protocol{toOAuthHTTPError, writeOAuthError}
+	protocolOAuth = &errorProtocol{toOAuthHTTPError, writeOAuthError}
 	classOAuth    = &routeClass{name: "oauth", protocol: protocolOAuth, maxBody: 64 << 10, timeout: 20 * time.Second}
 )
 

@@ -66,21 +66,21 @@ func (env *oauthEnv) createApprovalCode() string {
 	return string(approval.Code)
 }
 
-// context returns a context that makes the oauth2 package trust the test server's certificate.
-func (env *oauthEnv) context() context.Context {
+// oauth2Context returns a context that makes the oauth2 package trust the test server's certificate.
+func (env *oauthEnv) oauth2Context() context.Context {
 	return context.WithValue(env.t.Context(), oauth2.HTTPClient, env.server.Client())
 }
 
-// config returns the client's configuration for the oauth2 package.
-func (env *oauthEnv) config() *oauth2.Config {
+// oauth2Config returns the client's configuration for the oauth2 package.
+func (env *oauthEnv) oauth2Config() *oauth2.Config {
 	return &oauth2.Config{
 		ClientID: string(env.client), ClientSecret: oauthSecret, RedirectURL: oauthCallback, Scopes: []string{"scim"},
 		Endpoint: oauth2.Endpoint{AuthURL: env.server.URL + "/oauth/authorize", TokenURL: env.server.URL + "/oauth/token"},
 	}
 }
 
-// listUsersStatusCode requests the organization's SCIM users with an authenticated client and returns the status code.
-func (env *oauthEnv) listUsersStatusCode(client *http.Client) int {
+// requestUserListStatus requests the organization's SCIM users with an authenticated client and returns the status code.
+func (env *oauthEnv) requestUserListStatus(client *http.Client) int {
 	env.t.Helper()
 	return env.roundTrip(client.Do, env.newRequest(http.MethodGet, "/scim/v2/"+string(env.org)+"/Users", "")).status
 }
@@ -113,7 +113,7 @@ func TestOAuth_supportsClientCredentialsGrant(t *testing.T) {
 				ClientID: string(env.client), ClientSecret: oauthSecret, TokenURL: env.server.URL + "/oauth/token",
 				AuthStyle: style,
 			}
-			token, err := config.Token(env.context())
+			token, err := config.Token(env.oauth2Context())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -121,14 +121,14 @@ func TestOAuth_supportsClientCredentialsGrant(t *testing.T) {
 				left < 59*time.Minute || left > time.Hour {
 				t.Errorf("a %s token for %s", token.Type(), left)
 			}
-			if status := env.listUsersStatusCode(config.Client(env.context())); status != http.StatusOK {
+			if status := env.requestUserListStatus(config.Client(env.oauth2Context())); status != http.StatusOK {
 				t.Errorf("SCIM request: status %d", status)
 			}
 		})
 	}
 	_, err := (&clientcredentials.Config{
 		ClientID: string(env.client), ClientSecret: "no", TokenURL: env.server.URL + "/oauth/token",
-	}).Token(env.context())
+	}).Token(env.oauth2Context())
 	if retrieveErr, ok := errors.AsType[*oauth2.RetrieveError](err); !ok || retrieveErr.ErrorCode != "invalid_client" {
 		t.Errorf("a wrong secret: %v", err)
 	}
@@ -138,7 +138,7 @@ func TestOAuth_supportsClientCredentialsGrant(t *testing.T) {
 // another node. It then refreshes and revokes the tokens.
 func TestOAuth_supportsAuthorizationCodeGrant(t *testing.T) {
 	env := newOAuthEnv(t)
-	config := env.config()
+	config := env.oauth2Config()
 	verifier := oauth2.GenerateVerifier()
 	browser := env.newBrowser()
 	page := env.get(browser, config.AuthCodeURL("state &<>", oauth2.S256ChallengeOption(verifier)))
@@ -172,24 +172,24 @@ func TestOAuth_supportsAuthorizationCodeGrant(t *testing.T) {
 	}
 
 	env.activeNode.Store(1)
-	token, err := config.Exchange(env.context(), query.Get("code"), oauth2.VerifierOption(verifier))
+	token, err := config.Exchange(env.oauth2Context(), query.Get("code"), oauth2.VerifierOption(verifier))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if status := env.listUsersStatusCode(config.Client(env.context(), token)); status != http.StatusOK {
+	if status := env.requestUserListStatus(config.Client(env.oauth2Context(), token)); status != http.StatusOK {
 		t.Errorf("SCIM request: status %d", status)
 	}
 	env.ledger.Advance(oauth.AccessTokenTTL)
-	old := env.listUsersStatusCode(oauth2.NewClient(env.context(), oauth2.StaticTokenSource(token)))
+	old := env.requestUserListStatus(oauth2.NewClient(env.oauth2Context(), oauth2.StaticTokenSource(token)))
 	token.Expiry = time.Now()
-	fresh := config.Client(env.context(), token)
-	if status := env.listUsersStatusCode(fresh); status != http.StatusOK || old != http.StatusUnauthorized {
+	fresh := config.Client(env.oauth2Context(), token)
+	if status := env.requestUserListStatus(fresh); status != http.StatusOK || old != http.StatusUnauthorized {
 		t.Errorf("after an hour, SCIM returned %d for the old token and %d for the refreshed one", old, status)
 	}
 	revoked := env.post("/oauth/revoke", url.Values{
 		"token": {token.RefreshToken}, "client_id": {string(env.client)}, "client_secret": {oauthSecret},
 	})
-	if status := env.listUsersStatusCode(fresh); revoked.status != http.StatusOK || revoked.body != "" ||
+	if status := env.requestUserListStatus(fresh); revoked.status != http.StatusOK || revoked.body != "" ||
 		status != http.StatusUnauthorized {
 		t.Errorf("the revocation returned %d %q, and SCIM then returned %d", revoked.status, revoked.body, status)
 	}
@@ -198,14 +198,14 @@ func TestOAuth_supportsAuthorizationCodeGrant(t *testing.T) {
 // An invalid redirect URI is reported to the user on a page. Other errors are sent to the client's redirect URI.
 func TestOAuth_redirectsErrorsOnlyToRegisteredURI(t *testing.T) {
 	env := newOAuthEnv(t)
-	config := env.config()
+	config := env.oauth2Config()
 	config.RedirectURL = "https://evil.example/"
 	page := env.get(env.newBrowser(), config.AuthCodeURL("x"))
 	if page.status != http.StatusBadRequest || page.header.Get("Location") != "" ||
 		strings.Contains(page.body, "evil.example") {
 		t.Errorf("a foreign redirect URI: %d\n%s", page.status, page.body)
 	}
-	redirect := env.get(env.newBrowser(), env.config().AuthCodeURL("x", oauth2.SetAuthURLParam("response_type", "token")))
+	redirect := env.get(env.newBrowser(), env.oauth2Config().AuthCodeURL("x", oauth2.SetAuthURLParam("response_type", "token")))
 	if location := redirect.header.Get("Location"); redirect.status != http.StatusSeeOther ||
 		!strings.Contains(location, "error=unsupported_response_type") {
 		t.Errorf("%d to %q", redirect.status, location)

@@ -12,8 +12,8 @@ import (
 	"domicile/internal/release"
 )
 
-// releasedContract returns the API contract of a release, based on that release's saved OpenAPI document.
-func releasedContract(t *testing.T, version string) contract {
+// loadReleasedContract returns the API contract of a release, based on that release's saved OpenAPI document.
+func loadReleasedContract(t *testing.T, version string) apiContract {
 	t.Helper()
 	file := "testdata/openapi-" + version + ".json"
 	text, err := os.ReadFile(file)
@@ -24,7 +24,7 @@ func releasedContract(t *testing.T, version string) contract {
 	return readContract(t, text)
 }
 
-func currentContract(t *testing.T) contract {
+func buildCurrentContract(t *testing.T) apiContract {
 	t.Helper()
 	doc, _ := buildOpenAPIDocument(t)
 	text, err := json.Marshal(doc)
@@ -34,8 +34,8 @@ func currentContract(t *testing.T) contract {
 	return readContract(t, text)
 }
 
-// lastRelease returns the version in the last line of RELEASES.
-func lastRelease(t *testing.T) string {
+// readLastReleaseVersion returns the version in the last line of RELEASES.
+func readLastReleaseVersion(t *testing.T) string {
 	t.Helper()
 	text, err := os.ReadFile("../RELEASES")
 	if err != nil {
@@ -50,10 +50,10 @@ func lastRelease(t *testing.T) string {
 // still exist with the same type, and requests must have no new required fields. The release commit, which removes -dev
 // from the version, must save the new document as the next baseline.
 func TestOpenAPI_isBackwardCompatible(t *testing.T) {
-	released := releasedContract(t, lastRelease(t))
-	current := currentContract(t)
+	released := loadReleasedContract(t, readLastReleaseVersion(t))
+	current := buildCurrentContract(t)
 	if version := release.Version(); !strings.Contains(version, "-dev") {
-		if saved := releasedContract(t, version); !maps.Equal(saved.provided, current.provided) ||
+		if saved := loadReleasedContract(t, version); !maps.Equal(saved.provided, current.provided) ||
 			!maps.Equal(saved.required, current.required) {
 			t.Errorf("the document that was saved for %s differs from the current one; save it again", version)
 		}
@@ -73,8 +73,8 @@ func TestOpenAPI_isBackwardCompatible(t *testing.T) {
 	}
 }
 
-// contract is a flattened OpenAPI document. Each string in it states one fact about an operation.
-type contract struct {
+// apiContract is a flattened OpenAPI document. Each string in it states one fact about an operation.
+type apiContract struct {
 	schemas  map[string]contractSchema
 	provided map[string]bool   // facts that clients may rely on, such as "get /api/v1/members: response 200.members[].id is string"
 	required map[string]string // maps each required input, such as "post /api/v1/organizations: request.slug", to the object that contains it
@@ -95,7 +95,7 @@ type contractBody struct {
 	Content map[string]struct{ Schema contractSchema }
 }
 
-func readContract(t *testing.T, text []byte) contract {
+func readContract(t *testing.T, text []byte) apiContract {
 	t.Helper()
 	var doc struct {
 		Components struct{ Schemas map[string]contractSchema }
@@ -112,7 +112,7 @@ func readContract(t *testing.T, text []byte) contract {
 	if err := json.Unmarshal(text, &doc); err != nil {
 		t.Fatal(err)
 	}
-	c := contract{doc.Components.Schemas, make(map[string]bool), make(map[string]string)}
+	c := apiContract{doc.Components.Schemas, make(map[string]bool), make(map[string]string)}
 	for url, methods := range doc.Paths {
 		for method, operation := range methods {
 			name := method + " " + url
@@ -139,7 +139,7 @@ func readContract(t *testing.T, text []byte) contract {
 
 // addSchema records the facts from a schema and its nested schemas in the contract. The location argument identifies the
 // value that the schema describes.
-func (c contract) addSchema(location string, schema contractSchema) {
+func (c apiContract) addSchema(location string, schema contractSchema) {
 	if schema.Reference != "" {
 		schema = c.schemas[path.Base(schema.Reference)]
 	}

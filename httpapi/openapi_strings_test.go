@@ -65,9 +65,9 @@ func allStringInputs(t *testing.T) []stringInput {
 	return all
 }
 
-// decode parses a request in which this field has the given value. It returns the normalized value, or
+// decodeAndNormalize parses a request in which this field has the given value. It returns the normalized value, or
 // texttest.Rejected if the value is rejected.
-func (s *stringInput) decode(t *testing.T, input string) string {
+func (s *stringInput) decodeAndNormalize(t *testing.T, input string) string {
 	t.Helper()
 	schema := s.schema
 	var body any = input
@@ -136,7 +136,7 @@ func TestAPI_everyStringInputIsNormalized(t *testing.T) {
 				s.schema.MaxLength > 0 && len(want) > s.schema.MaxLength && !s.inArray {
 				want = texttest.Rejected // the field takes only one value, or the value is too long
 			}
-			if got := s.decode(t, input); got != want {
+			if got := s.decodeAndNormalize(t, input); got != want {
 				t.Errorf("%s: %q in %s was read as %q, want %q", s.operation, input, strings.Join(s.path, "."), got, want)
 			}
 		}

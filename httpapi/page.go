@@ -44,7 +44,7 @@ func (srv *server) pageCSP(c *gin.Context, page ui.Page) string {
 	policy := srv.defaultPageCSP()
 	if _, isConsole := page.(ui.Console); isConsole {
 		policy += "; connect-src 'self'" // console pages fetch live updates
-	} else if srv.Apps != nil && srv.Apps.UsesOtherSchemes(c.Request.Context(), srv.allowedFormSchemes()) {
+	} else if srv.Apps != nil && srv.Apps.HasURIWithOtherScheme(c.Request.Context(), srv.allowedFormSchemes()) {
 		policy = buildCSP("")
 	}
 	if ui.UsesScript(page) {

@@ -86,26 +86,26 @@ func toHTTPError(err error) *httpError {
 		return &httpError{status: e.Status, title: http.StatusText(e.Status), detail: e.Detail}
 	}
 	if e, ok := errors.AsType[*directory.Error](err); ok {
-		httpErr := fromDirectoryError(e)
+		httpErr := httpErrorFromDirectoryError(e)
 		if outdated, ok := errors.AsType[*api.StalePreviewError](err); ok {
 			httpErr.preview = &outdated.Preview
 		}
 		return httpErr
 	}
 	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		return fromDirectoryError(directory.Errorf(directory.KindTooLarge, "",
+		return httpErrorFromDirectoryError(directory.Errorf(directory.KindTooLarge, "",
 			"the request body must be at most %d bytes", tooLarge.Limit))
 	}
 	switch {
 	case errors.Is(err, context.Canceled): // the client disconnected and will not see the response
 		return &httpError{status: http.StatusRequestTimeout, title: http.StatusText(http.StatusRequestTimeout)}
 	case errors.Is(err, context.DeadlineExceeded):
-		return fromDirectoryError(directory.Unavailable(time.Second, err, "the request timed out"))
+		return httpErrorFromDirectoryError(directory.Unavailable(time.Second, err, "the request timed out"))
 	}
-	return fromDirectoryError(&directory.Error{Kind: directory.KindInternal, Err: err})
+	return httpErrorFromDirectoryError(&directory.Error{Kind: directory.KindInternal, Err: err})
 }
 
-func fromDirectoryError(e *directory.Error) *httpError {
+func httpErrorFromDirectoryError(e *directory.Error) *httpError {
 	v, known := statusByKind[e.Kind]
 	if !known {
 		e, v = &directory.Error{Kind: directory.KindInternal, Err: e}, statusByKind[directory.KindInternal]

@@ -22,21 +22,21 @@ import (
 	"domicile/scim"
 )
 
-// protocol defines how a service reports errors.
-type protocol struct {
+// errorProtocol defines how a service reports errors.
+type errorProtocol struct {
 	convert func(err error) *httpError                                              // converts an error for this protocol
 	write   func(srv *server, c *gin.Context, httpErr *httpError, requestID string) // writes the error response
 }
 
 // Error formats for SCIM, the JSON API and HTML pages.
 var (
-	protocolSCIM    = &protocol{toSCIMHTTPError, writeSCIMError}
-	protocolProblem = &protocol{toHTTPError, writeProblem}
-	protocolPage    = &protocol{toHTTPError, writeErrorPage}
+	protocolSCIM    = &errorProtocol{toSCIMHTTPError, writeSCIMError}
+	protocolProblem = &errorProtocol{toHTTPError, writeProblem}
+	protocolPage    = &errorProtocol{toHTTPError, writeErrorPage}
 )
 
-// protocolForRoot returns the protocol for all paths under the given root.
-func protocolForRoot(root string) *protocol {
+// errorProtocolForRoot returns the protocol for all paths under the given root.
+func errorProtocolForRoot(root string) *errorProtocol {
 	switch root {
 	case scimRoot:
 		return protocolSCIM
@@ -49,7 +49,7 @@ func protocolForRoot(root string) *protocol {
 
 // writeError records err and writes it in the format of protocol p. It writes nothing if the response has already
 // started.
-func (srv *server) writeError(c *gin.Context, p *protocol, err error) {
+func (srv *server) writeError(c *gin.Context, p *errorProtocol, err error) {
 	httpErr := p.convert(err)
 	ctx := c.Request.Context()
 	if httpErr.kind != 0 {
@@ -65,7 +65,7 @@ func (srv *server) writeError(c *gin.Context, p *protocol, err error) {
 	c.Abort()
 	h := c.Writer.Header()
 	if httpErr.status == http.StatusServiceUnavailable || httpErr.retryAfter > 0 {
-		h.Set("Retry-After", strconv.Itoa(retrySeconds(httpErr.retryAfter)))
+		h.Set("Retry-After", strconv.Itoa(retryAfterSeconds(httpErr.retryAfter)))
 	}
 	if httpErr.status == http.StatusUnauthorized {
 		h.Set("WWW-Authenticate", cmp.Or(httpErr.challenge, bearerChallenge(c.Request)))

@@ -25,10 +25,10 @@ type route struct {
 
 // routeClass holds the settings that a group of routes shares.
 type routeClass struct {
-	name     string        // metric label
-	protocol *protocol     // format of error responses
-	maxBody  int64         // maximum size of the request body, in bytes
-	timeout  time.Duration // timeout for the whole request; 0 means no timeout
+	name     string         // metric label
+	protocol *errorProtocol // format of error responses
+	maxBody  int64          // maximum size of the request body, in bytes
+	timeout  time.Duration  // timeout for the whole request; 0 means no timeout
 }
 
 // Route classes. Their timeouts are longer than 5 seconds, because a write may wait that long for a leader.
@@ -65,31 +65,31 @@ func (srv *server) scimRoutes() []route {
 	s := &scimAPI{server: srv, engine: srv.SCIM, large: make(largeBodySemaphore, maxLargeRequests)}
 	users, groups := scim.Users, scim.Groups
 	s.canonical = []route{
-		{http.MethodGet, pathSCIM, classSCIMRead, s.withoutBody(s.listAll), nil},
-		{http.MethodPost, pathSCIM + "/.search", classSCIM, s.searchAll(), nil},
+		{http.MethodGet, pathSCIM, classSCIMRead, s.handlerWithoutBody(s.listAll), nil},
+		{http.MethodPost, pathSCIM + "/.search", classSCIM, s.searchAllHandler(), nil},
 		{http.MethodPost, pathSCIM + "/Bulk", classSCIM, s.bulkHandler(), nil},
 
-		{http.MethodGet, pathSCIM + "/Users", classSCIMRead, s.list(users), nil},
-		{http.MethodPost, pathSCIM + "/Users", classSCIM, s.create(users), nil},
-		{http.MethodPost, pathSCIM + "/Users/.search", classSCIM, s.search(users), nil},
-		{http.MethodGet, pathSCIM + "/Users/:id", classSCIMRead, s.get(users), nil},
-		{http.MethodPut, pathSCIM + "/Users/:id", classSCIM, s.replace(users), nil},
-		{http.MethodPatch, pathSCIM + "/Users/:id", classSCIM, s.patch(users), nil},
-		{http.MethodDelete, pathSCIM + "/Users/:id", classSCIM, s.delete(users), nil},
+		{http.MethodGet, pathSCIM + "/Users", classSCIMRead, s.listHandler(users), nil},
+		{http.MethodPost, pathSCIM + "/Users", classSCIM, s.createHandler(users), nil},
+		{http.MethodPost, pathSCIM + "/Users/.search", classSCIM, s.searchHandler(users), nil},
+		{http.MethodGet, pathSCIM + "/Users/:id", classSCIMRead, s.getHandler(users), nil},
+		{http.MethodPut, pathSCIM + "/Users/:id", classSCIM, s.replaceHandler(users), nil},
+		{http.MethodPatch, pathSCIM + "/Users/:id", classSCIM, s.patchHandler(users), nil},
+		{http.MethodDelete, pathSCIM + "/Users/:id", classSCIM, s.deleteHandler(users), nil},
 
-		{http.MethodGet, pathSCIM + "/Groups", classSCIMRead, s.list(groups), nil},
-		{http.MethodPost, pathSCIM + "/Groups", classSCIMGroups, s.create(groups), nil},
-		{http.MethodPost, pathSCIM + "/Groups/.search", classSCIM, s.search(groups), nil},
-		{http.MethodGet, pathSCIM + "/Groups/:id", classSCIMRead, s.get(groups), nil},
-		{http.MethodPut, pathSCIM + "/Groups/:id", classSCIMGroups, s.replace(groups), nil},
-		{http.MethodPatch, pathSCIM + "/Groups/:id", classSCIMGroups, s.patch(groups), nil},
-		{http.MethodDelete, pathSCIM + "/Groups/:id", classSCIM, s.delete(groups), nil},
+		{http.MethodGet, pathSCIM + "/Groups", classSCIMRead, s.listHandler(groups), nil},
+		{http.MethodPost, pathSCIM + "/Groups", classSCIMGroups, s.createHandler(groups), nil},
+		{http.MethodPost, pathSCIM + "/Groups/.search", classSCIM, s.searchHandler(groups), nil},
+		{http.MethodGet, pathSCIM + "/Groups/:id", classSCIMRead, s.getHandler(groups), nil},
+		{http.MethodPut, pathSCIM + "/Groups/:id", classSCIMGroups, s.replaceHandler(groups), nil},
+		{http.MethodPatch, pathSCIM + "/Groups/:id", classSCIMGroups, s.patchHandler(groups), nil},
+		{http.MethodDelete, pathSCIM + "/Groups/:id", classSCIM, s.deleteHandler(groups), nil},
 
-		{http.MethodGet, pathSCIM + "/Me", classSCIM, s.withoutBody(s.getMe), nil},
-		{http.MethodPost, pathSCIM + "/Me", classSCIM, s.withoutBody(s.getMe), nil},
-		{http.MethodPut, pathSCIM + "/Me", classSCIM, s.withoutBody(s.getMe), nil},
-		{http.MethodPatch, pathSCIM + "/Me", classSCIM, s.withoutBody(s.getMe), nil},
-		{http.MethodDelete, pathSCIM + "/Me", classSCIM, s.withoutBody(s.getMe), nil},
+		{http.MethodGet, pathSCIM + "/Me", classSCIM, s.handlerWithoutBody(s.getMe), nil},
+		{http.MethodPost, pathSCIM + "/Me", classSCIM, s.handlerWithoutBody(s.getMe), nil},
+		{http.MethodPut, pathSCIM + "/Me", classSCIM, s.handlerWithoutBody(s.getMe), nil},
+		{http.MethodPatch, pathSCIM + "/Me", classSCIM, s.handlerWithoutBody(s.getMe), nil},
+		{http.MethodDelete, pathSCIM + "/Me", classSCIM, s.handlerWithoutBody(s.getMe), nil},
 
 		{http.MethodGet, pathSCIM + "/ServiceProviderConfig", classSCIM, s.discoveryHandler(s.getServiceProviderConfig), nil},
 		// SCIM 1.1 name of the endpoint
@@ -179,9 +179,9 @@ func (srv *server) localRoutes() []route {
 				http.MethodGet, p.path, classSignIn,
 				srv.withThrottle(limit.Start, srv.withMovedOrganizationCheck(srv.requireLoginHost(srv.localSignInHandler(p)))), nil,
 			},
-			route{http.MethodPost, p.path + "/passkey", classSignIn, throttle(srv.signInWithPasskey(p)), nil},
+			route{http.MethodPost, p.path + "/passkey", classSignIn, throttle(srv.passkeySignInHandler(p)), nil},
 			route{http.MethodGet, p.codePath(), classSignIn, srv.codePageHandler(p), nil},
-			route{http.MethodPost, p.codePath(), classSignIn, throttle(srv.signInWithCode(p)), nil})
+			route{http.MethodPost, p.codePath(), classSignIn, throttle(srv.codeSignInHandler(p)), nil})
 	}
 	for _, formPath := range []string{
 		invitedSignIn.path + "/mail", invitedSignIn.path + "/passkey",

@@ -80,11 +80,11 @@ func (call *scimCall) releaseSlot() {
 // scimOperation runs an operation of the SCIM engine for a request.
 type scimOperation func(c *gin.Context, call *scimCall) (scim.Response, error)
 
-// withoutBody returns a handler that authenticates the request and runs an operation that has no body.
-func (s *scimAPI) withoutBody(run scimOperation) handler { return s.newHandler(run, false) }
+// handlerWithoutBody returns a handler that authenticates the request and runs an operation that has no body.
+func (s *scimAPI) handlerWithoutBody(run scimOperation) handler { return s.newHandler(run, false) }
 
-// withBody returns a handler that authenticates the request, reads its JSON body, and runs the operation.
-func (s *scimAPI) withBody(run scimOperation) handler { return s.newHandler(run, true) }
+// handlerWithBody returns a handler that authenticates the request, reads its JSON body, and runs the operation.
+func (s *scimAPI) handlerWithBody(run scimOperation) handler { return s.newHandler(run, true) }
 
 func (s *scimAPI) newHandler(run scimOperation, hasBody bool) handler {
 	return func(c *gin.Context) error {
@@ -176,14 +176,14 @@ func (s *scimAPI) discoveryHandler(run scimDiscoveryOperation) handler {
 	}
 }
 
-func (s *scimAPI) get(kind scim.Kind) handler {
-	return s.withoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+func (s *scimAPI) getHandler(kind scim.Kind) handler {
+	return s.handlerWithoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
 		return s.engine.Get(c.Request.Context(), call.actor, kind, c.Param("id"), call.query, parseConditions(c))
 	})
 }
 
-func (s *scimAPI) list(kind scim.Kind) handler {
-	return s.withoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+func (s *scimAPI) listHandler(kind scim.Kind) handler {
+	return s.handlerWithoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
 		return s.engine.List(c.Request.Context(), call.actor, kind, call.query)
 	})
 }
@@ -192,44 +192,44 @@ func (s *scimAPI) listAll(c *gin.Context, call *scimCall) (scim.Response, error)
 	return s.engine.ListAll(c.Request.Context(), call.actor, call.query)
 }
 
-func (s *scimAPI) search(kind scim.Kind) handler {
-	return s.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+func (s *scimAPI) searchHandler(kind scim.Kind) handler {
+	return s.handlerWithBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
 		return s.engine.Search(c.Request.Context(), call.actor, kind, call.body)
 	})
 }
 
-func (s *scimAPI) searchAll() handler {
-	return s.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+func (s *scimAPI) searchAllHandler() handler {
+	return s.handlerWithBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
 		return s.engine.SearchAll(c.Request.Context(), call.actor, call.body)
 	})
 }
 
-func (s *scimAPI) create(kind scim.Kind) handler {
-	return s.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+func (s *scimAPI) createHandler(kind scim.Kind) handler {
+	return s.handlerWithBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
 		return s.engine.Create(c.Request.Context(), call.actor, kind, call.body, call.query)
 	})
 }
 
-func (s *scimAPI) replace(kind scim.Kind) handler {
-	return s.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+func (s *scimAPI) replaceHandler(kind scim.Kind) handler {
+	return s.handlerWithBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
 		return s.engine.Replace(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query, parseConditions(c))
 	})
 }
 
-func (s *scimAPI) patch(kind scim.Kind) handler {
-	return s.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+func (s *scimAPI) patchHandler(kind scim.Kind) handler {
+	return s.handlerWithBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
 		return s.engine.Patch(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query, parseConditions(c))
 	})
 }
 
-func (s *scimAPI) delete(kind scim.Kind) handler {
-	return s.withoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+func (s *scimAPI) deleteHandler(kind scim.Kind) handler {
+	return s.handlerWithoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
 		return s.engine.Delete(c.Request.Context(), call.actor, kind, c.Param("id"), parseConditions(c))
 	})
 }
 
 func (s *scimAPI) bulkHandler() handler {
-	return s.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+	return s.handlerWithBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
 		return s.engine.Bulk(c.Request.Context(), call.actor, call.body)
 	})
 }

@@ -11,10 +11,10 @@ import (
 	"domicile/scim"
 )
 
-// legacySCIMPaths is a handler that rewrites legacy SCIM paths to the standard ones. This lets an identity provider
+// legacySCIMPathRewriter is a handler that rewrites legacy SCIM paths to the standard ones. This lets an identity provider
 // keep using its old base path after the organization is imported from another service. Legacy paths are not registered
 // as routes, so they cannot override a real route.
-type legacySCIMPaths struct {
+type legacySCIMPathRewriter struct {
 	next   http.Handler
 	engine *scim.Engine
 }
@@ -24,23 +24,23 @@ const (
 	idLength           = 36 // length of an organization ID
 )
 
-func (s legacySCIMPaths) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (s legacySCIMPathRewriter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	// Fast path: almost all SCIM requests use a standard path and a token that we issued, so they need no lookup.
 	authorization, path := r.Header.Get("Authorization"), r.URL.Path
 	isStandard := len(path) > len(standardSCIMPrefix)+idLength && strings.HasPrefix(path, standardSCIMPrefix) &&
 		path[len(standardSCIMPrefix)+idLength] == '/'
 	if authorization != "" && (!isStandard || !strings.HasPrefix(authorization, "Bearer dom_")) {
-		if to, ok := s.standardPath(r, authorization); ok {
+		if to, ok := s.toStandardPath(r, authorization); ok {
 			r.URL.Path, r.URL.RawPath = to, ""
 		}
 	}
 	s.next.ServeHTTP(w, r)
 }
 
-// standardPath converts a legacy SCIM request path to the standard path. It returns false if the request should not be
+// toStandardPath converts a legacy SCIM request path to the standard path. It returns false if the request should not be
 // rewritten.
-func (s legacySCIMPaths) standardPath(r *http.Request, authorization string) (string, bool) {
-	path := cleanSlashes(r.URL.Path)
+func (s legacySCIMPathRewriter) toStandardPath(r *http.Request, authorization string) (string, bool) {
+	path := removeExtraSlashes(r.URL.Path)
 	if strings.HasPrefix(path, apps.PathVerify+"/") {
 		// This is a forward-auth request with the original path appended. If it were routed to SCIM, the proxy would
 		// treat a 200 response as permission for the original request.

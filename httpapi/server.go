@@ -111,7 +111,7 @@ func New(deps Deps) (http.Handler, error) {
 	if err != nil {
 		return nil, fmt.Errorf("httpapi: %w", err)
 	}
-	return requestNormalizer{legacySCIMPaths{engine, srv.SCIM}, srv.ClientHeader}, nil
+	return requestNormalizer{legacySCIMPathRewriter{engine, srv.SCIM}, srv.ClientHeader}, nil
 }
 
 func (srv *server) newRouter() (*gin.Engine, error) {
@@ -151,12 +151,12 @@ func (n requestNormalizer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	normalizeClientHeader(r.Header, n.clientHeader)
 	path := r.URL.Path
 	if strings.HasPrefix(path, scimRoot) && (strings.Contains(path, "//") || path[len(path)-1] == '/') {
-		r.URL.Path, r.URL.RawPath = cleanSlashes(path), cleanSlashes(r.URL.RawPath)
+		r.URL.Path, r.URL.RawPath = removeExtraSlashes(path), removeExtraSlashes(r.URL.RawPath)
 	}
 	n.next.ServeHTTP(w, r)
 }
 
-func cleanSlashes(path string) string {
+func removeExtraSlashes(path string) string {
 	for strings.Contains(path, "//") {
 		path = strings.ReplaceAll(path, "//", "/")
 	}

@@ -82,7 +82,7 @@ func (env *appEnv) fetchPhoneClaims(b *oidctest.Browser) (number string, verifie
 
 // If a user enters their own phone number, applications receive it only after it is confirmed. If the user deletes it,
 // applications go back to receiving the identity provider's number. The logs contain no phone numbers or codes.
-func TestPhone_usesChosenNumberAfterConfirmation(t *testing.T) {
+func TestPhone_usesEnteredNumberOnlyAfterConfirmation(t *testing.T) {
 	env := newPhoneEnv(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
 	b := env.newSignedInBrowser(appUserEmail)
 	expect := func(when, want string, confirmed bool) {

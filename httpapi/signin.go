@@ -49,11 +49,11 @@ func (srv *server) getLoginPage(c *gin.Context) error {
 
 // newLoginPage returns the page that asks for an email address. The notice must be a fixed string, never user input.
 func (srv *server) newLoginPage(c *gin.Context, notice string) ui.SignIn {
-	return srv.newLoginPageWithReturn(c, notice, c.Request.FormValue("return_to"))
+	return srv.newLoginPageWithReturnTo(c, notice, c.Request.FormValue("return_to"))
 }
 
-// newLoginPageWithReturn is like newLoginPage, but takes the return path as an argument.
-func (srv *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo string) ui.SignIn {
+// newLoginPageWithReturnTo is like newLoginPage, but takes the return path as an argument.
+func (srv *server) newLoginPageWithReturnTo(c *gin.Context, notice, returnTo string) ui.SignIn {
 	page := ui.SignIn{
 		Frame:      srv.frame("Sign in"),
 		Regions:    srv.regionLinks(c, "", returnTo),
@@ -333,7 +333,7 @@ func (srv *server) renderSignInRefusal(c *gin.Context, err error, request oidc.S
 		if request.OrganizationSlug != "" {
 			notice = noticeUnknownOrganization
 		}
-		return srv.render(c, http.StatusNotFound, srv.newLoginPageWithReturn(c, notice, request.ReturnTo))
+		return srv.render(c, http.StatusNotFound, srv.newLoginPageWithReturnTo(c, notice, request.ReturnTo))
 	}
 	setBrandOrganization(c,
 		cmp.Or(string(refusal.Connection), string(request.Connection), request.OrganizationSlug,
@@ -345,7 +345,7 @@ func (srv *server) renderSignInRefusal(c *gin.Context, err error, request oidc.S
 	returnTo := oidc.SanitizeReturnTo(cmp.Or(refusal.ReturnTo, request.ReturnTo))
 	page.BackURL = cancelSignInURL(returnTo)
 	if page.Link == "" {
-		page.Link = pathLogin + safeQuery(url.Values{"return_to": {returnTo}})
+		page.Link = pathLogin + buildSafeQuery(url.Values{"return_to": {returnTo}})
 		connection := string(cmp.Or(request.Connection, refusal.Connection))
 		page.ReturnTo = returnTo
 		if class != oidc.ClassInvalid && class != oidc.ClassNotProvisioned {

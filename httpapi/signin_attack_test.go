@@ -365,7 +365,7 @@ func TestAttack22_invalidTransactionCookieIsRefused(t *testing.T) {
 			}
 		}, oidc.ReasonTransactionInvalid},
 		{"from another region", func(_ *oidctest.Browser, c *http.Cookie) {
-			c.Value = e.transactionCookieFromOtherRegion(acme)
+			c.Value = e.newForeignTransactionCookie(acme)
 		}, oidc.ReasonTransactionInvalid},
 		{
 			"expired", func(*oidctest.Browser, *http.Cookie) { e.ledger.Advance(10*time.Minute + time.Second) },
@@ -387,8 +387,8 @@ func TestAttack22_invalidTransactionCookieIsRefused(t *testing.T) {
 	}
 }
 
-// transactionCookieFromOtherRegion returns a transaction cookie from another region. Both regions use the same encryption keys.
-func (e *testEnv) transactionCookieFromOtherRegion(tn *tenant) string {
+// newForeignTransactionCookie returns a transaction cookie from another region. Both regions use the same encryption keys.
+func (e *testEnv) newForeignTransactionCookie(tn *tenant) string {
 	e.t.Helper()
 	service := oidc.New(oidc.Deps{
 		Proposer: e.ledger, Viewer: e.ledger, Keyring: e.parts.Keyring,

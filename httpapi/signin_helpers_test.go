@@ -95,8 +95,8 @@ func (tn *tenant) updateOrg(edit func(*command.OrganizationFields)) {
 	tn.propose(&command.UpdateOrganization{ExpectVersion: o.Version, OrganizationFields: fields})
 }
 
-// setBreakGlass sets the break-glass addresses, which can be used to sign in if the identity provider fails.
-func (tn *tenant) setBreakGlass(addresses ...string) {
+// setBreakGlassAddresses sets the break-glass addresses, which can be used to sign in if the identity provider fails.
+func (tn *tenant) setBreakGlassAddresses(addresses ...string) {
 	tn.env.t.Helper()
 	tn.updateOrg(func(f *command.OrganizationFields) { f.BreakGlass = addresses })
 }

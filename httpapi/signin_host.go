@@ -29,7 +29,7 @@ func (srv *server) requireLoginHost(next handler) handler {
 			return next(c)
 		}
 		srv.setCookie(c, srv.cookieName(hostRedirectCookie), "yes", hostRedirectMaxAge)
-		return redirectExternal(c, srv.loginOrigin()+c.Request.URL.EscapedPath()+safeQuery(c.Request.URL.Query()))
+		return redirectExternal(c, srv.loginOrigin()+c.Request.URL.EscapedPath()+buildSafeQuery(c.Request.URL.Query()))
 	}
 }
 
@@ -45,12 +45,12 @@ func (srv *server) isOtherHost(r *http.Request) bool {
 // opens the URL from the address bar. It redirects to the parent path, which shows the form.
 func (srv *server) redirectToParentPage(c *gin.Context) error {
 	path := c.Request.URL.EscapedPath()
-	return redirect(c, path[:strings.LastIndexByte(path, '/')]+safeQuery(c.Request.URL.Query()))
+	return redirect(c, path[:strings.LastIndexByte(path, '/')]+buildSafeQuery(c.Request.URL.Query()))
 }
 
-// safeQuery returns a query string, including the leading "?", for a link to one of our pages. It omits the return_to
+// buildSafeQuery returns a query string, including the leading "?", for a link to one of our pages. It omits the return_to
 // parameter if that parameter points to another site or to the home page.
-func safeQuery(query url.Values) string {
+func buildSafeQuery(query url.Values) string {
 	if oidc.SanitizeReturnTo(query.Get("return_to")) == "/" {
 		query.Del("return_to")
 	}

@@ -64,14 +64,14 @@ func TestSignIn_redirectsGetRequestsBackToForm(t *testing.T) {
 
 // If a user signs in with an IdP account that has no access yet, the user can try another account. The application's
 // request remains pending.
-func TestApps_keepsRequestIfUserIsNotProvisioned(t *testing.T) {
+func TestApps_authorizationStaysPendingIfUserIsNotProvisioned(t *testing.T) {
 	env := newAppEnv(t, false)
 	env.tenant.addIdPUser("eve", "eve@acme.example", nil)
 	b := env.newBrowser()
 	returnTo := env.startPendingRequest(b)
 	authURL, _ := env.startSignIn(b, url.Values{"email": {"eve@acme.example"}, "return_to": {returnTo}})
 	page := env.get(b, env.authenticateAtIdP(b, authURL, "eve@acme.example"))
-	shortReturnTo := hiddenFieldsOfForm(t, page.body, "another").Get("return_to")
+	shortReturnTo := findHiddenFormFields(t, page.body, "another").Get("return_to")
 	retryURL := "/login?return_to=" + url.QueryEscape(shortReturnTo)
 	if page.status != http.StatusForbidden || !strings.Contains(page.body, `href="`+retryURL+`"`) ||
 		!strings.Contains(page.body, "Back to the application") {

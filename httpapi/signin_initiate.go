@@ -58,7 +58,7 @@ func (srv *server) getClientKeys(c *gin.Context) error {
 	if err != nil {
 		return err
 	}
-	return writeCacheable(c, "application/jwk-set+json", keys)
+	return writeCacheableResponse(c, "application/jwk-set+json", keys)
 }
 
 // getClientCertificate handles GET /.well-known/client-certificate.pem. Owners upload this certificate to identity
@@ -69,11 +69,11 @@ func (srv *server) getClientCertificate(c *gin.Context) error {
 		return err
 	}
 	c.Writer.Header()["Content-Disposition"] = []string{`attachment; filename="domicile-` + srv.Region.ID + `.pem"`}
-	return writeCacheable(c, "application/pem-certificate-chain", certificate) // RFC 8555 §9.1
+	return writeCacheableResponse(c, "application/pem-certificate-chain", certificate) // RFC 8555 §9.1
 }
 
-// writeCacheable writes a public response that may be cached for five minutes.
-func writeCacheable(c *gin.Context, contentType string, text []byte) error {
+// writeCacheableResponse writes a public response that may be cached for five minutes.
+func writeCacheableResponse(c *gin.Context, contentType string, text []byte) error {
 	h := c.Writer.Header()
 	h["Cache-Control"] = []string{"public, max-age=300"}
 	h["Content-Type"] = []string{contentType}

@@ -50,9 +50,9 @@ func TestSignInInput_normalizesEmailAndSlug(t *testing.T) {
 	}
 }
 
-// FuzzReadShort parses arbitrary short return URLs. Parsing must never yield sign-in requirements that an application
+// FuzzParseShortReturnURL parses arbitrary short return URLs. Parsing must never yield sign-in requirements that an application
 // could not have requested.
-func FuzzReadShort(f *testing.F) {
+func FuzzParseShortReturnURL(f *testing.F) {
 	for _, seed := range []string{
 		"/login/back/x?app=a&prompt=login&max_age=60", "/login/back/", "/login/back/x?max_age=-1", "?", "%",
 	} {
@@ -66,7 +66,7 @@ func FuzzReadShort(f *testing.F) {
 	})
 }
 
-func FuzzTypedAddress(f *testing.F) {
+func FuzzNormalizeEmail(f *testing.F) {
 	for _, seed := range []string{"a@b.example", "N <a@b.example>", "mailto:a@b?c", "a＠b", "@", "<"} {
 		f.Add(seed)
 	}

@@ -131,7 +131,7 @@ func TestSignIn_allowsRetryOnlyIfCodeIsUnused(t *testing.T) {
 		t.Errorf("cut off: %d %q", page.status, page.header.Values("Set-Cookie"))
 	}
 	e.ledger.SetUnavailable(false)
-	e.ledger.BeforeApply(func(c command.Command) error {
+	e.ledger.SetBeforeApplyHook(func(c command.Command) error {
 		if _, opens := c.Payload.(*command.OpenSession); opens {
 			return directory.Unavailable(time.Second, errors.New("an election"), "no leader")
 		}
@@ -140,7 +140,7 @@ func TestSignIn_allowsRetryOnlyIfCodeIsUnused(t *testing.T) {
 	if page := e.get(b, callback); page.status != http.StatusServiceUnavailable || !page.deletesCookie(cookie) {
 		t.Errorf("when the session cannot be opened: %d %q", page.status, page.header.Values("Set-Cookie"))
 	}
-	e.ledger.BeforeApply(nil)
+	e.ledger.SetBeforeApplyHook(nil)
 	if done := e.signIn(b, "alice@acme.example"); done.status != http.StatusSeeOther {
 		t.Errorf("the next sign-in: %d", done.status)
 	}

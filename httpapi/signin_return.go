@@ -80,7 +80,7 @@ func (srv *server) pendingApplication(c *gin.Context, returnTo string) (director
 		return "", oidc.AuthRequirements{}
 	}
 	if pending, ok := strings.CutPrefix(returnTo, resumePath); ok {
-		id, demand := srv.Apps.InspectRequest(srv.pendingRequest(c, pending))
+		id, demand := srv.Apps.InspectRequest(srv.resolveResumeParam(c, pending))
 		return id, oidc.AuthRequirements(demand)
 	}
 	return parseShortReturnURL(returnTo)
@@ -214,7 +214,7 @@ func (srv *server) resumeIfSignedIn(c *gin.Context, returnTo string) (redirected
 		return false
 	}
 	if pending, ok := strings.CutPrefix(returnTo, resumePath); ok {
-		next, err := srv.Apps.Resume(c.Request.Context(), session, srv.pendingRequest(c, pending))
+		next, err := srv.Apps.ResumeAuthorization(c.Request.Context(), session, srv.resolveResumeParam(c, pending))
 		return err == nil && next.Location != "" && redirectExternal(c, next.Location) == nil
 	}
 	return strings.HasPrefix(returnTo, apps.PathStart+"?") && srv.isSignedIn(c) &&

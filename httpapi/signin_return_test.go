@@ -102,8 +102,8 @@ func TestReturnToApp_worksAfterTabWasIdleOvernight(t *testing.T) {
 	env.wantAppCallback(env.followToExternalURL(b, env.submitSignInForm(b, returnTo)), "the state")
 }
 
-// setInitiateURI sets the application's initiate_login_uri. It also sets whether this is the default application.
-func (env *appEnv) setInitiateURI(uri string, isDefault bool) {
+// setInitiateLoginURI sets the application's initiate_login_uri. It also sets whether this is the default application.
+func (env *appEnv) setInitiateLoginURI(uri string, isDefault bool) {
 	env.testEnv.t.Helper()
 	old, _ := env.ledger.FSM.View().Application(env.app)
 	env.proposeForRegion(&command.PutApplication{
@@ -130,7 +130,7 @@ func TestReturnToApp_usesDefaultApplicationForDashboardTile(t *testing.T) {
 		t.Errorf("no application at /:\n%s", home.body)
 	}
 	const initiateURI = "https://shop.example/login?from=domicile"
-	env.setInitiateURI(initiateURI, true)
+	env.setInitiateLoginURI(initiateURI, true)
 	want := initiateURI + "&iss=" + url.QueryEscape(env.server.URL+"/oidc")
 	for _, path := range []string{tile, "/login?iss=" + url.QueryEscape(env.provider.Issuer())} {
 		b := env.newBrowser()
@@ -345,7 +345,7 @@ func TestRefusalPage_offersToSwitchAccounts(t *testing.T) {
 	a := env.get(b, env.authenticateAtIdP(b, authURL, "private@acme.example"))
 	env.wantRefusal(b, a, oidc.ReasonNotProvisioned)
 	for _, prompt := range []string{"select_account", "login"} {
-		form := hiddenFieldsOfForm(t, a.body, "another")
+		form := findHiddenFormFields(t, a.body, "another")
 		a = env.do(b, http.MethodPost, "/login/start", form)
 		if to := mustParseURL(t, a.header.Get("Location")); to.Query().Get("prompt") != prompt ||
 			to.Query().Get("login_hint") != "" {
@@ -359,8 +359,8 @@ func TestRefusalPage_offersToSwitchAccounts(t *testing.T) {
 		env.get(b, env.authenticateAtIdP(b, a.header.Get("Location"), appUserEmail))), "the state")
 }
 
-// hiddenFieldsOfForm finds the first form that contains the named field, and returns that form's hidden fields.
-func hiddenFieldsOfForm(t *testing.T, page, field string) url.Values {
+// findHiddenFormFields finds the first form that contains the named field, and returns that form's hidden fields.
+func findHiddenFormFields(t *testing.T, page, field string) url.Values {
 	t.Helper()
 	for _, form := range strings.Split(page, "<form")[1:] {
 		form, _, _ = strings.Cut(form, "</form>")

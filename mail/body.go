@@ -35,11 +35,11 @@ func (f *frame) Picture() *ui.Logo {
 var htmlSource string
 
 var htmlTemplate = template.Must(template.New("letter").Funcs(template.FuncMap{
-	"line": singleLine, "logo": func() template.URL { return "cid:" + logoID },
+	"line": toSingleLine, "logo": func() template.URL { return "cid:" + logoID },
 }).Parse(htmlSource))
 
-// singleLine returns text as one line that is safe to include in the body.
-func singleLine(text string) string { return sanitizeLine(text, len(text)) }
+// toSingleLine returns text as one line that is safe to include in the body.
+func toSingleLine(text string) string { return sanitizeLine(text, len(text)) }
 
 // renderHTML returns the message as HTML.
 func (m *Message) renderHTML(f *frame) (string, error) {
@@ -49,7 +49,7 @@ func (m *Message) renderHTML(f *frame) (string, error) {
 		Frame    *frame
 		Greeting string
 		Footer   []string
-	}{m, f, m.greeting(), m.footer(f)})
+	}{m, f, m.greeting(), m.footerLines(f)})
 	return text.String(), err
 }
 
@@ -58,9 +58,9 @@ func (m *Message) renderText(f *frame) string {
 	var text strings.Builder
 	m.writeContent(&text)
 	text.WriteString("\n-- \n") // signature separator: clients de-emphasize what follows and omit it from replies
-	for _, entry := range append(m.footer(f), f.Support) {
+	for _, entry := range append(m.footerLines(f), f.Support) {
 		if entry != "" {
-			fmt.Fprintln(&text, singleLine(entry))
+			fmt.Fprintln(&text, toSingleLine(entry))
 		}
 	}
 	return text.String()
@@ -77,21 +77,21 @@ func (m *Message) writeContent(text *strings.Builder) {
 	fmt.Fprintln(text, m.greeting())
 	paragraphs := func(all []string) {
 		for _, paragraph := range all {
-			fmt.Fprintf(text, "\n%s\n", singleLine(paragraph))
+			fmt.Fprintf(text, "\n%s\n", toSingleLine(paragraph))
 		}
 	}
 	paragraphs(m.Text)
 	if m.Code != "" {
-		fmt.Fprintf(text, "\n    %s\n", singleLine(m.Code))
+		fmt.Fprintf(text, "\n    %s\n", toSingleLine(m.Code))
 	}
 	for i, fact := range m.Facts {
 		if i == 0 {
 			fmt.Fprintln(text)
 		}
-		fmt.Fprintf(text, "%s: %s\n", singleLine(fact.Title), singleLine(fact.Text))
+		fmt.Fprintf(text, "%s: %s\n", toSingleLine(fact.Title), toSingleLine(fact.Text))
 	}
 	if m.Button.URL != "" {
-		fmt.Fprintf(text, "\n%s:\n    %s\n", singleLine(m.Button.Title), singleLine(m.Button.URL))
+		fmt.Fprintf(text, "\n%s:\n    %s\n", toSingleLine(m.Button.Title), toSingleLine(m.Button.URL))
 	}
 	paragraphs(m.TextAfterButton)
 }
@@ -100,11 +100,11 @@ func (m *Message) greeting() string {
 	if m.Name == "" {
 		return m.Language.Text("Hello,")
 	}
-	return m.Language.Text("Hello %s,", singleLine(m.Name))
+	return m.Language.Text("Hello %s,", toSingleLine(m.Name))
 }
 
-// footer returns the footer lines, which explain why the email was sent and by whom.
-func (m *Message) footer(f *frame) []string {
+// footerLines returns the footer lines, which explain why the email was sent and by whom.
+func (m *Message) footerLines(f *frame) []string {
 	from := f.Name
 	if f.Region != "" {
 		from += " · " + m.Language.Text("Hosted in %s.", f.Region)

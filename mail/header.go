@@ -30,10 +30,10 @@ func foldHeader(name, value string) string {
 	return field.String() + line + "\r\n"
 }
 
-// encodeText encodes text for use in a header. Unless the text is plain (see isPlain), it is split at character
+// encodeText encodes text for use in a header. Unless the text is plain (see isPlainHeaderText), it is split at character
 // boundaries into RFC 2047 encoded-words. Decoders ignore the spaces between these words.
 func encodeText(text string) string {
-	if isPlain(text) {
+	if isPlainHeaderText(text) {
 		return text
 	}
 	var words []string
@@ -52,9 +52,9 @@ func encodeText(text string) string {
 	return strings.Join(words, " ")
 }
 
-// isPlain reports whether text can be used in a header and folded without encoding. Text that looks like an
+// isPlainHeaderText reports whether text can be used in a header and folded without encoding. Text that looks like an
 // encoded-word is not plain, because the recipient would decode it.
-func isPlain(text string) bool {
+func isPlainHeaderText(text string) bool {
 	for word := range strings.SplitSeq(text, " ") {
 		if len(word) > maxWord {
 			return false
@@ -65,7 +65,7 @@ func isPlain(text string) bool {
 
 // encodeAddress formats an email address and its display name for use in a header.
 func encodeAddress(a *mail.Address) string {
-	if isPlain(a.Name) {
+	if isPlainHeaderText(a.Name) {
 		return a.String()
 	}
 	return encodeText(sanitizeLine(a.Name, len(a.Name))) + " " + (&mail.Address{Address: a.Address}).String()

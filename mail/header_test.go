@@ -69,8 +69,8 @@ func TestMessage_headersAreFolded(t *testing.T) {
 	}
 }
 
-// FuzzLetter_headers checks that any subject survives encoding, and that header lines stay within the length limit.
-func FuzzLetter_headers(f *testing.F) {
+// FuzzMessage_headerEncoding checks that any subject survives encoding, and that header lines stay within the length limit.
+func FuzzMessage_headerEncoding(f *testing.F) {
 	f.Add("Break-glass access to 株式会社")
 	f.Add("  a  " + strings.Repeat("b ", 100) + strings.Repeat("c", 100))
 	f.Fuzz(func(t *testing.T, text string) {

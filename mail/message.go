@@ -67,12 +67,12 @@ func (m *Message) compose(from *mail.Address, to string, date time.Time, f *fram
 	if err != nil {
 		return nil, err
 	}
-	html = textPart("text/html", html)
+	html = encodeTextPart("text/html", html)
 	if logo := f.Picture(); logo != nil {
-		html = htmlPartWithLogo(html, logo)
+		html = encodeHTMLPartWithLogo(html, logo)
 	}
 	// the preferred format comes last (RFC 2046 §5.1.4)
-	message.WriteString(joinParts(boundary, textPart("text/plain", m.renderText(f)), html))
+	message.WriteString(joinParts(boundary, encodeTextPart("text/plain", m.renderText(f)), html))
 	return message.Bytes(), nil
 }
 

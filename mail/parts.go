@@ -25,7 +25,7 @@ func joinParts(boundary string, parts ...string) string {
 	return "--" + boundary + "\r\n" + strings.Join(parts, "\r\n--"+boundary+"\r\n") + "\r\n--" + boundary + "--\r\n"
 }
 
-func textPart(mediaType, text string) string {
+func encodeTextPart(mediaType, text string) string {
 	part := bytes.NewBufferString("Content-Transfer-Encoding: quoted-printable\r\nContent-Type: " + mediaType +
 		"; charset=utf-8\r\n\r\n")
 	body := quotedprintable.NewWriter(part)
@@ -34,9 +34,9 @@ func textPart(mediaType, text string) string {
 	return part.String()
 }
 
-// htmlPartWithLogo returns a multipart/related part that contains the HTML and its logo (RFC 2387). Because the logo is
+// encodeHTMLPartWithLogo returns a multipart/related part that contains the HTML and its logo (RFC 2387). Because the logo is
 // embedded, email clients do not have to ask for permission to load it.
-func htmlPartWithLogo(html string, logo *ui.Logo) string {
+func encodeHTMLPartWithLogo(html string, logo *ui.Logo) string {
 	part := bytes.NewBufferString("Content-Transfer-Encoding: base64\r\nContent-Type: " + logo.ContentType +
 		"\r\nContent-ID: <" + logoID + ">\r\n" +
 		"Content-Disposition: inline; filename=" + logo.Name + "\r\n")

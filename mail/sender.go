@@ -119,7 +119,7 @@ func (s *Sender) Send(ctx context.Context, m Message) error {
 	f := &frame{s.config.Brand(ctx, string(m.Organization)), s.config.Region}
 	from := &mail.Address{Name: cmp.Or(s.from.Name, f.Name), Address: s.from.Address}
 	if f.FromOrganization {
-		from.Name = singleLine(f.Name)
+		from.Name = toSingleLine(f.Name)
 	}
 	message, err := m.compose(from, to, s.config.Now(), f)
 	if err != nil {

@@ -297,8 +297,8 @@ func TestNew_rejectsInvalidConfig(t *testing.T) {
 	}
 }
 
-// FuzzLetter checks that no input produces an additional email, recipient or header.
-func FuzzLetter(f *testing.F) {
+// FuzzMessage_injection checks that no input produces an additional email, recipient or header.
+func FuzzMessage_injection(f *testing.F) {
 	f.Add("rosa@acme.example", "subject", "text\n.\n")
 	f.Add("a\r\n@b.example", "s\r\nBcc: x@y.example", "\r\n.\r\nQUIT\r\n")
 	f.Fuzz(func(t *testing.T, to, subject, text string) {

@@ -36,8 +36,8 @@ func (f *flow) setAlgorithms(alg jose.SignatureAlgorithm, advertised ...jose.Sig
 	f.Advance(time.Minute) // get past the rate limit for refetching documents
 }
 
-// wantPinned checks the connection's pinned algorithm, and the offered algorithm that is awaiting an owner's approval.
-func (f *flow) wantPinned(algorithm, offered string) {
+// wantPinnedAlgorithm checks the connection's pinned algorithm, and the offered algorithm that is awaiting an owner's approval.
+func (f *flow) wantPinnedAlgorithm(algorithm, offered string) {
 	f.t.Helper()
 	if conn := f.storedConnection(); conn.Algorithm != algorithm || conn.AlgorithmOffered != offered {
 		f.t.Errorf("pinned and offered algorithms = %q, %q; want %q, %q", conn.Algorithm, conn.AlgorithmOffered,
@@ -61,34 +61,34 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256, jose.PS256)
 	f.mustSignIn("alice@acme.example")
-	f.wantPinned("RS256", "")
+	f.wantPinnedAlgorithm("RS256", "")
 
 	f.setAlgorithms(jose.ES256, jose.RS256, jose.ES256, jose.PS256)
 	before := f.storedConnection().Version
 	f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
 	f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
-	f.wantPinned("RS256", "ES256")
+	f.wantPinnedAlgorithm("RS256", "ES256")
 	if f.countNotifications(directory.DetailAlgorithmOffered) != 1 || f.storedConnection().Version != before {
 		t.Errorf("%d emails and version %d, want 1 email and version %d",
 			f.countNotifications(directory.DetailAlgorithmOffered), f.storedConnection().Version, before)
 	}
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256, jose.PS256)
 	f.mustSignIn("alice@acme.example")
-	f.wantPinned("RS256", "ES256") // the offered algorithm is still awaiting approval
+	f.wantPinnedAlgorithm("RS256", "ES256") // the offered algorithm is still awaiting approval
 
 	f.setAlgorithms(jose.ES256, jose.RS256, jose.ES256, jose.PS256)
 	f.mustApply(&command.PinAlgorithm{Connection: connection, Algorithm: "ES256"})
 	f.mustSignIn("alice@acme.example")
-	f.wantPinned("ES256", "")
+	f.wantPinnedAlgorithm("ES256", "")
 
 	f.setAlgorithms(jose.PS256, jose.PS256, jose.RS256) // the IdP stops advertising the pinned algorithm
 	f.mustSignIn("alice@acme.example")
-	f.wantPinned("PS256", "")
+	f.wantPinnedAlgorithm("PS256", "")
 	if f.countNotifications(directory.DetailAlgorithmChanged) != 1 {
 		t.Errorf("got %d emails, want 1", f.countNotifications(directory.DetailAlgorithmChanged))
 	}
 	f.putConnection(flowSecret, "")
-	f.wantPinned("PS256", "")
+	f.wantPinnedAlgorithm("PS256", "")
 	var rows []string
 	for row := range f.organization().AuditRows() {
 		if row.Event == "connection.algorithm" {
@@ -102,7 +102,7 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 
 // Every supported algorithm can be pinned. A token that uses a different algorithm is refused, and its algorithm is
 // recorded as offered.
-func TestAlgorithm_pinsEverySupportedAlgorithm(t *testing.T) {
+func TestAlgorithm_anySupportedAlgorithmCanBePinned(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	all := []jose.SignatureAlgorithm{
@@ -113,15 +113,15 @@ func TestAlgorithm_pinsEverySupportedAlgorithm(t *testing.T) {
 		f.mustApply(&command.PinAlgorithm{Connection: connection})
 		f.setAlgorithms(algorithm, all...)
 		f.mustSignIn("alice@acme.example")
-		f.wantPinned(string(algorithm), "")
+		f.wantPinnedAlgorithm(string(algorithm), "")
 		f.setAlgorithms(other, all...)
 		f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
-		f.wantPinned(string(algorithm), string(other))
+		f.wantPinnedAlgorithm(string(algorithm), string(other))
 	}
 }
 
 // If an IdP switches algorithms abruptly, the new algorithm is accepted as soon as the IdP advertises it.
-func TestAlgorithm_acceptsNewlyAdvertisedAlgorithm(t *testing.T) {
+func TestAlgorithm_isAcceptedOnceAdvertised(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256)
@@ -129,7 +129,7 @@ func TestAlgorithm_acceptsNewlyAdvertisedAlgorithm(t *testing.T) {
 	f.setAlgorithms(jose.ES256)
 	f.provider.ResetRequests()
 	f.mustSignIn("alice@acme.example")
-	f.wantPinned("ES256", "")
+	f.wantPinnedAlgorithm("ES256", "")
 	if n := f.provider.CountRequests(oidctest.EndpointDiscovery); n != 1 {
 		t.Errorf("the discovery document was fetched %d times, want 1", n)
 	}
@@ -145,7 +145,7 @@ func TestAlgorithm_acceptsNewlyAdvertisedAlgorithm(t *testing.T) {
 	if n := f.provider.CountRequests(oidctest.EndpointDiscovery); n > 1 {
 		t.Errorf("the discovery document was fetched %d times, want at most 1", n)
 	}
-	f.wantPinned("ES256", "")
+	f.wantPinnedAlgorithm("ES256", "")
 }
 
 func TestAlgorithm_isNotRecordedFromInvalidToken(t *testing.T) {
@@ -160,18 +160,18 @@ func TestAlgorithm_isNotRecordedFromInvalidToken(t *testing.T) {
 	} {
 		f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
 		f.wantSignInRefused("alice@acme.example", want)
-		f.wantPinned("RS256", "")
+		f.wantPinnedAlgorithm("RS256", "")
 	}
 }
 
 // The sign-in is refused even if the offered algorithm cannot be written to the ledger.
-func TestAlgorithm_refusesSignInEvenIfRecordingFails(t *testing.T) {
+func TestAlgorithm_mismatchIsRefusedEvenIfRecordingFails(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256)
 	f.mustSignIn("alice@acme.example")
 	f.setAlgorithms(jose.ES256, jose.RS256, jose.ES256)
-	f.BeforeApply(func(c command.Command) error {
+	f.SetBeforeApplyHook(func(c command.Command) error {
 		if _, ok := c.Payload.(*command.OfferAlgorithm); ok {
 			return directory.Unavailable(time.Second, nil, "out of reach")
 		}
@@ -181,9 +181,9 @@ func TestAlgorithm_refusesSignInEvenIfRecordingFails(t *testing.T) {
 	if !strings.Contains(f.logs.String(), "failed to record the signing algorithm offered by the identity provider") {
 		t.Errorf("logs %s", f.logs)
 	}
-	f.BeforeApply(nil)
+	f.SetBeforeApplyHook(nil)
 	f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
-	f.wantPinned("RS256", "ES256")
+	f.wantPinnedAlgorithm("RS256", "ES256")
 }
 
 // Logout tokens must also use the pinned algorithm. Unlike an ID token, a logout token with a different algorithm does
@@ -203,7 +203,7 @@ func TestAlgorithm_pinAppliesToLogoutTokens(t *testing.T) {
 	}
 	f.setAlgorithms(jose.ES256, jose.RS256, jose.ES256)
 	f.wantRefusal(logout(), ReasonAlgorithmChanged)
-	f.wantPinned("RS256", "")
+	f.wantPinnedAlgorithm("RS256", "")
 	if n := len(slices.Collect(f.organization().Sessions())); n != 1 {
 		t.Errorf("%d sessions", n)
 	}
@@ -235,7 +235,7 @@ func TestAlgorithm_concurrentFirstSignInsPinOnce(t *testing.T) {
 			arrived := make(chan directory.ResourceID, 2)
 			both := make(chan struct{})
 			var once sync.Map
-			f.BeforeApply(func(c command.Command) error {
+			f.SetBeforeApplyHook(func(c command.Command) error {
 				if open, ok := c.Payload.(*command.OpenSession); ok {
 					if _, seen := once.LoadOrStore(open.User, true); !seen {
 						arrived <- open.User

@@ -133,7 +133,7 @@ func parseCertifiedKey(key *directory.SigningKey) (*jose.JSONWebKey, error) {
 	return &public, nil
 }
 
-// assertionCredentials returns the client assertions for private_key_jwt authentication (OpenID Connect Core §9, RFC
+// buildAssertionCredentials returns the client assertions for private_key_jwt authentication (OpenID Connect Core §9, RFC
 // 7523 §3).
 //
 // If the identity provider fetches our key set, there is one assertion. Its audience is a single string, the issuer, so
@@ -142,7 +142,7 @@ func parseCertifiedKey(key *directory.SigningKey) (*jose.JSONWebKey, error) {
 // If a certificate was uploaded instead, there is one assertion per valid certificate. The audience is then the token
 // endpoint, as the Entra ID documentation specifies. (Entra ID's version 1.0 issuer is on a different host.) An
 // attacker cannot choose the endpoint, because it comes from a discovery document on Microsoft's own host.
-func (s *Service) assertionCredentials(
+func (s *Service) buildAssertionCredentials(
 	ctx context.Context, connection *directory.Connection, meta *provider.Metadata,
 ) ([]clientCredential, *Refusal) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())

@@ -77,7 +77,7 @@ func TestClientAssertion(t *testing.T) {
 	}
 	seen := make(map[string]bool)
 	for range 2 {
-		credentials, refusal := f.service.clientCredentials(t.Context(), conn, new(provider.Metadata))
+		credentials, refusal := f.service.loadClientCredentials(t.Context(), conn, new(provider.Metadata))
 		if refusal != nil || len(credentials) != 1 || credentials[0].previous {
 			t.Fatal(refusal, len(credentials))
 		}

@@ -35,10 +35,10 @@ const (
 // Any error is a *Refusal. Its class is ClassUnavailable if the identity provider may retry with the same token. Its
 // reason is ReasonProviderDown or ReasonProviderUnreadable if the identity provider's keys could not be loaded.
 func (s *Service) BackchannelLogout(ctx context.Context, id directory.ConnectionID, token string) error {
-	return s.reportLogout(ctx, logoutBackchannel, id, s.backchannelLogout(ctx, id, token))
+	return s.reportLogout(ctx, logoutBackchannel, id, s.processBackchannelLogout(ctx, id, token))
 }
 
-func (s *Service) backchannelLogout(ctx context.Context, id directory.ConnectionID, token string) *Refusal {
+func (s *Service) processBackchannelLogout(ctx context.Context, id directory.ConnectionID, token string) *Refusal {
 	_, connection, refusal := s.loadEnabledConnection(ctx, id)
 	if refusal != nil {
 		return refusal
@@ -200,16 +200,16 @@ func hasOnlyAudience(claims claimSet, audience string) bool {
 // valid.
 func logoutTokenExpiry(claims claimSet, now time.Time) (time.Time, bool) {
 	if !claims.has("exp") {
-		issued, ok := recentIssueTime(claims, now, logoutMaxAge+clockDrift)
+		issued, ok := validateIssueTime(claims, now, logoutMaxAge+clockDrift)
 		return issued.Add(logoutMaxAge), ok
 	}
-	issued, ok := recentIssueTime(claims, now, logoutTokenLifetime)
+	issued, ok := validateIssueTime(claims, now, logoutTokenLifetime)
 	return issued.Add(logoutTokenLifetime), ok && isUnexpired(claims, now)
 }
 
-// recentIssueTime returns the token's iat time and reports whether it is at most maxAge in the past. It also validates
+// validateIssueTime returns the token's iat time and reports whether it is at most maxAge in the past. It also validates
 // nbf, if present.
-func recentIssueTime(claims claimSet, now time.Time, maxAge time.Duration) (time.Time, bool) {
+func validateIssueTime(claims claimSet, now time.Time, maxAge time.Duration) (time.Time, bool) {
 	seconds, ok := claims.numericDate("iat")
 	issued := time.Unix(seconds, 0)
 	if !ok || issued.After(now.Add(clockDrift)) || issued.Before(now.Add(-maxAge)) {

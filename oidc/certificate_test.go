@@ -58,7 +58,7 @@ func TestClientCertificate(t *testing.T) {
 	if _, err := f.service.ClientCertificate(t.Context()); directory.KindOf(err) != directory.KindNotFound {
 		t.Errorf("without a key: %v", err)
 	}
-	if _, refusal := f.service.clientCredentials(t.Context(), entra, meta); refusal == nil ||
+	if _, refusal := f.service.loadClientCredentials(t.Context(), entra, meta); refusal == nil ||
 		refusal.Reason != ReasonNoSigningKey {
 		t.Errorf("without a key: %v", refusal)
 	}
@@ -80,7 +80,7 @@ func TestClientCertificate(t *testing.T) {
 		t.Errorf("the published key set must not include the certificate's key: %s, %v", keys, err)
 	}
 
-	credentials, refusal := f.service.clientCredentials(t.Context(), entra, meta)
+	credentials, refusal := f.service.loadClientCredentials(t.Context(), entra, meta)
 	if refusal != nil || len(credentials) != 1 || credentials[0].previous {
 		t.Fatal(refusal, len(credentials))
 	}

@@ -21,13 +21,13 @@ type clientCredential struct {
 	previous  bool // true if this credential uses the previous secret or certificate
 }
 
-// clientCredentials returns the connection's client credentials, starting with the one most likely to be accepted.
+// loadClientCredentials returns the connection's client credentials, starting with the one most likely to be accepted.
 // Normally there is one credential. There are two while a secret or certificate is being rotated.
-func (s *Service) clientCredentials(
+func (s *Service) loadClientCredentials(
 	ctx context.Context, connection *directory.Connection, meta *provider.Metadata,
 ) ([]clientCredential, *Refusal) {
 	if connection.AuthMethod == directory.AuthPrivateKey {
-		return s.assertionCredentials(ctx, connection, meta)
+		return s.buildAssertionCredentials(ctx, connection, meta)
 	}
 	var credentials []clientCredential
 	for i, sealed := range []seal.Sealed{connection.ClientSecret, connection.PreviousSecret} {
@@ -59,7 +59,7 @@ func (s *Service) CheckRejectedSecrets(ctx context.Context, connection *director
 	if refusal != nil {
 		return false, false
 	}
-	credentials, refusal := s.clientCredentials(ctx, connection, meta)
+	credentials, refusal := s.loadClientCredentials(ctx, connection, meta)
 	if refusal != nil {
 		return false, false
 	}

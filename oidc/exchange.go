@@ -41,7 +41,7 @@ func providerErrorReason(err error) Reason {
 func (s *Service) exchangeCode(
 	ctx context.Context, connection *directory.Connection, meta *provider.Metadata, t *transaction, code string,
 ) (provider.Tokens, *Refusal) {
-	credentials, refusal := s.clientCredentials(ctx, connection, meta)
+	credentials, refusal := s.loadClientCredentials(ctx, connection, meta)
 	if refusal != nil {
 		return provider.Tokens{}, refusal
 	}

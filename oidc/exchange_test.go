@@ -49,7 +49,7 @@ func TestFlow_fallsBackToPreviousSecret(t *testing.T) {
 }
 
 // RejectsSecrets determines which of two secrets an IdP accepts, without a sign-in.
-func TestRejectsSecrets(t *testing.T) {
+func TestCheckRejectedSecrets(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	for name, c := range map[string]struct {
 		newest, previous string

@@ -46,7 +46,7 @@ type SignInResult struct {
 // opens a session. Before it contacts the identity provider, it checks that this browser started the sign-in. The
 // browser's previous session is closed only on success. Any error is a *Refusal.
 func (s *Service) FinishSignIn(ctx context.Context, callback Callback) (SignInResult, error) {
-	result, refusal := s.finishSignIn(ctx, callback)
+	result, refusal := s.processCallback(ctx, callback)
 	s.deps.Metrics.signins.WithLabelValues(outcomeLabel(refusal)).Inc()
 	if refusal != nil {
 		s.addRetryInfo(callback, refusal)
@@ -70,7 +70,7 @@ func (s *Service) TransactionCookieName(values url.Values) string {
 	return s.transactionCookieName(values.Get("state"))
 }
 
-func (s *Service) finishSignIn(ctx context.Context, callback Callback) (SignInResult, *Refusal) {
+func (s *Service) processCallback(ctx context.Context, callback Callback) (SignInResult, *Refusal) {
 	if !isWellFormedCallback(callback.Values) {
 		return SignInResult{}, refuse(ReasonRequest, nil)
 	}

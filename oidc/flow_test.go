@@ -319,7 +319,7 @@ func TestLoginHint(t *testing.T) {
 // Users can sign in while a region is being upgraded, and older nodes can apply every command that the sign-in writes.
 func TestFlow_worksAtFirstLedgerLevel(t *testing.T) {
 	f := newFlow(t, 1)
-	f.BeforeApply(func(c command.Command) error {
+	f.SetBeforeApplyHook(func(c command.Command) error {
 		if _, level := c.EncodeWithLevel(); level > 1 {
 			t.Errorf("a command of level %d was proposed", level)
 		}

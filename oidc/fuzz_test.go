@@ -2,7 +2,7 @@ package oidc
 
 import "testing"
 
-func FuzzCheckForm(f *testing.F) {
+func FuzzCheckTokenFormat(f *testing.F) {
 	f.Add("eyJhbGciOiJFUzI1NiJ9.e30.AA")
 	f.Add("eyJhbGciOiJub25lIn0.e30.")
 	f.Add("..")

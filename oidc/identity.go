@@ -76,12 +76,12 @@ func identityFromClaims(claims claimSet, p *idp.Provider) identity {
 		id.shared = true
 		id.domain, _ = claims.stringClaim(p.DomainClaim)
 	}
-	id.readNames(claims)
+	id.readNameClaims(claims)
 	id.readEmail(claims, p)
 	return id
 }
 
-func (id *identity) readNames(claims claimSet) {
+func (id *identity) readNameClaims(claims claimSet) {
 	for _, name := range []string{"preferred_username", "upn"} {
 		if value, ok := claims.stringClaim(name); ok && value != "" {
 			id.usernames = append(id.usernames, value)
@@ -135,7 +135,7 @@ func (s *Service) fetchUserinfo(ctx context.Context, id *identity) *Refusal {
 	}
 	s.test.recordClaims(claims)
 	if len(id.usernames) == 0 {
-		id.readNames(claims)
+		id.readNameClaims(claims)
 	}
 	if id.email == "" {
 		id.readEmail(claims, req.profile)

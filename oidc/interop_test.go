@@ -113,7 +113,7 @@ func TestFlow_acceptsLargeTokensUpToLimit(t *testing.T) {
 
 // A token that was issued to this client may have additional audiences. A token that was issued to another client is
 // rejected.
-func TestIssuedTo_requiresAzpForMultipleAudiences(t *testing.T) {
+func TestIsIssuedTo_requiresAZPForMultipleAudiences(t *testing.T) {
 	for _, test := range []struct {
 		audience any
 		party    any
@@ -179,7 +179,7 @@ func TestClientAssertion_usesProviderClock(t *testing.T) {
 
 // A malformed discovery document and a server error have different refusal reasons, and both are logged with
 // diagnostics.
-func TestStart_distinguishesMalformedResponseFromOutage(t *testing.T) {
+func TestStartSignIn_distinguishesMalformedResponseFromOutage(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryHTML}})
 	_, err := f.service.StartSignIn(t.Context(), StartRequest{Connection: connection})
@@ -258,14 +258,14 @@ func TestLink_followsReassignedExternalID(t *testing.T) {
 			if refusal != nil || string(user.ID) != test.want {
 				t.Fatalf("%v, %v", user, refusal)
 			}
-			if links := conflictingLinks(o, conn, id, user); (len(links) == 1) != (test.want == "new") {
+			if links := findConflictingLinks(o, conn, id, user); (len(links) == 1) != (test.want == "new") {
 				t.Errorf("conflicting links = %v", links)
 			}
 		})
 	}
 }
 
-func TestIssuedBy_allowsMissingSchemeOnlyForGoogle(t *testing.T) {
+func TestIsIssuedBy_allowsMissingSchemeOnlyForGoogle(t *testing.T) {
 	for _, test := range []struct {
 		iss, issuer string
 		want        bool

@@ -44,7 +44,7 @@ func (s *Service) findOrCreateUser(
 		var refusal *Refusal
 		found.user, refusal = s.findUser(ctx, o, connection, id)
 		if refusal == nil {
-			return found, s.deleteLinks(ctx, connection, conflictingLinks(o, connection, id, found.user))
+			return found, s.deleteLinks(ctx, connection, findConflictingLinks(o, connection, id, found.user))
 		}
 		if refusal.Reason != ReasonNotProvisioned || !connection.JustInTime {
 			return resolvedUser{}, refusal
@@ -52,7 +52,7 @@ func (s *Service) findOrCreateUser(
 		if o.Record().Suspended {
 			return resolvedUser{}, refuse(ReasonSuspended, nil)
 		}
-		fields, refusal := jitUserFields(o, connection, id)
+		fields, refusal := buildJITUserFields(o, connection, id)
 		if refusal != nil {
 			return resolvedUser{}, refusal
 		}
@@ -103,12 +103,12 @@ func (s *Service) deleteLinks(ctx context.Context, connection *directory.Connect
 	return nil
 }
 
-// jitUserFields returns the fields of a new user to be provisioned just in time for an unknown identity.
+// buildJITUserFields returns the fields of a new user to be provisioned just in time for an unknown identity.
 //
 // The email address must be verified, and the connection must be authoritative for its domain. It must not be the root
 // user's email address or a break-glass address. The external ID, username and email address must not belong to an
 // existing or deleted user. Otherwise, a user whose access was removed could regain it by signing in.
-func jitUserFields(o *state.Organization, connection *directory.Connection, id *identity) (command.UserFields, *Refusal) {
+func buildJITUserFields(o *state.Organization, connection *directory.Connection, id *identity) (command.UserFields, *Refusal) {
 	org := o.Record()
 	address := strings.TrimSpace(id.email)
 	keys := []string{directory.Fold(address)}
@@ -127,7 +127,7 @@ func jitUserFields(o *state.Organization, connection *directory.Connection, id *
 		return command.UserFields{}, refuse(reason, nil).withUser(user)
 	}
 	person := directory.Person{
-		UserName: id.userName(address), ExternalID: id.external, DisplayName: sanitizeDisplayName(id.name), Email: address,
+		UserName: id.chooseUserName(address), ExternalID: id.external, DisplayName: sanitizeDisplayName(id.name), Email: address,
 	}
 	if len(person.ExternalID) > maxSubject {
 		person.ExternalID = ""
@@ -150,9 +150,9 @@ func checkEmailTrusted(o *state.Organization, connection *directory.Connection, 
 	}
 }
 
-// userName returns the identity's preferred username. It falls back to the verified email address if the username is
+// chooseUserName returns the identity's preferred username. It falls back to the verified email address if the username is
 // missing, is invalid, or looks like an email address.
-func (id *identity) userName(address string) string {
+func (id *identity) chooseUserName(address string) string {
 	if len(id.usernames) == 0 {
 		return address
 	}

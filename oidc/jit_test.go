@@ -133,10 +133,10 @@ func TestJIT_concurrentSignInsCreateOneUser(t *testing.T) {
 func TestJIT_findsConcurrentlyProvisionedUser(t *testing.T) {
 	f := newJITFlow(t)
 	f.addAccount("sub-new", "new@acme.example", nil)
-	f.BeforeApply(func(c command.Command) error {
+	f.SetBeforeApplyHook(func(c command.Command) error {
 		if _, ok := c.Payload.(*command.CreateUser); ok {
 			f.addUser(directory.SourceSCIM, "new@acme.example", "", true, "new@acme.example")
-			f.BeforeApply(nil)
+			f.SetBeforeApplyHook(nil)
 		}
 		return nil
 	})
@@ -160,7 +160,7 @@ func TestJIT_sanitizesNames(t *testing.T) {
 		{[]string{"j\u200bdoe"}, "", "x@acme.example", "x@acme.example"},
 	} {
 		id := identity{email: "x@acme.example", emailVerified: true, usernames: test.usernames, name: test.name, external: "E"}
-		fields, refusal := jitUserFields(f.organization(), new(directory.Connection), &id)
+		fields, refusal := buildJITUserFields(f.organization(), new(directory.Connection), &id)
 		if refusal != nil || fields.UserName != test.userName || fields.DisplayName != test.displayName {
 			t.Errorf("%q: %+v, %v", test.usernames, fields, refusal)
 		}

@@ -56,10 +56,10 @@ func isStaleLink(o *state.Organization, link *directory.Link, byID *directory.Us
 	return link.User != byID.ID && (!ok || !user.Active || user.ExternalID != "")
 }
 
-// conflictingLinks returns the links that must be removed before the identity can be linked to the given user. It
+// findConflictingLinks returns the links that must be removed before the identity can be linked to the given user. It
 // returns nil unless the user was matched by external ID. Conflicts arise when an account at the identity provider is
 // recreated or is reassigned to another user.
-func conflictingLinks(
+func findConflictingLinks(
 	o *state.Organization, connection *directory.Connection, id *identity, user *directory.User,
 ) []*directory.Link {
 	if byID, found := findByExternalID(o, id.external); !found || byID.ID != user.ID {

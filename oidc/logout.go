@@ -140,11 +140,11 @@ func (s *Service) hintAAD(session directory.SessionID, issuer string) []byte {
 // FrontchannelLogout returns the origin that is allowed to embed the response in a frame, whether or not a session
 // matched. Any error is a *Refusal.
 func (s *Service) FrontchannelLogout(ctx context.Context, id directory.ConnectionID, query url.Values) (string, error) {
-	origin, refusal := s.frontchannelLogout(ctx, id, query)
+	origin, refusal := s.processFrontchannelLogout(ctx, id, query)
 	return origin, s.reportLogout(ctx, logoutFrontchannel, id, refusal)
 }
 
-func (s *Service) frontchannelLogout(ctx context.Context, id directory.ConnectionID, query url.Values) (string, *Refusal) {
+func (s *Service) processFrontchannelLogout(ctx context.Context, id directory.ConnectionID, query url.Values) (string, *Refusal) {
 	sid := query.Get("sid")
 	if len(query["iss"]) != 1 || len(query["sid"]) != 1 || sid == "" || len(sid) > maxSessionID {
 		return "", refuse(ReasonRequest, nil)

@@ -228,7 +228,7 @@ func TestParseSubject(t *testing.T) {
 	}
 }
 
-func FuzzReadSubject(f *testing.F) {
+func FuzzParseSubject(f *testing.F) {
 	f.Add([]byte(`{"sub_id":{"format":"iss_sub","iss":"i","sub":"s"}}`))
 	f.Add([]byte(`{"subject":{"format":"email","email":"a@b.example"}}`))
 	f.Fuzz(func(t *testing.T, body []byte) {

@@ -73,7 +73,7 @@ func (s *Service) ResolveSlug(ctx context.Context, slug, name string, includeLoc
 // nameMatches reports whether any spelling of the name equals the normalized input, ignoring all non-alphanumeric
 // characters.
 func nameMatches(name, normalized string) bool {
-	for spelling := range strings.SplitSeq(directory.Spellings(directory.Fold(name)), "\t") {
+	for spelling := range strings.SplitSeq(directory.ExpandSpellings(directory.Fold(name)), "\t") {
 		if keepAlphanumeric(spelling) == normalized {
 			return true
 		}

@@ -16,7 +16,7 @@ func WouldLockOut(before, after *state.View, organization directory.Organization
 	if !ok {
 		return false
 	}
-	attempts := possibleSignIns(before, o, user)
+	attempts := listPossibleSignIns(before, o, user)
 	return !canSignIn(after, organization, user.ID, attempts, now) && canSignIn(before, organization, user.ID, attempts, now)
 }
 
@@ -27,11 +27,11 @@ type simulatedSignIn struct {
 	identity   identity
 }
 
-// possibleSignIns returns a simulated sign-in for each of the user's identity provider accounts. These include the
+// listPossibleSignIns returns a simulated sign-in for each of the user's identity provider accounts. These include the
 // linked accounts. The user is also assumed to have an account at each identity provider that is authoritative for
 // their email address. Callers pass the view from before the change, because changing Domicile's settings does not
 // create an account at an identity provider.
-func possibleSignIns(view *state.View, o *state.Organization, user *directory.User) []simulatedSignIn {
+func listPossibleSignIns(view *state.View, o *state.Organization, user *directory.User) []simulatedSignIn {
 	address := cmp.Or(user.Email(), user.UserName)
 	start := StartRequest{OrganizationSlug: o.Record().Slug, Email: address}
 	routed, _ := findConnection(view, start)
@@ -43,7 +43,7 @@ func possibleSignIns(view *state.View, o *state.Organization, user *directory.Us
 			continue
 		}
 		usable = usable || connection.Enabled
-		a := simulatedSignIn{start, connection, presumedIdentity(o, connection, user)}
+		a := simulatedSignIn{start, connection, predictIdentity(o, connection, user)}
 		a.identity.issuer, a.identity.subject = link.Issuer, link.Subject
 		if routed == nil || routed.ID != connection.ID { // assume that the sign-in starts at the IdP or from the connection's direct link
 			a.start = StartRequest{Connection: connection.ID}
@@ -56,15 +56,15 @@ func possibleSignIns(view *state.View, o *state.Organization, user *directory.Us
 		fallback := routed != nil && routed.ID == connection.ID && !usable
 		if connection.Enabled && (fallback || o.IsAuthoritative(connection, emailDomain(address))) &&
 			!hasLinkOnConnection(o, connection, user) {
-			attempts = append(attempts, simulatedSignIn{start, connection, presumedIdentity(o, connection, user)})
+			attempts = append(attempts, simulatedSignIn{start, connection, predictIdentity(o, connection, user)})
 		}
 	}
 	return attempts
 }
 
-// presumedIdentity returns the identity that the identity provider would send for the user, assuming that the
+// predictIdentity returns the identity that the identity provider would send for the user, assuming that the
 // provider's data matches the directory.
-func presumedIdentity(o *state.Organization, connection *directory.Connection, user *directory.User) identity {
+func predictIdentity(o *state.Organization, connection *directory.Connection, user *directory.User) identity {
 	id := identity{
 		issuer: connection.Issuer, external: user.ExternalID, usernames: []string{user.UserName},
 		email: cmp.Or(user.Email(), user.UserName), emailVerified: true, shared: providerProfile(connection).DomainClaim != "",

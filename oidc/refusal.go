@@ -257,14 +257,14 @@ func (s *Service) logRefusal(ctx context.Context, message string, refusal *Refus
 	if refusal.Provider != "" {
 		attrs = append(attrs, slog.String("provider_error", refusal.Provider))
 	}
-	if isID(string(connection)) {
+	if hasIDFormat(string(connection)) {
 		attrs = append(attrs, slog.String("connection", string(connection)))
 	}
 	s.deps.Logger.LogAttrs(ctx, slog.LevelWarn, message, attrs...)
 }
 
-// isID reports whether s has the format of an ID. Such a string is safe to log, even if it comes from a URL path.
-func isID(s string) bool {
+// hasIDFormat reports whether s has the format of an ID. Such a string is safe to log, even if it comes from a URL path.
+func hasIDFormat(s string) bool {
 	if s == "" || len(s) > 64 {
 		return false
 	}

@@ -133,7 +133,7 @@ func TestRefusalLog_mergesSimilarRefusals(t *testing.T) {
 func TestRefusalLog_retriesFailedWrite(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	lost := func(command.Command) error { return directory.Unavailable(time.Second, nil, "no answer") }
-	for i, fail := range []func(func(command.Command) error){f.BeforeApply, f.AfterApply} {
+	for i, fail := range []func(func(command.Command) error){f.SetBeforeApplyHook, f.SetAfterApplyHook} {
 		_, _ = f.service.FinishSignIn(t.Context(), unsolicitedCallback())
 		fail(lost)
 		f.service.flushRefusals(t.Context())
@@ -170,9 +170,9 @@ func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
 		t.Errorf("rows %v", rows)
 	}
 	_, _ = f.service.FinishSignIn(t.Context(), unsolicitedCallback())
-	f.BeforeApply(func(command.Command) error { return directory.Errorf(directory.KindInvalid, "", "not these") })
+	f.SetBeforeApplyHook(func(command.Command) error { return directory.Errorf(directory.KindInvalid, "", "not these") })
 	f.service.flushRefusals(t.Context())
-	f.BeforeApply(nil)
+	f.SetBeforeApplyHook(nil)
 	if rows := f.flushAndListRefusals(); len(rows) != 1 {
 		t.Errorf("%d rows after a rejected write", len(rows))
 	}

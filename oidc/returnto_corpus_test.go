@@ -21,7 +21,7 @@ func corpusBaseURL(t testing.TB) *url.URL {
 // No target in the open redirect corpus can send a browser to another origin.
 func TestAttack45_redirectCorpusStaysOnOrigin(t *testing.T) {
 	base := corpusBaseURL(t)
-	for _, target := range redirect.Targets(corpusOrigin) {
+	for _, target := range redirect.TargetURLs(corpusOrigin) {
 		got := SanitizeReturnTo(target)
 		if got != "/" && got != target || redirect.Origin(base, got) != corpusOrigin {
 			t.Errorf("%.200q became %.200q", target, got)
@@ -29,9 +29,9 @@ func TestAttack45_redirectCorpusStaysOnOrigin(t *testing.T) {
 	}
 }
 
-// FuzzReturnTo_browser checks that a browser stays on the origin for every accepted target.
-func FuzzReturnTo_browser(f *testing.F) {
-	targets := redirect.Targets(corpusOrigin)
+// FuzzSanitizeReturnTo_browserStaysOnOrigin checks that a browser stays on the origin for every accepted target.
+func FuzzSanitizeReturnTo_browserStaysOnOrigin(f *testing.F) {
+	targets := redirect.TargetURLs(corpusOrigin)
 	for i := 0; i < len(targets); i += 20 { // use a sample, because each seed delays the start of fuzzing
 		f.Add(targets[i])
 	}

@@ -33,7 +33,7 @@ func TestAttack45_returnToStaysOnOrigin(t *testing.T) {
 	}
 }
 
-func FuzzReturnTo(f *testing.F) {
+func FuzzSanitizeReturnTo(f *testing.F) {
 	for _, seed := range []string{"/a", "//a", "/\\a", "/%2fa", "/a?b#c", "/.a"} {
 		f.Add(seed)
 	}

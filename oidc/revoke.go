@@ -52,10 +52,10 @@ const (
 //   - ReasonProviderDown, ReasonProviderUnreadable or a reason in ClassUnavailable if the request can be retried
 //   - any other reason if the token is invalid
 func (s *Service) RevokeUser(ctx context.Context, id directory.ConnectionID, token string, body []byte) error {
-	return s.reportLogout(ctx, logoutRevocation, id, s.revokeUser(ctx, id, token, body))
+	return s.reportLogout(ctx, logoutRevocation, id, s.processRevocation(ctx, id, token, body))
 }
 
-func (s *Service) revokeUser(ctx context.Context, id directory.ConnectionID, token string, body []byte) *Refusal {
+func (s *Service) processRevocation(ctx context.Context, id directory.ConnectionID, token string, body []byte) *Refusal {
 	o, connection, refusal := s.loadEnabledConnection(ctx, id)
 	if refusal != nil {
 		return refusal
@@ -100,7 +100,7 @@ func validateRevocationClaims(
 			return "", expires, ReasonTokenType // an ID token or a logout token
 		}
 	}
-	if _, ok := recentIssueTime(claims, now, revocationTokenLifetime+clockDrift); !ok || !isUnexpired(claims, now) {
+	if _, ok := validateIssueTime(claims, now, revocationTokenLifetime+clockDrift); !ok || !isUnexpired(claims, now) {
 		return "", expires, ReasonTokenTime
 	}
 	seconds, _ := claims.numericDate("exp")

@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestResolve(t *testing.T) {
+func TestResolveSession(t *testing.T) {
 	l := newLedger(t)
 	l.addUser(directory.SourceSCIM, "alice", "", true)
 	cookie := l.openSession("alice", "sub-alice")
@@ -64,7 +64,7 @@ func TestReasonClass_hidesWhetherUserExists(t *testing.T) {
 	}
 }
 
-func TestLedgerReason(t *testing.T) {
+func TestLedgerErrorReason(t *testing.T) {
 	for _, test := range []struct {
 		err  error
 		want Reason

@@ -54,7 +54,7 @@ type Redirect struct {
 // StartSignIn begins a sign-in. It uses only the domain of the email address, so the result does not reveal whether a user
 // exists. Start itself does not write to the ledger: refusals are buffered and written later. Any error is a *Refusal.
 func (s *Service) StartSignIn(ctx context.Context, req StartRequest) (Redirect, error) {
-	redirect, refusal := s.startSignIn(ctx, req)
+	redirect, refusal := s.buildSignInRedirect(ctx, req)
 	s.deps.Metrics.starts.WithLabelValues(outcomeLabel(refusal)).Inc()
 	if refusal != nil {
 		s.logRefusal(ctx, "failed to start sign-in", refusal, req.Connection)
@@ -69,7 +69,7 @@ func (s *Service) StartSignIn(ctx context.Context, req StartRequest) (Redirect, 
 	return redirect, nil
 }
 
-func (s *Service) startSignIn(ctx context.Context, req StartRequest) (Redirect, *Refusal) {
+func (s *Service) buildSignInRedirect(ctx context.Context, req StartRequest) (Redirect, *Refusal) {
 	connection, refusal := s.resolveConnection(ctx, req)
 	if refusal != nil {
 		return Redirect{}, refusal
@@ -112,7 +112,7 @@ func (s *Service) startSignIn(ctx context.Context, req StartRequest) (Redirect, 
 		return Redirect{}, refuse(ReasonInternal, err).withConnection(connection.ID)
 	}
 	return Redirect{
-		URL:         authorizationURL(meta, connection, t, req),
+		URL:         buildAuthorizationURL(meta, connection, t, req),
 		CookieName:  name,
 		CookieValue: value,
 		CrossSite:   connection.ResponseMode == directory.ResponseFormPost,
@@ -202,9 +202,9 @@ func loginHint(connection *directory.Connection, req StartRequest) string {
 	return hint
 }
 
-// authorizationURL returns the URL of the authentication request (Core §3.1.2.1, RFC 7636). It preserves any query
+// buildAuthorizationURL returns the URL of the authentication request (Core §3.1.2.1, RFC 7636). It preserves any query
 // parameters of the authorization endpoint.
-func authorizationURL(meta *provider.Metadata, connection *directory.Connection, t *transaction, req StartRequest) string {
+func buildAuthorizationURL(meta *provider.Metadata, connection *directory.Connection, t *transaction, req StartRequest) string {
 	query := url.Values{
 		"response_type":         {"code"},
 		"client_id":             {connection.ClientID},

@@ -127,9 +127,9 @@ func TestSessionActivity_isWrittenAfterElection(t *testing.T) {
 	if _, err := f.service.ResolveSession(t.Context(), result.SessionToken.Reveal()); err != nil {
 		t.Fatal(err)
 	}
-	f.BeforeApply(func(command.Command) error { return directory.Errorf(directory.KindUnavailable, "", "no leader") })
+	f.SetBeforeApplyHook(func(command.Command) error { return directory.Errorf(directory.KindUnavailable, "", "no leader") })
 	f.service.flushTouches(t.Context())
-	f.BeforeApply(nil)
+	f.SetBeforeApplyHook(nil)
 	f.service.flushTouches(t.Context())
 	if session, _ := f.FSM.View().SessionByID(result.Session); session.Seen == 0 {
 		t.Error("the session activity was not recorded")

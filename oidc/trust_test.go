@@ -84,7 +84,7 @@ func TestFlow_detectsRelevantChangesWhileOpeningSession(t *testing.T) {
 			f := newFlow(t, command.Level2)
 			f.addAlice(nil)
 			remaining := test.times
-			f.BeforeApply(func(c command.Command) error {
+			f.SetBeforeApplyHook(func(c command.Command) error {
 				if _, ok := c.Payload.(*command.OpenSession); ok && remaining > 0 {
 					remaining--
 					put := f.currentConnectionCommand()

@@ -88,7 +88,7 @@ func (e *Engine) lookupActor(
 	if err != nil {
 		return Actor{}, err
 	}
-	if move := view.Move(org); move.State == directory.MoveLeft {
+	if move := view.LatestMove(org); move.State == directory.MoveLeft {
 		return Actor{}, e.movedError(move)
 	}
 	token, ok := view.TokenByHash(hash)
@@ -99,7 +99,7 @@ func (e *Engine) lookupActor(
 	if !ok {
 		return Actor{}, unauthenticatedError("")
 	}
-	if err := checkSCIMAvailable(o.Record(), view.Settings()); err != nil {
+	if err := checkSCIMAvailability(o.Record(), view.Settings()); err != nil {
 		return Actor{}, err
 	}
 	actor, err := e.newActor(o)
@@ -117,8 +117,8 @@ func (e *Engine) newActor(o *state.Organization) (Actor, error) {
 // pausedRetrySeconds is the Retry-After value for an organization whose provisioning is paused.
 const pausedRetrySeconds = 300
 
-// checkSCIMAvailable returns an error if the organization cannot use SCIM at the moment.
-func checkSCIMAvailable(o *directory.Organization, settings *directory.Settings) error {
+// checkSCIMAvailability returns an error if the organization cannot use SCIM at the moment.
+func checkSCIMAvailability(o *directory.Organization, settings *directory.Settings) error {
 	switch settings.SCIMBlockReasonFor(o) {
 	case directory.SCIMBlockedByState:
 		return &Error{Status: statusNotFound, Detail: fmt.Sprintf(

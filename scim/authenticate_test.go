@@ -123,7 +123,7 @@ func TestAuthenticate_explainsWhySCIMIsUnavailable(t *testing.T) {
 			}
 			continue
 		}
-		scimErr := wantError(t, err, c.status, "")
+		scimErr := requireSCIMError(t, err, c.status, "")
 		if scimErr.RetryAfter != c.retry || !strings.Contains(scimErr.Detail, c.detail) {
 			t.Errorf("%+v", scimErr)
 		}

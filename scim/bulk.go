@@ -96,7 +96,7 @@ func (r *request) parseBulk(body []byte) (*bulkJob, error) {
 	}
 	job := &bulkJob{request: r, posts: make(map[string]*bulkOperation)}
 	if v := getField(o, "failOnErrors"); v != nil {
-		if job.failOnErrors, err = integerValue("failOnErrors", v); err != nil {
+		if job.failOnErrors, err = parseIntegerValue("failOnErrors", v); err != nil {
 			return nil, err
 		}
 	}

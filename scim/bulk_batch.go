@@ -24,7 +24,7 @@ func (j *bulkJob) nextBatch(ctx context.Context, start int) []*bulkStep {
 	if first.exclusive {
 		return steps
 	}
-	first.tryClaim(claimed)
+	first.tryAcquireClaims(claimed)
 	for _, operation := range j.operations[start+1:] {
 		if operation.done {
 			continue
@@ -34,7 +34,7 @@ func (j *bulkJob) nextBatch(ctx context.Context, start int) []*bulkStep {
 			break
 		}
 		next := j.newStep(ctx, operation)
-		if next.exclusive || !next.tryClaim(claimed) {
+		if next.exclusive || !next.tryAcquireClaims(claimed) {
 			operation.done = false
 			break
 		}
@@ -55,9 +55,9 @@ func (j *bulkJob) maxBatchSize() int {
 	return maxConcurrentSteps
 }
 
-// tryClaim adds the step's claims to the given set. If another step already holds one of the claims, tryClaim adds
+// tryAcquireClaims adds the step's claims to the given set. If another step already holds one of the claims, tryAcquireClaims adds
 // nothing and returns false.
-func (s *bulkStep) tryClaim(claimed map[string]bool) bool {
+func (s *bulkStep) tryAcquireClaims(claimed map[string]bool) bool {
 	if slices.ContainsFunc(s.claims, func(text string) bool { return claimed[text] }) {
 		return false
 	}

@@ -22,7 +22,7 @@ func TestBulk_createsUnrelatedUsersConcurrently(t *testing.T) {
 	var arrived atomic.Int32
 	all, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
-	env.ledger.BeforeApply(func(command.Command) error {
+	env.ledger.SetBeforeApplyHook(func(command.Command) error {
 		if arrived.Add(1) == users {
 			cancel()
 		}
@@ -68,7 +68,7 @@ func TestBulk_matchesSequentialExecution(t *testing.T) {
 		sequential, batched := newTestEnv(t), newTestEnv(t)
 		ids := sequential.createExistingUsers(t)
 		batchedIDs := batched.createExistingUsers(t)
-		batched.ledger.BeforeApply(func(command.Command) error {
+		batched.ledger.SetBeforeApplyHook(func(command.Command) error {
 			time.Sleep(rand.N(100 * time.Microsecond))
 			return nil
 		})
@@ -110,13 +110,13 @@ func (env *testEnv) createExistingUsers(t *testing.T) map[string]string {
 	return ids
 }
 
-// operationFunc returns the JSON of a bulk operation, given the IDs of the existing users and the operation's index.
-type operationFunc func(ids map[string]string, number int) string
+// bulkOperationBuilder returns the JSON of a bulk operation, given the IDs of the existing users and the operation's index.
+type bulkOperationBuilder func(ids map[string]string, number int) string
 
 // randomOperations returns random operations, grouped into runs that use the same HTTP method. The operations affect a
 // small set of users whose names, external IDs and email addresses often collide.
-func randomOperations(rng *rand.Rand) []operationFunc {
-	var operations []operationFunc
+func randomOperations(rng *rand.Rand) []bulkOperationBuilder {
+	var operations []bulkOperationBuilder
 	for len(operations) < 40 {
 		method := rng.IntN(4)
 		for range 1 + rng.IntN(8) {
@@ -172,7 +172,7 @@ func (env *testEnv) describeUsers() (list []string) {
 // node.
 func TestBulk_propagatesPanicToCaller(t *testing.T) {
 	env := newTestEnv(t)
-	env.ledger.BeforeApply(func(command.Command) error { panic("broken") })
+	env.ledger.SetBeforeApplyHook(func(command.Command) error { panic("broken") })
 	defer func() {
 		if recovered := recover(); recovered != "broken" {
 			t.Errorf("recovered %v", recovered)

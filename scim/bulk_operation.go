@@ -77,7 +77,9 @@ func (s *bulkStep) selectHandler(ctx context.Context, id string, c Conditions) e
 			return nil
 		}
 		user, err := s.parseNewUser(ctx)
-		s.run = func(ctx context.Context) (Response, error) { return s.addUser(ctx, s.operation.id, user, &Query{}) }
+		s.run = func(ctx context.Context) (Response, error) {
+			return s.proposeNewUser(ctx, s.operation.id, user, &Query{})
+		}
 		s.claims = append([]string{user.UserNameKey, user.ExternalID}, user.Emails...)
 		return err
 	case "PUT":

@@ -20,7 +20,7 @@ func TestSyncLog_marksFailedDeactivations(t *testing.T) {
 	env.patch(t, scim.Users, left, deactivate)
 	check := func(request string, want bool) {
 		t.Helper()
-		rows := env.syncRows(t)
+		rows := env.readSyncLog(t)
 		row := rows[len(rows)-1]
 		if !row.Failed() || row.IsFailedDeactivation() != want || want && (row.Name != "anna" || string(row.ID) != anna) {
 			t.Errorf("%s: %+v, want a failed deactivation: %v", request, row, want)
@@ -51,7 +51,7 @@ func TestSyncLog_marksFailedDeactivations(t *testing.T) {
 	check("DELETE with a stale version", true)
 	env.sendBulk(t,
 		fmt.Sprintf(`{"method":"PATCH","path":"/Users/%s","data":{"Operations":[%s,%s]}}`, anna, deactivate, unknownPath))
-	if rows := env.syncRows(t); rows[len(rows)-1].Method != directory.SyncPatch {
+	if rows := env.readSyncLog(t); rows[len(rows)-1].Method != directory.SyncPatch {
 		t.Errorf("the last entry is not from the bulk request: %+v", rows[len(rows)-1])
 	}
 	check("Bulk", true)
@@ -68,7 +68,7 @@ func TestSyncLog_keepsFailedDeactivationDuringErrorBurst(t *testing.T) {
 		}
 		_, _ = env.tryPatch(scim.Users, anna, operations, scim.Conditions{})
 	}
-	if !slices.ContainsFunc(env.syncRows(t), func(row directory.SyncRow) bool { return row.IsFailedDeactivation() }) {
+	if !slices.ContainsFunc(env.readSyncLog(t), func(row directory.SyncRow) bool { return row.IsFailedDeactivation() }) {
 		t.Error("the failed deactivation was counted, but has no entry of its own")
 	}
 }

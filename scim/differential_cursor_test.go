@@ -19,7 +19,7 @@ func TestCursors_returnUnchangedResourcesOnce(t *testing.T) {
 	}
 }
 
-func FuzzWalk(f *testing.F) {
+func FuzzCursorPagination(f *testing.F) {
 	f.Add(uint64(1))
 	f.Fuzz(checkCursorPagination)
 }
@@ -87,7 +87,7 @@ func (env *randomEnv) queryIDs(t testing.TB, kinds []scim.Kind, q scim.Query) (l
 func (env *randomEnv) changeRandomResource(t testing.TB) string {
 	t.Helper()
 	kind := scim.Kind(env.IntN(2))
-	list := env.allResources(t, kind)
+	list := env.listAllResources(t, kind)
 	if len(list) == 0 || env.IntN(3) == 0 {
 		return env.create(t, scim.Users, env.randomUser(1000+int(env.Uint32())))
 	}

@@ -30,7 +30,7 @@ func FuzzMembership(f *testing.F) {
 func checkMembership(t *testing.T, seed uint64) {
 	env := newRandomEnv(t, seed, 6, 0)
 	model, users := membershipModel{}, map[string]bool{}
-	for _, u := range env.allResources(t, scim.Users) {
+	for _, u := range env.listAllResources(t, scim.Users) {
 		users[u["id"].(string)] = true
 	}
 	for step := range 40 {

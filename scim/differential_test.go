@@ -85,7 +85,7 @@ func (env *randomEnv) randomGroup(t testing.TB, i int) string {
 	}
 	members := []any{}
 	for _, kind := range []scim.Kind{scim.Users, scim.Groups} {
-		for _, r := range env.allResources(t, kind) {
+		for _, r := range env.listAllResources(t, kind) {
 			if env.IntN(6) == 0 {
 				members = append(members, schema.Object{"value": r["id"]})
 			}
@@ -95,8 +95,8 @@ func (env *randomEnv) randomGroup(t testing.TB, i int) string {
 	return string(schema.Marshal(env.types[scim.Groups], o))
 }
 
-// allResources returns the full representation of every resource of a type, in creation order.
-func (env *randomEnv) allResources(t testing.TB, kind scim.Kind) []schema.Object {
+// listAllResources returns the full representation of every resource of a type, in creation order.
+func (env *randomEnv) listAllResources(t testing.TB, kind scim.Kind) []schema.Object {
 	t.Helper()
 	r, err := env.List(context.Background(), env.actor, kind, scim.Query{HasCount: true, Count: scim.MaxPage})
 	if err != nil {
@@ -154,7 +154,7 @@ func (env *randomEnv) randomComparison(t testing.TB, kind scim.Kind) string {
 func (env *randomEnv) randomOperand(t testing.TB, name string) string {
 	t.Helper()
 	existingValue := func(kind scim.Kind, path string) string {
-		list := env.allResources(t, kind)
+		list := env.listAllResources(t, kind)
 		if len(list) == 0 {
 			return "none"
 		}
@@ -207,7 +207,7 @@ func TestList_matchesFullScan(t *testing.T) {
 	}
 }
 
-func FuzzEvaluation(f *testing.F) {
+func FuzzListMatchesFullScan(f *testing.F) {
 	f.Add(uint64(1))
 	f.Fuzz(checkAgainstFullScan)
 }
@@ -226,7 +226,7 @@ func checkAgainstFullScan(t *testing.T, seed uint64) {
 				"externalId", "name.familyName", "id"), env.choose("ascending", "descending", "")
 		}
 		where := fmt.Sprintf("seed %d: %v: %s, sortBy %s %s", seed, kinds, text, sortBy, sortOrder)
-		want, wantErr := env.naiveList(t, kinds, text, sortBy, sortOrder)
+		want, wantErr := env.listByFullScan(t, kinds, text, sortBy, sortOrder)
 		got, err := env.listAllPages(t, kinds, scim.Query{
 			Filter: text, HasFilter: true, SortBy: sortBy, SortOrder: sortOrder,
 		}, 1+env.IntN(9), len(want))
@@ -269,9 +269,9 @@ func (env *randomEnv) runQuery(kinds []scim.Kind, q scim.Query) (scim.Response, 
 	return env.List(context.Background(), env.actor, kinds[0], q)
 }
 
-// naiveList is the reference implementation of a query. It examines every resource, and sorts the matches as specified
+// listByFullScan is the reference implementation of a query. It examines every resource, and sorts the matches as specified
 // in RFC 7644 §3.4.2.3.
-func (env *randomEnv) naiveList(
+func (env *randomEnv) listByFullScan(
 	t testing.TB, kinds []scim.Kind, text, sortBy, sortOrder string,
 ) (ids []string, queryErr error) {
 	t.Helper()
@@ -292,13 +292,13 @@ func (env *randomEnv) naiveList(
 	for i, kind := range kinds {
 		ref, ok := types[i].Find(sortBy)
 		known = known || ok
-		for _, o := range env.allResources(t, kind) {
+		for _, o := range env.listAllResources(t, kind) {
 			if !filter.Match(nodes[i], o) {
 				continue
 			}
 			m := match{id: schema.GetString(o, "id")}
 			if ok && sortBy != "" {
-				m.key = naiveKey(ref, o)
+				m.key = referenceSortKey(ref, o)
 			}
 			found = append(found, m)
 		}
@@ -307,7 +307,7 @@ func (env *randomEnv) naiveList(
 		return nil, schema.NewError(schema.InvalidPath, "", "sortBy")
 	}
 	slices.SortStableFunc(found, func(a, b match) int {
-		order := naiveCompare(a.key, b.key)
+		order := compareReferenceSortKeys(a.key, b.key)
 		if sortOrder == "descending" {
 			return -order
 		}
@@ -319,9 +319,9 @@ func (env *randomEnv) naiveList(
 	return ids, nil
 }
 
-// naiveKey returns the sort key of a resource: a string (case-folded unless it is caseExact), a time or a boolean. It
+// referenceSortKey returns the sort key of a resource: a string (case-folded unless it is caseExact), a time or a boolean. It
 // returns nil if the resource has no value.
-func naiveKey(ref schema.Ref, o schema.Object) any {
+func referenceSortKey(ref schema.Ref, o schema.Object) any {
 	a, v := ref.Attr, o[ref.Attr.Name]
 	if list, ok := v.([]any); ok {
 		v = nil
@@ -350,8 +350,8 @@ func naiveKey(ref schema.Ref, o schema.Object) any {
 	return v
 }
 
-// naiveCompare compares two sort keys. Missing values sort last.
-func naiveCompare(a, b any) int {
+// compareReferenceSortKeys compares two sort keys. Missing values sort last.
+func compareReferenceSortKeys(a, b any) int {
 	switch {
 	case a == nil && b == nil:
 		return 0
@@ -376,7 +376,7 @@ var trickyFragments = []string{
 	"İ", "ı", "´", "\u0301", "Ꭰ", "ꭰ", "각", "\u1100\u1161", "Ǆ", "\"", "\\", "ø", "½",
 }
 
-func (env *randomEnv) randomTrickyString(minFragments int) string {
+func (env *randomEnv) randomEdgeCaseString(minFragments int) string {
 	text := env.choose("", " ")
 	for range minFragments + env.IntN(3) {
 		text += env.choose(trickyFragments...)
@@ -390,29 +390,29 @@ func TestList_substringFiltersMatchFullScan(t *testing.T) {
 	env := newRandomEnv(t, 1, 0, 0)
 	for i := range 200 {
 		o := schema.Object{
-			"schemas": []any{schema.UserURN}, "userName": fmt.Sprint(env.randomTrickyString(0), i, env.randomTrickyString(0)),
+			"schemas": []any{schema.UserURN}, "userName": fmt.Sprint(env.randomEdgeCaseString(0), i, env.randomEdgeCaseString(0)),
 		}
 		if i%3 > 0 {
-			o["displayName"] = env.randomTrickyString(1)
+			o["displayName"] = env.randomEdgeCaseString(1)
 		}
 		if i%4 > 0 {
-			o["name"] = schema.Object{"formatted": env.randomTrickyString(1)}
+			o["name"] = schema.Object{"formatted": env.randomEdgeCaseString(1)}
 		}
 		if i%5 > 0 {
 			o["emails"] = []any{
-				schema.Object{"value": env.randomTrickyString(1)}, schema.Object{"value": env.randomTrickyString(1) + "@x"},
+				schema.Object{"value": env.randomEdgeCaseString(1)}, schema.Object{"value": env.randomEdgeCaseString(1) + "@x"},
 			}
 		}
 		o[schema.EnterpriseURN] = schema.Object{
-			"manager": schema.Object{"value": "m", "displayName": env.randomTrickyString(1)},
+			"manager": schema.Object{"value": "m", "displayName": env.randomEdgeCaseString(1)},
 		}
 		env.create(t, scim.Users, string(schema.Marshal(env.types[scim.Users], o)))
 	}
-	all, found := env.allResources(t, scim.Users), 0
+	all, found := env.listAllResources(t, scim.Users), 0
 	for range 800 {
 		text := fmt.Sprintf("%s %s %s", env.choose("displayName", "userName", "emails.value", "emails"),
 			env.choose("co", "sw", "ew"),
-			schema.AppendString(nil, env.randomTrickyString(1)))
+			schema.AppendString(nil, env.randomEdgeCaseString(1)))
 		if env.IntN(4) == 0 {
 			text += fmt.Sprintf(" and displayName co %s", schema.AppendString(nil, env.choose(trickyFragments...)))
 		}

@@ -89,7 +89,7 @@ func (e *Engine) ServiceProviderConfig(org directory.OrganizationID, q Query) (R
 // ResourceTypes lists the resource types (RFC 7643 §6) of the actor's organization. For the zero Actor, which
 // represents a caller without a token, it lists the standard resource types.
 func (e *Engine) ResourceTypes(ctx context.Context, org directory.OrganizationID, a Actor, q Query) (Response, error) {
-	docs, err := e.resourceTypeDocs(ctx, org, a)
+	docs, err := e.buildResourceTypeDocs(ctx, org, a)
 	if err != nil {
 		return Response{}, err
 	}
@@ -100,7 +100,7 @@ func (e *Engine) ResourceTypes(ctx context.Context, org directory.OrganizationID
 func (e *Engine) ResourceType(
 	ctx context.Context, org directory.OrganizationID, a Actor, name string, q Query,
 ) (Response, error) {
-	docs, err := e.resourceTypeDocs(ctx, org, a)
+	docs, err := e.buildResourceTypeDocs(ctx, org, a)
 	if err != nil {
 		return Response{}, err
 	}
@@ -114,7 +114,7 @@ func (e *Engine) ResourceType(
 
 // Schemas lists the schemas (RFC 7643 §7) of the actor's organization, or the standard schemas for the zero Actor.
 func (e *Engine) Schemas(ctx context.Context, org directory.OrganizationID, a Actor, q Query) (Response, error) {
-	docs, err := e.schemaDocs(ctx, org, a)
+	docs, err := e.buildSchemaDocs(ctx, org, a)
 	if err != nil {
 		return Response{}, err
 	}
@@ -123,7 +123,7 @@ func (e *Engine) Schemas(ctx context.Context, org directory.OrganizationID, a Ac
 
 // Schema returns the schema with the given URN, if it is visible to the actor (see Schemas).
 func (e *Engine) Schema(ctx context.Context, org directory.OrganizationID, a Actor, urn string, q Query) (Response, error) {
-	docs, err := e.schemaDocs(ctx, org, a)
+	docs, err := e.buildSchemaDocs(ctx, org, a)
 	if err != nil {
 		return Response{}, err
 	}
@@ -145,8 +145,8 @@ func (e *Engine) Me(a Actor) (resp Response, err error) {
 	}
 }
 
-// typesFor returns the resource types that are visible to an actor.
-func (e *Engine) typesFor(ctx context.Context, a Actor) (*resourceTypes, error) {
+// loadVisibleTypes returns the resource types that are visible to an actor.
+func (e *Engine) loadVisibleTypes(ctx context.Context, a Actor) (*resourceTypes, error) {
 	if a.Organization == "" {
 		return e.types.standard, nil
 	}
@@ -155,10 +155,10 @@ func (e *Engine) typesFor(ctx context.Context, a Actor) (*resourceTypes, error) 
 	return v.types, err
 }
 
-func (e *Engine) resourceTypeDocs(
+func (e *Engine) buildResourceTypeDocs(
 	ctx context.Context, org directory.OrganizationID, a Actor,
 ) ([]schema.ResourceTypeDoc, error) {
-	t, err := e.typesFor(ctx, a)
+	t, err := e.loadVisibleTypes(ctx, a)
 	if err != nil {
 		return nil, err
 	}
@@ -169,8 +169,8 @@ func (e *Engine) resourceTypeDocs(
 	return docs, nil
 }
 
-func (e *Engine) schemaDocs(ctx context.Context, org directory.OrganizationID, a Actor) ([]schema.SchemaDoc, error) {
-	t, err := e.typesFor(ctx, a)
+func (e *Engine) buildSchemaDocs(ctx context.Context, org directory.OrganizationID, a Actor) ([]schema.SchemaDoc, error) {
+	t, err := e.loadVisibleTypes(ctx, a)
 	if err != nil {
 		return nil, err
 	}

@@ -275,7 +275,7 @@ func filterByMembership(o *state.Organization, group directory.ResourceID, ids [
 	}
 	var matched []directory.ResourceID
 	for _, id := range ids {
-		if n, ok := o.Number(id); ok && o.IsMember(g.Number, n) == isMember {
+		if n, ok := o.NumberOf(id); ok && o.IsMember(g.Number, n) == isMember {
 			matched = append(matched, id)
 		}
 	}

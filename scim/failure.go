@@ -24,11 +24,11 @@ func (r *request) recordFailure(err error) {
 			return
 		}
 	}
-	r.Recorder.Add(r.Organization, r.failureSyncRow(scimErr))
+	r.Recorder.Add(r.Organization, r.newFailureSyncRow(scimErr))
 }
 
-// syncRow returns the sync log row for a request that did not write to the ledger.
-func (r *request) syncRow() directory.SyncRow {
+// newSyncRow returns the sync log row for a request that did not write to the ledger.
+func (r *request) newSyncRow() directory.SyncRow {
 	return directory.SyncRow{
 		At:       r.now(),
 		Actor:    r.actorName(),
@@ -39,13 +39,13 @@ func (r *request) syncRow() directory.SyncRow {
 	}
 }
 
-// failureSyncRow returns the sync log row for a failed request. The row must not contain the value of a secret attribute.
-func (r *request) failureSyncRow(scimErr *Error) directory.SyncRow {
+// newFailureSyncRow returns the sync log row for a failed request. The row must not contain the value of a secret attribute.
+func (r *request) newFailureSyncRow(scimErr *Error) directory.SyncRow {
 	t := r.lastTypes
 	if t == nil {
 		t = r.sharedState.types.standard
 	}
-	row := r.syncRow()
+	row := r.newSyncRow()
 	row.Status, row.ScimType, row.Detail = scimErr.Status, scimErr.ScimType, t.redactDetail(scimErr.Detail)
 	if r.note.Method == directory.SyncGet && t.mentionsSecret(r.note.Operations) {
 		row.Operations = ""
@@ -60,7 +60,7 @@ func (r *request) failureSyncRow(scimErr *Error) directory.SyncRow {
 		row.Name = user.UserName
 		row.Detail = directory.NotDeactivated + row.Detail
 	}
-	row.Document = t.redactedJSON(body)
+	row.Document = t.encodeRedactedJSON(body)
 	return row
 }
 
@@ -93,9 +93,9 @@ func (r requestBody) decodeForLog() any {
 	return v
 }
 
-// redactedJSON encodes a request body for the sync log, without the values of secret attributes. It returns "" if there
+// encodeRedactedJSON encodes a request body for the sync log, without the values of secret attributes. It returns "" if there
 // is no body or the result is too large.
-func (t *resourceTypes) redactedJSON(v any) string {
+func (t *resourceTypes) encodeRedactedJSON(v any) string {
 	if v == nil {
 		return ""
 	}

@@ -20,7 +20,7 @@ const maxMembersInResponse = 200
 // maxUnknownListed is the maximum number of unknown members that an error message lists.
 const maxUnknownListed = 10
 
-func (t *resourceTypes) groupFields(o schema.Object) (command.GroupFields, error) {
+func (t *resourceTypes) toGroupFields(o schema.Object) (command.GroupFields, error) {
 	document, err := t.encode(Groups, o)
 	if err != nil {
 		return command.GroupFields{}, err
@@ -103,7 +103,7 @@ func (r *request) tryCreateGroup(ctx context.Context, id directory.ResourceID, q
 	if err != nil {
 		return Response{}, err
 	}
-	fields, err := v.types.groupFields(o)
+	fields, err := v.types.toGroupFields(o)
 	if err != nil {
 		return Response{}, err
 	}
@@ -149,7 +149,7 @@ func (r *request) replaceGroup(ctx context.Context, v *view, current record, o s
 	if err != nil {
 		return Response{}, err
 	}
-	fields, err := v.types.groupFields(o)
+	fields, err := v.types.toGroupFields(o)
 	if err != nil {
 		return Response{}, err
 	}
@@ -157,7 +157,7 @@ func (r *request) replaceGroup(ctx context.Context, v *view, current record, o s
 	r.note.Changes = nil
 	if fields.Attributes != current.storedJSON() {
 		update.Fields = &fields
-		if r.note.Changes, err = changedAttributes(v.types.byKind[Groups], current, o); err != nil {
+		if r.note.Changes, err = findChangedAttributes(v.types.byKind[Groups], current, o); err != nil {
 			return Response{}, err
 		}
 	}

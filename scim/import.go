@@ -21,7 +21,7 @@ func (e *Engine) ParseImportedUser(o *state.Organization, resource []byte) (fiel
 	if _, ok := schema.GetActive(user); !ok {
 		user["active"] = true
 	}
-	fields, err = t.userFields(user)
+	fields, err = t.toUserFields(user)
 	return fields, ignored, err
 }
 
@@ -31,7 +31,7 @@ func (e *Engine) ParseImportedGroup(o *state.Organization, resource []byte) (fie
 	if err != nil {
 		return fields, nil, err
 	}
-	fields, err = t.groupFields(group)
+	fields, err = t.toGroupFields(group)
 	return fields, ignored, err
 }
 

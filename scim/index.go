@@ -21,7 +21,7 @@ var indexes = [kinds][]index{
 		{"id", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] { return lookupByID(o, Users, v) }},
 		{"userName", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] {
 			u, ok := o.UserByName(directory.Fold(v))
-			return visibleRecords(seqOfZeroOrOne(u, ok), userRecord)
+			return visibleRecords(yieldIfOK(u, ok), userRecord)
 		}},
 		{"externalId", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] {
 			return visibleRecords(o.UsersByExternalID(v), userRecord)
@@ -61,9 +61,9 @@ var indexedAttributes = [kinds]string{
 	Groups: "id, displayName, externalId, members.value",
 }
 
-// indexFor returns the index that can evaluate a comparison, along with the rank of that index. It returns nil and -1
+// findIndex returns the index that can evaluate a comparison, along with the rank of that index. It returns nil and -1
 // if no index applies. No index is used for an empty value, because empty values are never stored.
-func indexFor(kind Kind, path string, op filter.Op, value string) (x *index, rank int) {
+func findIndex(kind Kind, path string, op filter.Op, value string) (x *index, rank int) {
 	for i := range indexes[kind] {
 		if x := &indexes[kind][i]; value != "" && x.path == path && x.op == op {
 			return x, i
@@ -72,7 +72,7 @@ func indexFor(kind Kind, path string, op filter.Op, value string) (x *index, ran
 	return nil, -1
 }
 
-func seqOfZeroOrOne[T any](item T, ok bool) iter.Seq[T] {
+func yieldIfOK[T any](item T, ok bool) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		if ok {
 			yield(item)
@@ -82,7 +82,7 @@ func seqOfZeroOrOne[T any](item T, ok bool) iter.Seq[T] {
 
 func lookupByID(o *state.Organization, kind Kind, id string) iter.Seq[record] {
 	r, ok := findRecord(o, kind, id)
-	return seqOfZeroOrOne(r, ok)
+	return yieldIfOK(r, ok)
 }
 
 // transitiveMembers returns an iterator over the users in a group, including those in nested groups.

@@ -74,7 +74,7 @@ func (r *request) list(ctx context.Context, params *Query) (Response, error) {
 	}
 	q, pos, err := r.compileQuery(v.types, params)
 	if err != nil {
-		r.note.Operations = params.syncLogText()
+		r.note.Operations = params.formatForSyncLog()
 		return Response{}, err
 	}
 	b := r.newBuffer()
@@ -84,18 +84,18 @@ func (r *request) list(ctx context.Context, params *Query) (Response, error) {
 	} else if q.isSortedByName() {
 		found = listByName(v.Organization, q, b)
 	} else if found, err = r.listMatches(ctx, &v, q, pos, b); err != nil {
-		r.note.Operations = params.syncLogText()
+		r.note.Operations = params.formatForSyncLog()
 		return Response{}, err
 	}
-	return r.listResponse(&v, q, found, b)
+	return r.encodeListResponse(&v, q, found, b)
 }
 
 // bothKinds lists the resource types of a query on the server root, in response order.
 var bothKinds = [kinds]Kind{Users, Groups}
 
-// expand returns the resource types that k stands for: k itself if it is a specific type, or both Users and Groups
+// concreteKinds returns the resource types that k stands for: k itself if it is a specific type, or both Users and Groups
 // otherwise.
-func (k Kind) expand() []Kind {
+func (k Kind) concreteKinds() []Kind {
 	if k == kinds {
 		return bothKinds[:]
 	}
@@ -118,7 +118,7 @@ func (r *request) compileQuery(t *resourceTypes, params *Query) (*compiledQuery,
 	if err := r.compileFilter(t, params, q); err != nil {
 		return nil, nil, err
 	}
-	if err := compileSort(t, r.kind.expand(), params, q); err != nil {
+	if err := compileSort(t, r.kind.concreteKinds(), params, q); err != nil {
 		return nil, nil, err
 	}
 	if q.cursor == "" {
@@ -129,7 +129,7 @@ func (r *request) compileQuery(t *resourceTypes, params *Query) (*compiledQuery,
 }
 
 func (r *request) compileFilter(t *resourceTypes, params *Query, q *compiledQuery) error {
-	queried := r.kind.expand()
+	queried := r.kind.concreteKinds()
 	if !params.HasFilter {
 		for _, kind := range queried {
 			q.plans = append(q.plans, plan{kind: kind})
@@ -227,8 +227,8 @@ func listUnfiltered(o *state.Organization, q *compiledQuery, pos *pagePosition, 
 	return found
 }
 
-// listResponse encodes a page as a ListResponse message.
-func (r *request) listResponse(v *view, q *compiledQuery, found page, b *buffer) (Response, error) {
+// encodeListResponse encodes a page as a ListResponse message.
+func (r *request) encodeListResponse(v *view, q *compiledQuery, found page, b *buffer) (Response, error) {
 	out := append(b.bytes, `{"schemas":["`+ListURN+`"],"totalResults":`...)
 	out = appendUint(out, uint64(found.total))
 	if !q.useCursor {

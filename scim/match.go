@@ -30,7 +30,7 @@ type matcher struct {
 // listMatches returns a page of the records that match the filter, in the requested order.
 func (r *request) listMatches(ctx context.Context, v *view, q *compiledQuery, pos *pagePosition, b *buffer) (page, error) {
 	m := matcher{ctx: ctx, v: v, q: q, pos: pos, budget: maxScan, partial: schema.Object{}}
-	defer func() { r.Metrics.countScanned(maxScan - m.budget) }()
+	defer func() { r.Metrics.recordScannedRows(maxScan - m.budget) }()
 	for i := range q.plans {
 		if err := m.collect(&q.plans[i], q.sorts[i]); err != nil {
 			return page{}, err

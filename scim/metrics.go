@@ -36,8 +36,8 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return m
 }
 
-// countOperation counts a finished operation and the quirks that it relied on.
-func (m *Metrics) countOperation(kind Kind, operation string, r *Response, err error) {
+// recordOperation counts a finished operation and the quirks that it relied on.
+func (m *Metrics) recordOperation(kind Kind, operation string, r *Response, err error) {
 	if m == nil {
 		return
 	}
@@ -63,13 +63,13 @@ func outcomeLabel(r *Response, err error) string {
 	return "failed"
 }
 
-func (m *Metrics) countConflict() {
+func (m *Metrics) recordConflict() {
 	if m != nil {
 		m.conflicts.Inc()
 	}
 }
 
-func (m *Metrics) countScanned(rows int) {
+func (m *Metrics) recordScannedRows(rows int) {
 	if m != nil && rows > 0 {
 		m.scanned.Add(float64(rows))
 	}

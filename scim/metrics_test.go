@@ -18,7 +18,7 @@ func TestMetrics(t *testing.T) {
 	env.patch(t, scim.Users, id, `{"op":"Replace","path":"title","value":"x"}`)
 	env.patch(t, scim.Users, id, `{"op":"replace","path":"title","value":"x"}`)
 	_, err := env.Create(t.Context(), env.actor, scim.Users, []byte(userJSON("Somebody")), scim.Query{})
-	wantError(t, err, 409, "uniqueness")
+	requireSCIMError(t, err, 409, "uniqueness")
 	env.list(t, scim.Users, filterQuery(`title eq "x"`))
 
 	families, err := registry.Gather()

@@ -26,25 +26,25 @@ func TestOwnership_protectsUnprovisionedUsers(t *testing.T) {
 		})
 
 		_, err := env.Create(t.Context(), env.actor, scim.Users, []byte(userJSON("Owner@Example.com")), scim.Query{})
-		if scimErr := wantError(t, err, 409, "uniqueness"); !strings.Contains(scimErr.Detail,
+		if scimErr := requireSCIMError(t, err, 409, "uniqueness"); !strings.Contains(scimErr.Detail,
 			"not provisioned through SCIM") || !strings.Contains(scimErr.Detail, "domicile user convert ") ||
 			strings.Contains(scimErr.Detail, string(hidden)) {
 			t.Errorf("the detail is %q", scimErr.Detail)
 		}
 		_, err = env.tryPatch(scim.Users, provisioned, `{"op":"replace","path":"userName","value":"owner@example.com"}`,
 			scim.Conditions{})
-		wantError(t, err, 409, "uniqueness")
+		requireSCIMError(t, err, 409, "uniqueness")
 		_, err = env.Get(t.Context(), env.actor, scim.Users, string(hidden), scim.Query{}, scim.Conditions{})
-		wantError(t, err, 404, "")
+		requireSCIMError(t, err, 404, "")
 		_, err = env.replace(scim.Users, string(hidden), userJSON("taken over"), scim.Conditions{})
-		wantError(t, err, 404, "")
+		requireSCIMError(t, err, 404, "")
 		_, err = env.tryPatch(scim.Users, string(hidden), `{"op":"replace","path":"active","value":false}`, scim.Conditions{})
-		wantError(t, err, 404, "")
+		requireSCIMError(t, err, 404, "")
 		_, err = env.Delete(t.Context(), env.actor, scim.Users, string(hidden), scim.Conditions{})
-		wantError(t, err, 404, "")
+		requireSCIMError(t, err, 404, "")
 		_, err = env.tryPatch(scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+string(hidden)+`"}]}`,
 			scim.Conditions{})
-		wantError(t, err, 400, "invalidValue")
+		requireSCIMError(t, err, 400, "invalidValue")
 		for _, operations := range []string{
 			`{"op":"remove","path":"members","value":[{"value":"` + string(hidden) + `"}]}`,
 			`{"op":"remove","path":"members[type eq \"User\"]"}`,
@@ -82,14 +82,14 @@ func TestOwnership_replacesPendingInvitation(t *testing.T) {
 	ann := env.create(t, scim.Users, `{"schemas":["`+userURN+`"],"userName":"ann","emails":[{"value":"Ann@Example.com"}]}`)
 	o := env.currentOrganization()
 	provisioned, _ := o.User(directory.ResourceID(ann))
-	if teams := o.Access(provisioned, 0).Teams; len(teams) != 1 || teams[0].Role != directory.RoleAdministrator {
+	if teams := o.DeriveAccess(provisioned, 0).Teams; len(teams) != 1 || teams[0].Role != directory.RoleAdministrator {
 		t.Errorf("the provisioned user's teams are %+v", teams)
 	}
 	if _, ok := o.User(hidden); ok {
 		t.Error("the invited user still exists")
 	}
 	_, err := env.Create(t.Context(), env.actor, scim.Users, []byte(userJSON("Ann")), scim.Query{})
-	wantError(t, err, 409, "uniqueness")
+	requireSCIMError(t, err, 409, "uniqueness")
 }
 
 // TestOwnership_hidesDeletedUsers checks that a deleted user is hidden from the identity provider and that the name can
@@ -110,9 +110,9 @@ func TestOwnership_hidesDeletedUsers(t *testing.T) {
 			t.Fatalf("%s: %d, %v", policy, r.Status, err)
 		}
 		_, err = env.Delete(t.Context(), env.actor, scim.Users, id, scim.Conditions{})
-		wantError(t, err, 404, "")
+		requireSCIMError(t, err, 404, "")
 		_, err = env.Get(t.Context(), env.actor, scim.Users, id, scim.Query{}, scim.Conditions{})
-		wantError(t, err, 404, "")
+		requireSCIMError(t, err, 404, "")
 		if page := env.list(t, scim.Users, filterQuery(`userName eq "anna"`)); page.TotalResults != 0 {
 			t.Errorf("%s: the deleted user is still listed", policy)
 		}

@@ -88,12 +88,12 @@ func (r *request) patchGroup(
 	}
 	r.note.Changes = nil
 	if !schema.Equal(current.decoded, change.Attributes) {
-		fields, err := v.types.groupFields(change.Attributes)
+		fields, err := v.types.toGroupFields(change.Attributes)
 		if err != nil {
 			return Response{}, err
 		}
 		update.Fields, update.ExpectVersion = &fields, current.version
-		if r.note.Changes, err = changedAttributes(v.types.byKind[Groups], current, change.Attributes); err != nil {
+		if r.note.Changes, err = findChangedAttributes(v.types.byKind[Groups], current, change.Attributes); err != nil {
 			return Response{}, err
 		}
 	}
@@ -143,7 +143,7 @@ func (r *request) patchMembers(v *view, current record, m patch.MembersChange, u
 	}
 	if m.RemoveMatching != nil {
 		update.ExpectVersion = current.version
-		for _, member := range v.matchingMembers(current, m.RemoveMatching, members) {
+		for _, member := range v.findMatchingMembers(current, m.RemoveMatching, members) {
 			hasEffect, remove = true, append(remove, member.id)
 		}
 	}
@@ -153,9 +153,9 @@ func (r *request) patchMembers(v *view, current record, m patch.MembersChange, u
 	return nil
 }
 
-// matchingMembers returns the group's members that match a filter. It excludes members that are being added by the same
+// findMatchingMembers returns the group's members that match a filter. It excludes members that are being added by the same
 // request.
-func (v *view) matchingMembers(current record, n filter.Node, add []record) []record {
+func (v *view) findMatchingMembers(current record, n filter.Node, add []record) []record {
 	added := make(map[directory.Number]bool, len(add))
 	for _, member := range add {
 		added[member.number] = true

@@ -74,7 +74,7 @@ func newPlan(kind Kind, n filter.Node) plan {
 			continue
 		}
 		if value != "" {
-			if x, rank := indexFor(kind, compare.Ref.String(), compare.Op, value); x != nil && (best < 0 || rank < best) {
+			if x, rank := findIndex(kind, compare.Ref.String(), compare.Op, value); x != nil && (best < 0 || rank < best) {
 				p.index, p.value, best, indexedTerm = x, value, rank, len(rest)
 			}
 		}
@@ -88,7 +88,7 @@ func newPlan(kind Kind, n filter.Node) plan {
 		rest = slices.Delete(rest, indexedTerm, indexedTerm+1)
 	case len(p.members) > 0:
 		p.value = string(p.members[0])
-		p.index, _ = indexFor(kind, "members.value", filter.Eq, p.value)
+		p.index, _ = findIndex(kind, "members.value", filter.Eq, p.value)
 	default:
 		p.useValuePathIndex(n)
 	}
@@ -135,7 +135,7 @@ func (p *plan) useValuePathIndex(n filter.Node) {
 	if !ok {
 		return
 	}
-	if x, _ := indexFor(p.kind, path, filter.Eq, value); x != nil {
+	if x, _ := findIndex(p.kind, path, filter.Eq, value); x != nil {
 		p.index, p.value = x, value
 	}
 }
@@ -170,9 +170,9 @@ func (p *plan) candidates(o *state.Organization) (seq iter.Seq[record], scan boo
 	if p.kind != Users {
 		return recordsFrom(o, p.kind, 0), true
 	}
-	users := o.Users(directory.SourceSCIM, 0)
+	users := o.UsersBySource(directory.SourceSCIM, 0)
 	if p.substring != "" {
-		users = o.CandidateUsers(directory.SourceSCIM, p.substring)
+		users = o.CandidateUsersForQuery(directory.SourceSCIM, p.substring)
 	}
 	return func(yield func(record) bool) {
 		for user := range users {

@@ -167,28 +167,28 @@ func (q *Query) setSearchAttribute(name string, v any) error {
 	switch strings.ToLower(name) {
 	case "filter":
 		q.HasFilter = true
-		q.Filter, err = stringValue(name, v)
+		q.Filter, err = parseStringValue(name, v)
 	case "sortby":
-		q.SortBy, err = stringValue(name, v)
+		q.SortBy, err = parseStringValue(name, v)
 	case "sortorder":
-		q.SortOrder, err = stringValue(name, v)
+		q.SortOrder, err = parseStringValue(name, v)
 	case "startindex":
-		q.StartIndex, err = integerValue(name, v)
+		q.StartIndex, err = parseIntegerValue(name, v)
 	case "count":
 		q.HasCount = true
-		q.Count, err = integerValue(name, v)
+		q.Count, err = parseIntegerValue(name, v)
 	case "cursor":
 		q.HasCursor = true
-		q.Cursor, err = stringValue(name, v)
+		q.Cursor, err = parseStringValue(name, v)
 	case "attributes":
-		q.Attributes, err = stringListValue(name, v)
+		q.Attributes, err = parseStringListValue(name, v)
 	case "excludedattributes":
-		q.Excluded, err = stringListValue(name, v)
+		q.Excluded, err = parseStringListValue(name, v)
 	}
 	return err
 }
 
-func stringValue(name string, v any) (string, error) {
+func parseStringValue(name string, v any) (string, error) {
 	text, ok := v.(string)
 	if !ok {
 		return "", badRequest(schema.InvalidValue, "%s must be a string", name)
@@ -196,7 +196,7 @@ func stringValue(name string, v any) (string, error) {
 	return text, nil
 }
 
-func integerValue(name string, v any) (int, error) {
+func parseIntegerValue(name string, v any) (int, error) {
 	switch v := v.(type) {
 	case interface{ String() string }: // json.Number
 		return parseInteger(name, v.String())
@@ -206,7 +206,7 @@ func integerValue(name string, v any) (int, error) {
 	return 0, badRequest(schema.InvalidValue, "%s must be an integer", name)
 }
 
-func stringListValue(name string, v any) ([]string, error) {
+func parseStringListValue(name string, v any) ([]string, error) {
 	if text, ok := v.(string); ok {
 		return []string{text}, nil
 	}
@@ -216,7 +216,7 @@ func stringListValue(name string, v any) ([]string, error) {
 	}
 	names := make([]string, 0, len(list))
 	for _, item := range list {
-		text, err := stringValue(name, item)
+		text, err := parseStringValue(name, item)
 		if err != nil {
 			return nil, err
 		}

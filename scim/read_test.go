@@ -141,7 +141,7 @@ func TestUnprovisionedUsers_areHidden(t *testing.T) {
 		t.Errorf("the root user became a member: %v", members)
 	}
 	_, err := env.Create(t.Context(), env.actor, scim.Groups, []byte(groupJSON("h", id)), scim.Query{})
-	wantError(t, err, 400, "invalidValue")
+	requireSCIMError(t, err, 400, "invalidValue")
 	_, err = env.Create(t.Context(), env.actor, scim.Users, []byte(userJSON("ROOT")), scim.Query{})
 	if scimErr := scim.ToError(err); scimErr.Status != 409 || strings.Contains(scimErr.Detail, id) ||
 		!strings.Contains(scimErr.Detail, "not provisioned") {
@@ -286,7 +286,7 @@ func TestCursors_surviveDeletions(t *testing.T) {
 	}
 }
 
-func TestCursors_rejectChangedQueryOrExpiredCursor(t *testing.T) {
+func TestList_rejectsMismatchedOrExpiredCursor(t *testing.T) {
 	env := newTestEnv(t)
 	for i := range 5 {
 		env.create(t, scim.Users, userJSON(fmt.Sprintf("u%d", i)))
@@ -384,8 +384,8 @@ func TestListAll(t *testing.T) {
 	}
 }
 
-// TestRender_splicedOutputMatchesDecodedOutput checks that splicing and decoding produce the same representation of a resource.
-func TestRender_splicedOutputMatchesDecodedOutput(t *testing.T) {
+// TestRender_givesSameOutputWithAndWithoutDecoding checks that splicing and decoding produce the same representation of a resource.
+func TestRender_givesSameOutputWithAndWithoutDecoding(t *testing.T) {
 	env := newTestEnv(t)
 	u := env.create(t, scim.Users, fmt.Sprintf(benchUser, 1))
 	g := env.create(t, scim.Groups, groupJSON("g", u))

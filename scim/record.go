@@ -180,9 +180,9 @@ func countRecords(o *state.Organization, kind Kind) int {
 // zero-based position.
 func recordsFrom(o *state.Organization, kind Kind, position int) iter.Seq[record] {
 	if kind == Users {
-		return visibleRecords(o.Users(directory.SourceSCIM, position), userRecord)
+		return visibleRecords(o.UsersBySource(directory.SourceSCIM, position), userRecord)
 	}
-	return visibleRecords(o.Groups(directory.SourceSCIM, position), groupRecord)
+	return visibleRecords(o.GroupsBySource(directory.SourceSCIM, position), groupRecord)
 }
 
 // recordsAfter returns an iterator over the visible records of a resource type whose number is greater than n, in

@@ -63,7 +63,7 @@ func (t *resourceTypes) compileSelection(q *Query) selection {
 // appendResource appends the selected attributes of a resource as JSON.
 func (s *selection) appendResource(out []byte, v *view, r *record) ([]byte, error) {
 	if s.spliced {
-		return v.appendSpliced(out, r, s.members), nil
+		return v.appendWithoutDecoding(out, r, s.members), nil
 	}
 	o, err := v.toObject(r, s.projection[r.kind].Includes)
 	if err != nil {
@@ -75,9 +75,9 @@ func (s *selection) appendResource(out []byte, v *view, r *record) ([]byte, erro
 // typicalLinkSize is the approximate size in bytes of one entry in the "members" attribute, excluding the base URL.
 const typicalLinkSize = 160
 
-// appendSpliced appends a resource without decoding it. It first writes id, meta, and either groups or members. It then
+// appendWithoutDecoding appends a resource without decoding it. It first writes id, meta, and either groups or members. It then
 // appends the stored document without the opening brace. IDs need no JSON escaping (see directory.ValidateSCIMID).
-func (v *view) appendSpliced(out []byte, r *record, members bool) []byte {
+func (v *view) appendWithoutDecoding(out []byte, r *record, members bool) []byte {
 	id := v.scimID(r)
 	out = append(out, `{"id":"`...)
 	out = append(out, id...)
@@ -126,7 +126,7 @@ func (v *view) appendGroups(out []byte, r *record) []byte {
 	if len(out) == start {
 		return out[:mark] // the user has no visible groups
 	}
-	if indirect := indirectGroups(v.Organization, direct); len(indirect) > 0 {
+	if indirect := findIndirectGroups(v.Organization, direct); len(indirect) > 0 {
 		out = append(out, ',')
 		out = v.appendLinks(out, slices.Values(indirect), "indirect")
 	}
@@ -200,9 +200,9 @@ func (v *view) location(r *record) string {
 // maxIndirect is the maximum number of groups that are visited to find indirect memberships.
 const maxIndirect = 1000
 
-// indirectGroups returns the groups that transitively contain the direct groups, nearest first. Each group is visited
+// findIndirectGroups returns the groups that transitively contain the direct groups, nearest first. Each group is visited
 // once, so cycles are safe.
-func indirectGroups(o *state.Organization, direct []directory.Number) []record {
+func findIndirectGroups(o *state.Organization, direct []directory.Number) []record {
 	if !slices.ContainsFunc(direct, o.IsInAnyGroup) {
 		return nil
 	}
@@ -282,7 +282,7 @@ func (v *view) addAttribute(o schema.Object, r *record, name string) {
 		direct := slices.Collect(v.GroupsOf(r.number))
 		if links := v.linkObjects(resolveNumbers(v.Organization, slices.Values(direct), findGroupByNumber),
 			"direct"); len(links) > 0 {
-			indirect := v.linkObjects(slices.Values(indirectGroups(v.Organization, direct)), "indirect")
+			indirect := v.linkObjects(slices.Values(findIndirectGroups(v.Organization, direct)), "indirect")
 			o[name] = append(links, indirect...)
 		}
 	}

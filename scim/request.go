@@ -40,7 +40,7 @@ func (e *Engine) newRequest(a Actor, method directory.SyncMethod, operation stri
 // finish updates the metrics and the sync log. Operations defer it with pointers to their named results.
 func (r *request) finish(resp *Response, err *error) {
 	resp.Quirks = r.quirks
-	r.Metrics.countOperation(r.kind, r.operation, resp, *err)
+	r.Metrics.recordOperation(r.kind, r.operation, resp, *err)
 	r.recordOutcome(resp, *err)
 }
 
@@ -52,7 +52,7 @@ func (r *request) recordOutcome(resp *Response, err error) {
 	case err != nil:
 		r.recordFailure(err)
 	case resp.NoOp && r.hasIgnoredInput():
-		r.Recorder.Add(r.Organization, r.syncRow())
+		r.Recorder.Add(r.Organization, r.newSyncRow())
 	}
 }
 
@@ -110,16 +110,16 @@ func (r *request) actorName() string { return "token:" + string(r.Token) }
 func (r *request) propose(ctx context.Context, p command.Payload) (command.Result, error) {
 	r.copyQuirksToNote()
 	note := r.note
-	return r.send(ctx, command.Command{Organization: r.Organization, Actor: r.actorName(), Note: &note, Payload: p})
+	return r.proposeCommand(ctx, command.Command{Organization: r.Organization, Actor: r.actorName(), Note: &note, Payload: p})
 }
 
 // proposeWithoutLogEntry is like propose, but adds no sync log entry. It is used for the staged parts of a write.
 func (r *request) proposeWithoutLogEntry(ctx context.Context, p command.Payload) error {
-	_, err := r.send(ctx, command.Command{Organization: r.Organization, Actor: r.actorName(), Payload: p})
+	_, err := r.proposeCommand(ctx, command.Command{Organization: r.Organization, Actor: r.actorName(), Payload: p})
 	return err
 }
 
-func (r *request) send(ctx context.Context, c command.Command) (command.Result, error) {
+func (r *request) proposeCommand(ctx context.Context, c command.Command) (command.Result, error) {
 	result, err := r.Proposer.Propose(ctx, c)
 	if err == nil {
 		err = result.Err()

@@ -26,21 +26,21 @@ func newResourceTypes(version uint64, byKind [kinds]*schema.ResourceType) *resou
 	t := &resourceTypes{version: version, byKind: byKind, returnsAll: true, secrets: make(map[string]bool)}
 	for _, rt := range byKind {
 		t.returnsAll = t.returnsAll && schema.NewProjection(rt, nil, nil).IncludesAll()
-		t.addSecrets(rt.Core.Attributes)
+		t.collectSecretNames(rt.Core.Attributes)
 		for _, extension := range rt.Extensions {
-			t.addSecrets(extension.Schema.Attributes)
+			t.collectSecretNames(extension.Schema.Attributes)
 		}
 	}
 	return t
 }
 
-func (t *resourceTypes) addSecrets(attributes []schema.Attribute) {
+func (t *resourceTypes) collectSecretNames(attributes []schema.Attribute) {
 	for i := range attributes {
 		a := &attributes[i]
 		if a.Returned == schema.ReturnedNever || a.Mutability == schema.WriteOnly {
 			t.secrets[schema.Fold(a.Name)] = true
 		}
-		t.addSecrets(a.SubAttributes)
+		t.collectSecretNames(a.SubAttributes)
 	}
 }
 

@@ -31,7 +31,7 @@ func (env *testEnv) defineSchema(t testing.TB, org directory.OrganizationID, res
 	if err != nil {
 		t.Fatal(err)
 	}
-	env.ledger.MustApply(org, &command.PutSchema{URN: urn, Resource: resource, Document: string(schema.CanonicalSchema(s))})
+	env.ledger.MustApply(org, &command.PutSchema{URN: urn, Resource: resource, Document: string(schema.EncodeCanonicalSchema(s))})
 }
 
 const (
@@ -155,11 +155,11 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 	_, err = env.replace(scim.Users, id,
 		fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:{"since":"2021-01-01T00:00:00Z","pin":"secret-pin"}}`,
 			userURN, badgeURN), scim.Conditions{})
-	wantError(t, err, 400, "mutability")
+	requireSCIMError(t, err, 400, "mutability")
 	_, err = env.Create(t.Context(), env.actor, scim.Users, []byte(strings.Replace(body, `7`, `"seven"`, 1)), scim.Query{})
-	wantError(t, err, 400, "invalidValue")
+	requireSCIMError(t, err, 400, "invalidValue")
 
-	for _, row := range env.syncRows(t) {
+	for _, row := range env.readSyncLog(t) {
 		if text := fmt.Sprintf("%+v", row); strings.Contains(text, "secret-pin") {
 			t.Errorf("the sync log has a secret: %s", text)
 		}
@@ -176,7 +176,7 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = env.List(t.Context(), actor, scim.Users, scim.Query{Filter: badgeURN + ":number eq 7", HasFilter: true})
-	wantError(t, err, 400, "invalidFilter")
+	requireSCIMError(t, err, 400, "invalidFilter")
 }
 
 // The discovery endpoints show an organization's schemas only to callers that have a token for that organization.
@@ -246,9 +246,9 @@ func TestCustomSchemas_workOnLaggingNode(t *testing.T) {
 	}
 }
 
-// TestCustomSchemas_reparseBodyAfterChange changes the schemas during a write, and checks that the retry parses the
+// TestWrite_reparsesBodyAfterSchemaChange changes the schemas during a write, and checks that the retry parses the
 // body with the new schemas.
-func TestCustomSchemas_reparseBodyAfterChange(t *testing.T) {
+func TestWrite_reparsesBodyAfterSchemaChange(t *testing.T) {
 	env := newTestEnv(t)
 	env.defineSchema(t, env.org, "User", badgeURN, badgeAttributes)
 	id := env.create(t, scim.Users, userJSON("anna"))

@@ -47,10 +47,10 @@ func memberValuesJSON(ids []string) string {
 // largeChange is a member count that is too large for one command.
 const largeChange = 2*directory.MaxStagedIDs + 1
 
-// enforceGroupSizes checks the size of every group before each command. It fails the test if a size is not in the
+// checkGroupSizesBeforeEachCommand checks the size of every group before each command. It fails the test if a size is not in the
 // allowed list, because an unexpected size means that a change was partially applied.
-func (env *testEnv) enforceGroupSizes(t testing.TB, allowed ...int) {
-	env.ledger.BeforeApply(func(command.Command) error {
+func (env *testEnv) checkGroupSizesBeforeEachCommand(t testing.TB, allowed ...int) {
+	env.ledger.SetBeforeApplyHook(func(command.Command) error {
 		for g := range env.currentOrganization().AllGroups() {
 			if n := env.currentOrganization().CountMembersUpTo(g.Number, 1<<30); !slices.Contains(allowed, n) {
 				t.Errorf("a partially applied change is visible: the group has %d members", n)
@@ -65,7 +65,7 @@ func (env *testEnv) enforceGroupSizes(t testing.TB, allowed ...int) {
 func TestStaging_appliesLargeChangeAtomically(t *testing.T) {
 	env := newTestEnvWithRecorder(t)
 	users := env.seedUsers(t, 2*largeChange)
-	env.enforceGroupSizes(t)
+	env.checkGroupSizesBeforeEachCommand(t)
 	q := scim.Query{Excluded: []string{"members"}}
 	r, err := env.Create(t.Context(), env.actor, scim.Groups, []byte(groupJSON("g", users[:largeChange]...)), q)
 	if err != nil {
@@ -75,7 +75,7 @@ func TestStaging_appliesLargeChangeAtomically(t *testing.T) {
 	if got := env.memberIDs(t, g); !slices.Equal(got, users[:largeChange]) {
 		t.Fatalf("%d members", len(got))
 	}
-	env.enforceGroupSizes(t, largeChange)
+	env.checkGroupSizesBeforeEachCommand(t, largeChange)
 	if _, err := env.Replace(t.Context(), env.actor, scim.Groups, g, []byte(groupJSON("h", users[largeChange:]...)), q,
 		scim.Conditions{}); err != nil {
 		t.Fatal(err)
@@ -83,18 +83,18 @@ func TestStaging_appliesLargeChangeAtomically(t *testing.T) {
 	if got := env.memberIDs(t, g); !slices.Equal(got, users[largeChange:]) {
 		t.Fatalf("%d members", len(got))
 	}
-	env.enforceGroupSizes(t, largeChange, 2*largeChange)
+	env.checkGroupSizesBeforeEachCommand(t, largeChange, 2*largeChange)
 	env.patch(t, scim.Groups, g,
 		`{"op":"add","path":"members","value":`+memberValuesJSON(users)+`},{"op":"replace","path":"displayName","value":"i"}`)
 	env.patch(t, scim.Groups, g, `{"op":"Remove","path":"members","value":`+memberValuesJSON(users[:largeChange])+`}`)
 	if got := env.memberIDs(t, g); !slices.Equal(got, users[largeChange:]) {
 		t.Fatalf("%d members", len(got))
 	}
-	if n, _ := env.currentOrganization().StagedCounts(); n != 0 {
+	if n, _ := env.currentOrganization().CountStagedChanges(); n != 0 {
 		t.Errorf("%d changes are still staged", n)
 	}
 	var log []string
-	for _, row := range env.syncRows(t) {
+	for _, row := range env.readSyncLog(t) {
 		log = append(log, fmt.Sprintf("%s %s %v", row.Method, row.Name, row.Changes))
 		if len(row.Operations) > 2<<10 {
 			t.Errorf("%d bytes of operations", len(row.Operations))
@@ -111,7 +111,7 @@ func TestStaging_retriesExpiredChange(t *testing.T) {
 	env := newTestEnv(t)
 	users := env.seedUsers(t, largeChange)
 	dropStaged := func(times int) {
-		env.ledger.BeforeApply(func(c command.Command) error {
+		env.ledger.SetBeforeApplyHook(func(c command.Command) error {
 			create, ok := c.Payload.(*command.CreateGroup)
 			if !ok || times == 0 {
 				return nil
@@ -131,7 +131,7 @@ func TestStaging_retriesExpiredChange(t *testing.T) {
 	}
 	dropStaged(100)
 	_, err := env.Create(t.Context(), env.actor, scim.Groups, []byte(groupJSON("h", users...)), scim.Query{})
-	wantError(t, err, 503, "")
+	requireSCIMError(t, err, 503, "")
 	for range env.currentOrganization().GroupsByName("h") {
 		t.Error("a partially created group exists")
 	}
@@ -148,10 +148,10 @@ func TestStaging_rejectsConflictsAndFullQueue(t *testing.T) {
 	g := env.create(t, scim.Groups, groupJSON("g"))
 	env.create(t, scim.Groups, groupJSON("taken"))
 	_, err := env.Create(t.Context(), env.actor, scim.Groups, []byte(groupJSON("Taken", users...)), scim.Query{})
-	wantError(t, err, 409, "uniqueness")
+	requireSCIMError(t, err, 409, "uniqueness")
 	_, err = env.replace(scim.Groups, g, groupJSON("Taken", users...), scim.Conditions{})
-	wantError(t, err, 409, "uniqueness")
-	if n, _ := env.currentOrganization().StagedCounts(); n != 0 {
+	requireSCIMError(t, err, 409, "uniqueness")
+	if n, _ := env.currentOrganization().CountStagedChanges(); n != 0 {
 		t.Errorf("%d changes are staged, want 0", n)
 	}
 	for i := range directory.MaxStagedChanges {
@@ -160,7 +160,7 @@ func TestStaging_rejectsConflictsAndFullQueue(t *testing.T) {
 		})
 	}
 	_, err = env.Create(t.Context(), env.actor, scim.Groups, []byte(groupJSON("x", users...)), scim.Query{})
-	if scimErr := wantError(t, err, 503, ""); scimErr.RetryAfter != 30 {
+	if scimErr := requireSCIMError(t, err, 503, ""); scimErr.RetryAfter != 30 {
 		t.Errorf("Retry-After is %d s, want 30", scimErr.RetryAfter)
 	}
 	// Small changes still succeed.

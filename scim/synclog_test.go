@@ -15,8 +15,8 @@ import (
 	"domicile/scim/synclog"
 )
 
-// syncRows flushes the recorder and returns the sync log, oldest row first.
-func (env *testEnv) syncRows(t testing.TB) []directory.SyncRow {
+// readSyncLog flushes the recorder and returns the sync log, oldest row first.
+func (env *testEnv) readSyncLog(t testing.TB) []directory.SyncRow {
 	t.Helper()
 	env.Recorder.Flush(t.Context())
 	var rows []directory.SyncRow
@@ -38,9 +38,9 @@ func newTestEnvWithRecorder(t testing.TB) *testEnv {
 	return env
 }
 
-// TestSyncLog_recordsEachEffectiveWrite checks that a write adds one row if it changes something, and that no-ops and
+// TestSyncLog_recordsWritesButNotNoOps checks that a write adds one row if it changes something, and that no-ops and
 // reads add none.
-func TestSyncLog_recordsEachEffectiveWrite(t *testing.T) {
+func TestSyncLog_recordsWritesButNotNoOps(t *testing.T) {
 	env := newTestEnvWithRecorder(t)
 	id := env.create(t, scim.Users,
 		fmt.Sprintf(`{"schemas":[%q],"userName":"anna","password":"secret-1","nickName":"n","active":"True"}`, userURN))
@@ -75,7 +75,7 @@ func TestSyncLog_recordsEachEffectiveWrite(t *testing.T) {
 			`[{"op":"remove","path":"members[value eq \"` + id + `\"]"},{"op":"replace","path":"displayName","value":"crew"}]`},
 		{directory.SyncDelete, "User", "anna", nil, nil, ""},
 	}
-	rows := env.syncRows(t)
+	rows := env.readSyncLog(t)
 	if len(rows) != len(want) {
 		t.Fatalf("%d rows: %+v", len(rows), rows)
 	}
@@ -114,7 +114,7 @@ func TestSyncLog_listsIgnoredInput(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got []string
-	for _, r := range env.syncRows(t) {
+	for _, r := range env.readSyncLog(t) {
 		got = append(got, fmt.Sprint(r.Method, " ", r.Name, " ", r.Changed, " ", r.Ignored, " ", r.Quirks))
 	}
 	want := []string{
@@ -179,7 +179,7 @@ func TestSyncLog_recordsRejectedRequests(t *testing.T) {
 		`400 invalidFilter GET User//  `,
 		`415  POST User// `,
 	}
-	rows := env.syncRows(t)[1:]
+	rows := env.readSyncLog(t)[1:]
 	if len(rows) != len(want) {
 		t.Errorf("%d rows, want %d", len(rows), len(want))
 	}
@@ -210,7 +210,7 @@ func TestSyncLog_recordsEachBulkOperation(t *testing.T) {
 		`{"method":"DELETE","path":"/Printers/1"}`,
 	)
 	var got []string
-	for _, r := range env.syncRows(t) {
+	for _, r := range env.readSyncLog(t) {
 		got = append(got, fmt.Sprintf("%s %s %s %d", r.Method, r.Resource, r.Name, r.Status))
 		if text := fmt.Sprintf("%+v", r); strings.Contains(text, "secret-") {
 			t.Error(text)
@@ -231,7 +231,7 @@ func TestDryRun(t *testing.T) {
 	a := env.create(t, scim.Users, userJSON("anna"))
 	b := env.create(t, scim.Users, userJSON("bert"))
 	g := env.create(t, scim.Groups, groupJSON("team", a))
-	before, seq := len(env.syncRows(t)), env.ledger.FSM.View().Seq()
+	before, seq := len(env.readSyncLog(t)), env.ledger.FSM.View().Seq()
 	patchBody := func(operations string) string {
 		return `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[` + operations + `]}`
 	}
@@ -300,7 +300,7 @@ func TestDryRun(t *testing.T) {
 			t.Errorf("%s: %d %s\n%q", name, got.Status, got.Body, effects)
 		}
 	}
-	if len(env.syncRows(t)) != before || env.ledger.FSM.View().Seq() != seq {
+	if len(env.readSyncLog(t)) != before || env.ledger.FSM.View().Seq() != seq {
 		t.Error("a dry run changed the ledger or the sync log")
 	}
 	if _, err := env.DryRun(t.Context(), api.Call{Organization: "nowhere"},
@@ -335,7 +335,7 @@ func TestReplay(t *testing.T) {
 		"PUT invalid", "GET invalid", "PATCH invalid",
 	}
 	var got []string
-	for _, row := range env.syncRows(t) {
+	for _, row := range env.readSyncLog(t) {
 		r, err := env.Replay(t.Context(), api.Call{
 			Organization: string(env.org), ID: directory.FormatPair(row.Seq, row.Ordinal),
 		}, api.None{})

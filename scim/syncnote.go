@@ -8,9 +8,9 @@ import (
 	"domicile/scim/schema"
 )
 
-// changedAttributes returns the names of the attributes that differ between a record and its new document, excluding
+// findChangedAttributes returns the names of the attributes that differ between a record and its new document, excluding
 // members. Extension attributes are prefixed with their schema URN.
-func changedAttributes(rt *schema.ResourceType, current record, next schema.Object) ([]string, error) {
+func findChangedAttributes(rt *schema.ResourceType, current record, next schema.Object) ([]string, error) {
 	before, err := current.decode(rt)
 	if err != nil {
 		return nil, err
@@ -47,8 +47,8 @@ func diffKeys(prefix string, a, b schema.Object, include func(name string) bool)
 	return names
 }
 
-// syncLogText formats the query for the sync log, with one unescaped name=value pair per line.
-func (q *Query) syncLogText() string {
+// formatForSyncLog formats the query for the sync log, with one unescaped name=value pair per line.
+func (q *Query) formatForSyncLog() string {
 	var lines []string
 	for _, p := range [...]struct{ name, value string }{
 		{"filter", q.Filter}, {"sortBy", q.SortBy}, {"sortOrder", q.SortOrder}, {"cursor", q.Cursor},
@@ -60,7 +60,7 @@ func (q *Query) syncLogText() string {
 	return strings.Join(lines, "\n")
 }
 
-// queryStringFromLog converts the output of syncLogText back to a URL query string.
+// queryStringFromLog converts the output of formatForSyncLog back to a URL query string.
 func queryStringFromLog(text string) string {
 	query := make(url.Values)
 	for line := range strings.SplitSeq(text, "\n") {

@@ -11,8 +11,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// userFields converts a user resource to the fields that the ledger stores.
-func (t *resourceTypes) userFields(o schema.Object) (command.UserFields, error) {
+// toUserFields converts a user resource to the fields that the ledger stores.
+func (t *resourceTypes) toUserFields(o schema.Object) (command.UserFields, error) {
 	document, err := t.encode(Users, o)
 	if err != nil {
 		return command.UserFields{}, err
@@ -66,7 +66,7 @@ func (r *request) createUser(ctx context.Context, id directory.ResourceID, q *Qu
 	if err != nil {
 		return Response{}, err
 	}
-	return r.addUser(ctx, id, user, q)
+	return r.proposeNewUser(ctx, id, user, q)
 }
 
 // parseNewUser parses the body of a request to create a user. The user is active by default.
@@ -78,12 +78,12 @@ func (r *request) parseNewUser(ctx context.Context) (parsedUser, error) {
 	if _, ok := schema.GetActive(o); !ok {
 		o["active"] = true
 	}
-	fields, err := t.userFields(o)
+	fields, err := t.toUserFields(o)
 	r.name = fields.UserName
 	return parsedUser{t, fields}, err
 }
 
-func (r *request) addUser(ctx context.Context, id directory.ResourceID, user parsedUser, q *Query) (Response, error) {
+func (r *request) proposeNewUser(ctx context.Context, id directory.ResourceID, user parsedUser, q *Query) (Response, error) {
 	result, err := r.propose(ctx, &command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: user.UserFields})
 	if directory.KindOf(err) == directory.KindConflict {
 		return r.resolveCreateConflict(ctx, user.UserFields, q, err)
@@ -174,7 +174,7 @@ func (r *request) putUser(ctx context.Context, v *view, current record, o schema
 	if _, ok := schema.GetActive(o); !ok {
 		o["active"] = current.user.Active
 	}
-	fields, err := v.types.userFields(o)
+	fields, err := v.types.toUserFields(o)
 	if err != nil {
 		return Response{}, err
 	}
@@ -183,7 +183,7 @@ func (r *request) putUser(ctx context.Context, v *view, current record, o schema
 		response.NoOp = true
 		return response, err
 	}
-	if r.note.Changes, err = changedAttributes(v.types.byKind[Users], current, o); err != nil {
+	if r.note.Changes, err = findChangedAttributes(v.types.byKind[Users], current, o); err != nil {
 		return Response{}, err
 	}
 	result, err := r.propose(ctx, &command.ReplaceUser{ID: current.id, ExpectVersion: current.version, UserFields: fields})

@@ -50,7 +50,7 @@ func (r *request) mutate(ctx context.Context, id string, c Conditions, m mutatio
 		if directory.KindOf(err) != directory.KindStale {
 			return response, translateNotFound(err, r.kind, id)
 		}
-		r.Metrics.countConflict()
+		r.Metrics.recordConflict()
 		if tries == 1 {
 			lock := r.writers.lockFor(id)
 			lock.Lock()

@@ -15,7 +15,7 @@ import (
 	"domicile/scim"
 )
 
-func wantError(t *testing.T, err error, status int, scimType string) *scim.Error {
+func requireSCIMError(t *testing.T, err error, status int, scimType string) *scim.Error {
 	t.Helper()
 	if err == nil {
 		t.Errorf("accepted, want %d %s", status, scimType)
@@ -35,8 +35,8 @@ func (env *testEnv) replace(kind scim.Kind, id, body string, c scim.Conditions) 
 // injectConcurrentWrite runs the given function once, after the engine has loaded its view and before the engine's next
 // command is applied.
 func (env *testEnv) injectConcurrentWrite(change func()) {
-	env.ledger.BeforeApply(func(command.Command) error {
-		env.ledger.BeforeApply(nil)
+	env.ledger.SetBeforeApplyHook(func(command.Command) error {
+		env.ledger.SetBeforeApplyHook(nil)
 		change()
 		return nil
 	})
@@ -57,10 +57,10 @@ func TestWrite_retriesAfterConflict(t *testing.T) {
 
 	env.injectConcurrentWrite(func() { env.patch(t, scim.Users, id, `{"op":"replace","path":"title","value":"again"}`) })
 	_, err := env.tryPatch(scim.Users, id, `{"op":"replace","path":"nickName","value":"x"}`, scim.Conditions{IfMatch: r.ETag})
-	wantError(t, err, 412, "")
+	requireSCIMError(t, err, 412, "")
 
 	n := 0
-	env.ledger.BeforeApply(func(c command.Command) error {
+	env.ledger.SetBeforeApplyHook(func(c command.Command) error {
 		replace, ok := c.Payload.(*command.ReplaceUser)
 		if !ok {
 			return nil
@@ -73,13 +73,13 @@ func TestWrite_retriesAfterConflict(t *testing.T) {
 		return nil
 	})
 	_, err = env.tryPatch(scim.Users, id, `{"op":"replace","path":"nickName","value":"never"}`, scim.Conditions{})
-	if scimErr := wantError(t, err, 503, ""); scimErr.RetryAfter < 1 || n != 5 {
+	if scimErr := requireSCIMError(t, err, 503, ""); scimErr.RetryAfter < 1 || n != 5 {
 		t.Errorf("gave up after %d tries with Retry-After %d", n, scimErr.RetryAfter)
 	}
 }
 
 // Changing members by ID takes one command and needs no version check, so concurrent changes do not conflict.
-func TestMembers_changesByIDDoNotConflict(t *testing.T) {
+func TestMembers_canBeChangedByIDWithoutConflict(t *testing.T) {
 	env := newTestEnv(t)
 	a := env.create(t, scim.Users, userJSON("a"))
 	b := env.create(t, scim.Users, userJSON("b"))
@@ -112,7 +112,7 @@ func TestMembers_changesByIDDoNotConflict(t *testing.T) {
 	}
 	_, err := env.tryPatch(scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"nobody"},{"value":"noone"}]}`,
 		scim.Conditions{})
-	if scimErr := wantError(t, err, 400, "invalidValue"); !strings.Contains(scimErr.Detail, "nobody") ||
+	if scimErr := requireSCIMError(t, err, 400, "invalidValue"); !strings.Contains(scimErr.Detail, "nobody") ||
 		!strings.Contains(scimErr.Detail, "noone") {
 		t.Errorf("the detail is %q", scimErr.Detail)
 	}
@@ -121,7 +121,7 @@ func TestMembers_changesByIDDoNotConflict(t *testing.T) {
 		t.Errorf("remaining members are %v", remaining)
 	}
 	_, err = env.tryPatch(scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+g+`"}]}`, scim.Conditions{})
-	wantError(t, err, 400, "invalidValue")
+	requireSCIMError(t, err, 400, "invalidValue")
 }
 
 // TestMembers_concurrentChangesAreNotLost checks that no change is lost when 64 clients concurrently add and remove individual members
@@ -177,22 +177,22 @@ func TestWrite_rejectsDuplicateNamesAndUnknownIDs(t *testing.T) {
 	a := env.create(t, scim.Users, userJSON("Anna"))
 	env.create(t, scim.Users, userJSON("bert"))
 	_, err := env.Create(t.Context(), env.actor, scim.Users, []byte(userJSON("ANNA")), scim.Query{})
-	if scimErr := wantError(t, err, 409, "uniqueness"); !strings.Contains(scimErr.Detail, "ANNA") {
+	if scimErr := requireSCIMError(t, err, 409, "uniqueness"); !strings.Contains(scimErr.Detail, "ANNA") {
 		t.Errorf("the detail is %q", scimErr.Detail)
 	}
 	_, err = env.replace(scim.Users, a, userJSON("BERT"), scim.Conditions{})
-	wantError(t, err, 409, "uniqueness")
+	requireSCIMError(t, err, 409, "uniqueness")
 	_, err = env.tryPatch(scim.Users, a, `{"op":"replace","path":"userName","value":"Bert"}`, scim.Conditions{})
-	wantError(t, err, 409, "uniqueness")
+	requireSCIMError(t, err, 409, "uniqueness")
 	env.create(t, scim.Groups, groupJSON("Team"))
 	_, err = env.Create(t.Context(), env.actor, scim.Groups, []byte(groupJSON("TEAM")), scim.Query{})
-	wantError(t, err, 409, "uniqueness")
+	requireSCIMError(t, err, 409, "uniqueness")
 	_, err = env.tryPatch(scim.Users, "nobody", `{"op":"replace","path":"active","value":"maybe"}`, scim.Conditions{})
-	wantError(t, err, 400, "invalidValue") // the body is validated before the lookup
+	requireSCIMError(t, err, 400, "invalidValue") // the body is validated before the lookup
 	_, err = env.tryPatch(scim.Users, "nobody", `{"op":"replace","path":"active","value":true}`, scim.Conditions{})
-	wantError(t, err, 404, "")
+	requireSCIMError(t, err, 404, "")
 	_, err = env.replace(scim.Groups, a, groupJSON("x"), scim.Conditions{})
-	wantError(t, err, 404, "") // a user ID does not identify a group
+	requireSCIMError(t, err, 404, "") // a user ID does not identify a group
 }
 
 // A POST with the userName and externalId of an inactive user reactivates that user under the same ID. Any other use of
@@ -204,14 +204,14 @@ func TestCreateUser_reactivatesInactiveUser(t *testing.T) {
 	}
 	id := env.create(t, scim.Users, body("e1", true))
 	_, err := env.Create(t.Context(), env.actor, scim.Users, []byte(body("e1", true)), scim.Query{})
-	wantError(t, err, 409, "uniqueness")
+	requireSCIMError(t, err, 409, "uniqueness")
 	env.patch(t, scim.Users, id, `{"op":"replace","path":"active","value":"False"}`)
 	_, err = env.Create(t.Context(), env.actor, scim.Users, []byte(body("e2", true)), scim.Query{})
-	wantError(t, err, 409, "uniqueness")
+	requireSCIMError(t, err, 409, "uniqueness")
 	strict := env.actor
 	strict.Profile = directory.ProfileStrict
 	_, err = env.Create(t.Context(), strict, scim.Users, []byte(body("e1", true)), scim.Query{})
-	wantError(t, err, 409, "uniqueness")
+	requireSCIMError(t, err, 409, "uniqueness")
 	if gotID := env.create(t, scim.Users, body("e1", true)); gotID != id {
 		t.Errorf("the reactivated user has ID %s, want %s", gotID, id)
 	}
@@ -244,7 +244,7 @@ func TestReplaceUser_keepsOmittedActiveAndExternalID(t *testing.T) {
 		t.Errorf("strict: %s, %v", r.Body, err)
 	}
 	_, err = env.tryPatch(scim.Users, id, `{"op":"remove","path":"active"}`, scim.Conditions{})
-	wantError(t, err, 400, "mutability")
+	requireSCIMError(t, err, 400, "mutability")
 	if a := env.get(t, scim.Users, id); a.Active == nil || *a.Active {
 		t.Error("removing active activated the user")
 	}
@@ -331,7 +331,7 @@ func TestGroup_supportsManyMembers(t *testing.T) {
 		})
 	}
 	_, err = env.List(t.Context(), env.actor, scim.Groups, scim.Query{Filter: `members[display ew "x"]`, HasFilter: true})
-	if scimErr := wantError(t, err, 400, "tooMany"); !strings.Contains(scimErr.Detail, "externalId") {
+	if scimErr := requireSCIMError(t, err, 400, "tooMany"); !strings.Contains(scimErr.Detail, "externalId") {
 		t.Errorf("the detail is %q", scimErr.Detail)
 	}
 }
@@ -345,7 +345,7 @@ func TestEngine_reportsUnavailableLedger(t *testing.T) {
 	_, patchErr := env.tryPatch(scim.Users, id, `{"op":"add","path":"title","value":"x"}`, scim.Conditions{})
 	_, deleteErr := env.Delete(t.Context(), env.actor, scim.Users, id, scim.Conditions{})
 	for _, err := range []error{getErr, createErr, patchErr, deleteErr} {
-		if scimErr := wantError(t, err, 503, ""); scimErr.RetryAfter != int(fsmtest.RetryAfter.Seconds()) ||
+		if scimErr := requireSCIMError(t, err, 503, ""); scimErr.RetryAfter != int(fsmtest.RetryAfter.Seconds()) ||
 			strings.Contains(scimErr.Detail, "test") {
 			t.Errorf("%+v", scimErr)
 		}
@@ -367,12 +367,12 @@ func TestConditionalRequests(t *testing.T) {
 		}
 	}
 	_, err = env.Delete(t.Context(), env.actor, scim.Users, id, scim.Conditions{IfMatch: `W/"0"`})
-	if scimErr := wantError(t, err, 412, ""); !strings.HasSuffix(scimErr.Detail,
+	if scimErr := requireSCIMError(t, err, 412, ""); !strings.HasSuffix(scimErr.Detail,
 		`its current version is `+r.ETag+`, but If-Match specifies W/"0"`) {
 		t.Errorf("the detail is %q", scimErr.Detail)
 	}
 	_, err = env.Delete(t.Context(), env.actor, scim.Users, "nobody", scim.Conditions{IfMatch: "*"})
-	wantError(t, err, 404, "")
+	requireSCIMError(t, err, 404, "")
 	if _, err = env.Delete(t.Context(), env.actor, scim.Users, id, scim.Conditions{IfMatch: strong}); err != nil {
 		t.Error(err)
 	}

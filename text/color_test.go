@@ -9,7 +9,7 @@ import (
 )
 
 // Colors are inserted into style sheets, so the result must be empty or "#" followed by exactly six hex digits.
-func FuzzColor(f *testing.F) {
+func FuzzParseColor(f *testing.F) {
 	for given := range texttest.Spellings["color"] {
 		f.Add(given)
 	}

@@ -37,8 +37,8 @@ var kinds = map[string]Kind{
 	"credential": {ParseCredential, nil}, // a client ID or secret from an identity provider
 }
 
-// KindOf returns the kind with the given name, and reports whether it exists.
-func KindOf(name string) (Kind, bool) {
+// LookupKind returns the kind with the given name, and reports whether it exists.
+func LookupKind(name string) (Kind, bool) {
 	kind, ok := kinds[name]
 	return kind, ok
 }

@@ -13,7 +13,7 @@ const rejected = texttest.Rejected
 
 func parseAs(t *testing.T, kind, given string) string {
 	t.Helper()
-	k, ok := text.KindOf(kind)
+	k, ok := text.LookupKind(kind)
 	if !ok {
 		t.Fatalf("unknown kind %q", kind)
 	}
@@ -150,7 +150,7 @@ func FuzzKinds(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, kind, given string) {
-		k, ok := text.KindOf(kind)
+		k, ok := text.LookupKind(kind)
 		if !ok {
 			return
 		}
@@ -169,7 +169,7 @@ func FuzzKinds(f *testing.F) {
 	})
 }
 
-func FuzzDuration(f *testing.F) {
+func FuzzParseDuration(f *testing.F) {
 	for _, seed := range []string{
 		"365d", "2w", "1w2d3h4m5s6ms7us8ns", "9223372036854775807ns", ".d", "1.d", "-2w", "1 day, 2 hours",
 	} {

@@ -119,7 +119,7 @@ func BenchmarkAccess(b *testing.B) {
 		run("person", settings.Mode, func(b *testing.B) {
 			for i := 0; b.Loop(); i++ {
 				user, _ := o.User(benchUserID(i * 7919 % benchUsers))
-				o.Access(user, now)
+				o.DeriveAccess(user, now)
 			}
 		})
 		run("page of 100 members", settings.Mode, func(b *testing.B) {

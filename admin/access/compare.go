@@ -77,12 +77,12 @@ func Compare(before, after *state.Organization, opts CompareOptions) Difference 
 	c.compareAutomaticTeams()
 	for user := range before.AllUsers() {
 		c.compareUser(&UserDifference{
-			User: user, Before: before.Access(user, opts.Now), After: userAccess(after, user.Number, opts.Now),
+			User: user, Before: before.DeriveAccess(user, opts.Now), After: userAccess(after, user.Number, opts.Now),
 		})
 	}
 	for user := range after.AllUsers() {
 		if _, existed := before.UserByNumber(user.Number); !existed {
-			c.compareUser(&UserDifference{User: user, After: after.Access(user, opts.Now)})
+			c.compareUser(&UserDifference{User: user, After: after.DeriveAccess(user, opts.Now)})
 		}
 	}
 	return c.result()
@@ -94,7 +94,7 @@ func userAccess(o *state.Organization, n directory.Number, now directory.Time) d
 	if !ok {
 		return directory.Access{}
 	}
-	return o.Access(user, now)
+	return o.DeriveAccess(user, now)
 }
 
 type comparison struct {

@@ -27,7 +27,7 @@ func (s *Service) Explain(ctx context.Context, call api.Call, in api.Explanation
 	}
 	teams := findTeamsByIDOrName(o, in.Target)
 	var out api.AccessExplanation
-	switch role, access := directory.RoleID(in.Target), o.Access(user, s.now()); {
+	switch role, access := directory.RoleID(in.Target), o.DeriveAccess(user, s.now()); {
 	case view.HasRole(role):
 		out = explainRole(o, &access, role)
 	case len(teams) == 1:
@@ -98,7 +98,7 @@ func explainTeam(o *state.Organization, access *directory.Access, team *Team) ap
 // excluded by the group filter.
 func explainUnknownTeam(o *state.Organization, user *directory.User, name string) api.AccessExplanation {
 	out := api.AccessExplanation{Outcome: "unknown", UserName: user.UserName}
-	for _, group := range groupsExcludedByFilter(o, user) {
+	for _, group := range findGroupsExcludedByFilter(o, user) {
 		if key := directory.Fold(name); key == directory.Fold(group.DisplayName) || key == directory.Fold(group.Formerly) {
 			out.Outcome = "filtered"
 			out.Access.WithoutTeam = []api.GroupWithoutTeam{group}

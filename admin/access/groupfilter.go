@@ -49,15 +49,15 @@ func (n *nameResolver) isKnownPattern(name string) bool {
 // includes the spaces.
 func groupNameKey(o *state.Organization, name string) string {
 	key := directory.Fold(strings.TrimSpace(name))
-	for group := range groupsNamed(o, name) {
+	for group := range findGroupsByName(o, name) {
 		return group.DisplayNameKey
 	}
 	return key
 }
 
-// groupsNamed returns an iterator over the groups with the given name. If there are none, it falls back to groups whose
+// findGroupsByName returns an iterator over the groups with the given name. If there are none, it falls back to groups whose
 // names differ only by surrounding spaces.
-func groupsNamed(o *state.Organization, name string) iter.Seq[*directory.Group] {
+func findGroupsByName(o *state.Organization, name string) iter.Seq[*directory.Group] {
 	key := directory.Fold(strings.TrimSpace(name))
 	for range o.GroupsByName(key) {
 		return o.GroupsByName(key)

@@ -33,7 +33,7 @@ func toAPILoss(o *state.Organization, l *directory.Loss) api.Loss {
 		RestoredBy:    l.RestoredBy,
 		Until:         (l.Begun + directory.LossRetention).UTC(),
 	}
-	if largest := LargestLossStep(o, l); largest != nil {
+	if largest := FindLargestLossStep(o, l); largest != nil {
 		out.LossCause = toAPILossReason(largest)
 	}
 	return out
@@ -44,9 +44,9 @@ func toAPILossReason(step *directory.LossStep) api.LossCause {
 	return api.LossCause{Description: fmt.Sprintf(text, values...), Reason: text, Values: values}
 }
 
-// LargestLossStep returns the step that affected the most users. It considers only the first 1,000 steps of the loss,
+// FindLargestLossStep returns the step that affected the most users. It considers only the first 1,000 steps of the loss,
 // and returns nil if no step was recorded.
-func LargestLossStep(o *state.Organization, l *directory.Loss) (largest *directory.LossStep) {
+func FindLargestLossStep(o *state.Organization, l *directory.Loss) (largest *directory.LossStep) {
 	const maxSteps = 1000
 	n := 0
 	for step := range o.LossSteps(l.Seq) {
@@ -106,7 +106,7 @@ func (s *Service) GetLoss(ctx context.Context, call api.Call, in api.Paging) (ap
 	if err != nil {
 		return api.LossWithPeople{}, err
 	}
-	page, next := paging.TakePage(s.affectedUsers(o, loss, directory.Number(number)), size, func(p affectedUser) string {
+	page, next := paging.TakePage(s.iterateAffectedUsers(o, loss, directory.Number(number)), size, func(p affectedUser) string {
 		return paging.FormatNumber(uint32(p.user.Number))
 	})
 	return api.LossWithPeople{
@@ -155,12 +155,12 @@ type affectedUser struct {
 	lost    []directory.LossFact
 }
 
-// affectedUsers returns an iterator over the users affected by a loss, starting after user number n. It skips users who
+// iterateAffectedUsers returns an iterator over the users affected by a loss, starting after user number n. It skips users who
 // have since been erased. If the loss has expired, it yields only the users whose access was restored.
-func (s *Service) affectedUsers(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[affectedUser] {
+func (s *Service) iterateAffectedUsers(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[affectedUser] {
 	facts := o.LossFacts(loss.Seq, n)
 	if loss.Expired(s.now()) {
-		facts = activeRestoredAccess(o, loss, n)
+		facts = iterateRestoredAccess(o, loss, n)
 	}
 	return func(yield func(affectedUser) bool) {
 		find := newUserFinder(o)
@@ -181,9 +181,9 @@ func (s *Service) affectedUsers(o *state.Organization, loss *directory.Loss, n d
 	}
 }
 
-// activeRestoredAccess returns an iterator over a loss's restored access that is still active. The results are sorted by user
+// iterateRestoredAccess returns an iterator over a loss's restored access that is still active. The results are sorted by user
 // number, starting after n.
-func activeRestoredAccess(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[directory.LossFact] {
+func iterateRestoredAccess(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[directory.LossFact] {
 	if loss.Regranted == 0 {
 		return o.MembershipsRestoredFrom(loss.Seq, n)
 	}
@@ -272,7 +272,7 @@ type currentAccess struct {
 }
 
 func newCurrentAccess(o *state.Organization, user *directory.User) *currentAccess {
-	a := &currentAccess{o: o, restored: make(map[directory.Number]bool), Access: o.Access(user, 0)}
+	a := &currentAccess{o: o, restored: make(map[directory.Number]bool), Access: o.DeriveAccess(user, 0)}
 	for m := range o.MembershipsOf(user.Number) {
 		a.restored[m.Group.Number] = m.Restored != 0
 	}
@@ -341,7 +341,7 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 		return api.LossRestored{}, directory.Errorf(directory.KindConflict, "",
 			"cannot restore the lost access because loss records are kept for only 30 days")
 	}
-	part, err := parseLossPart(o, loss, &in)
+	part, err := parseLossSelector(o, loss, &in)
 	if err != nil {
 		return api.LossRestored{}, err
 	}
@@ -351,7 +351,7 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 	}
 	var ids []directory.ResourceID
 	leftOut := 0
-	for p := range s.affectedUsers(o, loss, 0) {
+	for p := range s.iterateAffectedUsers(o, loss, 0) {
 		id := string(p.user.ID)
 		selected := slices.DeleteFunc(p.lost, func(fact directory.LossFact) bool {
 			step, _ := o.LossStep(loss.Seq, fact.Step)
@@ -385,8 +385,8 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 	return api.LossRestored{Loss: toAPILoss(o, loss), Skipped: leftOut}, nil
 }
 
-// parseLossPart returns the part of a loss that a request selects.
-func parseLossPart(
+// parseLossSelector returns the part of a loss that a request selects.
+func parseLossSelector(
 	o *state.Organization, loss *directory.Loss, in *api.LossRestoration,
 ) (part directory.LossSelector, err error) {
 	part.From, part.Until = toLedgerTime(in.Since), toLedgerTime(in.Until)
@@ -438,7 +438,7 @@ func (s *Service) EndRestoration(ctx context.Context, call api.Call, in api.Rest
 	}
 	var ids []directory.ResourceID
 	find := newUserFinder(o)
-	for fact := range activeRestoredAccess(o, loss, 0) {
+	for fact := range iterateRestoredAccess(o, loss, 0) {
 		p, ok := find(fact.User)
 		if ok && (in.User == "" || in.User == string(p.user.ID)) && !slices.Contains(ids[max(0, len(ids)-1):], p.user.ID) {
 			// Facts are sorted by user, so checking the last ID in the list is enough to avoid duplicates.

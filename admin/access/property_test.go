@@ -42,9 +42,9 @@ type accessSpec struct {
 	teams map[directory.TeamID]teamMembership
 }
 
-// referenceAccess is a simple reference implementation of the documented access rules. It scans all groups and then all
+// deriveExpectedAccess is a simple reference implementation of the documented access rules. It scans all groups and then all
 // grants.
-func referenceAccess(o *state.Organization, s *directory.AccessSettings, user *directory.User, now directory.Time) accessSpec {
+func deriveExpectedAccess(o *state.Organization, s *directory.AccessSettings, user *directory.User, now directory.Time) accessSpec {
 	found := accessSpec{roles: make(map[directory.RoleID]bool), teams: make(map[directory.TeamID]teamMembership)}
 	if !user.Active {
 		return found
@@ -153,7 +153,7 @@ func withoutReasons(a directory.Access) accessSpec {
 func deriveAllAccess(o *state.Organization, now directory.Time) map[directory.ResourceID]accessSpec {
 	all := make(map[directory.ResourceID]accessSpec)
 	for user := range o.AllUsers() {
-		all[user.ID] = withoutReasons(o.Access(user, now))
+		all[user.ID] = withoutReasons(o.DeriveAccess(user, now))
 	}
 	return all
 }
@@ -171,7 +171,7 @@ func TestDerive_matchesReferenceImplementation(t *testing.T) {
 		for _, settings := range []*directory.AccessSettings{o.Rules().Settings(), &r.randomPutAccess().Settings} {
 			for user := range o.AllUsers() {
 				got := withoutReasons(directory.Derive(directory.NewRules(settings), o, user, r.now()))
-				r.wantEqual(string(user.ID), got, referenceAccess(o, settings, user, r.now()))
+				r.wantEqual(string(user.ID), got, deriveExpectedAccess(o, settings, user, r.now()))
 			}
 		}
 	})
@@ -192,7 +192,7 @@ func TestCompare_matchesAppliedChange(t *testing.T) {
 		}
 		opts := access.CompareOptions{Size: 1 + r.IntN(4), Now: r.now()}
 		got := access.Compare(o, changed, opts)
-		want := referenceDifference(o, changed, r.now())
+		want := computeExpectedDifference(o, changed, r.now())
 		r.wantEqual("users who gain and lose access", [2]int{got.Gain, got.Lose}, [2]int{want.Gain, want.Lose})
 		r.wantEqual("teams", got.Teams, want.Teams)
 		r.wantEqual("roles", got.Roles, want.Roles)
@@ -218,8 +218,8 @@ func userIDsInPage(page []access.UserDifference) (ids []directory.ResourceID) {
 	return ids
 }
 
-// referenceDifference compares two states of an organization by brute force. Both states must have the same users.
-func referenceDifference(before, after *state.Organization, now directory.Time) (d access.Difference) {
+// computeExpectedDifference compares two states of an organization by brute force. Both states must have the same users.
+func computeExpectedDifference(before, after *state.Organization, now directory.Time) (d access.Difference) {
 	accessBefore := deriveAllAccess(before, now)
 	accessAfter := deriveAllAccess(after, now)
 	old, current := scanTeamNames(before), scanTeamNames(after)
@@ -327,7 +327,7 @@ func TestPutAccess_preservesManualGrants(t *testing.T) {
 			if !ok || !user.Active || grant.Override || grant.Expired(r.now()) {
 				continue
 			}
-			found := changed.Access(user, r.now())
+			found := changed.DeriveAccess(user, r.now())
 			reasons := found.Reasons
 			for _, team := range found.Teams {
 				if team.ID == grant.Team {
@@ -366,7 +366,7 @@ func TestMembers_matchesFullScan(t *testing.T) {
 		for id := range scanTeamNames(o) {
 			var want []directory.ResourceID
 			for user := range o.AllUsers() {
-				if _, in := withoutReasons(o.Access(user, r.now())).teams[id]; in {
+				if _, in := withoutReasons(o.DeriveAccess(user, r.now())).teams[id]; in {
 					want = append(want, user.ID)
 				}
 			}
@@ -382,8 +382,8 @@ func TestMembers_matchesFullScan(t *testing.T) {
 				}
 			}
 			byNumber := func(a, b directory.ResourceID) int {
-				x, _ := o.Number(a)
-				y, _ := o.Number(b)
+				x, _ := o.NumberOf(a)
+				y, _ := o.NumberOf(b)
 				return cmp.Compare(x, y)
 			}
 			slices.SortFunc(want, byNumber)
@@ -417,13 +417,13 @@ func TestFilter_matchesFullScan(t *testing.T) {
 			f := access.Filter{Role: role}
 			found := make(map[directory.ResourceID]bool)
 			want := make(map[directory.ResourceID]bool)
-			for user := range f.CandidateUsers(o, 0, r.now()) {
+			for user := range f.FindCandidates(o, 0, r.now()) {
 				if f.Matches(o, user, r.now()) {
 					found[user.ID] = true
 				}
 			}
 			for user := range o.AllUsers() {
-				if o.Access(user, r.now()).Role == role {
+				if o.DeriveAccess(user, r.now()).Role == role {
 					want[user.ID] = true
 				}
 			}

@@ -122,7 +122,7 @@ func (s *Service) parseMappingChange(
 		DefaultRole: directory.RoleID(in.Manual.DefaultRole), Roles: names.resolveRoleMappings("manual.roles", in.Manual.Roles),
 		Teams: names.resolveTeamMappings("manual.teams", in.Manual.Teams),
 	}
-	settings.Guard = directory.Guard{
+	settings.Guard = directory.LossThresholds{
 		People: in.Guard.People, Percent: in.Guard.Percent, Window: directory.Time(in.Guard.Window) * 1_000_000,
 	}
 	if err := cmp.Or(names.err, settings.Validate()); err != nil {
@@ -224,7 +224,7 @@ func (n *nameResolver) lookupGroup(field, name string) directory.ResourceID {
 	if _, ok := n.o.GroupByOrigin(id); ok || n.isMapped(id) {
 		return id
 	}
-	found := slices.Collect(groupsNamed(n.o, name))
+	found := slices.Collect(findGroupsByName(n.o, name))
 	if len(found) == 1 {
 		return found[0].Origin()
 	}

@@ -352,7 +352,7 @@ func (s *scenarioRunner) organization() *state.Organization {
 func (s *scenarioRunner) describeAccess() string {
 	var all []string
 	for user := range s.organization().AllUsers() {
-		found := s.organization().Access(user, directory.Time(s.Now().UnixMicro()))
+		found := s.organization().DeriveAccess(user, directory.Time(s.Now().UnixMicro()))
 		var parts []string
 		switch {
 		case found.Role == "":

@@ -26,7 +26,7 @@ type mappedGroup struct {
 func (n *groupNames) lookup(origin directory.ResourceID) mappedGroup {
 	if group, ok := n.o.GroupByOrigin(origin); ok {
 		_, exists := n.o.GroupByNumber(group.Number)
-		return mappedGroup{group.DisplayName, n.groupState(group, exists)}
+		return mappedGroup{group.DisplayName, n.describeGroupState(group, exists)}
 	}
 	if n.deleted == nil {
 		n.deleted = make(map[directory.ResourceID]*directory.Group)
@@ -38,12 +38,12 @@ func (n *groupNames) lookup(origin directory.ResourceID) mappedGroup {
 	if !known {
 		return mappedGroup{GroupState: api.GroupState{GroupDeleted: true}}
 	}
-	return mappedGroup{group.DisplayName, n.groupState(group, false)}
+	return mappedGroup{group.DisplayName, n.describeGroupState(group, false)}
 }
 
-// groupState reports whether a group was deleted. If it was, and exactly one provisioned group now has the same name, the
+// describeGroupState reports whether a group was deleted. If it was, and exactly one provisioned group now has the same name, the
 // result includes the ID of that successor.
-func (n *groupNames) groupState(group *directory.Group, exists bool) api.GroupState {
+func (n *groupNames) describeGroupState(group *directory.Group, exists bool) api.GroupState {
 	if exists {
 		return api.GroupState{}
 	}
@@ -63,7 +63,7 @@ func (n *groupNames) groupState(group *directory.Group, exists bool) api.GroupSt
 // updates the mappings for both auto and manual mode. The error is KindInvalid if a requested group was not deleted or
 // has no successor. It is KindForbidden if the caller may not make the resulting change.
 func (s *Service) ReplaceDeletedGroups(ctx context.Context, call api.Call, in api.TakeOver) (out api.Access, err error) {
-	err = s.ReadAndChange(ctx, call, func(_ *state.View, o *state.Organization) error {
+	err = s.ReadModifyWrite(ctx, call, func(_ *state.View, o *state.Organization) error {
 		current := o.Rules().Settings()
 		next, err := replaceDeletedGroups(o, current, in.Groups)
 		if err != nil {

@@ -90,7 +90,7 @@ func IterateTeams(o *state.Organization, key string) iter.Seq[Team] {
 // given key.
 func mergeTeams(o *state.Organization, key string) iter.Seq[Team] {
 	return func(yield func(Team) bool) {
-		next, stop := iter.Pull(storedOnlyTeams(o, key))
+		next, stop := iter.Pull(teamsWithoutSourceGroup(o, key))
 		defer stop()
 		stored, more := next()
 		for group := range o.EffectiveGroupsStartingAt(key) {
@@ -115,8 +115,8 @@ func mergeTeams(o *state.Organization, key string) iter.Seq[Team] {
 	}
 }
 
-// storedOnlyTeams returns an iterator over the stored teams that are not derived from a group.
-func storedOnlyTeams(o *state.Organization, key string) iter.Seq[Team] {
+// teamsWithoutSourceGroup returns an iterator over the stored teams that are not derived from a group.
+func teamsWithoutSourceGroup(o *state.Organization, key string) iter.Seq[Team] {
 	return collections.MapSeq(collections.Filter(o.StoredTeamsStartingAt(key), func(stored *directory.Team) bool {
 		_, derived := findSourceGroup(o, stored.ID)
 		return !derived

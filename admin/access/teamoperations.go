@@ -48,7 +48,7 @@ func (s *Service) ListTeams(ctx context.Context, call api.Call, in api.TeamQuery
 	search := directory.Fold(strings.TrimSpace(in.Search))
 	key, id, _ := strings.Cut(after, "\x00")
 	all := func(yield func(Team) bool) {
-		for team := range candidateTeams(o, prefix, in.ReferenceID) {
+		for team := range findCandidateTeams(o, prefix, in.ReferenceID) {
 			if !strings.HasPrefix(team.Key, prefix) {
 				return
 			}
@@ -67,9 +67,9 @@ func (s *Service) ListTeams(ctx context.Context, call api.Call, in api.TeamQuery
 	})}, nil
 }
 
-// candidateTeams returns the team with the given reference ID. If no reference ID is given, it returns all teams,
+// findCandidateTeams returns the team with the given reference ID. If no reference ID is given, it returns all teams,
 // starting at the given case-folded name.
-func candidateTeams(o *state.Organization, from string, reference *string) iter.Seq[Team] {
+func findCandidateTeams(o *state.Organization, from string, reference *string) iter.Seq[Team] {
 	if reference == nil {
 		return IterateTeams(o, from)
 	}
@@ -103,7 +103,7 @@ func (s *Service) findManagedTeam(ctx context.Context, call api.Call) (*state.Or
 // isTeamAdministrator reports whether a user is an administrator of a team.
 func (s *Service) isTeamAdministrator(o *state.Organization, userID string, id directory.TeamID) bool {
 	user, ok := o.User(directory.ResourceID(userID))
-	return ok && slices.ContainsFunc(o.Access(user, s.now()).Teams, func(t directory.TeamAccess) bool {
+	return ok && slices.ContainsFunc(o.DeriveAccess(user, s.now()).Teams, func(t directory.TeamAccess) bool {
 		return t.ID == id && t.Role == directory.RoleAdministrator
 	})
 }
@@ -185,7 +185,7 @@ func (s *Service) ListMembers(ctx context.Context, call api.Call, in api.Paging)
 		func(u *directory.User) string { return paging.FormatNumber(uint32(u.Number)) })
 	return api.TeamMembers{NextPage: next, Members: collections.Map(users, func(u *directory.User) api.TeamMember {
 		member := api.TeamMember{ID: string(u.ID), UserName: u.UserName, DisplayName: u.DisplayName}
-		for _, t := range o.Access(u, s.now()).Teams {
+		for _, t := range o.DeriveAccess(u, s.now()).Teams {
 			if t.ID == team.ID {
 				member.Role, member.Reasons = string(t.Role), renderer.toAPIReasons(t.Reasons)
 			}

@@ -23,14 +23,14 @@ func (s *Service) GetUserAccess(ctx context.Context, call api.Call, _ api.None) 
 	if !ok {
 		return api.UserAccess{}, ledger.NotFoundError("user", call.ID)
 	}
-	found := o.Access(user, s.now())
+	found := o.DeriveAccess(user, s.now())
 	out := newAccessRenderer(o).toAPIAccess(&found)
-	out.WithoutTeam = groupsExcludedByFilter(o, user)
+	out.WithoutTeam = findGroupsExcludedByFilter(o, user)
 	return out, nil
 }
 
-// groupsExcludedByFilter returns the user's groups that would be teams if the group filter did not exclude them.
-func groupsExcludedByFilter(o *state.Organization, user *directory.User) (groups []api.GroupWithoutTeam) {
+// findGroupsExcludedByFilter returns the user's groups that would be teams if the group filter did not exclude them.
+func findGroupsExcludedByFilter(o *state.Organization, user *directory.User) (groups []api.GroupWithoutTeam) {
 	rules, settings := o.Rules(), o.Rules().Settings()
 	if settings.Mode != directory.AccessAuto || settings.Waiting || !user.Active || !rules.GroupsApplyTo(user) {
 		return nil
@@ -143,7 +143,7 @@ func (s *Service) CheckNotLastOwner(o *state.Organization, call api.Call, leavin
 		!owners.Matches(o, user, now) {
 		return nil
 	}
-	for other := range owners.CandidateUsers(o, 0, now) {
+	for other := range owners.FindCandidates(o, 0, now) {
 		if other.ID != leaving && owners.Matches(o, other, now) {
 			return nil
 		}
@@ -155,7 +155,7 @@ func (s *Service) CheckNotLastOwner(o *state.Organization, call api.Call, leavin
 // a change would let the caller sign in as the other administrator.
 func (s *Service) CheckCanChangeEmail(o *state.Organization, call api.Call, user *directory.User) error {
 	if !call.Authority.AtLeast(api.Owner) && call.User != string(user.ID) &&
-		o.Access(user, s.now()).Role == directory.RoleAdministrator {
+		o.DeriveAccess(user, s.now()).Role == directory.RoleAdministrator {
 		return directory.Errorf(directory.KindForbidden, "email",
 			"only an owner can change another administrator's email address")
 	}

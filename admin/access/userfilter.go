@@ -23,14 +23,14 @@ func (f Filter) Matches(o *state.Organization, user *directory.User, now directo
 	if f == (Filter{}) {
 		return true
 	}
-	access := o.Access(user, now)
+	access := o.DeriveAccess(user, now)
 	return (f.Team == "" || slices.ContainsFunc(access.Teams, func(t directory.TeamAccess) bool { return t.ID == f.Team })) &&
 		(f.Role == "" || access.Role == f.Role || slices.Contains(access.Roles, f.Role))
 }
 
-// CandidateUsers returns an iterator over all users that match the filter, and possibly a few that do not. The users are
+// FindCandidates returns an iterator over all users that match the filter, and possibly a few that do not. The users are
 // sorted by number, starting after the given number.
-func (f Filter) CandidateUsers(o *state.Organization, after directory.Number, now directory.Time) iter.Seq[*directory.User] {
+func (f Filter) FindCandidates(o *state.Organization, after directory.Number, now directory.Time) iter.Seq[*directory.User] {
 	if f.Team != "" {
 		return TeamMembers(o, f.Team, after, now)
 	}

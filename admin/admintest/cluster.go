@@ -118,7 +118,7 @@ func (c *FakeCluster) Remove(_ context.Context, id, _ string) error {
 
 // WriteBackup implements admin.Operator. An error set with SetError is returned after the snapshot has been written.
 func (c *FakeCluster) WriteBackup(w io.Writer, view *state.View) error {
-	if err := view.Snapshot(w); err != nil {
+	if err := view.WriteSnapshot(w); err != nil {
 		return err
 	}
 	c.mu.Lock()

@@ -227,9 +227,9 @@ func WantError(t *testing.T, err error, kind directory.Kind, field string) {
 	}
 }
 
-// WantOneWinner calls the given function from many goroutines at once. It checks that exactly one call succeeds and
+// WantExactlyOneSuccess calls the given function from many goroutines at once. It checks that exactly one call succeeds and
 // that the others fail with the given error kind and field.
-func WantOneWinner(t *testing.T, kind directory.Kind, field string, do func(i int) error) {
+func WantExactlyOneSuccess(t *testing.T, kind directory.Kind, field string, do func(i int) error) {
 	t.Helper()
 	errs := make([]error, 12)
 	var group sync.WaitGroup

@@ -20,7 +20,7 @@ func (f *fixture) addCopy(t *testing.T) (Backup, error) {
 	})
 }
 
-func TestCopy_isNotTreatedAsBackupAndExpires(t *testing.T) {
+func TestCopy_expiresAndIsNotListedAsBackup(t *testing.T) {
 	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
 	f := newFixture(location)
 	saved, err := f.addCopy(t)

@@ -130,7 +130,7 @@ func TestScheduler_rechecksWhenLocationChanges(t *testing.T) {
 	wantEarlierRegionError(t, empty.Run(t.Context()), backups[2])
 }
 
-func TestScheduler_reportsHangingCheck(t *testing.T) {
+func TestScheduler_reportsUnresponsiveLocation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		f := newFixture(faultyLocation{Directory{Path: t.TempDir(), AllowLocalDisk: true}, func(string, string) error {
@@ -371,7 +371,7 @@ func TestBootstrapGuard_blocksWhileBackupsExist(t *testing.T) {
 	}
 }
 
-func TestStore_hangingLocationFailsWithinTheTimeout(t *testing.T) {
+func TestStore_timesOutIfLocationHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		defer close(release)
@@ -413,7 +413,7 @@ func TestReadLineage(t *testing.T) {
 		t.Fatal(err)
 	}
 	var snapshot bytes.Buffer
-	if err := errors.Join(view.WithQuietSince(1).Snapshot(&snapshot), ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
+	if err := errors.Join(view.WithQuietSince(1).WriteSnapshot(&snapshot), ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
 		t.Fatal(err)
 	}
 	ledger.MustApply("", &command.EndQuiet{})
@@ -422,7 +422,7 @@ func TestReadLineage(t *testing.T) {
 	}
 }
 
-func TestReadLineage_upgradedLedgerStartsWhenOldestNodeJoined(t *testing.T) {
+func TestReadLineage_usesOldestJoinTimeAfterUpgrade(t *testing.T) {
 	ledger := fsmtest.New(t, state.Identity{Region: "eu", Cluster: "c1"}, command.Level8)
 	ledger.MustApply("", &command.NoteNodes{Names: []string{"eu-2"}})
 	ledger.MustApply("", &command.NoteNodes{Names: []string{"eu-1"}})

@@ -25,7 +25,7 @@ type Config struct {
 	*Store
 	Interval  time.Duration
 	Retention Retention
-	Take      TakeFunc
+	Take      WriteFunc
 	IsLeader  func() bool
 	Now       func() time.Time
 	Logger    *slog.Logger

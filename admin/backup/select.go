@@ -17,9 +17,9 @@ import (
 // Latest tells Store.Select to choose the newest backup.
 const Latest = "latest"
 
-// FindIndex returns the index of the requested backup, or -1 if there is none. A backup is requested by file name or by
+// FindBackupIndex returns the index of the requested backup, or -1 if there is none. A backup is requested by file name or by
 // time. A time selects the last backup taken at or before that time. The backups must be sorted newest first.
-func FindIndex(backups []Backup, wanted string) int {
+func FindBackupIndex(backups []Backup, wanted string) int {
 	before, parseErr := text.ParseTime(wanted)
 	if strings.Count(wanted, ":") == 1 { // Backup lists omit seconds, so a time without seconds matches the whole minute.
 		before = before.Add(time.Minute - time.Second)
@@ -92,7 +92,7 @@ func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinui
 	}
 	i := 0
 	if wanted != Latest {
-		if i = FindIndex(list.backups, wanted); i < 0 {
+		if i = FindBackupIndex(list.backups, wanted); i < 0 {
 			return Backup{}, nil, fmt.Errorf("%s has no backup that matches %q; specify a file name, a time such as 2030-01-31T12:00:00Z, or %s",
 				s.Location, wanted, Latest)
 		}

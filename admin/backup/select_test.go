@@ -83,14 +83,14 @@ func TestSelect_failsForMissingOrUnreadableBackups(t *testing.T) {
 	}
 }
 
-func FuzzIndex(f *testing.F) {
+func FuzzFindBackupIndex(f *testing.F) {
 	backups := []Backup{newBackupAt(start.Add(time.Hour)), newBackupAt(start)}
 	for _, seed := range []string{backups[1].Name, "2026-03-01 00:30", "2026-03-01T01:00:00Z", Latest} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, wanted string) {
 		// If a time selects the newer backup and that backup is removed, the same time must select the older backup.
-		if FindIndex(backups, wanted) == 0 && wanted != backups[0].Name && FindIndex(backups[1:], wanted) != 0 {
+		if FindBackupIndex(backups, wanted) == 0 && wanted != backups[0].Name && FindBackupIndex(backups[1:], wanted) != 0 {
 			t.Errorf("%q selects only the newer backup", wanted)
 		}
 	})

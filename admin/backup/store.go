@@ -70,8 +70,8 @@ func (s *Store) Read(ctx context.Context, name string, read func(io.Reader) erro
 	return err
 }
 
-// KeyIDs returns the IDs of the encryption keys that are needed to open the named backup.
-func (s *Store) KeyIDs(ctx context.Context, name string) ([]string, error) {
+// ListKeyIDs returns the IDs of the encryption keys that are needed to open the named backup.
+func (s *Store) ListKeyIDs(ctx context.Context, name string) ([]string, error) {
 	file, err := s.Location.Open(ctx, name)
 	if err != nil {
 		return nil, err
@@ -80,15 +80,15 @@ func (s *Store) KeyIDs(ctx context.Context, name string) ([]string, error) {
 	return s.ReadKeyIDs(file)
 }
 
-// TakeFunc writes a backup to w and then closes w. The backup is valid only if Close succeeds.
-type TakeFunc func(ctx context.Context, w io.WriteCloser) error
+// WriteFunc writes a backup to w and then closes w. The backup is valid only if Close succeeds.
+type WriteFunc func(ctx context.Context, w io.WriteCloser) error
 
 // ErrBusy is returned by Add if another call to Add is in progress.
 var ErrBusy = errors.New("another backup is already in progress on this node")
 
 // Add creates a backup and verifies it. A backup that fails verification is deleted. If the location belongs to an
 // earlier ledger, the error is an *EarlierRegionError.
-func (s *Store) Add(ctx context.Context, now time.Time, take TakeFunc) (Backup, error) {
+func (s *Store) Add(ctx context.Context, now time.Time, take WriteFunc) (Backup, error) {
 	return s.addWithTimeout(ctx, now, 0, take)
 }
 
@@ -97,11 +97,11 @@ const maxAhead = time.Minute
 
 // AddWithoutWaiting is like Add, but is meant for request handlers. Backup names contain a timestamp in seconds. If the
 // name for the current second is taken, AddWithoutWaiting uses the next unused second instead of waiting.
-func (s *Store) AddWithoutWaiting(ctx context.Context, now time.Time, take TakeFunc) (Backup, error) {
+func (s *Store) AddWithoutWaiting(ctx context.Context, now time.Time, take WriteFunc) (Backup, error) {
 	return s.addWithTimeout(ctx, now, maxAhead, take)
 }
 
-func (s *Store) addWithTimeout(ctx context.Context, now time.Time, ahead time.Duration, take TakeFunc) (Backup, error) {
+func (s *Store) addWithTimeout(ctx context.Context, now time.Time, ahead time.Duration, take WriteFunc) (Backup, error) {
 	var created Backup
 	err := s.withTimeout(ctx, runTimeout, func(ctx context.Context) (err error) {
 		created, err = s.add(ctx, now, ahead, take)
@@ -113,7 +113,7 @@ func (s *Store) addWithTimeout(ctx context.Context, now time.Time, ahead time.Du
 	return created, nil
 }
 
-func (s *Store) add(ctx context.Context, now time.Time, ahead time.Duration, take TakeFunc) (Backup, error) {
+func (s *Store) add(ctx context.Context, now time.Time, ahead time.Duration, take WriteFunc) (Backup, error) {
 	if !s.adding.TryLock() {
 		return Backup{}, ErrBusy
 	}
@@ -138,7 +138,7 @@ func (s *Store) add(ctx context.Context, now time.Time, ahead time.Duration, tak
 }
 
 // writeAndVerify creates a file and verifies it.
-func (s *Store) writeAndVerify(ctx context.Context, b Backup, take TakeFunc) error {
+func (s *Store) writeAndVerify(ctx context.Context, b Backup, take WriteFunc) error {
 	file, err := s.Location.Create(ctx, b.Name)
 	if err == nil {
 		defer file.Abort()

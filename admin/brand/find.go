@@ -16,9 +16,9 @@ type Finder struct {
 	Region func() *ui.Brand // returns the region's current brand
 }
 
-// FindBrandOwner returns the named organization if it has a brand. The name can be an organization ID, a slug, a connection ID
+// FindOrganizationWithBrand returns the named organization if it has a brand. The name can be an organization ID, a slug, a connection ID
 // or a domain.
-func (f Finder) FindBrandOwner(ctx context.Context, name string) (*directory.Organization, bool) {
+func (f Finder) FindOrganizationWithBrand(ctx context.Context, name string) (*directory.Organization, bool) {
 	if o := f.findBrandedOrganization(ctx, state.Local(), name); o != nil {
 		return o.Record(), true
 	}
@@ -26,7 +26,7 @@ func (f Finder) FindBrandOwner(ctx context.Context, name string) (*directory.Org
 }
 
 // Find returns the named organization's brand, or the region's brand if the organization has none. It accepts the same
-// names as FindBrandOwner.
+// names as FindOrganizationWithBrand.
 func (f Finder) Find(ctx context.Context, name string) *ui.Brand {
 	return f.brandFor(f.findBrandedOrganization(ctx, state.Local(), name))
 }

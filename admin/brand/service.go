@@ -72,7 +72,7 @@ func (s Service) put(
 	ctx context.Context, call api.Call, change func(*directory.Brand) (directory.BrandFields, error),
 ) (api.Brand, error) {
 	var next directory.Brand
-	err := s.ReadAndChange(ctx, call, func(_ *state.View, o *state.Organization) (err error) {
+	err := s.ReadModifyWrite(ctx, call, func(_ *state.View, o *state.Organization) (err error) {
 		if next.BrandFields, err = change(o.Brand()); err != nil {
 			return err
 		}

@@ -25,9 +25,9 @@ func diffRequest(request *directory.ConnectionRequest, active *directory.Connect
 			domains = append(domains, name)
 		}
 	}
-	before, after := connectionFields(active), connectionFields(next)
-	before = append(before, organizationFields(org.Domains, org.BreakGlass, org.Phone)...)
-	after = append(after, organizationFields(domains, request.BreakGlass, request.Phone)...)
+	before, after := connectionDisplayFields(active), connectionDisplayFields(next)
+	before = append(before, organizationDisplayFields(org.Domains, org.BreakGlass, org.Phone)...)
+	after = append(after, organizationDisplayFields(domains, request.BreakGlass, request.Phone)...)
 	if request.DirectorySync && org.SCIM < directory.SCIMApproved {
 		before = append(before, displayField{"scim", org.SCIM.String()})
 		after = append(after, displayField{"scim", directory.SCIMApproved.String()})
@@ -52,7 +52,7 @@ type displayField struct {
 	value any
 }
 
-func connectionFields(c *directory.Connection) []displayField {
+func connectionDisplayFields(c *directory.Connection) []displayField {
 	return []displayField{
 		{"name", nilIfZero(c.Name)},
 		{"issuer", nilIfZero(c.Issuer)},
@@ -72,7 +72,7 @@ func connectionFields(c *directory.Connection) []displayField {
 	}
 }
 
-func organizationFields(domains, breakGlass []string, phone directory.PhonePolicy) []displayField {
+func organizationDisplayFields(domains, breakGlass []string, phone directory.PhonePolicy) []displayField {
 	return []displayField{
 		{"organization.domains", nilIfEmpty(domains)},
 		{"break_glass", nilIfEmpty(breakGlass)},

@@ -84,8 +84,8 @@ func (s *Service) toAPIConnectionSetup(c *directory.Connection) api.ConnectionSe
 		RedirectURI:     region.RedirectURI(c),
 		PostLogoutURI:   region.SignedOutURI(),
 		InitiateURI:     region.InitiateURI(c.ID),
-		BackChannelURI:  region.BackchannelURI(c.ID),
-		FrontChannelURI: region.FrontchannelURI(c.ID),
+		BackChannelURI:  region.BackchannelLogoutURI(c.ID),
+		FrontChannelURI: region.FrontchannelLogoutURI(c.ID),
 		RevocationURI:   region.RevocationURI(c.ID),
 	}
 	switch {
@@ -103,12 +103,12 @@ func (s *Service) toAPIConnectionSetup(c *directory.Connection) api.ConnectionSe
 func (s *Service) getConnectionSetup(
 	_ context.Context, _ api.Call, o *state.Organization, _ api.None,
 ) (api.ConnectionSetup, error) {
-	return s.toAPIConnectionSetup(&directory.Connection{ID: nextConnectionID(o)}), nil
+	return s.toAPIConnectionSetup(&directory.Connection{ID: deriveNextConnectionID(o)}), nil
 }
 
-// nextConnectionID returns the ID of the organization's next connection. It derives IDs from a counter and picks the
+// deriveNextConnectionID returns the ID of the organization's next connection. It derives IDs from a counter and picks the
 // first ID that no connection or request uses.
-func nextConnectionID(o *state.Organization) directory.ConnectionID {
+func deriveNextConnectionID(o *state.Organization) directory.ConnectionID {
 	taken := map[directory.ConnectionID]bool{}
 	for connection := range o.Connections() {
 		taken[connection.ID] = true
@@ -165,7 +165,7 @@ func (s *Service) PutConnection(ctx context.Context, call api.Call, in api.NewCo
 	if err := directory.ValidateDomains(requested.Domains); err != nil {
 		return api.Connection{}, err
 	}
-	if err := s.checkPutAllowed(ctx, call, requested.Enabled); err != nil {
+	if err := s.checkCanPutConnection(ctx, call, requested.Enabled); err != nil {
 		return api.Connection{}, err // fail before making any network request
 	}
 	discovery, err := s.fetchDiscoveryDocument(ctx, &r)
@@ -215,10 +215,10 @@ func (s *Service) createConnection(
 	return string(next.ID), s.writeConnection(ctx, call, next)
 }
 
-// checkPutAllowed checks the preconditions for PutConnection. To replace a connection, the connection must exist. To create one,
+// checkCanPutConnection checks the preconditions for PutConnection. To replace a connection, the connection must exist. To create one,
 // the organization must be below its connection limit. If the connection is enabled, the plan must also include
 // sign-in.
-func (s *Service) checkPutAllowed(ctx context.Context, call api.Call, enabled bool) error {
+func (s *Service) checkCanPutConnection(ctx context.Context, call api.Call, enabled bool) error {
 	view, o, err := s.ReadOrganization(ctx, call)
 	if err != nil {
 		return err
@@ -311,7 +311,7 @@ func (s *Service) updateConnection(
 	ctx context.Context, call api.Call, change func(*state.Organization, *directory.Connection) error,
 ) (*directory.Connection, error) {
 	var next directory.Connection
-	err := s.ReadAndChange(ctx, call, func(_ *state.View, o *state.Organization) error {
+	err := s.ReadModifyWrite(ctx, call, func(_ *state.View, o *state.Organization) error {
 		old, err := findConnection(o, call)
 		if err != nil {
 			return err
@@ -487,7 +487,7 @@ func connectionName(o *state.Organization, c *directory.Connection) string {
 	} else {
 		all = append(all, c)
 	}
-	return directory.ConnectionNames(all)[c.ID]
+	return directory.ConnectionDisplayNames(all)[c.ID]
 }
 
 // checkNameAndDomainsUnused returns an error if a connection shares its name or a domain with another connection in the
@@ -497,7 +497,7 @@ func checkNameAndDomainsUnused(o *state.Organization, next *directory.Connection
 }
 
 func checkNameUnused(o *state.Organization, next *directory.Connection) error {
-	for id, name := range directory.ConnectionNames(sortedConnections(o)) {
+	for id, name := range directory.ConnectionDisplayNames(sortedConnections(o)) {
 		if id != next.ID && next.Name != "" && directory.Fold(name) == directory.Fold(next.Name) {
 			return directory.Errorf(directory.KindConflict, "name",
 				"another connection in the organization is already named %q", name)
@@ -510,7 +510,7 @@ func checkNameUnused(o *state.Organization, next *directory.Connection) error {
 // connection.
 func checkDomainsUnused(o *state.Organization, next *directory.Connection) error {
 	var errs []error
-	names := directory.ConnectionNames(sortedConnections(o))
+	names := directory.ConnectionDisplayNames(sortedConnections(o))
 	for _, domain := range next.Domains {
 		if other, ok := o.ConnectionByListedDomain(domain); ok && next.Enabled && other.ID != next.ID {
 			errs = append(errs, directory.Errorf(directory.KindConflict, "domains",

@@ -43,7 +43,7 @@ func (h *harness) wantSecrets(t *testing.T, org, id, newest, previous string) {
 	}
 }
 
-func TestPutConnection_createsReplacesAndDeletes(t *testing.T) {
+func TestConnection_canBeCreatedReplacedAndDeleted(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer))

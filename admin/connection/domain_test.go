@@ -238,7 +238,7 @@ func TestRecheckDomains_returnsOnlyLedgerErrors(t *testing.T) {
 		{directory.Errorf(directory.KindNotFound, "", "gone"), false},
 		{directory.Errorf(directory.KindConflict, "domain", "taken"), false},
 	} {
-		h.Ledger.BeforeApply(func(c command.Command) error {
+		h.Ledger.SetBeforeApplyHook(func(c command.Command) error {
 			if _, ok := c.Payload.(*command.CheckDomain); !ok {
 				return errors.New("another command")
 			}

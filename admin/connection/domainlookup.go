@@ -7,9 +7,9 @@ import (
 	"domicile/internal/api"
 )
 
-// lookUpDomain returns the organization and connection that an email domain is routed to in this region. An unknown
+// lookupDomain returns the organization and connection that an email domain is routed to in this region. An unknown
 // domain is not an error.
-func (s *Service) lookUpDomain(ctx context.Context, call api.Call, _ api.None) (api.DomainLookup, error) {
+func (s *Service) lookupDomain(ctx context.Context, call api.Call, _ api.None) (api.DomainLookup, error) {
 	name := call.ID
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -18,7 +18,7 @@ func (s *Service) lookUpDomain(ctx context.Context, call api.Call, _ api.None) (
 	found := api.DomainLookup{Name: name}
 	o, ok := view.OrganizationByDomain(name)
 	if !ok {
-		if move, moved := view.MovedOrganization(name); moved {
+		if move, moved := view.LatestOutboundMove(name); moved {
 			found.MovedTo = move.Other.Region.URL
 		}
 		return found, nil

@@ -16,7 +16,7 @@ import (
 // belongs to another connection.
 func (s *Service) newSetEnabledHandler(enabled bool) api.Method[api.None, api.Connection] {
 	return func(ctx context.Context, call api.Call, _ api.None) (api.Connection, error) {
-		err := s.ReadAndChange(ctx, call, func(view *state.View, o *state.Organization) error {
+		err := s.ReadModifyWrite(ctx, call, func(view *state.View, o *state.Organization) error {
 			old, err := findConnection(o, call)
 			if err != nil || old.Enabled == enabled {
 				return err

@@ -42,6 +42,6 @@ func (s *Service) Operations() []api.Handler {
 		api.Bind(do.GetDomain, s.getDomain),
 		api.Bind(do.DeleteDomain, s.deleteDomain),
 		api.Bind(do.VerifyDomain, ledger.WithOrganization(s.Ledger, s.verifyDomain)),
-		api.Bind(do.LookUpDomain, s.lookUpDomain),
+		api.Bind(do.LookUpDomain, s.lookupDomain),
 	}
 }

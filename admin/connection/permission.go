@@ -8,10 +8,10 @@ import (
 	"domicile/internal/api"
 )
 
-// restrictToCaller limits the fields to what the caller is allowed to set. Requesting SCIM requires a separate
+// enforceCallerPermissions limits the fields to what the caller is allowed to set. Requesting SCIM requires a separate
 // permission. Only owners can change the organization's break-glass addresses or phone number policy; a caller with a
 // setup link cannot.
-func (f *connectionRequestFields) restrictToCaller(
+func (f *connectionRequestFields) enforceCallerPermissions(
 	call api.Call, o *state.Organization, old *directory.ConnectionRequest,
 ) error {
 	if f.directorySync && !call.HasScope("directory-sync:set-up") {

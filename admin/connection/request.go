@@ -64,9 +64,9 @@ func currentSettings(
 	return current, fields
 }
 
-// EffectiveRequest returns a request as it would take effect now. Fields that the request leaves unchanged are filled
+// ResolveRequest returns a request as it would take effect now. Fields that the request leaves unchanged are filled
 // in from the active settings.
-func EffectiveRequest(o *state.Organization, request *directory.ConnectionRequest) *directory.ConnectionRequest {
+func ResolveRequest(o *state.Organization, request *directory.ConnectionRequest) *directory.ConnectionRequest {
 	active, _ := o.Connection(request.Connection)
 	effective := *request
 	effective.ConnectionRequestChoices = request.MergeWith(directory.CurrentChoices(active, o.Record()))
@@ -83,7 +83,7 @@ const (
 
 // toAPIConnectionRequest converts a request to its API form, including how it differs from the active settings.
 func (s *Service) toAPIConnectionRequest(o *state.Organization, r *directory.ConnectionRequest) api.ConnectionRequest {
-	r = EffectiveRequest(o, r)
+	r = ResolveRequest(o, r)
 	active, _ := o.Connection(r.Connection)
 	org, wanted := o.Record(), r.ToConnection()
 	registration := toAPIRegistration(wanted)
@@ -141,7 +141,7 @@ func (s *Service) createConnectionRequest(
 	fields, discovery, err := s.prepareRequest(ctx, call, applyPatch,
 		func(o *state.Organization) (*directory.ConnectionRequest, error) {
 			if connection == "" {
-				next.Connection = nextConnectionID(o)
+				next.Connection = deriveNextConnectionID(o)
 				return next, checkConnectionLimit(o)
 			}
 			if _, ok := o.Connection(connection); !ok {
@@ -248,11 +248,11 @@ func (s *Service) prepareRequest(
 	if view.Level() >= command.Level6 {
 		in.current = current
 	}
-	in.restoreUnchangedName(o, old, current)
+	in.keepNameIfUnchanged(o, old, current)
 	if err := checkPlanAllowsSCIM(view, o, in.directorySync); err != nil {
 		return nil, nil, err
 	}
-	if err := in.restrictToCaller(call, o, old); err != nil {
+	if err := in.enforceCallerPermissions(call, o, old); err != nil {
 		return nil, nil, err
 	}
 	if err := in.normalizeAndValidate(s.deps.Now(), view, o, old); err != nil {
@@ -269,9 +269,9 @@ func (s *Service) prepareRequest(
 	return &in, discovery, s.claimDomains(ctx, call, in.domains)
 }
 
-// restoreUnchangedName keeps the stored name if the caller sent back the displayed name unchanged. Otherwise, a
+// keepNameIfUnchanged keeps the stored name if the caller sent back the displayed name unchanged. Otherwise, a
 // generated name would be stored as if the user had chosen it.
-func (f *connectionRequestFields) restoreUnchangedName(
+func (f *connectionRequestFields) keepNameIfUnchanged(
 	o *state.Organization, old *directory.ConnectionRequest, current *directory.ConnectionRequestChoices,
 ) {
 	before := old.ToConnection()
@@ -296,7 +296,7 @@ func (f *connectionRequestFields) normalizeAndValidate(
 		for _, name := range f.domains {
 			errs = append(errs, validateClaimable("domains", name))
 		}
-		errs = append(errs, choices.ValidateBreakGlass(o.Record()), f.checkDomainOwners(view, o.Record().ID))
+		errs = append(errs, choices.ValidateBreakGlass(o.Record()), f.checkDomainOwnership(view, o.Record().ID))
 	}
 	next := choices.ToConnection()
 	next.ID, next.Enabled = old.Connection, true
@@ -313,8 +313,8 @@ func (f *connectionRequestFields) toRequestChoices() directory.ConnectionRequest
 	}
 }
 
-// checkDomainOwners rejects domains that belong to other organizations, before anything is written.
-func (f *connectionRequestFields) checkDomainOwners(view *state.View, org directory.OrganizationID) error {
+// checkDomainOwnership rejects domains that belong to other organizations, before anything is written.
+func (f *connectionRequestFields) checkDomainOwnership(view *state.View, org directory.OrganizationID) error {
 	for _, name := range f.domains {
 		if holder, taken := view.OrganizationByDomain(name); taken && holder.Record().ID != org {
 			return explainDomainConflict(directory.Errorf(directory.KindConflict, "", ""), "domains")
@@ -637,7 +637,7 @@ func (s *Service) deleteConnectionRequest(ctx context.Context, call api.Call, _ 
 }
 
 // findConnectionRequest looks up the connection request that a call refers to and returns it as it would take effect
-// now; see EffectiveRequest. If a nonzero version is given, it must match the request's version.
+// now; see ResolveRequest. If a nonzero version is given, it must match the request's version.
 func findConnectionRequest(o *state.Organization, call api.Call, version uint64) (*directory.ConnectionRequest, error) {
 	request, ok := o.ConnectionRequest(directory.ConnectionRequestID(call.ID))
 	if !ok {
@@ -647,7 +647,7 @@ func findConnectionRequest(o *state.Organization, call api.Call, version uint64)
 		return nil, directory.Errorf(directory.KindStale, "version",
 			"the connection request has changed since you last read it; review it again")
 	}
-	return EffectiveRequest(o, request), nil
+	return ResolveRequest(o, request), nil
 }
 
 // secretState returns the state that the client secret would have if the request were activated. The connection

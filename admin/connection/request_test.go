@@ -510,7 +510,7 @@ func TestStepConnectionRequest_onlyOneConcurrentActivationSucceeds(t *testing.T)
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps[:2]...)
-	apitest.WantOneWinner(t, directory.KindConflict, "state", func(int) error {
+	apitest.WantExactlyOneSuccess(t, directory.KindConflict, "state", func(int) error {
 		_, err := api.Run(t.Context(), h.Service, api.Do.ActivateConnectionRequest, apitest.AsOwner(org, r.ID),
 			api.ConnectionRequestStep{})
 		return err

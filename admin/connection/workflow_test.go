@@ -86,7 +86,7 @@ func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 
 // The request form in release 0.5 lacked some settings, so requests from that release have empty values for them.
 // Activating such a request must not clear those settings.
-func TestConnectionRequest_legacyRequestKeepsOrganizationSettings(t *testing.T) {
+func TestLegacyConnectionRequest_keepsOrganizationSettings(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),

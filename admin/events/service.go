@@ -112,7 +112,7 @@ func (s *Service) ResolveCursor(ctx context.Context, call api.Call, id string) (
 	case cursorLatest:
 		return s.positionBeforeLastN(ctx, call, 0)
 	case cursorOldest:
-		return s.LastExpiredPosition(ctx, call)
+		return s.FindLastExpiredPosition(ctx, call)
 	}
 	return ParseCursor(id)
 }
@@ -189,7 +189,7 @@ func (s *Service) EmitSnapshot(ctx context.Context, call api.Call, emit func(api
 	})
 }
 
-// ParseCursor parses an event ID, including one created by OutOfOrderEventID. The empty string is the start of the feed.
+// ParseCursor parses an event ID, including one created by FormatOutOfOrderEventID. The empty string is the start of the feed.
 func ParseCursor(text string) (directory.EventPosition, error) {
 	if text == "" {
 		return directory.EventPosition{}, nil
@@ -211,12 +211,12 @@ func FormatCursor(p directory.EventPosition) string {
 	return directory.FormatPair(p.Seq, p.Ordinal) + "." + strconv.FormatInt(int64(p.At), 36)
 }
 
-// OutOfOrderEventID returns the ID for a copy of an event that is delivered out of order, ahead of earlier events. The upTo
+// FormatOutOfOrderEventID returns the ID for a copy of an event that is delivered out of order, ahead of earlier events. The upTo
 // argument is the position that the receiver has reached.
 //
 // The copy needs its own ID, or the receiver would later drop the real event as a duplicate. The ID parses as that same
 // position, so a reader that continues from the ID misses no events.
-func OutOfOrderEventID(upTo, event directory.EventPosition) string {
+func FormatOutOfOrderEventID(upTo, event directory.EventPosition) string {
 	return FormatCursor(upTo) + earlySeparator + FormatCursor(event)
 }
 
@@ -224,7 +224,7 @@ const earlySeparator = "~"
 
 // eventFeed is the feed of an organization or of the region.
 type eventFeed interface {
-	Events(after directory.EventPosition) iter.Seq[*directory.EventRow]
+	EventsAfter(after directory.EventPosition) iter.Seq[*directory.EventRow]
 	HasEvent(at directory.EventPosition) bool
 	PositionBeforeLastEvents(n int) directory.EventPosition
 	EventsDroppedUpTo() directory.EventPosition
@@ -239,7 +239,7 @@ func findFeed(view *state.View, call api.Call) (eventFeed, error) {
 }
 
 func readPage(view *state.View, call api.Call, after directory.EventPosition, opts ReadOptions) (page Page, err error) {
-	if move := view.Move(directory.OrganizationID(call.Organization)); move.State == directory.MoveLeft &&
+	if move := view.LatestMove(directory.OrganizationID(call.Organization)); move.State == directory.MoveLeft &&
 		after.Seq < move.Version {
 		last := move.FinalEvent()
 		return Page{
@@ -259,7 +259,7 @@ func readPage(view *state.View, call api.Call, after directory.EventPosition, op
 	}
 	page.Next, page.View = after, view
 	merged := eventMerger{after: after, size: opts.Size + 1}
-	merged.add(rowsToEvents(view, call.Attributes, feed.Events(after), after))
+	merged.add(rowsToEvents(view, call.Attributes, feed.EventsAfter(after), after))
 	if opts.Logs && isOrganization {
 		merged.addLogs(o, after.Seq)
 	} else if opts.Logs {
@@ -277,8 +277,8 @@ func (s *Service) Wait(ctx context.Context, seq uint64, timeout time.Duration) {
 	s.notifier.wait(ctx, seq, timeout)
 }
 
-// LastExpiredPosition returns the position at which the expired part of the feed ends.
-func (s *Service) LastExpiredPosition(ctx context.Context, call api.Call) (directory.EventPosition, error) {
+// FindLastExpiredPosition returns the position at which the expired part of the feed ends.
+func (s *Service) FindLastExpiredPosition(ctx context.Context, call api.Call) (directory.EventPosition, error) {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return directory.EventPosition{}, err

@@ -34,7 +34,7 @@ func TestList_rejectsCursorLostInRestore(t *testing.T) {
 	l := admintest.NewLedger(t)
 	l.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
 	var backup bytes.Buffer
-	if err := l.FSM.View().Snapshot(&backup); err != nil {
+	if err := l.FSM.View().WriteSnapshot(&backup); err != nil {
 		t.Fatal(err)
 	}
 	s, call := events.New(l), api.Call{Organization: acme}
@@ -110,7 +110,7 @@ func TestList_requiresSnapshotIfDeletionEventExpired(t *testing.T) {
 		t.Errorf("the reader got %+v, %v", page.Events, err)
 	}
 	var snapshot bytes.Buffer
-	if err := l.FSM.View().Snapshot(&snapshot); err != nil {
+	if err := l.FSM.View().WriteSnapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
 	restored, err := state.Restore(&snapshot, l.FSM.View().Identity(), command.MaxLevel)
@@ -156,7 +156,7 @@ func FuzzParseCursor(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		pos, err := events.ParseCursor(text)
-		// An ID from OutOfOrderEventID parses as the cursor in front of its tilde.
+		// An ID from FormatOutOfOrderEventID parses as the cursor in front of its tilde.
 		cursor, _, _ := strings.Cut(text, "~")
 		if err == nil && text != "" && events.FormatCursor(pos) != cursor {
 			t.Errorf("%q is read as %+v, which is %q", text, pos, events.FormatCursor(pos))

@@ -34,7 +34,7 @@ func (s *Service) getSource(ctx context.Context, call api.Call, _ api.None) (api
 	id := directory.OrganizationID(call.Organization)
 	if _, ok := view.Organization(id); !ok && id != "" {
 		source.Missing = true
-		if move := view.Move(id); move.State == directory.MoveLeft {
+		if move := view.LatestMove(id); move.State == directory.MoveLeft {
 			source.MovedTo = move.FinalEvent().Name
 		}
 	}

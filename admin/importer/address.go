@@ -44,7 +44,7 @@ func (p *Part) findUserByNameOrEmail(r *personRow) (*directory.User, error) {
 // checkEmailMatch rejects a match by email address if that address is unverified in the row or in the user's record.
 func (p *Part) checkEmailMatch(user *directory.User, r *personRow) error {
 	switch {
-	case user.EmailUnverified && p.isRepeatedRow(user, r):
+	case user.EmailUnverified && p.wasImportedFromRow(user, r):
 		return nil
 	case r.isUnverified():
 		return rejectf("the email address is unverified and belongs to an existing user; " + trustHint)
@@ -54,10 +54,10 @@ func (p *Part) checkEmailMatch(user *directory.User, r *personRow) error {
 	return nil
 }
 
-// isRepeatedRow reports whether an earlier import created the user from this same row. It applies only to rows without
+// wasImportedFromRow reports whether an earlier import created the user from this same row. It applies only to rows without
 // IDs. The row must list exactly the accounts that are linked to the user. Otherwise, a match could let another account
 // sign in as the user.
-func (p *Part) isRepeatedRow(user *directory.User, r *personRow) bool {
+func (p *Part) wasImportedFromRow(user *directory.User, r *personRow) bool {
 	o := p.currentOrg()
 	return r.EmailUnverified != nil &&
 		r.ID+r.ReferenceID+r.SCIMID+o.ReferenceID(directory.ReferenceUser, string(user.ID)) == "" &&

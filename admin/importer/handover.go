@@ -28,7 +28,7 @@ func (p *Part) handOverToIdP(user *directory.User, r *personRow) (*directory.Use
 	case r.isUnverified() && user.EmailUnverified:
 		return nil, rejectf("the email address is unverified, but would be treated as verified once the identity provider manages the user; " + trustHint)
 	default:
-		fields, err := p.fieldsAfterHandover(user, r)
+		fields, err := p.buildHandoverFields(user, r)
 		if err == nil {
 			user, err = p.replaceUser(user, &command.ReplaceUser{UserFields: fields, Adopt: true})
 		}
@@ -39,10 +39,10 @@ func (p *Part) handOverToIdP(user *directory.User, r *personRow) (*directory.Use
 	return user, p.setSCIMID(user.ID, r.SCIMID)
 }
 
-// fieldsAfterHandover returns the user's fields as they will be after a handover. The user's name, email address and
+// buildHandoverFields returns the user's fields as they will be after a handover. The user's name, email address and
 // active state are preserved. However, an unverified email address may belong to someone else, so in that case the name
 // and email address are taken from the row.
-func (p *Part) fieldsAfterHandover(user *directory.User, r *personRow) (command.UserFields, error) {
+func (p *Part) buildHandoverFields(user *directory.User, r *personRow) (command.UserFields, error) {
 	if user.EmailUnverified {
 		return r.UserFields.WithActive(r.Active && user.Active), nil
 	}

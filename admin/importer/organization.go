@@ -11,7 +11,7 @@ import (
 func FindOrganization(view *state.View, in *api.ImportOrganization) (found *directory.Organization, by string, err error) {
 	if o, ok := view.OrganizationByReferenceID(in.ReferenceID); ok && in.ReferenceID != "" {
 		found = o.Record()
-		if matchingField(found, in) != "" || in.New != nil && in.New.Slug == found.Slug {
+		if findMatchingField(found, in) != "" || in.New != nil && in.New.Slug == found.Slug {
 			return found, "reference_id", nil
 		}
 		if others := findMatchingOrganizations(view, in, true); len(others) > 0 {
@@ -23,7 +23,7 @@ func FindOrganization(view *state.View, in *api.ImportOrganization) (found *dire
 	case 0:
 		return nil, "", checkNotMoved(view, in)
 	case 1:
-		return all[0], matchingField(all[0], in), nil
+		return all[0], findMatchingField(all[0], in), nil
 	default:
 		return nil, "", rejectf("%q matches both %s and %s; specify the organization by its ID", in.KnownAs,
 			all[0].Slug, all[1].Slug)
@@ -37,9 +37,9 @@ func checkNotMoved(view *state.View, in *api.ImportOrganization) error {
 	if in.New != nil {
 		names = append(names, in.New.Slug)
 	}
-	move, _ := view.MovedOrganizationByReferenceID(in.ReferenceID)
+	move, _ := view.LatestOutboundMoveByReferenceID(in.ReferenceID)
 	for _, name := range names {
-		if named, left := view.MovedOrganization(name); left && (named.ReferenceID == "" || in.ReferenceID == "") {
+		if named, left := view.LatestOutboundMove(name); left && (named.ReferenceID == "" || in.ReferenceID == "") {
 			move = named
 		}
 	}
@@ -56,7 +56,7 @@ func checkNotMoved(view *state.View, in *api.ImportOrganization) error {
 func findMatchingOrganizations(view *state.View, in *api.ImportOrganization, includeReferenced bool) []*directory.Organization {
 	var exact, named []*directory.Organization
 	for o := range view.Organizations() {
-		switch by := matchingField(o.Record(), in); {
+		switch by := findMatchingField(o.Record(), in); {
 		case by == "" || !includeReferenced && o.Record().ReferenceID != "":
 		case by == "name":
 			named = append(named, o.Record())
@@ -70,9 +70,9 @@ func findMatchingOrganizations(view *state.View, in *api.ImportOrganization, inc
 	return named
 }
 
-// matchingField returns the name of the organization field that matches the request's KnownAs field. It returns "" if
+// findMatchingField returns the name of the organization field that matches the request's KnownAs field. It returns "" if
 // no field matches.
-func matchingField(org *directory.Organization, in *api.ImportOrganization) string {
+func findMatchingField(org *directory.Organization, in *api.ImportOrganization) string {
 	switch key := directory.Fold(in.KnownAs); {
 	case key == "":
 		return ""

@@ -21,8 +21,8 @@ type personRow struct {
 // isUnverified reports whether the row marks its email address as unverified.
 func (r *personRow) isUnverified() bool { return r.EmailUnverified != nil && *r.EmailUnverified }
 
-// hasVerifiedEmailOf reports whether the row states that the user's email address has been verified.
-func (r *personRow) hasVerifiedEmailOf(user *directory.User) bool {
+// confirmsUserEmail reports whether the row states that the user's email address has been verified.
+func (r *personRow) confirmsUserEmail(user *directory.User) bool {
 	return r.EmailUnverified != nil && !*r.EmailUnverified && r.email() == user.Email() && r.UserName != ""
 }
 
@@ -48,7 +48,7 @@ func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error 
 		row.Outcome = api.ImportCreated
 		user, err = p.createUser(r)
 	}
-	if err == nil && user.EmailUnverified && r.hasVerifiedEmailOf(user) && !p.needsHandover(user, r) {
+	if err == nil && user.EmailUnverified && r.confirmsUserEmail(user) && !p.needsHandover(user, r) {
 		user, err = p.replaceUser(user, &command.ReplaceUser{UserFields: command.UserFieldsOf(user), VerifyEmail: true})
 	}
 	if err == nil && in.SCIMID != "" {

@@ -73,9 +73,9 @@ func (p *Part) noteDuplicateName(id directory.TeamID, row *api.ImportOutcome) bo
 	return duplicate
 }
 
-// existingTeamIDs returns the IDs for an existing team. If the team comes from a SCIM group, provisioned users are added
+// teamIDsFromTeam returns the IDs for an existing team. If the team comes from a SCIM group, provisioned users are added
 // to the group instead of the team. Otherwise, they would stay in the team after being removed from the group.
-func existingTeamIDs(t access.Team) teamIDs {
+func teamIDsFromTeam(t access.Team) teamIDs {
 	if t.Group != nil && t.Group.Source == directory.SourceSCIM {
 		return teamIDs{id: t.ID, group: t.Group.ID}
 	}
@@ -96,7 +96,7 @@ func (p *Part) findOrCreateTeam(in *api.ImportTeam, fields *command.GroupFields,
 			}
 			break
 		}
-		return existingTeamIDs(existing), nil
+		return teamIDsFromTeam(existing), nil
 	}
 	if fields.DisplayName == "" {
 		return teamIDs{}, rejectf("the team has no name, and no existing team has its ID")
@@ -108,7 +108,7 @@ func (p *Part) findOrCreateTeam(in *api.ImportTeam, fields *command.GroupFields,
 		if other.HasDuplicateName {
 			return teamIDs{}, rejectf("several existing teams have this name")
 		}
-		return existingTeamIDs(other), nil
+		return teamIDsFromTeam(other), nil
 	}
 	if err := directory.ValidateText("name", fields.DisplayName); err != nil {
 		return teamIDs{}, err
@@ -163,8 +163,8 @@ func (p *Part) addToParentGroups(member teamIDs, parents []api.ImportPlace, row 
 
 func (p *Part) addMember(group, member directory.ResourceID, row *api.ImportOutcome) {
 	o := p.currentOrg()
-	groupNumber, _ := o.Number(group)
-	memberNumber, _ := o.Number(member)
+	groupNumber, _ := o.NumberOf(group)
+	memberNumber, _ := o.NumberOf(member)
 	switch {
 	case o.IsMember(groupNumber, memberNumber):
 	case p.provisioning:

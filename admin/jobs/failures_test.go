@@ -94,14 +94,14 @@ func TestFailureNotifier_newLeaderResendsWithSameMessageID(t *testing.T) {
 	env.addFailures("acme", directory.SyncRow{})
 	env.runNotifier(old)
 	env.Advance(time.Minute)
-	env.BeforeApply(failAsUnavailable)
+	env.SetBeforeApplyHook(failAsUnavailable)
 	for range 3 {
 		if err := old.run(t.Context()); directory.KindOf(err) != directory.KindUnavailable {
 			t.Errorf("with the ledger unavailable, run returned %v", err)
 		}
 	}
 	env.checkRecipients("without a ledger", "rosa@acme.example")
-	env.BeforeApply(nil)
+	env.SetBeforeApplyHook(nil)
 	env.runNotifier(next)
 	env.Advance(time.Minute)
 	env.runNotifier(next)
@@ -125,9 +125,9 @@ func TestFailureNotifier_retriesRecordingWithoutResending(t *testing.T) {
 	env.addFailures("acme", directory.SyncRow{})
 	env.runNotifier(f)
 	env.Advance(time.Minute)
-	env.BeforeApply(failAsUnavailable)
+	env.SetBeforeApplyHook(failAsUnavailable)
 	_ = f.run(t.Context())
-	env.BeforeApply(nil)
+	env.SetBeforeApplyHook(nil)
 	env.addFailures("acme", directory.SyncRow{})
 	env.runNotifier(f)
 	env.checkRecipients("after recording the notification", "rosa@acme.example")

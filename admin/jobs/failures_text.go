@@ -40,7 +40,7 @@ func (c emailComposer) composeFailureEmail(o *state.Organization) mail.Message {
 	}
 	if len(active) > 0 {
 		email.Subject = c.Text("Directory sync for %s: a deactivation failed", org.Name)
-		email.Text = slices.Insert(email.Text, 0, c.failedDeactivationText(active)...)
+		email.Text = slices.Insert(email.Text, 0, c.formatFailedDeactivations(active)...)
 	}
 	if len(rows) > 0 && uint64(len(rows)) < unreported {
 		email.Text = append(email.Text, c.Text("The latest %d:", len(rows)))
@@ -57,8 +57,8 @@ func (c emailComposer) formatFailureLine(row *directory.SyncRow) string {
 		strings.TrimSuffix(detail, ".") + ". " + c.Text(adviceFor(row))
 }
 
-// failedDeactivationText returns the paragraphs that list failed deactivations.
-func (c emailComposer) failedDeactivationText(rows []*directory.SyncRow) []string {
+// formatFailedDeactivations returns the paragraphs that list failed deactivations.
+func (c emailComposer) formatFailedDeactivations(rows []*directory.SyncRow) []string {
 	text := []string{
 		c.Text("Your identity provider could not deactivate these people, so they still have access. Fix the cause, then retry the deactivation:"),
 	}

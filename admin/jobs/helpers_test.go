@@ -47,7 +47,7 @@ func (env *testEnv) resetLedger(level uint64) {
 	env.Helper()
 	env.Ledger = fsmtest.New(env, identity, level)
 	env.Stop(time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC))
-	env.AfterApply(func(c command.Command) error {
+	env.SetAfterApplyHook(func(c command.Command) error {
 		if c.Payload.Kind() == command.KindAckMessages {
 			env.ackCommands.Add(1)
 		}

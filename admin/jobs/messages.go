@@ -84,7 +84,7 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 	}
 	n, org := &notices[i], o.Record()
 	fill := strings.NewReplacer("{organization}", org.Name, "{subject}", m.Subject, "{detail}", c.formatDetail(m),
-		"{issuer}", c.issuerOf(o, m)).Replace
+		"{issuer}", c.findIssuer(o, m)).Replace
 	render := func(text string) string { return fill(c.Text(text)) }
 	var emails []mail.Message
 	owners, to := ownerEmails(o, m.At), slices.Clone(n.to(c, org, m))
@@ -102,7 +102,7 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 			Subject:  render(n.subject),
 			Text:     []string{render(n.summary), render(n.advice)},
 			Facts:    c.collectFacts(o, m, n),
-			Reason:   render(c.recipientReason(org, owners, address)),
+			Reason:   render(c.explainWhyNotified(org, owners, address)),
 		}
 		if !slices.Contains(c.operators, address) {
 			email.Organization = org.ID
@@ -170,7 +170,7 @@ func ownerEmails(o *state.Organization, now directory.Time) (addresses []string)
 		return []string{root}
 	}
 	owners := access.Filter{Role: directory.RoleOwner}
-	for user := range owners.CandidateUsers(o, 0, now) {
+	for user := range owners.FindCandidates(o, 0, now) {
 		if len(addresses) == maxOwners {
 			break
 		}
@@ -201,8 +201,8 @@ func isCausedBy(o *state.Organization, m *directory.Message, address string) boo
 	return false
 }
 
-// recipientReason returns the sentence that tells a recipient why they receive emails about an organization.
-func (c emailComposer) recipientReason(org *directory.Organization, owners []string, address string) string {
+// explainWhyNotified returns the sentence that tells a recipient why they receive emails about an organization.
+func (c emailComposer) explainWhyNotified(org *directory.Organization, owners []string, address string) string {
 	switch {
 	case slices.Contains(owners, address):
 		return reasonOwner
@@ -223,7 +223,7 @@ func (c emailComposer) collectFacts(o *state.Organization, m *directory.Message,
 	if text, values := describeLossCause(o, m); text != "" {
 		facts = append(facts, mail.Fact{Title: c.Text("Cause"), Text: c.Text(text, values...)})
 	}
-	if note := reviewerNote(o, m); note != "" {
+	if note := findReviewerNote(o, m); note != "" {
 		facts = append(facts, mail.Fact{Title: c.Text("Note from the reviewer"), Text: note})
 	}
 	return facts
@@ -237,7 +237,7 @@ func describeLossCause(o *state.Organization, m *directory.Message) (text string
 	if m.Kind != directory.MessageLoss || err != nil || !ok {
 		return "", nil
 	}
-	if cause := access.LargestLossStep(o, loss); cause != nil {
+	if cause := access.FindLargestLossStep(o, loss); cause != nil {
 		return cause.Describe()
 	}
 	return "", nil
@@ -262,9 +262,9 @@ func (c emailComposer) formatDetail(m *directory.Message) string {
 	return strings.Join(changes, ", ")
 }
 
-// issuerOf returns the issuer of a message's connection or connection request. If that record no longer exists, it
+// findIssuer returns the issuer of a message's connection or connection request. If that record no longer exists, it
 // returns a generic phrase.
-func (c emailComposer) issuerOf(o *state.Organization, m *directory.Message) string {
+func (c emailComposer) findIssuer(o *state.Organization, m *directory.Message) string {
 	if connection, ok := o.Connection(directory.ConnectionID(m.Subject)); ok {
 		return connection.Issuer
 	}
@@ -274,8 +274,8 @@ func (c emailComposer) issuerOf(o *state.Organization, m *directory.Message) str
 	return c.Text("an identity provider")
 }
 
-// reviewerNote returns the note from the review step that a message refers to. It returns "" if there is no note.
-func reviewerNote(o *state.Organization, m *directory.Message) string {
+// findReviewerNote returns the note from the review step that a message refers to. It returns "" if there is no note.
+func findReviewerNote(o *state.Organization, m *directory.Message) string {
 	if org := o.Record(); m.Kind == directory.MessageDirectorySync && m.At == org.SCIMSince {
 		return org.SCIMNote
 	}

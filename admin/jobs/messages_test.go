@@ -216,7 +216,7 @@ func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
 }
 
 // The user who made a change gets either no email or a confirmation. Other recipients get a notice.
-func TestEmails_actorGetsAtMostAConfirmation(t *testing.T) {
+func TestEmails_actorGetsConfirmationOrNoEmail(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "")
 	env.MustApply("acme", &command.CreateUser{ID: "rosa", Source: directory.SourceSCIM, UserFields: command.UserFields{

@@ -260,11 +260,11 @@ func TestOutbox_newLeaderRedeliversUnacknowledgedMessages(t *testing.T) {
 	for number := range int64(2) {
 		running.Go(func() { node(number + 1).Run(ctx) })
 	}
-	env.BeforeApply(failAsUnavailable)
+	env.SetBeforeApplyHook(failAsUnavailable)
 	leader.Store(1)
 	eventually(t, "the first leader delivers", func() bool { return len(shop.receivedSIDs()) == 20 })
 	leader.Store(2)
-	env.BeforeApply(nil)
+	env.SetBeforeApplyHook(nil)
 	eventually(t, "the second leader acknowledges it", func() bool { return env.countPendingMessages() == 0 })
 	twice := shop.receivedSIDs()
 	if got := slices.Compact(slices.Clone(twice)); !slices.Equal(got, slices.Sorted(slices.Values(sids))) || len(twice) != 40 {

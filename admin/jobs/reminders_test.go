@@ -55,7 +55,7 @@ func TestReminders_areSentOncePerStage(t *testing.T) {
 
 // Overdue reminders are combined into one email. A new secret restarts the reminders, and a disabled connection gets
 // none.
-func TestReminders_combinesOverdueStages(t *testing.T) {
+func TestReminders_combineOverdueStages(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()
 	env.createOrganization("acme", "rosa@acme.example")
@@ -80,11 +80,11 @@ func TestReminders_requireLedgerAndLeadership(t *testing.T) {
 	env.createOrganization("acme", "rosa@acme.example")
 	env.createConnection("acme", "idp", toLedgerTime(env.Now().Add(fullDay)))
 	r := reminderJob{env.deps()}
-	env.BeforeApply(failAsUnavailable)
+	env.SetBeforeApplyHook(failAsUnavailable)
 	if err := r.run(t.Context()); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("with the ledger unavailable, run returned %v", err)
 	}
-	env.BeforeApply(nil)
+	env.SetBeforeApplyHook(nil)
 	env.isLeader.Store(false)
 	before := env.countPendingMessages()
 	if err := r.run(t.Context()); err != nil || env.countPendingMessages() != before {

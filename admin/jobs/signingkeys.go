@@ -21,7 +21,7 @@ func (k signingKeyJob) run(ctx context.Context) error {
 		return fmt.Errorf("cannot read signing keys: %w", err)
 	}
 	var errs []error
-	for _, use := range directory.KeyUses() {
+	for _, use := range directory.AllKeyUses() {
 		newest, due := checkRotationDue(view.SigningKeys(use), k.Now())
 		if !due || view.Level() < command.MinLevelForKeyUse(use) { // nodes on an older release could not apply the command
 			continue

@@ -55,7 +55,7 @@ func TestSigningKeys_areCreatedAndRotated(t *testing.T) {
 }
 
 // If another leader creates a key first, that key is kept and the job succeeds.
-func TestSigningKeys_keepsKeyCreatedByAnotherLeader(t *testing.T) {
+func TestSigningKeyJob_keepsKeyCreatedByAnotherLeader(t *testing.T) {
 	env := newTestEnv(t)
 	created := 0
 	k := env.newSigningKeysJob(&created)
@@ -76,7 +76,7 @@ func TestSigningKeys_keepsKeyCreatedByAnotherLeader(t *testing.T) {
 }
 
 // If the key for one purpose cannot be created, the failure is reported and the other keys are still created.
-func TestSigningKeys_continuesAfterFailure(t *testing.T) {
+func TestSigningKeyJob_continuesAfterFailure(t *testing.T) {
 	env := newTestEnv(t)
 	created := 0
 	k := env.newSigningKeysJob(&created)

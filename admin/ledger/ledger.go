@@ -61,7 +61,7 @@ func FindOrganization(view *state.View, call api.Call) (*state.Organization, err
 	if o, ok := view.Organization(id); ok {
 		return o, nil
 	}
-	if moved := view.Move(id).CheckWritable(); moved != nil {
+	if moved := view.LatestMove(id).CheckWritable(); moved != nil {
 		return nil, moved
 	}
 	return nil, OrganizationNotFoundError(id)
@@ -77,7 +77,7 @@ func (l Ledger) FindCompletedMove(ctx context.Context, name string) (*directory.
 	if err != nil {
 		return nil, false // the next step of the request will fail with the same error
 	}
-	return view.MovedOrganization(name)
+	return view.LatestOutboundMove(name)
 }
 
 // newCommand builds a command on behalf of the caller. It sets ProtectOwners centrally, so that operations do not have
@@ -114,7 +114,7 @@ func (l Ledger) Preview(view *state.View, call api.Call, p command.Payload) (*st
 // ProposeCommand is like Propose, but takes a complete command.
 func (l Ledger) ProposeCommand(ctx context.Context, c command.Command) (command.Result, error) {
 	if c.ProtectOwners {
-		if err := l.protectOwnersBelowLevelTen(ctx, &c); err != nil {
+		if err := l.enforceLegacyOwnerProtection(ctx, &c); err != nil {
 			return command.Result{}, err
 		}
 	}
@@ -125,9 +125,9 @@ func (l Ledger) ProposeCommand(ctx context.Context, c command.Command) (command.
 	return result, result.Err()
 }
 
-// protectOwnersBelowLevelTen enforces the command's ProtectOwners flag on ledgers below level 10, whose log cannot
+// enforceLegacyOwnerProtection enforces the command's ProtectOwners flag on ledgers below level 10, whose log cannot
 // store the flag. It applies the command to a copy of the view to run the check, and then clears the flag.
-func (l Ledger) protectOwnersBelowLevelTen(ctx context.Context, c *command.Command) error {
+func (l Ledger) enforceLegacyOwnerProtection(ctx context.Context, c *command.Command) error {
 	view, err := l.Viewer.View(ctx, state.Local())
 	if err == nil && view.Level() >= command.Level10 {
 		return nil
@@ -152,8 +152,8 @@ func RetryIfStale(change func() error) error {
 	return directory.Unavailable(time.Second, err, "the resource is being modified by other requests; try again")
 }
 
-// ReadAndChange calls ReadOrganization and passes the result to the given function. It retries both steps in the same way as RetryIfStale.
-func (l Ledger) ReadAndChange(ctx context.Context, call api.Call, change func(*state.View, *state.Organization) error) error {
+// ReadModifyWrite calls ReadOrganization and passes the result to the given function. It retries both steps in the same way as RetryIfStale.
+func (l Ledger) ReadModifyWrite(ctx context.Context, call api.Call, change func(*state.View, *state.Organization) error) error {
 	return RetryIfStale(func() error {
 		view, o, err := l.ReadOrganization(ctx, call)
 		if err != nil {

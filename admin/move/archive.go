@@ -67,7 +67,7 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 	if note.Copy {
 		anonymize(fork, o)
 	} else {
-		move, to := view.Move(o.Record().ID), &note.Destination.Region
+		move, to := view.LatestMove(o.Record().ID), &note.Destination.Region
 		if move.CheckConsent() != nil || move.Other != note.Destination {
 			return nil, conflictError("the move was canceled")
 		}

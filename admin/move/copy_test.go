@@ -24,7 +24,7 @@ func TestCopy_doesNotReplaceItsDeletedOriginal(t *testing.T) {
 	}
 }
 
-func TestCopy_copyOfCopyDoesNotReplaceDeletedOriginal(t *testing.T) {
+func TestCopyOfCopy_doesNotReplaceDeletedOriginal(t *testing.T) {
 	home := newSourceCluster(t, 0)
 	staging := newCluster(t, "us", "two")
 	development := newCluster(t, "us", "three")
@@ -70,7 +70,7 @@ func TestMove_movedCopyDoesNotReplaceDeletedOriginal(t *testing.T) {
 	}
 }
 
-func TestMove_importDoesNotRecreateOrganization(t *testing.T) {
+func TestFileImport_doesNotRecreateMovedOrganization(t *testing.T) {
 	us := newSourceCluster(t, 0)
 	o, _ := us.view().Organization(acme)
 	fields := command.OrganizationFields(o.Record().OrganizationFields)

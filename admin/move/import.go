@@ -53,7 +53,7 @@ func (s *Service) receiveArchive(ctx context.Context, call api.Call, in api.Impo
 		return api.Arrival{}, err
 	}
 	o, _ := view.Organization(id)
-	if move := view.Move(id); move.State != directory.MoveArrived || move.Other.ID != cmd.From.ID || move.Frozen != x.Frozen {
+	if move := view.LatestMove(id); move.State != directory.MoveArrived || move.Other.ID != cmd.From.ID || move.Frozen != x.Frozen {
 		if err := s.checkImportable(view, id, &x); err != nil {
 			return api.Arrival{}, err
 		}
@@ -109,7 +109,7 @@ const startOverHint = "to start over, unfreeze the organization in the source cl
 func (s *Service) checkImportable(view *state.View, id directory.OrganizationID, x *archiveIndex) error {
 	created := directory.Time(x.Created.UnixMicro())
 	o, exists := view.Organization(id)
-	switch move, tombstone := view.Move(id), view.Tombstone(id); {
+	switch move, tombstone := view.LatestMove(id), view.Tombstone(id); {
 	case x.Level > view.Level():
 		return conflictError("the archive is from a newer release; upgrade this cluster first")
 	case exists:

@@ -190,7 +190,7 @@ func (c *cluster) describe() string {
 	_, client := view.SCIMClient("client")
 	_, key := view.KeyByHash(directory.Hash{3})
 	_, code := view.CredentialsByRecoveryCode(directory.Hash{4})
-	all := fmt.Sprint(ann.UserName, " in ", o.Access(ann, 0).Teams[0].Name, "; credentials ", token, client, key, code)
+	all := fmt.Sprint(ann.UserName, " in ", o.DeriveAccess(ann, 0).Teams[0].Name, "; credentials ", token, client, key, code)
 	for _, s := range must(c.decryptSecrets(view, o)) {
 		all += "; " + s.Text
 	}
@@ -199,7 +199,7 @@ func (c *cluster) describe() string {
 
 const fullDescription = "real-ann@acme.example in devs@acme.example; credentials true true true true; secret of hook; secret of entra"
 
-func TestMove_canMoveWithinRegionAndBack(t *testing.T) {
+func TestMove_supportsRoundTripWithinRegion(t *testing.T) {
 	one, two := newSourceCluster(t, 0), newCluster(t, "us", "two")
 	one.moveTo(two)
 	if one.describe() != "nothing" || two.describe() != fullDescription {
@@ -222,7 +222,7 @@ func TestMove_canMoveWithinRegionAndBack(t *testing.T) {
 	}
 }
 
-func TestMove_toAnotherRegion(t *testing.T) {
+func TestMove_transfersOrganizationToAnotherRegion(t *testing.T) {
 	us, eu := newSourceCluster(t, 0), newCluster(t, "eu", "two")
 	tasks := us.moveTo(eu).Tasks
 	if hook, _ := eu.view().Webhook(acme, "hook"); !hook.Paused ||
@@ -253,7 +253,7 @@ func TestMove_toAnotherRegion(t *testing.T) {
 		}
 	}
 	var left bytes.Buffer
-	if must(0, us.view().Snapshot(&left)); strings.Contains(left.String(), "@acme.example") {
+	if must(0, us.view().WriteSnapshot(&left)); strings.Contains(left.String(), "@acme.example") {
 		t.Error("the old region still contains an email address")
 	}
 	us.log.Advance(401 * 24 * time.Hour)
@@ -469,7 +469,7 @@ func TestCopy_containsNoRealData(t *testing.T) {
 		t.Errorf("%+v: %s; the original: %s", arrival, test.describe(), live.describe())
 	}
 	var all bytes.Buffer
-	if must(0, test.view().Snapshot(&all)); strings.Contains(all.String(), "real") ||
+	if must(0, test.view().WriteSnapshot(&all)); strings.Contains(all.String(), "real") ||
 		strings.Contains(all.String(), "acme.example") {
 		t.Errorf("the copy contains real data: %q", all.String())
 	}
@@ -508,7 +508,7 @@ func TestArchive_golden(t *testing.T) {
 }
 
 // A cluster can open an envelope only if the envelope is unmodified and was sealed for that cluster.
-func FuzzEnvelope(f *testing.F) {
+func FuzzOpenEnvelope(f *testing.F) {
 	s := &Service{
 		Keyring:  must(seal.ParseKeyring(must(os.ReadFile("testdata/keyring.json")))),
 		Identity: seal.Identity{Region: "us", Cluster: "two"}, Region: directory.Region{ID: "us"},

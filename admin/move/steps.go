@@ -19,11 +19,11 @@ func (s *Service) findMove(
 	if view, err = s.Viewer.View(ctx, state.Confirmed()); err != nil {
 		return nil, nil, nil, err
 	}
-	if move, left := view.MovedOrganization(call.Organization); left {
+	if move, left := view.LatestOutboundMove(call.Organization); left {
 		return view, nil, move, nil
 	}
 	o, err = ledger.FindOrganization(view, call)
-	return view, o, view.Move(directory.OrganizationID(call.Organization)), err
+	return view, o, view.LatestMove(directory.OrganizationID(call.Organization)), err
 }
 
 func (s *Service) getStatus(ctx context.Context, call api.Call, _ api.None) (api.MoveStatus, error) {

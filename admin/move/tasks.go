@@ -20,7 +20,7 @@ func listManualTasks(view *state.View, o *state.Organization, from, to *director
 	id, scope := o.Record().ID, archiveScope(from, to)
 	crossRegion, usesSCIM := scope&state.WithTokens == 0, o.Record().SCIM == directory.SCIMActive
 	// If the organization has already arrived, any tokens and API keys that it has were created after the move.
-	arrived := view.Move(id).State == directory.MoveArrived
+	arrived := view.LatestMove(id).State == directory.MoveArrived
 	for c := range o.Connections() {
 		add(from.RedirectURI(c) != to.RedirectURI(c), "owner",
 			"Add this redirect URI at the identity provider. Without it, nobody can sign in.", to.RedirectURI(c))
@@ -43,7 +43,7 @@ func listManualTasks(view *state.View, o *state.Organization, from, to *director
 			client.Name)
 	}
 	for c := range o.Connections() {
-		add(from.URL != to.URL, "owner", "If the identity provider has a logout URI, replace it.", to.BackchannelURI(c.ID))
+		add(from.URL != to.URL, "owner", "If the identity provider has a logout URI, replace it.", to.BackchannelLogoutURI(c.ID))
 		add(c.AuthMethod == directory.AuthPrivateKey, "owner",
 			"Give the identity provider the key or certificate of the new cluster.", to.ClientKeysURI())
 	}

@@ -17,14 +17,14 @@ func (p *planner) restoreConnections() {
 		current, exists := p.now.Connection(old.ID)
 		switch {
 		case !exists:
-			s := newConnectionStep(changeRestore, old, new(connectionFields(old)))
+			s := newConnectionStep(changeRestore, old, new(toPutConnection(old)))
 			s.WidensAccess = old.Enabled
 			if row, ok := p.findDeletionIfUnchanged("connection", string(old.ID)); !ok || old.Enabled && !wasTrueBeforeChange(row, "enabled") {
 				s = s.requireOptIn(reasonMayBeOutdated)
 			}
 			p.applyStep(s)
 		case !old.HasSameClient(current):
-			put := connectionFields(old)
+			put := toPutConnection(old)
 			put.ExpectVersion = current.Version
 			p.applyStep(newConnectionStep(changeRevert, old, &put).requireOptIn("this connection now uses a different client"))
 		default:
@@ -50,7 +50,7 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 			}
 		},
 	}
-	wanted, now := connectionFields(old), connectionFields(current)
+	wanted, now := toPutConnection(old), toPutConnection(current)
 	if old.Version == current.Version || !secret.weakens(&now, &wanted) {
 		// Keep the current secret. Re-encryption may have changed its bytes without changing the connection's version.
 		secret.copy(&wanted, &now)
@@ -77,7 +77,7 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 		return current
 	}
 	restoreFields(p, newConnectionStep(changeRevert, old, nil), wanted, guards, func() fields {
-		return connectionFields(latest())
+		return toPutConnection(latest())
 	}, func(next fields) command.Payload {
 		next.ExpectVersion = latest().Version
 		return &next
@@ -92,7 +92,7 @@ func (p *planner) removeConnections() {
 	}
 }
 
-func connectionFields(c *directory.Connection) command.PutConnection {
+func toPutConnection(c *directory.Connection) command.PutConnection {
 	return command.PutConnection{
 		ID:                 c.ID,
 		Issuer:             c.Issuer,

@@ -29,11 +29,11 @@ func (w *world) savedCopyPaths() []string {
 func TestDelete_canBeUndoneWithoutDataLoss(t *testing.T) {
 	for _, older := range []bool{false, true} {
 		w := newWorld(t)
-		in := api.Recovery{Backup: w.backup()}
+		in := api.Recovery{Backup: w.takeBackup()}
 		if !older {
 			in.Backup = ""
 		}
-		w.MustApply(acme, createUserCommand("late", directory.SourceSCIM))
+		w.MustApply(acme, newCreateUserCommand("late", directory.SourceSCIM))
 		w.MustApply(acme, &command.DeleteUser{ID: "bob"})
 		w.MustApply(acme, &command.PutSetupLink{
 			Email: "ann@acme.example", Handle: "ann", Hash: directory.Hash{8},
@@ -53,13 +53,13 @@ func TestDelete_canBeUndoneWithoutDataLoss(t *testing.T) {
 		if held, ok := w.organization().Credentials("ann@acme.example"); !ok || len(held.Links) != 1 {
 			t.Error("the invitation link is missing")
 		}
-		w.MustApply(acme, createUserCommand("next", directory.SourceSCIM)) // The restored organization is not frozen.
+		w.MustApply(acme, newCreateUserCommand("next", directory.SourceSCIM)) // The restored organization is not frozen.
 	}
 }
 
-func TestRecover_canUndoRestoringDeletedOrganizationFromOlderBackup(t *testing.T) {
+func TestRecover_canBeUndoneForDeletedOrganization(t *testing.T) {
 	w := newWorld(t)
-	before, name := w.describeState(), w.backup()
+	before, name := w.describeState(), w.takeBackup()
 	w.changeEveryResource()
 	ruined := w.describeState()
 	w.deleteOrganization()
@@ -69,7 +69,7 @@ func TestRecover_canUndoRestoringDeletedOrganizationFromOlderBackup(t *testing.T
 	w.wantState(ruined)
 }
 
-func TestRecover_findsADeletedOrganizationBySlug(t *testing.T) {
+func TestRecover_findsDeletedOrganizationBySlug(t *testing.T) {
 	w := newWorld(t)
 	w.changeSettings(func(s *settings) { s.Slug = "harbour" })
 	call := api.Call{Organization: "harbour", Caller: asOperator.Caller}
@@ -84,7 +84,7 @@ func TestRecover_findsADeletedOrganizationBySlug(t *testing.T) {
 	w.wantState(before)
 }
 
-func TestRecover_invalidatesFeedCursorThatPointsToALogEntry(t *testing.T) {
+func TestRecover_invalidatesFeedCursorAtLogEntry(t *testing.T) {
 	w := newWorld(t)
 	feed := events.New(w.Ledger)
 	want := events.ReadOptions{Size: 1000, Logs: true}
@@ -122,23 +122,23 @@ func TestDelete_rejectsWritesWhileTheCopyIsSaved(t *testing.T) {
 	w := newWorld(t)
 	var refusal error
 	w.Write = func(to io.Writer, view *state.View) error {
-		_, refusal = w.Service.Propose(context.Background(), asOperator, createUserCommand("late", directory.SourceSCIM))
-		return view.Snapshot(to)
+		_, refusal = w.Service.Propose(context.Background(), asOperator, newCreateUserCommand("late", directory.SourceSCIM))
+		return view.WriteSnapshot(to)
 	}
 	if w.deleteOrganization(); directory.KindOf(refusal) != directory.KindUnavailable {
 		t.Errorf("a write returned %v", refusal)
 	}
 }
 
-func TestDelete_savesAgainIfTheFreezeExpired(t *testing.T) {
+func TestDelete_savesNewCopyIfFreezeExpired(t *testing.T) {
 	w := newWorld(t)
 	saved := 0
 	w.Write = func(to io.Writer, view *state.View) (err error) {
 		if saved++; saved == 1 {
 			w.Advance(time.Minute)
-			_, err = w.Service.Propose(context.Background(), asOperator, createUserCommand("late", directory.SourceSCIM))
+			_, err = w.Service.Propose(context.Background(), asOperator, newCreateUserCommand("late", directory.SourceSCIM))
 		}
-		return errors.Join(err, view.Snapshot(to))
+		return errors.Join(err, view.WriteSnapshot(to))
 	}
 	w.deleteOrganization()
 	if w.restore(api.Recovery{}); !w.user("late").Active {
@@ -149,7 +149,7 @@ func TestDelete_savesAgainIfTheFreezeExpired(t *testing.T) {
 func TestDelete_crashLeavesTheOrganizationUsable(t *testing.T) {
 	w := newWorld(t)
 	crash := func() {
-		w.BeforeApply(func(c command.Command) error {
+		w.SetBeforeApplyHook(func(c command.Command) error {
 			if c.Payload.Kind() == command.KindDeleteOrganization {
 				return errors.New("the node has crashed")
 			}
@@ -158,11 +158,11 @@ func TestDelete_crashLeavesTheOrganizationUsable(t *testing.T) {
 		if err := w.Delete(t.Context(), asOperator); err == nil {
 			t.Fatal("no error")
 		}
-		w.BeforeApply(nil)
+		w.SetBeforeApplyHook(nil)
 	}
 	crash()
 	w.Advance(time.Minute)
-	w.MustApply(acme, createUserCommand("late", directory.SourceSCIM))
+	w.MustApply(acme, newCreateUserCommand("late", directory.SourceSCIM))
 	crash()
 	w.deleteOrganization()
 	if w.restore(api.Recovery{}); !w.user("late").Active {
@@ -181,7 +181,7 @@ func (q quietViewer) View(ctx context.Context, f state.Freshness) (*state.View, 
 	return view.WithQuietSince(1), nil
 }
 
-func TestDelete_keepsSecurityChangesWithoutASavedCopy(t *testing.T) {
+func TestRecover_keepsSecurityChangesIfCopyIsMissing(t *testing.T) {
 	for name, remove := range map[string]func(w *world){
 		"the copy fails": func(w *world) {
 			w.Write = func(io.Writer, *state.View) error { return errors.New("no space left") }
@@ -201,9 +201,9 @@ func TestDelete_keepsSecurityChangesWithoutASavedCopy(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			before, backup := w.describeState(), w.backup()
+			before, backup := w.describeState(), w.takeBackup()
 			w.tightenSecurity()
-			w.MustApply(acme, createUserCommand("late", directory.SourceSCIM))
+			w.MustApply(acme, newCreateUserCommand("late", directory.SourceSCIM))
 			if remove(w); len(w.savedCopyPaths()) != 0 {
 				t.Errorf("unexpected copies: %q", w.savedCopyPaths())
 			}
@@ -226,10 +226,10 @@ func TestDelete_keepsSecurityChangesWithoutASavedCopy(t *testing.T) {
 	}
 }
 
-func TestDelete_holdsBackUncertainItemsAtLevelNine(t *testing.T) {
+func TestRecover_skipsPossiblyRevokedItemsOnOldLedger(t *testing.T) {
 	w := newWorldAtLevel(t, command.Level9)
 	w.changeWebhook(func(h *command.PutWebhook) { h.Attributes = []string{"title"} })
-	before, name := w.describeState(), w.backup()
+	before, name := w.describeState(), w.takeBackup()
 	if w.deleteOrganization(); len(w.savedCopyPaths()) != 0 {
 		t.Errorf("unexpected copies: %q", w.savedCopyPaths())
 	}
@@ -241,7 +241,7 @@ func TestDelete_holdsBackUncertainItemsAtLevelNine(t *testing.T) {
 
 func TestRecover_failsIfTheCopyIsUnreadable(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	w.deleteOrganization()
 	if err := os.Truncate(w.savedCopyPaths()[0], 100); err != nil {
 		t.Fatal(err)
@@ -267,7 +267,7 @@ func TestRecover_rejectsTheBackupOfATestCopy(t *testing.T) {
 		w.MustApply(acme, &command.Arrive{Reason: kind, Parts: parts})
 	}
 	arrive(0, directory.ArrivalCopied)
-	name := w.backup()
+	name := w.takeBackup()
 	w.restore(api.Recovery{Backup: name})
 	arrive(state.FullScope, directory.ArrivalMoved)
 	wantConflict := func(when string) {
@@ -306,7 +306,7 @@ func TestRecover_requiresABackupIfTheCopyExpired(t *testing.T) {
 	}
 }
 
-func TestRecover_reportsARoleThatWasDeletedAfterTheOrganization(t *testing.T) {
+func TestRecover_reportsRoleThatNoLongerExists(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply("", &command.PutRole{ID: "auditor", RoleFields: directory.RoleFields{Name: "Auditor"}})
 	w.MustApply(acme, &command.ChangeGrants{
@@ -320,13 +320,13 @@ func TestRecover_reportsARoleThatWasDeletedAfterTheOrganization(t *testing.T) {
 	}
 }
 
-func TestRecover_earlierCopyDoesNotRestoreAnErasedPerson(t *testing.T) {
+func TestRecover_doesNotRestoreErasedPersonFromOldCopy(t *testing.T) {
 	for _, withCopy := range []bool{false, true} {
 		w := newWorld(t)
 		w.deleteOrganization()
 		earlier := w.restore(api.Recovery{}).Backup.Name
 		w.MustApply(acme, &command.MoveUser{
-			ID: "ann", UserFields: createUserCommand("annie", directory.SourceInvited).UserFields,
+			ID: "ann", UserFields: newCreateUserCommand("annie", directory.SourceInvited).UserFields,
 		})
 		w.MustApply(acme, &command.DeleteUser{ID: "ann"})
 		w.MustApply(acme, &command.EraseUser{ID: "ann"})

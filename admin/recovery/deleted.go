@@ -50,7 +50,7 @@ func findTombstone(view *state.View, name string) (*directory.Tombstone, error) 
 // the organization yet.
 func (r *recovery) undelete(ctx, readCtx context.Context, then orgView, now *state.View) (*state.View, error) {
 	id := then.Record().ID
-	if refusal := now.Move(id).CheckWritable(); refusal != nil {
+	if refusal := now.LatestMove(id).CheckWritable(); refusal != nil {
 		return nil, refusal
 	}
 	tombstone := now.Tombstone(id)

@@ -52,7 +52,7 @@ func (p *planner) removeGrants() {
 
 // findGrantInBackup returns the backup's counterpart to one of a user's current grants.
 func (p *planner) findGrantInBackup(user *directory.User, current *directory.Grant) (*directory.Grant, bool) {
-	old, _ := p.userInBackup(user.ID)
+	old, _ := p.findUserInBackup(user.ID)
 	if old == nil {
 		return nil, false
 	}
@@ -101,7 +101,7 @@ func newGrantStep(change string, source orgView, user *directory.User, grant *di
 		name, field = name+" of "+source.TeamName(grant.Team), "team_role"
 	}
 	s := newStep(change, user.ID, name, payload)
-	s.widens = gainsAccess(user.ID)
+	s.widens = newAccessGainCheck(user.ID)
 	return s.withFields(func(org orgView) []fieldValue {
 		g := orZero(org.Grant(&directory.Grant{
 			User: user.Number, Team: grant.Team, Override: grant.Override, Role: grant.Role,

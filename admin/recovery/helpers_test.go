@@ -116,13 +116,13 @@ func (w *world) changeSettings(change func(*settings)) {
 }
 
 func (w *world) changeConnection(change func(*command.PutConnection)) {
-	next := connectionFields(w.connection())
+	next := toPutConnection(w.connection())
 	change(&next)
 	w.MustApply(acme, &next)
 }
 
 func (w *world) changeWebhook(change func(*command.PutWebhook)) {
-	next := webhookFields(w.webhook())
+	next := toPutWebhook(w.webhook())
 	next.ExpectVersion = w.webhook().Version
 	change(&next)
 	w.MustApply(acme, &next)
@@ -130,7 +130,7 @@ func (w *world) changeWebhook(change func(*command.PutWebhook)) {
 
 // fieldsWithTitle returns a user's fields with the given job title and active state.
 func fieldsWithTitle(id directory.ResourceID, title string, active bool) command.UserFields {
-	fields := createUserCommand(id, directory.SourceSCIM).UserFields
+	fields := newCreateUserCommand(id, directory.SourceSCIM).UserFields
 	fields.Active, fields.Attributes = active, fmt.Sprintf(`{"userName":%q,"title":%q,"active":%t}`, fields.UserName,
 		title, active)
 	return fields
@@ -141,6 +141,6 @@ func (w *world) tightenSecurity() {
 	w.changeConnection(func(c *command.PutConnection) { c.Enabled = false })
 	w.changeWebhook(func(h *command.PutWebhook) { h.Secret = []byte("rotated") })
 	w.changeSettings(func(s *settings) { s.Withheld, s.SignIn.RequireSSO = []string{"title"}, true })
-	w.MustApply(acme, &command.MoveUser{ID: "cat", UserFields: createUserCommand("kitty", directory.SourceInvited).UserFields})
+	w.MustApply(acme, &command.MoveUser{ID: "cat", UserFields: newCreateUserCommand("kitty", directory.SourceInvited).UserFields})
 	w.MustApply(acme, &command.RevokeToken{ID: "token"})
 }

@@ -11,7 +11,7 @@ import (
 // Comparing the backup with the current state does not always show what happened in between. For those cases, the
 // functions in this file consult the audit log and the event feed.
 
-func (p *planner) auditSinceBackup() iter.Seq[*directory.AuditRow] {
+func (p *planner) auditRowsSinceBackup() iter.Seq[*directory.AuditRow] {
 	return p.now.AuditRowsFrom(p.then.region.Seq() + 1)
 }
 
@@ -30,7 +30,7 @@ func (p *planner) isAuditCompleteSinceBackup() bool {
 // "webhook". The ok result is true only if the log proves that the resource did not change between the backup and the
 // deletion. Without that proof, the resource's secret may have been replaced.
 func (p *planner) findDeletionIfUnchanged(kind, id string) (deletion *directory.AuditRow, ok bool) {
-	for row := range p.auditSinceBackup() {
+	for row := range p.auditRowsSinceBackup() {
 		switch {
 		case row.Subject == id && row.Event == kind+".changed":
 			return nil, false
@@ -49,17 +49,17 @@ func wasTrueBeforeChange(row *directory.AuditRow, field string) bool {
 	return slices.ContainsFunc(row.Changes, func(c directory.AuditChange) bool { return c.Field == field && c.Old == "true" })
 }
 
-// manuallyActivatedUsers returns the users who were activated manually since the backup. Only a user's most recent
+// findManuallyActivatedUsers returns the users who were activated manually since the backup. Only a user's most recent
 // activation counts, and it must not have come from the identity provider.
-func (p *planner) manuallyActivatedUsers() map[directory.ResourceID]bool {
+func (p *planner) findManuallyActivatedUsers() map[directory.ResourceID]bool {
 	last := make(map[directory.ResourceID]uint64)
-	for row := range p.auditSinceBackup() { // The audit log does not record changes by the identity provider.
+	for row := range p.auditRowsSinceBackup() { // The audit log does not record changes by the identity provider.
 		if row.Event == "user.changed" &&
 			slices.Contains(row.Changes, directory.AuditChange{Field: "active", Old: "false", New: "true"}) {
 			last[directory.ResourceID(row.Subject)] = row.Seq
 		}
 	}
-	for event := range p.now.Events(directory.EventPosition{Seq: p.then.region.Seq()}) {
+	for event := range p.now.EventsAfter(directory.EventPosition{Seq: p.then.region.Seq()}) {
 		if event.Kind == directory.UserActivated && directory.IsProviderActor(event.Actor) && event.Seq > last[event.ID] {
 			delete(last, event.ID)
 		}
@@ -71,12 +71,12 @@ func (p *planner) manuallyActivatedUsers() map[directory.ResourceID]bool {
 	return activated
 }
 
-// usersRestoredAfterIdPDeletion returns the users who were restored since the backup and have no earlier manual
+// findUsersRestoredAfterIdPDeletion returns the users who were restored since the backup and have no earlier manual
 // deletion on record. The identity provider probably deleted these users. If such a user is deleted again, for example
 // by an undo, the deletion is still attributed to the identity provider.
-func (p *planner) usersRestoredAfterIdPDeletion() map[directory.ResourceID]bool {
+func (p *planner) findUsersRestoredAfterIdPDeletion() map[directory.ResourceID]bool {
 	restored := make(map[directory.ResourceID]bool)
-	for row := range p.auditSinceBackup() {
+	for row := range p.auditRowsSinceBackup() {
 		id := directory.ResourceID(row.Subject)
 		if _, seen := restored[id]; !seen && (row.Event == "user.deleted" || row.Event == "user.restored") {
 			restored[id] = row.Event == "user.restored"
@@ -85,9 +85,9 @@ func (p *planner) usersRestoredAfterIdPDeletion() map[directory.ResourceID]bool 
 	return restored
 }
 
-// deprovisionedAddresses returns the email addresses and usernames of users that the identity provider has deactivated
+// findDeprovisionedAddresses returns the email addresses and usernames of users that the identity provider has deactivated
 // or deleted since the backup.
-func (p *planner) deprovisionedAddresses() map[string]bool {
+func (p *planner) findDeprovisionedAddresses() map[string]bool {
 	addresses := make(map[string]bool)
 	add := func(user *directory.User, seq uint64) {
 		if user.Source == directory.SourceSCIM && seq > p.then.region.Seq() {
@@ -96,7 +96,7 @@ func (p *planner) deprovisionedAddresses() map[string]bool {
 			}
 		}
 	}
-	for user := range p.now.Users(directory.SourceSCIM, 0) {
+	for user := range p.now.UsersBySource(directory.SourceSCIM, 0) {
 		if !user.Active {
 			add(user, user.Version)
 		}

@@ -15,14 +15,14 @@ import (
 type stubUserParser struct{ importer.Resources }
 
 func (stubUserParser) ParseImportedUser(*state.Organization, []byte) (command.UserFields, []string, error) {
-	return createUserCommand("ann", directory.SourceSCIM).UserFields, nil, nil
+	return newCreateUserCommand("ann", directory.SourceSCIM).UserFields, nil, nil
 }
 
 // In the backup, Ann is an invited user. Without a saved copy, there is no record that the identity provider deleted
 // her.
-func TestImport_rejectsUserWhoWasDeletedBeforeRestoreWithoutCopy(t *testing.T) {
+func TestImport_rejectsDeprovisionedUserAfterRecovery(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.ConvertUsers{IDs: []directory.ResourceID{"ann"}, To: directory.SourceSCIM})
 	w.applyAsIdP(&command.DeleteUser{ID: "ann"})
 	w.MustApply(acme, &command.DeleteOrganization{})

@@ -25,7 +25,7 @@ func TestRecover_apiKeyKeepsItsPermissionsAndCreator(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.DeleteKey{ID: "existing"})
 	w.MustApply(acme, &command.DeleteKey{ID: "new"})
 	w.run(w.runRecovery, api.Recovery{Backup: name, ExtraIDs: []string{"existing", "new"}})

@@ -68,7 +68,7 @@ func (p *planner) includesPart(part string) bool {
 	return len(p.parts) == 0 || slices.Contains(p.parts, part)
 }
 
-func (p *planner) isAtLeastLevelTen() bool { return p.now.region.Level() >= command.Level10 }
+func (p *planner) supportsLevel10() bool { return p.now.region.Level() >= command.Level10 }
 
 func (p *planner) applyStep(s step) {
 	s.Part = p.part
@@ -160,7 +160,7 @@ func (p *planner) restoreTeams() {
 		}
 		s := newStep(changeRevert, old.ID, old.Name, &command.PutTeam{
 			ID: old.ID, ExpectVersion: orZero(current, exists).Version, TeamFields: old.TeamFields, NameKey: old.NameKey,
-			ShareName: p.isAtLeastLevelTen() && !p.wasNameTakenSinceBackup(old),
+			ShareName: p.supportsLevel10() && !p.wasNameTakenSinceBackup(old),
 		})
 		if !exists {
 			s.Change = changeRestore

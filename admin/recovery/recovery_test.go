@@ -55,9 +55,9 @@ func newWorldAtLevel(t *testing.T, level uint64) *world {
 	}
 	w.Logger = slog.New(slog.DiscardHandler)
 	w.Stop(time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC))
-	w.Write = func(to io.Writer, view *state.View) error { return view.Snapshot(to) }
+	w.Write = func(to io.Writer, view *state.View) error { return view.WriteSnapshot(to) }
 	w.Take = func(_ context.Context, to io.WriteCloser) error {
-		return errors.Join(w.view().Snapshot(to), to.Close())
+		return errors.Join(w.view().WriteSnapshot(to), to.Close())
 	}
 	for _, p := range []command.Payload{
 		&command.CreateOrganization{
@@ -65,8 +65,8 @@ func newWorldAtLevel(t *testing.T, level uint64) *world {
 				Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, SCIM: directory.SCIMActive,
 			},
 		},
-		createUserCommand("ann", directory.SourceInvited), createUserCommand("bob", directory.SourceSCIM),
-		createUserCommand("cat", directory.SourceInvited),
+		newCreateUserCommand("ann", directory.SourceInvited), newCreateUserCommand("bob", directory.SourceSCIM),
+		newCreateUserCommand("cat", directory.SourceInvited),
 		&command.PutBrand{BrandFields: directory.BrandFields{Name: "Harbour", Logo: "<svg/>"}},
 		&command.PutSchema{URN: "urn:acme:badge", Resource: "User", Document: `{"id":"urn:acme:badge"}`},
 		&command.CreateGroup{
@@ -100,7 +100,7 @@ func newWorldAtLevel(t *testing.T, level uint64) *world {
 	return w
 }
 
-func createUserCommand(id directory.ResourceID, source directory.Source) *command.CreateUser {
+func newCreateUserCommand(id directory.ResourceID, source directory.Source) *command.CreateUser {
 	name := string(id) + "@acme.example"
 	return &command.CreateUser{ID: id, Source: source, UserFields: command.UserFields{
 		Active: true, UserName: name, UserNameKey: name, Emails: []string{name},
@@ -108,14 +108,14 @@ func createUserCommand(id directory.ResourceID, source directory.Source) *comman
 	}}
 }
 
-// backup takes a backup and returns its name.
-func (w *world) backup() string {
+// takeBackup takes a backup and returns its name.
+func (w *world) takeBackup() string {
 	w.t.Helper()
 	w.backupCount++
 	name := fmt.Sprintf("%s-20261223T%02d0000Z.backup", w.view().Identity().Region, w.backupCount)
 	f, err := w.backupDir.Create(w.t.Context(), name)
 	if err == nil {
-		err = w.view().Snapshot(f)
+		err = w.view().WriteSnapshot(f)
 	}
 	if err == nil {
 		err = f.Close()
@@ -148,7 +148,7 @@ func (w *world) describeState() (all []string) {
 	}
 	for u := range o.AllUsers() {
 		add("user %s %t %s %s", u.ID, u.Active, u.UserName, u.Attributes.Text())
-		access := o.Access(u, view.Timestamp())
+		access := o.DeriveAccess(u, view.Timestamp())
 		add("access of %s: %s", u.ID, access.Role)
 		for _, team := range access.Teams {
 			add("%s is %s of %s", u.ID, team.Role, team.Name)
@@ -220,7 +220,7 @@ func (w *world) mappingsVersion() uint64 { return w.organization().Rules().Setti
 // Manual deletions and changes are undone. Revoked credentials are restored only if they are selected.
 func TestRecover_revertsManualChanges(t *testing.T) {
 	w := newWorld(t)
-	before, name := w.describeState(), w.backup()
+	before, name := w.describeState(), w.takeBackup()
 	w.changeEveryResource()
 	ruined := w.describeState()
 	preview := w.run(w.previewRecovery, api.Recovery{Backup: name})
@@ -238,7 +238,7 @@ func TestRecover_revertsManualChanges(t *testing.T) {
 // A recovery can be undone by restoring the backup that was taken just before it.
 func TestRecover_canBeUndone(t *testing.T) {
 	w := newWorld(t)
-	first := w.backup()
+	first := w.takeBackup()
 	w.changeEveryResource()
 	ruined := w.describeState()
 	done := w.run(w.runRecovery, api.Recovery{Backup: first})
@@ -251,7 +251,7 @@ func TestRecover_canBeUndone(t *testing.T) {
 
 func TestRecover_failsIfTheUndoBackupFails(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	w.changeEveryResource()
 	ruined := w.describeState()
 	w.Take = func(context.Context, io.WriteCloser) error { return errors.New("no space left") }
@@ -267,9 +267,9 @@ func TestRecover_failsIfTheUndoBackupFails(t *testing.T) {
 
 // If credentials were revoked between the backup and the organization's deletion, they are restored only if the caller
 // selects them.
-func TestRecover_deletedOrganizationKeepsRevocations(t *testing.T) {
+func TestRecover_keepsRevocationsOfDeletedOrganization(t *testing.T) {
 	w := newWorld(t)
-	before, name := w.describeState(), w.backup()
+	before, name := w.describeState(), w.takeBackup()
 	ann, _ := w.organization().User("ann")
 	for _, p := range []command.Payload{
 		&command.ReplaceUser{ID: "ann", UserFields: command.UserFieldsOf(ann).WithActive(false)}, &command.DeleteUser{ID: "bob"},
@@ -286,17 +286,17 @@ func TestRecover_deletedOrganizationKeepsRevocations(t *testing.T) {
 	w.wantState(before)
 }
 
-func TestRecover_deletedOrganizationDropsFormerRootAndBreakGlassAccounts(t *testing.T) {
+func TestRecover_dropsFormerRootAndBreakGlassAccounts(t *testing.T) {
 	w := newWorld(t)
 	fields := command.OrganizationFields(w.organization().Record().OrganizationFields)
 	fields.RootEmail = "old@acme.example"
 	fields.BreakGlass = []string{"fired@acme.example", "stays@acme.example"}
 	w.MustApply(acme, &command.UpdateOrganization{OrganizationFields: fields})
 	w.MustApply(acme, &command.PutRecovery{Email: fields.RootEmail, Handle: "old", Hashes: []directory.Hash{{9}}})
-	name := w.backup()
+	name := w.takeBackup()
 	fields.RootEmail, fields.BreakGlass, fields.Suspended = "new@acme.example", fields.BreakGlass[1:], true
 	w.MustApply(acme, &command.UpdateOrganization{OrganizationFields: fields})
-	w.MustApply(acme, createUserCommand("late", directory.SourceSCIM))
+	w.MustApply(acme, newCreateUserCommand("late", directory.SourceSCIM))
 	late, _ := w.organization().User("late")
 	w.MustApply(acme, &command.DeleteOrganization{})
 	warnings := fmt.Sprint(w.run(w.runRecovery, api.Recovery{Backup: name}).Doubts)
@@ -308,20 +308,20 @@ func TestRecover_deletedOrganizationDropsFormerRootAndBreakGlassAccounts(t *test
 		!strings.Contains(warnings, "added after the backup (1 in total)") {
 		t.Errorf("unexpected warnings: %s", warnings)
 	}
-	w.MustApply(acme, createUserCommand("next", directory.SourceSCIM))
+	w.MustApply(acme, newCreateUserCommand("next", directory.SourceSCIM))
 	if next, _ := w.organization().User("next"); next.Number <= late.Number {
 		t.Error("a user number was reused")
 	}
 }
 
 // Restoring a large organization takes several requests. The organization does not exist until the last one completes.
-func TestRecover_largeDeletedOrganizationTakesSeveralRequests(t *testing.T) {
+func TestRecover_restoresLargeOrganizationInSeveralRequests(t *testing.T) {
 	w := newWorld(t)
 	for i := range 3000 {
-		w.MustApply(acme, createUserCommand(directory.ResourceID(fmt.Sprint("user-", i)), directory.SourceSCIM))
+		w.MustApply(acme, newCreateUserCommand(directory.ResourceID(fmt.Sprint("user-", i)), directory.SourceSCIM))
 	}
 	before := w.describeState()
-	name := w.backup()
+	name := w.takeBackup()
 	now := w.Clock.Now()
 	w.MustApply(acme, &command.DeleteOrganization{})
 	w.Service.Now = func() time.Time {
@@ -343,7 +343,7 @@ func TestRecover_largeDeletedOrganizationTakesSeveralRequests(t *testing.T) {
 // organization now uses.
 func TestRecover_preservesProvisionedChangesAndOtherOrganizations(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.DeleteUser{ID: "bob"})
 	w.MustApply(acme, &command.DeleteUser{ID: "cat", Erase: true})
 	w.MustApply(acme, &command.DeleteConnection{ID: "entra"})
@@ -369,7 +369,7 @@ func TestRecover_preservesProvisionedChangesAndOtherOrganizations(t *testing.T) 
 // A deleted organization is restored with its IDs and credentials, but without the people who were erased.
 func TestRecover_restoresDeletedOrganization(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.DeleteUser{ID: "cat", Erase: true})
 	before := w.describeState()
 	w.MustApply(acme, &command.DeleteOrganization{})
@@ -399,14 +399,14 @@ func TestRecover_secondRestoreKeepsLaterRevocations(t *testing.T) {
 	w.MustApply(acme, &command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing"}})
 	w.MustApply(acme, &command.CreateUser{
 		ID: "guest", Source: directory.SourceInvited,
-		UserFields: createUserCommand("guest", directory.SourceInvited).UserFields,
+		UserFields: newCreateUserCommand("guest", directory.SourceInvited).UserFields,
 		Invitation: command.Invitation{Expires: directory.Time(w.Clock.Now().Add(time.Hour).UnixMicro())},
 	})
 	settings := *w.organization().Rules().Settings()
 	settings.Manual.Roles = []directory.GroupRole{{Group: "devs", Role: "billing"}}
 	w.MustApply(acme, &command.PutAccess{ExpectVersion: w.mappingsVersion(), Settings: settings})
 	invitation, _ := w.organization().Invitation("guest")
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.DeleteOrganization{})
 	w.MustApply("", &command.DeleteRole{ID: "billing"})
 	w.run(w.runRecovery, api.Recovery{Backup: name})
@@ -435,7 +435,7 @@ func (w *world) organization() *state.Organization {
 
 func TestRecover_rejectsUnknownBackupOrOrganization(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	call := api.Call{Organization: string(acme)}
 	w.MustApply("new", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "new", Name: "New"}})
 	for caseName, test := range map[string]struct {

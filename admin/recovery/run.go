@@ -69,7 +69,7 @@ func (r *recovery) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if view.Move(then.Record().ID).State == directory.MoveFrozen {
+	if view.LatestMove(then.Record().ID).State == directory.MoveFrozen {
 		// The long Retry-After keeps the CLI from waiting and retrying.
 		return directory.Unavailable(api.BackupLocationRetry, nil,
 			"the organization is frozen for a move; finish or cancel the move first")
@@ -92,7 +92,7 @@ func (r *recovery) run(ctx context.Context) error {
 		difference := access.Compare(before.Organization, after.Organization, access.CompareOptions{Now: after.region.Timestamp()})
 		r.result.Gain = r.result.Gain + difference.Gain
 		r.result.Lose = difference.Lose
-		r.result.UndoAlso = r.idsNeededForUndo(before, after)
+		r.result.UndoAlso = r.collectUndoIDs(before, after)
 	}
 	return r.err
 }
@@ -133,7 +133,7 @@ func (s *Service) latestView(ctx context.Context) (*state.View, error) {
 // the state that the next command would see.
 func (s *Service) sweepExpired(view *state.View) *state.View {
 	fork := view.Fork()
-	fork.Begin(directory.Time(s.Now().UnixMicro()))
+	fork.BeginEntry(directory.Time(s.Now().UnixMicro()))
 	feed.EmitExpired(fork)
 	return fork.Publish()
 }
@@ -301,9 +301,9 @@ func (r *recovery) takeUndoBackup(ctx context.Context, now *state.View) error {
 	return nil
 }
 
-// idsNeededForUndo returns the IDs that a later request must list in "also" to undo this recovery. Items that this
+// collectUndoIDs returns the IDs that a later request must list in "also" to undo this recovery. Items that this
 // request did not change are omitted, because they were revoked by another caller.
-func (r *recovery) idsNeededForUndo(before, after orgView) (ids []string) {
+func (r *recovery) collectUndoIDs(before, after orgView) (ids []string) {
 	p := planner{then: before, now: after, exactly: true, apply: func(now orgView, s step) orgView {
 		if s.optIn && r.touched[s.key()] {
 			ids = append(ids, s.ID)

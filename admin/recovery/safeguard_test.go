@@ -16,7 +16,7 @@ import (
 func TestRecover_revertsSecurityChangesOnlyIfSelected(t *testing.T) {
 	for _, deleted := range []bool{false, true} {
 		w := newWorld(t)
-		before, name := w.describeState(), w.backup()
+		before, name := w.describeState(), w.takeBackup()
 		w.tightenSecurity()
 		secured := w.describeState()
 		if deleted {
@@ -40,9 +40,9 @@ func TestRecover_revertsSecurityChangesOnlyIfSelected(t *testing.T) {
 	}
 }
 
-func TestRecover_enablingAConnectionIsSelectedSeparately(t *testing.T) {
+func TestRecover_reenablesConnectionOnlyIfSelected(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	w.changeConnection(func(c *command.PutConnection) {
 		c.Enabled, c.MaxAge, c.Prompt, c.Scopes, c.ClientSecret = false, 300, "consent", []string{"groups"}, seal.Sealed(
 			"rotated")
@@ -66,7 +66,7 @@ func TestRecover_enablingAConnectionIsSelectedSeparately(t *testing.T) {
 
 func TestRecover_ignoresReencryptedSecret(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.Reseal{
 		Secrets: []directory.ResealedSecret{{Old: seal.Sealed("sealed"), New: seal.Sealed("resealed")}},
 	})
@@ -75,9 +75,9 @@ func TestRecover_ignoresReencryptedSecret(t *testing.T) {
 	}
 }
 
-func TestRecover_holdsBackDeletedResourceWithAReplacedSecret(t *testing.T) {
+func TestRecover_skipsDeletedResourceWhoseSecretChanged(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	w.changeConnection(func(c *command.PutConnection) { c.ClientSecret = seal.Sealed("rotated") })
 	w.changeWebhook(func(h *command.PutWebhook) { h.Secret = []byte("rotated") })
 	w.MustApply(acme, &command.DeleteConnection{ID: "entra"})
@@ -95,7 +95,7 @@ func TestRecover_undoRestoresWhatTheRecoveryRevoked(t *testing.T) {
 		s.SignIn.RequireSSO = true
 		s.Withheld = []string{"title"}
 	})
-	name := w.backup()
+	name := w.takeBackup()
 	w.changeSettings(func(s *settings) { s.SignIn.RequireSSO, s.Withheld = false, []string{"manager"} })
 	w.MustApply(acme, &command.CreateToken{Tokens: []command.NewToken{{ID: "newer", Hash: directory.Hash{7}, Name: "Okta"}}})
 	before := w.describeState()
@@ -109,7 +109,7 @@ func TestRecover_undoRestoresWhatTheRecoveryRevoked(t *testing.T) {
 
 func TestRecover_restoredWebhookRequiresASnapshot(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.DeleteWebhook{ID: "hook"})
 	w.applyAsIdP(&command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("bob", "Chef", false)})
 	w.restore(api.Recovery{Backup: name})
@@ -122,7 +122,7 @@ func TestRecover_restoredWebhookRequiresASnapshot(t *testing.T) {
 
 func TestRecover_restoresRemovedDomainOnlyIfSelected(t *testing.T) {
 	w := newWorld(t)
-	before, name := w.describeState(), w.backup()
+	before, name := w.describeState(), w.takeBackup()
 	w.changeSettings(func(s *settings) { s.Domains = nil })
 	removed := w.describeState()
 	w.wantHeldBack(w.restore(api.Recovery{Backup: name}), "acme.example")
@@ -132,10 +132,10 @@ func TestRecover_restoresRemovedDomainOnlyIfSelected(t *testing.T) {
 	w.wantState(removed)
 }
 
-func TestRecover_schemaDoesNotShrink(t *testing.T) {
+func TestRecover_keepsAttributesAddedToSchema(t *testing.T) {
 	for _, level := range []uint64{command.Level9, command.Level10} {
 		w := newWorldAtLevel(t, level)
-		name := w.backup()
+		name := w.takeBackup()
 		old, _ := w.organization().Schema("urn:acme:badge")
 		w.MustApply(acme, &command.PutSchema{
 			URN: old.URN, ExpectVersion: old.Version, Resource: "User",
@@ -151,7 +151,7 @@ func TestRecover_schemaDoesNotShrink(t *testing.T) {
 
 func TestPreview_listsAllStepsEvenAfterTheDeadline(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	w.changeEveryResource()
 	now := w.Clock.Now()
 	w.Service.Now = func() time.Time {

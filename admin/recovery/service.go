@@ -24,7 +24,7 @@ import (
 type Service struct {
 	ledger.Ledger
 	Backups *backup.Store // nil if backups are disabled
-	Take    backup.TakeFunc
+	Take    backup.WriteFunc
 	Write   func(io.Writer, *state.View) error // writes a view in the backup format
 	Now     func() time.Time
 	Logger  *slog.Logger
@@ -105,7 +105,7 @@ func (s *Service) findBackup(ctx context.Context, wanted string) (backup.Backup,
 	if saved, ok := s.Backups.ParseCopyName(wanted); ok {
 		return saved, nil
 	}
-	i := backup.FindIndex(found, wanted)
+	i := backup.FindBackupIndex(found, wanted)
 	if i < 0 {
 		return backup.Backup{}, directory.Errorf(directory.KindNotFound, "backup",
 			"no backup matches %q; specify a name from the list of backups, or a time such as 2030-01-31T12:00:00Z",

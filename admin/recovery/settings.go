@@ -30,21 +30,21 @@ func (p *planner) restoreSettings() {
 		}
 	}
 	base := newStep(changeRevert, p.now.Record().ID, current.Name, nil)
-	restoreFields(p, base, old, settingsGuards(), func() settings { return p.now.Record().OrganizationFields },
-		p.updateSettingsCommand)
+	restoreFields(p, base, old, newSettingsSafeguards(), func() settings { return p.now.Record().OrganizationFields },
+		p.newUpdateSettingsCommand)
 
 	base.item = base.ID
 	for _, name := range current.Withheld {
 		if !slices.Contains(p.then.Record().Withheld, name) {
 			next := p.now.Record().OrganizationFields
 			next.Withheld = removeString(next.Withheld, name)
-			base.ID, base.payload = "withheld_attributes:"+name, p.updateSettingsCommand(next)
+			base.ID, base.payload = "withheld_attributes:"+name, p.newUpdateSettingsCommand(next)
 			p.applyStep(base.requireOptIn("this attribute is now withheld"))
 		}
 	}
 }
 
-func settingsGuards() []safeguard[settings] {
+func newSettingsSafeguards() []safeguard[settings] {
 	longer := func(current, old directory.Time) bool {
 		return directory.SignInPolicy{
 			SessionLifetime: old,
@@ -64,7 +64,7 @@ func settingsGuards() []safeguard[settings] {
 	}
 }
 
-func (p *planner) updateSettingsCommand(next settings) command.Payload {
+func (p *planner) newUpdateSettingsCommand(next settings) command.Payload {
 	return &command.UpdateOrganization{
 		ExpectVersion: p.now.Record().Version, OrganizationFields: command.OrganizationFields(next),
 	}
@@ -86,7 +86,7 @@ func (p *planner) restoreDomains() {
 		if next := p.now.Record().OrganizationFields; !slices.Contains(next.Domains, name) {
 			next.Domains = append(slices.Clip(next.Domains), name)
 			p.applyStep(newStep(changeRestore, name, name,
-				p.updateSettingsCommand(next)).requireOptIn(
+				p.newUpdateSettingsCommand(next)).requireOptIn(
 				"this domain was removed and would be restored without verification"))
 		}
 	}
@@ -104,7 +104,7 @@ func (p *planner) removeDomains() {
 		if !had(name) && orZero(p.now.Domain(name)).State != directory.DomainVerified {
 			next := p.now.Record().OrganizationFields
 			next.Domains = removeString(next.Domains, name)
-			p.applyStep(newStep(changeRemove, name, name, p.updateSettingsCommand(next)))
+			p.applyStep(newStep(changeRemove, name, name, p.newUpdateSettingsCommand(next)))
 		}
 	}
 }

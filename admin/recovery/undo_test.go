@@ -10,10 +10,10 @@ import (
 	"domicile/internal/api"
 )
 
-func TestRecover_restoresTeamThatSharesAGroupName(t *testing.T) {
+func TestRecover_restoresTeamWithSameNameAsGroup(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply(acme, &command.PutAccess{ExpectVersion: orZero(w.view().Organization(acme)).Rules().Settings().Version})
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.DeleteTeam{ID: "support"})
 	w.applyAsIdP(&command.CreateGroup{
 		ID: "helpers", Source: directory.SourceSCIM,
@@ -27,7 +27,7 @@ func TestRecover_restoresTeamThatSharesAGroupName(t *testing.T) {
 
 func TestRecover_undoPreservesTheDataOfADeletedUser(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	changed := fieldsWithTitle("ann", "Chef", true)
 	w.MustApply(acme, &command.ReplaceUser{ID: "ann", UserFields: changed})
 	w.MustApply(acme, &command.DeleteUser{ID: "ann"})
@@ -38,7 +38,7 @@ func TestRecover_undoPreservesTheDataOfADeletedUser(t *testing.T) {
 	}
 }
 
-func TestDelete_keyWithRevokedCreatorIsRestoredOnlyIfSelected(t *testing.T) {
+func TestRecover_skipsKeyWithRevokedCreatorUnlessSelected(t *testing.T) {
 	for _, selected := range [][]string{nil, {"child"}} {
 		w := newWorld(t)
 		fields := directory.KeyFields{
@@ -57,11 +57,11 @@ func TestDelete_keyWithRevokedCreatorIsRestoredOnlyIfSelected(t *testing.T) {
 	}
 }
 
-func TestRecover_invitedUserWhoseAddressWasErasedStaysDeleted(t *testing.T) {
+func TestRecover_skipsInvitedUserWhoseEmailWasErased(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.DeleteUser{ID: "ann"})
-	provisioned := createUserCommand("ann", directory.SourceSCIM)
+	provisioned := newCreateUserCommand("ann", directory.SourceSCIM)
 	provisioned.ID = "provisioned"
 	w.applyAsIdP(provisioned)
 	w.applyAsIdP(&command.DeleteUser{ID: provisioned.ID})
@@ -71,24 +71,24 @@ func TestRecover_invitedUserWhoseAddressWasErasedStaysDeleted(t *testing.T) {
 	}
 }
 
-func TestRecover_exactModeKeepsATeamWhoseGroupWasDeleted(t *testing.T) {
+func TestRecover_exactModeKeepsTeamOfDeletedGroup(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply(acme, &command.PutAccess{ExpectVersion: orZero(w.view().Organization(acme)).Rules().Settings().Version})
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.ConvertUsers{IDs: []directory.ResourceID{"bob"}, To: directory.SourceInvited})
 	w.applyAsIdP(&command.DeleteGroup{ID: "devs"})
 	w.restore(api.Recovery{Backup: name, RemoveNewer: true})
-	if teams := orZero(w.view().Organization(acme)).Access(w.user("bob"), w.view().Timestamp()).Teams; len(teams) != 1 {
+	if teams := orZero(w.view().Organization(acme)).DeriveAccess(w.user("bob"), w.view().Timestamp()).Teams; len(teams) != 1 {
 		t.Errorf("bob is in the teams %+v", teams)
 	}
 }
 
 func TestRecover_keepsInvitationWhenProvisionedUserIsDeleted(t *testing.T) {
 	w := newWorld(t)
-	w.MustApply(acme, createUserCommand("dan", directory.SourceInvited))
-	name := w.backup()
+	w.MustApply(acme, newCreateUserCommand("dan", directory.SourceInvited))
+	name := w.takeBackup()
 	w.MustApply(acme, &command.DeleteUser{ID: "dan"})
-	provisioned := createUserCommand("login", directory.SourceSCIM)
+	provisioned := newCreateUserCommand("login", directory.SourceSCIM)
 	provisioned.Emails = []string{"dan@acme.example"}
 	w.applyAsIdP(provisioned)
 	w.restore(api.Recovery{Backup: name, RemoveNewer: true, ExtraIDs: []string{"login"}})
@@ -97,11 +97,11 @@ func TestRecover_keepsInvitationWhenProvisionedUserIsDeleted(t *testing.T) {
 	}
 }
 
-func TestRecover_restoresTeamWhoseNameWasAlreadyShared(t *testing.T) {
+func TestRecover_restoresTeamWithPreexistingDuplicateName(t *testing.T) {
 	w := newWorld(t)
 	twin := &command.PutTeam{ID: "twin", TeamFields: directory.TeamFields{Name: "Support"}, NameKey: "support", ShareName: true}
 	w.MustApply(acme, twin)
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.DeleteTeam{ID: twin.ID})
 	w.restore(api.Recovery{Backup: name})
 	if _, ok := w.organization().StoredTeam(twin.ID); !ok {
@@ -109,12 +109,12 @@ func TestRecover_restoresTeamWhoseNameWasAlreadyShared(t *testing.T) {
 	}
 }
 
-func TestRecover_restoresTeamThatSharesADeletedGroupName(t *testing.T) {
+func TestRecover_restoresTeamNamedAfterDeletedGroup(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply(acme, &command.PutAccess{ExpectVersion: orZero(w.view().Organization(acme)).Rules().Settings().Version})
 	twin := &command.PutTeam{ID: "twin", TeamFields: directory.TeamFields{Name: "Devs"}, NameKey: "devs", ShareName: true}
 	w.MustApply(acme, twin)
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.ConvertUsers{IDs: []directory.ResourceID{"bob"}, To: directory.SourceInvited})
 	w.applyAsIdP(&command.DeleteGroup{ID: "devs"})
 	w.MustApply(acme, &command.DeleteTeam{ID: twin.ID})
@@ -126,7 +126,7 @@ func TestRecover_restoresTeamThatSharesADeletedGroupName(t *testing.T) {
 
 func TestRecover_errorForFrozenOrganizationMentionsTheMove(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	destination := directory.Cluster{
 		ID: "two", Region: directory.Region{
 			ID: "eu", Name: "EU", URL: "https://eu.example.com", LoginURL: "https://eu.example.com/login",
@@ -142,7 +142,7 @@ func TestRecover_errorForFrozenOrganizationMentionsTheMove(t *testing.T) {
 	}
 }
 
-func TestDelete_doesNotRestoreErasedPersonWithoutASavedCopy(t *testing.T) {
+func TestRecover_keepsPersonErasedIfCopyIsMissing(t *testing.T) {
 	w := newWorld(t)
 	const address = "late@acme.example"
 	w.MustApply(acme, &command.RecordRefusals{Rows: []directory.SignIn{
@@ -152,13 +152,13 @@ func TestDelete_doesNotRestoreErasedPersonWithoutASavedCopy(t *testing.T) {
 	w.MustApply(acme, &command.AppendSyncLog{Rows: []directory.SyncRow{{
 		Actor: "token:token", Resource: "User", Name: address, Status: 400, Document: `{"userName":"` + address + `"}`,
 	}}})
-	name := w.backup()
-	w.MustApply(acme, createUserCommand("late", directory.SourceInvited))
+	name := w.takeBackup()
+	w.MustApply(acme, newCreateUserCommand("late", directory.SourceInvited))
 	w.MustApply(acme, &command.DeleteUser{ID: "late", Erase: true})
 	w.MustApply(acme, &command.DeleteOrganization{})
 	w.restore(api.Recovery{Backup: name})
 	var snapshot strings.Builder
-	if err := w.view().Snapshot(&snapshot); err != nil {
+	if err := w.view().WriteSnapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
 	if erased, other := strings.Contains(snapshot.String(), address), strings.Contains(snapshot.String(),

@@ -15,16 +15,16 @@ func TestRecover_unverifiedAddressStaysUnverified(t *testing.T) {
 		"there is no copy":            func(w *world) { w.MustApply(acme, &command.DeleteOrganization{}) },
 		"the address is changed": func(w *world) {
 			w.MustApply(acme, &command.MoveUser{
-				ID: "kim", UserFields: createUserCommand("park", directory.SourceInvited).UserFields,
+				ID: "kim", UserFields: newCreateUserCommand("park", directory.SourceInvited).UserFields,
 			})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			kim := createUserCommand("kim", directory.SourceInvited)
+			kim := newCreateUserCommand("kim", directory.SourceInvited)
 			kim.EmailUnverified = true
 			w.MustApply(acme, &command.Import{Steps: []command.Payload{kim}})
-			in := api.Recovery{Backup: w.backup()}
+			in := api.Recovery{Backup: w.takeBackup()}
 			change(w)
 			if name == "the address is changed" {
 				in.ExtraIDs = []string{"kim"}

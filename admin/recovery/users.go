@@ -11,15 +11,15 @@ import (
 // restoreUsers restores manually deleted users, provided that the ledger still has their records. It also restores
 // invited users' data. Deactivated users are reactivated only if the caller selects them.
 func (p *planner) restoreUsers() {
-	deprovisioned := p.deprovisionedAddresses()
-	restoredBefore := p.usersRestoredAfterIdPDeletion()
+	deprovisioned := p.findDeprovisionedAddresses()
+	restoredBefore := p.findUsersRestoredAfterIdPDeletion()
 	for old := range p.then.AllUsers() {
 		if deleted, ok := p.now.DeletedUser(old.ID); ok && !deleted.Expired(p.now.region.Timestamp()) {
 			p.restoreDeletedUser(deleted, deprovisioned, restoredBefore[old.ID])
 		}
 		if current, ok := p.now.User(old.ID); ok && old.Active && !current.Active {
 			p.applyStep(newUserStep(changeRevert, current,
-				replaceUserCommand(current, current, true)).requireOptIn("this user was deactivated"))
+				newReplaceUserCommand(current, current, true)).requireOptIn("this user was deactivated"))
 		}
 		if current, ok := p.now.User(old.ID); ok && current.Source == directory.SourceInvited {
 			p.restoreInvitedUser(old, current)
@@ -59,19 +59,19 @@ func (p *planner) restoreInvitedUser(old, current *directory.User) {
 		// have changed it before the conversion.
 	case !slices.Equal(old.Emails, current.Emails):
 		p.applyStep(newUserStep(changeRevert, old,
-			replaceUserCommand(current, old, current.Active)).requireOptIn(reasonAddressChanged))
+			newReplaceUserCommand(current, old, current.Active)).requireOptIn(reasonAddressChanged))
 	case directory.WithActive(old.Attributes.Text(), current.Active) != current.Attributes.Text():
-		p.applyStep(newUserStep(changeRevert, old, replaceUserCommand(current, old, current.Active)))
+		p.applyStep(newUserStep(changeRevert, old, newReplaceUserCommand(current, old, current.Active)))
 	}
 }
 
 // removeUsers reverses the manual changes that activated, restored or invited users since the backup.
 func (p *planner) removeUsers() {
-	activated := p.manuallyActivatedUsers()
+	activated := p.findManuallyActivatedUsers()
 	for user := range p.now.AllUsers() {
-		old, deleted := p.userInBackup(user.ID)
+		old, deleted := p.findUserInBackup(user.ID)
 		if old != nil && !old.Active && user.Active && (activated[user.ID] || user.Source != directory.SourceSCIM) {
-			p.applyStep(newUserStep(changeRevert, user, replaceUserCommand(user, user, false)))
+			p.applyStep(newUserStep(changeRevert, user, newReplaceUserCommand(user, user, false)))
 		}
 		current, ok := p.now.User(user.ID)
 		if !ok || old != nil && !deleted || current.Source == directory.SourceRoot {
@@ -86,7 +86,7 @@ func (p *planner) removeUsers() {
 			}
 		}
 		s := newUserStep(changeRemove, current, &command.DeleteUser{
-			ID: current.ID, ExpectVersion: current.Version, KeepInvitations: p.isAtLeastLevelTen(),
+			ID: current.ID, ExpectVersion: current.Version, KeepInvitations: p.supportsLevel10(),
 		})
 		if !deleted && current.Source != directory.SourceInvited { // An identity provider cannot restore a deleted user.
 			s = s.requireOptIn("this user was provisioned by the identity provider")
@@ -95,8 +95,8 @@ func (p *planner) removeUsers() {
 	}
 }
 
-// userInBackup looks up a user in the backup, including deleted users. It returns nil if the user is not found.
-func (p *planner) userInBackup(id directory.ResourceID) (user *directory.User, deleted bool) {
+// findUserInBackup looks up a user in the backup, including deleted users. It returns nil if the user is not found.
+func (p *planner) findUserInBackup(id directory.ResourceID) (user *directory.User, deleted bool) {
 	if user, ok := p.then.User(id); ok {
 		return user, false
 	}
@@ -114,7 +114,7 @@ func addressesOf(user *directory.User) []string {
 // values, because the organization may withhold them.
 func newUserStep(change string, user *directory.User, payload command.Payload) step {
 	s := newStep(change, user.ID, user.UserName, payload)
-	s.widens = gainsAccess(user.ID)
+	s.widens = newAccessGainCheck(user.ID)
 	_, replaces := payload.(*command.ReplaceUser)
 	return s.withFields(func(org orgView) []fieldValue {
 		access := accessOf(org, user.ID)
@@ -141,12 +141,12 @@ func accessOf(org orgView, id directory.ResourceID) directory.Access {
 	if !ok {
 		return directory.Access{}
 	}
-	return org.Access(user, org.region.Timestamp())
+	return org.DeriveAccess(user, org.region.Timestamp())
 }
 
-// gainsAccess returns a function that reports whether a step gives the user a role or team that the user did not have
+// newAccessGainCheck returns a function that reports whether a step gives the user a role or team that the user did not have
 // before.
-func gainsAccess(id directory.ResourceID) func(before, after orgView) bool {
+func newAccessGainCheck(id directory.ResourceID) func(before, after orgView) bool {
 	return func(before, after orgView) bool {
 		had, has := accessOf(before, id), accessOf(after, id)
 		newRole := func(role directory.RoleID) bool { return !slices.Contains(had.Roles, role) }
@@ -160,9 +160,9 @@ func gainsAccess(id directory.ResourceID) func(before, after orgView) bool {
 	}
 }
 
-// replaceUserCommand returns a command that overwrites an existing user's fields with the given data and sets the
+// newReplaceUserCommand returns a command that overwrites an existing user's fields with the given data and sets the
 // user's active state.
-func replaceUserCommand(current, data *directory.User, active bool) command.Payload {
+func newReplaceUserCommand(current, data *directory.User, active bool) command.Payload {
 	return &command.ReplaceUser{
 		ID: current.ID, ExpectVersion: current.Version, UserFields: command.UserFieldsOf(data).WithActive(active),
 	}

@@ -16,7 +16,7 @@ func TestRecover_adoptedUserStaysDeletedAfterDeprovisioning(t *testing.T) {
 	for _, deletion := range []string{"none", "with a copy", "without a copy"} {
 		t.Run(deletion, func(t *testing.T) {
 			w := newWorld(t)
-			name := w.backup()
+			name := w.takeBackup()
 			w.applyAsIdP(&command.ReplaceUser{ID: "ann", UserFields: fieldsWithTitle("ann", "Chef", true), Adopt: true})
 			w.applyAsIdP(&command.DeleteUser{ID: "ann"})
 			switch deletion {
@@ -40,9 +40,9 @@ func TestRecover_adoptedUserStaysDeletedAfterDeprovisioning(t *testing.T) {
 	}
 }
 
-func TestRecover_invitedUserWithDeprovisionedAddressStaysDeleted(t *testing.T) {
+func TestRecover_skipsInvitedUserWithDeprovisionedEmail(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.DeleteUser{ID: "ann"})
 	w.applyAsIdP(&command.CreateUser{
 		ID: "ann-2", Source: directory.SourceSCIM, UserFields: fieldsWithTitle("ann", "Chef", true),
@@ -55,7 +55,7 @@ func TestRecover_invitedUserWithDeprovisionedAddressStaysDeleted(t *testing.T) {
 
 func TestRecover_reactivationKeepsAttributesAndCanBeUndone(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	w.applyAsIdP(&command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("bob", "Chef", false)})
 	before := w.describeState()
 	done := w.restore(api.Recovery{Backup: name, ExtraIDs: []string{"bob"}})
@@ -73,7 +73,7 @@ func TestRecover_reactivationKeepsAttributesAndCanBeUndone(t *testing.T) {
 func TestRecover_exactModeKeepsUsersActivatedByIdP(t *testing.T) {
 	w := newWorld(t)
 	w.applyAsIdP(&command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("bob", "Chef", false)})
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("bob", "Chef", true)})
 	w.applyAsIdP(&command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("bob", "Chef", false)})
 	w.applyAsIdP(&command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("bob", "Chef", true)})
@@ -84,10 +84,10 @@ func TestRecover_exactModeKeepsUsersActivatedByIdP(t *testing.T) {
 
 func TestRecover_keepsConcurrentIdentityProviderWrite(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.ReplaceUser{ID: "ann", UserFields: fieldsWithTitle("ann", "Intern", true)})
-	w.BeforeApply(func(command.Command) error {
-		w.BeforeApply(nil)
+	w.SetBeforeApplyHook(func(command.Command) error {
+		w.SetBeforeApplyHook(nil)
 		w.applyAsIdP(&command.ReplaceUser{ID: "ann", UserFields: fieldsWithTitle("ann", "Chef", false), Adopt: true})
 		return nil
 	})
@@ -98,13 +98,13 @@ func TestRecover_keepsConcurrentIdentityProviderWrite(t *testing.T) {
 	w.wantHeldBack(done, "ann")
 }
 
-func TestRecover_expiredMembershipDoesNotBlockARole(t *testing.T) {
+func TestRecover_restoresRoleDespiteExpiredMembership(t *testing.T) {
 	w := newWorld(t)
 	ends := directory.Time(w.Clock.Now().Add(time.Hour).UnixMicro())
 	w.MustApply(acme, &command.ChangeGrants{
 		Put: []command.Grant{{User: "cat", Team: "support", Role: directory.RoleMember, Expires: ends}},
 	})
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.ChangeGrants{Drop: []command.Grant{{User: "cat", Role: directory.RoleOwner}}})
 	w.Advance(2 * time.Hour) // No command follows, so the ledger's time lags behind the clock.
 	if done := w.restore(api.Recovery{Backup: name}); done.Applied != 1 || w.role("cat") != directory.RoleOwner {
@@ -112,10 +112,10 @@ func TestRecover_expiredMembershipDoesNotBlockARole(t *testing.T) {
 	}
 }
 
-func TestRecover_lowersARoleOnlyInExactMode(t *testing.T) {
+func TestRecover_lowersRoleOnlyInExactMode(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleAdministrator}}})
-	name := w.backup()
+	name := w.takeBackup()
 	w.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}})
 	if done := w.restore(api.Recovery{Backup: name}); len(done.Steps) != 0 || w.role("ann") != directory.RoleOwner {
 		t.Errorf("role is %s after %+v", w.role("ann"), done)
@@ -143,7 +143,7 @@ func TestRecover_doesNotReviveTemporaryAccessAfterLoss(t *testing.T) {
 		if !w.MustApply(acme, &command.RestoreLoss{Loss: loss, Users: []directory.ResourceID{"bob"}}).Changed {
 			t.Fatal("nothing was restored from the loss")
 		}
-		name := w.backup()
+		name := w.takeBackup()
 		w.MustApply(acme, &command.EndRestored{Loss: loss, Users: []directory.ResourceID{"bob"}})
 		if deleted {
 			w.MustApply(acme, &command.DeleteOrganization{})
@@ -153,9 +153,9 @@ func TestRecover_doesNotReviveTemporaryAccessAfterLoss(t *testing.T) {
 	}
 }
 
-func TestRecover_reportsThatTeamMembersRequireRestoringRoles(t *testing.T) {
+func TestRecover_explainsWhyTeamMembersWereNotRestored(t *testing.T) {
 	w := newWorld(t)
-	name := w.backup()
+	name := w.takeBackup()
 	w.changeEveryResource()
 	for _, step := range w.restore(api.Recovery{Backup: name, Parts: []string{"people", "teams"}}).Steps {
 		if step.ID == "support" && strings.Contains(step.Reason, `also restore "roles"`) {
@@ -165,9 +165,9 @@ func TestRecover_reportsThatTeamMembersRequireRestoringRoles(t *testing.T) {
 	t.Error("no step reports that the team's members were not restored")
 }
 
-func TestRecover_exactModeRestoresATeamWhoseNameWasReused(t *testing.T) {
+func TestRecover_exactModeRestoresTeamWithReusedName(t *testing.T) {
 	w := newWorld(t)
-	before, name := w.describeState(), w.backup()
+	before, name := w.describeState(), w.takeBackup()
 	w.changeEveryResource()
 	w.MustApply(acme, &command.PutTeam{ID: "new", TeamFields: directory.TeamFields{Name: "Support"}, NameKey: "support"})
 	ruined := w.describeState()
@@ -177,14 +177,14 @@ func TestRecover_exactModeRestoresATeamWhoseNameWasReused(t *testing.T) {
 	w.wantState(ruined)
 }
 
-func TestRecover_heldBackStepsLeaveTimeForOtherSteps(t *testing.T) {
+func TestRecover_unselectedStepsDoNotStarveOthers(t *testing.T) {
 	const leavers = 40
 	w := newWorld(t)
 	id := func(i int) directory.ResourceID { return directory.ResourceID("leaver" + strconv.Itoa(i)) }
 	for i := range leavers {
-		w.applyAsIdP(createUserCommand(id(i), directory.SourceSCIM))
+		w.applyAsIdP(newCreateUserCommand(id(i), directory.SourceSCIM))
 	}
-	name := w.backup()
+	name := w.takeBackup()
 	for i := range leavers {
 		w.applyAsIdP(&command.DeleteUser{ID: id(i)})
 	}

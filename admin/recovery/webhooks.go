@@ -17,7 +17,7 @@ func (p *planner) restoreWebhooks() {
 			p.restoreWebhook(old, current)
 			continue
 		}
-		put := webhookFields(old)
+		put := toPutWebhook(old)
 		put.SetCursor, put.From = true, move.StaleCursor
 		s := newWebhookStep(changeRestore, old, &put)
 		s.WidensAccess = !old.Paused
@@ -36,7 +36,7 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 		weakens: func(now, then *fields) bool { return !bytes.Equal(now.Secret, then.Secret) },
 		copy:    func(to, from *fields) { to.Secret, to.Previous = from.Secret, from.Previous },
 	}
-	wanted, now := webhookFields(old), webhookFields(current)
+	wanted, now := toPutWebhook(old), toPutWebhook(current)
 	if old.Version == current.Version || !secret.weakens(&now, &wanted) {
 		// Keep the current secret if it was only re-encrypted, which changes its bytes but not the webhook's version.
 		secret.copy(&wanted, &now)
@@ -57,7 +57,7 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 		return current
 	}
 	restoreFields(p, newWebhookStep(changeRevert, old, nil), wanted, guards, func() fields {
-		return webhookFields(latest())
+		return toPutWebhook(latest())
 	}, func(next fields) command.Payload {
 		if next.ExpectVersion = latest().Version; next.URL != latest().URL {
 			next.SetCursor, next.From = true, move.StaleCursor
@@ -82,7 +82,7 @@ func (p *planner) removeWebhooks() {
 	}
 }
 
-func webhookFields(w *directory.Webhook) command.PutWebhook {
+func toPutWebhook(w *directory.Webhook) command.PutWebhook {
 	return command.PutWebhook{ID: w.ID, WebhookFields: w.WebhookFields, Secret: w.Secret, Previous: w.Previous}
 }
 

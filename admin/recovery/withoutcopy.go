@@ -120,7 +120,7 @@ func (d *draft) isAddressUncertain(user *directory.User) bool {
 	if d.tombstone.Detailed {
 		return !d.unchanged[d.o.UserFingerprint(user)]
 	}
-	return d.o.Access(user, d.now.Timestamp()).Role.Rank() > directory.RoleMember.Rank()
+	return d.o.DeriveAccess(user, d.now.Timestamp()).Role.Rank() > directory.RoleMember.Rank()
 }
 
 // endRestoredAccess revokes any access that was restored to a user after a loss. Such access is temporary and may have

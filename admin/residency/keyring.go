@@ -41,7 +41,7 @@ func (s *Service) inspectBackups(ctx context.Context) backupInventory {
 		}
 		for _, file := range append(files, copies...) {
 			k.list = append(k.list, api.Backup(file))
-			if keys, err := s.Backups.KeyIDs(ctx, file.Name); err == nil {
+			if keys, err := s.Backups.ListKeyIDs(ctx, file.Name); err == nil {
 				k.keys = append(k.keys, keys...)
 			} else {
 				k.unknown = append(k.unknown, file.Name)
@@ -109,7 +109,7 @@ func (s *Service) reseal(ctx context.Context, call api.Call, none api.None) (api
 		return api.Keyring{}, err
 	}
 	for _, owner := range view.SecretOwners() {
-		if r := s.buildReseal(view, owner); len(r.Secrets) > 0 {
+		if r := s.buildResealCommand(view, owner); len(r.Secrets) > 0 {
 			if _, err := s.ProposeCommand(ctx,
 				command.Command{Organization: owner, Actor: call.Actor, Payload: r}); err != nil {
 				return api.Keyring{}, err
@@ -119,9 +119,9 @@ func (s *Service) reseal(ctx context.Context, call api.Call, none api.None) (api
 	return s.getKeyring(ctx, call, none)
 }
 
-// buildReseal returns a command that re-encrypts an organization's secrets with the active key. A secret that cannot be
+// buildResealCommand returns a command that re-encrypts an organization's secrets with the active key. A secret that cannot be
 // decrypted is left unchanged, and is still counted under its old key.
-func (s *Service) buildReseal(view *state.View, owner directory.OrganizationID) *command.Reseal {
+func (s *Service) buildResealCommand(view *state.View, owner directory.OrganizationID) *command.Reseal {
 	r := new(command.Reseal)
 	for _, old := range view.Secrets(owner) {
 		location := old.Row.SealContext(view.Identity().Region, view.Identity().Cluster, owner)

@@ -121,7 +121,7 @@ func TestWebhook_userStaysDeactivatedIfReceiverDropsDuplicates(t *testing.T) {
 }
 
 // A client that resumes the feed from the ID of an expedited event misses nothing.
-func TestWebhook_expeditedEventIDIsAValidCursor(t *testing.T) {
+func TestWebhook_expeditedEventIDIsValidCursor(t *testing.T) {
 	w := newWorld(t)
 	ids := make(chan string, 100)
 	server := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {

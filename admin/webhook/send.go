@@ -124,7 +124,7 @@ func (s *Service) waitForRetry(
 			return
 		}
 		if responsive && !expedited.isThrottled(s.Now()) {
-			responsive = s.expedite(ctx, current, view, expedited, retry)
+			responsive = s.sendExpeditedEvents(ctx, current, view, expedited, retry)
 			retry = false
 		}
 		s.Events.Wait(ctx, view.Seq(), left)
@@ -134,7 +134,7 @@ func (s *Service) waitForRetry(
 // sendBatch sends the next events in order and acknowledges them. It returns the time when the receiver started
 // failing, or 0 if it is not failing.
 func (s *Service) sendBatch(ctx context.Context, w *directory.Webhook, expedited *expediteState) directory.Time {
-	page, err := s.nextEvents(ctx, w)
+	page, err := s.readNextEvents(ctx, w)
 	if err != nil {
 		return s.timestamp()
 	}
@@ -172,9 +172,9 @@ func (s *Service) sendBatch(ctx context.Context, w *directory.Webhook, expedited
 	return ack.Failing
 }
 
-// nextEvents returns the webhook's next events. If there are none, it waits up to idleTimeout and returns an empty
+// readNextEvents returns the webhook's next events. If there are none, it waits up to idleTimeout and returns an empty
 // page. If the webhook's position has expired from the feed, it returns a snapshot.needed event instead.
-func (s *Service) nextEvents(ctx context.Context, w *directory.Webhook) (events.Page, error) {
+func (s *Service) readNextEvents(ctx context.Context, w *directory.Webhook) (events.Page, error) {
 	call := newFeedCall(w)
 	page, err := s.Events.ReadAfter(ctx, call, w.Cursor, events.ReadOptions{Size: batchSize, Logs: w.SubscribesToLogs()})
 	if err == nil && len(page.Events) == 0 {
@@ -183,7 +183,7 @@ func (s *Service) nextEvents(ctx context.Context, w *directory.Webhook) (events.
 	if directory.KindOf(err) != directory.KindGone {
 		return page, err
 	}
-	lost, err := s.Events.LastExpiredPosition(ctx, call)
+	lost, err := s.Events.FindLastExpiredPosition(ctx, call)
 	needed := events.PositionedEvent{
 		Position: lost,
 		Event:    api.Event{ID: events.FormatCursor(lost), Type: typeSnapshot, Time: s.Now().UTC(), Organization: call.Organization},
@@ -245,19 +245,19 @@ func endsAccess(view *state.View, event *events.PositionedEvent) bool {
 // maxExpeditedRetries limits how many rejected expedited events are kept for retrying.
 const maxExpeditedRetries = 100
 
-// expedite sends the queued events that end a user's access ahead of a rejected event. If the retry parameter is true,
+// sendExpeditedEvents sends the queued events that end a user's access ahead of a rejected event. If the retry parameter is true,
 // it first retries the expedited events that were rejected earlier. It reports whether the receiver is still
 // responding.
 //
 // Every expedited event is sent again later, in order. The early copy has its own ID. Otherwise the receiver would drop
 // the later copy as a duplicate, and an older event would take effect last.
-func (s *Service) expedite(
+func (s *Service) sendExpeditedEvents(
 	ctx context.Context, w *directory.Webhook, view *state.View, expedited *expediteState, retry bool,
 ) (responsive bool) {
 	var attempts []directory.Delivery
 	send := func(event events.PositionedEvent) bool {
 		early := event
-		early.ID = events.OutOfOrderEventID(w.Cursor, event.Position)
+		early.ID = events.FormatOutOfOrderEventID(w.Cursor, event.Position)
 		attempt := s.deliver(ctx, w, &early, expedited)
 		attempts = append(attempts, attempt)
 		if !isAccepted(attempt) {
@@ -320,7 +320,7 @@ func (s *Service) deliver(
 	defer cancel()
 	began := s.Now()
 	attempt := directory.Delivery{Event: event.Position, Type: event.Type, At: directory.Time(began.UnixMicro())}
-	keys, err := s.signingKeys(w)
+	keys, err := s.decryptSigningKeys(w)
 	var resp Response
 	if err == nil {
 		body, _ := json.Marshal(event.Event)
@@ -338,7 +338,7 @@ func (s *Service) deliver(
 	return attempt
 }
 
-func (s *Service) signingKeys(w *directory.Webhook) (keys []Key, err error) {
+func (s *Service) decryptSigningKeys(w *directory.Webhook) (keys []Key, err error) {
 	for _, sealed := range []seal.Sealed{w.Secret, w.Previous} {
 		if len(sealed) == 0 {
 			continue

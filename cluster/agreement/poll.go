@@ -39,7 +39,7 @@ func (p Poll) count(sum Sum) (n int) {
 	return n
 }
 
-func (p Poll) differs(v Vote) bool { return v.Known && v.Sum != p.Own }
+func (p Poll) differsFromOwn(v Vote) bool { return v.Known && v.Sum != p.Own }
 
 // Verdict counts the votes and returns the result.
 func (p Poll) Verdict() Verdict {
@@ -49,7 +49,7 @@ func (p Poll) Verdict() Verdict {
 		return Confirmed
 	case slices.ContainsFunc(p.Votes, func(v Vote) bool { return v.Known && p.count(v.Sum) >= need }):
 		return Outvoted
-	case slices.ContainsFunc(p.Votes, p.differs):
+	case slices.ContainsFunc(p.Votes, p.differsFromOwn):
 		return Split
 	}
 	return Inconclusive
@@ -58,7 +58,7 @@ func (p Poll) Verdict() Verdict {
 // DifferingVoters returns the voters whose checksum differs from this node's.
 func (p Poll) DifferingVoters() (voters []string) {
 	for _, v := range p.Votes {
-		if p.differs(v) {
+		if p.differsFromOwn(v) {
 			voters = append(voters, v.Voter)
 		}
 	}
@@ -81,15 +81,15 @@ func (p Poll) CanDemote() bool {
 	return len(p.Votes)-len(p.UnresponsiveVoters()) >= majority(len(p.Votes)-1)
 }
 
-// NextDemotion returns the next voter to demote so that this node's checksum gains a majority. The verdict must be
+// NextVoterToDemote returns the next voter to demote so that this node's checksum gains a majority. The verdict must be
 // Split or Inconclusive, and this node must be a voter.
 //
 // A voter with a different checksum is demoted first, provided that the responding voters still form a majority to
 // commit the change. A silent voter is demoted only as a last resort, because its demotion could give the majority to
 // another checksum. Among silent voters, one that is down is preferred over one that is merely slow.
-func (p Poll) NextDemotion(down []string) string {
+func (p Poll) NextVoterToDemote(down []string) string {
 	silent := p.UnresponsiveVoters()
-	differing := slices.DeleteFunc(slices.Clone(p.Votes), func(v Vote) bool { return !p.differs(v) })
+	differing := slices.DeleteFunc(slices.Clone(p.Votes), func(v Vote) bool { return !p.differsFromOwn(v) })
 	responding := len(p.Votes) - len(silent)
 	if len(differing) == 0 || responding-1 < majority(len(p.Votes)-1) {
 		return silent[max(0, slices.IndexFunc(silent, func(voter string) bool { return slices.Contains(down, voter) }))]

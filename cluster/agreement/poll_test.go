@@ -44,7 +44,7 @@ func TestPoll_demotionsKeepQuorumAndNeverLeaveNodeOutvoted(t *testing.T) {
 			continue
 		}
 		for p.Verdict() != Confirmed {
-			hadQuorum, demoted := hasQuorum(p), p.NextDemotion(nil)
+			hadQuorum, demoted := hasQuorum(p), p.NextVoterToDemote(nil)
 			p.Votes = slices.DeleteFunc(p.Votes, func(v Vote) bool { return v.Voter == demoted })
 			if p.Verdict() == Outvoted || hadQuorum && !hasQuorum(p) || p.count(p.Own) != newTestPoll(voters).count(p.Own) {
 				t.Fatalf("%q: demoting voter %s leaves %v", voters, demoted, p.Votes)
@@ -53,9 +53,9 @@ func TestPoll_demotionsKeepQuorumAndNeverLeaveNodeOutvoted(t *testing.T) {
 	}
 }
 
-func TestNextDemotion_prefersAVoterThatIsDown(t *testing.T) {
+func TestNextVoterToDemote_prefersVoterThatIsDown(t *testing.T) {
 	p := Poll{Votes: []Vote{{Voter: "own", Known: true}, {Voter: "same", Known: true}, {Voter: "slow"}, {Voter: "down"}}}
-	if got := p.NextDemotion([]string{"down"}); got != "down" {
+	if got := p.NextVoterToDemote([]string{"down"}); got != "down" {
 		t.Errorf("demoted voter %s, want the voter that is down", got)
 	}
 }

@@ -73,7 +73,7 @@ func New(t testing.TB, n int, options Options) *Cluster {
 	if err != nil {
 		t.Fatalf("create CA: %v", err)
 	}
-	for _, address := range freeAddresses(t, n) {
+	for _, address := range findFreeAddresses(t, n) {
 		c.addSlot(address)
 	}
 	t.Cleanup(c.stopAll)
@@ -86,7 +86,7 @@ func New(t testing.TB, n int, options Options) *Cluster {
 // Add starts an additional node that joins the cluster, and returns the node's index.
 func (c *Cluster) Add() int {
 	c.t.Helper()
-	c.addSlot(freeAddresses(c.t, 1)[0])
+	c.addSlot(findFreeAddresses(c.t, 1)[0])
 	c.Start(len(c.nodes) - 1)
 	return len(c.nodes) - 1
 }
@@ -119,7 +119,7 @@ func (c *Cluster) setAddress(i int, address string) {
 // ChangeAddress assigns a new address to node i, which must be stopped.
 func (c *Cluster) ChangeAddress(i int) {
 	c.t.Helper()
-	c.setAddress(i, freeAddresses(c.t, 1)[0])
+	c.setAddress(i, findFreeAddresses(c.t, 1)[0])
 }
 
 // Addresses returns the addresses of all nodes.
@@ -266,7 +266,7 @@ func (c *Cluster) WaitForLeader() int {
 	Eventually(c.t, "there is a leader", func() bool {
 		for _, i := range c.Running() {
 			status := c.Node(i).Status()
-			if status.Role == "leader" && c.isFollowedByMajority(status) {
+			if status.Role == "leader" && c.isRecognizedByMajority(status) {
 				leader = i
 				return true
 			}
@@ -276,7 +276,7 @@ func (c *Cluster) WaitForLeader() int {
 	return leader
 }
 
-func (c *Cluster) isFollowedByMajority(leader cluster.Status) bool {
+func (c *Cluster) isRecognizedByMajority(leader cluster.Status) bool {
 	votes := 0
 	for _, i := range c.Running() {
 		if status := c.Node(i).Status(); status.Leader == leader.Node && status.Term == leader.Term {
@@ -331,9 +331,9 @@ func Eventually(t testing.TB, what string, cond func() bool, state func() any) {
 	}
 }
 
-func freeAddresses(t testing.TB, n int) []string {
+func findFreeAddresses(t testing.TB, n int) []string {
 	t.Helper()
-	addresses, err := port.FreeAddresses(n)
+	addresses, err := port.FindFreeAddresses(n)
 	if err != nil {
 		t.Fatal(err)
 	}

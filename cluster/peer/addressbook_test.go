@@ -58,7 +58,7 @@ func TestDial_usesCachedAddressWhileDNSIsDown(t *testing.T) {
 }
 
 // The system resolver tries the second name server after five seconds, by which time the dial has timed out.
-func TestDial_usesLateDNSResultOfPreviousDial(t *testing.T) {
+func TestDial_reusesDNSResultThatArrivedLate(t *testing.T) {
 	release := make(chan struct{})
 	var lookups atomic.Int64
 	eu := newTestCA(t, "eu")
@@ -128,7 +128,7 @@ func TestDial_findsMovedNodeAtAnnouncedAddress(t *testing.T) {
 
 // After a node's disk is replaced, peers keep dialing the old incarnation until it is removed from the cluster. These
 // calls must not be counted as rejected connections.
-func TestLink_doesNotCountCallsToOldIncarnationAsRejected(t *testing.T) {
+func TestLink_omitsOldIncarnationFromRejectionCount(t *testing.T) {
 	eu, us := newTestCA(t, "eu"), newTestCA(t, "us")
 	calls := make(chan Conn, 8)
 	a := eu.listen("a", "1", calls)

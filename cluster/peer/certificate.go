@@ -57,7 +57,7 @@ func (l *Link) recordFailure(to Address, err error) {
 	s := &l.certificates
 	var latest *dialFailure
 	switch {
-	case isRejection(err):
+	case isCertificateRejection(err):
 		latest, err = &s.rejected, newRejectionError(name)
 	case errors.Is(err, seal.ErrUnknownAuthority):
 		latest, err = &s.untrusted, fmt.Errorf(
@@ -76,9 +76,9 @@ func (l *Link) recordFailure(to Address, err error) {
 	}
 }
 
-// isRejection reports whether the other end sent a TLS alert about this node's certificate. Package tls does not export
+// isCertificateRejection reports whether the other end sent a TLS alert about this node's certificate. Package tls does not export
 // the type of received alerts.
-func isRejection(err error) bool {
+func isCertificateRejection(err error) bool {
 	alert, ok := errors.AsType[*net.OpError](err)
 	return ok && alert.Op == "remote error" && strings.Contains(alert.Err.Error(), "certificate")
 }

@@ -101,9 +101,9 @@ func NewLink(config Config) *Link {
 // RecordAddress records the address that a node announced for itself, for example in its hello message.
 func (l *Link) RecordAddress(node Address) { l.book.set(node) }
 
-// RecordReportedAddress records a node's address that was learned from another node. An address that is already known
+// RecordAddressIfUnknown records a node's address that was learned from another node. An address that is already known
 // takes precedence.
-func (l *Link) RecordReportedAddress(node Address) { l.book.setIfUnknown(node) }
+func (l *Link) RecordAddressIfUnknown(node Address) { l.book.setIfUnknown(node) }
 
 // KnownAddresses returns the last known addresses of other nodes, in the form id@host:port.
 func (l *Link) KnownAddresses() []string { return l.book.list() }
@@ -213,7 +213,7 @@ func (l *Link) reportRejection(remote net.Addr, err error) {
 	default:
 		l.config.OnReject()
 		host, _, _ := net.SplitHostPort(remote.String())
-		if isRejection(err) {
+		if isCertificateRejection(err) {
 			err = newRejectionError("the caller")
 		}
 		if l.warnings.allow(host + " " + err.Error()) {

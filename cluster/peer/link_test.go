@@ -175,7 +175,7 @@ func TestLink_rejectsOtherRegion(t *testing.T) {
 	}
 }
 
-func TestLink_fenceClosesAndPreventsConnections(t *testing.T) {
+func TestFence_closesConnectionsAndBlocksNewOnes(t *testing.T) {
 	eu := newTestCA(t, "eu")
 	calls := make(chan Conn, 1)
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)

@@ -22,7 +22,7 @@ func newBackupView(t *testing.T, id seal.Identity, n int) *state.View {
 	t.Helper()
 	s := state.New(state.Identity{Region: id.Region, Cluster: id.Cluster})
 	for i := range n {
-		s.Begin(directory.Time(time.Date(2026, 3, 1, 9, 30, 0, i, time.UTC).UnixMicro()))
+		s.BeginEntry(directory.Time(time.Date(2026, 3, 1, 9, 30, 0, i, time.UTC).UnixMicro()))
 		s.PutOrganization(&directory.Organization{
 			ID: directory.OrganizationID(fmt.Sprintf("org-%05d", i)),
 			OrganizationFields: directory.OrganizationFields{
@@ -68,7 +68,7 @@ func TestBackup_roundTrip(t *testing.T) {
 				t.Error("the backup contains plaintext")
 			}
 			var want bytes.Buffer
-			if err := view.Snapshot(&want); err != nil {
+			if err := view.WriteSnapshot(&want); err != nil {
 				t.Fatal(err)
 			}
 			plain, err := ReadBackup(bytes.NewReader(backup), ring, testIdentity)
@@ -100,7 +100,7 @@ func TestBackup_startsWithPlaintextLabel(t *testing.T) {
 	}
 }
 
-func TestBackup_verifiesAfterKeyRotation(t *testing.T) {
+func TestBackup_canBeVerifiedAfterKeyRotation(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	backup := mustWriteBackup(t, newBackupView(t, testIdentity, 10), ring)
 	if _, err := VerifyBackupForCluster(bytes.NewReader(backup), ring.Rotate(), testIdentity); err != nil {
@@ -238,7 +238,7 @@ func (w *shortWriter) Write(p []byte) (int, error) {
 }
 
 // A backup can be restored into the real state machine, not only into the temporary ledger used for verification.
-func TestBackup_restoresIntoFSM(t *testing.T) {
+func TestBackup_canBeRestoredIntoFSM(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	view := newBackupView(t, testIdentity, 100)
 	plain, err := ReadBackup(bytes.NewReader(mustWriteBackup(t, view, ring)), ring, testIdentity)
@@ -278,7 +278,7 @@ func FuzzReadLabel(f *testing.F) {
 
 // The saved copy of a deleted organization is sealed in the same way as a backup. Its label identifies the ledger and
 // lists the keys that are needed to decrypt the organization's secrets.
-func TestBackup_supportsSingleOrganization(t *testing.T) {
+func TestBackup_canContainSingleOrganization(t *testing.T) {
 	old := seal.GenerateKeyring()
 	s := newBackupView(t, testIdentity, 3).Fork()
 	const id = "org-00001"

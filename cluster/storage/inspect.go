@@ -35,7 +35,7 @@ func CheckDataDir(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	if err := record.check(id); err != nil {
 		return fmt.Errorf("%s: %w", dir, err)
 	}
-	for _, inspect := range []func(string, *seal.Keyring, seal.Identity) error{inspectSnapshot, inspectLog} {
+	for _, inspect := range []func(string, *seal.Keyring, seal.Identity) error{checkSnapshotDecrypts, checkLogDecrypts} {
 		if err := inspect(dir, keyring, id); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			// A running node may have deleted the file.
 			return fmt.Errorf("%s: %w", dir, err)
@@ -44,10 +44,10 @@ func CheckDataDir(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	return nil
 }
 
-// inspectSnapshot checks that the beginning of the newest snapshot can be decrypted.
-func inspectSnapshot(dir string, keyring *seal.Keyring, id seal.Identity) error {
+// checkSnapshotDecrypts checks that the beginning of the newest snapshot can be decrypted.
+func checkSnapshotDecrypts(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	snapshots := sealedSnapshots{dir: filepath.Join(dir, snapshotDirectory)}
-	newest, err := snapshots.newestName()
+	newest, err := snapshots.newestSnapshotName()
 	if err != nil || newest == "" {
 		return err
 	}
@@ -69,8 +69,8 @@ func inspectSnapshot(dir string, keyring *seal.Keyring, id seal.Identity) error 
 	return nil
 }
 
-// inspectLog checks that the last log entry can be decrypted. It skips the check if a running node has locked the log.
-func inspectLog(dir string, keyring *seal.Keyring, id seal.Identity) error {
+// checkLogDecrypts checks that the last log entry can be decrypted. It skips the check if a running node has locked the log.
+func checkLogDecrypts(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	path := filepath.Join(dir, boltFile)
 	if _, err := os.Stat(path); err != nil {
 		return err

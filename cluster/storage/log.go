@@ -104,14 +104,14 @@ func (s *sealedLog) GetLog(index uint64, log *raft.Log) error {
 	if err := s.LogStore.GetLog(index, &entry); err != nil {
 		return err // do not wrap the error, because Raft compares it with raft.ErrLogNotFound using ==
 	}
-	if err := s.open(index, &entry); err != nil {
+	if err := s.decryptEntry(index, &entry); err != nil {
 		return fmt.Errorf("cannot decrypt log entry %d: %w", index, err)
 	}
 	*log = entry
 	return nil
 }
 
-func (s *sealedLog) open(index uint64, entry *raft.Log) error {
+func (s *sealedLog) decryptEntry(index uint64, entry *raft.Log) error {
 	if entry.Index != index {
 		return fmt.Errorf("%w: the stored entry has index %d", seal.ErrNotAuthentic, entry.Index)
 	}

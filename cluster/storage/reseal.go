@@ -56,7 +56,7 @@ func (r *resealer) start(stable raft.StableStore) {
 	ctx, stop := context.WithCancel(context.Background())
 	r.stop = stop
 	if err := r.resealAtStartup(ctx); err != nil {
-		r.warn(err)
+		r.logFailure(err)
 	}
 	r.done.Go(func() { r.watchKeyring(ctx, stable) })
 }
@@ -108,13 +108,13 @@ func (r *resealer) watchKeyring(ctx context.Context, stable raft.StableStore) {
 		}
 		if err.Error() != logged {
 			logged = err.Error()
-			r.warn(err)
+			r.logFailure(err)
 		}
 		delay = min(2*delay, maxResealDelay)
 	}
 }
 
-func (r *resealer) warn(err error) {
+func (r *resealer) logFailure(err error) {
 	r.config.Logger.Warn("cannot reseal the disk with the active key; older keys are still needed until a retry succeeds", "error", err)
 }
 

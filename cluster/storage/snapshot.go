@@ -180,7 +180,7 @@ func (s *sealedSnapshots) readNewest(restore func(io.Reader) error) (*raft.Snaps
 	if err != nil {
 		return nil, err
 	}
-	newest, err := s.newestName()
+	newest, err := s.newestSnapshotName()
 	if err != nil {
 		return nil, err
 	}
@@ -207,9 +207,9 @@ func (s *sealedSnapshots) readNewest(restore func(io.Reader) error) (*raft.Snaps
 	return meta, nil
 }
 
-// newestName returns the name of the newest snapshot directory, even if that directory is unreadable. It returns "" if
+// newestSnapshotName returns the name of the newest snapshot directory, even if that directory is unreadable. It returns "" if
 // there is no snapshot. Raft names the directories {term}-{index}-{milliseconds} and sorts them by these numbers.
-func (s *sealedSnapshots) newestName() (string, error) {
+func (s *sealedSnapshots) newestSnapshotName() (string, error) {
 	entries, err := os.ReadDir(s.dir)
 	if err != nil {
 		return "", fmt.Errorf("list snapshots: %w", err)

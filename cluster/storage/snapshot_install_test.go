@@ -154,7 +154,7 @@ func (trn *testRaftNode) applyEntries(t *testing.T, n int) {
 	}
 }
 
-func (trn *testRaftNode) join(t *testing.T, other *testRaftNode) {
+func (trn *testRaftNode) addAsNonvoter(t *testing.T, other *testRaftNode) {
 	t.Helper()
 	if err := trn.AddNonvoter(other.id, other.addr, 0, 10*time.Second).Error(); err != nil {
 		t.Fatal(err)
@@ -172,7 +172,7 @@ func TestFollower_installsSnapshot(t *testing.T) {
 	leaderBench, followerBench := newFixture(t), newFixture(t)
 	leader := startLeader(t, leaderBench)
 	follower := startRaft(t, followerBench, "b", 10240) // The follower has a different keyring, which affects only its own disk.
-	leader.join(t, follower)
+	leader.addAsNonvoter(t, follower)
 	waitForEqualStates(t, leader, follower)
 	if got := follower.machine.restoreCount(); got != 1 {
 		t.Errorf("got %d restores, want 1", got)
@@ -194,7 +194,7 @@ func TestFollower_installsSnapshot(t *testing.T) {
 	// The follower restarts from the installed snapshot.
 	follower.stop(t)
 	follower = startRaft(t, followerBench, "b", 10240)
-	leader.join(t, follower)
+	leader.addAsNonvoter(t, follower)
 	waitForEqualStates(t, leader, follower)
 	if got := follower.machine.restoreCount(); got != 1 {
 		t.Errorf("%d restores after the restart", got)
@@ -223,12 +223,12 @@ func TestRepair_endsSnapshotInstallLoop(t *testing.T) {
 	closeStorage(t, s)
 
 	follower := startRaft(t, bench, "b", 10240)
-	leader.join(t, follower)
+	leader.addAsNonvoter(t, follower)
 	pollUntil(t, "repeated snapshot installs", func() bool { return follower.machine.countRestoresWithoutProgress() >= 3 })
 	follower.stop(t)
 
 	follower = startRaft(t, bench, "b", 10240)
-	leader.join(t, follower)
+	leader.addAsNonvoter(t, follower)
 	waitForEqualStates(t, leader, follower)
 	// The follower restores its own snapshot at startup. If the leader resends its snapshot, the follower restores that
 	// one too.
@@ -238,7 +238,7 @@ func TestRepair_endsSnapshotInstallLoop(t *testing.T) {
 }
 
 // raft's Restore streams a backup through the snapshot sink and checks its size.
-func TestBackup_restoresThroughRaft(t *testing.T) {
+func TestBackup_canBeRestoredThroughRaft(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	bench := newFixture(t)
 	bench.ring = ring
@@ -258,7 +258,7 @@ func TestBackup_restoresThroughRaft(t *testing.T) {
 		t.Fatal(err)
 	}
 	var want bytes.Buffer
-	if err := view.Snapshot(&want); err != nil {
+	if err := view.WriteSnapshot(&want); err != nil {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(leader.machine.content(), want.Bytes()) {

@@ -361,7 +361,7 @@ func (failingSink) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
 
 // A file system may lose the entries of a directory that was not synced. Losing a snapshot this way would lose its data
 // for good, because the log is compacted as soon as the snapshot exists.
-func TestSnapshot_isDiscardedIfItsDirectoryCannotBeSynced(t *testing.T) {
+func TestSnapshot_isDiscardedIfDirectorySyncFails(t *testing.T) {
 	s := newFixture(t).open(t)
 	defer closeStorage(t, s)
 	var synced []os.DirEntry

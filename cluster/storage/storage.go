@@ -135,7 +135,7 @@ func Open(config Config) (*Storage, error) {
 	s := &Storage{lock: lock, tally: new(logByteCounter), metrics: newMetrics()}
 	nodeRing := config.Keyring
 	config.Keyring = nodeRing.Clone() // The storage layer needs its own copy; see resealer.
-	snapshots, err := s.open(config)
+	snapshots, err := s.openStores(config)
 	if err != nil {
 		return nil, fmt.Errorf("open storage: %w", errors.Join(err, s.closeFiles()))
 	}
@@ -155,9 +155,9 @@ func Open(config Config) (*Storage, error) {
 	return s, nil
 }
 
-// open opens the snapshots and the log, checks that the newest snapshot belongs to this cluster, and repairs the log to
+// openStores opens the snapshots and the log, checks that the newest snapshot belongs to this cluster, and repairs the log to
 // match it.
-func (s *Storage) open(config Config) (*sealedSnapshots, error) {
+func (s *Storage) openStores(config Config) (*sealedSnapshots, error) {
 	snapshots, err := openSnapshots(config, s.tally, s.metrics)
 	if err != nil {
 		return nil, err
@@ -241,10 +241,10 @@ func (s *Storage) NextIndexAndTerm() (index, term uint64, err error) {
 	return max(index, last) + 1, max(term, current) + 1, nil
 }
 
-// LogBytes returns the number of encrypted bytes appended to the log since the newest snapshot was started. If there
+// LogBytesSinceSnapshot returns the number of encrypted bytes appended to the log since the newest snapshot was started. If there
 // has been no snapshot since startup, it counts from startup. Entries covered by a snapshot are not counted, even if
 // Raft keeps them for slow followers.
-func (s *Storage) LogBytes() int64 { return s.tally.sinceSnapshot() }
+func (s *Storage) LogBytesSinceSnapshot() int64 { return s.tally.sinceSnapshot() }
 
 // Collectors returns the Prometheus collectors for the caller to register.
 func (s *Storage) Collectors() []prometheus.Collector { return s.metrics.collectors() }

@@ -359,7 +359,7 @@ func TestOpen_waitsForDirectoryLock(t *testing.T) {
 	}
 }
 
-func TestLogBytes_countsBytesSinceSnapshot(t *testing.T) {
+func TestLogBytesSinceSnapshot(t *testing.T) {
 	s := newFixture(t).open(t)
 	defer closeStorage(t, s)
 	logs := newLogEntries(1, 10, 1)
@@ -368,7 +368,7 @@ func TestLogBytes_countsBytesSinceSnapshot(t *testing.T) {
 		want += int64(len(log.Data) + seal.Overhead)
 	}
 	storeEntries(t, s.Logs, logs)
-	if got := s.LogBytes(); got != want {
+	if got := s.LogBytesSinceSnapshot(); got != want {
 		t.Errorf("%d bytes, want %d", got, want)
 	}
 	// Entries appended while a snapshot is being written are not covered by it.
@@ -381,13 +381,13 @@ func TestLogBytes_countsBytesSinceSnapshot(t *testing.T) {
 	if _, err := io.WriteString(sink, "state"); err != nil {
 		t.Fatal(err)
 	}
-	if got := s.LogBytes(); got <= want {
+	if got := s.LogBytesSinceSnapshot(); got <= want {
 		t.Errorf("LogBytes() = %d, but an unfinished snapshot must not reduce it", got)
 	}
 	if err := sink.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := s.LogBytes(), int64(len(late[0].Data)+seal.Overhead); got != want {
+	if got, want := s.LogBytesSinceSnapshot(), int64(len(late[0].Data)+seal.Overhead); got != want {
 		t.Errorf("%d bytes after the snapshot, want %d", got, want)
 	}
 }

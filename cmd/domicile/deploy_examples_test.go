@@ -11,8 +11,8 @@ import (
 	"domicile/oidc/apps"
 )
 
-// lowercaseHeaders returns the identity header names in lower case, as HTTP/2 requires.
-func lowercaseHeaders() []string {
+// lowercaseIdentityHeaders returns the identity header names in lower case, as HTTP/2 requires.
+func lowercaseIdentityHeaders() []string {
 	names := apps.IdentityHeaderNames()
 	for i, name := range names {
 		names[i] = strings.ToLower(name)
@@ -171,7 +171,7 @@ func TestDeployExamples_envoyReplacesIdentityHeaders(t *testing.T) {
 	for _, pattern := range authorize.Service.Response.Upstream.Patterns {
 		copied = append(copied, pattern.Exact)
 	}
-	if !slices.Equal(removed, lowercaseHeaders()) || !slices.Equal(copied, lowercaseHeaders()) {
+	if !slices.Equal(removed, lowercaseIdentityHeaders()) || !slices.Equal(copied, lowercaseIdentityHeaders()) {
 		t.Errorf("removed %v, copied %v", removed, copied)
 	}
 	if authorize.Allow || authorize.Status["code"] != "ServiceUnavailable" || authorize.Service.Prefix != apps.PathVerify {

@@ -95,5 +95,5 @@ func (*PutAccess) Kind() Kind { return KindPutAccess }
 func (p *PutAccess) fields(f wire.Fields) {
 	wire.Uint(f, &p.ExpectVersion)
 	record.AccessSettings(f, &p.Settings)
-	wire.Texts(f, &p.Convert)
+	wire.TextList(f, &p.Convert)
 }

@@ -52,7 +52,7 @@ func checkGolden(t *testing.T, name string, got []byte) {
 
 func TestCommand_golden(t *testing.T) {
 	seen := make(map[command.Kind]bool)
-	for _, p := range samples() {
+	for _, p := range allSamples() {
 		t.Run(sampleName(p), func(t *testing.T) {
 			seen[p.Kind()] = true
 			c := sampleCommand(p)
@@ -70,7 +70,7 @@ func TestCommand_golden(t *testing.T) {
 			}
 		})
 	}
-	for _, kind := range command.Kinds() {
+	for _, kind := range command.AllKinds() {
 		if !seen[kind] {
 			t.Errorf("kind %s has no sample and no golden file", kind)
 		}
@@ -82,7 +82,7 @@ const skippedKind = 69
 
 func TestKinds_haveUniqueNamesAndConsecutiveNumbers(t *testing.T) {
 	constants := listKindConstants(t)
-	rows := command.Kinds()
+	rows := command.AllKinds()
 	if len(rows) != len(constants) {
 		t.Errorf("%d kinds have a row, %d constants are declared: %v", len(rows), len(constants), constants)
 	}
@@ -200,7 +200,7 @@ func TestDecodeEntry_ownsItsMemory(t *testing.T) {
 func FuzzDecodeEntry(f *testing.F) {
 	entry := sampleEntry()
 	f.Add(entry.Encode())
-	for _, p := range samples() {
+	for _, p := range allSamples() {
 		c := sampleCommand(p)
 		entry := command.Entry{Region: "eu", Cluster: "cluster-1", At: start, Commands: [][]byte{c.Encode()}}
 		data := entry.Encode()

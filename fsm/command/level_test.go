@@ -17,7 +17,7 @@ import (
 // Each sample must require exactly the level that introduced it. If a sample required a lower level, nodes that run an
 // older release would receive it and halt.
 func TestCommand_EncodeWithLevel(t *testing.T) {
-	for _, p := range samples() {
+	for _, p := range allSamples() {
 		want := uint64(command.Level2)
 		switch {
 		case slices.Contains(level1Samples, p) || p.Kind() == command.KindRaiseLevel:
@@ -88,7 +88,7 @@ var releasedLevels = struct {
 }
 
 func TestLevels_releasedLevelsDoNotChange(t *testing.T) {
-	for _, kind := range command.Kinds() {
+	for _, kind := range command.AllKinds() {
 		want := uint64(len(releasedLevels.lastKind)) + 1
 		for level := want - 1; level > 0; level-- {
 			if kind <= releasedLevels.lastKind[level] {
@@ -99,15 +99,15 @@ func TestLevels_releasedLevelsDoNotChange(t *testing.T) {
 			t.Errorf("kind %s has level %d, want %d; nodes of an older release halt on unknown kinds", kind, kind.Level(), want)
 		}
 	}
-	if got := findLaterCalls(t); !slices.Equal(got, releasedLevels.appends) {
+	if got := findCallsToLater(t); !slices.Equal(got, releasedLevels.appends) {
 		t.Errorf("fields are appended at released levels by %q, want %q; new fields need an unreleased level", got,
 			releasedLevels.appends)
 	}
 }
 
-// findLaterCalls returns a sorted list of all calls to the Later method. Each entry names the calling function and the
+// findCallsToLater returns a sorted list of all calls to the Later method. Each entry names the calling function and the
 // level.
-func findLaterCalls(t *testing.T) []string {
+func findCallsToLater(t *testing.T) []string {
 	var found []string
 	for _, dir := range []string{".", "../record", "../state"} {
 		files, err := filepath.Glob(filepath.Join(dir, "*.go"))

@@ -12,9 +12,9 @@ func noteFields(f wire.Fields, n *directory.SyncNote) {
 	wire.Text(f, &n.Request)
 	wire.Text(f, &n.Client)
 	wire.Text(f, &n.Operations)
-	wire.Texts(f, &n.Changes)
-	wire.Texts(f, &n.Quirks)
-	f.Later(wire.Level3, func(f wire.Fields) { wire.Texts(f, &n.Ignored) })
+	wire.TextList(f, &n.Changes)
+	wire.TextList(f, &n.Quirks)
+	f.Later(wire.Level3, func(f wire.Fields) { wire.TextList(f, &n.Ignored) })
 }
 
 // writeNote writes a command's note with a length prefix. A nil note is written as length zero.

@@ -16,9 +16,9 @@ type RestoreLoss struct {
 func (*RestoreLoss) Kind() Kind { return KindRestoreLoss }
 func (r *RestoreLoss) fields(f wire.Fields) {
 	wire.Uint(f, &r.Loss)
-	wire.Texts(f, &r.Users)
+	wire.TextList(f, &r.Users)
 	f.Later(wire.Level6, func(f wire.Fields) {
-		wire.Uints(f, &r.Selector.Groups)
+		wire.UintList(f, &r.Selector.Groups)
 		wire.Int(f, &r.Selector.From)
 		wire.Int(f, &r.Selector.Until)
 	})
@@ -33,5 +33,5 @@ type EndRestored struct {
 func (*EndRestored) Kind() Kind { return KindEndRestored }
 func (r *EndRestored) fields(f wire.Fields) {
 	wire.Uint(f, &r.Loss)
-	wire.Texts(f, &r.Users)
+	wire.TextList(f, &r.Users)
 }

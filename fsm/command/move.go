@@ -72,5 +72,5 @@ func (cmd *Arrive) fields(f wire.Fields) {
 	wire.Uint(f, &cmd.Frozen)
 	wire.Text(f, &cmd.Slug)
 	wire.List(f, &cmd.Parts, func(f wire.Fields, id *directory.PartID) { f.Fixed(id[:]) })
-	wire.List(f, &cmd.Secrets, resealedFields)
+	wire.List(f, &cmd.Secrets, resealedSecretFields)
 }

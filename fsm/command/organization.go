@@ -19,7 +19,7 @@ type OrganizationFields directory.OrganizationFields
 func (o *OrganizationFields) fields(f wire.Fields) {
 	wire.Text(f, &o.Slug)
 	wire.Text(f, &o.Name)
-	wire.Texts(f, &o.Domains)
+	wire.TextList(f, &o.Domains)
 	wire.Text(f, &o.RootEmail)
 	wire.Text(f, &o.Profile)
 	wire.Uint(f, &o.SCIM)
@@ -32,7 +32,7 @@ func (o *OrganizationFields) fields(f wire.Fields) {
 		wire.Int(f, &o.SignIn.SessionLifetime)
 		wire.Int(f, &o.SignIn.SessionIdle)
 		f.Bool(&o.SignIn.RequireSSO)
-		wire.Texts(f, &o.BreakGlass)
+		wire.TextList(f, &o.BreakGlass)
 		f.Bool(&o.Phone.MayChange)
 		f.Bool(&o.Phone.MustConfirm)
 		f.Later(wire.Level5, func(f wire.Fields) {

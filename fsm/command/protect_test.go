@@ -8,7 +8,7 @@ import (
 )
 
 func TestProtectOwners_requiresLevelTen(t *testing.T) {
-	for _, p := range samples() {
+	for _, p := range allSamples() {
 		c := sampleCommand(p)
 		c.ProtectOwners = true
 		encoded, level := c.EncodeWithLevel()

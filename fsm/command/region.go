@@ -27,7 +27,7 @@ type KeepNode struct{ Name string }
 type EndQuiet struct{ Drop bool }
 
 func (*NoteNodes) Kind() Kind             { return KindNoteNodes }
-func (n *NoteNodes) fields(f wire.Fields) { wire.Texts(f, &n.Names) }
+func (n *NoteNodes) fields(f wire.Fields) { wire.TextList(f, &n.Names) }
 
 func (*RemoveNode) Kind() Kind             { return KindRemoveNode }
 func (n *RemoveNode) fields(f wire.Fields) { wire.Text(f, &n.Name) }
@@ -72,7 +72,7 @@ func (p *PutSettings) fields(f wire.Fields) {
 	f.Bool(&p.SCIMWithoutSignIn)
 	wire.Int(f, &p.RequestRate)
 	f.Later(wire.Level3, func(f wire.Fields) {
-		wire.Uints(f, &p.ProviderPorts)
+		wire.UintList(f, &p.ProviderPorts)
 		f.Later(wire.Level5, func(f wire.Fields) {
 			wire.Uint(f, &p.EventDays)
 			wire.Uint(f, &p.EventMegabytes)
@@ -115,9 +115,9 @@ func (m *AckMessages) fields(f wire.Fields) {
 type Reseal struct{ Secrets []directory.ResealedSecret }
 
 func (*Reseal) Kind() Kind             { return KindReseal }
-func (r *Reseal) fields(f wire.Fields) { wire.List(f, &r.Secrets, resealedFields) }
+func (r *Reseal) fields(f wire.Fields) { wire.List(f, &r.Secrets, resealedSecretFields) }
 
-func resealedFields(f wire.Fields, s *directory.ResealedSecret) {
+func resealedSecretFields(f wire.Fields, s *directory.ResealedSecret) {
 	wire.Blob(f, &s.Old)
 	wire.Blob(f, &s.New)
 }

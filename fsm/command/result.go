@@ -53,7 +53,7 @@ func DecodeResult(r *wire.Reader) Result {
 	}
 	if kind := r.Uint(); kind != 0 {
 		field, stored := r.Text(), r.Text()
-		res.Error = directory.StoredError(directory.Kind(min(kind, math.MaxUint8)), field, stored)
+		res.Error = directory.ParseStoredError(directory.Kind(min(kind, math.MaxUint8)), field, stored)
 		res.Error.RetryAfter = time.Duration(r.Int())
 	}
 	return res

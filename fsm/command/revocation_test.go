@@ -34,12 +34,12 @@ var nonRevokingKinds = []command.Kind{
 
 func TestCommand_RevokesAccess(t *testing.T) {
 	revokes := make(map[command.Kind]bool)
-	for _, p := range samples() {
+	for _, p := range allSamples() {
 		c := sampleCommand(p)
 		revokes[p.Kind()] = revokes[p.Kind()] || c.RevokesAccess()
 	}
 	revokes[command.KindReplaceUser] = true // deactivation is tested below
-	for _, kind := range command.Kinds() {
+	for _, kind := range command.AllKinds() {
 		if revokes[kind] == slices.Contains(nonRevokingKinds, kind) {
 			t.Errorf("%s: RevokesAccess is %t; declare in table.go whether the kind may revoke access", kind, revokes[kind])
 		}

@@ -14,11 +14,11 @@ var level6Connections = []command.Payload{
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Name: "Headquarters"},
 	},
 	&command.PutConnectionRequest{
-		ID: "request-1", Connection: "connection-6", ConnectionRequestChoices: level6ConnectionRequest(),
+		ID: "request-1", Connection: "connection-6", ConnectionRequestChoices: sampleLevel6RequestChoices(),
 	},
 }
 
-func level6ConnectionRequest() directory.ConnectionRequestChoices {
+func sampleLevel6RequestChoices() directory.ConnectionRequestChoices {
 	wanted := directory.ConnectionRequestChoices{
 		Issuer: "https://six.example", ClientID: "client",
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Name: "Head office"},

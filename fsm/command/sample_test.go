@@ -125,8 +125,8 @@ func sampleNote() *directory.SyncNote {
 	}
 }
 
-// samples returns the samples of all levels.
-func samples() []command.Payload {
+// allSamples returns the samples of all levels.
+func allSamples() []command.Payload {
 	return slices.Concat(level1Samples, sessionSamples, connectionSamples, level3Samples, level4Samples,
 		level5Samples, level6Samples, level7Samples, level8Samples, level9Samples, level10Samples)
 }
@@ -134,7 +134,7 @@ func samples() []command.Payload {
 // sampleNumber returns the 1-based position of p among the samples of its kind.
 func sampleNumber(p command.Payload) int {
 	n := 1
-	for _, other := range samples() {
+	for _, other := range allSamples() {
 		if other == p {
 			break
 		}

@@ -155,8 +155,8 @@ var table = [...]kindInfo{
 	KindFreezeOrganization: {"freeze_organization", wire.Level10, neverRevokes, newPayload[FreezeOrganization]},
 }
 
-// Kinds returns all known kinds.
-func Kinds() []Kind {
+// AllKinds returns all known kinds.
+func AllKinds() []Kind {
 	var kinds []Kind
 	for kind := range table {
 		if table[kind].payload != nil {

@@ -42,7 +42,7 @@ type AccessSettings struct {
 	OwnerByGroup bool // groups can be mapped to the owner role
 	Auto         AccessRules
 	Manual       AccessRules
-	Guard        Guard
+	Guard        LossThresholds
 
 	Actor    string
 	Modified Time

@@ -9,7 +9,7 @@ import (
 // Add new fields to the sample below.
 func TestAccessSettings_EquivalentComparesAllFields(t *testing.T) {
 	settings := AccessSettings{
-		Mode: AccessManual, Waiting: true, OwnerByGroup: true, Guard: Guard{People: 3, Percent: 4, Window: 5},
+		Mode: AccessManual, Waiting: true, OwnerByGroup: true, Guard: LossThresholds{People: 3, Percent: 4, Window: 5},
 		Auto: AccessRules{Filter: []string{"eng-*"}}, Manual: AccessRules{Teams: []GroupTeam{{"group", "team", RoleMember}}},
 		Actor: "operator", Modified: 6, Version: 7,
 	}

@@ -45,8 +45,8 @@ func (a *Application) IsPublic() bool { return a.SecretHash == Hash{} }
 // IsRotating reports whether the previous secret is still valid alongside the current one.
 func (a *Application) IsRotating() bool { return a.PreviousHash != Hash{} }
 
-// KeyUse returns the kind of signing key that signs the application's tokens.
-func (a *Application) KeyUse() KeyUse {
+// SigningKeyUse returns the kind of signing key that signs the application's tokens.
+func (a *Application) SigningKeyUse() KeyUse {
 	if a.Algorithm == AlgorithmRSA {
 		return KeyIDTokenRSA
 	}
@@ -58,10 +58,10 @@ func (a *Application) Validate() error {
 	if err := a.ValidateForLedger(); err != nil {
 		return err
 	}
-	if err := validateRedirects("redirect_uris", a.RedirectURIs, a.validateAppRedirect); err != nil {
+	if err := validateRedirectURIs("redirect_uris", a.RedirectURIs, a.validateAppRedirect); err != nil {
 		return err
 	}
-	if err := validateRedirects("post_logout_redirect_uris", a.LogoutURIs, a.validateAppRedirect); err != nil {
+	if err := validateRedirectURIs("post_logout_redirect_uris", a.LogoutURIs, a.validateAppRedirect); err != nil {
 		return err
 	}
 	for _, entry := range []struct{ field, uri string }{
@@ -70,7 +70,7 @@ func (a *Application) Validate() error {
 		if entry.uri == "" {
 			continue
 		}
-		if err := validateRedirect(entry.field, entry.uri); err != nil {
+		if err := validateRedirectURI(entry.field, entry.uri); err != nil {
 			return err
 		}
 	}

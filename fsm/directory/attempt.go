@@ -15,12 +15,12 @@ const (
 	MaxAttemptCounts = 4
 )
 
-// Attempt counts the attempts for one key.
-type Attempt struct {
+// AttemptCounter counts the attempts for one key.
+type AttemptCounter struct {
 	Key     Hash
 	Tries   int
 	Expires Time
 }
 
 // Expired reports whether the counter has expired as of the given time.
-func (a *Attempt) Expired(now Time) bool { return now >= a.Expires }
+func (a *AttemptCounter) Expired(now Time) bool { return now >= a.Expires }

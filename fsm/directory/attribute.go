@@ -114,14 +114,14 @@ func (u *User) AllAttributes() iter.Seq2[string, string] {
 				}
 				found := jsonValueAt(value, a.path[1:])
 				if a.name == "locale" {
-					found, hasLocale = languageTag(found), true
+					found, hasLocale = extractLanguageTag(found), true
 				}
 				if found != "" && !yield(a.name, found) {
 					return
 				}
 			}
 			if name == "preferredLanguage" {
-				language = languageTag(value)
+				language = extractLanguageTag(value)
 			}
 			if IsURN(name) && !isStandardURN(name) {
 				for attribute, found := range jsonMembers(value) {
@@ -137,9 +137,9 @@ func (u *User) AllAttributes() iter.Seq2[string, string] {
 	}
 }
 
-// languageTag returns the first language in a JSON string such as "de_DE" or "da, en;q=0.8", as a quoted BCP 47 tag. It
+// extractLanguageTag returns the first language in a JSON string such as "de_DE" or "da, en;q=0.8", as a quoted BCP 47 tag. It
 // returns "" if the string contains no language.
-func languageTag(value string) string {
+func extractLanguageTag(value string) string {
 	tag := strings.TrimLeft(value, `" `)
 	if end := strings.IndexAny(tag, `",;. \`); end >= 0 {
 		tag = tag[:end]

@@ -151,7 +151,7 @@ const (
 
 // Validate validates the connection's configurable fields. The error can report several invalid fields.
 func (c *Connection) Validate() error {
-	return JoinErrors(append([]error{c.validateIssuerURL()}, c.fieldErrors()...)...)
+	return JoinErrors(append([]error{c.validateIssuerURL()}, c.checkFields()...)...)
 }
 
 // validateIssuerURL returns an error unless the issuer is an absolute HTTP or HTTPS URL without user info, query or
@@ -169,7 +169,7 @@ func (c *Connection) validateIssuerURL() error {
 
 // validateForLedger runs the checks that do not require parsing URLs, and returns the first error.
 func (c *Connection) validateForLedger() error {
-	for _, err := range c.fieldErrors() {
+	for _, err := range c.checkFields() {
 		if err != nil {
 			return err
 		}
@@ -177,8 +177,8 @@ func (c *Connection) validateForLedger() error {
 	return nil
 }
 
-// fieldErrors returns the result of each check that does not require parsing URLs. Checks that pass have a nil entry.
-func (c *Connection) fieldErrors() []error {
+// checkFields returns the result of each check that does not require parsing URLs. Checks that pass have a nil entry.
+func (c *Connection) checkFields() []error {
 	var issuerErr, clientErr error
 	if len(c.Issuer) > MaxIssuer || c.Issuer == "" {
 		issuerErr = Errorf(KindInvalid, "issuer", "%s must be 1 to %d characters long", "issuer", MaxIssuer)

@@ -47,44 +47,44 @@ type choiceOps struct {
 // choices lists all settings that a request can leave unchanged. The ledger stores their positions, so only append to
 // this list.
 var choices = [...]choiceOps{
-	{sameClient, copyClient},
-	listChoice(func(c *ConnectionRequestChoices) *[]string { return &c.Scopes }),
-	scalarChoice(func(c *ConnectionRequestChoices) *ResponseMode { return &c.ResponseMode }),
-	scalarChoice(func(c *ConnectionRequestChoices) *string { return &c.Prompt }),
-	scalarChoice(func(c *ConnectionRequestChoices) *int64 { return &c.MaxAge }),
-	listChoice(func(c *ConnectionRequestChoices) *[]string { return &c.ACRValues }),
-	scalarChoice(func(c *ConnectionRequestChoices) *bool { return &c.JustInTime }),
-	scalarChoice(func(c *ConnectionRequestChoices) *bool { return &c.Authoritative }),
-	scalarChoice(func(c *ConnectionRequestChoices) *string { return &c.Name }),
-	listChoice(func(c *ConnectionRequestChoices) *[]string { return &c.Domains }),
-	listChoice(func(c *ConnectionRequestChoices) *[]string { return &c.BreakGlass }),
-	scalarChoice(func(c *ConnectionRequestChoices) *bool { return &c.Phone.MayChange }),
-	scalarChoice(func(c *ConnectionRequestChoices) *bool { return &c.Phone.MustConfirm }),
+	{haveSameClient, copyClientSettings},
+	newListChoiceOps(func(c *ConnectionRequestChoices) *[]string { return &c.Scopes }),
+	newScalarChoiceOps(func(c *ConnectionRequestChoices) *ResponseMode { return &c.ResponseMode }),
+	newScalarChoiceOps(func(c *ConnectionRequestChoices) *string { return &c.Prompt }),
+	newScalarChoiceOps(func(c *ConnectionRequestChoices) *int64 { return &c.MaxAge }),
+	newListChoiceOps(func(c *ConnectionRequestChoices) *[]string { return &c.ACRValues }),
+	newScalarChoiceOps(func(c *ConnectionRequestChoices) *bool { return &c.JustInTime }),
+	newScalarChoiceOps(func(c *ConnectionRequestChoices) *bool { return &c.Authoritative }),
+	newScalarChoiceOps(func(c *ConnectionRequestChoices) *string { return &c.Name }),
+	newListChoiceOps(func(c *ConnectionRequestChoices) *[]string { return &c.Domains }),
+	newListChoiceOps(func(c *ConnectionRequestChoices) *[]string { return &c.BreakGlass }),
+	newScalarChoiceOps(func(c *ConnectionRequestChoices) *bool { return &c.Phone.MayChange }),
+	newScalarChoiceOps(func(c *ConnectionRequestChoices) *bool { return &c.Phone.MustConfirm }),
 }
 
-func scalarChoice[T comparable](field func(*ConnectionRequestChoices) *T) choiceOps {
+func newScalarChoiceOps[T comparable](field func(*ConnectionRequestChoices) *T) choiceOps {
 	return choiceOps{
 		func(a, b *ConnectionRequestChoices) bool { return *field(a) == *field(b) },
 		func(c, current *ConnectionRequestChoices) { *field(c) = *field(current) },
 	}
 }
 
-func listChoice(field func(*ConnectionRequestChoices) *[]string) choiceOps {
+func newListChoiceOps(field func(*ConnectionRequestChoices) *[]string) choiceOps {
 	return choiceOps{
 		func(a, b *ConnectionRequestChoices) bool { return slices.Equal(*field(a), *field(b)) },
 		func(c, current *ConnectionRequestChoices) { *field(c) = *field(current) },
 	}
 }
 
-// sameClient reports whether a and b have the same identity provider, client and authentication settings. These fields
+// haveSameClient reports whether a and b have the same identity provider, client and authentication settings. These fields
 // are treated as a single setting. Otherwise, a secret could be sent to the wrong provider, or trust in one provider
 // could carry over to another.
-func sameClient(a, b *ConnectionRequestChoices) bool {
+func haveSameClient(a, b *ConnectionRequestChoices) bool {
 	return len(a.ClientSecret) == 0 && a.Issuer == b.Issuer && a.ClientID == b.ClientID && a.AuthMethod == b.AuthMethod &&
 		a.SharedRedirect == b.SharedRedirect && a.NamesIssuer == b.NamesIssuer
 }
 
-func copyClient(c, current *ConnectionRequestChoices) {
+func copyClientSettings(c, current *ConnectionRequestChoices) {
 	c.Issuer = current.Issuer
 	c.ClientID = current.ClientID
 	c.AuthMethod = current.AuthMethod

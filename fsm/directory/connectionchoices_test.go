@@ -30,14 +30,14 @@ func TestConnectionRequestChoices_mergeKeepsUnchangedSettings(t *testing.T) {
 		for _, field := range fields {
 			seen++
 			requested, later := current, current
-			changeField(t, &requested, field.Index)
+			mutateChoiceField(t, &requested, field.Index)
 			requested.MarkUnchanged(&current)
 			if got := requested.MergeWith(&current); !reflect.DeepEqual(got, requested) {
 				t.Errorf("the requested change of %s was lost: %+v", field.Name, got)
 			}
 			unchanged := current
 			unchanged.MarkUnchanged(&current)
-			changeField(t, &later, field.Index)
+			mutateChoiceField(t, &later, field.Index)
 			later.Kept = unchanged.Kept
 			if got := unchanged.MergeWith(&later); !reflect.DeepEqual(got, later) {
 				t.Errorf("a concurrent change of %s was overwritten: %+v", field.Name, got)
@@ -49,7 +49,7 @@ func TestConnectionRequestChoices_mergeKeepsUnchangedSettings(t *testing.T) {
 	}
 }
 
-func changeField(t *testing.T, c *directory.ConnectionRequestChoices, index []int) {
+func mutateChoiceField(t *testing.T, c *directory.ConnectionRequestChoices, index []int) {
 	t.Helper()
 	switch value := reflect.ValueOf(c).Elem().FieldByIndex(index); value.Kind() {
 	case reflect.String:

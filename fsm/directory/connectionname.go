@@ -6,10 +6,10 @@ import (
 	"domicile/internal/idp"
 )
 
-// ConnectionNames returns the display names of an organization's connections. The connections must be sorted by
+// ConnectionDisplayNames returns the display names of an organization's connections. The connections must be sorted by
 // creation time. An unnamed connection gets the name of its identity provider, followed by a number if that name is
 // taken.
-func ConnectionNames(all []*Connection) map[ConnectionID]string {
+func ConnectionDisplayNames(all []*Connection) map[ConnectionID]string {
 	names := make(map[ConnectionID]string, len(all))
 	taken := make(map[string]bool, len(all))
 	for _, c := range all {

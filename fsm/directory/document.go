@@ -135,9 +135,9 @@ func appendPacked(out []byte, text string) []byte {
 }
 
 // PackDocument compresses JSON text into a Document.
-func PackDocument(text string) Document { return Document{string(appendDocument(nil, text))} }
+func PackDocument(text string) Document { return Document{string(appendPackedWithLength(nil, text))} }
 
-func appendDocument(out []byte, text string) []byte {
+func appendPackedWithLength(out []byte, text string) []byte {
 	if !canPack(text) {
 		return append(append(out, 0), text...)
 	}
@@ -148,12 +148,12 @@ func appendDocument(out []byte, text string) []byte {
 // keep the buffer of a command or snapshot frame alive. Strings that occur in the packed document share its memory.
 func (u *User) SetDocument(document string) {
 	var buf [2048]byte
-	out := appendDocument(buf[:0], document)
+	out := appendPackedWithLength(buf[:0], document)
 	end := len(out)
 	all := string(append(out, u.ID...)) // documents do not contain the ID
 	u.Attributes = Document{all[:end]}
 	u.Emails = slices.Clone(u.Emails)
-	for text := range u.stringFields {
+	for text := range u.yieldStringFields {
 		if i := strings.Index(all, *text); i >= 0 {
 			*text = all[i:][:len(*text)]
 		} else {
@@ -162,8 +162,8 @@ func (u *User) SetDocument(document string) {
 	}
 }
 
-// stringFields yields pointers to the user's strings, except for the document.
-func (u *User) stringFields(yield func(*string) bool) {
+// yieldStringFields yields pointers to the user's strings, except for the document.
+func (u *User) yieldStringFields(yield func(*string) bool) {
 	for _, text := range [...]*string{(*string)(&u.ID), &u.UserName, &u.UserNameKey, &u.ExternalID, &u.DisplayName} {
 		if !yield(text) {
 			return
@@ -176,8 +176,8 @@ func (u *User) stringFields(yield func(*string) bool) {
 	}
 }
 
-// body returns the packed bytes and their unpacked length. A length of 0 means that the bytes are not packed.
-func (d Document) body() (packed string, length int) {
+// splitLengthPrefix returns the packed bytes and their unpacked length. A length of 0 means that the bytes are not packed.
+func (d Document) splitLengthPrefix() (packed string, length int) {
 	shift := 0
 	for i := range len(d.packed) {
 		length |= int(d.packed[i]&0x7f) << shift
@@ -190,7 +190,7 @@ func (d Document) body() (packed string, length int) {
 
 // Len returns the length of the unpacked JSON, in bytes.
 func (d Document) Len() int {
-	packed, length := d.body()
+	packed, length := d.splitLengthPrefix()
 	if length == 0 {
 		return len(packed)
 	}
@@ -199,7 +199,7 @@ func (d Document) Len() int {
 
 // Text returns the unpacked JSON.
 func (d Document) Text() string {
-	packed, length := d.body()
+	packed, length := d.splitLengthPrefix()
 	if length == 0 {
 		return packed
 	}
@@ -209,7 +209,7 @@ func (d Document) Text() string {
 
 // Append appends the unpacked JSON to out.
 func (d Document) Append(out []byte) []byte {
-	packed, length := d.body()
+	packed, length := d.splitLengthPrefix()
 	if length == 0 {
 		return append(out, packed...)
 	}
@@ -243,7 +243,7 @@ func (d Document) Append(out []byte) []byte {
 // The document's attributes must be in the order that the SCIM service uses: all strings come before all objects,
 // except for the "name" object.
 func (d Document) LookupString(name string) (text string, ok, certain bool) {
-	packed, length := d.body()
+	packed, length := d.splitLengthPrefix()
 	codes, known := codesByName[name]
 	if length == 0 || !known {
 		return "", false, false

@@ -107,10 +107,10 @@ func (r *SyncRow) DropRequest() {
 	r.Ignored = nil
 }
 
-// DropMention removes a reference to an erased person from a row about a different resource. The argument is the search
+// RedactMention removes a reference to an erased person from a row about a different resource. The argument is the search
 // key of the value to remove. The Detail field is kept unless it quotes that value, because owners still need to know
 // why a request failed.
-func (r *SyncRow) DropMention(key string) {
+func (r *SyncRow) RedactMention(key string) {
 	r.DropRequest()
 	switch {
 	case !slices.Contains(appendSearchKeys(nil, r.Detail), key):

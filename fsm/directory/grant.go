@@ -52,20 +52,20 @@ const (
 func CompareGrants(a, b *Grant) int {
 	switch {
 	case a.User != b.User:
-		return compareResult(a.User < b.User)
+		return orderFromLess(a.User < b.User)
 	case a.Team != b.Team:
-		return compareResult(a.Team < b.Team)
+		return orderFromLess(a.Team < b.Team)
 	case a.Override != b.Override:
-		return compareResult(b.Override)
+		return orderFromLess(b.Override)
 	case a.Converted != b.Converted:
-		return compareResult(b.Converted)
+		return orderFromLess(b.Converted)
 	case a.Team != "":
 		return 0
 	}
 	return cmp.Compare(a.Role.customID(), b.Role.customID())
 }
 
-func compareResult(less bool) int {
+func orderFromLess(less bool) int {
 	if less {
 		return -1
 	}

@@ -31,7 +31,7 @@ func CheckAuthority(authority string) error {
 	if idp.ByIssuer(authority).ID != "entra" {
 		return nil
 	}
-	tenant, _ := entraTenant(u)
+	tenant, _ := splitEntraTenant(u)
 	if slices.Contains([]string{"", "common", "organizations", "consumers", entraConsumers}, tenant) {
 		return Errorf(KindInvalid, "issuer",
 			"this issuer is Microsoft's multi-tenant authority, which accepts accounts from any tenant. Use https://%s/{your tenant ID}/v2.0 instead", entraHost)
@@ -73,8 +73,8 @@ func isEntraAlias(authority, issuer string) bool {
 	if err != nil || issuerURL.Scheme != "https" {
 		return false
 	}
-	authorityTenant, authorityRest := entraTenant(authorityURL)
-	tenant, rest := entraTenant(issuerURL)
+	authorityTenant, authorityRest := splitEntraTenant(authorityURL)
+	tenant, rest := splitEntraTenant(issuerURL)
 	switch {
 	case !isGUID(tenant) || authorityRest != rest:
 		return false
@@ -85,9 +85,9 @@ func isEntraAlias(authority, issuer string) bool {
 	}
 }
 
-// entraTenant splits the path of an Entra ID authority or issuer into the tenant and the rest, without leading or
+// splitEntraTenant splits the path of an Entra ID authority or issuer into the tenant and the rest, without leading or
 // trailing slashes.
-func entraTenant(u *url.URL) (tenant, rest string) {
+func splitEntraTenant(u *url.URL) (tenant, rest string) {
 	tenant, rest, _ = strings.Cut(strings.Trim(u.Path, "/"), "/")
 	return strings.ToLower(tenant), rest
 }

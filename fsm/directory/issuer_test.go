@@ -77,9 +77,9 @@ func TestDiscoveryURL(t *testing.T) {
 	}
 }
 
-// FuzzAdoptIssuer checks that ResolveIssuer accepts an issuer only if it matches the authority or is on one of
+// FuzzResolveIssuer checks that ResolveIssuer accepts an issuer only if it matches the authority or is on one of
 // Microsoft's hosts.
-func FuzzAdoptIssuer(f *testing.F) {
+func FuzzResolveIssuer(f *testing.F) {
 	f.Add("https://login.microsoftonline.com/"+tenant, "https://sts.windows.net/"+tenant+"/")
 	f.Add("https://login.microsoftonline.com/acme.example/v2.0", "https://login.microsoftonline.com/"+tenant+"/v2.0")
 	f.Add("https://idp.example", "https://idp.example/")

@@ -8,8 +8,8 @@ import (
 // MaxConvert is the maximum number of users that one command can convert.
 const MaxConvert = 3000
 
-// Rename describes a planned change that replaces a user name with the user's email address.
-type Rename struct {
+// UserRename describes a planned change that replaces a user name with the user's email address.
+type UserRename struct {
 	User *User
 	To   string // case-folded email address, which becomes UserName and UserNameKey
 }

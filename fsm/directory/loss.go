@@ -178,21 +178,21 @@ func (l *Loss) IsClosed(now Time) bool { return now >= l.Begun+maxLossDuration }
 // that was already restored.
 func (l *Loss) Expired(now Time) bool { return now >= l.Begun+LossRetention }
 
-// Guard holds the thresholds for detecting a mass revocation. The owner and the operator are notified if too many users
+// LossThresholds holds the thresholds for detecting a mass revocation. The owner and the operator are notified if too many users
 // lose access within Window. The count must exceed both the People threshold and the Percent threshold, which is
 // relative to the number of users that the identity provider manages. Zero fields take their values from DefaultGuard.
-type Guard struct {
+type LossThresholds struct {
 	People  int
 	Percent int // 100 disables notifications
 	Window  Time
 }
 
 // DefaultGuard holds the default thresholds.
-var DefaultGuard = Guard{People: 10, Percent: 10, Window: 60 * minute}
+var DefaultGuard = LossThresholds{People: 10, Percent: 10, Window: 60 * minute}
 
 // WithDefaults returns g with its zero fields set to their defaults.
-func (g Guard) WithDefaults() Guard {
-	return Guard{
+func (g LossThresholds) WithDefaults() LossThresholds {
+	return LossThresholds{
 		People:  cmp.Or(g.People, DefaultGuard.People),
 		Percent: cmp.Or(g.Percent, DefaultGuard.Percent),
 		Window:  cmp.Or(g.Window, DefaultGuard.Window),
@@ -201,13 +201,13 @@ func (g Guard) WithDefaults() Guard {
 
 // IsExceeded reports whether both thresholds are exceeded. The arguments are the number of users who lost access within
 // the window, and the total number of users.
-func (g Guard) IsExceeded(lost, total int) bool {
+func (g LossThresholds) IsExceeded(lost, total int) bool {
 	g = g.WithDefaults()
 	return g.Percent < 100 && lost > g.People && lost*100 > total*g.Percent
 }
 
 // Validate checks that the thresholds are within range.
-func (g Guard) Validate() error {
+func (g LossThresholds) Validate() error {
 	switch {
 	case g.People < 0 || g.People > MaxLossFacts:
 		return Errorf(KindInvalid, "guard.people", "%s must be between 1 and %d", "people", MaxLossFacts)

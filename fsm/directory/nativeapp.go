@@ -24,7 +24,7 @@ func (a *Application) validateAppRedirect(field, uri string) error {
 	parsed, err := url.Parse(uri)
 	switch {
 	case err != nil || slices.Contains([]string{"", "http", "https"}, parsed.Scheme):
-		return validateRedirect(field, uri)
+		return validateRedirectURI(field, uri)
 	case slices.Contains(browserSchemes, parsed.Scheme) || parsed.Opaque != "" || parsed.User != nil ||
 		strings.Contains(uri, "#"):
 		return Errorf(KindInvalid, field,

@@ -59,7 +59,7 @@ func TestApplication_IsRegisteredURI(t *testing.T) {
 }
 
 // An accepted URI must equal a registered URI, except possibly for the port.
-func FuzzApplication_Registered(f *testing.F) {
+func FuzzApplication_IsRegisteredURI(f *testing.F) {
 	f.Add("http://127.0.0.1:51004/cb")
 	f.Add("http://[::1]:1/cb?x=1")
 	f.Fuzz(func(t *testing.T, uri string) {

@@ -31,7 +31,7 @@ func TestProviderDocument_ShouldTouch(t *testing.T) {
 	}
 }
 
-func TestProvider_selectsCachedCopiesAndValidatesMoves(t *testing.T) {
+func TestProvider_cachesDocumentsAndValidatesEndpointMoves(t *testing.T) {
 	p := &directory.Provider{Metadata: directory.ProviderCopy{Text: "m"}, Keys: directory.ProviderCopy{Text: "k"}}
 	if p.CachedCopy(directory.ProviderMetadata).Text != "m" || p.CachedCopy(directory.ProviderKeys).Text != "k" ||
 		p.CachedCopy(0) != nil || p.CachedCopy(3) != nil {

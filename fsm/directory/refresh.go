@@ -30,9 +30,9 @@ func (c RefreshChain) Rotate(now Time) RefreshChain {
 	return c
 }
 
-// InGracePeriod returns when the token with the given index was used, and reports whether the token is still within its
+// UseTimeIfInGracePeriod returns when the token with the given index was used, and reports whether the token is still within its
 // grace period (see RefreshGrace).
-func (c RefreshChain) InGracePeriod(index uint64, now Time) (Time, bool) {
+func (c RefreshChain) UseTimeIfInGracePeriod(index uint64, now Time) (Time, bool) {
 	if index >= c.TokenIndex || c.TokenIndex-index > uint64(len(c.Used)) {
 		return 0, false
 	}
@@ -40,8 +40,8 @@ func (c RefreshChain) InGracePeriod(index uint64, now Time) (Time, bool) {
 	return used, now < used+RefreshGrace
 }
 
-// Chain returns the application's refresh chain with the given ID.
-func (s *Session) Chain(application ApplicationID, id uint64) (RefreshChain, bool) {
+// FindRefreshChain returns the application's refresh chain with the given ID.
+func (s *Session) FindRefreshChain(application ApplicationID, id uint64) (RefreshChain, bool) {
 	for _, chain := range s.Chains {
 		if chain.ID == id && chain.Application == application {
 			return chain, true

@@ -63,15 +63,15 @@ func (r *Region) SignedOutURI() string { return r.Origin() + PathSignedOut }
 // this URL.
 func (r *Region) InitiateURI(id ConnectionID) string { return r.LoginURL + "/initiate/" + string(id) }
 
-// BackchannelURI returns the connection's back-channel logout URI, which the identity provider calls when a session
+// BackchannelLogoutURI returns the connection's back-channel logout URI, which the identity provider calls when a session
 // ends.
-func (r *Region) BackchannelURI(id ConnectionID) string {
+func (r *Region) BackchannelLogoutURI(id ConnectionID) string {
 	return r.endpointURI("/backchannel-logout/", id)
 }
 
-// FrontchannelURI returns the connection's front-channel logout URI. Identity providers that do not support
+// FrontchannelLogoutURI returns the connection's front-channel logout URI. Identity providers that do not support
 // back-channel logout load this URI in a frame when a session ends.
-func (r *Region) FrontchannelURI(id ConnectionID) string {
+func (r *Region) FrontchannelLogoutURI(id ConnectionID) string {
 	return r.endpointURI("/frontchannel-logout/", id)
 }
 

@@ -12,7 +12,7 @@ func (r *SyncRow) IsRootAddressConflict() bool {
 		strings.Contains(r.Detail, storedFormats().stored[RootAddressReserved])
 }
 
-// HasAddress reports whether a case-folded email address equals u's user name or primary email address.
-func (u *User) HasAddress(address string) bool {
+// HasEmailAddress reports whether a case-folded email address equals u's user name or primary email address.
+func (u *User) HasEmailAddress(address string) bool {
 	return address != "" && (u.UserNameKey == address || u.Email() == address)
 }

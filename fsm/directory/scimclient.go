@@ -31,12 +31,12 @@ func (scimclient *SCIMClient) Validate() error {
 	if scimclient.Name == "" || len(scimclient.Name) > maxNameLength {
 		return Errorf(KindInvalid, "name", "%s must be 1 to %d characters long", "name", maxNameLength)
 	}
-	return validateRedirects("redirect_uris", scimclient.RedirectURIs, validateRedirect)
+	return validateRedirectURIs("redirect_uris", scimclient.RedirectURIs, validateRedirectURI)
 }
 
-// validateRedirects checks that there are at most MaxRedirectURIs URIs and no duplicates. It also calls the validate
+// validateRedirectURIs checks that there are at most MaxRedirectURIs URIs and no duplicates. It also calls the validate
 // function on each URI.
-func validateRedirects(field string, uris []string, validate func(field, uri string) error) error {
+func validateRedirectURIs(field string, uris []string, validate func(field, uri string) error) error {
 	if len(uris) > MaxRedirectURIs {
 		return Errorf(KindTooLarge, field, "at most %d URIs are allowed", MaxRedirectURIs)
 	}
@@ -63,9 +63,9 @@ func (scimclient *SCIMClient) HasRedirectURI(uri string) bool {
 	return false
 }
 
-// validateRedirect checks that uri is absolute and has no user info or fragment (RFC 6749 §3.1.2). It must use https,
+// validateRedirectURI checks that uri is absolute and has no user info or fragment (RFC 6749 §3.1.2). It must use https,
 // or http on a loopback address (RFC 8252 §7.3).
-func validateRedirect(field, uri string) error {
+func validateRedirectURI(field, uri string) error {
 	parsed, err := url.Parse(uri)
 	if err != nil || len(uri) > maxRedirectLength || parsed.Hostname() == "" {
 		return Errorf(KindInvalid, field, "a redirect URI must be an absolute https URL of at most %d characters",

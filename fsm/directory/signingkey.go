@@ -21,13 +21,13 @@ const (
 	KeyCertificate KeyUse = "client_certificate"
 )
 
-// KeyUses returns all values of KeyUse.
-func KeyUses() []KeyUse {
+// AllKeyUses returns all values of KeyUse.
+func AllKeyUses() []KeyUse {
 	return []KeyUse{KeyIDToken, KeyClientAssertion, KeyCertificate, KeyIDTokenRSA}
 }
 
 // Valid reports whether u is a known key purpose.
-func (u KeyUse) Valid() bool { return slices.Contains(KeyUses(), u) }
+func (u KeyUse) Valid() bool { return slices.Contains(AllKeyUses(), u) }
 
 // RotationInterval returns how often keys with this purpose are rotated.
 func (u KeyUse) RotationInterval() Time {

@@ -8,7 +8,7 @@ import (
 
 const hour = directory.Time(3600 * 1_000_000)
 
-func TestSigningKeys_selectsActiveAndPublishedKeys(t *testing.T) {
+func TestSigningKeys_activeAndPublishedKeysDependOnTime(t *testing.T) {
 	const first, second, third = 100 * oneDay, 130 * oneDay, 130*oneDay + 1
 	keys := []*directory.SigningKey{{ID: "1", Created: first}, {ID: "2", Created: second}, {ID: "3", Created: third}}
 	for name, c := range map[string]struct {

@@ -28,9 +28,9 @@ func StripDiacritics(folded string) string {
 	return plainLetters.Replace(norm.NFC.String(bare))
 }
 
-// Spellings returns the searchable form of a case-folded string. The result is a tab-separated list of the string and
+// ExpandSpellings returns the searchable form of a case-folded string. The result is a tab-separated list of the string and
 // its alternative spellings. For "müller", the alternatives are "muller" and "mueller".
-func Spellings(folded string) string {
+func ExpandSpellings(folded string) string {
 	if IsASCII(folded) {
 		return folded
 	}
@@ -46,5 +46,5 @@ func Spellings(folded string) string {
 // ContainsSpelling reports whether any spelling of the text contains the given substring. Both arguments must be
 // case-folded.
 func ContainsSpelling(text, part string) bool {
-	return strings.Contains(text, part) || !IsASCII(text) && strings.Contains(Spellings(text), part)
+	return strings.Contains(text, part) || !IsASCII(text) && strings.Contains(ExpandSpellings(text), part)
 }

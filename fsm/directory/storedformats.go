@@ -43,9 +43,9 @@ func (e *Error) StoredDetail() string {
 	return e.Detail
 }
 
-// StoredError is the inverse of StoredDetail: it returns an error in the current wording. A message that matches no
+// ParseStoredError is the inverse of StoredDetail: it returns an error in the current wording. A message that matches no
 // known format is left unchanged.
-func StoredError(kind Kind, field, stored string) *Error {
+func ParseStoredError(kind Kind, field, stored string) *Error {
 	table := storedFormats()
 	if m, ok := table.catalog.Parse(stored); ok {
 		return Errorf(kind, field, table.current[m.Format], m.Args...)

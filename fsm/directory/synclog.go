@@ -22,10 +22,10 @@ const (
 
 const day = Time(24 * 3600 * 1_000_000)
 
-// Day returns the number of whole days from the Unix epoch to t, in UTC.
-func (t Time) Day() int64 { return int64(t / day) }
+// DaysSinceEpoch returns the number of whole days from the Unix epoch to t, in UTC.
+func (t Time) DaysSinceEpoch() int64 { return int64(t / day) }
 
-// StartOfDay returns the time at which day n starts. Days are numbered as in Time.Day.
+// StartOfDay returns the time at which day n starts. Days are numbered as in Time.DaysSinceEpoch.
 func StartOfDay(n int64) Time { return Time(n) * day }
 
 // Limits on a row's fields. String limits are in bytes, and list limits are in elements.

@@ -72,18 +72,18 @@ const (
 // receives these events only if it subscribes to them explicitly.
 var logTypes = []string{"audit.", "sign-in."}
 
-// isLogType reports whether an event type or type prefix refers to log events.
-func isLogType(eventType string) bool {
+// isLogEventType reports whether an event type or type prefix refers to log events.
+func isLogEventType(eventType string) bool {
 	return slices.ContainsFunc(logTypes, func(log string) bool { return strings.HasPrefix(eventType, log) })
 }
 
 // SubscribesToLogs reports whether the webhook subscribes to any log events.
-func (w *Webhook) SubscribesToLogs() bool { return slices.ContainsFunc(w.Types, isLogType) }
+func (w *Webhook) SubscribesToLogs() bool { return slices.ContainsFunc(w.Types, isLogEventType) }
 
 // SubscribesTo reports whether the webhook subscribes to events of the given type.
 func (w *Webhook) SubscribesTo(eventType string) bool {
 	if len(w.Types) == 0 {
-		return !isLogType(eventType)
+		return !isLogEventType(eventType)
 	}
 	return slices.ContainsFunc(w.Types, func(t string) bool {
 		return t == eventType || strings.HasSuffix(t, ".") && strings.HasPrefix(eventType, t)
@@ -101,7 +101,7 @@ func (w *Webhook) Validate() error {
 		return Errorf(KindTooLarge, "types", "at most %d event types are allowed", maxWebhookTypes)
 	}
 	for _, t := range w.Types {
-		if !isLogType(t) &&
+		if !isLogEventType(t) &&
 			!slices.ContainsFunc(eventNames[1:], func(name string) bool {
 				return name == t || strings.HasSuffix(t, ".") && strings.HasPrefix(name, t)
 			}) {

@@ -36,12 +36,12 @@ func Emit(s *state.State, cause Cause) (reductions []AccessReduction) {
 	ordinal := uint32(0)
 	for _, o := range s.ChangedOrganizations() {
 		e := emitter{organization: o, changes: o.Changes(), cause: cause, ordinal: ordinal}
-		e.emitAll()
+		e.emitAllEvents()
 		ordinal, reductions = e.ordinal, append(reductions, e.reductions...)
 		s.AddEvents(o, e.rows)
 	}
 	for _, removed := range s.TakeDeletedOrganizations() {
-		if move := s.Move(removed.ID); move.State == directory.MoveLeft {
+		if move := s.LatestMove(removed.ID); move.State == directory.MoveLeft {
 			s.AddEvents(nil, []*directory.EventRow{move.FinalEvent()})
 			continue
 		}
@@ -78,7 +78,7 @@ func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 	e := emitter{organization: o}
 	if o.Size() <= maxArrivalSize {
 		e.changes = changesFromEmpty(o)
-		e.emitAll()
+		e.emitAllEvents()
 	} else {
 		o.MarkEventsDropped(directory.EventPosition{Seq: cause.Seq, At: cause.At})
 		e.ordinal++
@@ -95,7 +95,7 @@ func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 // SnapshotEvents returns the events that would be emitted if everything in the organization were created at the given time.
 func SnapshotEvents(o *state.Organization, at directory.Time) []*directory.EventRow {
 	e := emitter{organization: o, changes: changesFromEmpty(o)}
-	e.emitAll()
+	e.emitAllEvents()
 	for _, row := range e.rows {
 		row.At = at
 	}
@@ -108,7 +108,7 @@ func changesFromEmpty(o *state.Organization) *state.Changes {
 		RecordChanged: true,
 		People:        make(map[directory.Number]*state.Person),
 		Groups:        make(map[directory.Number]*directory.Group),
-		Members:       make(map[state.Member]bool),
+		Members:       make(map[state.MembershipKey]bool),
 		Teams:         make(map[directory.TeamID]state.TeamInfo),
 		Connections:   make(map[directory.ConnectionID]*directory.Connection),
 	}
@@ -118,7 +118,7 @@ func changesFromEmpty(o *state.Organization) *state.Changes {
 	for group := range o.AllGroups() {
 		all.Groups[group.Number] = nil
 		for member := range o.MembersOf(group.Number) {
-			all.Members[state.Member{Group: group.Number, Member: member}] = false
+			all.Members[state.MembershipKey{Group: group.Number, Member: member}] = false
 		}
 	}
 	for connection := range o.Connections() {
@@ -153,7 +153,7 @@ func (e *emitter) add(row *directory.EventRow) {
 	e.rows = append(e.rows, row)
 }
 
-func (e *emitter) emitAll() {
+func (e *emitter) emitAllEvents() {
 	o, c := e.organization, e.changes
 	if c.RecordChanged {
 		e.emitOrganization(c.Record)
@@ -166,7 +166,7 @@ func (e *emitter) emitAll() {
 		e.emitUser(c.People[n], after[i])
 	}
 	for _, user := range c.Republished {
-		e.add(e.userRow(directory.UserUpdated, &state.Person{User: user, Phone: o.StoredPhone(user.Number)}))
+		e.add(e.newUserEventRow(directory.UserUpdated, &state.Person{User: user, Phone: o.StoredPhone(user.Number)}))
 	}
 	groups, teams := sortedKeys(c.Groups), sortedKeys(c.Teams)
 	for _, n := range groups {
@@ -183,18 +183,18 @@ func (e *emitter) emitAll() {
 				Kind:      directory.TeamDeleted,
 				ID:        directory.ResourceID(id),
 				Name:      c.Teams[id].Name,
-				Reference: e.teamReference(id),
+				Reference: e.teamReferenceID(id),
 			})
 		}
 	}
 	for _, n := range groups {
 		if _, ok := o.GroupByNumber(n); !ok && c.Groups[n] != nil {
-			e.add(groupRow(directory.GroupDeleted, c.Groups[n]))
+			e.add(newGroupEventRow(directory.GroupDeleted, c.Groups[n]))
 		}
 	}
 	for i, n := range numbers {
 		if before := c.People[n]; before.User != nil && after[i].User == nil {
-			e.add(e.userRow(directory.UserDeleted, before))
+			e.add(e.newUserEventRow(directory.UserDeleted, before))
 		}
 	}
 	for _, session := range c.Sessions {
@@ -202,12 +202,12 @@ func (e *emitter) emitAll() {
 			Kind:      directory.SessionEnded,
 			ID:        directory.ResourceID(session.ID),
 			Name:      string(session.User),
-			Reference: e.userReference(session.User),
+			Reference: e.userReferenceID(session.User),
 		})
 	}
 	for _, user := range c.Erased {
 		e.add(&directory.EventRow{
-			Kind: directory.UserErased, Number: user.Number, ID: user.ID, Reference: e.userReference(user.ID),
+			Kind: directory.UserErased, Number: user.Number, ID: user.ID, Reference: e.userReferenceID(user.ID),
 		})
 	}
 }
@@ -262,28 +262,28 @@ func (e *emitter) emitConnections() {
 	}
 }
 
-func (e *emitter) userRow(kind directory.EventKind, person *state.Person) *directory.EventRow {
+func (e *emitter) newUserEventRow(kind directory.EventKind, person *state.Person) *directory.EventRow {
 	return &directory.EventRow{
 		Kind:      kind,
 		Number:    person.User.Number,
 		ID:        person.User.ID,
 		User:      person.User,
 		Phone:     person.Phone,
-		Reference: e.userReference(person.User.ID),
+		Reference: e.userReferenceID(person.User.ID),
 	}
 }
 
-// userReference returns the user's reference ID. It never returns an ID that was reassigned to another user, because an
+// userReferenceID returns the user's reference ID. It never returns an ID that was reassigned to another user, because an
 // application would then revoke the wrong user's access.
-func (e *emitter) userReference(id directory.ResourceID) string {
+func (e *emitter) userReferenceID(id directory.ResourceID) string {
 	return cmp.Or(e.organization.ReferenceID(directory.ReferenceUser, string(id)), e.changes.ErasedReferences[id])
 }
 
-func (e *emitter) teamReference(id directory.TeamID) string {
+func (e *emitter) teamReferenceID(id directory.TeamID) string {
 	return e.organization.ReferenceID(directory.ReferenceTeam, string(id))
 }
 
-func groupRow(kind directory.EventKind, group *directory.Group) *directory.EventRow {
+func newGroupEventRow(kind directory.EventKind, group *directory.Group) *directory.EventRow {
 	return &directory.EventRow{Kind: kind, Number: group.Number, ID: group.ID, Name: group.DisplayName}
 }
 
@@ -303,7 +303,7 @@ func (e *emitter) emitUser(before, after *state.Person) {
 	case !before.User.Active && after.User.Active:
 		kind = directory.UserActivated
 	}
-	e.add(e.userRow(kind, after))
+	e.add(e.newUserEventRow(kind, after))
 }
 
 // isPhonePolicyUnchanged reports whether the command left the organization's phone policy unchanged. The policy
@@ -317,9 +317,9 @@ func (e *emitter) emitGroup(n directory.Number, before *directory.Group) {
 	switch {
 	case !exists:
 	case before == nil:
-		e.add(groupRow(directory.GroupCreated, after))
+		e.add(newGroupEventRow(directory.GroupCreated, after))
 	case before.DisplayName != after.DisplayName:
-		e.add(groupRow(directory.GroupUpdated, after))
+		e.add(newGroupEventRow(directory.GroupUpdated, after))
 	}
 }
 
@@ -341,14 +341,14 @@ func (e *emitter) emitTeam(id directory.TeamID, before state.TeamInfo) {
 func (e *emitter) emitGroupMembers() {
 	if joined := e.changes.Joined; len(joined.Members) > 0 && len(e.changes.Members) == 0 {
 		// fast path: the list can be long and is already sorted
-		row := e.membershipEventRow(directory.GroupMemberAdded, joined.Group)
+		row := e.newMembershipEventRow(directory.GroupMemberAdded, joined.Group)
 		row.People = slices.Clone(joined.Members)
 		e.add(row)
 		return
 	}
-	var added, removed []state.Member
+	var added, removed []state.MembershipKey
 	for _, number := range e.changes.Joined.Members {
-		member := state.Member{Group: e.changes.Joined.Group, Member: number}
+		member := state.MembershipKey{Group: e.changes.Joined.Group, Member: number}
 		if _, changed := e.changes.Members[member]; !changed {
 			added = append(added, member)
 		}
@@ -365,8 +365,8 @@ func (e *emitter) emitGroupMembers() {
 	e.emitMemberRows(directory.GroupMemberRemoved, removed)
 }
 
-func (e *emitter) emitMemberRows(kind directory.EventKind, members []state.Member) {
-	slices.SortFunc(members, func(a, b state.Member) int {
+func (e *emitter) emitMemberRows(kind directory.EventKind, members []state.MembershipKey) {
+	slices.SortFunc(members, func(a, b state.MembershipKey) int {
 		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Member, b.Member))
 	})
 	var row *directory.EventRow
@@ -375,7 +375,7 @@ func (e *emitter) emitMemberRows(kind directory.EventKind, members []state.Membe
 			if row != nil {
 				e.add(row)
 			}
-			row = e.membershipEventRow(kind, member.Group)
+			row = e.newMembershipEventRow(kind, member.Group)
 		}
 		row.People = append(row.People, member.Member)
 	}
@@ -384,8 +384,8 @@ func (e *emitter) emitMemberRows(kind directory.EventKind, members []state.Membe
 	}
 }
 
-// membershipEventRow returns a membership event row for the group, which may have been deleted.
-func (e *emitter) membershipEventRow(kind directory.EventKind, n directory.Number) *directory.EventRow {
+// newMembershipEventRow returns a membership event row for the group, which may have been deleted.
+func (e *emitter) newMembershipEventRow(kind directory.EventKind, n directory.Number) *directory.EventRow {
 	group, ok := e.organization.GroupByNumber(n)
 	if !ok {
 		group = e.changes.Groups[n]
@@ -426,7 +426,7 @@ func (e *emitter) emitAccess(numbers []directory.Number, after []*state.Person) 
 			e.recordReduction(before, after)
 		}
 	}
-	if teamRole, users := e.changes.JoinedTeam(e.organization); len(users) > 0 {
+	if teamRole, users := e.changes.ResolveJoinedMembers(e.organization); len(users) > 0 {
 		changes = append(changes, accessChange{
 			kind: directory.TeamMemberAdded, team: teamRole.Team, role: teamRole.Role, joined: users,
 		})
@@ -441,7 +441,7 @@ func (e *emitter) emitAccess(numbers []directory.Number, after []*state.Person) 
 			Kind: changes[0].kind, ID: directory.ResourceID(changes[0].team), Role: changes[0].role, Roles: changes[0].roles,
 		}
 		if changes[0].team != "" {
-			row.Name, row.Reference = e.teamInfo(changes[0].team).Name, e.teamReference(changes[0].team)
+			row.Name, row.Reference = e.teamInfo(changes[0].team).Name, e.teamReferenceID(changes[0].team)
 		}
 		size := runLen
 		for i := range runLen {

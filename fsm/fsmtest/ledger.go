@@ -41,12 +41,12 @@ type Ledger struct {
 	identity state.Identity
 
 	mu     sync.Mutex
-	index  uint64 // guarded by mu
-	faults faults // guarded by mu
+	index  uint64         // guarded by mu
+	faults injectedFaults // guarded by mu
 }
 
-// faults holds the failures that a test injects.
-type faults struct {
+// injectedFaults holds the failures that a test injects.
+type injectedFaults struct {
 	unavailable   bool
 	before, after func(command.Command) error
 }
@@ -69,17 +69,17 @@ func (l *Ledger) SetUnavailable(unavailable bool) {
 	l.faults.unavailable = unavailable
 }
 
-// BeforeApply sets a hook that runs before each proposal. If f returns an error, the command is not applied and Propose
+// SetBeforeApplyHook sets a hook that runs before each proposal. If f returns an error, the command is not applied and Propose
 // returns that error. A nil f removes the hook.
-func (l *Ledger) BeforeApply(f func(command.Command) error) {
+func (l *Ledger) SetBeforeApplyHook(f func(command.Command) error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.faults.before = f
 }
 
-// AfterApply sets a hook that runs after each proposal is applied or rejected. If f returns an error, Propose returns
+// SetAfterApplyHook sets a hook that runs after each proposal is applied or rejected. If f returns an error, Propose returns
 // it instead of the result, which simulates a lost response. A nil f removes the hook.
-func (l *Ledger) AfterApply(f func(command.Command) error) {
+func (l *Ledger) SetAfterApplyHook(f func(command.Command) error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.faults.after = f

@@ -13,7 +13,7 @@ import (
 
 const acme directory.OrganizationID = "acme"
 
-func createOrganizationCommand(slug string) *command.CreateOrganization {
+func newCreateOrganizationCommand(slug string) *command.CreateOrganization {
 	return &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: slug, Name: "The " + slug, Profile: directory.ProfileInterop, RootEmail: "root@" + slug + ".example",
 	}}
@@ -44,14 +44,14 @@ func TestLedger_appliesCommandsAtClockTime(t *testing.T) {
 	noon := time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 	l.Stop(noon)
 	l.Advance(time.Minute)
-	result, err := l.Propose(t.Context(), command.Command{Organization: acme, Payload: createOrganizationCommand("acme")})
+	result, err := l.Propose(t.Context(), command.Command{Organization: acme, Payload: newCreateOrganizationCommand("acme")})
 	if err != nil || !acmeExists(t, l, result.Seq) {
 		t.Fatalf("%+v, %v", result, err)
 	}
 	if result.Created != directory.Time(noon.Add(time.Minute).UnixMicro()) {
 		t.Errorf("created at %d", result.Created)
 	}
-	_, err = l.Propose(t.Context(), command.Command{Organization: acme, Payload: createOrganizationCommand("acme")})
+	_, err = l.Propose(t.Context(), command.Command{Organization: acme, Payload: newCreateOrganizationCommand("acme")})
 	if directory.KindOf(err) != directory.KindConflict {
 		t.Errorf("creating a duplicate: %v", err)
 	}
@@ -67,13 +67,13 @@ func TestLedger_SetUnavailable(t *testing.T) {
 	l := newLedger(t, command.MaxLevel)
 	l.SetUnavailable(true)
 	_, viewErr := l.View(t.Context(), state.Local())
-	_, proposeErr := l.Propose(t.Context(), command.Command{Organization: acme, Payload: createOrganizationCommand("acme")})
+	_, proposeErr := l.Propose(t.Context(), command.Command{Organization: acme, Payload: newCreateOrganizationCommand("acme")})
 	for _, err := range []error{viewErr, proposeErr} {
 		if directory.KindOf(err) != directory.KindUnavailable || !errors.Is(err, errUnavailable) {
 			t.Errorf("%v", err)
 		}
 	}
-	l.MustApply(acme, createOrganizationCommand("acme"))
+	l.MustApply(acme, newCreateOrganizationCommand("acme"))
 	l.SetUnavailable(false)
 	if !acmeExists(t, l, 0) {
 		t.Error("the test's own write is lost")
@@ -83,19 +83,19 @@ func TestLedger_SetUnavailable(t *testing.T) {
 // Hooks can block a command or drop its response. A retry with the same request ID is applied only once.
 func TestLedger_hooksInjectErrors(t *testing.T) {
 	l := newLedger(t, command.MaxLevel)
-	c := command.Command{Organization: acme, RequestID: command.RequestID{1}, Payload: createOrganizationCommand("acme")}
+	c := command.Command{Organization: acme, RequestID: command.RequestID{1}, Payload: newCreateOrganizationCommand("acme")}
 	injected := errors.New("fault")
 	fail := func(command.Command) error { return injected }
-	l.BeforeApply(fail)
+	l.SetBeforeApplyHook(fail)
 	if _, err := l.Propose(t.Context(), c); !errors.Is(err, injected) || acmeExists(t, l, 0) {
 		t.Errorf("with a BeforeApply error: %v", err)
 	}
-	l.BeforeApply(nil)
-	l.AfterApply(fail)
+	l.SetBeforeApplyHook(nil)
+	l.SetAfterApplyHook(fail)
 	if _, err := l.Propose(t.Context(), c); !errors.Is(err, injected) || !acmeExists(t, l, 0) {
 		t.Errorf("with an AfterApply error: %v", err)
 	}
-	l.AfterApply(nil)
+	l.SetAfterApplyHook(nil)
 	if result, err := l.Propose(t.Context(), c); err != nil || result.Seq == 0 {
 		t.Errorf("retry: %+v, %v", result, err)
 	}

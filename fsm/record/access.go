@@ -26,7 +26,7 @@ func accessRules(f wire.Fields, r *directory.AccessRules) {
 			wire.Text(f, &m.Group)
 			wire.Text(f, &m.Role)
 		})
-		wire.Texts(f, &r.Filter)
+		wire.TextList(f, &r.Filter)
 		wire.Text(f, &r.TeamRole)
 		wire.List(f, &r.Teams, func(f wire.Fields, m *directory.GroupTeam) {
 			wire.Text(f, &m.Group)

@@ -10,8 +10,8 @@ func Application(f wire.Fields, a *directory.Application) {
 	wire.Text(f, &a.Name)
 	f.Fixed(a.SecretHash[:])
 	f.Fixed(a.PreviousHash[:])
-	wire.Texts(f, &a.RedirectURIs)
-	wire.Texts(f, &a.LogoutURIs)
+	wire.TextList(f, &a.RedirectURIs)
+	wire.TextList(f, &a.LogoutURIs)
 	wire.Text(f, &a.BackChannelURI)
 	wire.Int(f, &a.Created)
 	wire.Int(f, &a.Modified)
@@ -23,7 +23,7 @@ func Application(f wire.Fields, a *directory.Application) {
 		f.Later(wire.Level8, func(f wire.Fields) {
 			wire.Text(f, &a.Algorithm)
 			f.Bool(&a.RefreshTokens)
-			wire.Texts(f, &a.Attributes)
+			wire.TextList(f, &a.Attributes)
 		})
 	})
 }

@@ -26,7 +26,7 @@ func StagedChange(f wire.Fields, c *directory.StagedChange) {
 	wire.Text(f, &c.Organization)
 	wire.Int(f, &c.Expires)
 	wire.List(f, &c.Parts, func(f wire.Fields, p *directory.StagedPart) {
-		wire.Uints(f, &p.Add)
-		wire.Uints(f, &p.Remove)
+		wire.UintList(f, &p.Add)
+		wire.UintList(f, &p.Remove)
 	})
 }

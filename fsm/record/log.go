@@ -28,10 +28,10 @@ func SyncRow(f wire.Fields, row *directory.SyncRow) {
 	wire.Text(f, &row.Request)
 	wire.Text(f, &row.Client)
 	wire.Text(f, &row.Operations)
-	wire.Texts(f, &row.Changes)
-	wire.Texts(f, &row.Quirks)
+	wire.TextList(f, &row.Changes)
+	wire.TextList(f, &row.Quirks)
 	wire.Text(f, &row.Document)
-	f.Later(wire.Level3, func(f wire.Fields) { wire.Texts(f, &row.Ignored) })
+	f.Later(wire.Level3, func(f wire.Fields) { wire.TextList(f, &row.Ignored) })
 }
 
 func SignIn(f wire.Fields, row *directory.SignIn) {
@@ -88,8 +88,8 @@ func EventRow(f wire.Fields, row *directory.EventRow) {
 	wire.Text(f, &row.Name)
 	wire.Optional(f, &row.User, func(u *directory.User, f wire.Fields) { inlineUser(f, u) })
 	wire.Text(f, &row.Role)
-	wire.Texts(f, &row.Roles)
-	wire.Deltas(f, &row.People)
+	wire.TextList(f, &row.Roles)
+	wire.DeltaList(f, &row.People)
 	wire.Text(f, &row.Organization)
 	f.Bool(&row.Suspended)
 	wire.Optional(f, &row.Phone, func(p *directory.Phone, f wire.Fields) { Phone(f, p) })

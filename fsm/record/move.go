@@ -25,8 +25,8 @@ func Move(f wire.Fields, m *directory.Move) {
 	wire.Uint(f, &m.Version)
 	wire.Text(f, &m.Slug)
 	wire.Text(f, &m.NewSlug)
-	wire.Texts(f, &m.Domains)
-	wire.Texts(f, &m.Connections)
+	wire.TextList(f, &m.Domains)
+	wire.TextList(f, &m.Connections)
 	f.Later(wire.Level8, func(f wire.Fields) { wire.Text(f, &m.ReferenceID) })
 }
 
@@ -44,8 +44,8 @@ func Tombstone(f wire.Fields, t *directory.Tombstone) {
 	wire.Int(f, &t.Discarded)
 	f.Bool(&t.Suspended)
 	wire.Uint(f, &t.Next)
-	wire.Deltas(f, &t.Active)
-	wire.Deltas(f, &t.Inactive)
+	wire.DeltaList(f, &t.Active)
+	wire.DeltaList(f, &t.Inactive)
 	wire.List(f, &t.Credentials, func(f wire.Fields, hash *directory.Hash) { f.Fixed(hash[:]) })
 	f.Later(wire.Level10, func(f wire.Fields) {
 		wire.Text(f, &t.Copy)
@@ -59,7 +59,7 @@ func Tombstone(f wire.Fields, t *directory.Tombstone) {
 		wire.Uint(f, &t.SCIM)
 		f.Bool(&t.SCIMPaused)
 		f.Bool(&t.SingleToken)
-		wire.Texts(f, &t.Withheld)
+		wire.TextList(f, &t.Withheld)
 		f.Bool(&t.Original)
 	})
 }

@@ -10,6 +10,6 @@ import (
 func LaterOrganizationFields(f wire.Fields, o *directory.OrganizationFields) {
 	f.Later(wire.Level8, func(f wire.Fields) {
 		wire.Text(f, &o.ReferenceID)
-		wire.Texts(f, &o.Withheld)
+		wire.TextList(f, &o.Withheld)
 	})
 }

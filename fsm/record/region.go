@@ -18,7 +18,7 @@ func Settings(f wire.Fields, s *directory.Settings) {
 	wire.Int(f, &s.Modified)
 	wire.Uint(f, &s.Version)
 	f.Later(wire.Level3, func(f wire.Fields) {
-		wire.Uints(f, &s.ProviderPorts)
+		wire.UintList(f, &s.ProviderPorts)
 		f.Later(wire.Level5, func(f wire.Fields) {
 			wire.Uint(f, &s.EventDays)
 			wire.Uint(f, &s.EventMegabytes)

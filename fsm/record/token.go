@@ -24,7 +24,7 @@ func SCIMClient(f wire.Fields, scimclient *directory.SCIMClient) {
 	wire.Text(f, &scimclient.Organization)
 	wire.Text(f, &scimclient.Name)
 	f.Fixed(scimclient.SecretHash[:])
-	wire.Texts(f, &scimclient.RedirectURIs)
+	wire.TextList(f, &scimclient.RedirectURIs)
 	wire.Int(f, &scimclient.Created)
 	wire.Uint(f, &scimclient.Version)
 }
@@ -47,14 +47,14 @@ func KeyFields(f wire.Fields, k *directory.KeyFields) {
 	f.Nested(func(f wire.Fields) {
 		wire.Text(f, &k.Name)
 		wire.Text(f, &k.Hint)
-		wire.Texts(f, &k.Rights)
-		wire.Texts(f, &k.Organizations)
+		wire.TextList(f, &k.Rights)
+		wire.TextList(f, &k.Organizations)
 		wire.Text(f, &k.ReturnURL)
 		wire.Int(f, &k.Expires)
 		f.Later(wire.Level8, func(f wire.Fields) {
-			wire.Texts(f, &k.Attributes)
+			wire.TextList(f, &k.Attributes)
 			f.Later(wire.Level10, func(f wire.Fields) {
-				wire.Texts(f, &k.Creators)
+				wire.TextList(f, &k.Creators)
 				f.Bool(&k.SeparateOwners)
 			})
 		})

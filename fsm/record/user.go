@@ -27,7 +27,7 @@ func inlineUser(f wire.Fields, u *directory.User) {
 	wire.Text(f, &u.UserNameKey)
 	wire.Text(f, &u.ExternalID)
 	wire.Text(f, &u.DisplayName)
-	wire.Texts(f, &u.Emails)
+	wire.TextList(f, &u.Emails)
 	var document string
 	if f.IsReading() {
 		wire.Text(f, &document)
@@ -45,7 +45,7 @@ func inlineUser(f wire.Fields, u *directory.User) {
 // DeletedUser reads or writes a directory.DeletedUser.
 func DeletedUser(f wire.Fields, deleted *directory.DeletedUser) {
 	wire.Text(f, &deleted.Organization)
-	wire.Uints(f, &deleted.Groups)
+	wire.UintList(f, &deleted.Groups)
 	wire.Uint(f, &deleted.Seq)
 	wire.Int(f, &deleted.Deleted)
 	wire.Int(f, &deleted.Expires)
@@ -67,7 +67,7 @@ func Invitation(f wire.Fields, i *directory.Invitation) {
 func Phone(f wire.Fields, p *directory.Phone) {
 	wire.Uint(f, &p.User)
 	wire.Text(f, &p.Own)
-	wire.Texts(f, &p.Confirmed)
+	wire.TextList(f, &p.Confirmed)
 }
 
 func Schema(f wire.Fields, s *directory.Schema) {

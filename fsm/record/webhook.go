@@ -30,9 +30,9 @@ func WebhookFields(f wire.Fields, w *directory.WebhookFields) {
 	f.Nested(func(f wire.Fields) {
 		wire.Text(f, &w.Name)
 		wire.Text(f, &w.URL)
-		wire.Texts(f, &w.Types)
+		wire.TextList(f, &w.Types)
 		f.Bool(&w.Paused)
-		f.Later(wire.Level8, func(f wire.Fields) { wire.Texts(f, &w.Attributes) })
+		f.Later(wire.Level8, func(f wire.Fields) { wire.TextList(f, &w.Attributes) })
 	})
 }
 

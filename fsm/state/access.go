@@ -51,15 +51,15 @@ func (o *Organization) Rules() *directory.Rules { return o.access.rules }
 // AccessHistory returns the earlier access settings that can be restored, oldest first.
 func (o *Organization) AccessHistory() []*directory.AccessSettings { return o.access.history }
 
-// Access returns the teams and roles that a user has at the given time.
-func (o *Organization) Access(user *directory.User, now directory.Time) directory.Access {
+// DeriveAccess returns the teams and roles that a user has at the given time.
+func (o *Organization) DeriveAccess(user *directory.User, now directory.Time) directory.Access {
 	return directory.Derive(o.access.rules, o, user, now)
 }
 
 // IsLockedOut reports whether a user cannot sign in because the organization is suspended. Owners can still sign in to
 // the console.
 func (o *Organization) IsLockedOut(user *directory.User, now directory.Time) bool {
-	return o.record.Suspended && o.Access(user, now).Role != directory.RoleOwner
+	return o.record.Suspended && o.DeriveAccess(user, now).Role != directory.RoleOwner
 }
 
 // StoredTeam returns the stored team with the given ID. Only teams that were created manually or have manually added
@@ -100,7 +100,7 @@ func (o *Organization) GroupByOrigin(origin directory.ResourceID) (*directory.Gr
 
 // PutAccess activates new access settings and adds the previous settings to the history.
 func (o *Organization) PutAccess(settings *directory.AccessSettings) {
-	o.touchAllUsersAndTeams()
+	o.saveAllUsersAndTeamsForFeed()
 	history := o.access.history[max(0, len(o.access.history)+1-directory.MaxAccessVersions):]
 	o.access.history = append(slices.Clone(history), o.access.rules.Settings())
 	o.access.rules = directory.NewRules(settings)
@@ -120,7 +120,7 @@ func (o *Organization) UpgradeAccess() {
 
 // PutTeam adds or replaces a stored team.
 func (o *Organization) PutTeam(team *directory.Team) {
-	o.touchTeam(team.ID)
+	o.saveTeamForFeed(team.ID)
 	teams.Put(o, team)
 }
 
@@ -133,7 +133,7 @@ func (s *State) DeleteTeam(o *Organization, team *directory.Team) {
 }
 
 func (o *Organization) removeTeam(team *directory.Team) {
-	o.touchTeam(team.ID)
+	o.saveTeamForFeed(team.ID)
 	teams.Delete(o, team)
 }
 

@@ -57,8 +57,8 @@ func (v *View) WriteArchive(w io.Writer, o *Organization, scope ArchiveScope) er
 	})
 }
 
-// Arrival is an organization that has been read from an archive but not yet added to a ledger.
-type Arrival struct {
+// ArrivingOrganization is an organization that has been read from an archive but not yet added to a ledger.
+type ArrivingOrganization struct {
 	*Organization
 	archiveState *State
 }
@@ -69,7 +69,7 @@ const maxArchiveSeq = 1 << 52
 
 // ReadArchive reads an archive that was written by WriteArchive, possibly in another cluster. It returns an error if the
 // archive is invalid.
-func ReadArchive(in io.Reader, id directory.OrganizationID, maxLevel uint64) (*Arrival, error) {
+func ReadArchive(in io.Reader, id directory.OrganizationID, maxLevel uint64) (*ArrivingOrganization, error) {
 	l := loader{state: New(Identity{}), maxLevel: maxLevel, archive: true}
 	if err := l.load(in); err != nil {
 		return nil, err
@@ -78,13 +78,13 @@ func ReadArchive(in io.Reader, id directory.OrganizationID, maxLevel uint64) (*A
 	if !ok || id == "" || l.state.OrganizationCount() != 1 || l.state.seq > maxArchiveSeq || l.state.level < wire.Level7 {
 		return nil, fmt.Errorf("%w: not an archive of organization %s", wire.ErrMalformed, id)
 	}
-	return &Arrival{o, l.state}, nil
+	return &ArrivingOrganization{o, l.state}, nil
 }
 
 // HasConflict reports whether a token, API key, passkey, SCIM client or connection of the arriving organization already
 // belongs to another organization.
-func (s *State) HasConflict(a *Arrival) bool {
-	for t, st := range a.tables {
+func (s *State) HasConflict(a *ArrivingOrganization) bool {
+	for t, st := range a.yieldTables {
 		if t.hasConflict(s, st, a.record.ID) {
 			return true
 		}
@@ -92,8 +92,8 @@ func (s *State) HasConflict(a *Arrival) bool {
 	return false
 }
 
-// tables yields each table and the store that holds the arriving organization's records in that table.
-func (a *Arrival) tables(yield func(anyTable, store) bool) {
+// yieldTables yields each table and the store that holds the arriving organization's records in that table.
+func (a *ArrivingOrganization) yieldTables(yield func(anyTable, store) bool) {
 	for t := range tablesIn(organizationParts) {
 		if !yield(t, a.Organization) {
 			return
@@ -106,16 +106,16 @@ func (a *Arrival) tables(yield func(anyTable, store) bool) {
 	}
 }
 
-// AddArrival adds an arriving organization to the ledger. The organization keeps its versions and log positions, so AddArrival
+// AddArrivingOrganization adds an arriving organization to the ledger. The organization keeps its versions and log positions, so AddArrivingOrganization
 // advances the ledger's seq past them if necessary. It returns the current command's seq after this adjustment.
-func (s *State) AddArrival(a *Arrival) (seq uint64) {
+func (s *State) AddArrivingOrganization(a *ArrivingOrganization) (seq uint64) {
 	o, id := a.Organization, a.record.ID
 	s.seq = max(s.seq, a.archiveState.seq+1)
 	s.deleteFromRegionTables(id)
 	s.DropArchiveParts(id)
 	o.parentSets, o.feed = &s.sets, newFeed()
-	for t, st := range a.tables {
-		t.addArrivalRecords(s, st, id)
+	for t, st := range a.yieldTables {
+		t.addArrivingRecords(s, st, id)
 	}
 	s.touched[id] = o
 	s.PutOrganization(o.record)
@@ -170,9 +170,9 @@ func (t *table[P]) hasConflict(s *State, st store, id directory.OrganizationID) 
 	return false
 }
 
-// addArrivalRecords adds an organization's records to the region's tables and region-wide indexes. It ignores any other records in
+// addArrivingRecords adds an organization's records to the region's tables and region-wide indexes. It ignores any other records in
 // the archive.
-func (t *table[P]) addArrivalRecords(s *State, from store, id directory.OrganizationID) {
+func (t *table[P]) addArrivingRecords(s *State, from store, id directory.OrganizationID) {
 	to := writableStore(s)
 	if o, isOrganization := from.(*Organization); isOrganization {
 		if to = o; !t.hasRegionWideIndex() {

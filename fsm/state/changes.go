@@ -14,8 +14,8 @@ import (
 type Changes struct {
 	People   map[directory.Number]*Person
 	Groups   map[directory.Number]*directory.Group // nil if the group did not exist
-	Members  map[Member]bool                       // whether the membership existed
-	Joined   Joined
+	Members  map[MembershipKey]bool                // whether the membership existed
+	Joined   JoinedMembers
 	Teams    map[directory.TeamID]TeamInfo
 	Sessions []*directory.Session // sessions that ended
 	// Connections holds the previous value of each connection that was written or deleted. The value is nil for a new
@@ -31,22 +31,22 @@ type Changes struct {
 	deriveBuffer directory.Deriver
 }
 
-// Joined lists users who were added to a group. It is used only for a group whose sole effect is membership in the
+// JoinedMembers lists users who were added to a group. It is used only for a group whose sole effect is membership in the
 // group's own team. There may be many such users, so their access is not derived individually.
-type Joined struct {
+type JoinedMembers struct {
 	Group   directory.Number
 	Members []directory.Number // in ascending order
 }
 
 // Has reports whether j records that the given member was added to the given group.
-func (j *Joined) Has(group, member directory.Number) bool {
+func (j *JoinedMembers) Has(group, member directory.Number) bool {
 	_, joined := slices.BinarySearch(j.Members, member)
 	return joined && j.Group == group
 }
 
-// Member is a key that pairs a group with a member, which can be a user or another group. The membership need not
+// MembershipKey is a key that pairs a group with a member, which can be a user or another group. The membership need not
 // exist.
-type Member struct{ Group, Member directory.Number }
+type MembershipKey struct{ Group, Member directory.Number }
 
 // Person holds the user data that applications see: the user's record and access.
 type Person struct {
@@ -88,14 +88,14 @@ func (c *Changes) reset() {
 		Groups:       c.Groups,
 		Members:      c.Members,
 		Teams:        c.Teams,
-		Joined:       Joined{Members: c.Joined.Members[:0]},
+		Joined:       JoinedMembers{Members: c.Joined.Members[:0]},
 		deriveBuffer: c.deriveBuffer,
 	}
 }
 
-// saveOnce stores the result of before() in the map, unless the key already exists. The map therefore keeps the value
+// storeIfAbsent stores the result of before() in the map, unless the key already exists. The map therefore keeps the value
 // from before the first change.
-func saveOnce[K comparable, V any](m *map[K]V, key K, before func() V) {
+func storeIfAbsent[K comparable, V any](m *map[K]V, key K, before func() V) {
 	if _, known := (*m)[key]; known {
 		return
 	}
@@ -146,10 +146,10 @@ func (o *Organization) CurrentTeam(id directory.TeamID) TeamInfo {
 	return TeamInfo{team.Name, team.NameKey, o.ReferenceID(directory.ReferenceTeam, string(id)), true}
 }
 
-// touchPerson saves a user's current state for the feed. It must be called before the user's record or access changes.
-func (o *Organization) touchPerson(n directory.Number) {
+// savePersonForFeed saves a user's current state for the feed. It must be called before the user's record or access changes.
+func (o *Organization) savePersonForFeed(n directory.Number) {
 	if o.changes != nil {
-		saveOnce(&o.changes.People, n, func() *Person { return o.changes.previousPerson(o, n) })
+		storeIfAbsent(&o.changes.People, n, func() *Person { return o.changes.previousPerson(o, n) })
 	}
 }
 
@@ -163,58 +163,58 @@ func (c *Changes) previousPerson(o *Organization, n directory.Number) *Person {
 	return person
 }
 
-func (o *Organization) touchAllUsersAndTeams() {
+func (o *Organization) saveAllUsersAndTeamsForFeed() {
 	if o.changes == nil {
 		return
 	}
 	for user := range o.AllUsers() {
-		o.touchPerson(user.Number)
+		o.savePersonForFeed(user.Number)
 	}
 	for group := range o.AllGroups() {
-		o.touchTeam(group.Team)
+		o.saveTeamForFeed(group.Team)
 	}
 }
 
-// touchTeam saves a team's current state for the feed. It must be called before the team is created, renamed or
+// saveTeamForFeed saves a team's current state for the feed. It must be called before the team is created, renamed or
 // deleted.
-func (o *Organization) touchTeam(id directory.TeamID) {
+func (o *Organization) saveTeamForFeed(id directory.TeamID) {
 	if o.changes != nil && id != "" {
-		saveOnce(&o.changes.Teams, id, func() TeamInfo { return o.CurrentTeam(id) })
+		storeIfAbsent(&o.changes.Teams, id, func() TeamInfo { return o.CurrentTeam(id) })
 	}
 }
 
-// touchGroup saves a group's current state for the feed. It must be called before the group is written or deleted. If
+// saveGroupForFeed saves a group's current state for the feed. It must be called before the group is written or deleted. If
 // the group gains or loses its automatic team, the state of its members is saved too.
-func (o *Organization) touchGroup(old, next *directory.Group) {
+func (o *Organization) saveGroupForFeed(old, next *directory.Group) {
 	if o.changes == nil {
 		return
 	}
 	group := cmp.Or(next, old)
-	saveOnce(&o.changes.Groups, group.Number, func() *directory.Group { return old })
-	o.touchTeam(group.Team)
+	storeIfAbsent(&o.changes.Groups, group.Number, func() *directory.Group { return old })
+	o.saveTeamForFeed(group.Team)
 	if old != nil && next != nil && o.access.rules.HasAutoTeam(old) != o.access.rules.HasAutoTeam(next) {
 		for member := range o.MembersOf(group.Number) {
-			o.touchPerson(member)
+			o.savePersonForFeed(member)
 		}
 		for member := range o.RestoredMembers(group.Number, 0) {
-			o.touchPerson(member)
+			o.savePersonForFeed(member)
 		}
 	}
 }
 
-// touchMember saves the current state of a membership for the feed. It must be called before the member is added or
+// saveMembershipForFeed saves the current state of a membership for the feed. It must be called before the member is added or
 // removed.
-func (o *Organization) touchMember(group, member directory.Number) {
+func (o *Organization) saveMembershipForFeed(group, member directory.Number) {
 	if o.changes != nil {
-		saveOnce(&o.changes.Members, Member{group, member}, func() bool {
+		storeIfAbsent(&o.changes.Members, MembershipKey{group, member}, func() bool {
 			return o.IsMember(group, member) && !o.changes.Joined.Has(group, member)
 		})
-		o.touchPerson(member)
+		o.savePersonForFeed(member)
 	}
 }
 
 // canRecordAsJoined reports whether a new membership can be recorded in Changes.Joined. Doing so is cheaper than
-// calling touchMember.
+// calling saveMembershipForFeed.
 func (o *Organization) canRecordAsJoined(group, member directory.Number) bool {
 	if o.changes == nil {
 		return true
@@ -243,9 +243,9 @@ func (o *Organization) grantsOnlyOwnTeam(n directory.Number) bool {
 	return len(granted.Roles) == 0 && (len(granted.Teams) == 0 || o.access.rules.HasAutoTeam(group))
 }
 
-// JoinedTeam returns the users in c.Joined, together with the team and role that they gained. It omits users who were
+// ResolveJoinedMembers returns the users in c.Joined, together with the team and role that they gained. It omits users who were
 // also changed in another way.
-func (c *Changes) JoinedTeam(o *Organization) (membership TeamRole, users []directory.Number) {
+func (c *Changes) ResolveJoinedMembers(o *Organization) (membership TeamRole, users []directory.Number) {
 	group, ok := o.GroupByNumber(c.Joined.Group)
 	if !ok {
 		return membership, nil
@@ -262,31 +262,31 @@ func (c *Changes) JoinedTeam(o *Organization) (membership TeamRole, users []dire
 	})
 }
 
-// touchConnection saves a connection's current state for the feed. It must be called before the connection is written
+// saveConnectionForFeed saves a connection's current state for the feed. It must be called before the connection is written
 // or deleted.
-func (o *Organization) touchConnection(connection *directory.Connection) {
+func (o *Organization) saveConnectionForFeed(connection *directory.Connection) {
 	if o.changes != nil {
-		saveOnce(&o.changes.Connections, connection.ID, func() *directory.Connection {
+		storeIfAbsent(&o.changes.Connections, connection.ID, func() *directory.Connection {
 			old, _ := o.Connection(connection.ID)
 			return old
 		})
 	}
 }
 
-func (o *Organization) touchSession(session *directory.Session) {
+func (o *Organization) saveSessionForFeed(session *directory.Session) {
 	if o.changes != nil {
 		o.changes.Sessions = append(o.changes.Sessions, session)
 	}
 }
 
-// touchRecord saves the organization's own record for the feed. It must be called before the record changes.
-func (o *Organization) touchRecord(before *directory.Organization) {
+// saveOrganizationForFeed saves the organization's own record for the feed. It must be called before the record changes.
+func (o *Organization) saveOrganizationForFeed(before *directory.Organization) {
 	if o.changes == nil || o.changes.RecordChanged {
 		return
 	}
 	o.changes.RecordChanged, o.changes.Record = true, before
 	for phone := range phones.all(o) { // the organization's policy determines which phone number applies
-		o.touchPerson(phone.User)
+		o.savePersonForFeed(phone.User)
 	}
 }
 
@@ -297,8 +297,8 @@ func (o *Organization) RepublishUser(user *directory.User) {
 	}
 }
 
-// touchErased records that a user was erased. AddEvents then removes the user's record from earlier events.
-func (o *Organization) touchErased(user *directory.User) {
+// recordErasureForFeed records that a user was erased. AddEvents then removes the user's record from earlier events.
+func (o *Organization) recordErasureForFeed(user *directory.User) {
 	if o.changes != nil {
 		o.changes.Erased = append(o.changes.Erased, user)
 	}

@@ -81,7 +81,7 @@ func mapToStrings[T any](list []T, name func(T) string) (found []string) {
 	return found
 }
 
-func TestConnection_queries(t *testing.T) {
+func TestConnectionQueries_returnStoredRecords(t *testing.T) {
 	s, o := newSampleState(t)
 	kid := func(k *directory.SigningKey) string { return k.ID }
 	request, _ := o.ConnectionRequest("request")
@@ -144,7 +144,7 @@ func TestConnection_queries(t *testing.T) {
 // organization owns the domains a.example through d.example.
 func TestConnectionForDomain(t *testing.T) {
 	s := New(testIdentity)
-	s.Begin(1000)
+	s.BeginEntry(1000)
 	s.PutOrganization(&directory.Organization{
 		ID: "acme", OrganizationFields: directory.OrganizationFields{
 			Slug: "acme", Domains: []string{"a.example", "b.example", "c.example", "d.example"},

@@ -45,7 +45,7 @@ func erasedUserKey(org directory.OrganizationID, kind, value string) *directory.
 	return &directory.ErasedUser{Organization: org, Hash: string(sum[:16])}
 }
 
-func (e *erasure) recordID() {
+func (e *erasure) recordUserID() {
 	if e.state.level < wire.Level7 {
 		return
 	}
@@ -117,7 +117,7 @@ func (t *tables) hasErasures(org directory.OrganizationID) bool {
 	if erasedUsers.Count(t) == 0 {
 		return false
 	}
-	first, ok := erasedUsers.readOnlySet(&t.sets).rows.First(&directory.ErasedUser{Organization: org})
+	first, ok := erasedUsers.readOnlySet(&t.sets).rows.FirstAtOrAfter(&directory.ErasedUser{Organization: org})
 	return ok && first.Organization == org
 }
 
@@ -164,7 +164,7 @@ func (o *Organization) ScrubErasedUsersFromLogs(now *View) {
 		return row.User == "" && now.IsNameErasedSince(o, row.Email, row.At)
 	})
 	for _, stored := range slices.Collect(o.sync.rows.All()) {
-		row := o.sync.expand(stored)
+		row := o.sync.expandRow(stored)
 		mentions := len(row.SearchKeys())
 		if now.RedactErasedUsers(o, row); len(row.SearchKeys()) != mentions {
 			o.sync.drop(stored)

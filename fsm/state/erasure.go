@@ -28,9 +28,9 @@ type personName struct {
 // notShared is the value of sharedSince if no other user has the name.
 const notShared = directory.Time(math.MaxInt64)
 
-// nothingToErase returns a no-op erasure function for a snapshot part that holds no personal data. The argument only
+// noopErasure returns a no-op erasure function for a snapshot part that holds no personal data. The argument only
 // documents the reason.
-func nothingToErase(string) func(*erasure) { return func(*erasure) {} }
+func noopErasure(string) func(*erasure) { return func(*erasure) {} }
 
 var allParts = slices.Concat(regionParts, organizationParts, lastParts)
 
@@ -43,7 +43,7 @@ func (s *State) EraseUser(o *Organization, user *directory.User) {
 }
 
 func (e *erasure) run() {
-	e.recordID()
+	e.recordUserID()
 	for _, p := range allParts {
 		p.erase(e)
 	}
@@ -93,7 +93,7 @@ func (e *erasure) addName(name personName, successor *directory.User) {
 	}
 	key := directory.LowerASCII(text)
 	wasRoot := slices.ContainsFunc(o.record.RootMoves, func(m directory.RootEmailChange) bool { return m.From == key })
-	if text == directory.Erased || wasRoot || successor != nil && o.hasName(successor, text) {
+	if text == directory.Erased || wasRoot || successor != nil && o.userHasName(successor, text) {
 		return
 	}
 	name.sharedSince = o.earliestEmailUse(key)
@@ -124,14 +124,14 @@ func (o *Organization) earliestEmailUse(address string) directory.Time {
 // written. The subject argument is the user that the record is about, if any. If the subject is a different user, that
 // user's own current and former names never match.
 func (e *erasure) refersToPerson(name personName, at directory.Time, subject directory.ResourceID) bool {
-	if other, ok := e.otherUser(subject); ok {
-		return name.sharedSince == notShared && !e.organization.hasName(other, name.value)
+	if other, ok := e.findOtherUser(subject); ok {
+		return name.sharedSince == notShared && !e.organization.userHasName(other, name.value)
 	}
 	return at < name.sharedSince
 }
 
-// otherUser returns the existing or deleted user with the given ID, unless that user is the one being erased.
-func (e *erasure) otherUser(id directory.ResourceID) (*directory.User, bool) {
+// findOtherUser returns the existing or deleted user with the given ID, unless that user is the one being erased.
+func (e *erasure) findOtherUser(id directory.ResourceID) (*directory.User, bool) {
 	if id == "" || id == e.user.ID || !e.isFullErasure() {
 		return nil, false
 	}
@@ -141,8 +141,8 @@ func (e *erasure) otherUser(id directory.ResourceID) (*directory.User, bool) {
 	return e.organization.User(id)
 }
 
-// hasName reports whether text is one of the user's current or former names.
-func (o *Organization) hasName(user *directory.User, text string) bool {
+// userHasName reports whether text is one of the user's current or former names.
+func (o *Organization) userHasName(user *directory.User, text string) bool {
 	names := append([]string{user.UserName, user.UserNameKey, user.ExternalID, user.DisplayName}, user.Emails...)
 	for former := range o.formerNamesOf(user.ID) {
 		names = append(names, former.Name)

@@ -27,12 +27,12 @@ func lessEvent(a, b *directory.EventRow) bool { return a.EventPosition.Before(b.
 // events holds the feed rows of an organization or of the whole region, in position order.
 type events struct{ rows tree.Of[*directory.EventRow] }
 
-// Events iterates over the rows that contain events after the given position. A row can contain events for many users,
+// EventsAfter iterates over the rows that contain events after the given position. A row can contain events for many users,
 // so the first row may also contain events at or before that position.
-func (e *events) Events(after directory.EventPosition) iter.Seq[*directory.EventRow] {
+func (e *events) EventsAfter(after directory.EventPosition) iter.Seq[*directory.EventRow] {
 	return func(yield func(*directory.EventRow) bool) {
 		pivot := &directory.EventRow{EventPosition: after}
-		if row, ok := e.rows.Last(pivot); ok && after.Before(row.LastPosition()) && !yield(row) {
+		if row, ok := e.rows.LastAtOrBefore(pivot); ok && after.Before(row.LastPosition()) && !yield(row) {
 			return
 		}
 		for row := range tree.From(e.rows, pivot) {
@@ -45,7 +45,7 @@ func (e *events) Events(after directory.EventPosition) iter.Seq[*directory.Event
 
 // HasEvent reports whether the feed still contains any event from the command that produced the given position.
 func (e *events) HasEvent(at directory.EventPosition) bool {
-	row, ok := e.rows.Last(&directory.EventRow{EventPosition: at})
+	row, ok := e.rows.LastAtOrBefore(&directory.EventRow{EventPosition: at})
 	return ok && row.Seq == at.Seq && row.At == at.At
 }
 

@@ -26,11 +26,11 @@ func TestRegionEvents_stayWithinSizeLimit(t *testing.T) {
 		})
 	}
 	before := s.Publish()
-	if s.Begin(1); s.events.rows.Len() != trimInterval {
+	if s.BeginEntry(1); s.events.rows.Len() != trimInterval {
 		t.Error("events were dropped at level 6, but an older release would keep them")
 	}
 	s.level = wire.Level7
-	s.Begin(2)
+	s.BeginEntry(2)
 	if count, dropped := s.events.rows.Len(), s.EventsDroppedUpTo(); count != directory.MaxFullFeeds ||
 		dropped.Seq != trimInterval-directory.MaxFullFeeds || before.EventsDroppedUpTo().Seq != 0 {
 		t.Errorf("got %d events, dropped up to %+v", count, dropped)

@@ -100,19 +100,19 @@ func (o *Organization) SetSuccessor(former *directory.FormerGroup, group directo
 }
 
 func (o *Organization) dropFormerGroup(former *directory.FormerGroup) {
-	o.touchTeam(former.Group.Team)
+	o.saveTeamForFeed(former.Group.Team)
 	formerGroups.Delete(o, former)
 	if former.InUse {
 		tree.Delete(&o.access.groups, teamRow{team: former.Group.Team})
 	}
 }
 
-// TouchTeamsOfFormerGroups saves the current state of the teams that belong to deleted groups. It must be called before
+// SaveFormerGroupTeamsForFeed saves the current state of the teams that belong to deleted groups. It must be called before
 // the group mappings change. A deleted group still has a team if it has restored members. Without this call, the feed
 // would have no event when such a team appears or disappears.
-func (o *Organization) TouchTeamsOfFormerGroups() {
+func (o *Organization) SaveFormerGroupTeamsForFeed() {
 	for former := range formerGroups.indexTree(o, formerByName).All() {
-		o.touchTeam(former.Group.Team)
+		o.saveTeamForFeed(former.Group.Team)
 	}
 }
 

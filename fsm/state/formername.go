@@ -17,11 +17,11 @@ var formerNames = declareTable(table[*directory.FormerName]{
 	order:   func(a, b *directory.FormerName) bool { return a.User < b.User || a.User == b.User && a.Name < b.Name },
 	version: func(n *directory.FormerName) uint64 { return n.Seq },
 	onErase: func(t *table[*directory.FormerName], e *erasure) {
-		t.deleteAll(e.organization, formerNamesIn(t, e.organization, e.user.ID))
+		t.deleteAll(e.organization, formerNamesInTable(t, e.organization, e.user.ID))
 	},
 })
 
-func formerNamesIn(
+func formerNamesInTable(
 	t *table[*directory.FormerName], o *Organization, user directory.ResourceID,
 ) iter.Seq[*directory.FormerName] {
 	return tree.TakeWhile(t.from(o, &directory.FormerName{User: user}),
@@ -29,7 +29,7 @@ func formerNamesIn(
 }
 
 func (o *Organization) formerNamesOf(user directory.ResourceID) iter.Seq[*directory.FormerName] {
-	return formerNamesIn(formerNames, o, user)
+	return formerNamesInTable(formerNames, o, user)
 }
 
 // RecordFormerNames compares a user's old record with the current one. It stores each user name, email address and

@@ -17,8 +17,8 @@ var Freezes = declareTable(table[*directory.Freeze]{
 	nothingToErase: "It contains only organization IDs.",
 })
 
-// Freeze returns the active freeze of an organization.
-func (t *tables) Freeze(id directory.OrganizationID) (*directory.Freeze, bool) {
+// ActiveFreeze returns the active freeze of an organization.
+func (t *tables) ActiveFreeze(id directory.OrganizationID) (*directory.Freeze, bool) {
 	if Freezes.Count(t) == 0 { // fast path, because every command checks for a freeze
 		return nil, false
 	}
@@ -36,7 +36,7 @@ func (v *View) ExtractOrganization(o *Organization) *View {
 	s.founded = v.founded
 	tree.Set(&s.organizations, organizationRow{o.record.ID, o})
 	for t := range tablesIn(regionParts) {
-		t.addArrivalRecords(s, v, o.record.ID)
+		t.addArrivingRecords(s, v, o.record.ID)
 	}
 	for role := range Roles.all(v) {
 		Roles.Put(s, role)

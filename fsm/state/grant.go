@@ -69,12 +69,12 @@ func (o *Organization) Grant(key *directory.Grant) (*directory.Grant, bool) {
 func (o *Organization) IsInTeam(user *directory.User, team directory.TeamID, now directory.Time) bool {
 	active := *user
 	active.Active = true
-	return slices.ContainsFunc(o.Access(&active, now).Teams, func(t directory.TeamAccess) bool { return t.ID == team })
+	return slices.ContainsFunc(o.DeriveAccess(&active, now).Teams, func(t directory.TeamAccess) bool { return t.ID == team })
 }
 
 // PutGrant adds a grant, replacing any existing grant with the same key.
 func (s *State) PutGrant(o *Organization, grant *directory.Grant) {
-	o.touchPerson(grant.User)
+	o.savePersonForFeed(grant.User)
 	if old, ok := grants.get(o, grant); ok {
 		s.dropGrant(o, old)
 	}
@@ -84,7 +84,7 @@ func (s *State) PutGrant(o *Organization, grant *directory.Grant) {
 }
 
 func (s *State) dropGrant(o *Organization, grant *directory.Grant) {
-	o.touchPerson(grant.User)
+	o.savePersonForFeed(grant.User)
 	if old, had := grants.Delete(o, grant); had {
 		o.updateRestoredGrantCounts(old, -1)
 	}

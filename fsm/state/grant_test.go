@@ -62,7 +62,7 @@ func TestCheck_detectsInconsistentAccess(t *testing.T) {
 
 // Begin removes a limited number of expired grants per log entry. Removing a user's last grant in a team also removes
 // the user's role override there.
-func TestBegin_sweepsGrants(t *testing.T) {
+func TestBeginEntry_sweepsGrants(t *testing.T) {
 	s, o := newSampleState(t)
 	for i := range 300 {
 		o.PutTeam(&directory.Team{
@@ -76,7 +76,7 @@ func TestBegin_sweepsGrants(t *testing.T) {
 		at        directory.Time
 		remaining int
 	}{{8999, 303}, {9000, 46}, {9000, 1}} {
-		s.Begin(want.at)
+		s.BeginEntry(want.at)
 		view := s.Publish()
 		if o, _ := view.Organization("acme"); o.GrantCount() != want.remaining {
 			t.Errorf("at %d there are %d grants, want %d", want.at, o.GrantCount(), want.remaining)

@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/tree"
 )
 
-// This file counts the users who lost access within a sliding window, for directory.Guard. The count includes all
+// This file counts the users who lost access within a sliding window, for directory.LossThresholds. The count includes all
 // losses in the window, so that a mass removal is detected even if it is split across two losses.
 
 type lossGuard struct {
@@ -63,7 +63,7 @@ func (o *Organization) CountRecentLosses(after directory.Time) (users, deleted i
 // ResetRecentLosses restarts the count. It is called after the owner and the operator have been notified.
 func (o *Organization) ResetRecentLosses() { o.losses.lossGuard = newLossGuard() }
 
-func (c *checker) checkGuard(g *lossGuard) {
+func (c *checker) checkRecentLosses(g *lossGuard) {
 	c.assertCount("users with recent losses", g.recentByTime.Len(), g.recent.Len())
 	c.assertCount("deleted users with recent losses", g.deletedCount,
 		countIf(g.recent.All(), func(row recentLoss) bool { return row.deleted }))

@@ -13,14 +13,14 @@ var (
 	// as long as the user can be restored.
 	Imports = declareTable(table[*directory.ImportRecord]{
 		frame: frameImported, fields: record.Imported,
-		order:        lessImported,
+		order:        lessImportRecord,
 		indexes:      []*index[*directory.ImportRecord]{importsByID, importsBySCIMID},
 		organization: func(i *directory.ImportRecord) directory.OrganizationID { return i.Organization },
 		onErase: func(t *table[*directory.ImportRecord], e *erasure) {
 			t.Delete(e.organization, &directory.ImportRecord{ID: e.user.ID})
 		},
 	})
-	importsByID     = &index[*directory.ImportRecord]{regionWide: true, less: lessImported}
+	importsByID     = &index[*directory.ImportRecord]{regionWide: true, less: lessImportRecord}
 	importsBySCIMID = &index[*directory.ImportRecord]{
 		filter: func(i *directory.ImportRecord) bool { return i.SCIMID != "" },
 		less: func(a, b *directory.ImportRecord) bool {
@@ -37,7 +37,7 @@ var (
 	})
 )
 
-func lessImported(a, b *directory.ImportRecord) bool { return a.ID < b.ID }
+func lessImportRecord(a, b *directory.ImportRecord) bool { return a.ID < b.ID }
 
 // IsImportedAnywhere reports whether a user or group with this ID was imported into any organization.
 func (t *tables) IsImportedAnywhere(id directory.ResourceID) bool {
@@ -118,8 +118,8 @@ func (o *Organization) UserAwaitingSCIM(name string, addresses []string) (*direc
 	return nil, false
 }
 
-// deleteImport removes the import record of a deleted group.
-func (o *Organization) deleteImport(id directory.ResourceID) {
+// deleteImportRecord removes the import record of a deleted group.
+func (o *Organization) deleteImportRecord(id directory.ResourceID) {
 	if imported, ok := o.ImportRecord(id); ok {
 		Imports.Delete(o, imported)
 	}

@@ -36,7 +36,7 @@ func addLifecycleData(s *State, o *Organization) {
 	}
 }
 
-func TestLifecycle_queries(t *testing.T) {
+func TestLifecycleQueries_returnStoredRecords(t *testing.T) {
 	_, o := newSampleState(t)
 	var deleted []directory.ResourceID
 	for found := range o.DeletedUsers() {
@@ -49,7 +49,7 @@ func TestLifecycle_queries(t *testing.T) {
 	row, _ := o.SyncRow(1, 0)
 	_, missing := o.SyncRow(2, 0)
 	deletedUser, _ := o.DeletedUser("gone-0")
-	changes, numbers := o.StagedCounts()
+	changes, numbers := o.CountStagedChanges()
 	for name, c := range map[string]struct{ got, want string }{
 		"deleted users": {fmt.Sprint(deleted, DeletedUsers.Count(o), deletedUser.Expires), "[gone-1 gone-0] 2 8000"},
 		"taken ids": {
@@ -121,16 +121,16 @@ func TestCheck_detectsInconsistentLifecycleData(t *testing.T) {
 }
 
 // Staged changes and deleted users are removed when they expire, and not earlier.
-func TestBegin_sweepsStagedChangesAndDeletedUsers(t *testing.T) {
+func TestBeginEntry_sweepsStagedChangesAndDeletedUsers(t *testing.T) {
 	s, _ := newSampleState(t)
 	for _, c := range []struct {
 		at              directory.Time
 		staged, deleted int
 	}{{6999, 1, 2}, {7000, 0, 2}, {7999, 0, 2}, {8000, 0, 1}, {1 << 60, 0, 1}} {
-		s.Begin(c.at)
+		s.BeginEntry(c.at)
 		view := s.Publish()
 		o, _ := view.Organization("acme")
-		if staged, _ := o.StagedCounts(); staged != c.staged || DeletedUsers.Count(o) != c.deleted {
+		if staged, _ := o.CountStagedChanges(); staged != c.staged || DeletedUsers.Count(o) != c.deleted {
 			t.Errorf("at %d: %d staged changes and %d deleted users, want %d and %d", c.at, staged,
 				DeletedUsers.Count(o), c.staged, c.deleted)
 		}

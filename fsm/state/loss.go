@@ -11,8 +11,8 @@ import (
 // (directory.LossStep), and each step has one fact per user (directory.LossFact). The history itself grants no access.
 // See restored.go for access that is restored from it.
 
-// losses holds an organization's loss history and restored memberships, and counts its recent losses.
-type losses struct {
+// lossHistory holds an organization's loss history and restored memberships, and counts its recent losses.
+type lossHistory struct {
 	all   tree.Of[*directory.Loss] // ordered by seq
 	steps tree.Of[*directory.LossStep]
 	facts tree.Of[lossFact]
@@ -31,8 +31,8 @@ type lossFact struct {
 	directory.LossFact
 }
 
-func newLosses() losses {
-	return losses{
+func newLossHistory() lossHistory {
+	return lossHistory{
 		all:             tree.New(func(a, b *directory.Loss) bool { return a.Seq < b.Seq }),
 		steps:           tree.New(lessLossStep),
 		facts:           tree.New(lessLossFact),
@@ -174,7 +174,7 @@ func (o *Organization) SweepLosses(limit int, now directory.Time) {
 }
 
 // dropFact removes a fact. If that was the last fact in its step, the step is removed too.
-func (l *losses) dropFact(fact lossFact) {
+func (l *lossHistory) dropFact(fact lossFact) {
 	tree.Delete(&l.facts, fact)
 	step, ok := l.steps.Get(&directory.LossStep{Loss: fact.loss, Number: fact.Step})
 	switch {
@@ -191,7 +191,7 @@ func (l *losses) dropFact(fact lossFact) {
 func (c *checker) checkLosses(v *View, o *Organization) {
 	c.checkLossSteps(o)
 	c.checkRestoredAccess(o)
-	c.checkGuard(&o.losses.lossGuard)
+	c.checkRecentLosses(&o.losses.lossGuard)
 	people, memberships := make(map[uint64]int), make(map[uint64]int)
 	var last lossFact
 	for row := range o.losses.facts.All() {

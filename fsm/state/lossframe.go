@@ -44,12 +44,12 @@ func lossFields(f wire.Fields, l *lossFrame) {
 	f.Bool(&l.Notified)
 	f.Bool(&l.Partial)
 	wire.Text(f, &l.RestoredBy)
-	wire.Deltas(f, &l.users)
-	wire.Uints(f, &l.groups)
+	wire.DeltaList(f, &l.users)
+	wire.UintList(f, &l.groups)
 	f.Later(wire.Level6, func(f wire.Fields) {
 		wire.Uint(f, &l.Regranted)
 		wire.Uint(f, &l.Steps)
-		wire.Uints(f, &l.stepNumbers)
+		wire.UintList(f, &l.stepNumbers)
 		wire.List(f, &l.steps, lossStepFields)
 	})
 }

@@ -106,7 +106,7 @@ func (o *Organization) CountMembersUpTo(group directory.Number, limit int) int {
 func (o *Organization) AddMember(group, member directory.Number, since uint32) bool {
 	joins := o.canRecordAsJoined(group, member)
 	if !joins && !o.IsMember(group, member) {
-		o.touchMember(group, member)
+		o.saveMembershipForFeed(group, member)
 	}
 	if _, had := tree.Set(&o.members, groupMember{group, member}); had {
 		return false
@@ -126,7 +126,7 @@ func (o *Organization) RemoveMember(group, member directory.Number) bool {
 	if !o.IsMember(group, member) {
 		return false
 	}
-	o.touchMember(group, member)
+	o.saveMembershipForFeed(group, member)
 	tree.Delete(&o.members, groupMember{group, member})
 	tree.Delete(&o.memberGroups, memberGroup{member: member, group: group})
 	return true

@@ -41,8 +41,8 @@ var (
 
 var noMove = new(directory.Move) // must not be modified
 
-// Move returns the latest move of an organization, or a zero Move if there is none.
-func (t *tables) Move(id directory.OrganizationID) *directory.Move {
+// LatestMove returns the latest move of an organization, or a zero Move if there is none.
+func (t *tables) LatestMove(id directory.OrganizationID) *directory.Move {
 	if Moves.Count(t) > 0 { // fast path, because every command calls Move
 		if move, ok := Moves.get(t, &directory.Move{Organization: id}); ok {
 			return move
@@ -56,10 +56,10 @@ func (t *tables) FrozenOrganizationCount() int {
 	return countIf(Moves.all(t), func(m *directory.Move) bool { return m.State == directory.MoveFrozen })
 }
 
-// MovedOrganization returns the latest move of an organization that has left this cluster. The name can be an
+// LatestOutboundMove returns the latest move of an organization that has left this cluster. The name can be an
 // organization ID, a slug, a domain or a connection ID. It returns false if an organization in this cluster has that
 // ID, slug or domain.
-func (t *tables) MovedOrganization(name string) (last *directory.Move, found bool) {
+func (t *tables) LatestOutboundMove(name string) (last *directory.Move, found bool) {
 	_, id := t.Organization(directory.OrganizationID(name))
 	_, slug := t.OrganizationBySlug(name)
 	_, domain := t.OrganizationByDomain(name)
@@ -76,9 +76,9 @@ func (t *tables) MovedOrganization(name string) (last *directory.Move, found boo
 	return last, last != nil
 }
 
-// MovedOrganizationByReferenceID is like MovedOrganization, but looks up the organization by the reference ID that it
+// LatestOutboundMoveByReferenceID is like LatestOutboundMove, but looks up the organization by the reference ID that it
 // had when it left this cluster.
-func (t *tables) MovedOrganizationByReferenceID(id string) (*directory.Move, bool) {
+func (t *tables) LatestOutboundMoveByReferenceID(id string) (*directory.Move, bool) {
 	for m := range Moves.all(t) {
 		if id != "" && m.ReferenceID == id && m.State == directory.MoveLeft {
 			return m, true

@@ -34,7 +34,7 @@ type Organization struct {
 	access accessState
 	names  tree.SearchIndex    // searchable names of users, by number
 	sorted tree.Of[sortedName] // users in name order
-	losses losses
+	losses lossHistory
 	feed   feed
 	events
 	changes *Changes // changes made by the current command; nil if they are not tracked
@@ -74,7 +74,7 @@ func (s *State) newOrganization(org *directory.Organization) *Organization {
 		access:       newAccessState(s.level),
 		names:        tree.NewSearchIndex(),
 		sorted:       tree.New(lessSortedName),
-		losses:       newLosses(),
+		losses:       newLossHistory(),
 		feed:         newFeed(),
 		events:       events{tree.New(lessEvent)},
 	}
@@ -128,8 +128,8 @@ func (o *Organization) UsersByEmail(email string) iter.Seq[*directory.User] {
 		func(row emailRow) (*directory.User, bool) { return row.user, row.email == email })
 }
 
-// Users iterates over the users with the given source in creation order, starting at the given zero-based index.
-func (o *Organization) Users(source directory.Source, index int) iter.Seq[*directory.User] {
+// UsersBySource iterates over the users with the given source in creation order, starting at the given zero-based index.
+func (o *Organization) UsersBySource(source directory.Source, index int) iter.Seq[*directory.User] {
 	return o.users.FromIndex(source, index)
 }
 
@@ -178,8 +178,8 @@ func (o *Organization) GroupsByExternalID(id string) iter.Seq[*directory.Group] 
 		func(g *directory.Group) bool { return g.ExternalID == id })
 }
 
-// Groups iterates over the groups with the given source in creation order, starting at the given zero-based index.
-func (o *Organization) Groups(source directory.Source, index int) iter.Seq[*directory.Group] {
+// GroupsBySource iterates over the groups with the given source in creation order, starting at the given zero-based index.
+func (o *Organization) GroupsBySource(source directory.Source, index int) iter.Seq[*directory.Group] {
 	return o.groups.FromIndex(source, index)
 }
 
@@ -194,8 +194,8 @@ func (o *Organization) GroupCount(source directory.Source) int { return o.groups
 // AllGroups iterates over all groups, ordered by source and then by creation.
 func (o *Organization) AllGroups() iter.Seq[*directory.Group] { return o.groups.All() }
 
-// Number returns the number of the user or group with the given ID.
-func (o *Organization) Number(id directory.ResourceID) (directory.Number, bool) {
+// NumberOf returns the number of the user or group with the given ID.
+func (o *Organization) NumberOf(id directory.ResourceID) (directory.Number, bool) {
 	if u, ok := o.User(id); ok {
 		return u.Number, true
 	}

@@ -22,7 +22,7 @@ func (o *Organization) OwnerStatus(id directory.ResourceID, now directory.Time) 
 	} else if deleted, ok := o.DeletedUser(id); ok {
 		s.User = deleted.User
 		s.Deleted = true
-		facts = factsIfRestored{o, deleted.Groups}
+		facts = restoredUserFacts{o, deleted.Groups}
 	} else {
 		return s
 	}
@@ -32,13 +32,13 @@ func (o *Organization) OwnerStatus(id directory.ResourceID, now directory.Time) 
 	return s
 }
 
-// factsIfRestored extends an organization with the memberships that a deleted user would regain if restored.
-type factsIfRestored struct {
+// restoredUserFacts extends an organization with the memberships that a deleted user would regain if restored.
+type restoredUserFacts struct {
 	*Organization
 	groups []directory.Number
 }
 
-func (f factsIfRestored) MembershipsOf(user directory.Number) iter.Seq[directory.Membership] {
+func (f restoredUserFacts) MembershipsOf(user directory.Number) iter.Seq[directory.Membership] {
 	return func(yield func(directory.Membership) bool) {
 		for _, number := range f.groups {
 			if group, ok := f.GroupByNumber(number); ok && !yield(directory.Membership{Group: group}) {

@@ -39,7 +39,7 @@ func (o *Organization) PhoneNumber(user *directory.User) directory.PhoneNumber {
 // PutPhone replaces the phone numbers that a user has set or confirmed. If the new record is empty, the stored record
 // is deleted.
 func (o *Organization) PutPhone(phone *directory.Phone) {
-	o.touchPerson(phone.User)
+	o.savePersonForFeed(phone.User)
 	if phone.Own == "" && len(phone.Confirmed) == 0 {
 		phones.Delete(o, phone)
 		return

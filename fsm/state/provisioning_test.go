@@ -35,7 +35,7 @@ func addProvisioningData(s *State, o *Organization) {
 	o.PutSchema(&directory.Schema{URN: "urn:acme:a", Resource: "User", Document: "{}", Created: 900, Modified: 950, Version: 1})
 }
 
-func TestProvisioning_queries(t *testing.T) {
+func TestProvisioningQueries_returnStoredRecords(t *testing.T) {
 	s, o := newSampleState(t)
 	Tokens.Put(o, &directory.Token{
 		ID: "older", Organization: "acme", Hash: directory.Hash{6}, Kind: directory.TokenRefresh, Client: "client",
@@ -56,7 +56,7 @@ func TestProvisioning_queries(t *testing.T) {
 		"refresh tokens":              {fmt.Sprint(tokens(directory.TokenRefresh, "client")), "[older refresh]"},
 		"tokens of an unknown client": {fmt.Sprint(tokens(directory.TokenRefresh, "clien")), "[]"},
 		"counts": {
-			fmt.Sprint(o.TokenCount(), SCIMClients.Count(o), o.SchemaCount(), o.SchemasVersion()), "1 1 1 1",
+			fmt.Sprint(o.BearerTokenCount(), SCIMClients.Count(o), o.SchemaCount(), o.SchemasVersion()), "1 1 1 1",
 		},
 		"client":           {fmt.Sprintln(client.Name, client == own), "Okta true\n"},
 		"schema":           {fmt.Sprintln(schema.Document, missing), "{} false\n"},
@@ -137,7 +137,7 @@ func TestRestore_preservesProvisioningData(t *testing.T) {
 			t.Errorf("%s: %q, want %q", name, c.got, c.want)
 		}
 	}
-	restored.Begin(5000)
+	restored.BeginEntry(5000)
 	if _, ok := restored.TokenByHash(directory.Hash{4}); ok {
 		t.Error("a restored token was not swept when it expired")
 	}

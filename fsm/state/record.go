@@ -18,7 +18,7 @@ func organizationFields(f wire.Fields, d *Organization) {
 	wire.Uint(f, &d.next)
 	wire.Text(f, &o.Slug)
 	wire.Text(f, &o.Name)
-	wire.Texts(f, &o.Domains)
+	wire.TextList(f, &o.Domains)
 	wire.Text(f, &o.RootEmail)
 	wire.Text(f, &o.Profile)
 	wire.Int(f, &o.Created)
@@ -36,7 +36,7 @@ func organizationFields(f wire.Fields, d *Organization) {
 		wire.Int(f, &o.SignIn.SessionLifetime)
 		wire.Int(f, &o.SignIn.SessionIdle)
 		f.Bool(&o.SignIn.RequireSSO)
-		wire.Texts(f, &o.BreakGlass)
+		wire.TextList(f, &o.BreakGlass)
 		f.Bool(&o.Phone.MayChange)
 		f.Bool(&o.Phone.MustConfirm)
 		f.Later(wire.Level4, func(f wire.Fields) {
@@ -68,10 +68,10 @@ func groupFields(f wire.Fields, g *groupFrame) {
 	wire.Int(f, &g.Created)
 	wire.Int(f, &g.Modified)
 	wire.Uint(f, &g.Version)
-	wire.Deltas(f, &g.members)
+	wire.DeltaList(f, &g.members)
 	f.Later(wire.Level4, func(f wire.Fields) {
 		wire.Text(f, &g.Former)
-		wire.Uints(f, &g.since)
+		wire.UintList(f, &g.since)
 	})
 	if f.IsReading() {
 		g.ID = directory.ResourceID(strings.Clone(string(g.ID)))

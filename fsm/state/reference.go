@@ -63,9 +63,9 @@ func (o *Organization) PutReference(r directory.Reference) {
 		o.PutReference(directory.Reference{Kind: r.Kind, ID: holder})
 	}
 	if r.Kind == directory.ReferenceTeam {
-		o.touchTeam(directory.TeamID(r.ID))
+		o.saveTeamForFeed(directory.TeamID(r.ID))
 	} else if user, ok := o.User(directory.ResourceID(r.ID)); ok {
-		o.touchPerson(user.Number)
+		o.savePersonForFeed(user.Number)
 	}
 	if r.Value == "" {
 		references.Delete(o, &r)
@@ -92,7 +92,7 @@ func eraseReference(t *table[*directory.Reference], e *erasure) {
 	o := e.organization
 	if old, had := t.Delete(o, &directory.Reference{Kind: directory.ReferenceUser, ID: string(e.user.ID)}); had &&
 		o.changes != nil {
-		saveOnce(&o.changes.ErasedReferences, e.user.ID, func() string { return old.Value })
+		storeIfAbsent(&o.changes.ErasedReferences, e.user.ID, func() string { return old.Value })
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 // renames and the collisions, in the order of AllUsers. A collision occurs if the new name belongs to a user who is not
 // being renamed, or if an earlier rename already claims it. The RenameUsers command applies the plan only if there are
 // no collisions.
-func (o *Organization) PlanRenames() (renames []directory.Rename, collisions []directory.RenameCollision) {
+func (o *Organization) PlanRenames() (renames []directory.UserRename, collisions []directory.RenameCollision) {
 	claims := make(map[string]*directory.User)
 	for user := range o.AllUsers() {
 		to, needsRename := user.RenameTarget()
@@ -18,20 +18,20 @@ func (o *Organization) PlanRenames() (renames []directory.Rename, collisions []d
 		}
 		other, claimed := claims[to]
 		if !claimed {
-			other = o.userKeepingName(to)
+			other = o.findUnrenamedUser(to)
 		}
 		if other != nil {
 			collisions = append(collisions, directory.RenameCollision{Address: to, User: user, With: other})
 			continue
 		}
 		claims[to] = user
-		renames = append(renames, directory.Rename{User: user, To: to})
+		renames = append(renames, directory.UserRename{User: user, To: to})
 	}
 	return renames, collisions
 }
 
-// userKeepingName returns the user who has the given name and would not be renamed, or nil.
-func (o *Organization) userKeepingName(name string) *directory.User {
+// findUnrenamedUser returns the user who has the given name and would not be renamed, or nil.
+func (o *Organization) findUnrenamedUser(name string) *directory.User {
 	holder, ok := o.UserByName(name)
 	if !ok {
 		return nil

@@ -91,7 +91,7 @@ func (o *Organization) RestoreMembership(loss uint64, user, group directory.Numb
 }
 
 func (o *Organization) addRestoredMembership(row restoredMembership) {
-	o.touchPerson(row.user)
+	o.savePersonForFeed(row.user)
 	if _, had := tree.Set(&o.losses.restored, row); had {
 		return // This happens if one loss included both a group and its successor.
 	}
@@ -101,7 +101,7 @@ func (o *Organization) addRestoredMembership(row restoredMembership) {
 
 // RemoveRestoredMembership removes a restored membership and reports whether it existed.
 func (o *Organization) RemoveRestoredMembership(user, group directory.Number) bool {
-	o.touchPerson(user)
+	o.savePersonForFeed(user)
 	row, ok := tree.Delete(&o.losses.restored, restoredMembership{user: user, group: group})
 	if !ok {
 		return false
@@ -168,14 +168,14 @@ func (s *State) DropRestoredGrants(
 	}
 	for _, grant := range matching {
 		s.DropGrant(o, grant)
-		o.releaseRestoredTeam(grant.Team)
+		o.deleteRestoredTeamIfUnused(grant.Team)
 	}
 	return len(matching) > 0
 }
 
-// releaseRestoredTeam deletes the stored record of a group's team if the team has no grants left and nothing else needs
+// deleteRestoredTeamIfUnused deletes the stored record of a group's team if the team has no grants left and nothing else needs
 // the record.
-func (o *Organization) releaseRestoredTeam(id directory.TeamID) {
+func (o *Organization) deleteRestoredTeamIfUnused(id directory.TeamID) {
 	team, stored := o.StoredTeam(id)
 	if _, hasGroup := o.GroupByAutoTeamID(id); !stored || !hasGroup || o.access.rules.Settings().MapsToTeam(id) {
 		return

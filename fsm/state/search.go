@@ -14,17 +14,17 @@ import (
 // It omits values that are substrings of earlier ones. The text is never written to the log or to snapshots, because
 // nodes with different Unicode tables may fold it differently.
 func searchableText(user *directory.User) string {
-	line := directory.Spellings(user.UserNameKey)
+	line := directory.ExpandSpellings(user.UserNameKey)
 	for _, text := range append([]string{directory.Fold(user.DisplayName)}, user.Emails...) {
-		if text = directory.Spellings(text); !strings.Contains(line, text) {
+		if text = directory.ExpandSpellings(text); !strings.Contains(line, text) {
 			line += "\t" + text
 		}
 	}
 	return strings.ReplaceAll(line, "\n", " ")
 }
 
-// hasSameNames reports whether two versions of a user have the same names and email addresses.
-func hasSameNames(a, b *directory.User) bool {
+// haveSameNames reports whether two versions of a user have the same names and email addresses.
+func haveSameNames(a, b *directory.User) bool {
 	return a.UserNameKey == b.UserNameKey && a.DisplayName == b.DisplayName && slices.Equal(a.Emails, b.Emails)
 }
 
@@ -40,14 +40,14 @@ func (o *Organization) SearchUsers(query string, n directory.Number) iter.Seq[*d
 	}
 }
 
-// candidateWindow is the number of consecutive user numbers that CandidateUsers scans after each search hit. When a
+// candidateWindow is the number of consecutive user numbers that CandidateUsersForQuery scans after each search hit. When a
 // query has many hits, they tend to be close together, so scanning is efficient.
 const candidateWindow = 64
 
-// CandidateUsers iterates over possible matches for a case-folded query, in creation order. It considers only users
+// CandidateUsersForQuery iterates over possible matches for a case-folded query, in creation order. It considers only users
 // with the given source. It yields every user whose name or email address contains the query, and may also yield users
 // who do not match.
-func (o *Organization) CandidateUsers(source directory.Source, query string) iter.Seq[*directory.User] {
+func (o *Organization) CandidateUsersForQuery(source directory.Source, query string) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		next := directory.Number(0)
 		for number := range o.names.Candidates(query, 0) {
@@ -70,7 +70,7 @@ func (o *Organization) CandidateUsers(source directory.Source, query string) ite
 // IsInAnyGroup reports whether a user or group is a member of any group. It is called on every read, so it performs only
 // a single lookup.
 func (o *Organization) IsInAnyGroup(member directory.Number) bool {
-	row, ok := o.memberGroups.First(memberGroup{member: member})
+	row, ok := o.memberGroups.FirstAtOrAfter(memberGroup{member: member})
 	return ok && row.member == member
 }
 

@@ -35,13 +35,13 @@ func addSessionData(s *State, o *Organization) {
 		},
 		Recovery: []directory.Hash{{22}, {23}}, Links: []directory.EnrollmentLink{{Hash: directory.Hash{24}, Expires: 9999}},
 	})
-	Attempts.Put(s, &directory.Attempt{Key: directory.Hash{24}, Tries: 2, Expires: 3000})
+	Attempts.Put(s, &directory.AttemptCounter{Key: directory.Hash{24}, Tries: 2, Expires: 3000})
 	s.AddMessage(directory.Message{
 		Kind: directory.MessageCredentials, Organization: "acme", Subject: "glass@acme.example", Detail: "passkey added",
 	})
 }
 
-func TestSession_queries(t *testing.T) {
+func TestSessionQueries_returnStoredRecords(t *testing.T) {
 	s, o := newSampleState(t)
 	sessionIDs := func(subject, sid string) (ids string) {
 		for _, session := range o.ConnectionSessions("connection", subject, sid) {
@@ -124,7 +124,7 @@ func TestCheck_detectsInconsistentSessions(t *testing.T) {
 			c.Recovery = make([]directory.Hash, 11)
 		}),
 		"attempt count of zero": func(s *State, _ *Organization) {
-			Attempts.Put(s, &directory.Attempt{Expires: 9000})
+			Attempts.Put(s, &directory.AttemptCounter{Expires: 9000})
 		},
 		"message with a future seq": func(s *State, _ *Organization) {
 			messages.Put(s, &directory.Message{Seq: 9, Kind: 1})
@@ -169,13 +169,13 @@ func TestSnapshot_levelOneFormatIsUnchanged(t *testing.T) {
 	}
 }
 
-func TestBegin_sweepsSessionsAttemptsAndMessages(t *testing.T) {
+func TestBeginEntry_sweepsSessionsAttemptsAndMessages(t *testing.T) {
 	s, _ := newSampleState(t)
 	for _, c := range []struct {
 		at                           directory.Time
 		sessions, attempts, messages int
 	}{{1449, 3, 1, 1}, {1450, 2, 1, 1}, {2999, 2, 1, 1}, {3000, 2, 0, 1}, {9999, 0, 0, 1}} {
-		s.Begin(c.at)
+		s.BeginEntry(c.at)
 		view := s.Publish()
 		if view.SessionCount() != c.sessions || Attempts.Count(view) != c.attempts || view.MessageCount() != c.messages {
 			t.Errorf("at %d: %d sessions, %d attempts, %d messages", c.at, view.SessionCount(), Attempts.Count(view),
@@ -185,12 +185,12 @@ func TestBegin_sweepsSessionsAttemptsAndMessages(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	s.Begin(1000 + directory.MessageTTL)
+	s.BeginEntry(1000 + directory.MessageTTL)
 	if s.MessageCount() != 1 {
 		t.Error("the latest command's messages were swept before the next command")
 	}
 	s.NextSeq()
-	s.Begin(999 + directory.MessageTTL)
+	s.BeginEntry(999 + directory.MessageTTL)
 	if s.MessageCount() != 0 {
 		t.Error("an expired message was not swept")
 	}

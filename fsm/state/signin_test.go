@@ -36,7 +36,7 @@ func newStateWithoutSignIns(t *testing.T) (*State, *Organization) {
 	return s, o
 }
 
-func TestSignIns_queries(t *testing.T) {
+func TestSignInQueries_returnStoredRecords(t *testing.T) {
 	s, o := newStateWithoutSignIns(t)
 	s.at, s.seq = 1000, 9
 	for i, reason := range []string{"", "a", "b", "", "c", ""} {
@@ -115,7 +115,7 @@ func TestSignIns_areErasedWithTheUser(t *testing.T) {
 	if err := s.Publish().Check(); err != nil || formatSignInLogs(o) != "[1] [] [1]" {
 		t.Errorf("logs = %s while the user can be restored; Check: %v", formatSignInLogs(o), err)
 	}
-	s.Begin(2000)
+	s.BeginEntry(2000)
 	o, _ = s.Organization("acme")
 	if err := s.Publish().Check(); err != nil || formatSignInLogs(o) != "[] [] []" {
 		t.Errorf("logs = %s after the user was erased; Check: %v", formatSignInLogs(o), err)

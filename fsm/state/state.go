@@ -37,26 +37,26 @@ func (s *State) Publish() *View {
 	return view
 }
 
-// Begin advances the ledger's clock to the leader's timestamp. The clock never moves backward. Begin also deletes a
+// BeginEntry advances the ledger's clock to the leader's timestamp. The clock never moves backward. Begin also deletes a
 // limited number of expired records from each table.
-func (s *State) Begin(at directory.Time) {
+func (s *State) BeginEntry(at directory.Time) {
 	const maxExpiredResults = 32768
 	s.at = max(s.at, at)
 	s.results.DropExpired(s.at, maxExpiredResults)
-	sweep(s, transactions, nil)
-	sweep(s, Sessions, func(_ *Organization, session *directory.Session) { s.DeleteSession(session) })
-	sweep(s, Tokens, nil)
-	sweep(s, Attempts, nil)
+	sweepExpired(s, transactions, nil)
+	sweepExpired(s, Sessions, func(_ *Organization, session *directory.Session) { s.DeleteSession(session) })
+	sweepExpired(s, Tokens, nil)
+	sweepExpired(s, Attempts, nil)
 	s.sweepMessages()
-	sweep(s, StagedChanges, nil)
-	sweep(s, DeletedUsers, s.EraseDeletedUser)
-	sweep(s, erasedUsers, nil)
-	sweep(s, tombstones, nil)
-	sweep(s, Freezes, nil)
-	sweep(s, ArchiveParts, nil)
-	sweep(s, Moves, func(_ *Organization, move *directory.Move) { s.deleteFromRegionTables(move.Organization) })
-	sweep(s, grants, s.expireGrant)
-	sweep(s, Invitations, s.expireInvitation)
+	sweepExpired(s, StagedChanges, nil)
+	sweepExpired(s, DeletedUsers, s.EraseDeletedUser)
+	sweepExpired(s, erasedUsers, nil)
+	sweepExpired(s, tombstones, nil)
+	sweepExpired(s, Freezes, nil)
+	sweepExpired(s, ArchiveParts, nil)
+	sweepExpired(s, Moves, func(_ *Organization, move *directory.Move) { s.deleteFromRegionTables(move.Organization) })
+	sweepExpired(s, grants, s.expireGrant)
+	sweepExpired(s, Invitations, s.expireInvitation)
 	s.sweepEvents()
 	s.trimRegionEvents()
 }
@@ -80,11 +80,11 @@ func (s *State) NextSeq() uint64 {
 // SetLevel sets the ledger's level.
 func (s *State) SetLevel(level uint64) { s.level = level }
 
-// RememberedResult returns the stored result of a request that has already been applied.
-func (s *State) RememberedResult(id [16]byte) (dedup.Result, bool) { return s.results.Find(id) }
+// StoredResult returns the stored result of a request that has already been applied.
+func (s *State) StoredResult(id [16]byte) (dedup.Result, bool) { return s.results.Find(id) }
 
-// RememberResult stores the result of a request until the request's deadline.
-func (s *State) RememberResult(row dedup.Result) { s.results.Add(row) }
+// StoreResult stores the result of a request until the request's deadline.
+func (s *State) StoreResult(row dedup.Result) { s.results.Add(row) }
 
 // WritableOrganization returns a writable copy of an organization. Changes to the copy do not affect published views.
 func (s *State) WritableOrganization(id directory.OrganizationID) (*Organization, bool) {
@@ -109,11 +109,11 @@ func (s *State) PutOrganization(org *directory.Organization) {
 	if !ok {
 		o = s.newOrganization(org)
 		o.changes = s.changesOf(org.ID)
-		o.touchRecord(nil)
+		o.saveOrganizationForFeed(nil)
 		s.touched[org.ID] = o
 	} else {
 		s.unindexNames(o.record)
-		o.touchRecord(o.record)
+		o.saveOrganizationForFeed(o.record)
 		o.record = org
 	}
 	tree.Set(&s.organizations, organizationRow{o.record.ID, o})
@@ -140,9 +140,9 @@ func (s *State) DeleteOrganization(o *Organization) {
 	for session := range o.Sessions() {
 		s.queueLogoutMessages(session)
 	}
-	Sessions.clear(o)
+	Sessions.clearOrganization(o)
 	for t := range tablesIn(organizationParts) {
-		t.clear(o)
+		t.clearOrganization(o)
 	}
 	s.dropOrganizationMessages(o.record.ID)
 	s.deleteFromRegionTables(o.record.ID)
@@ -171,9 +171,9 @@ func (o *Organization) PutUser(old, user *directory.User) {
 }
 
 func (o *Organization) addUser(old, user *directory.User) {
-	o.touchPerson(user.Number)
+	o.savePersonForFeed(user.Number)
 	o.users.Set(user, old)
-	if old == nil || !hasSameNames(old, user) {
+	if old == nil || !haveSameNames(old, user) {
 		o.names.Put(user.Number, searchableText(user))
 		if old != nil {
 			tree.Delete(&o.sorted, sortedNameOf(old))
@@ -218,10 +218,10 @@ func (o *Organization) loadUsers(users []*directory.User) {
 		}
 		sorted = append(sorted, sortedNameOf(user))
 	}
-	tree.Fill(&o.usersByName, users, func(user *directory.User) uint64 { return tree.Rank(user.UserNameKey) })
-	tree.Fill(&o.usersByExternalID, external, func(user *directory.User) uint64 { return tree.Rank(user.ExternalID) })
-	tree.Fill(&o.usersByEmail, emails, func(row emailRow) uint64 { return tree.Rank(row.email) })
-	tree.Fill(&o.sorted, sorted, func(row sortedName) uint64 { return tree.Rank(row.name) })
+	tree.Fill(&o.usersByName, users, func(user *directory.User) uint64 { return tree.PrefixRank(user.UserNameKey) })
+	tree.Fill(&o.usersByExternalID, external, func(user *directory.User) uint64 { return tree.PrefixRank(user.ExternalID) })
+	tree.Fill(&o.usersByEmail, emails, func(row emailRow) uint64 { return tree.PrefixRank(row.email) })
+	tree.Fill(&o.sorted, sorted, func(row sortedName) uint64 { return tree.PrefixRank(row.name) })
 	indexes.Wait()
 }
 
@@ -244,7 +244,7 @@ func (o *Organization) unindexUser(old, user *directory.User) {
 // DeleteUser removes a user and the user's memberships, identity links and sessions. The caller must update the
 // versions of the groups that lost a member.
 func (s *State) DeleteUser(o *Organization, user *directory.User) {
-	o.touchPerson(user.Number)
+	o.savePersonForFeed(user.Number)
 	s.DeleteSessionsOf(o, user.Number, nil)
 	Links.deleteAll(o, o.LinksOf(user.ID))
 	o.removeFromAllGroups(user.Number)
@@ -270,7 +270,7 @@ func (o *Organization) PutGroup(old, group *directory.Group) {
 		group.Team = directory.AutomaticTeamID(o.record.ID, group.Origin())
 		tree.Set(&o.access.groups, teamRow{group.Team, group.Number})
 	}
-	o.touchGroup(old, group)
+	o.saveGroupForFeed(old, group)
 	o.groups.Set(group, old)
 	tree.Set(&o.groupsByName, group)
 	if group.ExternalID != "" {
@@ -281,12 +281,12 @@ func (o *Organization) PutGroup(old, group *directory.Group) {
 // DeleteGroup removes a group and its member list. It also removes the group from any parent groups. The caller must
 // update the versions of those parent groups.
 func (o *Organization) DeleteGroup(group *directory.Group) {
-	o.touchGroup(group, nil)
+	o.saveGroupForFeed(group, nil)
 	for _, member := range slices.Collect(o.MembersOf(group.Number)) {
 		o.RemoveMember(group.Number, member)
 	}
 	o.removeFromAllGroups(group.Number)
-	o.deleteImport(group.ID)
+	o.deleteImportRecord(group.ID)
 	tree.Delete(&o.access.groups, teamRow{team: group.Team})
 	o.groups.Delete(group)
 	tree.Delete(&o.groupsByName, group)

@@ -22,7 +22,7 @@ var testIdentity = Identity{Region: "eu", Cluster: "cluster-1"}
 func newSampleState(t testing.TB) (*State, *Organization) {
 	t.Helper()
 	s := New(testIdentity)
-	s.Begin(1000)
+	s.BeginEntry(1000)
 	s.NextSeq()
 	s.PutOrganization(&directory.Organization{
 		ID: "acme", OrganizationFields: directory.OrganizationFields{
@@ -74,7 +74,7 @@ func newSampleState(t testing.TB) (*State, *Organization) {
 	Imports.Put(o, &directory.ImportRecord{Organization: o.record.ID, ID: "user-3", SCIMID: "4711"})
 	SCIMPaths.Put(o, &directory.SCIMPath{Path: "/scim/v2"})
 	s.MarkTransactionUsed(directory.Hash{3}, 5000)
-	s.RememberResult(dedup.Result{ID: [16]byte{4}, Deadline: 6000, Result: "result"})
+	s.StoreResult(dedup.Result{ID: [16]byte{4}, Deadline: 6000, Result: "result"})
 	return s, o
 }
 
@@ -89,15 +89,15 @@ func joinIDs[T any](seq iter.Seq[T], id func(T) directory.ResourceID) string {
 func userID(u *directory.User) directory.ResourceID   { return u.ID }
 func groupID(g *directory.Group) directory.ResourceID { return g.ID }
 
-func TestOrganization_queries(t *testing.T) {
+func TestOrganizationQueries_returnStoredRecords(t *testing.T) {
 	_, o := newSampleState(t)
 	for name, c := range map[string]struct{ got, want string }{
 		"users": {
-			joinIDs(o.Users(directory.SourceSCIM, 0), userID), "user-0 user-1 user-2 user-3 user-4",
+			joinIDs(o.UsersBySource(directory.SourceSCIM, 0), userID), "user-0 user-1 user-2 user-3 user-4",
 		},
-		"users from the third":        {joinIDs(o.Users(directory.SourceSCIM, 2), userID), "user-2 user-3 user-4"},
-		"users past the end":          {joinIDs(o.Users(directory.SourceSCIM, 5), userID), ""},
-		"users from a negative index": {joinIDs(o.Users(directory.SourceSCIM, -1), userID), ""},
+		"users from the third":        {joinIDs(o.UsersBySource(directory.SourceSCIM, 2), userID), "user-2 user-3 user-4"},
+		"users past the end":          {joinIDs(o.UsersBySource(directory.SourceSCIM, 5), userID), ""},
+		"users from a negative index": {joinIDs(o.UsersBySource(directory.SourceSCIM, -1), userID), ""},
 		"users after number 3":        {joinIDs(o.UsersAfter(directory.SourceSCIM, 3), userID), "user-3 user-4"},
 		"users after number 0": {
 			joinIDs(o.UsersAfter(directory.SourceSCIM, 0), userID), "user-0 user-1 user-2 user-3 user-4",
@@ -113,7 +113,7 @@ func TestOrganization_queries(t *testing.T) {
 			joinIDs(o.UsersByEmail("all@acme.example"), userID), "user-0 user-1 user-2 user-3 user-4",
 		},
 		"users by partial email":     {joinIDs(o.UsersByEmail("all"), userID), ""},
-		"groups":                     {joinIDs(o.Groups(directory.SourceSCIM, 1), groupID), "group-1 group-2"},
+		"groups":                     {joinIDs(o.GroupsBySource(directory.SourceSCIM, 1), groupID), "group-1 group-2"},
 		"groups after":               {joinIDs(o.GroupsAfter(directory.SourceSCIM, 7), groupID), "group-2"},
 		"groups after the last":      {joinIDs(o.GroupsAfter(directory.SourceSCIM, math.MaxUint32), groupID), ""},
 		"groups by prefix":           {joinIDs(o.GroupsByNamePrefix("group-"), groupID), "group-0 group-1 group-2"},
@@ -131,7 +131,7 @@ func TestOrganization_queries(t *testing.T) {
 			t.Errorf("%s: %q, want %q", name, c.got, c.want)
 		}
 	}
-	for range o.Users(directory.SourceSCIM, 0) {
+	for range o.UsersBySource(directory.SourceSCIM, 0) {
 		break // stopping an iterator early must not panic
 	}
 }
@@ -206,7 +206,7 @@ func TestPublish_viewsAreImmutable(t *testing.T) {
 			Slug: "renamed", BreakGlass: []string{"glass@acme.example"},
 		},
 	})
-	s.Begin(20_000)
+	s.BeginEntry(20_000)
 	s.SetLevel(9)
 	if err := view.Check(); err != nil || view.Digest() != digest {
 		t.Errorf("a published view changed (%v)", err)
@@ -223,7 +223,7 @@ func TestPublish_viewsAreImmutable(t *testing.T) {
 func takeSnapshot(t testing.TB, s *State) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	if err := s.Publish().Snapshot(&b); err != nil {
+	if err := s.Publish().WriteSnapshot(&b); err != nil {
 		t.Fatal(err)
 	}
 	return b.Bytes()
@@ -246,7 +246,7 @@ func TestRestore_roundTrip(t *testing.T) {
 	if view.Seq() != 1 || view.Timestamp() != 1000 || view.Level() != 1 || view.Identity() != testIdentity {
 		t.Errorf("header: seq %d at %d level %d of %v", view.Seq(), view.Timestamp(), view.Level(), view.Identity())
 	}
-	if row, ok := restored.RememberedResult([16]byte{4}); !ok || row.Result != "result" {
+	if row, ok := restored.StoredResult([16]byte{4}); !ok || row.Result != "result" {
 		t.Error("a remembered result was not restored")
 	}
 	o, _ := restored.WritableOrganization("acme")
@@ -301,7 +301,7 @@ func FuzzRestore(f *testing.F) {
 		}
 		view := restored.Publish()
 		_ = view.Check() // it may return an error, but must not panic or hang
-		restored.Begin(math.MaxInt64)
+		restored.BeginEntry(math.MaxInt64)
 		for o := range view.Organizations() {
 			if touched, ok := restored.WritableOrganization(o.Record().ID); ok {
 				restored.DeleteOrganization(touched)
@@ -322,29 +322,29 @@ func clearTree[T any](t *tree.Of[T]) {
 	}
 }
 
-func TestRememberedResults(t *testing.T) {
+func TestStoredResult(t *testing.T) {
 	s := New(testIdentity)
 	id := func(i int) [16]byte { return [16]byte{byte(i), byte(i >> 8)} }
 	for i := range 40_000 {
-		s.RememberResult(dedup.Result{ID: id(i), Deadline: directory.Time(i), Result: fmt.Sprint(i)})
+		s.StoreResult(dedup.Result{ID: id(i), Deadline: directory.Time(i), Result: fmt.Sprint(i)})
 	}
 	view := s.Publish()
-	s.Begin(300)
+	s.BeginEntry(300)
 	for i := range 40_000 {
-		row, ok := s.RememberedResult(id(i))
+		row, ok := s.StoredResult(id(i))
 		if ok != (i >= 300) || ok && row.Result != fmt.Sprint(i) {
 			t.Fatalf("at time 300, request %d: remembered = %v, result = %q", i, ok, row.Result)
 		}
 	}
-	s.Begin(50_000) // removes at most 32,768 results at a time
-	if _, ok := s.RememberedResult(id(33_067)); ok {
+	s.BeginEntry(50_000) // removes at most 32,768 results at a time
+	if _, ok := s.StoredResult(id(33_067)); ok {
 		t.Error("request 33067 is still remembered")
 	}
-	if _, ok := s.RememberedResult(id(33_068)); !ok {
+	if _, ok := s.StoredResult(id(33_068)); !ok {
 		t.Error("Begin removed more results than the limit allows")
 	}
 	var b bytes.Buffer
-	if err := s.Publish().Snapshot(&b); err != nil {
+	if err := s.Publish().WriteSnapshot(&b); err != nil {
 		t.Fatal(err)
 	}
 	restored, err := Restore(&b, testIdentity, 1)
@@ -352,9 +352,9 @@ func TestRememberedResults(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, s := range []*State{s, restored} {
-		s.RememberResult(dedup.Result{ID: id(50_000), Deadline: 90_000, Result: "late"})
-		s.Begin(60_000)
-		if row, ok := s.RememberedResult(id(50_000)); !ok || row.Result != "late" || len(s.results.All()) != 1 {
+		s.StoreResult(dedup.Result{ID: id(50_000), Deadline: 90_000, Result: "late"})
+		s.BeginEntry(60_000)
+		if row, ok := s.StoredResult(id(50_000)); !ok || row.Result != "late" || len(s.results.All()) != 1 {
 			t.Errorf("the late request: %v %q, %d rows", ok, row.Result, len(s.results.All()))
 		}
 	}

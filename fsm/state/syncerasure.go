@@ -35,7 +35,7 @@ func (s *syncIndex) covers(seq uint64, ordinal uint32) bool {
 // addToIndex adds a row to the index, unless the row is beyond the indexed range.
 func (l *syncLog) addToIndex(row *syncRow) {
 	if l.index.covers(row.seq, row.ordinal) {
-		for _, key := range l.expand(row).SearchKeys() {
+		for _, key := range l.expandRow(row).SearchKeys() {
 			tree.Set(&l.index.mentions, syncMention{key, row})
 		}
 	}
@@ -44,7 +44,7 @@ func (l *syncLog) addToIndex(row *syncRow) {
 // removeFromIndex reverses addToIndex. The row must still have the same contents as when it was added.
 func (l *syncLog) removeFromIndex(row *syncRow) {
 	if l.index.covers(row.seq, row.ordinal) {
-		for _, key := range l.expand(row).SearchKeys() {
+		for _, key := range l.expandRow(row).SearchKeys() {
 			tree.Delete(&l.index.mentions, syncMention{key, row})
 		}
 	}
@@ -55,13 +55,13 @@ func (l *syncLog) rowsMentioning(value string) (rows []*syncRow) {
 	s := &l.index
 	var added []syncMention
 	for row := range tree.From(l.rows, &syncRow{seq: s.seq, ordinal: s.ordinal}) {
-		for _, key := range l.expand(row).SearchKeys() {
+		for _, key := range l.expandRow(row).SearchKeys() {
 			added = append(added, syncMention{key, row})
 		}
 		s.seq, s.ordinal = row.seq, row.ordinal+1
 	}
 	if len(added) > 0 {
-		tree.Fill(&s.mentions, added, func(m syncMention) uint64 { return tree.Rank(m.key) })
+		tree.Fill(&s.mentions, added, func(m syncMention) uint64 { return tree.PrefixRank(m.key) })
 	}
 	key := directory.SearchKey(value)
 	for m := range tree.From(s.mentions, syncMention{key, new(syncRow)}) {
@@ -73,8 +73,8 @@ func (l *syncLog) rowsMentioning(value string) (rows []*syncRow) {
 	return rows
 }
 
-// changedUser returns the ID of the changed user, or "" if the row does not record a change to a user.
-func (r *syncRow) changedUser() directory.ResourceID {
+// changedUserID returns the ID of the changed user, or "" if the row does not record a change to a user.
+func (r *syncRow) changedUserID() directory.ResourceID {
 	if r.common.Outcome() != directory.SyncChanged || r.common.Resource != "User" {
 		return ""
 	}
@@ -84,7 +84,7 @@ func (r *syncRow) changedUser() directory.ResourceID {
 // namesOf returns the user names that appear in the logged changes to the given user.
 func (l *syncLog) namesOf(user directory.ResourceID) (names []string) {
 	for _, row := range l.rowsMentioning(string(user)) {
-		if row.changedUser() == user {
+		if row.changedUserID() == user {
 			names = append(names, row.packed[row.id:][:row.name])
 		}
 	}
@@ -103,7 +103,7 @@ func eraseFromSyncLog(e *erasure) {
 	for _, name := range slices.Concat(slices.Compact(ids), e.names) {
 		key := directory.SearchKey(name.value)
 		for _, stored := range l.rowsMentioning(name.value) {
-			row := l.expand(stored)
+			row := l.expandRow(stored)
 			switch subject := e.syncRowUserID(row); {
 			case subject == e.user.ID:
 				row.ID = subject
@@ -111,11 +111,11 @@ func eraseFromSyncLog(e *erasure) {
 			case !e.refersToPerson(name, row.At, subject):
 				continue
 			case subject != "" || row.Resource == "Group":
-				row.DropMention(key)
+				row.RedactMention(key)
 			case (name.isDisplayName || name.value == id) && row.Name != "" && directory.SearchKey(row.Name) != key:
 				// The request is about another user, such as one who has the same display name or whose manager is the
 				// erased person.
-				row.DropMention(key)
+				row.RedactMention(key)
 			default: // The request is not tied to a user, as with a failed POST or a search.
 				row.Anonymize()
 				if directory.SearchKey(string(row.ID)) == key && name.value != id {
@@ -138,7 +138,7 @@ func (e *erasure) syncRowUserID(row *directory.SyncRow) directory.ResourceID {
 	if internalID, ok := e.organization.ResolveSCIMID(false, string(id)); ok {
 		id = internalID
 	}
-	if _, ok := e.otherUser(id); ok || id == e.user.ID {
+	if _, ok := e.findOtherUser(id); ok || id == e.user.ID {
 		return id
 	}
 	if holder, ok := e.organization.UserByName(directory.LowerASCII(row.Name)); ok && holder.Created <= row.At {
@@ -176,7 +176,7 @@ func (t *tables) RedactErasedUsers(o *Organization, row *directory.SyncRow) {
 			row.DropRequest()
 		case row.Changed || !t.IsNameErasedSince(o, key, row.At):
 		case row.Resource == "Group" || o.IsIDInUse(row.ID) && directory.SearchKey(row.Name) != key:
-			row.DropMention(key)
+			row.RedactMention(key)
 		default:
 			row.Anonymize()
 			if directory.SearchKey(string(row.ID)) == key {
@@ -192,7 +192,7 @@ func (c *checker) checkSyncIndex(l *syncLog) {
 		if !l.index.covers(row.seq, row.ordinal) {
 			break
 		}
-		for _, key := range l.expand(row).SearchKeys() {
+		for _, key := range l.expandRow(row).SearchKeys() {
 			found, ok := l.index.mentions.Get(syncMention{key, row})
 			c.assert(ok && found.row == row, "sync log row %d is missing from the index of mentions", row.seq)
 			mentions++

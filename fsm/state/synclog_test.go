@@ -79,7 +79,7 @@ var (
 
 // Even a very large sync must not evict the rows of earlier days. Likewise, no-op requests must not evict rows that
 // record a change.
-func TestSyncLog_largeSyncKeepsEarlierDays(t *testing.T) {
+func TestSyncLog_largeSyncDoesNotEvictEarlierDays(t *testing.T) {
 	p := newFakeProvider(t)
 	p.appendRows(300, "monday", changedRow)
 	p.appendRows(50, "refused", failedRow)

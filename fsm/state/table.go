@@ -225,9 +225,9 @@ func (t *table[P]) hasRegionWideIndex() bool {
 	return t.hashes != nil || slices.ContainsFunc(t.indexes, func(idx *index[P]) bool { return idx.regionWide })
 }
 
-// clear removes all records of an organization. It discards the organization's trees, which is much cheaper than
+// clearOrganization removes all records of an organization. It discards the organization's trees, which is much cheaper than
 // emptying them.
-func (t *table[P]) clear(o *Organization) {
+func (t *table[P]) clearOrganization(o *Organization) {
 	rows := t.readOnlySet(&o.sets).rows
 	o.sets[t.frame] = nil
 	if !t.hasRegionWideIndex() {
@@ -298,10 +298,10 @@ func (t *table[P]) firstExpired(region *tables, now directory.Time) (P, bool) {
 // maxSweep is the maximum number of expired records that one log entry removes from a table.
 const maxSweep = 256
 
-// sweep removes expired records from a table, in order of expiry. If an expire function is given, sweep calls it with
+// sweepExpired removes expired records from a table, in order of expiry. If an expire function is given, sweep calls it with
 // each record and its organization, and that function must delete the record. Otherwise, sweep deletes the records
 // itself.
-func sweep[P any](s *State, t *table[P], expire func(o *Organization, record P)) {
+func sweepExpired[P any](s *State, t *table[P], expire func(o *Organization, record P)) {
 	for range maxSweep {
 		record, ok := t.firstExpired(&s.tables, s.at)
 		if !ok {
@@ -324,11 +324,11 @@ func sweep[P any](s *State, t *table[P], expire func(o *Organization, record P))
 // anyTable is the non-generic interface of a table, for code that iterates over all tables.
 type anyTable interface {
 	snapshotPart
-	clear(o *Organization)
+	clearOrganization(o *Organization)
 	deleteOrganization(s *State, id directory.OrganizationID)
 	writeArchive(f frameWriter, st store, id directory.OrganizationID)
 	hasConflict(s *State, st store, id directory.OrganizationID) bool
-	addArrivalRecords(s *State, from store, id directory.OrganizationID)
+	addArrivingRecords(s *State, from store, id directory.OrganizationID)
 	listSecrets(st store, owner directory.OrganizationID) []directory.Secret
 	reseal(st writableStore, owner directory.OrganizationID, replacements []directory.ResealedSecret)
 	check(c *checker, v *View, st store)

@@ -37,9 +37,9 @@ func (s *State) RecordArrival(id directory.OrganizationID) {
 	tombstones.Put(s, &directory.Tombstone{Organization: id, Arrived: s.at})
 }
 
-// RecordDiscard records that a move to this cluster was abandoned. This marks any final archives from that move as
+// RecordAbandonedMove records that a move to this cluster was abandoned. This marks any final archives from that move as
 // outdated.
-func (s *State) RecordDiscard(id directory.OrganizationID) {
+func (s *State) RecordAbandonedMove(id directory.OrganizationID) {
 	t := s.Tombstone(id)
 	t.Discarded = s.at
 	tombstones.Put(s, t)
@@ -146,7 +146,7 @@ func (s *State) PutTombstone(o *Organization, copyName string, frozen uint64) {
 		t.Credentials = append(t.Credentials, key.Hash)
 	}
 	for creds := range o.AllCredentials() {
-		t.Credentials = append(t.Credentials, signInHashes(creds)...)
+		t.Credentials = append(t.Credentials, credentialHashes(creds)...)
 	}
 	if s.level >= wire.Level10 {
 		s.addTombstoneDetails(t, o)

@@ -5,31 +5,31 @@ import (
 	"domicile/fsm/wire"
 )
 
-// transaction records that a sign-in transaction or an authorization code has been consumed. The record is kept until
+// usedTransaction records that a sign-in transaction or an authorization code has been consumed. The record is kept until
 // it expires, to prevent reuse.
-type transaction struct {
+type usedTransaction struct {
 	hash    directory.Hash
 	expires directory.Time
 }
 
-var transactions = declareTable(table[*transaction]{
-	frame: frameTransaction, fields: func(f wire.Fields, t *transaction) {
+var transactions = declareTable(table[*usedTransaction]{
+	frame: frameTransaction, fields: func(f wire.Fields, t *usedTransaction) {
 		f.Fixed(t.hash[:])
 		wire.Int(f, &t.expires)
 	},
-	order:  func(a, b *transaction) bool { return lessHash(a.hash, b.hash) },
-	expiry: func(t *transaction) directory.Time { return t.expires + 1 }, // the transaction is still valid at exactly t.expires
+	order:  func(a, b *usedTransaction) bool { return lessHash(a.hash, b.hash) },
+	expiry: func(t *usedTransaction) directory.Time { return t.expires + 1 }, // the transaction is still valid at exactly t.expires
 
 	nothingToErase: "It contains only hashes of random values.",
 })
 
 // IsTransactionUsed reports whether a sign-in transaction was consumed.
 func (t *tables) IsTransactionUsed(hash directory.Hash) bool {
-	_, used := transactions.get(t, &transaction{hash: hash})
+	_, used := transactions.get(t, &usedTransaction{hash: hash})
 	return used
 }
 
 // MarkTransactionUsed marks a sign-in transaction as consumed. The mark is kept until the transaction expires.
 func (s *State) MarkTransactionUsed(hash directory.Hash, expires directory.Time) {
-	transactions.Put(s, &transaction{hash, expires})
+	transactions.Put(s, &usedTransaction{hash, expires})
 }

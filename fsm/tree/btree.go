@@ -29,7 +29,7 @@ func New[T any](less func(a, b T) bool) Of[T] {
 // Readers do not use that marker, so they need no lock.
 var copyMu sync.Mutex
 
-func (t *bTree[T]) writable() Of[T] {
+func (t *bTree[T]) copyIfPublished() Of[T] {
 	now := publications.Load()
 	if t.published == now {
 		return t
@@ -51,7 +51,7 @@ func (t *bTree[T]) GetAt(index int) (T, bool) { return t.items.GetAt(index) }
 func (t *bTree[T]) Min() (T, bool)            { return t.items.Min() }
 func (t *bTree[T]) Max() (T, bool)            { return t.items.Max() }
 
-func (t *bTree[T]) First(pivot T) (found T, ok bool) {
+func (t *bTree[T]) FirstAtOrAfter(pivot T) (found T, ok bool) {
 	t.items.Ascend(pivot, func(item T) bool {
 		found, ok = item, true
 		return false
@@ -59,7 +59,7 @@ func (t *bTree[T]) First(pivot T) (found T, ok bool) {
 	return found, ok
 }
 
-func (t *bTree[T]) Last(pivot T) (found T, ok bool) {
+func (t *bTree[T]) LastAtOrBefore(pivot T) (found T, ok bool) {
 	t.items.Descend(pivot, func(item T) bool {
 		found, ok = item, true
 		return false

@@ -13,10 +13,10 @@ func TestRecords_checkDetectsInconsistentIndexes(t *testing.T) {
 	for name, corrupt := range map[string]func(*Records[directory.User]){
 		"nothing": func(*Records[directory.User]) {},
 		"another record by id": func(r *Records[directory.User]) {
-			Set(&r.ids, idRow[directory.User]{hashOf("ada"), &directory.User{ID: "ada"}})
+			Set(&r.ids, idRow[directory.User]{hashID("ada"), &directory.User{ID: "ada"}})
 		},
 		"a stale id": func(r *Records[directory.User]) {
-			Set(&r.ids, idRow[directory.User]{hashOf("bob"), &directory.User{ID: "bob"}})
+			Set(&r.ids, idRow[directory.User]{hashID("bob"), &directory.User{ID: "bob"}})
 		},
 		"active in order only": func(r *Records[directory.User]) {
 			Set(&r.order, orderRow[directory.User]{
@@ -65,7 +65,7 @@ func TestRecords_filtersNumbersBySourceAndStatus(t *testing.T) {
 func TestRecords_ByID_handlesHashCollisions(t *testing.T) {
 	users := NewRecords(func(u *directory.User) RecordKeys { return RecordKeys{ID: u.ID} })
 	for i := range 200 { // more items than fit in one B-tree node
-		Set(&users.ids, idRow[directory.User]{hashOf("ada"), &directory.User{ID: directory.ResourceID(fmt.Sprint("b", i))}})
+		Set(&users.ids, idRow[directory.User]{hashID("ada"), &directory.User{ID: directory.ResourceID(fmt.Sprint("b", i))}})
 	}
 	if user, ok := users.ByID("ada"); ok {
 		t.Errorf("found %s", user.ID)

@@ -20,15 +20,15 @@ type Of[T any] interface {
 	GetAt(index int) (T, bool)
 	Min() (T, bool)
 	Max() (T, bool)
-	First(pivot T) (T, bool) // the first item at or after pivot
-	Last(pivot T) (T, bool)  // the last item at or before pivot
+	FirstAtOrAfter(pivot T) (T, bool) // the first item at or after pivot
+	LastAtOrBefore(pivot T) (T, bool) // the last item at or before pivot
 
 	All() iter.Seq[T]                  // all items in order
 	FromIndex(index int) iter.Seq[T]   // items in order, starting at a zero-based index
 	Backwards() iter.Seq[T]            // all items in reverse order
 	BackwardsFrom(pivot T) iter.Seq[T] // items in reverse order, starting at Last(pivot)
 
-	writable() Of[T] // returns the tree itself, or a copy if a view may share the tree
+	copyIfPublished() Of[T] // returns the tree itself, or a copy if a view may share the tree
 	set(item T) (T, bool)
 	delete(key T) (T, bool)
 	load(item T) // like set, but faster for items that arrive in order
@@ -50,19 +50,19 @@ func PublishCount() uint64 { return publications.Load() }
 
 // Set adds or replaces an item, and returns the replaced one.
 func Set[T any](t *Of[T], item T) (T, bool) {
-	*t = (*t).writable()
+	*t = (*t).copyIfPublished()
 	return (*t).set(item)
 }
 
 // Delete removes an item and returns it.
 func Delete[T any](t *Of[T], key T) (T, bool) {
-	*t = (*t).writable()
+	*t = (*t).copyIfPublished()
 	return (*t).delete(key)
 }
 
 // Append is a faster version of Set for an item that sorts after all others.
 func Append[T any](t *Of[T], item T) {
-	*t = (*t).writable()
+	*t = (*t).copyIfPublished()
 	(*t).load(item)
 }
 
@@ -103,7 +103,7 @@ func Fill[T any](t *Of[T], items []T, rank func(T) uint64) {
 	for i, item := range items {
 		all[i] = ranked{rank(item), item}
 	}
-	target := (*t).writable()
+	target := (*t).copyIfPublished()
 	slices.SortFunc(all, func(a, b ranked) int {
 		if a.rank < b.rank || a.rank == b.rank && target.less(a.item, b.item) {
 			return -1
@@ -116,8 +116,8 @@ func Fill[T any](t *Of[T], items []T, rank func(T) uint64) {
 	*t = target
 }
 
-// Rank returns the first eight bytes of a string as an integer, for use as a rank in Fill.
-func Rank(text string) uint64 {
+// PrefixRank returns the first eight bytes of a string as an integer, for use as a rank in Fill.
+func PrefixRank(text string) uint64 {
 	var first [8]byte
 	copy(first[:], text)
 	return binary.BigEndian.Uint64(first[:])

@@ -41,12 +41,12 @@ func TestFill_sortsByRank(t *testing.T) {
 		compared++
 		return a < b
 	})
-	Fill(&set, texts, Rank)
+	Fill(&set, texts, PrefixRank)
 	if compared >= len(texts) {
 		t.Errorf("%d comparisons for %d strings with distinct ranks", compared, len(texts))
 	}
 	sameRank := []string{"abcdefgh3", "abcdefgh1", "abcdefgh2"}
-	Fill(&set, sameRank, Rank)
+	Fill(&set, sameRank, PrefixRank)
 	if got := slices.Collect(set.All()); !slices.Equal(got, slices.Sorted(slices.Values(append(texts, sameRank...)))) {
 		t.Errorf("the tree has %q", got)
 	}

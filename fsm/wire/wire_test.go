@@ -114,10 +114,10 @@ func TestReader_rejectsMalformedInput(t *testing.T) {
 	}
 }
 
-func writeTexts(w *wire.Writer, texts []string) { wire.Texts(wire.ForWriter(w), &texts) }
+func writeTexts(w *wire.Writer, texts []string) { wire.TextList(wire.ForWriter(w), &texts) }
 
 func readTexts(r *wire.Reader) []string {
-	texts := wire.Read(r, wire.Texts[string])
+	texts := wire.Read(r, wire.TextList[string])
 	return *texts
 }
 
@@ -128,9 +128,9 @@ func pointFields(f wire.Fields, p *point) {
 	wire.Uint(f, &p.y)
 }
 
-func pointsFields(f wire.Fields, points *[]point) { wire.List(f, points, pointFields) }
-func writePoints(w *wire.Writer, points []point)  { pointsFields(wire.ForWriter(w), &points) }
-func readPoints(r *wire.Reader) []point           { return *wire.Read(r, pointsFields) }
+func pointListFields(f wire.Fields, points *[]point) { wire.List(f, points, pointFields) }
+func writePoints(w *wire.Writer, points []point)     { pointListFields(wire.ForWriter(w), &points) }
+func readPoints(r *wire.Reader) []point              { return *wire.Read(r, pointListFields) }
 
 func TestList(t *testing.T) {
 	points := []point{{1, 300}, {0, 0}, {7, 8}}

@@ -33,7 +33,7 @@ var (
 // per-organization limit is safe here, because only the organization's own administrators can exhaust it.
 var Outgoing = &Throttle{"outgoing", 2 * time.Second, 30}
 
-// Networks returns two rate limit keys for a client IP address: a network key and a site key.
+// NetworkKeys returns two rate limit keys for a client IP address: a network key and a site key.
 //
 // For IPv4, the network key is the address itself. For IPv6, the network key is the /64 prefix, which is the usual
 // allocation for one customer. The site key is the /48 prefix, because some customers control all 65,536 networks in a
@@ -41,7 +41,7 @@ var Outgoing = &Throttle{"outgoing", 2 * time.Second, 30}
 //
 // For a loopback address, both keys are empty. The address may belong to an untrusted local proxy, in which case all
 // clients would share one limit.
-func Networks(ip string) (network, site string) {
+func NetworkKeys(ip string) (network, site string) {
 	address, err := netip.ParseAddr(ip)
 	switch address = address.Unmap().WithZone(""); {
 	case err != nil:
@@ -66,7 +66,7 @@ const siteLimitFactor = 16
 func (l *Limiter) applyThrottle(
 	ip string, t *Throttle, check func(key string, cost, burst time.Duration) time.Duration,
 ) time.Duration {
-	network, site := Networks(ip)
+	network, site := NetworkKeys(ip)
 	if network == "" {
 		return 0
 	}

@@ -89,7 +89,7 @@ func queryParameters(t reflect.Type) []Parameter {
 
 // readQuery validates the query parameters against the schema and decodes them. The destination, in, must be a pointer.
 func (s *Schema) readQuery(c *gin.Context, in any) error {
-	values, errs := s.queryValues(c)
+	values, errs := s.parseQueryValues(c)
 	text, err := json.Marshal(values)
 	if err != nil {
 		return err
@@ -97,9 +97,9 @@ func (s *Schema) readQuery(c *gin.Context, in any) error {
 	return directory.JoinErrors(append(errs, s.Decode(text, in))...)
 }
 
-// queryValues returns the JSON values of the query parameters that the schema defines. It returns an error for each
+// parseQueryValues returns the JSON values of the query parameters that the schema defines. It returns an error for each
 // parameter that cannot be converted.
-func (s *Schema) queryValues(c *gin.Context) (given map[string]any, errs []error) {
+func (s *Schema) parseQueryValues(c *gin.Context) (given map[string]any, errs []error) {
 	given = make(map[string]any)
 	for _, name := range slices.Sorted(maps.Keys(s.Properties)) {
 		property := s.Properties[name]

@@ -110,7 +110,7 @@ func deriveFieldSchema(field *api.Field, isResponse bool) *Schema {
 		case "max":
 			item.Maximum = mustAtoi(value)
 		case "text":
-			if _, ok := text.KindOf(value); !ok {
+			if _, ok := text.LookupKind(value); !ok {
 				panic("openapi: unknown text kind " + value)
 			}
 			item.Text = value

@@ -34,7 +34,7 @@ func GenerateDocument(routes []*Route, region directory.Region) ([]byte, error) 
 		if paths[path] == nil {
 			paths[path] = make(map[string]any)
 		}
-		paths[path][strings.ToLower(r.Method)] = r.operationObject(parameters)
+		paths[path][strings.ToLower(r.Method)] = r.buildOperationObject(parameters)
 		r.Request.collectComponents(components)
 		r.Response.collectComponents(components)
 	}
@@ -97,14 +97,14 @@ func toOpenAPIPath(path string) (string, []object) {
 	return strings.Join(parts, "/"), parameters
 }
 
-func (r *Route) operationObject(parameters []object) object {
+func (r *Route) buildOperationObject(parameters []object) object {
 	for _, q := range r.Query {
 		parameters = append(parameters, object{
 			"name": q.Name, "in": "query", "description": q.Description, "schema": q.Schema,
 		})
 	}
 	doc := object{
-		"operationId": r.ID, "tags": []string{r.Chapter}, "summary": r.Summary, "responses": r.responseObjects(len(parameters) > 0),
+		"operationId": r.ID, "tags": []string{r.Chapter}, "summary": r.Summary, "responses": r.buildResponseObjects(len(parameters) > 0),
 	}
 	if r.Description != "" {
 		doc["description"] = r.Description
@@ -132,7 +132,7 @@ func (r *Route) securityRequirements() []object {
 	return security
 }
 
-func (r *Route) responseObjects(hasParameters bool) object {
+func (r *Route) buildResponseObjects(hasParameters bool) object {
 	success := object{"description": http.StatusText(r.Status)}
 	if r.Response != nil {
 		success["content"] = object{cmp.Or(r.MediaType, "application/json"): object{"schema": r.Response}}

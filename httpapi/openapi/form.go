@@ -38,7 +38,7 @@ func (s *Schema) parseFormFields(form url.Values, prefix string) map[string]any 
 			}
 		case len(values) == 0:
 		case property.Items != nil:
-			fields[name] = uniqueLines(values)
+			fields[name] = splitUniqueLines(values)
 		default:
 			if value, ok := property.parseFormValue(strings.TrimSpace(values[len(values)-1])); ok {
 				fields[name] = value
@@ -88,7 +88,7 @@ func (s *Schema) parseFormValue(text string) (any, bool) {
 	}
 }
 
-func uniqueLines(values []string) []string {
+func splitUniqueLines(values []string) []string {
 	lines := []string{}
 	for _, value := range values {
 		for line := range strings.Lines(value) {

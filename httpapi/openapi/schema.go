@@ -333,13 +333,13 @@ func (checker *validator) validateString(s *Schema, input, field string, multipl
 
 // allowsMultipleValues reports whether one string in a list may contain several values.
 func (s *Schema) allowsMultipleValues() bool {
-	kind, _ := text.KindOf(s.Text)
+	kind, _ := text.LookupKind(s.Text)
 	return kind.AllowsList() || len(s.Enum) > 0
 }
 
 // parseString parses and normalizes a string according to the schema's enum, format or text kind.
 func (s *Schema) parseString(input string, multiple bool) (values []string, err error) {
-	kind, _ := text.KindOf(s.Text)
+	kind, _ := text.LookupKind(s.Text)
 	var value string
 	switch {
 	case len(s.Enum) > 0 && multiple:

@@ -56,29 +56,29 @@ func extractMessageFormat(n ast.Node) (string, bool) {
 			name = selector.Sel
 		}
 		if name != nil && name.Name == "Errorf" && len(n.Args) > 2 {
-			return formatFromExpr(n.Args[2])
+			return exprToFormatString(n.Args[2])
 		}
 		if types.ExprString(n.Fun) == "message.New" {
-			return formatFromExpr(n.Args[0])
+			return exprToFormatString(n.Args[0])
 		}
 	case *ast.KeyValueExpr:
 		if name, ok := n.Key.(*ast.Ident); ok &&
 			slices.Contains([]string{"Detail", "missing", "exists", "tooMany"}, name.Name) {
-			return formatFromExpr(n.Value)
+			return exprToFormatString(n.Value)
 		}
 	}
 	return "", false
 }
 
-// formatFromExpr converts a string expression to a format string, replacing each non-constant part with %s. It returns
+// exprToFormatString converts a string expression to a format string, replacing each non-constant part with %s. It returns
 // false if there are no constant parts.
-func formatFromExpr(n ast.Expr) (string, bool) {
+func exprToFormatString(n ast.Expr) (string, bool) {
 	if text, ok := uitest.StringConstant(n); ok {
 		return text, text != ""
 	}
 	if sum, ok := n.(*ast.BinaryExpr); ok {
-		left, leftOK := formatFromExpr(sum.X)
-		right, rightOK := formatFromExpr(sum.Y)
+		left, leftOK := exprToFormatString(sum.X)
+		right, rightOK := exprToFormatString(sum.Y)
 		return left + right, leftOK || rightOK
 	}
 	return "%s", false

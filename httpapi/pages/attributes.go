@@ -12,8 +12,8 @@ var attributePages = []Page{
 	{
 		Path: "/attributes", Title: "Attributes", File: "attributes", Group: "Settings", Requires: api.Do.ListAttributes,
 		Show: showAttributes, Actions: map[string]Action{
-			"withhold": withholdAttributeAction(true, "This attribute is now withheld.", "All custom attributes are now withheld."),
-			"release": withholdAttributeAction(false, "This attribute is no longer withheld.",
+			"withhold": setAttributeWithheldAction(true, "This attribute is now withheld.", "All custom attributes are now withheld."),
+			"release": setAttributeWithheldAction(false, "This attribute is no longer withheld.",
 				"Custom attributes are no longer withheld by default. You can still withhold them individually."),
 		},
 	},
@@ -45,9 +45,9 @@ func showAttributes(req *Request) (any, error) {
 	return page, err
 }
 
-// withholdAttributeAction returns an action that withholds or releases one of the organization's attributes. Other attributes are
+// setAttributeWithheldAction returns an action that withholds or releases one of the organization's attributes. Other attributes are
 // not affected.
-func withholdAttributeAction(add bool, attributeMessage, customMessage string) Action {
+func setAttributeWithheldAction(add bool, attributeMessage, customMessage string) Action {
 	return func(req *Request) (Result, error) {
 		all, err := runOp(req, api.Do.ListAttributes, api.None{})
 		if err != nil {

@@ -45,7 +45,7 @@ func (req *Request) newAuditRow(row *api.AuditRow) auditRow {
 	view := auditRow{AuditRow: *row, By: newActorView(row.Actor), Title: cmp.Or(auditEvents[row.Event], row.Event)}
 	known := make(map[string]phrase, len(row.Mentions))
 	for _, m := range row.Mentions {
-		known[m.ID] = req.mentionPhrase(m)
+		known[m.ID] = req.describeMention(m)
 	}
 	if _, id, _ := strings.Cut(row.Actor, ":"); view.By.Kind != "provider" && known[id].URL != "" {
 		view.By = actorView{Name: known[id].Name, URL: known[id].URL}
@@ -81,15 +81,15 @@ func (req *Request) newAuditRow(row *api.AuditRow) auditRow {
 		}
 		isMentioned := func(p phrase) bool { return p.Name != "" && p.Name == change.Old+change.New }
 		if !slices.ContainsFunc(view.Phrases, isMentioned) { // do not repeat the name of a created or deleted resource
-			view.Phrases = append(view.Phrases, req.changePhrase(change))
+			view.Phrases = append(view.Phrases, req.describeChange(change))
 		}
 	}
 	view.Phrases = slices.DeleteFunc(view.Phrases, func(p phrase) bool { return p == phrase{} })
 	return view
 }
 
-// changePhrase returns the phrase for a changed field, with booleans translated to yes or no.
-func (req *Request) changePhrase(c api.AuditChange) phrase {
+// describeChange returns the phrase for a changed field, with booleans translated to yes or no.
+func (req *Request) describeChange(c api.AuditChange) phrase {
 	for _, value := range []*string{&c.Old, &c.New} {
 		switch *value {
 		case "true":
@@ -101,8 +101,8 @@ func (req *Request) changePhrase(c api.AuditChange) phrase {
 	return phrase{Label: c.Field, Change: &c}
 }
 
-// mentionPhrase returns a phrase with a resource's name and a link to its page.
-func (req *Request) mentionPhrase(m api.Mention) phrase {
+// describeMention returns a phrase with a resource's name and a link to its page.
+func (req *Request) describeMention(m api.Mention) phrase {
 	if m.Kind == "connection" || m.Kind == "connection_request" {
 		m.Name = providerForIssuer(m.Name).Name
 	}

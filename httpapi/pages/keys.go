@@ -13,8 +13,8 @@ var keyPages = []Page{
 		Show: showOrganizationKeys, Actions: map[string]Action{
 			"create":      createOrganizationKey,
 			"revoke":      confirmRevokeKey(api.Do.ListOrganizationKeyDescendants, api.Do.RevokeOrganizationKey),
-			"revoke-only": revokeKey(api.Do.RevokeOrganizationKey, false),
-			"revoke-all":  revokeKey(api.Do.RevokeOrganizationKey, true),
+			"revoke-only": revokeKeyAction(api.Do.RevokeOrganizationKey, false),
+			"revoke-all":  revokeKeyAction(api.Do.RevokeOrganizationKey, true),
 			"link":        createSetupLink,
 			"revoke-link": buttonAction(api.Do.RevokeSetupLink, Result{Text: "The link was revoked."}, "id"),
 		},
@@ -27,8 +27,8 @@ var regionKeyPages = []Page{
 		Actions: map[string]Action{
 			"create":      createRegionKey,
 			"revoke":      confirmRevokeKey(api.Do.ListKeyDescendants, api.Do.RevokeKey),
-			"revoke-only": revokeKey(api.Do.RevokeKey, false),
-			"revoke-all":  revokeKey(api.Do.RevokeKey, true),
+			"revoke-only": revokeKeyAction(api.Do.RevokeKey, false),
+			"revoke-all":  revokeKeyAction(api.Do.RevokeKey, true),
 		},
 	},
 }
@@ -60,11 +60,11 @@ func confirmRevokeKey(
 				File: "revoke-key", Data: keyToRevoke{created, id, req.Form.Get("name"), req.Organization.ID == ""},
 			}, nil
 		}
-		return withConfirmation(revokeKeyPrompt, revokeKey(revoke, false))(req)
+		return withConfirmation(revokeKeyPrompt, revokeKeyAction(revoke, false))(req)
 	}
 }
 
-func revokeKey(revoke api.Operation[api.KeyRevocation, api.None], cascade bool) Action {
+func revokeKeyAction(revoke api.Operation[api.KeyRevocation, api.None], cascade bool) Action {
 	result := Result{Text: "The key was revoked."}
 	if cascade {
 		result = Result{Text: "The key was revoked, along with all keys and links that were created with it."}

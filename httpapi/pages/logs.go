@@ -23,7 +23,7 @@ var logPages = []Page{
 		Group:    groupLogs,
 		Requires: api.Do.ListSyncLog,
 		Show:     showSyncLog,
-		Download: downloadLog(api.Do.SaveSyncLog),
+		Download: newLogDownloader(api.Do.SaveSyncLog),
 	},
 	{
 		Path: "/sync-log/:id", Title: "SCIM request", File: "sync-row", Group: noMenu, Requires: api.Do.GetSyncRow,
@@ -38,7 +38,7 @@ var logPages = []Page{
 		Group:    groupLogs,
 		Requires: api.Do.ListSignIns,
 		Show:     showSignIns,
-		Download: downloadLog(api.Do.SaveSignIns),
+		Download: newLogDownloader(api.Do.SaveSignIns),
 	},
 	{
 		Path:     "/audit",
@@ -47,7 +47,7 @@ var logPages = []Page{
 		Group:    groupLogs,
 		Requires: api.Do.ListAudit,
 		Show:     showAuditLog,
-		Download: downloadLog(api.Do.SaveAudit),
+		Download: newLogDownloader(api.Do.SaveAudit),
 	},
 }
 
@@ -58,12 +58,12 @@ var regionLogPages = []Page{
 		File:     "audit",
 		Requires: api.Do.ListRegionAudit,
 		Show:     showAuditLog,
-		Download: downloadLog(api.Do.SaveRegionAudit),
+		Download: newLogDownloader(api.Do.SaveRegionAudit),
 	},
 }
 
-// downloadLog returns a function that downloads all log entries that match the page's filters.
-func downloadLog[In any](o api.Operation[In, api.Download]) func(*Request) (api.Download, error) {
+// newLogDownloader returns a function that downloads all log entries that match the page's filters.
+func newLogDownloader[In any](o api.Operation[In, api.Download]) func(*Request) (api.Download, error) {
 	return func(req *Request) (api.Download, error) { return runForm(req, o, req.Query) }
 }
 

@@ -209,14 +209,14 @@ func (f *mappingForm) loadChoices(req *Request) error {
 		// The list is truncated, so use the total number of teams, although it also includes teams created from groups.
 		f.Teams.Total = teams
 	}
-	useUniqueNames(f.Groups.Shown)
-	useUniqueNames(f.Teams.Shown)
+	useUniqueNamesAsValues(f.Groups.Shown)
+	useUniqueNamesAsValues(f.Teams.Shown)
 	return nil
 }
 
-// useUniqueNames sets each choice's Value to its name. If several choices have the same name, they keep their IDs as
+// useUniqueNamesAsValues sets each choice's Value to its name. If several choices have the same name, they keep their IDs as
 // values. The list must be sorted by name.
-func useUniqueNames(list []choice) {
+func useUniqueNamesAsValues(list []choice) {
 	for i, entry := range list {
 		hasSameName := func(j int) bool {
 			return j >= 0 && j < len(list) && directory.Fold(list[j].Name) == directory.Fold(entry.Name)

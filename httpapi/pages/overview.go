@@ -109,7 +109,7 @@ func (o *overviewData) checkSignIn(req *Request) error {
 	if err := o.checkConnectionRequests(req); err != nil {
 		return err
 	}
-	needProvider, err := wouldOutageLockOutOwners(req, organization)
+	needProvider, err := hasOwnerLockoutRisk(req, organization)
 	switch {
 	case err != nil:
 		return err
@@ -187,8 +187,8 @@ func (o *overviewData) addWarning(text, url string) {
 	o.Warnings = append(o.Warnings, Warning{Text: text, URL: url})
 }
 
-// wouldOutageLockOutOwners reports whether an identity provider outage would lock out everyone who can repair single sign-on.
-func wouldOutageLockOutOwners(req *Request, organization api.Organization) (bool, error) {
+// hasOwnerLockoutRisk reports whether an identity provider outage would lock out everyone who can repair single sign-on.
+func hasOwnerLockoutRisk(req *Request, organization api.Organization) (bool, error) {
 	addresses := organization.BreakGlass
 	if organization.Root != nil {
 		addresses = append(addresses, organization.Root.Email)
@@ -261,7 +261,7 @@ func (o *overviewData) checkDirectorySync(req *Request) error {
 	health := Health{Title: "Directory sync", URL: req.URL("/sync-log"), LastSuccess: sync.LastUsed}
 	failure, err := findUnresolvedSyncFailure(req)
 	if failure != nil {
-		health.LastFailure, health.FailureReason = &failure.At, ui.ToSentence(req.Language.Translate(directory.StoredError(0, "",
+		health.LastFailure, health.FailureReason = &failure.At, ui.ToSentence(req.Language.Translate(directory.ParseStoredError(0, "",
 			failure.Detail).Message()))
 	}
 	o.Health = append(o.Health, health)

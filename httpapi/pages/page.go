@@ -135,7 +135,7 @@ func runOp[In, Out any](req *Request, o api.Operation[In, Out], in In, ids ...st
 func runForm[In, Out any](req *Request, o api.Operation[In, Out], values url.Values, ids ...string) (out Out, err error) {
 	_, isPatch := any(*new(In)).(interface{ ZeroValue() any })
 	if isPatch && reflect.ValueOf(values).Pointer() == reflect.ValueOf(req.Form).Pointer() {
-		values = req.editedFields(values)
+		values = req.filterEditedFields(values)
 	}
 	in, err := openapi.ReadForm[In](values)
 	if err != nil {
@@ -148,7 +148,7 @@ func runForm[In, Out any](req *Request, o api.Operation[In, Out], values url.Val
 // The operation receives the page's resource ID, if any, followed by the IDs in the named form fields.
 func buttonAction[Out any](o api.Operation[api.None, Out], result Result, fields ...string) Action {
 	return func(req *Request) (Result, error) {
-		_, err := runOp(req, o, api.None{}, req.resourceIDs(fields)...)
+		_, err := runOp(req, o, api.None{}, req.collectResourceIDs(fields)...)
 		return result, err
 	}
 }
@@ -156,12 +156,12 @@ func buttonAction[Out any](o api.Operation[api.None, Out], result Result, fields
 // formAction is like buttonAction, but passes the form as the operation's input.
 func formAction[In, Out any](o api.Operation[In, Out], result Result, fields ...string) Action {
 	return func(req *Request) (Result, error) {
-		_, err := runForm(req, o, req.Form, req.resourceIDs(fields)...)
+		_, err := runForm(req, o, req.Form, req.collectResourceIDs(fields)...)
 		return result, err
 	}
 }
 
-func (req *Request) resourceIDs(fields []string) []string {
+func (req *Request) collectResourceIDs(fields []string) []string {
 	ids := collections.Map(fields, req.Form.Get)
 	if req.ID != "" {
 		return slices.Insert(ids, 0, req.ID)
@@ -169,8 +169,8 @@ func (req *Request) resourceIDs(fields []string) []string {
 	return ids
 }
 
-// editedFields returns a copy of the form values without the fields that the user did not edit.
-func (req *Request) editedFields(values url.Values) url.Values {
+// filterEditedFields returns a copy of the form values without the fields that the user did not edit.
+func (req *Request) filterEditedFields(values url.Values) url.Values {
 	edited := maps.Clone(values)
 	for _, field := range req.Untouched {
 		delete(edited, field)

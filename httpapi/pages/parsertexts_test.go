@@ -17,7 +17,7 @@ func TestParserErrors_areTranslated(t *testing.T) {
 		if !ok || len(call.Args) < 2 {
 			return true
 		}
-		format, ok := formatFromExpr(call.Args[0])
+		format, ok := exprToFormatString(call.Args[0])
 		if f, isMethod := call.Fun.(*ast.SelectorExpr); !ok || !isMethod || f.Sel.Name != "Errorf" {
 			return true
 		}

@@ -14,7 +14,7 @@ var peoplePages = []Page{
 	{
 		Path: "/people", Title: "People", File: "people", Group: "Access", Requires: api.Do.ListUsers, Show: showPeople,
 		Actions: map[string]Action{
-			"invite":    confirmIfOwner(inviteUser),
+			"invite":    withOwnerConfirmation(inviteUser),
 			"hand-over": requireSelection("ids", withConfirmation(handOverPrompt, convertUsersAction("scim"))),
 			"take":      convertUsersAction("invited"),
 		},
@@ -31,7 +31,7 @@ var peoplePages = []Page{
 			"save":     formAction(api.Do.UpdateUser, Result{Text: "The person was updated."}),
 			"activate": formAction(api.Do.UpdateUser, Result{Text: "The person was activated."}),
 			"reinvite": formAction(api.Do.SendInvitation, Result{Text: "The invitation was resent."}),
-			"give":     confirmIfOwner(assignRole),
+			"give":     withOwnerConfirmation(assignRole),
 			"take":     buttonAction(api.Do.TakeRole, Result{Text: "The role was removed."}, "role"),
 			"delete":   deleteUser,
 			"sign-out": buttonAction(api.Do.EndUserSessions, Result{Text: "All of this person’s sessions have ended."}),
@@ -117,8 +117,8 @@ var newOwnerPrompt = confirmPrompt{
 	Button: "Make owner",
 }
 
-// confirmIfOwner wraps an action so that making a user an owner requires confirmation.
-func confirmIfOwner(action Action) Action {
+// withOwnerConfirmation wraps an action so that making a user an owner requires confirmation.
+func withOwnerConfirmation(action Action) Action {
 	return func(req *Request) (Result, error) {
 		if req.Form.Get("role") != "owner" {
 			return action(req)

@@ -30,7 +30,7 @@ type recoveryData struct {
 
 // showRecovery lists the backups. If a backup is selected, it also previews the changes that a restore would make.
 func showRecovery(req *Request) (any, error) {
-	backups, err := runOp(req.inRegionScope(), api.Do.ListBackups, api.None{})
+	backups, err := runOp(req.withRegionScope(), api.Do.ListBackups, api.None{})
 	if directory.KindOf(err) == directory.KindConflict { // the page explains how to set up backups
 		return recoveryData{}, nil
 	}
@@ -68,9 +68,9 @@ const (
 	maxUndoChoices = 20
 )
 
-// inRegionScope returns a copy of the request that is scoped to the region instead of an organization. The caller stays
+// withRegionScope returns a copy of the request that is scoped to the region instead of an organization. The caller stays
 // the same.
-func (req *Request) inRegionScope() *Request {
+func (req *Request) withRegionScope() *Request {
 	region := *req
 	region.Organization = Organization{}
 	return &region

@@ -18,7 +18,7 @@ var restorePages = []Page{
 	{
 		Path: "/restore/:id", Title: "Lost access", File: "loss", Group: noMenu, Requires: api.Do.GetLoss, Show: showLoss,
 		Actions: map[string]Action{
-			"restore": requireSelection("users", restoreLoss), "restore-step": restoreStep,
+			"restore": requireSelection("users", restoreLoss), "restore-step": restoreLossStep,
 			"restore-all": withConfirmation(confirmRestoreAll, restoreAllUsers), "end": removeRestoredAccess,
 		},
 	},
@@ -107,8 +107,8 @@ func restoreAllUsers(req *Request) (Result, error) {
 	return restoreLoss(req)
 }
 
-// restoreStep restores the access that was lost in a single step of a loss.
-func restoreStep(req *Request) (Result, error) {
+// restoreLossStep restores the access that was lost in a single step of a loss.
+func restoreLossStep(req *Request) (Result, error) {
 	var in api.LossRestoration
 	for name, field := range map[string]**time.Time{"since": &in.Since, "until": &in.Until} {
 		parsed, err := time.Parse(time.RFC3339Nano, req.Form.Get(name))
@@ -121,15 +121,15 @@ func restoreStep(req *Request) (Result, error) {
 		in.Groups = []string{group}
 	}
 	restored, err := runOp(req, api.Do.RestoreLoss, in, req.ID)
-	return lossRestoredResult(&restored), err
+	return newLossRestoredResult(&restored), err
 }
 
 func restoreLoss(req *Request) (Result, error) {
 	restored, err := runForm(req, api.Do.RestoreLoss, req.Form, req.ID)
-	return lossRestoredResult(&restored), err
+	return newLossRestoredResult(&restored), err
 }
 
-func lossRestoredResult(restored *api.LossRestored) Result {
+func newLossRestoredResult(restored *api.LossRestored) Result {
 	if restored.Skipped > 0 {
 		return Result{
 			Text: "Access was restored, except for %d people who are deactivated or deleted.", Args: []any{restored.Skipped},

@@ -72,7 +72,7 @@ func showReview(req *Request) (any, error) {
 	}
 	for i := range preview.Page {
 		p := &preview.Page[i]
-		before, after := scopedRolesOf(&p.Before), scopedRolesOf(&p.After)
+		before, after := collectScopedRoles(&p.Before), collectScopedRoles(&p.After)
 		data.Changes = append(data.Changes, userAccessChange{
 			p.ID, p.UserName, subtractRoles(after, before), subtractRoles(before, after),
 		})
@@ -98,9 +98,9 @@ func defaultRole(in *api.AccessFields) string {
 	return role
 }
 
-// scopedRolesOf returns a user's roles in the organization and in teams. It omits the organization role "member", which
+// collectScopedRoles returns a user's roles in the organization and in teams. It omits the organization role "member", which
 // every user has.
-func scopedRolesOf(a *api.UserAccess) (all []scopedRole) {
+func collectScopedRoles(a *api.UserAccess) (all []scopedRole) {
 	for _, role := range append([]string{a.Role}, a.Roles...) {
 		if role != "" && role != "member" {
 			all = append(all, scopedRole{Role: role})

@@ -57,7 +57,7 @@ func showSettings(req *Request) (any, error) {
 // because users could be locked out.
 func saveSettings(req *Request) (Result, error) {
 	save := formAction(api.Do.UpdateOrganization, Result{Text: "Saved."})
-	if !slices.Contains(req.editedFields(req.Form)["sign_in.require_sso"], "true") {
+	if !slices.Contains(req.filterEditedFields(req.Form)["sign_in.require_sso"], "true") {
 		return save(req)
 	}
 	preview, err := previewSignInChange(req, api.SignInTrial{RequireSSO: true})

@@ -109,7 +109,7 @@ type connectionDetails struct {
 	LastSignIn            *time.Time // time of the last sign-in; nil if none is found or the caller may not read the log
 	UnverifiedDomains     []string   // unverified domains, which are not routed to the connection
 	AnyHasExplicitDomains bool       // whether any enabled connection lists its domains explicitly
-	OverriddenBy          string     // name of the connection that takes precedence over this one, if any; see overridingConnectionName
+	OverriddenBy          string     // name of the connection that takes precedence over this one, if any; see findOverridingConnectionName
 	PendingRequestID      string     // ID of the pending request to change the connection, if any
 }
 
@@ -159,7 +159,7 @@ func loadConnections(req *Request) ([]connectionDetails, error) {
 			Connection:   c,
 			Provider:     providerForIssuer(c.Issuer),
 			LastSignIn:   last[c.ID],
-			OverriddenBy: overridingConnectionName(connections.Connections, c.ID),
+			OverriddenBy: findOverridingConnectionName(connections.Connections, c.ID),
 		}
 		details.AnyHasExplicitDomains = slices.ContainsFunc(connections.Connections, func(other api.Connection) bool {
 			return other.Enabled && len(other.Domains) > 0
@@ -175,10 +175,10 @@ func loadConnections(req *Request) ([]connectionDetails, error) {
 	return result, nil
 }
 
-// overridingConnectionName returns the name of the connection that takes precedence over the given one, or "" if there is
+// findOverridingConnectionName returns the name of the connection that takes precedence over the given one, or "" if there is
 // none. If several enabled connections have no domain list, the oldest one handles all domains and the others are
 // unused.
-func overridingConnectionName(oldestFirst []api.Connection, id string) string {
+func findOverridingConnectionName(oldestFirst []api.Connection, id string) string {
 	all := slices.DeleteFunc(slices.Clone(oldestFirst), func(c api.Connection) bool { return !c.Enabled || len(c.Domains) > 0 })
 	if slices.IndexFunc(all, func(c api.Connection) bool { return c.ID == id }) < 1 {
 		return ""
@@ -349,7 +349,7 @@ func initialConnectionForm(existing any, organization api.Organization) url.Valu
 // because the admin service works out which fields differ from the active connection. The client secret's previous
 // expiry date is not carried over, because it applies only to the existing secret.
 func mergeConnectionForm(req *Request, initial url.Values) url.Values {
-	values, touched := maps.Clone(initial), req.editedFields(req.Form)
+	values, touched := maps.Clone(initial), req.filterEditedFields(req.Form)
 	values.Del("client_secret_expires_at")
 	maps.Copy(values, touched)
 	values.Set("free_domains", "true")
@@ -452,7 +452,7 @@ func activateConnectionRequest(req *Request) (Result, error) {
 	}
 	connections, err := runOp(req, api.Do.ListConnections, api.None{})
 	missing := strings.Join(connectionRequestData{ConnectionRequest: request}.UnverifiedDomains(), ", ")
-	shadowedBy := overridingConnectionName(connections.Connections, request.Connection)
+	shadowedBy := findOverridingConnectionName(connections.Connections, request.Connection)
 	switch {
 	case request.Refused:
 		return Result{

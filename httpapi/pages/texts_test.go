@@ -48,7 +48,7 @@ func TestAudit_eventsAndFieldsHaveLabels(t *testing.T) {
 	english := ui.New().LanguageFor("en", "")
 	found := 0
 	uitest.Inspect(t, func(n ast.Node, pos token.Position) bool {
-		for _, expr := range auditEventCandidates(n) {
+		for _, expr := range findAuditEventCandidates(n) {
 			if text, ok := uitest.StringConstant(expr); ok && event.MatchString(text) {
 				if found++; auditEvents[text] == "" {
 					t.Errorf("%s: audit event %s has no description", pos, text)
@@ -72,9 +72,9 @@ func TestAudit_eventsAndFieldsHaveLabels(t *testing.T) {
 	}
 }
 
-// auditEventCandidates returns the expressions in n that may name an audit event. These are the first arguments of
+// findAuditEventCandidates returns the expressions in n that may name an audit event. These are the first arguments of
 // calls that write to the audit log, and the values assigned to event variables or constants.
-func auditEventCandidates(n ast.Node) []ast.Expr {
+func findAuditEventCandidates(n ast.Node) []ast.Expr {
 	switch n := n.(type) {
 	case *ast.CallExpr:
 		if f, ok := n.Fun.(*ast.SelectorExpr); ok && strings.HasPrefix(f.Sel.Name, "audit") && len(n.Args) > 0 {

@@ -21,24 +21,24 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations, logs, s
 			File:     "events",
 			Group:    logs,
 			Requires: feed.ListEvents,
-			Show:     showEvents(feed.ListEvents),
+			Show:     newEventListLoader(feed.ListEvents),
 		},
 		{
 			Path: "/webhooks", Title: "Webhooks", File: "webhooks", Group: settings, Requires: do.ListWebhooks,
-			Show: showWebhooks(do.ListWebhooks), Actions: map[string]Action{
+			Show: newWebhookListLoader(do.ListWebhooks), Actions: map[string]Action{
 				"create": webhookSecretAction(do.CreateWebhook),
 			},
 		},
 		{
 			Path: "/webhooks/:id", Title: "Webhook", File: "webhook", Group: noMenu, Requires: do.GetWebhook,
-			Show: showWebhook(do.GetWebhook), Actions: map[string]Action{
+			Show: newWebhookLoader(do.GetWebhook), Actions: map[string]Action{
 				"save":   formAction(do.UpdateWebhook, Result{Text: "The webhook was updated."}),
 				"rotate": webhookSecretAction(do.RotateWebhookSecret),
-				"finish": runWebhookOperation(do.FinishWebhookRotation, api.None{},
+				"finish": webhookOperationAction(do.FinishWebhookRotation, api.None{},
 					"The rotation is complete. Events are now signed only with the new secret."),
-				"start": resumeWebhook(do.UpdateWebhook),
-				"skip":  runWebhookOperation(do.ReplayWebhook, api.WebhookReplay{Skip: true}, "The event was skipped."),
-				"test":  sendTestEvent(do.TestWebhook),
+				"start": resumeWebhookAction(do.UpdateWebhook),
+				"skip":  webhookOperationAction(do.ReplayWebhook, api.WebhookReplay{Skip: true}, "The event was skipped."),
+				"test":  sendTestEventAction(do.TestWebhook),
 				"delete": withConfirmation(confirmDeleteWebhook, buttonAction(do.DeleteWebhook, Result{
 					Text: "The webhook was deleted.", Redirect: "/webhooks",
 				})),
@@ -58,7 +58,7 @@ type eventRow struct {
 	OrganizationName string
 }
 
-func showEvents(list api.Operation[api.EventQuery, api.Events]) func(*Request) (any, error) {
+func newEventListLoader(list api.Operation[api.EventQuery, api.Events]) func(*Request) (any, error) {
 	return func(req *Request) (any, error) {
 		page, err := runOp(req, list, api.EventQuery{Last: maxEventsShown, Size: maxEventsShown})
 		slices.Reverse(page.Events)
@@ -68,7 +68,7 @@ func showEvents(list api.Operation[api.EventQuery, api.Events]) func(*Request) (
 		for i, event := range page.Events {
 			scoped := visits[event.Organization]
 			if scoped == nil {
-				scoped = req.inOrganizationScope(event.Organization)
+				scoped = req.withOrganizationScope(event.Organization)
 				visits[event.Organization] = scoped
 			}
 			rows[i].Event = event
@@ -86,8 +86,8 @@ func showEvents(list api.Operation[api.EventQuery, api.Events]) func(*Request) (
 	}
 }
 
-// inOrganizationScope returns a copy of req that is scoped to the given organization. It is used by region-level pages.
-func (req *Request) inOrganizationScope(organization string) *Request {
+// withOrganizationScope returns a copy of req that is scoped to the given organization. It is used by region-level pages.
+func (req *Request) withOrganizationScope(organization string) *Request {
 	scoped := *req
 	scoped.Organization = Organization{ID: organization}
 	if o, err := runOp(&scoped, api.Do.GetOrganization, api.None{}); err == nil {
@@ -109,14 +109,14 @@ type (
 	}
 )
 
-func showWebhooks(list api.Operation[api.None, api.Webhooks]) func(*Request) (any, error) {
+func newWebhookListLoader(list api.Operation[api.None, api.Webhooks]) func(*Request) (any, error) {
 	return func(req *Request) (any, error) {
 		webhooks, err := runOp(req, list, api.None{})
 		return webhookList{Webhooks: webhooks}, err
 	}
 }
 
-func showWebhook(get api.Operation[api.None, api.Webhook]) func(*Request) (any, error) {
+func newWebhookLoader(get api.Operation[api.None, api.Webhook]) func(*Request) (any, error) {
 	return func(req *Request) (any, error) {
 		webhook, err := runOp(req, get, api.None{}, req.ID)
 		return webhookData{webhook, webhook.WebhookFields}, err
@@ -131,8 +131,8 @@ func webhookSecretAction[In any](op api.Operation[In, api.CreatedWebhook]) Actio
 	}
 }
 
-// resumeWebhook returns an action that resumes a webhook after its receiver has stopped it.
-func resumeWebhook(update api.Operation[api.Patch[api.WebhookFields], api.Webhook]) Action {
+// resumeWebhookAction returns an action that resumes a webhook after its receiver has stopped it.
+func resumeWebhookAction(update api.Operation[api.Patch[api.WebhookFields], api.Webhook]) Action {
 	return func(req *Request) (Result, error) {
 		patch, err := api.NewPatch[api.WebhookFields](map[string]bool{"paused": false})
 		if err == nil {
@@ -142,14 +142,14 @@ func resumeWebhook(update api.Operation[api.Patch[api.WebhookFields], api.Webhoo
 	}
 }
 
-func runWebhookOperation[In any](op api.Operation[In, api.Webhook], in In, successText string) Action {
+func webhookOperationAction[In any](op api.Operation[In, api.Webhook], in In, successText string) Action {
 	return func(req *Request) (Result, error) {
 		_, err := runOp(req, op, in, req.ID)
 		return Result{Text: successText}, err
 	}
 }
 
-func sendTestEvent(op api.Operation[api.None, api.Delivery]) Action {
+func sendTestEventAction(op api.Operation[api.None, api.Delivery]) Action {
 	return func(req *Request) (Result, error) {
 		delivery, err := runOp(req, op, api.None{}, req.ID)
 		if delivery.Status == 0 {

@@ -9,9 +9,9 @@ import (
 
 const pathLogin = "/login"
 
-// LocalPage returns the page for a refused local sign-in. All reasons of the same class share a page, so that the page
+// LocalSignInPage returns the page for a refused local sign-in. All reasons of the same class share a page, so that the page
 // does not reveal whether a user exists.
-func LocalPage(refusal *local.Refusal) Page {
+func LocalSignInPage(refusal *local.Refusal) Page {
 	switch refusal.Reason.Class() {
 	case local.ClassExpired:
 		return Page{http.StatusBadRequest, ui.Message{

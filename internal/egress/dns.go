@@ -53,7 +53,7 @@ func NewResolver(cfg DNSConfig) (*Resolver, error) {
 		})
 	}
 	if len(r.servers) == 0 {
-		r.servers = []*net.Resolver{newNameservers(systemServers).resolver()}
+		r.servers = []*net.Resolver{newNameservers(readSystemServers).resolver()}
 	}
 	return r, nil
 }

@@ -37,7 +37,7 @@ func newNameservers(list func() []netip.AddrPort) *nameservers {
 // SystemResolver returns a resolver that uses the system's name servers. Install it as net.DefaultResolver, so that the
 // process can still reach its peers, identity providers and mail servers when the first name server does not respond.
 func SystemResolver() *net.Resolver {
-	resolver := newNameservers(systemServers).resolver()
+	resolver := newNameservers(readSystemServers).resolver()
 	resolver.PreferGo = false // use the native resolver on systems that require it
 	return resolver
 }
@@ -171,9 +171,9 @@ func (q *queryConn) Close() error {
 	return q.UDPConn.Close()
 }
 
-// systemServers reads the system's name servers from resolv.conf, as the Go resolver does. The file can change while
+// readSystemServers reads the system's name servers from resolv.conf, as the Go resolver does. The file can change while
 // the node is running.
-func systemServers() []netip.AddrPort {
+func readSystemServers() []netip.AddrPort {
 	text, err := os.ReadFile(resolvConf)
 	if err != nil {
 		return nil

@@ -38,7 +38,7 @@ func TestRevoke(t *testing.T) {
 	assertErrorContains(t, err, `region "eu"`)
 }
 
-func FuzzAuthorities(f *testing.F) {
+func FuzzParseAuthorities(f *testing.F) {
 	us := newRegion(f, "us")
 	lost, _ := us.issueCertificate(f, "us-1", time.Now(), time.Hour)
 	f.Add(us.caFileWithRevocations(f, lost))

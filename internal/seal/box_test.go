@@ -65,7 +65,7 @@ func TestBox_detectsEveryModifiedByte(t *testing.T) {
 	}
 }
 
-func TestBox_changesSaltAtMessageLimit(t *testing.T) {
+func TestBox_changesSaltWhenMessageLimitIsReached(t *testing.T) {
 	box := GenerateKeyring().Box("log")
 	box.limit = 10
 	salts := map[header]int{}
@@ -96,7 +96,7 @@ func TestBox_changesSaltAtMessageLimit(t *testing.T) {
 	}
 }
 
-func TestBox_limitsKeyCache(t *testing.T) {
+func TestBox_limitsKeyCacheSize(t *testing.T) {
 	ring := GenerateKeyring()
 	box := ring.Box("cookie")
 	for range maxOpeners + 50 {

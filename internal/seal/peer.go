@@ -52,7 +52,7 @@ func LoadPeerCredentials(certFile, keyFile, caFile string) (*PeerCredentials, er
 // node, the previous credentials stay in use. Handshakes also reload the files but ignore any error, so a health check
 // calls Refresh to report such errors to the operator.
 func (p *PeerCredentials) Refresh() error {
-	_, err := p.refresh()
+	_, err := p.reloadFiles()
 	return err
 }
 
@@ -150,11 +150,11 @@ func (p *PeerCredentials) cachedFiles() *peerFiles {
 // loadLatestFiles reloads the files and returns their content. Reading three small files costs far less than a handshake.
 // Changes are detected by comparing content, because modification times are unreliable.
 func (p *PeerCredentials) loadLatestFiles() *peerFiles {
-	files, _ := p.refresh() // on failure, keep the previous files; Refresh reports the error
+	files, _ := p.reloadFiles() // on failure, keep the previous files; Refresh reports the error
 	return files
 }
 
-func (p *PeerCredentials) refresh() (*peerFiles, error) {
+func (p *PeerCredentials) reloadFiles() (*peerFiles, error) {
 	old := p.cachedFiles()
 	fresh, err := p.readFiles(old)
 	if err != nil {

@@ -217,14 +217,14 @@ func TestLoadPeerCredentials_rejectsInvalidFiles(t *testing.T) {
 		want string
 	}{
 		"authority of another region":  {cert, key, eu.cert, `region "eu"`},
-		"additional foreign authority": {cert, key, join(us.cert, eu.cert), `region "eu"`},
+		"additional foreign authority": {cert, key, concatBytes(us.cert, eu.cert), `region "eu"`},
 		"not signed by the authority":  {cert, key, otherCA, "unknown authority"},
 		"key of another certificate":   {cert, otherKey, us.cert, "private key"},
 		"expired":                      {old, oldKey, us.cert, "expired"},
 		"a node as authority":          {cert, key, cert, "not a CA certificate"},
 		"an authority as node":         {us.cert, us.key, us.cert, "not a node"},
 		"no authority":                 {cert, key, []byte("\n"), "no PEM certificate"},
-		"key among authorities":        {cert, key, join(us.cert, []byte(us.key.Reveal())), "PRIVATE KEY"},
+		"key among authorities":        {cert, key, concatBytes(us.cert, []byte(us.key.Reveal())), "PRIVATE KEY"},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -297,7 +297,7 @@ func TestPeerCredentials_connectsDuringCARotation(t *testing.T) {
 		t.Fatal(err)
 	}
 	renewed := region{cert, key}
-	both := join(old.cert, renewed.cert)
+	both := concatBytes(old.cert, renewed.cert)
 	dirA, dirB := t.TempDir(), t.TempDir()
 	a, b := newPeer(t, dirA, old, "n1"), newPeer(t, dirB, old, "n2")
 	steps := []struct {

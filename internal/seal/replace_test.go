@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestReplace_updatesAllDerivedKeys(t *testing.T) {
+func TestKeyring_Replace_updatesAllDerivedKeys(t *testing.T) {
 	ring := GenerateKeyring()
 	box := ring.Box("cookie")
 	clone := ring.Clone()
@@ -58,7 +58,7 @@ func TestReplace_updatesAllDerivedKeys(t *testing.T) {
 	}
 }
 
-func TestReplace_isSafeWhileSealing(t *testing.T) {
+func TestKeyring_Replace_isSafeWhileSealing(t *testing.T) {
 	ring := GenerateKeyring()
 	box := ring.Box("log")
 	var stream bytes.Buffer

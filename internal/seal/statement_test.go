@@ -39,7 +39,7 @@ func TestVerify_acceptsOnlyAuthenticStatements(t *testing.T) {
 	}
 }
 
-func FuzzStatement(f *testing.F) {
+func FuzzVerifyStatement(f *testing.F) {
 	node := newPeer(f, f.TempDir(), newRegion(f, "eu"), "eu-1")
 	f.Add(mustSign(f, node, time.Now()))
 	f.Fuzz(func(t *testing.T, signed []byte) {

@@ -56,18 +56,18 @@ func TestStream_detectsTampering(t *testing.T) {
 	}
 	head := sealed[:headerSize]
 	tests := map[string][]byte{
-		"first chunks swapped": join(head, chunk(sealed, 1), chunk(sealed, 0), chunk(sealed, 2), chunk(sealed, 3)),
-		"a chunk missing":      join(head, chunk(sealed, 0), chunk(sealed, 2), chunk(sealed, 3)),
-		"a chunk repeated": join(head, chunk(sealed, 0), chunk(sealed, 0), chunk(sealed, 1),
+		"first chunks swapped": concatBytes(head, chunk(sealed, 1), chunk(sealed, 0), chunk(sealed, 2), chunk(sealed, 3)),
+		"a chunk missing":      concatBytes(head, chunk(sealed, 0), chunk(sealed, 2), chunk(sealed, 3)),
+		"a chunk repeated": concatBytes(head, chunk(sealed, 0), chunk(sealed, 0), chunk(sealed, 1),
 			chunk(sealed, 2), chunk(sealed, 3)),
-		"last chunk first":             join(head, chunk(sealed, 3), chunk(sealed, 0), chunk(sealed, 1), chunk(sealed, 2)),
-		"chunk of another stream":      join(head, chunk(other, 0), chunk(sealed, 1), chunk(sealed, 2), chunk(sealed, 3)),
-		"header of another stream":     join(other[:headerSize], sealed[headerSize:]),
-		"a byte added":                 join(sealed, []byte{0}),
-		"a chunk added":                join(sealed, chunk(sealed, 3)),
-		"another stream added":         join(sealed, short),
-		"a chunk of zeros added":       join(sealed, make([]byte, sealedChunk)),
-		"last tag added":               join(sealed, sealed[len(sealed)-tagSize:]),
+		"last chunk first":             concatBytes(head, chunk(sealed, 3), chunk(sealed, 0), chunk(sealed, 1), chunk(sealed, 2)),
+		"chunk of another stream":      concatBytes(head, chunk(other, 0), chunk(sealed, 1), chunk(sealed, 2), chunk(sealed, 3)),
+		"header of another stream":     concatBytes(other[:headerSize], sealed[headerSize:]),
+		"a byte added":                 concatBytes(sealed, []byte{0}),
+		"a chunk added":                concatBytes(sealed, chunk(sealed, 3)),
+		"another stream added":         concatBytes(sealed, short),
+		"a chunk of zeros added":       concatBytes(sealed, make([]byte, sealedChunk)),
+		"last tag added":               concatBytes(sealed, sealed[len(sealed)-tagSize:]),
 		"cut at a chunk":               sealed[:headerSize+2*sealedChunk],
 		"cut before the last chunk":    sealed[:headerSize+3*sealedChunk],
 		"cut in a chunk":               sealed[:headerSize+sealedChunk+77],
@@ -277,7 +277,7 @@ func patternBytes(n int) []byte {
 	return out
 }
 
-func join(parts ...[]byte) []byte { return bytes.Join(parts, nil) }
+func concatBytes(parts ...[]byte) []byte { return bytes.Join(parts, nil) }
 
 func sealStream(t testing.TB, box *Box, plain []byte) []byte {
 	t.Helper()

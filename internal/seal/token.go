@@ -24,7 +24,7 @@ const (
 // the hash.
 func MintToken(prefix string) (Secret, [32]byte) {
 	body := prefix + randomBase62(tokenChars)
-	token := body + checksum(body)
+	token := body + tokenChecksum(body)
 	return NewSecret(token), HashToken(token)
 }
 
@@ -68,8 +68,8 @@ func randomBase62(n int) string {
 	}
 }
 
-// checksum returns the CRC-32 (IEEE) of s in base62, most significant digit first and padded with zeros.
-func checksum(s string) string {
+// tokenChecksum returns the CRC-32 (IEEE) of s in base62, most significant digit first and padded with zeros.
+func tokenChecksum(s string) string {
 	sum := crc32.ChecksumIEEE([]byte(s))
 	var digits [checksumChars]byte
 	for i := checksumChars - 1; i >= 0; i-- {

@@ -24,7 +24,7 @@ func TestMintToken(t *testing.T) {
 			t.Fatal("the hash does not cover the whole token")
 		}
 		body := token[:len(token)-checksumChars]
-		if checksum(body) != token[len(body):] {
+		if tokenChecksum(body) != token[len(body):] {
 			t.Fatal("the checksum does not match")
 		}
 		if region, ok := TokenRegion(token); region != "us" || !ok {
@@ -42,7 +42,7 @@ func TestChecksum_golden(t *testing.T) {
 		"dom_eu_0123456789": "3ENUUw",
 	}
 	for in, want := range tests {
-		if got := checksum(in); got != want {
+		if got := tokenChecksum(in); got != want {
 			t.Errorf("checksum(%q) = %q, want %q", in, got, want)
 		}
 	}

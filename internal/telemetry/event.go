@@ -128,7 +128,7 @@ type EventLogConfig struct {
 // EventLog writes request events.
 type EventLog struct {
 	log       *slog.Logger
-	threshold uint64 // a successful request is logged if its traceNumber is below the threshold
+	threshold uint64 // a successful request is logged if its samplingValue is below the threshold
 	slow      time.Duration
 }
 
@@ -155,7 +155,7 @@ func (l *EventLog) LogEvent(ctx context.Context, e *Event, latency time.Duration
 		slog.String("route", e.route),
 		slog.Int("status", e.status),
 		slog.String("outcome", string(e.Outcome())),
-		slog.Float64("ms", milliseconds(latency)),
+		slog.Float64("ms", toMilliseconds(latency)),
 	)
 	attrs = appendNonEmpty(attrs, "organization", e.organization)
 	attrs = appendNonEmpty(attrs, "error", e.errorKind)
@@ -179,7 +179,7 @@ func (l *EventLog) shouldLog(ctx context.Context, e *Event, latency time.Duratio
 		return true
 	}
 	if sc := trace.SpanContextFromContext(ctx); sc.HasTraceID() {
-		return traceNumber(sc.TraceID()) < l.threshold
+		return samplingValue(sc.TraceID()) < l.threshold
 	}
 	return rand.Uint64()>>1 < l.threshold
 }
@@ -191,7 +191,7 @@ func appendNonEmpty(attrs []slog.Attr, key, value string) []slog.Attr {
 	return append(attrs, slog.String(key, value))
 }
 
-// milliseconds converts d to milliseconds, truncated to microsecond precision.
-func milliseconds(d time.Duration) float64 {
+// toMilliseconds converts d to milliseconds, truncated to microsecond precision.
+func toMilliseconds(d time.Duration) float64 {
 	return float64(d.Microseconds()) / 1000
 }

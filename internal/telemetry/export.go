@@ -104,7 +104,7 @@ func toSpanLine(span sdktrace.ReadOnlySpan) spanLine {
 		TraceID:    span.SpanContext().TraceID().String(),
 		SpanID:     span.SpanContext().SpanID().String(),
 		Start:      span.StartTime().UTC(),
-		Ms:         milliseconds(span.EndTime().Sub(span.StartTime())),
+		Ms:         toMilliseconds(span.EndTime().Sub(span.StartTime())),
 		Error:      span.Status().Code == codes.Error,
 		Reason:     span.Status().Description,
 		Attributes: attributesToMap(span.Attributes()),

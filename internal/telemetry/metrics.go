@@ -109,10 +109,10 @@ func (h *RouteClassMetrics) StartRequest() { h.inFlight.Inc() }
 func (h *RouteClassMetrics) EndRequest(method string, status int, elapsed time.Duration) {
 	h.inFlight.Dec()
 	h.duration.Observe(elapsed.Seconds())
-	h.counter(methodIndex(method), statusIndex(status)).Inc()
+	h.requestCounter(methodIndex(method), statusIndex(status)).Inc()
 }
 
-func (h *RouteClassMetrics) counter(method, status int) prometheus.Counter {
+func (h *RouteClassMetrics) requestCounter(method, status int) prometheus.Counter {
 	cell := &h.counters[method][status]
 	if resolved := cell.Load(); resolved != nil {
 		return *resolved

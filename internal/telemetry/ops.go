@@ -53,7 +53,7 @@ func NewOpsServer(cfg OpsConfig) (*OpsServer, error) {
 	}
 	o := &OpsServer{cfg: cfg, listener: listener}
 	o.server = &http.Server{
-		Handler:           o.routes(),
+		Handler:           o.newHandler(),
 		ReadHeaderTimeout: 5 * time.Second,
 		ReadTimeout:       10 * time.Second,
 		WriteTimeout:      2 * time.Minute, // CPU profiles and traces are slow
@@ -85,7 +85,7 @@ func (o *OpsServer) Serve(ctx context.Context) error {
 	return fmt.Errorf("cannot serve on the private listener: %w", err)
 }
 
-func (o *OpsServer) routes() http.Handler {
+func (o *OpsServer) newHandler() http.Handler {
 	mux := http.NewServeMux()
 	if o.cfg.Registry != nil {
 		mux.Handle("GET /metrics", promhttp.HandlerFor(o.cfg.Registry, promhttp.HandlerOpts{Registry: o.cfg.Registry}))
@@ -98,8 +98,8 @@ func (o *OpsServer) routes() http.Handler {
 		}
 	}
 	if o.cfg.Level != nil {
-		mux.HandleFunc("GET /debug/loglevel", o.getLevel)
-		mux.HandleFunc("PUT /debug/loglevel", o.setLevel)
+		mux.HandleFunc("GET /debug/loglevel", o.handleGetLogLevel)
+		mux.HandleFunc("PUT /debug/loglevel", o.handleSetLogLevel)
 	}
 	mux.HandleFunc("/debug/pprof/", pprof.Index)
 	mux.HandleFunc("/debug/pprof/cmdline", pprof.Cmdline)
@@ -148,13 +148,13 @@ func writeReport(w http.ResponseWriter, report any) {
 	_, _ = w.Write(append(body, '\n'))
 }
 
-func (o *OpsServer) getLevel(w http.ResponseWriter, _ *http.Request) {
+func (o *OpsServer) handleGetLogLevel(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	_, _ = fmt.Fprintln(w, strings.ToLower(o.cfg.Level.Level().String()))
 }
 
-// setLevel sets the log level from the request body, which must be debug, info, warn or error.
-func (o *OpsServer) setLevel(w http.ResponseWriter, r *http.Request) {
+// handleSetLogLevel sets the log level from the request body, which must be debug, info, warn or error.
+func (o *OpsServer) handleSetLogLevel(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 64))
 	if err != nil {
 		http.Error(w, "log level must be debug, info, warn or error", http.StatusBadRequest)
@@ -166,5 +166,5 @@ func (o *OpsServer) setLevel(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	o.cfg.Level.Set(level)
-	o.getLevel(w, r)
+	o.handleGetLogLevel(w, r)
 }

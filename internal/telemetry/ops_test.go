@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-func startOps(t *testing.T, cfg OpsConfig) string {
+func startOpsServer(t *testing.T, cfg OpsConfig) string {
 	t.Helper()
 	cfg.Addr = "127.0.0.1:0"
 	ops, err := NewOpsServer(cfg)
@@ -52,7 +52,7 @@ func doRequest(t *testing.T, method, url, body string) (int, string) {
 func TestOpsServer(t *testing.T) {
 	var ready atomic.Bool
 	level := new(slog.LevelVar)
-	url := startOps(t, OpsConfig{
+	url := startOpsServer(t, OpsConfig{
 		Registry: NewRegistry(),
 		Live:     []Check{{"raft", func() error { return nil }}},
 		Ready: []Check{
@@ -102,7 +102,7 @@ func TestOpsServer(t *testing.T) {
 }
 
 func TestOpsServer_worksWithEmptyConfig(t *testing.T) {
-	url := startOps(t, OpsConfig{})
+	url := startOpsServer(t, OpsConfig{})
 	for path, want := range map[string]int{
 		"/healthz": 200, "/readyz": 200, "/status": 404, "/metrics": 404, "/debug/loglevel": 404,
 	} {

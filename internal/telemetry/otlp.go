@@ -64,13 +64,13 @@ func StartMetricExport(
 	}
 	reader := metric.NewPeriodicReader(&metricExporter{exporter, collector, failureLog{subject: "metrics", log: cfg.Log}},
 		metric.WithProducer(bridge.NewMetricProducer(bridge.WithGatherer(gatherer))))
-	provider := metric.NewMeterProvider(metric.WithReader(reader), metric.WithResource(cfg.Source.resource()))
-	return ignoreError(provider.Shutdown), nil
+	provider := metric.NewMeterProvider(metric.WithReader(reader), metric.WithResource(cfg.Source.toOTelResource()))
+	return ignoreStopError(provider.Shutdown), nil
 }
 
-// ignoreError wraps an exporter's stop function and discards its error. An unreachable collector should not make
+// ignoreStopError wraps an exporter's stop function and discards its error. An unreachable collector should not make
 // shutdown fail.
-func ignoreError(stop func(context.Context) error) func(context.Context) error {
+func ignoreStopError(stop func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		_ = stop(ctx)
 		return nil
@@ -107,9 +107,9 @@ func StartLogExport(
 		sdklog.WithProcessor(sdklog.NewBatchProcessor(&logExporter{
 			exporter, collector, failureLog{subject: "log lines", log: cfg.Log},
 		})),
-		sdklog.WithResource(cfg.Source.resource()))
+		sdklog.WithResource(cfg.Source.toOTelResource()))
 	handler := levelFilter{otelslog.NewHandler("domicile", otelslog.WithLoggerProvider(provider)), level}
-	return slog.New(slog.NewMultiHandler(cfg.Log.Handler(), handler)), ignoreError(provider.Shutdown), nil
+	return slog.New(slog.NewMultiHandler(cfg.Log.Handler(), handler)), ignoreStopError(provider.Shutdown), nil
 }
 
 type logExporter struct {

@@ -26,7 +26,7 @@ func (t *Tracing) ExtractParent(header http.Header) trace.SpanContext {
 // ContinueTrace returns a context in which new spans become part of a trusted caller's trace.
 func (t *Tracing) ContinueTrace(ctx context.Context, parent trace.SpanContext) context.Context {
 	if !t.parentBased {
-		parent = parent.WithTraceFlags(parent.TraceFlags().WithSampled(traceNumber(parent.TraceID()) < t.threshold))
+		parent = parent.WithTraceFlags(parent.TraceFlags().WithSampled(samplingValue(parent.TraceID()) < t.threshold))
 	}
 	return trace.ContextWithRemoteSpanContext(ctx, parent)
 }

@@ -15,7 +15,7 @@ func TestExtractParent_ignoresHeaderWithoutExporter(t *testing.T) {
 	}
 }
 
-func FuzzParent(f *testing.F) {
+func FuzzExtractParent(f *testing.F) {
 	tracing, err := NewTracing(f.Context(), TraceConfig{File: f.TempDir() + "/spans"})
 	if err != nil {
 		f.Fatal(err)

@@ -45,12 +45,12 @@ func ResolveSettings(file FileSettings, getenv func(string) string) Settings {
 		}
 	}
 	s := Settings{
-		Traces:  env.collectorURL("traces", file.Traces),
-		Metrics: env.collectorURL("metrics", file.Metrics),
-		Logs:    env.collectorURL("logs", file.Logs),
+		Traces:  env.resolveCollectorURL("traces", file.Traces),
+		Metrics: env.resolveCollectorURL("metrics", file.Metrics),
+		Logs:    env.resolveCollectorURL("logs", file.Logs),
 		Service: cmp.Or(env.get("OTEL_SERVICE_NAME"), env.resourceAttribute("service.name"), defaultService),
 	}
-	sampler := env.sampler(file.Sample)
+	sampler := env.resolveSampler(file.Sample)
 	if sampler.off {
 		s.Traces = ""
 	}
@@ -90,14 +90,14 @@ func (e *environment) getEnum(name string, known ...string) string {
 	return value
 }
 
-// collectorURL returns the URL to which a signal (traces, metrics or logs) is exported, or "" if the signal is not
+// resolveCollectorURL returns the URL to which a signal (traces, metrics or logs) is exported, or "" if the signal is not
 // exported.
-func (e *environment) collectorURL(signal, file string) string {
+func (e *environment) resolveCollectorURL(signal, file string) string {
 	if file != "" {
 		return withDefaultPath(file, "/v1/"+signal)
 	}
 	upper := strings.ToUpper(signal)
-	if !e.exportsOTLP("OTEL_" + upper + "_EXPORTER") {
+	if !e.isOTLPEnabled("OTEL_" + upper + "_EXPORTER") {
 		return ""
 	}
 	// If the signal-specific URL is invalid, do not fall back to the URL that all signals share.
@@ -124,9 +124,9 @@ func (e *environment) collectorURL(signal, file string) string {
 	return (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}).String()
 }
 
-// exportsOTLP reports whether the exporter list in the named environment variable allows OTLP. It returns true if the
+// isOTLPEnabled reports whether the exporter list in the named environment variable allows OTLP. It returns true if the
 // variable is unset.
-func (e *environment) exportsOTLP(name string) bool {
+func (e *environment) isOTLPEnabled(name string) bool {
 	list := strings.ToLower(e.get(name))
 	for exporter := range strings.SplitSeq(list, ",") {
 		if strings.TrimSpace(exporter) == "otlp" {
@@ -165,7 +165,7 @@ var samplers = map[string]sampler{
 	"parentbased_traceidratio": {ratio: 1, parentBased: true},
 }
 
-func (e *environment) sampler(file *float64) sampler {
+func (e *environment) resolveSampler(file *float64) sampler {
 	if file != nil {
 		// A ratio of 0 or 1 overrides the sampling decision of the parent span.
 		return sampler{ratio: *file, parentBased: *file > 0 && *file < 1}

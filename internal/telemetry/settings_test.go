@@ -128,7 +128,7 @@ func TestResolveSettings_selectsServiceName(t *testing.T) {
 	}
 }
 
-func FuzzResolve(f *testing.F) {
+func FuzzResolveSettings(f *testing.F) {
 	f.Add(baseVariable + "TRACES_SAMPLER=traceidratio TRACES_SAMPLER_ARG=1e-3 RESOURCE_ATTRIBUTES=service.name=%zz")
 	f.Add(tracesVariable + "https://u:p@[::1]:1/a%2Fb?c#d LOGS_EXPORTER=a,otlp")
 	f.Fuzz(func(t *testing.T, env string) {

@@ -12,7 +12,7 @@ type Source struct {
 	Region, Cluster, Node string
 }
 
-func (s Source) resource() *resource.Resource {
+func (s Source) toOTelResource() *resource.Resource {
 	return resource.NewWithAttributes(semconv.SchemaURL,
 		attribute.String("service.name", s.Service),
 		attribute.String("service.version", s.Version),

@@ -51,7 +51,7 @@ func (t *tracer) Start(ctx context.Context, name string, options ...trace.SpanSt
 	sampled := parent.IsSampled()
 	if !parent.IsValid() {
 		ids.TraceID = newTraceID()
-		sampled = traceNumber(ids.TraceID) < t.tracing.threshold
+		sampled = samplingValue(ids.TraceID) < t.tracing.threshold
 	}
 	if sampled && t.sdk != nil {
 		ids.TraceFlags = trace.FlagsSampled

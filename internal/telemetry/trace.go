@@ -76,7 +76,7 @@ func NewTracing(ctx context.Context, cfg TraceConfig) (*Tracing, error) {
 	t.provider = sdktrace.NewTracerProvider(
 		sdktrace.WithSampler(sdktrace.AlwaysSample()), // tracer.Start makes the sampling decision
 		sdktrace.WithIDGenerator(contextIDGenerator{}),
-		sdktrace.WithResource(cfg.Source.resource()),
+		sdktrace.WithResource(cfg.Source.toOTelResource()),
 		sdktrace.WithBatcher(&scrubbingExporter{
 			next: exporter, collector: collector, failures: failureLog{subject: "spans", log: t.log},
 		},
@@ -148,7 +148,7 @@ func (t *Tracing) Shutdown(ctx context.Context) error {
 	return err
 }
 
-// samplingThreshold converts a sample rate to a threshold. A trace is sampled if its traceNumber is below the
+// samplingThreshold converts a sample rate to a threshold. A trace is sampled if its samplingValue is below the
 // threshold.
 func samplingThreshold(fraction float64) uint64 {
 	switch {
@@ -161,9 +161,9 @@ func samplingThreshold(fraction float64) uint64 {
 	}
 }
 
-// traceNumber derives a 63-bit number from a trace ID. It uses the same method as OpenTelemetry's ratio sampler, so
+// samplingValue derives a 63-bit number from a trace ID. It uses the same method as OpenTelemetry's ratio sampler, so
 // that all services sample the same traces.
-func traceNumber(id trace.TraceID) uint64 {
+func samplingValue(id trace.TraceID) uint64 {
 	return binary.BigEndian.Uint64(id[8:16]) >> 1
 }
 

@@ -20,9 +20,9 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// openTracing starts tracing to a file. The returned function shuts tracing down and returns the exported spans by
+// startTracing starts tracing to a file. The returned function shuts tracing down and returns the exported spans by
 // name.
-func openTracing(t *testing.T, sample float64) (*Tracing, func() map[string]spanLine) {
+func startTracing(t *testing.T, sample float64) (*Tracing, func() map[string]spanLine) {
 	t.Helper()
 	file := t.TempDir() + "/spans.jsonl"
 	tracing, err := NewTracing(t.Context(), TraceConfig{
@@ -54,7 +54,7 @@ func openTracing(t *testing.T, sample float64) (*Tracing, func() map[string]span
 }
 
 func TestTracing_exportsSampledSpans(t *testing.T) {
-	tracing, read := openTracing(t, 1)
+	tracing, read := startTracing(t, 1)
 	ctx, root := tracing.Tracer("httpapi").Start(t.Context(), "root", trace.WithSpanKind(trace.SpanKindServer))
 	_, child := tracing.Tracer("scim").Start(ctx, "child", trace.WithAttributes(attribute.Int("count", 3)))
 	child.RecordError(errors.New("for ada@acme.example"))
@@ -83,7 +83,7 @@ func TestTracing_exportsSampledSpans(t *testing.T) {
 }
 
 func TestTracing_exportsUnsampledSpanOnError(t *testing.T) {
-	tracing, read := openTracing(t, 0)
+	tracing, read := startTracing(t, 0)
 	ctx, root := tracing.Tracer("httpapi").Start(t.Context(), "root")
 	_, succeeded := tracing.Tracer("scim").Start(ctx, "fine")
 	succeeded.SetAttributes(attribute.Bool("x", true))
@@ -126,7 +126,7 @@ func TestTracing_exportsUnsampledSpanOnError(t *testing.T) {
 }
 
 func TestTracing_honorsSampleRatio(t *testing.T) {
-	tracing, read := openTracing(t, 0.25)
+	tracing, read := startTracing(t, 0.25)
 	sampled := 0
 	for range 2000 {
 		ctx, root := tracing.Tracer("x").Start(t.Context(), "root")

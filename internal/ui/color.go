@@ -30,12 +30,12 @@ func parseColor(text string) (color, bool) {
 	return color{float64(raw[0]) / 255, float64(raw[1]) / 255, float64(raw[2]) / 255}, true
 }
 
-// brandStyleSheet returns the style sheet for a brand color. For sufficient contrast, links are darkened in light mode
+// buildBrandStyleSheet returns the style sheet for a brand color. For sufficient contrast, links are darkened in light mode
 // and lightened in dark mode. Buttons use the color unchanged, unless it has too little contrast in dark mode. The CSS
 // classes "in-light" and "in-dark" are for previews.
-func brandStyleSheet(c color) []byte {
-	light := c.mixToContrast(black, lightBackground, minTextContrast)
-	dark := c.mixToContrast(white, darkBackground, targetContrast)
+func buildBrandStyleSheet(c color) []byte {
+	light := c.mixToReachContrast(black, lightBackground, minTextContrast)
+	dark := c.mixToReachContrast(white, darkBackground, targetContrast)
 	darkVariables := formatCSSVariables(dark, dark, white, darkBackground)
 	return fmt.Appendf(nil, ":root, .in-light { %s }\n@media (prefers-color-scheme: dark) { :root { %s } }\n.in-dark { %s }\n",
 		formatCSSVariables(light, c, black, white), darkVariables, darkVariables)
@@ -55,8 +55,8 @@ func formatCSSVariables(accent, button, deeper, background color) string {
 		button.textColor())
 }
 
-// mixToContrast blends c with another color, just enough to reach the desired contrast against the background.
-func (c color) mixToContrast(other, background color, wanted float64) color {
+// mixToReachContrast blends c with another color, just enough to reach the desired contrast against the background.
+func (c color) mixToReachContrast(other, background color, wanted float64) color {
 	mixed := c
 	for share := 0.0; contrastRatio(mixed, background) < wanted; share += 0.05 {
 		mixed = c.mix(other, share)

@@ -53,9 +53,9 @@ func (c Console) HasErrors() bool { return len(c.Errors) > 0 }
 // value with the user's input.
 func (Console) Value(_, initial string) string { return initial }
 
-// fieldArgs builds the argument for the "field" template. The name argument is the field's name in the API. The options
+// buildFieldArgs builds the argument for the "field" template. The name argument is the field's name in the API. The options
 // are key-value pairs, with the keys "type", "begins" (the initial value), "hint", "example" and "required".
-func fieldArgs(page Console, name, label string, options ...any) map[string]any {
+func buildFieldArgs(page Console, name, label string, options ...any) map[string]any {
 	args := map[string]any{"name": name, "label": label, "type": "text", "begins": ""}
 	for i := 0; i+1 < len(options); i += 2 {
 		args[options[i].(string)] = options[i+1]
@@ -85,19 +85,19 @@ func formatBytes(n uint64) string {
 
 var sizeUnits = []string{"B", "kB", "MB", "GB", "TB"}
 
-// isSecret reports whether a form field holds a value that must not appear in a page.
-func isSecret(field string) bool {
+// isSecretField reports whether a form field holds a value that must not appear in a page.
+func isSecretField(field string) bool {
 	return strings.HasSuffix(field, "secret") || strings.Contains(field, "password")
 }
 
 // templateFuncs are the template functions that do not depend on the language.
 var templateFuncs = map[string]any{
-	"field":    fieldArgs,
+	"field":    buildFieldArgs,
 	"join":     strings.Join,
 	"add":      func(a, b int) int { return a + b },
 	"list":     func(texts ...string) []string { return texts },
 	"date":     lastDayOfPeriod,
-	"secret":   isSecret,
+	"secret":   isSecretField,
 	"sentence": ToSentence,
 	"iso":      func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
 	"bytes":    formatBytes,

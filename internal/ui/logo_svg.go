@@ -23,7 +23,7 @@ var (
 	errExternal = newBrandError("logo", "logo refers to another file or URL; embed all images and remove any links")
 )
 
-func newUnsupportedError(name string) error {
+func newUnsupportedSVGError(name string) error {
 	return newBrandError("logo", "logo contains %q, which is not supported; save it as a plain SVG or a PNG", name)
 }
 
@@ -103,7 +103,7 @@ func (d *svgDocument) nextElement() (xml.StartElement, error) {
 			// Reject all other declarations. A browser would apply them, so it would see a different document than the
 			// one that was checked.
 			if strings.Count(declarations, "<!ENTITY") > len(d.Entity) || strings.Contains(declarations, "<!ATTLIST") {
-				d.err = newUnsupportedError("DOCTYPE")
+				d.err = newUnsupportedSVGError("DOCTYPE")
 			}
 		}
 	}
@@ -142,7 +142,7 @@ func (n *svgNode) check(inMetadata bool) error {
 	case name == "foreignObject" && n.attribute("requiredExtensions") == illustratorNamespace: // Only Illustrator reads this element.
 	case name == "foreignObject", space == htmlNamespace, space == mathMLNamespace,
 		space == svgNamespace && !inMetadata && !slices.Contains(svgElements, name):
-		return newUnsupportedError(name)
+		return newUnsupportedSVGError(name)
 	case name == "style" && hasExternalReference(n.Text):
 		return errExternal
 	}

@@ -28,7 +28,7 @@ func TestSplitAtTags(t *testing.T) {
 }
 
 // Concatenating the parts reproduces the page.
-func FuzzSplit(f *testing.F) {
+func FuzzSplitAtTags(f *testing.F) {
 	for _, seed := range []string{splitSample, "", "<", "<>", "</>", "<a/>", "<textarea><a>"} {
 		f.Add(seed)
 	}

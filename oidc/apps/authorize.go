@@ -47,12 +47,12 @@ type authCode struct {
 // error is either a KindUnavailable error or an *authserver.Error. If an *authserver.Error may be sent to the
 // application, its Redirect field is set.
 func (s *Service) Authorize(ctx context.Context, session string, values url.Values) (AuthorizeResult, error) {
-	result, err := s.authorize(ctx, session, values)
+	result, err := s.processAuthorization(ctx, session, values)
 	s.countAuthorization("authorize", result, err)
 	return result, err
 }
 
-func (s *Service) authorize(ctx context.Context, session string, values url.Values) (AuthorizeResult, error) {
+func (s *Service) processAuthorization(ctx context.Context, session string, values url.Values) (AuthorizeResult, error) {
 	if authErr := authserver.RejectDuplicates(values); authErr != nil {
 		return AuthorizeResult{}, authErr
 	}
@@ -96,16 +96,16 @@ func (s *Service) redirectErrorIfSilent(r *request, err error) error {
 // application.
 var ErrRequest = authserver.NewError(authserver.CodeInvalidRequest, "this sign-in link is incomplete or has expired")
 
-// Resume continues a pending authorization request after the user has signed in. If the request is older than
+// ResumeAuthorization continues a pending authorization request after the user has signed in. If the request is older than
 // RequestLifetime, the application has probably discarded it. In that case, the user is sent to the application's
 // initiate_login_uri, if one is registered. Any error is either ErrRequest or one of the errors that Authorize returns.
-func (s *Service) Resume(ctx context.Context, session, sealed string) (AuthorizeResult, error) {
-	result, err := s.resume(ctx, session, sealed)
+func (s *Service) ResumeAuthorization(ctx context.Context, session, sealed string) (AuthorizeResult, error) {
+	result, err := s.resumeAuthorization(ctx, session, sealed)
 	s.countAuthorization("resume", result, err)
 	return result, err
 }
 
-func (s *Service) resume(ctx context.Context, session, sealed string) (AuthorizeResult, error) {
+func (s *Service) resumeAuthorization(ctx context.Context, session, sealed string) (AuthorizeResult, error) {
 	r, err := s.loadRequest(ctx, sealed)
 	if err != nil {
 		return AuthorizeResult{}, err
@@ -268,12 +268,12 @@ func (s *Service) issueCode(r *request, principal Principal) (string, error) {
 		Challenge: r.Challenge,
 		Nonce:     r.Nonce,
 		Scopes:    r.Scopes,
-		Expires:   s.fromNow(CodeLifetime),
+		Expires:   s.timeFromNow(CodeLifetime),
 	}, string(r.Application))
 	if err != nil {
 		return "", err
 	}
-	return s.responseURL(r, url.Values{"code": {text}}), nil
+	return s.buildResponseURL(r, url.Values{"code": {text}}), nil
 }
 
 func (s *Service) countAuthorization(request string, result AuthorizeResult, err error) {

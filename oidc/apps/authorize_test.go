@@ -143,11 +143,11 @@ func TestAuthorize_resumesAfterSignIn(t *testing.T) {
 	if len(next.Request) > 4096-300 || strings.Contains(next.Request, "billing") {
 		t.Errorf("the sealed request is too long or not encrypted (%d bytes): %s", len(next.Request), next.Request)
 	}
-	resumed, err := h.Resume(t.Context(), "nobody", next.Request)
+	resumed, err := h.ResumeAuthorization(t.Context(), "nobody", next.Request)
 	if err != nil || resumed.Location != "" {
 		t.Errorf("resume without a session: %+v, %v", resumed, err)
 	}
-	done, err := h.newNode(h.ring).Resume(t.Context(), h.signIn(rosa, time.Time{}), next.Request) // on another node
+	done, err := h.newNode(h.ring).ResumeAuthorization(t.Context(), h.signIn(rosa, time.Time{}), next.Request) // on another node
 	if err != nil || parseQuery(t, done.Location).Get("state") != long || parseQuery(t, done.Location).Get("code") == "" {
 		t.Errorf("%+v, %v", done, err)
 	}
@@ -158,7 +158,7 @@ func TestAuthorize_resumesAfterSignIn(t *testing.T) {
 		"a code":              h.mustAuthorize(cookie),
 		"from another region": sealRequestWithOtherKey(t), "huge": strings.Repeat("A", 1<<20),
 	} {
-		if _, err := h.Resume(t.Context(), cookie, sealed); !errors.Is(err, apps.ErrRequest) {
+		if _, err := h.ResumeAuthorization(t.Context(), cookie, sealed); !errors.Is(err, apps.ErrRequest) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -168,7 +168,7 @@ func TestAuthorize_resumesAfterSignIn(t *testing.T) {
 			Name: "Billing", RedirectURIs: []string{"https://billing.example/other"},
 		},
 	})
-	_, err = h.Resume(t.Context(), cookie, next.Request) // the redirect URI is no longer registered
+	_, err = h.ResumeAuthorization(t.Context(), cookie, next.Request) // the redirect URI is no longer registered
 	wantOAuthError(t, err, authserver.CodeInvalidRequest, false)
 }
 
@@ -226,17 +226,17 @@ func TestAuthorize_enforcesReauthentication(t *testing.T) {
 			if got := h.requirementsOf(next.Request); got != test.want {
 				t.Errorf("unexpected sign-in requirements %+v", got)
 			}
-			if resumed, err := h.Resume(t.Context(), old, next.Request); err != nil || resumed.Location != "" {
+			if resumed, err := h.ResumeAuthorization(t.Context(), old, next.Request); err != nil || resumed.Location != "" {
 				t.Errorf("with the old session: %+v, %v", resumed, err)
 			}
-			_, err = h.Resume(t.Context(), h.signIn(rosa, h.Now().Add(-time.Hour)), next.Request)
+			_, err = h.ResumeAuthorization(t.Context(), h.signIn(rosa, h.Now().Add(-time.Hour)), next.Request)
 			wantOAuthError(t, err, authserver.CodeLoginRequired, true)
 			if test.want.ForceLogin {
-				_, err = h.Resume(t.Context(), h.signIn(rosa, time.Time{}), next.Request)
+				_, err = h.ResumeAuthorization(t.Context(), h.signIn(rosa, time.Time{}), next.Request)
 				wantOAuthError(t, err, authserver.CodeLoginRequired, true)
 			}
 			skewed := h.Now().Add(-30 * time.Second) // the IdP's clock is slightly behind
-			done, err := h.Resume(t.Context(), h.signIn(rosa, skewed), next.Request)
+			done, err := h.ResumeAuthorization(t.Context(), h.signIn(rosa, skewed), next.Request)
 			if err != nil || parseQuery(t, done.Location).Get("code") == "" {
 				t.Errorf("%+v, %v", done, err)
 			}
@@ -254,14 +254,14 @@ func TestAuthorize_forcesLoginWhenAuthTimeIsUnknown(t *testing.T) {
 	}
 	noAuthTime := h.signIn(rosa, time.Time{})
 	for range 3 { // resuming with the same session does not count as another attempt
-		next, err = h.Resume(t.Context(), noAuthTime, next.Request)
+		next, err = h.ResumeAuthorization(t.Context(), noAuthTime, next.Request)
 		if err != nil || h.requirementsOf(next.Request) != (apps.AuthRequirements{ForceLogin: true, MaxAge: 600}) {
 			t.Fatalf("%+v, %v", next, err)
 		}
 	}
-	_, err = h.Resume(t.Context(), h.signIn(rosa, time.Time{}), next.Request)
+	_, err = h.ResumeAuthorization(t.Context(), h.signIn(rosa, time.Time{}), next.Request)
 	wantOAuthError(t, err, authserver.CodeLoginRequired, true)
-	done, err := h.Resume(t.Context(), h.signIn(rosa, h.Now()), next.Request)
+	done, err := h.ResumeAuthorization(t.Context(), h.signIn(rosa, h.Now()), next.Request)
 	if err != nil || parseQuery(t, done.Location).Get("code") == "" {
 		t.Errorf("%+v, %v", done, err)
 	}
@@ -281,10 +281,10 @@ func TestAuthorize_selectAccountRequiresNewSession(t *testing.T) {
 	if err != nil || h.requirementsOf(next.Request) != (apps.AuthRequirements{Select: true}) {
 		t.Fatalf("%+v, %v", next, err)
 	}
-	if resumed, err := h.Resume(t.Context(), old, next.Request); err != nil || resumed.Location != "" {
+	if resumed, err := h.ResumeAuthorization(t.Context(), old, next.Request); err != nil || resumed.Location != "" {
 		t.Errorf("with the old session: %+v, %v", resumed, err)
 	}
-	done, err := h.Resume(t.Context(), h.signIn(rosa, time.Time{}), next.Request)
+	done, err := h.ResumeAuthorization(t.Context(), h.signIn(rosa, time.Time{}), next.Request)
 	if err != nil || parseQuery(t, done.Location).Get("code") == "" {
 		t.Errorf("%+v, %v", done, err)
 	}

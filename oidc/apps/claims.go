@@ -114,7 +114,7 @@ type idToken struct {
 func (s *Service) buildClaims(
 	o *state.Organization, principal Principal, a *directory.Application, scopes []string, teamLimit int,
 ) Claims {
-	access := o.Access(principal.User, s.now())
+	access := o.DeriveAccess(principal.User, s.now())
 	c := Claims{
 		Subject:       principal.User.ID,
 		ReferenceID:   o.ReferenceID(directory.ReferenceUser, string(principal.User.ID)),
@@ -128,7 +128,7 @@ func (s *Service) buildClaims(
 		Context:       principal.Session.Context,
 		SessionExpiry: unixSeconds(principal.Session.Expires),
 	}
-	c.Teams = teamClaims(&access, teamLimit)
+	c.Teams = buildTeamClaims(&access, teamLimit)
 	for i, team := range c.Teams {
 		c.Teams[i].ReferenceID = o.ReferenceID(directory.ReferenceTeam, string(team.ID))
 	}
@@ -183,9 +183,9 @@ func organizationClaim(principal Principal) organizationInfo {
 	return c
 }
 
-// teamClaims returns a user's teams, sorted by name. If the number of teams exceeds the limit, it keeps the teams that
+// buildTeamClaims returns a user's teams, sorted by name. If the number of teams exceeds the limit, it keeps the teams that
 // are mapped from the oldest groups.
-func teamClaims(access *directory.Access, limit int) []teamClaim {
+func buildTeamClaims(access *directory.Access, limit int) []teamClaim {
 	teams := make([]teamClaim, min(limit, len(access.Teams)))
 	for i := range teams {
 		team := &access.Teams[i]

@@ -71,7 +71,7 @@ func (s *Service) VerifySession(ctx context.Context, session string) (identity I
 	if name == "" {
 		name = principal.User.UserName
 	}
-	access := o.Access(principal.User, s.now())
+	access := o.DeriveAccess(principal.User, s.now())
 	phone, verified := o.PhoneNumber(principal.User), ""
 	if phone.Number != "" {
 		verified = strconv.FormatBool(phone.Confirmed)
@@ -82,13 +82,13 @@ func (s *Service) VerifySession(ctx context.Context, session string) (identity I
 	}
 	return Identity{
 		User: string(principal.User.ID), Email: url.PathEscape(email), Name: url.PathEscape(name),
-		Organization: string(principal.Organization.ID), Role: string(access.Role), Teams: teamIDs(&access),
+		Organization: string(principal.Organization.ID), Role: string(access.Role), Teams: formatTeamIDs(&access),
 		Session: string(principal.Session.ID), Phone: phone.Number, PhoneVerified: verified,
 	}, nil
 }
 
-func teamIDs(access *directory.Access) string {
-	teams := teamClaims(access, maxTeams)
+func formatTeamIDs(access *directory.Access) string {
+	teams := buildTeamClaims(access, maxTeams)
 	if len(teams) == 0 {
 		return ""
 	}

@@ -21,7 +21,7 @@ func TestVerifySession(t *testing.T) {
 	}
 	want := apps.Identity{
 		User: "rosa", Email: "rosa@acme.example", Name: "Rosa%20D%C3%ADaz%2C%20100%25", Organization: "acme", Role: "member",
-		Teams: team("g2") + "," + team("g1"), Session: string(h.session(cookie).ID),
+		Teams: team("g2") + "," + team("g1"), Session: string(h.sessionForCookie(cookie).ID),
 	}
 	got, err := h.VerifySession(t.Context(), cookie)
 	if err != nil || got != want {
@@ -113,8 +113,8 @@ func TestIsAllowedReturnURL(t *testing.T) {
 	}
 }
 
-// FuzzReturnsTo checks that a browser would resolve every accepted URL to an allowed origin.
-func FuzzReturnsTo(f *testing.F) {
+// FuzzIsAllowedReturnURL checks that a browser would resolve every accepted URL to an allowed origin.
+func FuzzIsAllowedReturnURL(f *testing.F) {
 	for _, address := range []string{
 		"https://billing.example/x", "https://billing.example:443", "https://a@billing.example/", "http://[::1]/",
 	} {

@@ -221,7 +221,7 @@ func (h *harness) signInLocally(email string) string {
 	return cookie
 }
 
-func (h *harness) session(cookie string) *directory.Session {
+func (h *harness) sessionForCookie(cookie string) *directory.Session {
 	h.t.Helper()
 	session, ok := h.FSM.View().Session(seal.HashToken(cookie))
 	if !ok {

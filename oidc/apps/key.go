@@ -72,11 +72,11 @@ func (s *Service) loadSigner(key *directory.SigningKey) (crypto.Signer, error) {
 // sign encodes the claims as a JWT and signs it for the application. The typ header prevents one type of token from
 // being mistaken for another (RFC 8725 §3.11).
 func (s *Service) sign(view *state.View, a *directory.Application, typ string, claims any) (string, error) {
-	key, kid, err := s.signingKey(view, a.KeyUse())
+	key, kid, err := s.signingKey(view, a.SigningKeyUse())
 	if err != nil {
 		return "", err
 	}
-	text, err := signJWT(key, a.KeyUse().Algorithm(), kid, typ, claims)
+	text, err := signJWT(key, a.SigningKeyUse().Algorithm(), kid, typ, claims)
 	if err != nil {
 		return "", &directory.Error{Kind: directory.KindInternal, Err: fmt.Errorf("sign: %w", err)}
 	}

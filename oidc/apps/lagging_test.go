@@ -45,7 +45,7 @@ func TestAuthorize_enforcesPromptOnLaggingNode(t *testing.T) {
 			t.Errorf("%s: %+v, %v: want a sign-in", name, next, err)
 		}
 		h.Advance(time.Second)
-		if resumed, err := node.Resume(t.Context(), h.signIn(rosa, h.Now()), next.Request); err != nil ||
+		if resumed, err := node.ResumeAuthorization(t.Context(), h.signIn(rosa, h.Now()), next.Request); err != nil ||
 			resumed.Location == "" {
 			t.Errorf("%s: after the sign-in, got %+v, %v; want a redirect to the application", name, resumed, err)
 		}

@@ -67,7 +67,7 @@ func (s *Service) parseExpectedUser(ctx context.Context, values url.Values) (exp
 		return e, nil
 	}
 	e.UnknownOrganization = true
-	if move, moved := view.MovedOrganization(name); moved {
+	if move, moved := view.LatestOutboundMove(name); moved {
 		e.movedSlug = move.Slug
 	}
 	return e, nil

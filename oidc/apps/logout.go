@@ -168,7 +168,7 @@ func (s *Service) setPostLogoutRedirect(
 		return authserver.NewError(authserver.CodeInvalidRequest,
 			"post_logout_redirect_uri is not registered for this application")
 	}
-	target := postLogoutRedirect{Application: id, Redirect: redirect, Expires: s.fromNow(RequestLifetime)}
+	target := postLogoutRedirect{Application: id, Redirect: redirect, Expires: s.timeFromNow(RequestLifetime)}
 	res.Parameters.Set("post_logout_redirect_uri", redirect)
 	if stateParam != "" && len(stateParam) <= maxState {
 		res.Parameters.Set("state", stateParam)

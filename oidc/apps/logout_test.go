@@ -33,7 +33,7 @@ func TestLogout(t *testing.T) {
 			Name: "Billing", RedirectURIs: []string{callback}, LogoutURIs: []string{postLogoutURI}, BackChannelURI: address,
 		},
 	})
-	message := &directory.Message{Application: billing, Subject: string(rosa), Detail: string(h.session(cookie).ID)}
+	message := &directory.Message{Application: billing, Subject: string(rosa), Detail: string(h.sessionForCookie(cookie).ID)}
 	if err := h.DeliverLogout(t.Context(), message); err != nil {
 		t.Fatal(err)
 	}
@@ -189,7 +189,7 @@ func TestDeliverLogout(t *testing.T) {
 		},
 	})
 	cookie := h.signIn(rosa, time.Time{})
-	session := h.session(cookie)
+	session := h.sessionForCookie(cookie)
 	h.obtainTokens(cookie)
 	h.deactivateUser(rosa)
 	var messages []*directory.Message

@@ -102,7 +102,7 @@ func (s *Service) KeySet(ctx context.Context) (KeySet, error) {
 	set := KeySet{Keys: []json.RawMessage{}}
 	inUse := map[directory.KeyUse]bool{directory.KeyIDToken: true}
 	for application := range view.Applications() {
-		inUse[application.KeyUse()] = true
+		inUse[application.SigningKeyUse()] = true
 	}
 	for _, use := range keyUses {
 		if !inUse[use] {

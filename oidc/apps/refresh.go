@@ -26,10 +26,10 @@ func (s *Service) sealRefreshToken(a *directory.Application, t refreshToken) (se
 	return seal.NewSecret(text), err
 }
 
-// refresh handles the refresh_token grant (RFC 6749 §6, OpenID Connect Core §12). A public client's refresh token is
+// handleRefreshGrant handles the refresh_token grant (RFC 6749 §6, OpenID Connect Core §12). A public client's refresh token is
 // rotated. A confidential client keeps the same token, because the token is useless without the client secret. Its
 // refreshes therefore need no ledger write.
-func (s *Service) refresh(
+func (s *Service) handleRefreshGrant(
 	ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request,
 ) (Tokens, error) {
 	var t refreshToken
@@ -74,7 +74,7 @@ func (s *Service) rotateRefreshToken(
 	ctx context.Context, a *directory.Application, session *directory.Session, t refreshToken,
 ) (directory.Time, error) {
 	errRevoked := authserver.NewError(authserver.CodeInvalidGrant, "the refresh token is no longer valid")
-	if _, ok := session.Chain(a.ID, t.Chain); !ok {
+	if _, ok := session.FindRefreshChain(a.ID, t.Chain); !ok {
 		return 0, errRevoked // return early, so that resending the token does not cause a ledger write
 	}
 	result, err := s.proposeAsApplication(ctx, a, session, &command.RotateRefresh{

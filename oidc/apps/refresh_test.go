@@ -117,7 +117,7 @@ func TestRefresh_rotatesPublicClientToken(t *testing.T) {
 	}
 
 	var snapshot bytes.Buffer
-	if err := errors.Join(h.FSM.View().Snapshot(&snapshot), h.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
+	if err := errors.Join(h.FSM.View().WriteSnapshot(&snapshot), h.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
 		t.Fatal(err)
 	}
 	h.Service = h.newNode(h.ring)
@@ -173,15 +173,15 @@ func TestRefresh_tokenSurvivesOutage(t *testing.T) {
 	h.SetUnavailable(true)
 	wantUnavailable()
 	h.SetUnavailable(false)
-	h.AfterApply(func(command.Command) error { return directory.Unavailable(time.Second, nil, "the reply is lost") })
+	h.SetAfterApplyHook(func(command.Command) error { return directory.Unavailable(time.Second, nil, "the reply is lost") })
 	wantUnavailable()
-	h.AfterApply(nil)
+	h.SetAfterApplyHook(nil)
 	h.Advance(30 * time.Second)
 	h.mustRefresh(spa, h.mustRefresh(spa, token).Refresh)
 }
 
-// resetAcmePolicy resets the settings of the acme organization to their defaults and then applies the given change.
-func (h *harness) resetAcmePolicy(change func(*command.OrganizationFields)) {
+// resetAndUpdateAcmeSettings resets the settings of the acme organization to their defaults and then applies the given change.
+func (h *harness) resetAndUpdateAcmeSettings(change func(*command.OrganizationFields)) {
 	h.t.Helper()
 	o, _ := h.FSM.View().Organization(acme)
 	fields := command.OrganizationFields{
@@ -200,8 +200,8 @@ func TestRefresh_failsAfterSessionEnds(t *testing.T) {
 		"deactivated":  func(h *harness, _ string) { h.deactivateUser(rosa) },
 		"organization": func(h *harness, _ string) { h.MustApply(acme, &command.DeleteOrganization{}) },
 		"suspended and then resumed": func(h *harness, _ string) {
-			h.resetAcmePolicy(func(o *command.OrganizationFields) { o.Suspended = true })
-			h.resetAcmePolicy(func(*command.OrganizationFields) {})
+			h.resetAndUpdateAcmeSettings(func(o *command.OrganizationFields) { o.Suspended = true })
+			h.resetAndUpdateAcmeSettings(func(*command.OrganizationFields) {})
 		},
 		"switched off": func(h *harness, _ string) {
 			h.updateApplication(billing, func(a *directory.ApplicationFields) { a.RefreshTokens = false })
@@ -317,7 +317,7 @@ func TestRefresh_evictsLeastRecentlyUsedChain(t *testing.T) {
 		h.obtainRefreshToken(spa, cookie)
 	}
 	h.wantRefreshRejected(t, spa, evicted)
-	if chains := h.session(cookie).Chains; len(chains) != directory.MaxRefreshChains || len(chains[1].Used) != 16 {
+	if chains := h.sessionForCookie(cookie).Chains; len(chains) != directory.MaxRefreshChains || len(chains[1].Used) != 16 {
 		t.Errorf("the session has refresh chains %+v", chains)
 	}
 }

@@ -71,7 +71,7 @@ func (s *Service) parseRequest(view *state.View, values url.Values) (*request, *
 	r := &request{
 		Application: directory.ApplicationID(values.Get("client_id")), Redirect: values.Get("redirect_uri"),
 		Nonce: values.Get("nonce"), Challenge: values.Get("code_challenge"),
-		Received: s.now(), Seq: view.Seq(), Expires: s.fromNow(RequestLifetime),
+		Received: s.now(), Seq: view.Seq(), Expires: s.timeFromNow(RequestLifetime),
 	}
 	if state := values.Get("state"); len(state) <= maxState {
 		r.State = state
@@ -200,9 +200,9 @@ func (r *request) isSatisfiedBy(principal Principal) bool {
 	return r.MaxAge == 0 || authed >= r.Received-directory.Time(r.MaxAge)*1_000_000-slack
 }
 
-// responseURL returns the URL of an authorization response. It echoes the application's state and identifies the issuer
+// buildResponseURL returns the URL of an authorization response. It echoes the application's state and identifies the issuer
 // (RFC 9207 §2).
-func (s *Service) responseURL(r *request, values url.Values) string {
+func (s *Service) buildResponseURL(r *request, values url.Values) string {
 	if r.State != "" {
 		values.Set("state", r.State)
 	}
@@ -225,6 +225,6 @@ func withQuery(uri string, values url.Values) string {
 
 // withErrorRedirect sets e.Redirect to the URL that delivers the error to the application, and returns e.
 func (s *Service) withErrorRedirect(r *request, e *authserver.Error) *authserver.Error {
-	e.Redirect = s.responseURL(r, url.Values{"error": {string(e.Code)}, "error_description": {e.Detail}})
+	e.Redirect = s.buildResponseURL(r, url.Values{"error": {string(e.Code)}, "error_description": {e.Detail}})
 	return e
 }

@@ -105,8 +105,8 @@ func (s *Service) IsUpgrading(ctx context.Context) bool {
 	return err == nil && view.Level() < command.Level3
 }
 
-// fromNow returns the current time plus d.
-func (s *Service) fromNow(d time.Duration) directory.Time {
+// timeFromNow returns the current time plus d.
+func (s *Service) timeFromNow(d time.Duration) directory.Time {
 	return s.now() + directory.Time(d.Microseconds())
 }
 

@@ -63,7 +63,7 @@ func (s *Service) IssueTokens(ctx context.Context, r authserver.Request) (tokens
 	case grantCode:
 		return s.redeemCode(ctx, view, application, &r)
 	case grantRefresh:
-		return s.refresh(ctx, view, application, &r)
+		return s.handleRefreshGrant(ctx, view, application, &r)
 	}
 	return Tokens{}, authserver.NewError(authserver.CodeUnsupportedGrant, "grant_type must be %s or %s", grantCode,
 		grantRefresh)
@@ -83,7 +83,7 @@ func (s *Service) redeemCode(
 	}
 	principal, o, ok := s.lookupPrincipal(view, directory.Hash(c.Session))
 	if !ok {
-		return Tokens{}, sessionEndedError()
+		return Tokens{}, newSessionEndedError()
 	}
 	if !a.RefreshTokens {
 		c.Scopes = slices.DeleteFunc(c.Scopes, func(scope string) bool { return scope == scopeOffline })
@@ -105,7 +105,7 @@ func (s *Service) redeemCode(
 	return tokens, err
 }
 
-func sessionEndedError() *authserver.Error {
+func newSessionEndedError() *authserver.Error {
 	return authserver.NewError(authserver.CodeInvalidGrant, "the session for this authorization code has ended")
 }
 
@@ -138,7 +138,7 @@ func (s *Service) joinSession(
 	case directory.KindReplayed:
 		return 0, authserver.NewError(authserver.CodeInvalidGrant, "the authorization code has already been used")
 	case directory.KindUnauthenticated, directory.KindNotFound:
-		return 0, sessionEndedError()
+		return 0, newSessionEndedError()
 	}
 	return result.Seq, err
 }

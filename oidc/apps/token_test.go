@@ -36,7 +36,7 @@ func TestToken(t *testing.T) {
 	if typ != "JWT" {
 		t.Errorf("typ %q", typ)
 	}
-	session := h.session(cookie)
+	session := h.sessionForCookie(cookie)
 	now := float64(h.Now().Unix())
 	if issued, _ := got["iat"].(float64); issued < now-5 || issued > now || got["exp"] != issued+120 {
 		t.Errorf("iat = %v, exp = %v", got["iat"], got["exp"])
@@ -376,7 +376,7 @@ func TestUserInfo(t *testing.T) {
 	cookie := h.signIn(rosa, time.Time{})
 	access := h.obtainTokens(cookie).Access.Reveal()
 	claims, err := h.newNode(h.ring).UserInfo(t.Context(), access)
-	if err != nil || claims.Subject != rosa || claims.Email != "rosa@acme.example" || claims.Session != h.session(cookie).ID {
+	if err != nil || claims.Subject != rosa || claims.Email != "rosa@acme.example" || claims.Session != h.sessionForCookie(cookie).ID {
 		t.Errorf("%+v, %v", claims, err)
 	}
 	for name, token := range map[string]string{

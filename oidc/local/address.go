@@ -35,7 +35,7 @@ func (s *Service) requestEmailChange(ctx context.Context, p Caller, input string
 	}
 	creds, ok := root.organization.Credentials(root.account.email)
 	switch {
-	case !root.organization.IsAvailableForRoot(email), root.organization.IsEmailInUse(email):
+	case !root.organization.IsEmailAvailableForRoot(email), root.organization.IsEmailInUse(email):
 		return Cookie{}, refuse(ReasonAddressTaken, nil)
 	case !ok || len(creds.Passkeys)+len(creds.Recovery) == 0:
 		return Cookie{}, refuse(ReasonNoCredentials, nil)
@@ -61,7 +61,7 @@ func (s *Service) requestEmailChange(ctx context.Context, p Caller, input string
 	if !s.queue.tryAcquire() {
 		return Cookie{}, s.refuseEmail(ctx)
 	}
-	s.sendInBackground(ctx, s.confirmationCodeEmail(root.account.organization, &c, cmp.Or(p.Language, s.deps.Language)),
+	s.sendInBackground(ctx, s.buildConfirmationCodeEmail(root.account.organization, &c, cmp.Or(p.Language, s.deps.Language)),
 		challengeLifetime)
 	return cookie, nil
 }
@@ -117,7 +117,7 @@ func (s *Service) confirmEmailChange(
 		return EmailChange{}, refuse(ReasonCodeWrong, nil)
 	}
 	_, err := s.propose(ctx, c.Organization, root.account.actor(p.Session.ID), &command.MoveRoot{
-		From: root.account.email, To: c.Email, Challenge: c.hash(), ChallengeExpiry: c.retainUntil(),
+		From: root.account.email, To: c.Email, Challenge: c.hash(), ChallengeExpiry: c.retentionDeadline(),
 	})
 	if err != nil {
 		return EmailChange{}, refuse(emailChangeRefusalReason(err), err)
@@ -175,12 +175,12 @@ func (s *Service) SendEmailChangeNotice(ctx context.Context, org directory.Organ
 	if err != nil {
 		return err
 	}
-	return s.sendRetryable(ctx, s.changeNoticeEmail(o.Record(), move, s.origin+UndoAddressPath+token))
+	return s.sendWithRetryableErrors(ctx, s.buildChangeNoticeEmail(o.Record(), move, s.origin+UndoAddressPath+token))
 }
 
-// sendRetryable is like send, but reports every error from the mail server as KindUnavailable so that the caller
+// sendWithRetryableErrors is like send, but reports every error from the mail server as KindUnavailable so that the caller
 // retries later.
-func (s *Service) sendRetryable(ctx context.Context, msg mail.Message) error {
+func (s *Service) sendWithRetryableErrors(ctx context.Context, msg mail.Message) error {
 	err := s.send(ctx, msg)
 	if err != nil && directory.KindOf(err) != directory.KindUnavailable {
 		return directory.Unavailable(time.Minute, err, "the mail server did not accept the email")

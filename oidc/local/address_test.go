@@ -22,7 +22,7 @@ func (h *harness) signIn(key *localtest.Authenticator) Caller {
 	if err != nil {
 		h.Fatal(err)
 	}
-	return h.caller(step.SignedIn)
+	return h.callerForSignIn(step.SignedIn)
 }
 
 // signInAsRoot enrolls a new passkey for the root user and signs in with it.
@@ -111,9 +111,9 @@ func TestEmailChange_requiresRecentSignInAndUnusedEmail(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{{User: guestAddress, Role: directory.RoleOwner}}})
-	_, err = h.RequestEmailChange(t.Context(), h.caller(&result), sharedAddress)
+	_, err = h.RequestEmailChange(t.Context(), h.callerForSignIn(&result), sharedAddress)
 	h.wantRefusal(err, ReasonNotLocal)
-	_, err = h.ConfirmEmailChange(t.Context(), h.caller(&result), Browser{}, "12345678")
+	_, err = h.ConfirmEmailChange(t.Context(), h.callerForSignIn(&result), Browser{}, "12345678")
 	h.wantRefusal(err, ReasonNotLocal)
 
 	for input, want := range map[string]Reason{

@@ -116,7 +116,7 @@ func (s *Service) openChallenge(p challengePurpose, browser *Browser) (*challeng
 // hash returns the value that the ledger stores to mark the challenge as used.
 func (c *challenge) hash() directory.Hash { return seal.HashToken("local challenge " + c.ID) }
 
-// retainUntil returns the time until which the ledger must remember that the challenge was used.
-func (c *challenge) retainUntil() directory.Time {
+// retentionDeadline returns the time until which the ledger must remember that the challenge was used.
+func (c *challenge) retentionDeadline() directory.Time {
 	return directory.Time(time.Unix(c.Expires, 0).Add(clockSkewMargin).UnixMicro())
 }

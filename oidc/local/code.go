@@ -37,7 +37,7 @@ func (s *Service) checkRecoveryCode(ctx context.Context, req RecoveryRequest) (C
 		return Cookie{}, refusal
 	}
 	c := s.newChallenge()
-	hash := recoveryHash(code)
+	hash := hashRecoveryCode(code)
 	c.FirstFactor = firstFactor{Recovery: hash[:]}
 	if acct, ok := findAccountByRecoveryCode(view, hash, email); ok {
 		return s.issueCode(ctx, &c, &acct, &req.Browser, "")
@@ -47,7 +47,7 @@ func (s *Service) checkRecoveryCode(ctx context.Context, req RecoveryRequest) (C
 	if o, ok := findOrganization(view, "", email); ok {
 		s.recordFailure(ctx, o.Record().ID, email, &Refusal{Reason: ReasonRecoveryWrong}, &req.Browser)
 	}
-	return s.issueDecoy(ctx, &c, "", email)
+	return s.issueDecoyCode(ctx, &c, "", email)
 }
 
 // findAccountByRecoveryCode returns the account with the given email address, if the hash matches one of the account's
@@ -97,11 +97,11 @@ func (s *Service) requestEmailCode(ctx context.Context, req EmailCodeRequest) (C
 		}
 	}
 	if !ok {
-		return s.issueDecoy(ctx, &c, "", email)
+		return s.issueDecoyCode(ctx, &c, "", email)
 	}
 	acct, ok := findLocalAccount(o, email)
 	if !ok || acct.kind != directory.AccountInvited {
-		return s.issueDecoy(ctx, &c, o.Record().ID, email)
+		return s.issueDecoyCode(ctx, &c, o.Record().ID, email)
 	}
 	return s.issueCode(ctx, &c, &acct, &req.Browser, req.Network)
 }
@@ -183,7 +183,7 @@ func (s *Service) issueCode(
 	case allowed && !s.queue.tryAcquire():
 		return Cookie{}, s.refuseEmail(ctx)
 	case allowed:
-		s.sendInBackground(ctx, s.signInCodeEmail(acct, c, cmp.Or(browser.Language, s.deps.Language)), challengeLifetime)
+		s.sendInBackground(ctx, s.buildSignInCodeEmail(acct, c, cmp.Or(browser.Language, s.deps.Language)), challengeLifetime)
 	default:
 		s.deps.Metrics.emails.WithLabelValues(emailLimited).Inc()
 		s.recordFailure(ctx, c.Organization, c.Email, &Refusal{Reason: ReasonEmailLimited}, browser)
@@ -191,8 +191,8 @@ func (s *Service) issueCode(
 	return cookie, nil
 }
 
-// issueDecoy mimics issueCode for an unknown email address, but sends no email.
-func (s *Service) issueDecoy(ctx context.Context, c *challenge, org directory.OrganizationID, email string) (Cookie, *Refusal) {
+// issueDecoyCode mimics issueCode for an unknown email address, but sends no email.
+func (s *Service) issueDecoyCode(ctx context.Context, c *challenge, org directory.OrganizationID, email string) (Cookie, *Refusal) {
 	if !s.canSendEmail() {
 		return Cookie{}, s.refuseEmail(ctx)
 	}

@@ -13,7 +13,7 @@ import (
 	"domicile/internal/seal"
 )
 
-func TestRecovery_signsInRootUser(t *testing.T) {
+func TestRecoveryCode_signsInRootUser(t *testing.T) {
 	h := newHarness(t)
 	codes := h.enroll(rootAddress, newAuthenticator()).Recovery
 	input := strings.ToLower(strings.ReplaceAll(codes[0].Reveal(), "-", " "))
@@ -26,7 +26,7 @@ func TestRecovery_signsInRootUser(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%+v, %v", result, err)
 	}
-	if session := h.session(&result); session.Kind != directory.SessionLocal ||
+	if session := h.sessionForSignIn(&result); session.Kind != directory.SessionLocal ||
 		!slices.Equal(session.Methods, methodsRecovery) {
 		t.Errorf("session %+v", session)
 	}
@@ -45,7 +45,7 @@ func TestRecovery_signsInRootUser(t *testing.T) {
 	}
 }
 
-func TestRecovery_opensBreakGlassSession(t *testing.T) {
+func TestRecoveryCode_opensBreakGlassSession(t *testing.T) {
 	h := newHarness(t)
 	enrolled, err := h.EnrollRecoveryCodes(t.Context(), h.requestEnrollmentToken(breakGlassAddress))
 	if err != nil {
@@ -59,13 +59,13 @@ func TestRecovery_opensBreakGlassSession(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if session := h.session(&result); session.Kind != directory.SessionBreakGlass || session.Email != breakGlassAddress {
+	if session := h.sessionForSignIn(&result); session.Kind != directory.SessionBreakGlass || session.Email != breakGlassAddress {
 		t.Errorf("session %+v", session)
 	}
 }
 
 // If two browsers use the same recovery code, only the first to finish is signed in.
-func TestRecovery_concurrentUseSignsInOnce(t *testing.T) {
+func TestRecoveryCode_concurrentUseSucceedsOnce(t *testing.T) {
 	h := newHarness(t)
 	codes := h.enroll(rootAddress, newAuthenticator()).Recovery
 	request := RecoveryRequest{Email: rootAddress, Code: codes[0].Reveal()}
@@ -161,7 +161,7 @@ func TestEmailCode_signsInInvitedUser(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if session := h.session(&result); session.User != directory.ResourceID(email) ||
+		if session := h.sessionForSignIn(&result); session.User != directory.ResourceID(email) ||
 			session.Kind != directory.SessionLocal {
 			t.Errorf("session %+v", session)
 		}
@@ -197,8 +197,8 @@ func TestEmailCode_prefersLatestInvitation(t *testing.T) {
 			t.Fatal(err)
 		}
 		result, err := h.SignInWithCode(t.Context(), newBrowser(cookie), h.takeCode(guestAddress))
-		if err != nil || h.session(&result).Organization != want {
-			t.Errorf("at %q: session %+v, want one of %s: %v", organization, h.session(&result), want, err)
+		if err != nil || h.sessionForSignIn(&result).Organization != want {
+			t.Errorf("at %q: session %+v, want one of %s: %v", organization, h.sessionForSignIn(&result), want, err)
 		}
 	}
 }
@@ -215,7 +215,7 @@ func (h *harness) signInByEmail(email string) directory.OrganizationID {
 	if err != nil {
 		h.Fatal(err)
 	}
-	return h.session(&result).Organization
+	return h.sessionForSignIn(&result).Organization
 }
 
 func TestEmailCode_prefersOrganizationThatOwnsDomain(t *testing.T) {
@@ -417,7 +417,7 @@ func TestEmails_storeNothingForUnknownRecipients(t *testing.T) {
 }
 
 // An attacker who guesses recovery codes cannot lock out a user who has a valid one.
-func TestRecovery_guessingCannotLockOutUser(t *testing.T) {
+func TestRecoveryCode_guessingCannotLockOutUser(t *testing.T) {
 	h := newHarness(t)
 	codes := h.enroll(breakGlassAddress, newAuthenticator()).Recovery
 	try := func(code string) {
@@ -473,7 +473,7 @@ func TestRecoveryCodes(t *testing.T) {
 		seen[text] = true
 		mistyped := strings.NewReplacer("O", "0", "I", "1", "B", "8", "-", "").Replace(text)
 		for _, input := range []string{text, strings.ToLower(text), " " + strings.ReplaceAll(text, "-", " "), mistyped} {
-			if recoveryHash(normalizeRecoveryCode(input)) != hashes[i] {
+			if hashRecoveryCode(normalizeRecoveryCode(input)) != hashes[i] {
 				t.Errorf("input %q does not match recovery code %q", input, text)
 			}
 		}
@@ -485,8 +485,8 @@ func TestRecoveryCodes(t *testing.T) {
 	}
 }
 
-// FuzzChallenge checks that a challenge cookie is accepted only with the exact value that was sealed for it.
-func FuzzChallenge(f *testing.F) {
+// FuzzOpenChallenge checks that a challenge cookie is accepted only with the exact value that was sealed for it.
+func FuzzOpenChallenge(f *testing.F) {
 	s, err := New(Deps{
 		Keyring: seal.GenerateKeyring(), Identity: testIdentity(), Region: directory.Region{LoginURL: origin + "/login"},
 	})

@@ -116,7 +116,7 @@ func (s *Service) regenerateRecoveryCodes(ctx context.Context, p Caller) (Enroll
 	}
 	result, err := s.replaceRecoveryCodes(ctx, owner.account.actor(p.Session.ID), owner.account.organization.ID,
 		&command.PutRecovery{
-			Email: owner.account.email, Handle: userHandle(owner.organization, owner.account.email),
+			Email: owner.account.email, Handle: findOrCreateUserHandle(owner.organization, owner.account.email),
 		})
 	if err != nil {
 		return EnrollResult{}, refuse(reasonForLedgerError(err), err)

@@ -93,11 +93,11 @@ func (s *Service) MailSetup(ctx context.Context, call api.Call, in api.SetupMail
 		return none, ErrTooManyEmails
 	}
 	if acct.mustUseProvider() {
-		return none, s.sendRetryable(ctx, s.ssoInvitationEmail(&acct))
+		return none, s.sendWithRetryableErrors(ctx, s.buildSSOInvitationEmail(&acct))
 	}
 	l := &link{Format: enrollmentLinkFormat, Organization: org, Email: acct.email, ID: seal.NewID()}
 	_, err = s.propose(ctx, org, call.Actor, &command.PutSetupLink{
-		Email: acct.email, Handle: userHandle(o, acct.email), Hash: l.hash(),
+		Email: acct.email, Handle: findOrCreateUserHandle(o, acct.email), Hash: l.hash(),
 		Expires: directory.Time(s.deps.Now().Add(enrollmentLifetime).UnixMicro()),
 	})
 	if err != nil {
@@ -107,12 +107,12 @@ func (s *Service) MailSetup(ctx context.Context, call api.Call, in api.SetupMail
 	if err != nil {
 		return none, err
 	}
-	return none, s.sendRetryable(ctx, s.enrollmentEmail(&acct, s.origin+EnrollmentPath+token))
+	return none, s.sendWithRetryableErrors(ctx, s.buildEnrollmentEmail(&acct, s.origin+EnrollmentPath+token))
 }
 
-// userHandle returns the WebAuthn user handle for an email address. It generates a new handle if the address has no
+// findOrCreateUserHandle returns the WebAuthn user handle for an email address. It generates a new handle if the address has no
 // credentials. The handle contains no personal data (WebAuthn §14.6.1).
-func userHandle(o *state.Organization, email string) string {
+func findOrCreateUserHandle(o *state.Organization, email string) string {
 	if credentials, ok := o.Credentials(email); ok {
 		return credentials.Handle
 	}
@@ -236,7 +236,7 @@ func (s *Service) enrollPasskey(
 		result.Recovery = codes.Recovery
 		result.RecoveryURL = codes.RecoveryURL
 	}
-	return s.addNextLink(e, result)
+	return s.addNextLinkToken(e, result)
 }
 
 // EnrollRecoveryCodes replaces an account's recovery codes using an enrollment link. Any error is a *Refusal.
@@ -254,12 +254,12 @@ func (s *Service) enrollRecoveryCodes(ctx context.Context, token string) (Enroll
 		return EnrollResult{}, refuse(ReasonNotAllowed, nil)
 	}
 	result, err := s.replaceRecoveryCodes(ctx, directory.ActorSetupLink, e.Organization, &command.PutRecovery{
-		Setup: e.rotateLink(), Email: e.account.email, Handle: userHandle(e.organization, e.account.email),
+		Setup: e.rotateLink(), Email: e.account.email, Handle: findOrCreateUserHandle(e.organization, e.account.email),
 	})
 	if err != nil {
 		return EnrollResult{}, refuse(linkRefusalReason(err), err)
 	}
-	return s.addNextLink(e, result)
+	return s.addNextLinkToken(e, result)
 }
 
 // SkipEnrollment emails a sign-in code to an invited user who chooses not to register a passkey. The enrollment link
@@ -281,9 +281,9 @@ func (s *Service) skipEnrollment(ctx context.Context, token, network string, bro
 	return s.issueCode(ctx, &c, &e.account, browser, network)
 }
 
-// addNextLink adds a new link token to the result. The next step needs a new token because the current link has been
+// addNextLinkToken adds a new link token to the result. The next step needs a new token because the current link has been
 // consumed.
-func (s *Service) addNextLink(e *enrollment, result EnrollResult) (EnrollResult, *Refusal) {
+func (s *Service) addNextLinkToken(e *enrollment, result EnrollResult) (EnrollResult, *Refusal) {
 	token, err := s.box.SealJSON(&e.link, []byte(enrollmentLinkLabel))
 	if err != nil {
 		return EnrollResult{}, refuse(ReasonInternal, err)

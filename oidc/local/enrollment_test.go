@@ -217,10 +217,10 @@ func TestMailSetup(t *testing.T) {
 	}
 }
 
-// caller returns the Caller for the session that a sign-in opened.
-func (h *harness) caller(result *SignedIn) Caller {
+// callerForSignIn returns the Caller for the session that a sign-in opened.
+func (h *harness) callerForSignIn(result *SignedIn) Caller {
 	h.Helper()
-	session := h.session(result)
+	session := h.sessionForSignIn(result)
 	o, _ := h.FSM.View().Organization(session.Organization)
 	user, _ := o.User(session.User)
 	return Caller{User: user, Organization: o.Record(), Session: session}
@@ -234,7 +234,7 @@ func TestCredentials_changesRequireRecentSignIn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	root := h.caller(step.SignedIn)
+	root := h.callerForSignIn(step.SignedIn)
 	keys, err := h.ListCredentials(t.Context(), root)
 	if err != nil || !keys.RecentSignIn || len(keys.Passkeys) != 1 || keys.RemainingCodes != 10 || !keys.CanHaveCodes ||
 		keys.Email != rootAddress {
@@ -293,16 +293,16 @@ func TestCredentials_canBeManagedOnlyByTheirUser(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = h.ListCredentials(t.Context(), h.caller(&result))
+	_, err = h.ListCredentials(t.Context(), h.callerForSignIn(&result))
 	h.wantRefusal(err, ReasonNotLocal)
-	_, err = h.RegenerateRecoveryCodes(t.Context(), h.caller(&result))
+	_, err = h.RegenerateRecoveryCodes(t.Context(), h.callerForSignIn(&result))
 	h.wantRefusal(err, ReasonNotLocal)
 
 	browser, response = h.signChallenge(key)
 	if step, err = h.SignInWithPasskey(t.Context(), browser, response); err != nil {
 		t.Fatal(err)
 	}
-	root := h.caller(step.SignedIn)
+	root := h.callerForSignIn(step.SignedIn)
 	sso := root
 	session := *root.Session
 	session.Kind = directory.SessionSSO
@@ -322,7 +322,7 @@ func TestCredentials_canBeManagedOnlyByTheirUser(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	guest := h.caller(&result)
+	guest := h.callerForSignIn(&result)
 	if keys, err := h.ListCredentials(t.Context(), guest); err != nil || keys.CanHaveCodes || keys.Email != guestAddress {
 		t.Errorf("%+v, %v", keys, err)
 	}

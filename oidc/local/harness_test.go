@@ -219,8 +219,8 @@ func newBrowser(cookies ...Cookie) Browser {
 	return b
 }
 
-// session returns the session that a sign-in opened.
-func (h *harness) session(result *SignedIn) *directory.Session {
+// sessionForSignIn returns the session that a sign-in opened.
+func (h *harness) sessionForSignIn(result *SignedIn) *directory.Session {
 	h.Helper()
 	session, ok := h.FSM.View().Session(seal.HashToken(result.Token.Reveal()))
 	if !ok {

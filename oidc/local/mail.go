@@ -11,8 +11,8 @@ import (
 	"domicile/mail"
 )
 
-// signInCodeEmail returns the email that contains a challenge's sign-in code.
-func (s *Service) signInCodeEmail(acct *account, c *challenge, l *ui.Language) mail.Message {
+// buildSignInCodeEmail returns the email that contains a challenge's sign-in code.
+func (s *Service) buildSignInCodeEmail(acct *account, c *challenge, l *ui.Language) mail.Message {
 	name, code := acct.organization.Name, c.formatCode()
 	why := l.Text("You received this email because someone requested a sign-in code for your email address. If this wasn’t you, you can ignore this email. No one can sign in without the code.")
 	if acct.kind != directory.AccountInvited {
@@ -38,8 +38,8 @@ func (c *challenge) formatCode() string {
 	return c.Code[:emailCodeDigits/2] + " " + c.Code[emailCodeDigits/2:]
 }
 
-// confirmationCodeEmail returns the message that contains the code for confirming the root user's new email address.
-func (s *Service) confirmationCodeEmail(org *directory.Organization, c *challenge, l *ui.Language) mail.Message {
+// buildConfirmationCodeEmail returns the message that contains the code for confirming the root user's new email address.
+func (s *Service) buildConfirmationCodeEmail(org *directory.Organization, c *challenge, l *ui.Language) mail.Message {
 	return mail.Message{
 		ID: "root-address." + seal.NewID(), To: c.Email, Organization: org.ID, Language: l,
 		Subject:         l.Text("%s is your email confirmation code for %s", c.formatCode(), org.Name),
@@ -50,8 +50,8 @@ func (s *Service) confirmationCodeEmail(org *directory.Organization, c *challeng
 	}
 }
 
-// changeNoticeEmail returns the notice that is sent to the root user's previous email address after a change.
-func (s *Service) changeNoticeEmail(org *directory.Organization, move directory.RootEmailChange, link string) mail.Message {
+// buildChangeNoticeEmail returns the notice that is sent to the root user's previous email address after a change.
+func (s *Service) buildChangeNoticeEmail(org *directory.Organization, move directory.RootEmailChange, link string) mail.Message {
 	l := s.deps.Language
 	return mail.Message{
 		ID: fmt.Sprintf("root-moved.%s.%d", org.ID, move.Seq), To: move.From, Organization: org.ID, Language: l,
@@ -69,9 +69,9 @@ func (s *Service) changeNoticeEmail(org *directory.Organization, move directory.
 	}
 }
 
-// enrollmentEmail returns the email that contains an enrollment link. If the user has a pending invitation, the email
+// buildEnrollmentEmail returns the email that contains an enrollment link. If the user has a pending invitation, the email
 // also lists the inviter, the roles and the teams.
-func (s *Service) enrollmentEmail(acct *account, link string) mail.Message {
+func (s *Service) buildEnrollmentEmail(acct *account, link string) mail.Message {
 	l, name := s.deps.Language, acct.organization.Name
 	msg := mail.Message{
 		ID: "signin-setup." + seal.NewID(), To: acct.email, Organization: acct.organization.ID, Language: l, Name: acct.name,
@@ -112,8 +112,8 @@ func (a *account) brandQuery() string {
 	return "?organization=" + a.organization.Slug
 }
 
-// ssoInvitationEmail returns the invitation for a user who must sign in through the identity provider.
-func (s *Service) ssoInvitationEmail(acct *account) mail.Message {
+// buildSSOInvitationEmail returns the invitation for a user who must sign in through the identity provider.
+func (s *Service) buildSSOInvitationEmail(acct *account) mail.Message {
 	l := s.deps.Language
 	msg := mail.Message{
 		ID: "invitation." + seal.NewID(), To: acct.email, Organization: acct.organization.ID, Language: l, Name: acct.name,

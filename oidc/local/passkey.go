@@ -67,10 +67,10 @@ func (s *Service) beginPasskeySignIn() (PasskeyPrompt, *Refusal) {
 	}
 	c := s.newChallenge()
 	c.WebAuthnChallenge = session.Challenge
-	return s.newPrompt(purposeAssert, &c, request.Response)
+	return s.newPasskeyPrompt(purposeAssert, &c, request.Response)
 }
 
-func (s *Service) newPrompt(p challengePurpose, c *challenge, request any) (PasskeyPrompt, *Refusal) {
+func (s *Service) newPasskeyPrompt(p challengePurpose, c *challenge, request any) (PasskeyPrompt, *Refusal) {
 	options, err := json.Marshal(request)
 	if err != nil {
 		return PasskeyPrompt{}, refuse(ReasonInternal, err)
@@ -228,7 +228,7 @@ func (s *Service) beginRegistration(o *state.Organization, acct *account) (Passk
 	if s.relyingParty == nil {
 		return PasskeyPrompt{}, nil
 	}
-	user := webauthnUser{handle: userHandle(o, acct.email), name: acct.email, display: acct.organization.Name}
+	user := webauthnUser{handle: findOrCreateUserHandle(o, acct.email), name: acct.email, display: acct.organization.Name}
 	if creds, ok := o.Credentials(acct.email); ok {
 		user.passkeys = creds.Passkeys
 	}
@@ -246,7 +246,7 @@ func (s *Service) beginRegistration(o *state.Organization, acct *account) (Passk
 	c.UserHandle = user.handle
 	c.Organization = acct.organization.ID
 	c.Email = acct.email
-	return s.newPrompt(purposeRegister, &c, creation.Response)
+	return s.newPasskeyPrompt(purposeRegister, &c, creation.Response)
 }
 
 // finishRegistration verifies the browser's response to beginRegistration (WebAuthn §7.1) and returns the command that
@@ -286,7 +286,7 @@ func (s *Service) finishRegistration(
 		SignCount: credential.Authenticator.SignCount,
 		Flags:     uint8(credential.Flags.ProtocolValue()),
 		AAGUID:    authenticatorModel(credential.Authenticator.AAGUID),
-		Name:      s.passkeyName(reg.Name, cmp.Or(browser.Language, s.deps.Language)),
+		Name:      s.normalizePasskeyName(reg.Name, cmp.Or(browser.Language, s.deps.Language)),
 	}}, nil
 }
 
@@ -305,7 +305,7 @@ func authenticatorModel(aaguid []byte) string {
 	return string(aaguid)
 }
 
-func (s *Service) passkeyName(input string, l *ui.Language) string {
+func (s *Service) normalizePasskeyName(input string, l *ui.Language) string {
 	printable := strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {
 			return -1

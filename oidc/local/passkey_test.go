@@ -25,7 +25,7 @@ func TestPasskey_signsInRootUser(t *testing.T) {
 	if step.SignedIn.MaxAge != 12*time.Hour || step.ClearCookie != "__Host-domicile_passkey" {
 		t.Errorf("signed in %+v", step)
 	}
-	session := h.session(step.SignedIn)
+	session := h.sessionForSignIn(step.SignedIn)
 	if session.Kind != directory.SessionLocal || session.Agent != "Firefox on Linux" || session.Address != "192.0.2.1" ||
 		!slices.Equal(session.Methods, methodsPasskey) {
 		t.Errorf("session %+v", session)
@@ -40,7 +40,7 @@ func TestPasskey_signsInRootUser(t *testing.T) {
 	}
 
 	browser, response = h.signChallenge(key)
-	if step, err = h.SignInWithPasskey(t.Context(), browser, response); err != nil || h.session(step.SignedIn).User != root.ID {
+	if step, err = h.SignInWithPasskey(t.Context(), browser, response); err != nil || h.sessionForSignIn(step.SignedIn).User != root.ID {
 		t.Errorf("second sign-in: %v", err)
 	}
 }
@@ -53,7 +53,7 @@ func TestPasskey_signsInInvitedUser(t *testing.T) {
 	}
 	browser, response := h.signChallenge(key)
 	step, err := h.SignInWithPasskey(t.Context(), browser, response)
-	if err != nil || h.session(step.SignedIn).User != directory.ResourceID(guestAddress) {
+	if err != nil || h.sessionForSignIn(step.SignedIn).User != directory.ResourceID(guestAddress) {
 		t.Fatalf("%+v, %v", step, err)
 	}
 }
@@ -77,7 +77,7 @@ func TestPasskey_breakGlassRequiresEmailedCode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	session := h.session(&result)
+	session := h.sessionForSignIn(&result)
 	if session.Kind != directory.SessionBreakGlass || session.Email != breakGlassAddress ||
 		session.Expires-session.Created != directory.BreakGlassLifetime ||
 		session.Idle != 0 || result.MaxAge != time.Hour || result.ClearCookie != "__Host-domicile_code" {

@@ -23,7 +23,7 @@ func newRecoveryCodes() ([]seal.Secret, []directory.Hash) {
 	hashes := make([]directory.Hash, len(codes))
 	for i := range codes {
 		code := strings.ToUpper(seal.RandomBase32(recoveryBytes))[:recoveryChars]
-		hashes[i] = recoveryHash(code)
+		hashes[i] = hashRecoveryCode(code)
 		var groups []string
 		for start := 0; start < recoveryChars; start += recoveryGroup {
 			groups = append(groups, code[start:start+recoveryGroup])
@@ -33,7 +33,7 @@ func newRecoveryCodes() ([]seal.Secret, []directory.Hash) {
 	return codes, hashes
 }
 
-func recoveryHash(code string) directory.Hash { return seal.HashToken("recovery code " + code) }
+func hashRecoveryCode(code string) directory.Hash { return seal.HashToken("recovery code " + code) }
 
 // lookalikeReplacer replaces digits that are not in the base32 alphabet with the letters that they resemble.
 var lookalikeReplacer = strings.NewReplacer("0", "O", "1", "I", "8", "B")

@@ -58,7 +58,7 @@ func (s *Service) openSession(
 		Email:           acct.email,
 		User:            user,
 		Challenge:       c.hash(),
-		ChallengeExpiry: c.retainUntil(),
+		ChallengeExpiry: c.retentionDeadline(),
 		Recovery:        proof.recovery,
 		Passkey:         proof.passkey,
 		SignCount:       proof.signCount,

@@ -41,7 +41,7 @@ type authRequest struct {
 // parseAuthRequest parses an authorization request. If the client or the redirect URI is invalid, the browser must not
 // be redirected. In that case, the second result is a message for an error page.
 func (p *Provider) parseAuthRequest(q url.Values) (authRequest, string) {
-	client, ok := p.client(q.Get("client_id"))
+	client, ok := p.lookupClient(q.Get("client_id"))
 	if !ok {
 		return authRequest{}, "unknown client"
 	}

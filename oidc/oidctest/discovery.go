@@ -54,12 +54,12 @@ func (p *Provider) handleDiscovery(w http.ResponseWriter, r *http.Request) {
 	case p.shouldInject(DiscoveryRedirect):
 		http.Redirect(w, r, p.foreignURL(), http.StatusTemporaryRedirect)
 	default:
-		writeJSON(w, http.StatusOK, p.metadata())
+		writeJSON(w, http.StatusOK, p.buildMetadata())
 	}
 }
 
-// metadata returns the provider metadata (OpenID Connect Discovery 1.0, section 3).
-func (p *Provider) metadata() map[string]any {
+// buildMetadata returns the provider metadata (OpenID Connect Discovery 1.0, section 3).
+func (p *Provider) buildMetadata() map[string]any {
 	p.mu.Lock()
 	algorithms := []jose.SignatureAlgorithm{p.algorithm}
 	if len(p.advertised) > 0 {

@@ -54,10 +54,10 @@ func (p *Provider) buildIDToken(g grant, accessToken, code string) (string, erro
 		c.add("nonce", g.nonce)
 	}
 	if accessToken != "" {
-		c.add("at_hash", p.halfHash(accessToken))
+		c.add("at_hash", p.leftHalfHash(accessToken))
 	}
 	if code != "" {
-		c.add("c_hash", p.halfHash(code))
+		c.add("c_hash", p.leftHalfHash(code))
 	}
 	for _, m := range userClaims(user, g.scopes) {
 		c.set(m.name, m.value)
@@ -66,9 +66,9 @@ func (p *Provider) buildIDToken(g grant, accessToken, code string) (string, erro
 	return p.sign("JWT", c)
 }
 
-// halfHash computes an at_hash or c_hash value (OpenID Connect Core, section 3.1.3.6). For EdDSA with Ed25519, the hash
+// leftHalfHash computes an at_hash or c_hash value (OpenID Connect Core, section 3.1.3.6). For EdDSA with Ed25519, the hash
 // function is SHA-512.
-func (p *Provider) halfHash(value string) string {
+func (p *Provider) leftHalfHash(value string) string {
 	h := sha256.New()
 	switch name := p.currentKey(); {
 	case name == keyName(jose.EdDSA) || strings.HasSuffix(string(name), "512"):
@@ -156,7 +156,7 @@ func (p *Provider) sign(typ string, c claims) (string, error) {
 }
 
 func (p *Provider) signPayload(s signOptions, payload []byte) (*jose.JSONWebSignature, error) {
-	key, err := p.signingKey(s.key)
+	key, err := p.findOrCreateKey(s.key)
 	if err != nil {
 		return nil, err
 	}
@@ -198,7 +198,7 @@ func (p *Provider) signPayload(s signOptions, payload []byte) (*jose.JSONWebSign
 // signWithPublicKey signs payload with HS256, using the RSA public key as the secret. This simulates an algorithm
 // confusion attack.
 func (p *Provider) signWithPublicKey(payload []byte) (string, error) {
-	key, err := p.signingKey(keyName(jose.RS256))
+	key, err := p.findOrCreateKey(keyName(jose.RS256))
 	if err != nil {
 		return "", err
 	}

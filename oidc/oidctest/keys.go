@@ -36,7 +36,7 @@ func (k *signingKey) publicJWK() jose.JSONWebKey {
 // SetAlgorithm sets the algorithm for signing future tokens. It can be any RS, PS or ES algorithm, or EdDSA. Previous
 // keys remain published.
 func (p *Provider) SetAlgorithm(alg jose.SignatureAlgorithm) error {
-	if _, err := p.signingKey(keyName(alg)); err != nil {
+	if _, err := p.findOrCreateKey(keyName(alg)); err != nil {
 		return err
 	}
 	p.mu.Lock()
@@ -50,7 +50,7 @@ func (p *Provider) RotateKey() error {
 	p.mu.Lock()
 	p.keys = map[keyName]*signingKey{}
 	p.mu.Unlock()
-	_, err := p.signingKey(p.currentKey())
+	_, err := p.findOrCreateKey(p.currentKey())
 	return err
 }
 
@@ -60,8 +60,8 @@ func (p *Provider) currentKey() keyName {
 	return keyName(p.algorithm)
 }
 
-// signingKey returns the named key. Keys are generated on first use, because RSA key generation is slow.
-func (p *Provider) signingKey(name keyName) (*signingKey, error) {
+// findOrCreateKey returns the named key. Keys are generated on first use, because RSA key generation is slow.
+func (p *Provider) findOrCreateKey(name keyName) (*signingKey, error) {
 	p.mu.Lock()
 	key, ok := p.keys[name]
 	p.mu.Unlock()

@@ -33,11 +33,11 @@ func (p *Provider) handleEndSession(w http.ResponseWriter, r *http.Request) {
 	}
 	clientID := r.Form.Get("client_id")
 	if hint := r.Form.Get("id_token_hint"); hint != "" && clientID == "" {
-		clientID = audienceOf(hint)
+		clientID = clientIDFromHint(hint)
 	}
-	if s := p.dropSession(r); s != nil {
+	if s := p.deleteSession(r); s != nil {
 		for _, id := range s.clients {
-			if c, ok := p.client(id); ok && c.BackchannelLogoutURI != "" {
+			if c, ok := p.lookupClient(id); ok && c.BackchannelLogoutURI != "" {
 				_ = p.SendBackchannelLogout(r.Context(), id, s.subject, s.sid) // the specification only requires best effort
 			}
 		}
@@ -48,7 +48,7 @@ func (p *Provider) handleEndSession(w http.ResponseWriter, r *http.Request) {
 		p.render(w, http.StatusOK, "message", map[string]any{"Title": "Signed out", "Text": "You are signed out."})
 		return
 	}
-	client, ok := p.client(clientID)
+	client, ok := p.lookupClient(clientID)
 	if !ok || !isAllowedURI(client.PostLogoutRedirectURIs, target) {
 		p.renderError(w, "post-logout redirect URI is not registered")
 		return
@@ -64,7 +64,7 @@ func (p *Provider) handleEndSession(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusSeeOther)
 }
 
-func (p *Provider) dropSession(r *http.Request) *session {
+func (p *Provider) deleteSession(r *http.Request) *session {
 	c, err := r.Cookie(p.cookie)
 	if err != nil {
 		return nil
@@ -76,9 +76,9 @@ func (p *Provider) dropSession(r *http.Request) *session {
 	return s
 }
 
-// audienceOf returns the client ID in an id_token_hint, or "" if the hint cannot be parsed. The hint is not verified,
+// clientIDFromHint returns the client ID in an id_token_hint, or "" if the hint cannot be parsed. The hint is not verified,
 // because it is used only to look up the client's allowed redirect URIs.
-func audienceOf(hint string) string {
+func clientIDFromHint(hint string) string {
 	signed, err := jose.ParseSignedCompact(hint, []jose.SignatureAlgorithm{jose.ES256, jose.RS256, jose.PS256, jose.EdDSA})
 	if err != nil {
 		return ""
@@ -165,7 +165,7 @@ func (p *Provider) applyLogoutFaults(c *claims) {
 // SendBackchannelLogout posts a logout token to the client. It returns an error unless the response status is 200 or 204.
 // It does not end the session at the provider.
 func (p *Provider) SendBackchannelLogout(ctx context.Context, clientID, sub, sid string) error {
-	client, ok := p.client(clientID)
+	client, ok := p.lookupClient(clientID)
 	if !ok || client.BackchannelLogoutURI == "" {
 		return fmt.Errorf("client %q has no back-channel logout URI", clientID)
 	}

@@ -169,11 +169,11 @@ func New(cfg Config) (*Provider, error) {
 		_ = listener.Close()
 		return nil, err
 	}
-	if _, err := p.signingKey(keyName(cfg.Algorithm)); err != nil {
+	if _, err := p.findOrCreateKey(keyName(cfg.Algorithm)); err != nil {
 		_ = listener.Close()
 		return nil, err
 	}
-	p.serve(cfg.TLS)
+	p.startServer(cfg.TLS)
 	return p, nil
 }
 
@@ -198,7 +198,7 @@ func (p *Provider) initIssuer(cfg Config) error {
 	return nil
 }
 
-func (p *Provider) serve(config *tls.Config) {
+func (p *Provider) startServer(config *tls.Config) {
 	listener := p.listener
 	if config != nil {
 		listener = tls.NewListener(listener, config)
@@ -320,7 +320,7 @@ func (p *Provider) recordRequest(endpoint Endpoint, r *http.Request) {
 	}
 }
 
-func (p *Provider) client(id string) (Client, bool) {
+func (p *Provider) lookupClient(id string) (Client, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	c, ok := p.clients[id]

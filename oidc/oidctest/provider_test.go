@@ -184,7 +184,7 @@ func TestSignIn_rejectsWrongPassword(t *testing.T) {
 	}
 }
 
-func TestSession(t *testing.T) {
+func TestSession_isReusedForLaterSignIns(t *testing.T) {
 	rp := newRelyingParty(t, oidctest.Config{})
 	b := oidctest.NewBrowser(nil)
 
@@ -214,7 +214,7 @@ func TestSession(t *testing.T) {
 	}
 }
 
-func TestMaxAge(t *testing.T) {
+func TestAuthorize_enforcesMaxAge(t *testing.T) {
 	now := time.Now()
 	rp := newRelyingParty(t, oidctest.Config{Now: func() time.Time { return now }})
 	b := oidctest.NewBrowser(nil)

@@ -136,18 +136,18 @@ func (p *Provider) authenticateClient(r *http.Request) (Client, bool) {
 	case used > 1:
 		return Client{}, false
 	case basic:
-		return p.clientBySecret(unescape(id), unescape(secret))
+		return p.authenticateWithSecret(unescape(id), unescape(secret))
 	case form.Has("client_secret"):
-		return p.clientBySecret(form.Get("client_id"), form.Get("client_secret"))
+		return p.authenticateWithSecret(form.Get("client_id"), form.Get("client_secret"))
 	case assertion != "":
-		return p.clientByAssertion(form.Get("client_assertion_type"), assertion)
+		return p.authenticateWithAssertion(form.Get("client_assertion_type"), assertion)
 	}
-	c, ok := p.client(form.Get("client_id"))
+	c, ok := p.lookupClient(form.Get("client_id"))
 	return c, ok && c.Secret == "" && c.Keys == nil && c.KeysURL == ""
 }
 
-func (p *Provider) clientBySecret(id, secret string) (Client, bool) {
-	c, ok := p.client(id)
+func (p *Provider) authenticateWithSecret(id, secret string) (Client, bool) {
+	c, ok := p.lookupClient(id)
 	return c, ok && c.Secret != "" && c.Secret == secret
 }
 
@@ -168,7 +168,7 @@ type assertionClaims struct {
 	ID       string          `json:"jti"`
 }
 
-func (p *Provider) clientByAssertion(kind, assertion string) (Client, bool) {
+func (p *Provider) authenticateWithAssertion(kind, assertion string) (Client, bool) {
 	if kind != assertionType {
 		return Client{}, false
 	}
@@ -180,11 +180,11 @@ func (p *Provider) clientByAssertion(kind, assertion string) (Client, bool) {
 	if json.Unmarshal(signed.UnsafePayloadWithoutVerification(), &c) != nil || c.Issuer != c.Subject || c.ID == "" {
 		return Client{}, false
 	}
-	client, ok := p.client(c.Subject)
+	client, ok := p.lookupClient(c.Subject)
 	if !ok || !p.isValidAudience(c.Audience) || p.now().Unix() >= c.Expires {
 		return Client{}, false
 	}
-	keys, err := p.clientKeys(client)
+	keys, err := p.loadClientKeys(client)
 	if err != nil || !hasValidSignature(signed, keys) {
 		return Client{}, false
 	}
@@ -211,7 +211,7 @@ func (p *Provider) isValidAudience(audience json.RawMessage) bool {
 	return one == p.issuer || one == p.base+"/token"
 }
 
-func (p *Provider) clientKeys(c Client) (jose.JSONWebKeySet, error) {
+func (p *Provider) loadClientKeys(c Client) (jose.JSONWebKeySet, error) {
 	if c.Keys != nil {
 		return *c.Keys, nil
 	}

@@ -47,7 +47,7 @@ type document[T any] struct {
 	current  parsedDocument[T] // this and all following fields are guarded by mu
 	lastErr  error             // error from the last attempt
 	failedAt time.Time         // time of the last failed attempt
-	forcedAt time.Time         // time of the last fetch that getNewer forced
+	forcedAt time.Time         // time of the last fetch that tryFetchNewer forced
 }
 
 // parsedDocument is a document together with its parsed value.
@@ -65,16 +65,16 @@ func newDocument[T any](now func() time.Time, defaultTTL, maxAge time.Duration, 
 func (d *document[T]) get(ctx context.Context) (T, error) {
 	d.syncFromLedger(ctx)
 	cached, usable := d.peek()
-	if usable && (d.isFresh(cached.rawDocument) || d.withinRetryInterval(&d.failedAt)) {
+	if usable && (d.isFresh(cached.rawDocument) || d.isWithinRetryInterval(&d.failedAt)) {
 		return cached.value, nil
 	}
 	return d.renew(ctx, cached.fetched, d.isFresh)
 }
 
-// getNewer tries to fetch a newer copy. Callers use it when the current copy lacks something they need. It contacts the
+// tryFetchNewer tries to fetch a newer copy. Callers use it when the current copy lacks something they need. It contacts the
 // identity provider at most once every 30 seconds, regardless of the number of callers. In between, it returns the
 // current copy.
-func (d *document[T]) getNewer(ctx context.Context) (T, error) {
+func (d *document[T]) tryFetchNewer(ctx context.Context) (T, error) {
 	cached, _ := d.peek()
 	return d.renew(ctx, cached.fetched, nil)
 }
@@ -136,7 +136,7 @@ func (d *document[T]) isFresh(k rawDocument) bool {
 	return d.now().Sub(k.fetched) <= cmp.Or(k.ttl, d.defaultTTL)
 }
 
-func (d *document[T]) withinRetryInterval(t *time.Time) bool {
+func (d *document[T]) isWithinRetryInterval(t *time.Time) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.now().Sub(*t) < retryInterval
@@ -167,7 +167,7 @@ func (d *document[T]) renew(ctx context.Context, knownAt time.Time, accept func(
 	}
 	defer func() { <-d.fetchLock }()
 	cached, usable := d.peek()
-	if usable && (cached.fetched.After(knownAt) || (accept == nil && d.withinRetryInterval(&d.forcedAt))) {
+	if usable && (cached.fetched.After(knownAt) || (accept == nil && d.isWithinRetryInterval(&d.forcedAt))) {
 		return cached.value, nil
 	}
 	if stored, ok := d.loadNewer(ctx, cached.fetched); ok {

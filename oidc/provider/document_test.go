@@ -56,7 +56,7 @@ func TestDocument_cachesAndRenews(t *testing.T) {
 	d := s.newCache()
 	s.checkGet(t, "down from the start", d.get, 0, 1)
 	s.checkGet(t, "get returns the cached failure", d.get, 0, 0)
-	s.checkGet(t, "getNewer returns the cached failure", d.getNewer, 0, 0)
+	s.checkGet(t, "getNewer returns the cached failure", d.tryFetchNewer, 0, 0)
 	s.now = s.now.Add(failureTTL - time.Second)
 	s.checkGet(t, "just before the cached failure expires", d.get, 0, 0)
 	s.now = s.now.Add(time.Second)
@@ -66,11 +66,11 @@ func TestDocument_cachesAndRenews(t *testing.T) {
 	s.checkGet(t, "provider has recovered", d.get, 1, 1)
 	s.value = 2
 	s.checkGet(t, "fresh", d.get, 1, 0)
-	s.checkGet(t, "forced fetch", d.getNewer, 2, 1)
+	s.checkGet(t, "forced fetch", d.tryFetchNewer, 2, 1)
 	s.value = 3
-	s.checkGet(t, "forced fetch within the retry interval", d.getNewer, 2, 0)
+	s.checkGet(t, "forced fetch within the retry interval", d.tryFetchNewer, 2, 0)
 	s.now = s.now.Add(31 * time.Second)
-	s.checkGet(t, "forced fetch after the retry interval", d.getNewer, 3, 1)
+	s.checkGet(t, "forced fetch after the retry interval", d.tryFetchNewer, 3, 1)
 	s.now, s.value = s.now.Add(2*time.Hour), 4
 	s.checkGet(t, "no longer fresh", d.get, 4, 1)
 	s.now, s.down = s.now.Add(2*time.Hour), true
@@ -104,7 +104,7 @@ func TestDocument_fetchSurvivesCancellation(t *testing.T) {
 	s.checkGet(t, "get is canceled during the fetch", canceling(d.get), 1, 1)
 	s.checkGet(t, "the next get uses the fetched copy", canceling(d.get), 1, 0)
 	s.value = 2
-	s.checkGet(t, "getNewer is canceled during the fetch", canceling(d.getNewer), 2, 1)
+	s.checkGet(t, "getNewer is canceled during the fetch", canceling(d.tryFetchNewer), 2, 1)
 	s.checkGet(t, "the next get uses the newer copy", canceling(d.get), 2, 0)
 }
 
@@ -157,7 +157,7 @@ func TestDocument_usesLedgerCopy(t *testing.T) {
 	d := s.newCache()
 	s.checkGet(t, "no usable copy in the ledger", d.get, 1, 1)
 	s.now, s.down, s.stored = now.Add(time.Minute), true, rawDocument{"3", now.Add(30 * time.Second), 0}
-	s.checkGet(t, "another node has a newer copy", d.getNewer, 3, 1)
+	s.checkGet(t, "another node has a newer copy", d.tryFetchNewer, 3, 1)
 	if err := d.refresh(t.Context(), time.Second, 0); err == nil {
 		t.Error("a failed refresh returned no error")
 	}

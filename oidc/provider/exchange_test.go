@@ -122,7 +122,7 @@ func TestDecodeMetadata(t *testing.T) {
 	}
 }
 
-func FuzzTokensOf(f *testing.F) {
+func FuzzParseTokenResponse(f *testing.F) {
 	f.Add(200, []byte(`{"access_token":"a","id_token":"i"}`))
 	f.Add(400, []byte(`error=invalid_client`))
 	f.Add(200, []byte(`{"id_token":{}}`))

@@ -44,7 +44,7 @@ func (m *Metrics) observe(e endpoint, elapsed time.Duration) {
 	m.latency.WithLabelValues(string(e)).Observe(elapsed.Seconds())
 }
 
-func (m *Metrics) countRefresh(ok bool) {
+func (m *Metrics) recordRefresh(ok bool) {
 	if ok {
 		m.refreshes.WithLabelValues("ok").Inc()
 	} else {

@@ -99,7 +99,7 @@ func (p *Provider) EstimatedTime(now time.Time) time.Time {
 // they need. It contacts the identity provider at most once every 30 seconds. In between, it returns the current
 // document.
 func (p *Provider) FetchNewerMetadata(ctx context.Context) (*Metadata, error) {
-	return p.meta.getNewer(ctx)
+	return p.meta.tryFetchNewer(ctx)
 }
 
 // KeySet returns a KeySet for verifying one token with the given alg and kid headers.

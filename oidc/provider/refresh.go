@@ -65,6 +65,6 @@ func (c *Client) refreshIssuer(ctx context.Context, issuer string) bool {
 	if keysErr := p.keys.refresh(ctx, keysRefreshAge, maxRefreshInterval); err == nil {
 		err = keysErr
 	}
-	c.fetch.metrics.countRefresh(err == nil)
+	c.fetch.metrics.recordRefresh(err == nil)
 	return err == nil
 }

@@ -86,7 +86,7 @@ func (s *ledgerStore) logMovedEndpoints(ctx context.Context, issuer string, old,
 	}
 	s.metrics.moved.Inc()
 	s.logger.WarnContext(ctx, "identity provider endpoints moved to another host",
-		slog.Any("endpoints", endpoints), slog.Any("connections", connectionIDs(view, issuer)))
+		slog.Any("endpoints", endpoints), slog.Any("connections", findConnectionIDs(view, issuer)))
 }
 
 // enqueue queues a document for writing unless the ledger is already up to date. It never blocks.
@@ -227,8 +227,8 @@ func hostOf(address string) string {
 	return directory.Truncate(u.Host, directory.MaxProviderHost)
 }
 
-// connectionIDs returns the IDs of up to maxLoggedConnections connections to an issuer.
-func connectionIDs(view *state.View, issuer string) []directory.ConnectionID {
+// findConnectionIDs returns the IDs of up to maxLoggedConnections connections to an issuer.
+func findConnectionIDs(view *state.View, issuer string) []directory.ConnectionID {
 	var ids []directory.ConnectionID
 	for connection := range view.ConnectionsByIssuer(issuer) {
 		if ids = append(ids, connection.ID); len(ids) == maxLoggedConnections {

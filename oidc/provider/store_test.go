@@ -79,7 +79,7 @@ func TestLedgerStore_keepsNewerDocument(t *testing.T) {
 	first := newDocument("one.example")
 	second := newDocument("two.example")
 	injectWrite := true
-	ledger.BeforeApply(func(c command.Command) error {
+	ledger.SetBeforeApplyHook(func(c command.Command) error {
 		if put, ok := c.Payload.(*command.PutProvider); ok && injectWrite {
 			injectWrite = false
 			ledger.MustApply("", &command.PutProvider{

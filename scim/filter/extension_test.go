@@ -24,7 +24,7 @@ func withCustomSchemas(t testing.TB, rt *schema.ResourceType) *schema.ResourceTy
 	return rt.With(extensions...)
 }
 
-func TestExtensions(t *testing.T) {
+func TestMatch_supportsExtensionAttributes(t *testing.T) {
 	for _, rt := range []*schema.ResourceType{schema.User(), schema.Group()} {
 		rt := withCustomSchemas(t, rt)
 		o, _, err := schema.Parse(rt,

@@ -92,17 +92,17 @@ func anyValueMatches(ref schema.Ref, o schema.Object, test func(any) bool) bool 
 	}
 	list, isList := v.([]any)
 	if !isList {
-		return testValue(ref.Sub, v, test)
+		return valueOrSubAttributeMatches(ref.Sub, v, test)
 	}
 	for _, element := range list {
-		if testValue(ref.Sub, element, test) {
+		if valueOrSubAttributeMatches(ref.Sub, element, test) {
 			return true
 		}
 	}
 	return false
 }
 
-func testValue(sub *schema.Attribute, v any, test func(any) bool) bool {
+func valueOrSubAttributeMatches(sub *schema.Attribute, v any, test func(any) bool) bool {
 	if sub == nil {
 		return test(v)
 	}
@@ -125,17 +125,17 @@ func (c Compare) matchValue(op Op, v any) bool {
 			return ok && satisfiesOrder(op, at.Compare(c.when))
 		}
 		if c.Ref.Target().CaseExact {
-			return compareText(op, stored, c.folded)
+			return satisfiesStringOp(op, stored, c.folded)
 		}
 		if op == Co {
 			return schema.ContainsFolded(stored, c.folded)
 		}
-		return compareText(op, schema.Fold(stored), c.folded)
+		return satisfiesStringOp(op, schema.Fold(stored), c.folded)
 	}
 	return false
 }
 
-func compareText(op Op, stored, operand string) bool {
+func satisfiesStringOp(op Op, stored, operand string) bool {
 	switch op {
 	case Co:
 		return strings.Contains(stored, operand)

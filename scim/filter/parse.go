@@ -151,7 +151,7 @@ func (p *parser) parseTerm() (Node, error) {
 		return nil, p.errorf("the filter has more than %d comparisons", MaxTerms)
 	}
 	start := p.pos
-	name := p.scanName(p.typeForNames())
+	name := p.scanName(p.currentResourceType())
 	if name == "" {
 		return nil, p.errorf("expected an attribute name")
 	}
@@ -166,7 +166,7 @@ func (p *parser) parseTerm() (Node, error) {
 	return p.parseComparison(start, ref)
 }
 
-func (p *parser) typeForNames() *schema.ResourceType {
+func (p *parser) currentResourceType() *schema.ResourceType {
 	if p.element != nil {
 		return nil
 	}
@@ -177,7 +177,7 @@ func (p *parser) typeForNames() *schema.ResourceType {
 // refers to an attribute of the resource type.
 func (p *parser) resolveAttribute(start int, name string) (schema.Ref, error) {
 	if p.element != nil {
-		if sub := p.elementAttribute(p.element, name); sub != nil {
+		if sub := p.lookupSubAttribute(p.element, name); sub != nil {
 			return schema.Ref{Attr: sub}, nil
 		}
 		return schema.Ref{}, p.errorfAt(start, "%s has no sub-attribute %s", p.element.Name, schema.Quote(name))
@@ -201,9 +201,9 @@ func isSecret(ref schema.Ref) bool {
 	return ref.Attr.Returned == schema.ReturnedNever || ref.Target().Returned == schema.ReturnedNever
 }
 
-// elementAttribute looks up a sub-attribute by name. The name may be qualified with the name of the parent attribute.
+// lookupSubAttribute looks up a sub-attribute by name. The name may be qualified with the name of the parent attribute.
 // The elements of a simple multi-valued attribute have one implicit sub-attribute, "value".
-func (p *parser) elementAttribute(a *schema.Attribute, name string) *schema.Attribute {
+func (p *parser) lookupSubAttribute(a *schema.Attribute, name string) *schema.Attribute {
 	if sub := a.SubAttribute(name); sub != nil {
 		return sub
 	}
@@ -229,11 +229,11 @@ func (p *parser) parseValuePath(start int, ref schema.Ref) (Node, error) {
 		return nil, err
 	}
 	after := p.pos
-	sub := p.elementAttribute(ref.Attr, "value")
+	sub := p.lookupSubAttribute(ref.Attr, "value")
 	switch p.skipSpace(); {
 	case p.accept('.'):
 		name := p.scanName(nil)
-		if sub = p.elementAttribute(ref.Attr, name); sub == nil {
+		if sub = p.lookupSubAttribute(ref.Attr, name); sub == nil {
 			return nil, p.errorfAt(after+1, "%s has no sub-attribute %s", ref, schema.Quote(name))
 		}
 	case sub == nil || !p.atOperator():

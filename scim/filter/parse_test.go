@@ -81,7 +81,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestParse_errors(t *testing.T) {
+func TestParse_rejectsInvalidFilters(t *testing.T) {
 	tests := []struct{ name, text, mention string }{
 		{"empty", ``, "empty"},
 		{"blank", `  `, "empty"},
@@ -248,7 +248,7 @@ func TestFindEquality(t *testing.T) {
 	}
 }
 
-func TestAttributes(t *testing.T) {
+func TestReferencedAttributes(t *testing.T) {
 	for text, want := range map[string][]string{
 		`members eq "x"`: {"members"}, `MEMBERS[value eq "x"]`: {"members"},
 		`not (displayName eq "x" or members pr)`:       {"displayName", "members"},
@@ -268,7 +268,7 @@ func TestAttributes(t *testing.T) {
 	}
 }
 
-func TestValues(t *testing.T) {
+func TestSelectedValues(t *testing.T) {
 	for text, want := range map[string]string{
 		`value eq "a"`: "a", `value eq "a" or (value eq "b" or value eq "c")`: "a b c",
 		`(value eq "a" or value eq "b") and value eq "b"`: "b", `value eq "a" and type eq "x"`: "", `type eq "x"`: "",

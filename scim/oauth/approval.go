@@ -76,8 +76,8 @@ func clientAAD(scimclient *directory.SCIMClient) []byte {
 // maxSealedLength is the maximum length of an approval or authorization code, in bytes.
 const maxSealedLength = 2000
 
-// openForClient decrypts a value that was sealed for the given client. It ignores surrounding spaces, which users may
+// decryptForClient decrypts a value that was sealed for the given client. It ignores surrounding spaces, which users may
 // copy by accident.
-func openForClient(box *seal.Box, scimclient *directory.SCIMClient, text string, v any) error {
+func decryptForClient(box *seal.Box, scimclient *directory.SCIMClient, text string, v any) error {
 	return box.OpenJSON(strings.TrimSpace(text), maxSealedLength, clientAAD(scimclient), v)
 }

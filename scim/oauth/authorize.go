@@ -46,7 +46,7 @@ type ConsentRequest struct {
 // *authserver.Error. The error's Redirect field is set if the error can be sent to the client. If this node cannot
 // serve requests, the error has KindUnavailable.
 func (s *Service) Authorize(ctx context.Context, values url.Values) (q *ConsentRequest, err error) {
-	defer s.countRequest("authorize", &err)
+	defer s.recordRequestOutcome("authorize", &err)
 	view, err := s.confirmedView(ctx)
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ var ErrApproval = directory.Errorf(directory.KindForbidden, FieldApproval,
 // authorization code to the client. If the user denied the request, CompleteAuthorization returns an access_denied error with Redirect
 // set. It can also return ErrApproval or any error that Authorize returns.
 func (s *Service) CompleteAuthorization(ctx context.Context, values url.Values) (location string, err error) {
-	defer s.countRequest("decide", &err)
+	defer s.recordRequestOutcome("decide", &err)
 	view, err := s.confirmedView(ctx)
 	if err != nil {
 		return "", err
@@ -76,7 +76,7 @@ func (s *Service) CompleteAuthorization(ctx context.Context, values url.Values) 
 		return "", s.withRedirect(q, authserver.NewError(authserver.CodeAccessDenied, "the owner did not approve the request"))
 	}
 	var a approval
-	err = openForClient(s.approvals, q.client, values.Get(FieldApproval), &a)
+	err = decryptForClient(s.approvals, q.client, values.Get(FieldApproval), &a)
 	if err != nil || s.now() >= a.Expires || view.IsTransactionUsed(a.replayHash()) {
 		return "", ErrApproval
 	}

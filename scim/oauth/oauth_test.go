@@ -351,7 +351,7 @@ func TestAuthorizationCode_replayRevokesTokens(t *testing.T) {
 	}
 }
 
-func TestAuthorizationCode_concurrentExchanges(t *testing.T) {
+func TestAuthorizationCode_concurrentExchangesSucceedOnlyOnce(t *testing.T) {
 	h := newHarness(t)
 	code := h.obtainCode(h.createApprovalCode())
 	var mu sync.Mutex
@@ -372,7 +372,7 @@ func TestAuthorizationCode_concurrentExchanges(t *testing.T) {
 	}
 }
 
-func TestApproval(t *testing.T) {
+func TestApproval_rejectsInvalidCodesAndClients(t *testing.T) {
 	h := newHarness(t)
 	foreign, err := h.IssueApprovalCode(t.Context(), clientCall(globex, outsider), api.None{})
 	if err != nil {

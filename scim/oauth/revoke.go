@@ -17,7 +17,7 @@ import (
 //
 // On failure, Revoke returns either an *authserver.Error with no Redirect or a KindUnavailable error.
 func (s *Service) Revoke(ctx context.Context, r authserver.Request) (err error) {
-	defer s.countRequest("revoke", &err)
+	defer s.recordRequestOutcome("revoke", &err)
 	if err := authserver.RejectDuplicates(r.Form); err != nil {
 		return err
 	}

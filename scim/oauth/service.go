@@ -124,7 +124,7 @@ func (s *Service) propose(ctx context.Context, scimclient *directory.SCIMClient,
 	return err
 }
 
-// countRequest counts a request by its outcome. Callers defer it with a pointer to their error result.
-func (s *Service) countRequest(request string, err *error) {
+// recordRequestOutcome counts a request by its outcome. Callers defer it with a pointer to their error result.
+func (s *Service) recordRequestOutcome(request string, err *error) {
 	s.outcomes.WithLabelValues(request, authserver.OutcomeLabel(*err)).Inc()
 }

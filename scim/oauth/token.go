@@ -51,7 +51,7 @@ func (s *Service) IssueTokens(ctx context.Context, r authserver.Request) (tokens
 	if !known {
 		grantType = "other"
 	}
-	defer s.countRequest(grantType, &err)
+	defer s.recordRequestOutcome(grantType, &err)
 	if err := authserver.RejectDuplicates(r.Form); err != nil {
 		return Tokens{}, err
 	}
@@ -118,7 +118,7 @@ func invalidRefreshTokenError() *authserver.Error {
 // exchangeCode issues an access token and a refresh token for an authorization code.
 func (r tokenRequest) exchangeCode(ctx context.Context) (Tokens, error) {
 	var c authorizationCode
-	if err := openForClient(r.codes, r.client, r.form("code"), &c); err != nil || r.now() >= c.Expires {
+	if err := decryptForClient(r.codes, r.client, r.form("code"), &c); err != nil || r.now() >= c.Expires {
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant,
 			"the authorization code is invalid, has expired, or was issued to another client")
 	}

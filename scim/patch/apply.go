@@ -54,7 +54,7 @@ func (doc *Document) Apply(current schema.Object) (*Change, error) {
 		return nil, err
 	}
 	e.o["schemas"] = schema.SchemasInUse(doc.rt, e.o)
-	return &Change{Attributes: e.o, Members: members.result(), Quirks: e.Quirks}, nil
+	return &Change{Attributes: e.o, Members: members.build(), Quirks: e.Quirks}, nil
 }
 
 // editor applies steps to a resource, modifying it in place.
@@ -70,7 +70,7 @@ func (e *editor) apply(s step) error {
 		delete(e.o, s.path.URN)
 		return nil
 	case s.path.Attr.Name == "schemas" && s.path.URN == "":
-		e.keepExtensions(s.urns)
+		e.removeExtensionsExcept(s.urns)
 		return nil
 	case s.verb == add && !s.hasValue:
 		return nil // adding null has no effect
@@ -124,7 +124,7 @@ func (e *editor) parentObject(urn string) schema.Object {
 	return ext
 }
 
-func (e *editor) keepExtensions(urns []string) {
+func (e *editor) removeExtensionsExcept(urns []string) {
 	for _, ext := range e.rt.Extensions {
 		keep := false
 		for _, urn := range urns {

@@ -317,7 +317,7 @@ func TestApply(t *testing.T) {
 	}
 }
 
-func TestApply_errors(t *testing.T) {
+func TestApply_rejectsInvalidOperations(t *testing.T) {
 	tests := []struct {
 		name, operations, want string
 	}{
@@ -431,7 +431,7 @@ func TestApply_isRepeatable(t *testing.T) {
 	}
 }
 
-func TestCompile_strictDialect(t *testing.T) {
+func TestCompile_enforcesStrictDialect(t *testing.T) {
 	rt := schema.User()
 	tests := []struct {
 		name string

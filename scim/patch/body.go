@@ -24,7 +24,7 @@ func ReadResource(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Obje
 	if err := c.compileWithoutPath(add, nil, paths); err != nil {
 		return nil, c.reader.Quirks, err
 	}
-	change, err := c.document().Apply(o)
+	change, err := c.buildDocument().Apply(o)
 	if err != nil {
 		return nil, c.reader.Quirks, err
 	}

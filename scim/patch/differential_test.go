@@ -43,7 +43,7 @@ func compareWithReference(t *testing.T, seed uint64) {
 				want = model.apply(verb, target, value, given)
 			}
 		}
-		model.prune()
+		model.removeLabelOnlyElements()
 		change, err := Compile(rt, patchBody(strings.Join(operations, ",")), o, schema.Strict())
 		if (err != nil) != (want != nil) || want != nil && len(operations) == 1 && scimType(err) != want.Error() {
 			t.Fatalf("seed %d: %v on %v: got %v, want %v", seed, operations, before, err, want)

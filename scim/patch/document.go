@@ -92,7 +92,7 @@ func ReadDocument(rt *schema.ResourceType, v any, d schema.Dialect) (*Document, 
 			return nil, addOperationNumber(err, i, len(operations))
 		}
 	}
-	return c.document(), nil
+	return c.buildDocument(), nil
 }
 
 // addOperationNumber prefixes the error's detail with the number of the failed operation. It does so only if the
@@ -118,7 +118,7 @@ func newCompiler(rt *schema.ResourceType, d schema.Dialect) *compiler {
 	return &compiler{rt: rt, reader: schema.Reader{Lenience: schema.Lenience{Dialect: d}, Partial: true}}
 }
 
-func (c *compiler) document() *Document {
+func (c *compiler) buildDocument() *Document {
 	return &Document{rt: c.rt, dialect: c.reader.Dialect, steps: c.steps, quirks: c.reader.Quirks}
 }
 

@@ -26,7 +26,7 @@ func withTestExtensions(t testing.TB, rt *schema.ResourceType) *schema.ResourceT
 	return rt.With(extensions...)
 }
 
-func TestExtensions(t *testing.T) {
+func TestApply_supportsExtensionAttributes(t *testing.T) {
 	const before = `"urn:xx:hr":{"grade":1,"badge":"b"},"urn:xx:hr:2.0":{"grade":2,"doors":[{"value":"d","kind":"front"}]}`
 	tests := []struct{ name, operations, want string }{
 		{
@@ -141,7 +141,7 @@ func TestExtensions(t *testing.T) {
 	}
 }
 
-func TestExtensions_errors(t *testing.T) {
+func TestApply_rejectsInvalidExtensionOperations(t *testing.T) {
 	rt := withTestExtensions(t, schema.User())
 	current := mustParseResource(t, rt, `{"userName":"u","urn:xx:hr":{"badge":"b","office":{"building":"B","floor":1}}}`)
 	for operation, want := range map[string]string{

@@ -41,9 +41,9 @@ func FuzzDocument(f *testing.F) {
 	})
 }
 
-// FuzzRead fuzzes bodies that use paths as keys. Each body must either be rejected with a SCIM error, or produce a
+// FuzzReadResource fuzzes bodies that use paths as keys. Each body must either be rejected with a SCIM error, or produce a
 // resource that could also have been sent without paths.
-func FuzzRead(f *testing.F) {
+func FuzzReadResource(f *testing.F) {
 	for _, body := range scimtest.EmbeddedSeeds(f).Users {
 		f.Add([]byte(body))
 	}

@@ -78,7 +78,7 @@ func (c *compiler) readMembers(name string, value any) ([]schema.Member, error) 
 // converted to a list of IDs.
 func (c *compiler) compileMemberFilter(s step) error {
 	if s.verb == remove && s.hasValue { // a member must match both the filter and the value
-		s.path.Filter = filter.And{s.path.Filter, filterByIDs(s.path.Attr, s.members)}
+		s.path.Filter = filter.And{s.path.Filter, newMemberIDFilter(s.path.Attr, s.members)}
 	}
 	ids, byID := filter.SelectedValues(s.path.Filter, "value")
 	if s.verb != remove && !byID {
@@ -138,19 +138,19 @@ func (c *membersChangeBuilder) apply(s step) {
 		c.removeMatching(s.path.Filter)
 	case s.verb == remove:
 		for _, m := range s.members {
-			c.set(m, false)
+			c.setPresence(m, false)
 		}
 	case s.verb == replace:
 		*c = membersChangeBuilder{touched: true, replaced: true}
 		fallthrough
 	default:
 		for _, m := range s.members {
-			c.set(m, true)
+			c.setPresence(m, true)
 		}
 	}
 }
 
-func (c *membersChangeBuilder) set(m schema.Member, present bool) {
+func (c *membersChangeBuilder) setPresence(m schema.Member, present bool) {
 	if existing, ok := c.state[m.ID]; ok {
 		*existing = pendingMember{member: m, present: present}
 		return
@@ -195,7 +195,7 @@ func memberToObject(m schema.Member) schema.Object {
 	return o
 }
 
-func (c *membersChangeBuilder) result() MembersChange {
+func (c *membersChangeBuilder) build() MembersChange {
 	if !c.touched {
 		return MembersChange{}
 	}

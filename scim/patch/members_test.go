@@ -30,7 +30,7 @@ func formatMembersChange(c MembersChange) string {
 	return b.String()
 }
 
-func TestCompile_memberOperations(t *testing.T) {
+func TestCompile_supportsMemberOperations(t *testing.T) {
 	tests := []struct {
 		name, operations, want string
 	}{

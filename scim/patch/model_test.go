@@ -134,7 +134,7 @@ func (m *model) applyRandomOperation(rng *rand.Rand) string {
 		m.simple[name] = ""
 		return fmt.Sprintf(`{"op":"replace","value":{%q:null}}`, name)
 	case 3:
-		m.add(newEmail)
+		m.addEmail(newEmail)
 		return `{"op":"add","path":"emails","value":[` + emailJSON + `]}`
 	case 4:
 		m.emails = []email{newEmail}
@@ -151,7 +151,7 @@ func (m *model) applyRandomOperation(rng *rand.Rand) string {
 	}
 }
 
-func (m *model) add(newEmail email) {
+func (m *model) addEmail(newEmail email) {
 	at := slices.IndexFunc(m.emails, func(e email) bool { return isSameEmail(e, newEmail) })
 	if at < 0 {
 		at = len(m.emails)

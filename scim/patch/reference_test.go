@@ -72,7 +72,7 @@ func (u referenceUser) apply(verb string, t target, value any, given bool) error
 		defer u.dropEmpty(t.urn)
 	}
 	if slices.Contains(multiValuedAttributes, t.attr) {
-		return referenceApplyMultiValued(parent, verb, t, value, given)
+		return applyToMultiValuedAttribute(parent, verb, t, value, given)
 	}
 	if t.sub != "" {
 		value = map[string]any{t.sub: value}
@@ -100,8 +100,8 @@ func (u referenceUser) dropEmpty(name string) {
 	}
 }
 
-// prune removes elements that contain only labels. It runs after the last operation of a document.
-func (u referenceUser) prune() {
+// removeLabelOnlyElements removes elements that contain only labels. It runs after the last operation of a document.
+func (u referenceUser) removeLabelOnlyElements() {
 	for _, name := range multiValuedAttributes {
 		list := slices.DeleteFunc(asList(u[name]), func(e any) bool { return hasOnlyLabels(e.(map[string]any)) })
 		if u[name] = list; len(list) == 0 {
@@ -149,8 +149,8 @@ func isSameElement(a, b map[string]any) bool {
 		fold(a["type"]) == fold(b["type"])
 }
 
-// referenceApplyMultiValued applies an operation to a multi-valued attribute.
-func referenceApplyMultiValued(parent map[string]any, verb string, t target, value any, given bool) error {
+// applyToMultiValuedAttribute applies an operation to a multi-valued attribute.
+func applyToMultiValuedAttribute(parent map[string]any, verb string, t target, value any, given bool) error {
 	var list []map[string]any
 	for _, element := range asList(parent[t.attr]) {
 		list = append(list, element.(map[string]any))
@@ -165,7 +165,7 @@ func referenceApplyMultiValued(parent map[string]any, verb string, t target, val
 	touched := map[int]bool{}
 	switch {
 	case t.where != nil || t.sub != "":
-		list, err = referenceApplyToMatches(list, verb, t, value, touched)
+		list, err = applyToMatchingElements(list, verb, t, value, touched)
 	case verb == "add":
 		for _, e := range newElements {
 			at := slices.IndexFunc(list, func(have map[string]any) bool { return isSameElement(have, e) })
@@ -212,9 +212,9 @@ func matchesDescription(description, element map[string]any) bool {
 	return len(criteria) > 0
 }
 
-// referenceApplyToMatches applies an operation to the elements that match its condition. Without a condition, it
+// applyToMatchingElements applies an operation to the elements that match its condition. Without a condition, it
 // applies the operation to all elements.
-func referenceApplyToMatches(
+func applyToMatchingElements(
 	list []map[string]any, verb string, t target, value any, touched map[int]bool,
 ) ([]map[string]any, error) {
 	var kept []map[string]any

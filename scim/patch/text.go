@@ -62,7 +62,7 @@ func (s *step) appendJSON(out []byte, rt *schema.ResourceType, limit int) []byte
 	switch {
 	case path.Attr == nil:
 	case path.Attr.Linked:
-		path, value = s.membersOperation()
+		path, value = s.membersPathAndValue()
 	case path.Attr.Name == "schemas" && path.URN == "":
 		list := []any{rt.Core.ID}
 		for _, urn := range s.urns {
@@ -90,9 +90,9 @@ func (s *step) appendJSON(out []byte, rt *schema.ResourceType, limit int) []byte
 	return append(out, '}')
 }
 
-// membersOperation returns the path and value for a step that changes members. For a remove operation, the path
+// membersPathAndValue returns the path and value for a step that changes members. For a remove operation, the path
 // contains a filter that lists the member IDs, as in RFC 7644 §3.5.2.2.
-func (s *step) membersOperation() (filter.Path, any) {
+func (s *step) membersPathAndValue() (filter.Path, any) {
 	path, members := s.path, s.members[:min(len(s.members), maxTextMembers)]
 	if s.verb != remove {
 		list := make([]any, len(members))
@@ -104,12 +104,12 @@ func (s *step) membersOperation() (filter.Path, any) {
 	if path.Filter != nil || len(members) == 0 {
 		return path, nil
 	}
-	path.Filter = filterByIDs(path.Attr, members)
+	path.Filter = newMemberIDFilter(path.Attr, members)
 	return path, nil
 }
 
-// filterByIDs returns a filter that matches the given members by ID.
-func filterByIDs(a *schema.Attribute, members []schema.Member) filter.Node {
+// newMemberIDFilter returns a filter that matches the given members by ID.
+func newMemberIDFilter(a *schema.Attribute, members []schema.Member) filter.Node {
 	var ids filter.Or
 	for _, m := range members {
 		ids = append(ids, filter.NewEquality(a.SubAttribute("value"), m.ID))

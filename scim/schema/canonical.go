@@ -32,9 +32,9 @@ func (a *Attribute) isCanonical(v any) bool {
 	return false
 }
 
-// tryPutCanonical is the fast path for setting a single-valued attribute. It reports whether it set the attribute. The
+// trySetCanonical is the fast path for setting a single-valued attribute. It reports whether it set the attribute. The
 // name and value must already be canonical, and the attribute must not have been set under another spelling.
-func (p *parser) tryPutCanonical(o Object, in *Schema, key string, v any) bool {
+func (p *parser) trySetCanonical(o Object, in *Schema, key string, v any) bool {
 	in = cmp.Or(in, p.rt.Core)
 	a := findExact(in.Attributes, key)
 	if a == nil || a.MultiValued || !a.IsStored() || !p.canUseAsIs(a, v) {

@@ -70,7 +70,7 @@ func SchemaDocument(s *Schema, base string) SchemaDoc {
 		ID:          s.ID,
 		Name:        cmp.Or(s.Name, nameFromURN(s.ID)),
 		Description: s.Description,
-		Attributes:  attributeDocs(s.Attributes),
+		Attributes:  toAttributeDocs(s.Attributes),
 		Meta:        DocumentMeta{ResourceType: "Schema", Location: base + "/Schemas/" + s.ID},
 	}
 }
@@ -106,7 +106,7 @@ func ResourceTypeDocument(rt *ResourceType, base string) ResourceTypeDoc {
 	return doc
 }
 
-func attributeDocs(list []Attribute) []AttributeDoc {
+func toAttributeDocs(list []Attribute) []AttributeDoc {
 	docs := make([]AttributeDoc, len(list))
 	for i := range list {
 		a := &list[i]
@@ -122,7 +122,7 @@ func attributeDocs(list []Attribute) []AttributeDoc {
 			Returned:        a.Returned.String(),
 			Uniqueness:      a.Uniqueness.String(),
 			ReferenceTypes:  a.ReferenceTypes,
-			SubAttributes:   attributeDocs(a.SubAttributes),
+			SubAttributes:   toAttributeDocs(a.SubAttributes),
 		}
 	}
 	return docs

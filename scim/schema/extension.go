@@ -218,9 +218,9 @@ func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) 
 	return nil
 }
 
-// CanonicalSchema returns the stored form of a schema, which ParseExtension can parse. Default values are omitted, and
+// EncodeCanonicalSchema returns the stored form of a schema, which ParseExtension can parse. Default values are omitted, and
 // equal schemas have equal encodings.
-func CanonicalSchema(s *Schema) []byte {
+func EncodeCanonicalSchema(s *Schema) []byte {
 	var out bytes.Buffer
 	encoder := json.NewEncoder(&out)
 	encoder.SetEscapeHTML(false)
@@ -230,7 +230,7 @@ func CanonicalSchema(s *Schema) []byte {
 		Name        string             `json:"name,omitempty"`
 		Description string             `json:"description,omitempty"`
 		Attributes  []compactAttribute `json:"attributes"`
-	}{[]string{SchemaURN}, s.ID, s.Name, s.Description, compactAttributes(s.Attributes)})
+	}{[]string{SchemaURN}, s.ID, s.Name, s.Description, toCompactAttributes(s.Attributes)})
 	return bytes.TrimSuffix(out.Bytes(), []byte("\n"))
 }
 
@@ -248,14 +248,14 @@ type compactAttribute struct {
 	SubAttributes   []compactAttribute `json:"subAttributes,omitempty"`
 }
 
-func compactAttributes(list []Attribute) []compactAttribute {
+func toCompactAttributes(list []Attribute) []compactAttribute {
 	out := make([]compactAttribute, len(list))
 	for i := range list {
 		a := &list[i]
 		out[i] = compactAttribute{
 			Name: a.Name, Type: a.Type.String(), MultiValued: a.MultiValued, Description: a.Description,
 			CanonicalValues: a.CanonicalValues, CaseExact: a.CaseExact, ReferenceTypes: a.ReferenceTypes,
-			SubAttributes: compactAttributes(a.SubAttributes),
+			SubAttributes: toCompactAttributes(a.SubAttributes),
 		}
 		if slices.Equal(a.ReferenceTypes, defaultReferenceTypes) {
 			out[i].ReferenceTypes = nil

@@ -62,9 +62,9 @@ func TestParseExtension(t *testing.T) {
 	if !s.Attribute("print").CaseExact || !s.Attribute("page").CaseExact || s.Attribute("colour").CaseExact {
 		t.Error("want caseExact for the binary and reference attributes, but not for the string")
 	}
-	canonical := schema.CanonicalSchema(s)
+	canonical := schema.EncodeCanonicalSchema(s)
 	reparsed := mustParseExtension(t, string(canonical))
-	if !reflect.DeepEqual(reparsed, s) || string(schema.CanonicalSchema(reparsed)) != string(canonical) {
+	if !reflect.DeepEqual(reparsed, s) || string(schema.EncodeCanonicalSchema(reparsed)) != string(canonical) {
 		t.Errorf("%s reads back as %+v", canonical, reparsed)
 	}
 	want := `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Schema"],"id":"urn:example:scim:Badge","name":"Badge","description":"What opens <doors> & gates",` +
@@ -84,7 +84,7 @@ func TestParseExtension(t *testing.T) {
 	}
 }
 
-func TestParseExtension_errors(t *testing.T) {
+func TestParseExtension_rejectsInvalidSchemas(t *testing.T) {
 	one := func(attribute string) string { return `{"id":"urn:example:x","attributes":[` + attribute + `]}` }
 	many := func(n int) string {
 		parts := make([]string, n)
@@ -436,9 +436,9 @@ func FuzzParseExtension(f *testing.F) {
 			}
 			return
 		}
-		canonical := schema.CanonicalSchema(s)
+		canonical := schema.EncodeCanonicalSchema(s)
 		reparsed, err := schema.ParseExtension(canonical)
-		if err != nil || string(schema.CanonicalSchema(reparsed)) != string(canonical) {
+		if err != nil || string(schema.EncodeCanonicalSchema(reparsed)) != string(canonical) {
 			t.Fatalf("%s: %v", canonical, err)
 		}
 		if err := schema.CheckCompatible(s, reparsed); err != nil || schema.CheckCompatible(reparsed, s) != nil {

@@ -2,9 +2,9 @@ package schema
 
 import "reflect"
 
-// immutableRefs returns references to the immutable attributes and sub-attributes of a schema. Sub-attributes of
+// findImmutableAttributes returns references to the immutable attributes and sub-attributes of a schema. Sub-attributes of
 // multi-valued attributes are excluded, because list elements are replaced rather than modified.
-func immutableRefs(s *Schema) []Ref {
+func findImmutableAttributes(s *Schema) []Ref {
 	var refs []Ref
 	for i := range s.Attributes {
 		a := &s.Attributes[i]

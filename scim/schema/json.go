@@ -34,7 +34,7 @@ func DecodeJSON(body []byte) (any, error) {
 	}
 	r.skipSpace()
 	if r.pos < len(r.s) {
-		return nil, r.fail("unexpected text after the end of the JSON value")
+		return nil, r.syntaxError("unexpected text after the end of the JSON value")
 	}
 	return v, nil
 }
@@ -47,7 +47,7 @@ type jsonReader struct {
 	nodes int
 }
 
-func (r *jsonReader) fail(reason string) error {
+func (r *jsonReader) syntaxError(reason string) error {
 	return NewError(InvalidSyntax, "", "the body is not valid JSON at byte %d: %s", r.pos+1, reason)
 }
 
@@ -72,7 +72,7 @@ func (r *jsonReader) peek() byte {
 
 func (r *jsonReader) readValue(depth int) (any, error) {
 	if r.nodes++; r.nodes > MaxNodes {
-		return nil, r.fail("too many values")
+		return nil, r.syntaxError("too many values")
 	}
 	switch c := r.peek(); {
 	case c == '{':
@@ -93,12 +93,12 @@ func (r *jsonReader) readValue(depth int) (any, error) {
 			return word.value, nil
 		}
 	}
-	return nil, r.fail("expected a value")
+	return nil, r.syntaxError("expected a value")
 }
 
 func (r *jsonReader) readObject(depth int) (any, error) {
 	if depth > MaxDepth {
-		return nil, r.fail("too many levels of nesting")
+		return nil, r.syntaxError("too many levels of nesting")
 	}
 	r.pos++ // skip the opening brace
 	o := map[string]any{}
@@ -110,18 +110,18 @@ func (r *jsonReader) readObject(depth int) (any, error) {
 	for {
 		r.skipSpace()
 		if r.peek() != '"' {
-			return nil, r.fail("expected a quoted field name")
+			return nil, r.syntaxError("expected a quoted field name")
 		}
 		key, err := r.readString()
 		if err != nil {
 			return nil, err
 		}
 		if _, repeated := o[key]; repeated {
-			return nil, r.fail("the key " + Quote(key) + " appears twice in the same object")
+			return nil, r.syntaxError("the key " + Quote(key) + " appears twice in the same object")
 		}
 		r.skipSpace()
 		if r.peek() != ':' {
-			return nil, r.fail("expected a colon")
+			return nil, r.syntaxError("expected a colon")
 		}
 		r.pos++
 		r.skipSpace()
@@ -138,14 +138,14 @@ func (r *jsonReader) readObject(depth int) (any, error) {
 			r.pos++
 			return o, nil
 		default:
-			return nil, r.fail("expected a comma or }")
+			return nil, r.syntaxError("expected a comma or }")
 		}
 	}
 }
 
 func (r *jsonReader) readArray(depth int) (any, error) {
 	if depth > MaxDepth {
-		return nil, r.fail("too many levels of nesting")
+		return nil, r.syntaxError("too many levels of nesting")
 	}
 	r.pos++ // skip the opening bracket
 	list := []any{}
@@ -169,7 +169,7 @@ func (r *jsonReader) readArray(depth int) (any, error) {
 			r.pos++
 			return list, nil
 		default:
-			return nil, r.fail("expected a comma or ]")
+			return nil, r.syntaxError("expected a comma or ]")
 		}
 	}
 }
@@ -191,12 +191,12 @@ func (r *jsonReader) readNumber() (any, error) {
 	if r.peek() == '0' {
 		r.pos++
 	} else if !r.skipDigits() {
-		return nil, r.fail("expected a digit")
+		return nil, r.syntaxError("expected a digit")
 	}
 	if r.peek() == '.' {
 		r.pos++
 		if !r.skipDigits() {
-			return nil, r.fail("expected a digit")
+			return nil, r.syntaxError("expected a digit")
 		}
 	}
 	if c := r.peek(); c == 'e' || c == 'E' {
@@ -205,7 +205,7 @@ func (r *jsonReader) readNumber() (any, error) {
 			r.pos++
 		}
 		if !r.skipDigits() {
-			return nil, r.fail("expected a digit")
+			return nil, r.syntaxError("expected a digit")
 		}
 	}
 	return json.Number(r.s[start:r.pos]), nil
@@ -222,11 +222,11 @@ func (r *jsonReader) readString() (string, error) {
 		case c == '\\':
 			return r.readEscapedString(start)
 		case c < 0x20:
-			return "", r.fail("unescaped control character in a string")
+			return "", r.syntaxError("unescaped control character in a string")
 		}
 		r.pos++
 	}
-	return "", r.fail("unterminated string")
+	return "", r.syntaxError("unterminated string")
 }
 
 // readEscapedString reads the rest of a string that contains an escape sequence. The start argument is the offset of
@@ -246,13 +246,13 @@ func (r *jsonReader) readEscapedString(start int) (string, error) {
 			}
 			b = utf8.AppendRune(b, char)
 		case c < 0x20:
-			return "", r.fail("unescaped control character in a string")
+			return "", r.syntaxError("unescaped control character in a string")
 		default:
 			b = append(b, c)
 			r.pos++
 		}
 	}
-	return "", r.fail("unterminated string")
+	return "", r.syntaxError("unterminated string")
 }
 
 func (r *jsonReader) readEscapeSequence() (rune, error) {
@@ -262,27 +262,27 @@ func (r *jsonReader) readEscapeSequence() (rune, error) {
 		return rune("\"\\/\b\f\n\r\t"[at]), nil
 	}
 	if c != 'u' {
-		return 0, r.fail("invalid escape sequence in a string")
+		return 0, r.syntaxError("invalid escape sequence in a string")
 	}
 	r.pos++
 	first, ok := r.readHex()
 	if !ok {
-		return 0, r.fail(`expected four hexadecimal digits after \u`)
+		return 0, r.syntaxError(`expected four hexadecimal digits after \u`)
 	}
 	if first == 0 {
-		return 0, r.fail("the character U+0000 is not allowed")
+		return 0, r.syntaxError("the character U+0000 is not allowed")
 	}
 	if !utf16.IsSurrogate(first) {
 		return first, nil
 	}
 	if !strings.HasPrefix(r.s[r.pos:], `\u`) {
-		return 0, r.fail("unpaired surrogate in a string")
+		return 0, r.syntaxError("unpaired surrogate in a string")
 	}
 	r.pos += 2
 	second, ok := r.readHex()
 	char := utf16.DecodeRune(first, second)
 	if !ok || char == utf8.RuneError {
-		return 0, r.fail("unpaired surrogate in a string")
+		return 0, r.syntaxError("unpaired surrogate in a string")
 	}
 	return char, nil
 }

@@ -66,7 +66,7 @@ func (l *Lenience) Tolerate(quirk Quirk, path string) bool {
 // Find is like ResourceType.Find, but enforces the dialect. A name that deviates from RFC 7644 §3.10 is accepted only
 // if the dialect allows the deviation. Any quirks used are recorded.
 func (l *Lenience) Find(rt *ResourceType, name string) (Ref, bool) {
-	ref, needs, ok := rt.find(name)
+	ref, needs, ok := rt.findWithQuirks(name)
 	for _, quirk := range needs {
 		ok = ok && l.Tolerate(quirk, name)
 	}

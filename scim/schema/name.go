@@ -51,13 +51,13 @@ func (r Ref) String() string {
 //
 // ok is false if the resource type has no such attribute.
 func (rt *ResourceType) Find(name string) (ref Ref, ok bool) {
-	ref, _, ok = rt.find(name)
+	ref, _, ok = rt.findWithQuirks(name)
 	return ref, ok
 }
 
-// find is like Find, but also returns the quirks needed to accept this spelling of the name. The standard forms in RFC
+// findWithQuirks is like Find, but also returns the quirks needed to accept this spelling of the name. The standard forms in RFC
 // 7644 §3.10 need no quirks.
-func (rt *ResourceType) find(name string) (ref Ref, needs []Quirk, ok bool) {
+func (rt *ResourceType) findWithQuirks(name string) (ref Ref, needs []Quirk, ok bool) {
 	s, rest, exact := rt.splitURN(strings.TrimSpace(name))
 	attr, sub := splitSubAttribute(rest)
 	if s != nil && !exact || strings.HasPrefix(sub, ":") {

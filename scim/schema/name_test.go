@@ -88,7 +88,7 @@ func FuzzFind(f *testing.F) {
 		if !ok {
 			return
 		}
-		if second, needs, ok := rt.find(ref.String()); !ok || second != ref || needs != nil {
+		if second, needs, ok := rt.findWithQuirks(ref.String()); !ok || second != ref || needs != nil {
 			t.Errorf("%q resolves to %s, which resolves to %s, %v, %t", name, ref, second, needs, ok)
 		}
 	})

@@ -100,7 +100,7 @@ func (p *parser) readResource(body Object) (Object, error) {
 // the "within" argument. Keys that are paths, such as name.givenName, are handled by patch.ReadResource instead.
 func (p *parser) readAttributes(o Object, within *Schema, body Object) error {
 	for _, key := range sortedKeys(body) {
-		if p.tryPutCanonical(o, within, key, body[key]) {
+		if p.trySetCanonical(o, within, key, body[key]) {
 			continue
 		}
 		path, ref, known := p.ResolveKey(p.rt, within, key)
@@ -115,7 +115,7 @@ func (p *parser) readAttributes(o Object, within *Schema, body Object) error {
 			}
 		case ref.URN == "" && ref.Attr.Name == "schemas" || ref.Attr.Mutability == ReadOnly || ref.Attr.Mutability == WriteOnly:
 		default:
-			err = p.put(o, ref, body[key])
+			err = p.setAttribute(o, ref, body[key])
 		}
 		if err != nil {
 			return err
@@ -134,9 +134,9 @@ func ensureObject(o Object, key string) Object {
 	return ext
 }
 
-// put sets an attribute. A client may send the same attribute under several spellings, provided that the values are
+// setAttribute sets an attribute. A client may send the same attribute under several spellings, provided that the values are
 // equal.
-func (p *parser) put(o Object, ref Ref, v any) error {
+func (p *parser) setAttribute(o Object, ref Ref, v any) error {
 	value, err := p.ReadValue(ref.Attr, ref.String(), v)
 	if err == nil && ref.Attr.Linked {
 		err = CheckRawMembers(ref.String(), v)

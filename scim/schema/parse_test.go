@@ -146,7 +146,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestParse_errors(t *testing.T) {
+func TestParse_rejectsInvalidResources(t *testing.T) {
 	tests := []struct {
 		name, body, want, mention string
 	}{

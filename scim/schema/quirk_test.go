@@ -134,7 +134,7 @@ func patchResource(
 
 // Each quirk has an example input. With only that quirk allowed, the input is accepted and the quirk is recorded. With
 // only that quirk disallowed, the input is rejected or gives a different result.
-func TestQuirks_eachHasAnEffect(t *testing.T) {
+func TestQuirks_allHaveAnEffect(t *testing.T) {
 	const (
 		userHead  = `{"schemas":["` + schema.UserURN + `"],"userName":"u"`
 		patchHead = `{"schemas":["` + patch.URN + `"],"Operations":[`
@@ -301,7 +301,7 @@ func listIdentifiers(t *testing.T, name string) []string {
 	return names
 }
 
-func TestDialects(t *testing.T) {
+func TestDialect_Allows(t *testing.T) {
 	interop, strict := schema.Interop(), schema.Strict()
 	for i, row := range schema.QuirkTable() {
 		quirk := schema.Quirk(i)

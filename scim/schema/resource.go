@@ -50,7 +50,7 @@ func (rt *ResourceType) With(ext ...Extension) *ResourceType {
 	extended.Extensions = append(extended.Extensions, ext...)
 	extended.immutable = slices.Clip(rt.immutable)
 	for _, e := range ext {
-		extended.immutable = append(extended.immutable, immutableRefs(e.Schema)...)
+		extended.immutable = append(extended.immutable, findImmutableAttributes(e.Schema)...)
 		extended.onRequest = extended.onRequest ||
 			slices.ContainsFunc(e.Schema.Attributes, func(a Attribute) bool { return a.Returned == ReturnedRequest })
 	}

@@ -34,7 +34,7 @@ func TestMarshal(t *testing.T) {
 	}
 }
 
-func TestObject(t *testing.T) {
+func TestObjectAccessors(t *testing.T) {
 	o := Object{
 		"emails": []any{
 			Object{"value": "a"}, Object{"type": "x"}, Object{"value": "b", "primary": true}, Object{"value": "c"},
@@ -155,7 +155,7 @@ func TestProjection_omitsRequestOnlyAttributesByDefault(t *testing.T) {
 	}
 }
 
-func TestDiscovery(t *testing.T) {
+func TestSchemaDocument(t *testing.T) {
 	doc, err := json.Marshal(SchemaDocument(User().Core, "https://h/scim/v2"))
 	if err != nil {
 		t.Fatal(err)

@@ -86,7 +86,7 @@ func TestSchemaDocument_hasAllCharacteristics(t *testing.T) {
 	custom := mustParseExtension(t,
 		`{"id": "urn:example:scim:schemas:Badge:1.0:User", "attributes": [{"name": "page", "type": "reference"},
 		{"name": "doors", "type": "complex", "multiValued": true, "subAttributes": [{"name": "$ref", "type": "reference"}]}]}`)
-	if text := string(schema.CanonicalSchema(custom)); strings.Contains(text, "external") {
+	if text := string(schema.EncodeCanonicalSchema(custom)); strings.Contains(text, "external") {
 		t.Errorf("the stored schema contains the default referenceTypes: %s", text)
 	}
 	if doc := schema.SchemaDocument(custom, ""); doc.Name != "Badge" ||

@@ -41,7 +41,7 @@ func TestConversations(t *testing.T) {
 	}
 }
 
-func TestLoad_errors(t *testing.T) {
+func TestLoad_rejectsInvalidScripts(t *testing.T) {
 	for name, text := range map[string]string{
 		"other id":             `{"id":"y","steps":[]}`,
 		"unknown key":          `{"id":"x","stepps":[]}`,

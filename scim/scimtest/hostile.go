@@ -112,7 +112,7 @@ func HostileJSON() []Input {
 		{"100,000 open objects", strings.Repeat(`{"a":`, 100_000)},
 		{"200,000 empty objects", "[" + strings.Repeat("{},", 200_000) + "{}]"},
 		{"200,000 numbers", "[" + strings.Repeat("0,", 200_000) + "0]"},
-		{"50,000 names", "{" + generateFields(50_000) + "}"},
+		{"50,000 names", "{" + generateJSONFields(50_000) + "}"},
 		{"a repeated name", `{"schemas":[],"userName":"a","userName":"b"}`},
 		{"a repeated name, deep", `{"name":{"givenName":"a","givenName":"b"}}`},
 		{"an unclosed object", `{"userName":"a"`},
@@ -139,7 +139,7 @@ func HostileJSON() []Input {
 	}
 }
 
-func generateFields(n int) string {
+func generateJSONFields(n int) string {
 	var b strings.Builder
 	for i := range n {
 		fmt.Fprintf(&b, `"a%d":0,`, i)

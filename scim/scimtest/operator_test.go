@@ -56,7 +56,7 @@ func TestOperators(t *testing.T) {
 	}
 }
 
-func TestEvalPath_errors(t *testing.T) {
+func TestEvalPath_rejectsInvalidPaths(t *testing.T) {
 	for _, path := range []string{"s", "$x", "$[x]", "$['x", "$[1"} {
 		if _, err := evalPath(nil, path); err == nil {
 			t.Errorf("%s: no error", path)

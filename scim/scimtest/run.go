@@ -71,7 +71,7 @@ func (r *Runner) Run(ctx context.Context, c Conversation) Result {
 		return result
 	}
 	for _, step := range c.Steps {
-		for _, out := range p.play(step) {
+		for _, out := range p.runStep(step) {
 			result.Steps++
 			for _, text := range out.failures {
 				result.Failures = append(result.Failures, Failure{
@@ -155,10 +155,10 @@ type stepOutcome struct {
 	response Response
 }
 
-// play runs a step. If the step has parallel steps, it runs them concurrently.
-func (p *player) play(s Step) []stepOutcome {
+// runStep runs a step. If the step has parallel steps, it runs them concurrently.
+func (p *player) runStep(s Step) []stepOutcome {
 	if len(s.Parallel) == 0 {
-		return []stepOutcome{p.playSingle(s)}
+		return []stepOutcome{p.runSingleStep(s)}
 	}
 	outcomes := make([]stepOutcome, len(s.Parallel))
 	var wg sync.WaitGroup

@@ -25,9 +25,9 @@ func summarizeResponse(status int, body []byte) Response {
 	return Response{Status: status, ScimType: scimErr.ScimType, Detail: scimErr.Detail}
 }
 
-// playSingle runs a step that has no parallel substeps. If checkUnchanged is set, it also verifies that a rejected
+// runSingleStep runs a step that has no parallel substeps. If checkUnchanged is set, it also verifies that a rejected
 // request did not change the tenant's data.
-func (p *player) playSingle(s Step) stepOutcome {
+func (p *player) runSingleStep(s Step) stepOutcome {
 	if !p.checkUnchanged || s.Method == http.MethodGet {
 		return p.sendAndCheck(s)
 	}

@@ -115,10 +115,10 @@ func (c *scimClient) send(ctx context.Context, r request) (response, error) {
 // waitForRetry waits before the next attempt. It uses either the delay that the server requested or the IdP's own
 // backoff.
 func (c *scimClient) waitForRetry(ctx context.Context, attempt int, retryAfter time.Duration) error {
-	return pause.For(ctx, c.backoff(attempt, retryAfter))
+	return pause.For(ctx, c.backoffDelay(attempt, retryAfter))
 }
 
-func (c *scimClient) backoff(attempt int, retryAfter time.Duration) time.Duration {
+func (c *scimClient) backoffDelay(attempt int, retryAfter time.Duration) time.Duration {
 	wait := c.retryDelay << min(attempt-1, 16)
 	if retryAfter > 0 && !c.ignoresRetryAfter {
 		wait = retryAfter

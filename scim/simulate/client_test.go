@@ -109,7 +109,7 @@ func TestClient_computesBackoff(t *testing.T) {
 			time.Since(start) > time.Second {
 			t.Errorf("%s keeps waiting after the context is canceled: %v", c.dialect, err)
 		}
-		if got := client.backoff(c.attempt, c.retryAfter); got != c.want {
+		if got := client.backoffDelay(c.attempt, c.retryAfter); got != c.want {
 			t.Errorf("%s waits %s before attempt %d with Retry-After %s, want %s", c.dialect, got, c.attempt+1,
 				c.retryAfter, c.want)
 		}
@@ -211,7 +211,7 @@ func TestRateLimiter_spacesRequests(t *testing.T) {
 }
 
 // If a run cannot start, it returns an error immediately and sends no further requests.
-func TestRun_failsEarly(t *testing.T) {
+func TestRun_failsImmediatelyIfItCannotStart(t *testing.T) {
 	closed, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

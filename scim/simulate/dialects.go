@@ -73,7 +73,7 @@ func prefixedExternalID(prefix string) func(uint64, int) string {
 	}
 }
 
-func withSchemas(urns ...string) func(resource) {
+func newSchemasSetter(urns ...string) func(resource) {
 	return func(r resource) { r["schemas"] = urns }
 }
 
@@ -218,7 +218,7 @@ func jumpCloudDialect() Dialect {
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs()),
 			externalID:   prefixedExternalID("jc-"),
 			encodeActive: asJSONBoolean,
-			decorate:     withSchemas(userSchema, enterpriseSchema),
+			decorate:     newSchemasSetter(userSchema, enterpriseSchema),
 			update:       patchByPath,
 			find:         lookup{attr: "userName", operator: "eq", beforeCreate: true},
 		},
@@ -238,7 +238,7 @@ func googleDialect() Dialect {
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs()),
 			externalID:   prefixedExternalID("1"),
 			encodeActive: asJSONBoolean,
-			decorate:     withSchemas(userSchema),
+			decorate:     newSchemasSetter(userSchema),
 			update:       patchByPath,
 			find:         lookup{attr: "userName", operator: "eq", beforeCreate: true},
 		},
@@ -258,7 +258,7 @@ func keycloakDialect() Dialect {
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}),
 			externalID:   guidExternalID,
 			encodeActive: asJSONBoolean,
-			decorate:     withSchemas(userSchema),
+			decorate:     newSchemasSetter(userSchema),
 			update:       updateKeycloakUser,
 			find:         lookup{attr: "userName", pageSize: 100},
 		},
@@ -281,7 +281,7 @@ func authentikDialect() Dialect {
 		httpBehavior: m, connectionTest: probeServiceProviderConfig,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("other")}),
-			externalID: guidExternalID, encodeActive: asJSONBoolean, decorate: withSchemas(userSchema), update: replaceUser,
+			externalID: guidExternalID, encodeActive: asJSONBoolean, decorate: newSchemasSetter(userSchema), update: replaceUser,
 			find: lookup{attr: "userName", operator: "eq"},
 		},
 		groups: &groupBehavior{
@@ -312,7 +312,7 @@ func auth0Dialect() Dialect {
 			mapping:      slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("work")}, profileAttrs()),
 			externalID:   prefixedExternalID("auth0|"),
 			encodeActive: asJSONBoolean,
-			decorate:     withSchemas(userSchema),
+			decorate:     newSchemasSetter(userSchema),
 			read:         readsByLookup,
 			update:       replaceUser,
 			clears:       true,
@@ -330,7 +330,7 @@ func pingDialect() Dialect {
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs()),
 			externalID:   prefixedExternalID(""),
 			encodeActive: asJSONBoolean,
-			decorate:     withSchemas(userSchema, enterpriseSchema),
+			decorate:     newSchemasSetter(userSchema, enterpriseSchema),
 			update:       replaceUser,
 			clears:       true,
 			find:         lookup{attr: "userName", operator: "Eq", beforeCreate: true},
@@ -351,7 +351,7 @@ func pocketIDDialect() Dialect {
 		httpBehavior: defaultHTTPBehavior("pocket-id"), connectionTest: probePocketID,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work")}),
-			externalID: guidExternalID, encodeActive: asJSONBoolean, decorate: withSchemas(userSchema), update: replaceUser,
+			externalID: guidExternalID, encodeActive: asJSONBoolean, decorate: newSchemasSetter(userSchema), update: replaceUser,
 			find: lookup{attr: "externalId", pageSize: 1000}, listsAll: true,
 		},
 		groups: &groupBehavior{

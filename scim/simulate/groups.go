@@ -43,7 +43,7 @@ func withGroupSchema(body resource) resource {
 	return body
 }
 
-func membersWithID(refs []memberRef) []member {
+func toMembersWithID(refs []memberRef) []member {
 	members := []member{}
 	for _, r := range refs {
 		members = append(members, member{Value: r.id})
@@ -51,7 +51,7 @@ func membersWithID(refs []memberRef) []member {
 	return members
 }
 
-func membersWithDisplay(refs []memberRef) []member {
+func toMembersWithDisplay(refs []memberRef) []member {
 	members := []member{}
 	for _, r := range refs {
 		members = append(members, member{Value: r.id, Display: r.name})
@@ -59,8 +59,8 @@ func membersWithDisplay(refs []memberRef) []member {
 	return members
 }
 
-// membersWithRef converts refs to members, giving each a $ref that is relative to the base URL.
-func membersWithRef(refs []memberRef) []member {
+// toMembersWithRef converts refs to members, giving each a $ref that is relative to the base URL.
+func toMembersWithRef(refs []memberRef) []member {
 	members := []member{}
 	for _, r := range refs {
 		members = append(members, member{Value: r.id, Ref: "Users/" + r.id})
@@ -91,13 +91,13 @@ func createGroupWithExternalID(g groupState) request {
 
 func createGroupWithMembers(g groupState) request {
 	return newPost(groupsPath, withGroupSchema(resource{
-		"displayName": g.name, "externalId": g.externalID, "members": membersWithID(g.members),
+		"displayName": g.name, "externalId": g.externalID, "members": toMembersWithID(g.members),
 	}))
 }
 
 func createGroupWithMemberRefs(g groupState) request {
 	return newPost(groupsPath, withGroupSchema(resource{
-		"displayName": g.name, "externalId": g.externalID, "members": membersWithRef(g.members),
+		"displayName": g.name, "externalId": g.externalID, "members": toMembersWithRef(g.members),
 	}))
 }
 
@@ -107,7 +107,7 @@ type entraMember struct {
 	Value string  `json:"value"`
 }
 
-func entraMembers(refs []memberRef) []entraMember {
+func toEntraMembers(refs []memberRef) []entraMember {
 	var members []entraMember
 	for _, r := range refs {
 		members = append(members, entraMember{Value: r.id})
@@ -123,10 +123,10 @@ func updateEntraGroup(c groupChange) []request {
 		requests = append(requests, newPatch(c.path(), operation{"Replace", "displayName", c.name}))
 	}
 	for batch := range slices.Chunk(c.added, c.batchSize) {
-		requests = append(requests, newPatch(c.path(), operation{"Add", "members", entraMembers(batch)}))
+		requests = append(requests, newPatch(c.path(), operation{"Add", "members", toEntraMembers(batch)}))
 	}
 	for batch := range slices.Chunk(c.removed, c.batchSize) {
-		requests = append(requests, newPatch(c.path(), operation{"Remove", "members", entraMembers(batch)}))
+		requests = append(requests, newPatch(c.path(), operation{"Remove", "members", toEntraMembers(batch)}))
 	}
 	return requests
 }
@@ -137,7 +137,7 @@ func updateEntraCompliantGroup(c groupChange) []request {
 		requests = append(requests, newPatch(c.path(), operation{Op: "replace", Value: resource{"displayName": c.name}}))
 	}
 	for batch := range slices.Chunk(c.added, c.batchSize) {
-		requests = append(requests, newPatch(c.path(), operation{"add", "members", entraMembers(batch)}))
+		requests = append(requests, newPatch(c.path(), operation{"add", "members", toEntraMembers(batch)}))
 	}
 	return append(requests, removeMembersByFilter(&c, "remove", nil)...)
 }
@@ -166,7 +166,7 @@ func updateOktaGroup(c groupChange) []request {
 	name := []operation{{Op: "replace", Value: resource{"id": c.id, "displayName": c.name}}}
 	requests := removeMembersByFilter(&c, "remove", name)
 	for i := 0; i < len(c.added); i += c.batchSize {
-		add := operation{"add", "members", membersWithDisplay(c.added[i:min(i+c.batchSize, len(c.added))])}
+		add := operation{"add", "members", toMembersWithDisplay(c.added[i:min(i+c.batchSize, len(c.added))])}
 		requests = append(requests, newPatch(c.path(), add))
 	}
 	return requests
@@ -177,7 +177,7 @@ func updateOktaGroup(c groupChange) []request {
 func updateOneLoginGroup(c groupChange) []request {
 	requests := renameGroup(&c)
 	for batch := range slices.Chunk(c.added, c.batchSize) {
-		requests = append(requests, newPatch(c.path(), operation{"add", "members", membersWithID(batch)}))
+		requests = append(requests, newPatch(c.path(), operation{"add", "members", toMembersWithID(batch)}))
 	}
 	return append(requests, removeMembersByFilter(&c, "remove", nil)...)
 }
@@ -191,10 +191,10 @@ func updateJumpCloudGroup(c groupChange) []request {
 		toAdd = append([]memberRef{c.members[0]}, toAdd...)
 	}
 	for batch := range slices.Chunk(toAdd, c.batchSize) {
-		requests = append(requests, newPatch(c.path(), operation{"add", "members", membersWithID(batch)}))
+		requests = append(requests, newPatch(c.path(), operation{"add", "members", toMembersWithID(batch)}))
 	}
 	for batch := range slices.Chunk(c.removed, c.batchSize) {
-		requests = append(requests, newPatch(c.path(), operation{"remove", "members", membersWithID(batch)}))
+		requests = append(requests, newPatch(c.path(), operation{"remove", "members", toMembersWithID(batch)}))
 	}
 	return requests
 }
@@ -215,10 +215,10 @@ func updateAuthentikGroup(c groupChange) []request {
 	}
 	var ops []operation
 	for _, r := range c.added {
-		ops = append(ops, operation{"add", "members", membersWithID([]memberRef{r})})
+		ops = append(ops, operation{"add", "members", toMembersWithID([]memberRef{r})})
 	}
 	for _, r := range c.removed {
-		ops = append(ops, operation{"remove", "members", membersWithID([]memberRef{r})})
+		ops = append(ops, operation{"remove", "members", toMembersWithID([]memberRef{r})})
 	}
 	for batch := range slices.Chunk(ops, c.batchSize) {
 		requests = append(requests, newPatch(c.path(), batch...))
@@ -231,7 +231,7 @@ func updateKeycloakGroup(c groupChange) []request {
 	requests := renameGroup(&c)
 	switch {
 	case len(c.members) > 0:
-		return append(requests, newPatch(c.path(), operation{"replace", "members", membersWithRef(c.members)}))
+		return append(requests, newPatch(c.path(), operation{"replace", "members", toMembersWithRef(c.members)}))
 	case len(c.removed) > 0:
 		return append(requests, newPatch(c.path(), operation{"remove", "members", json.RawMessage("null")}))
 	}
@@ -240,7 +240,7 @@ func updateKeycloakGroup(c groupChange) []request {
 
 // replaceGroup sends the whole group in a PUT request.
 func replaceGroup(c groupChange) []request {
-	group := withGroupSchema(resource{"id": c.id, "displayName": c.name, "members": membersWithDisplay(c.members)})
+	group := withGroupSchema(resource{"id": c.id, "displayName": c.name, "members": toMembersWithDisplay(c.members)})
 	if c.externalID != "" {
 		group["externalId"] = c.externalID
 	}

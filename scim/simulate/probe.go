@@ -54,8 +54,8 @@ func probeOneLogin(domain string) []probeStep {
 	return []probeStep{expectEmptyList(r), expectOK(newGet(groupsPath))}
 }
 
-// probeGroupName returns the name of the group that a connection test creates.
-func probeGroupName(domain string) string { return "Connection test of " + domain }
+// connectionTestGroupName returns the name of the group that a connection test creates.
+func connectionTestGroupName(domain string) string { return "Connection test of " + domain }
 
 // probeJumpCloud creates, updates and deletes a user and a group, as JumpCloud's "Test Connection" button does.
 func probeJumpCloud(domain string) []probeStep {
@@ -68,7 +68,7 @@ func probeJumpCloud(domain string) []probeStep {
 		}
 	}
 	group := func(members ...member) resource {
-		return withGroupSchema(resource{"displayName": probeGroupName(domain), "members": append([]member{}, members...)})
+		return withGroupSchema(resource{"displayName": connectionTestGroupName(domain), "members": append([]member{}, members...)})
 	}
 	deleteStatuses := []int{http.StatusOK, http.StatusNoContent}
 	return []probeStep{

@@ -27,8 +27,8 @@ func (d *rng) intN(n int) int { return int(d.next() % uint64(n)) }
 // pick returns a random element of choices.
 func pick[T any](d *rng, choices []T) T { return choices[d.intN(len(choices))] }
 
-// sample returns up to n randomly chosen candidates, in random order, and the remaining candidates.
-func sample(d *rng, candidates []int, n int) (picked, rest []int) {
+// pickN returns up to n randomly chosen candidates, in random order, and the remaining candidates.
+func pickN(d *rng, candidates []int, n int) (picked, rest []int) {
 	rest = append([]int{}, candidates...)
 	n = min(n, len(rest))
 	for i := range n {

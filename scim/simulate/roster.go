@@ -108,7 +108,7 @@ func (p *plan) newTeam(r *Roster, key int) Team {
 	t := Team{Key: key, Members: make(map[int]bool), ExternalID: p.externalID(p.seed, -1-key)}
 	t.Name = p.teamName(d, key)
 	size := min(max(3, len(r.People)/(4*(key+1))), len(r.People))
-	members, _ := sample(d, r.personKeys(func(n *Person) bool { return !n.Deleted }), size)
+	members, _ := pickN(d, r.findPersonKeys(func(n *Person) bool { return !n.Deleted }), size)
 	for _, m := range members {
 		t.Members[m] = true
 	}
@@ -119,7 +119,7 @@ func (p *plan) teamName(d *rng, key int) string {
 	return fmt.Sprintf("%s %s %d %s", pick(d, cities), pick(d, departments), key+1, p.groupSuffix)
 }
 
-func (r *Roster) personKeys(match func(*Person) bool) []int {
+func (r *Roster) findPersonKeys(match func(*Person) bool) []int {
 	var keys []int
 	for i := range r.People {
 		if match(&r.People[i]) {
@@ -129,7 +129,7 @@ func (r *Roster) personKeys(match func(*Person) bool) []int {
 	return keys
 }
 
-func (r *Roster) teamKeys(match func(*Team) bool) []int {
+func (r *Roster) findTeamKeys(match func(*Team) bool) []int {
 	var keys []int
 	for i := range r.Teams {
 		if match(&r.Teams[i]) {
@@ -153,7 +153,7 @@ func percentOf(n, percent int) int { return min(n, max(1, n*percent/100)) }
 // nextRoster returns a copy of r with the changes of one incremental cycle applied.
 func (p *plan) nextRoster(r Roster, cycle int) Roster {
 	r, d := r.clone(), newRNG(p.seed, forCycle, uint64(cycle))
-	headcount := len(r.personKeys(func(n *Person) bool { return !n.Deleted }))
+	headcount := len(r.findPersonKeys(func(n *Person) bool { return !n.Deleted }))
 	p.changePeople(&r, d, headcount)
 	p.applyLifecycleChanges(&r, d)
 	for range percentOf(headcount, 2) {
@@ -169,13 +169,13 @@ func (p *plan) nextRoster(r Roster, cycle int) Roster {
 // changePeople applies random changes to some people: a new name, a promotion, a suspension or a new manager. Each
 // person gets at most one of these changes.
 func (p *plan) changePeople(r *Roster, d *rng, headcount int) {
-	rest := r.personKeys(func(n *Person) bool { return n.Active && !n.Deleted })
+	rest := r.findPersonKeys(func(n *Person) bool { return n.Active && !n.Deleted })
 	var chosen []int
-	chosen, rest = sample(d, rest, percentOf(headcount, 2))
+	chosen, rest = pickN(d, rest, percentOf(headcount, 2))
 	for _, k := range chosen {
 		p.setName(&r.People[k], pick(d, givenNames), pick(d, familyNames))
 	}
-	chosen, rest = sample(d, rest, percentOf(headcount, 5))
+	chosen, rest = pickN(d, rest, percentOf(headcount, 5))
 	for i, k := range chosen {
 		n := &r.People[k]
 		n.Title, n.Department = pick(d, titles)+" II", pick(d, departments)
@@ -184,13 +184,13 @@ func (p *plan) changePeople(r *Roster, d *rng, headcount int) {
 			n.Phone = ""
 		}
 	}
-	chosen, rest = sample(d, rest, max(2, percentOf(headcount, 3))) // suspend at least two people, so that one can be reactivated and one deleted
+	chosen, rest = pickN(d, rest, max(2, percentOf(headcount, 3))) // suspend at least two people, so that one can be reactivated and one deleted
 	for _, k := range chosen {
 		r.People[k].Active = false
 	}
-	chosen, rest = sample(d, rest, percentOf(headcount, 2))
+	chosen, rest = pickN(d, rest, percentOf(headcount, 2))
 	for _, k := range chosen {
-		if managers, _ := sample(d, rest, 1); len(managers) == 1 && managers[0] != k {
+		if managers, _ := pickN(d, rest, 1); len(managers) == 1 && managers[0] != k {
 			r.People[k].Manager = managers[0]
 		}
 	}
@@ -199,14 +199,14 @@ func (p *plan) changePeople(r *Roster, d *rng, headcount int) {
 // applyLifecycleChanges reactivates some suspended people. If the IdP deletes users, this function also deletes some
 // suspended people. Finally, it restores one previously deleted person.
 func (p *plan) applyLifecycleChanges(r *Roster, d *rng) {
-	deleted := r.personKeys(func(n *Person) bool { return n.Deleted })
-	suspended := r.personKeys(func(n *Person) bool { return !n.Active && !n.Deleted })
-	reactivated, rest := sample(d, suspended, percentOf(len(suspended), 33))
+	deleted := r.findPersonKeys(func(n *Person) bool { return n.Deleted })
+	suspended := r.findPersonKeys(func(n *Person) bool { return !n.Active && !n.Deleted })
+	reactivated, rest := pickN(d, suspended, percentOf(len(suspended), 33))
 	for _, k := range reactivated {
 		r.People[k].Active = true
 	}
 	if p.deletes {
-		toDelete, _ := sample(d, rest, percentOf(len(rest), 33))
+		toDelete, _ := pickN(d, rest, percentOf(len(rest), 33))
 		for _, k := range toDelete {
 			r.People[k].Deleted = true
 			for _, t := range r.Teams {
@@ -214,7 +214,7 @@ func (p *plan) applyLifecycleChanges(r *Roster, d *rng) {
 			}
 		}
 	}
-	restored, _ := sample(d, deleted, 1)
+	restored, _ := pickN(d, deleted, 1)
 	for _, k := range restored {
 		r.People[k].Deleted, r.People[k].Active = false, true
 	}
@@ -222,7 +222,7 @@ func (p *plan) applyLifecycleChanges(r *Roster, d *rng) {
 
 // replaceManagers assigns a new manager to each person whose manager was deleted.
 func (r *Roster) replaceManagers(d *rng) {
-	staff := r.personKeys(func(n *Person) bool { return !n.Deleted })
+	staff := r.findPersonKeys(func(n *Person) bool { return !n.Deleted })
 	for i := range r.People {
 		n := &r.People[i]
 		if n.Manager == noManager || !r.People[n.Manager].Deleted {
@@ -242,18 +242,18 @@ func (r *Roster) replaceManagers(d *rng) {
 }
 
 func (p *plan) changeTeams(r *Roster, d *rng) {
-	rest := r.teamKeys(func(t *Team) bool { return !t.Deleted })
+	rest := r.findTeamKeys(func(t *Team) bool { return !t.Deleted })
 	count := len(rest)
 	if count == 0 {
 		return
 	}
 	var chosen []int
-	chosen, rest = sample(d, rest, percentOf(count, 5))
+	chosen, rest = pickN(d, rest, percentOf(count, 5))
 	for _, k := range chosen {
 		r.Teams[k].Name = "New " + p.teamName(d, k)
 	}
 	if count > 2 {
-		chosen, _ = sample(d, rest, percentOf(count, 4))
+		chosen, _ = pickN(d, rest, percentOf(count, 4))
 		for _, k := range chosen {
 			r.Teams[k].Deleted, r.Teams[k].Members = true, map[int]bool{}
 		}
@@ -261,20 +261,20 @@ func (p *plan) changeTeams(r *Roster, d *rng) {
 	for range percentOf(count, 4) {
 		r.Teams = append(r.Teams, p.newTeam(r, len(r.Teams)))
 	}
-	staff := r.personKeys(func(n *Person) bool { return !n.Deleted })
-	for _, k := range r.teamKeys(func(t *Team) bool { return !t.Deleted }) {
-		r.Teams[k].churnMembers(d, staff)
+	staff := r.findPersonKeys(func(n *Person) bool { return !n.Deleted })
+	for _, k := range r.findTeamKeys(func(t *Team) bool { return !t.Deleted }) {
+		r.Teams[k].changeRandomMembers(d, staff)
 	}
 }
 
-// churnMembers adds some members and removes others. If a person is picked for both, the removal wins.
-func (t *Team) churnMembers(d *rng, staff []int) {
+// changeRandomMembers adds some members and removes others. If a person is picked for both, the removal wins.
+func (t *Team) changeRandomMembers(d *rng, staff []int) {
 	members := slices.Sorted(maps.Keys(t.Members))
 	if len(members) == 0 {
 		return
 	}
-	leavers, _ := sample(d, members, percentOf(len(members), 3))
-	joiners, _ := sample(d, staff, percentOf(len(members), 3))
+	leavers, _ := pickN(d, members, percentOf(len(members), 3))
+	joiners, _ := pickN(d, staff, percentOf(len(members), 3))
 	for _, k := range joiners {
 		t.Members[k] = true
 	}

@@ -190,12 +190,12 @@ func (s *session) runCycle(ctx context.Context, name string) error {
 		name  string
 		tasks func() []task
 	}{
-		{"survey", s.listingTasks},
-		{"users", func() []task { return s.userTasks(false) }},
-		{"managers", func() []task { return s.userTasks(true) }},
-		{"deletions", s.deletionTasks},
-		{"groups", s.groupTasks},
-		{"memberships", s.membershipTasks},
+		{"survey", s.buildListingTasks},
+		{"users", func() []task { return s.buildUserTasks(false) }},
+		{"managers", func() []task { return s.buildUserTasks(true) }},
+		{"deletions", s.buildDeletionTasks},
+		{"groups", s.buildGroupTasks},
+		{"memberships", s.buildMembershipTasks},
 	}
 	for _, step := range steps {
 		if err := s.runPhase(ctx, name+": "+step.name, step.tasks()); err != nil {

@@ -237,9 +237,9 @@ func (s *session) findResource(ctx context.Context, c *createSpec) (resource, er
 	return matches[0], nil
 }
 
-// listingTasks returns tasks that list all users or groups, as some IdPs do at the start of each cycle. If a known
+// buildListingTasks returns tasks that list all users or groups, as some IdPs do at the start of each cycle. If a known
 // resource is missing from a list, the task records a difference.
-func (s *session) listingTasks() []task {
+func (s *session) buildListingTasks() []task {
 	var tasks []task
 	if ub := &s.Dialect.users; ub.listsAll {
 		tasks = append(tasks, task{"all users", func(ctx context.Context) error {

@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// groupTasks returns a task for each group that must be created or deleted.
-func (s *session) groupTasks() []task {
+// buildGroupTasks returns a task for each group that must be created or deleted.
+func (s *session) buildGroupTasks() []task {
 	var tasks []task
 	for key := range s.roster.Teams {
 		t, k := &s.roster.Teams[key], &s.teams[key]
@@ -76,12 +76,12 @@ func (s *session) loadExistingGroup(ctx context.Context, k *knownTeam) error {
 	if err != nil {
 		return err
 	}
-	k.name, k.members = stringAttr(r, "displayName"), s.rosterMembers(r)
+	k.name, k.members = stringAttr(r, "displayName"), s.memberPersonKeys(r)
 	return nil
 }
 
-// rosterMembers returns the person keys of a group's members. Members who are not in the roster are skipped.
-func (s *session) rosterMembers(group resource) map[int]bool {
+// memberPersonKeys returns the person keys of a group's members. Members who are not in the roster are skipped.
+func (s *session) memberPersonKeys(group resource) map[int]bool {
 	keys := make(map[string]int, len(s.people))
 	for key := range s.people {
 		if id := s.people[key].id; id != "" {
@@ -107,8 +107,8 @@ func memberIDs(group resource) []string {
 	return ids
 }
 
-// membershipTasks returns a task for each group whose name or members may need to be updated.
-func (s *session) membershipTasks() []task {
+// buildMembershipTasks returns a task for each group whose name or members may need to be updated.
+func (s *session) buildMembershipTasks() []task {
 	var tasks []task
 	for key := range s.roster.Teams {
 		t, k := &s.roster.Teams[key], &s.teams[key]
@@ -193,7 +193,7 @@ func (s *session) refreshGroup(ctx context.Context, key int) error {
 	if len(h.readQuery) > 0 { // the query excludes the members
 		return nil
 	}
-	members := s.rosterMembers(r)
+	members := s.memberPersonKeys(r)
 	if k.confirmed && !maps.Equal(members, k.members) {
 		s.findings.add(KindMismatch, t.Name,
 			"had unexpected members when it was read before an update")

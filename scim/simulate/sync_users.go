@@ -6,9 +6,9 @@ import (
 	"maps"
 )
 
-// userTasks returns a task for each user who must be created or updated. Managers can be set only after all users have
+// buildUserTasks returns a task for each user who must be created or updated. Managers can be set only after all users have
 // IDs, so they are set in a second pass, in which withManager is true.
-func (s *session) userTasks(withManager bool) []task {
+func (s *session) buildUserTasks(withManager bool) []task {
 	var tasks []task
 	for key := range s.roster.People {
 		p, k := &s.roster.People[key], &s.people[key]
@@ -89,7 +89,7 @@ func (s *session) createUser(ctx context.Context, key int) error {
 		path:         usersPath,
 		find:         &ub.find,
 		key:          s.lookupKey(p),
-		request:      newPost(usersPath, ub.fullUser(want)),
+		request:      newPost(usersPath, ub.buildUserBody(want)),
 		listsAll:     ub.listsAll,
 		maybeCreated: &k.maybeCreated,
 	})
@@ -156,8 +156,8 @@ func (s *session) getIfExists(ctx context.Context, r request) (_ resource, missi
 	return body, false, err
 }
 
-// deletionTasks returns a task for each user who must be deleted.
-func (s *session) deletionTasks() []task {
+// buildDeletionTasks returns a task for each user who must be deleted.
+func (s *session) buildDeletionTasks() []task {
 	var tasks []task
 	for key := range s.roster.People {
 		p, k := &s.roster.People[key], &s.people[key]

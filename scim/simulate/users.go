@@ -48,8 +48,8 @@ type userChange struct {
 	after, before attrValues
 }
 
-// fullUser returns the body of a POST or PUT request for a user with the given values.
-func (ub *userBehavior) fullUser(v attrValues) resource {
+// buildUserBody returns the body of a POST or PUT request for a user with the given values.
+func (ub *userBehavior) buildUserBody(v attrValues) resource {
 	r := make(resource)
 	for i := range ub.mapping {
 		a := &ub.mapping[i]
@@ -83,7 +83,7 @@ func asStringBoolean(b bool) any {
 
 // replaceUser sends the whole user in a PUT request.
 func replaceUser(u userChange) []request {
-	user := u.behavior.fullUser(u.after)
+	user := u.behavior.buildUserBody(u.after)
 	user["id"] = u.id
 	return []request{newPut(userPath(u.id), user)}
 }
@@ -91,7 +91,7 @@ func replaceUser(u userChange) []request {
 // replaceUserFromTemplate is like replaceUser, but imitates OneLogin's template engine. OneLogin does not fill in the
 // ID, and leaves a trailing "?" in the URL.
 func replaceUserFromTemplate(u userChange) []request {
-	r := newPut(userPath(u.id), u.behavior.fullUser(u.after))
+	r := newPut(userPath(u.id), u.behavior.buildUserBody(u.after))
 	r.suffix = "?"
 	return []request{r}
 }

@@ -82,7 +82,7 @@ func (s *session) isSimulated(r resource) bool {
 		return strings.HasSuffix(name, "@"+s.plan.domain) || strings.HasSuffix(name, "@probe."+s.plan.domain)
 	}
 	name = stringAttr(r, "displayName")
-	return strings.HasSuffix(name, " "+s.plan.groupSuffix) || name == probeGroupName(s.plan.domain)
+	return strings.HasSuffix(name, " "+s.plan.groupSuffix) || name == connectionTestGroupName(s.plan.domain)
 }
 
 // verifyUsers compares the list of users with the roster.
@@ -103,7 +103,7 @@ func (s *session) verifyUsers(listed []resource) {
 		s.reportMismatches(p.UserName, "the list of users", s.desiredValues(key, true),
 			resourceValues(s.Dialect.users.mapping, r))
 	}
-	s.reportLeftovers(byID, func(name string) bool {
+	s.reportUnexpectedResources(byID, func(name string) bool {
 		return slices.ContainsFunc(s.roster.People, func(p Person) bool {
 			return !p.Deleted && strings.EqualFold(p.UserName, name)
 		})
@@ -129,7 +129,7 @@ func (s *session) verifyGroups(listed []resource) {
 			s.findings.add(KindMismatch, t.Name, "has the name "+quote(name)+" in the list of groups")
 		}
 	}
-	s.reportLeftovers(byID, func(name string) bool {
+	s.reportUnexpectedResources(byID, func(name string) bool {
 		return slices.ContainsFunc(s.roster.Teams, func(t Team) bool { return !t.Deleted && strings.EqualFold(t.Name, name) })
 	})
 }
@@ -144,9 +144,9 @@ func (s *session) indexSimulatedByID(listed []resource) map[string]resource {
 	return byID
 }
 
-// reportLeftovers records a difference for each resource in byID. A resource whose name is in the roster is reported as
+// reportUnexpectedResources records a difference for each resource in byID. A resource whose name is in the roster is reported as
 // a duplicate. Any other resource is reported as one that should not exist.
-func (s *session) reportLeftovers(byID map[string]resource, inRoster func(name string) bool) {
+func (s *session) reportUnexpectedResources(byID map[string]resource, inRoster func(name string) bool) {
 	for id, r := range byID {
 		if inRoster(resourceName(r)) {
 			s.findings.add(KindDuplicate, resourceName(r), "has a duplicate with ID "+id)

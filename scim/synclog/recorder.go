@@ -93,7 +93,7 @@ func (r *Recorder) RecordTokenUse(org directory.OrganizationID, token directory.
 	use, ok := r.uses[token]
 	if !ok {
 		if len(r.uses) >= maxUsedTokens {
-			r.metrics.countDropped(labelUse, 1)
+			r.metrics.recordDropped(labelUse, 1)
 			return
 		}
 		use = &tokenUse{TokenUse: command.TokenUse{Organization: org, ID: token}, isNew: true}
@@ -155,7 +155,7 @@ func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 	case f.count >= limit:
 		f.lastSuppressed, f.suppressed = row, f.suppressed+1
 	case r.buffered >= maxFailures:
-		r.metrics.countDropped(labelFailure, 1)
+		r.metrics.recordDropped(labelFailure, 1)
 	default:
 		f.rows, f.count = append(f.rows, row), f.count+1
 		if r.buffered++; r.buffered >= flushThreshold {
@@ -235,14 +235,14 @@ func (r *Recorder) send(ctx context.Context) bool {
 		_, err := r.proposer.Propose(ctx, c)
 		kind := directory.KindOf(err)
 		if kind == directory.KindUnavailable || kind == directory.KindExpired || ctx.Err() != nil && err != nil {
-			r.metrics.countFlush(c, "failed")
+			r.metrics.recordFlush(c, "failed")
 			return false
 		}
 		outcome := "ok"
 		if err != nil { // for example, the organization was deleted
 			outcome = "refused"
 		}
-		r.metrics.countFlush(c, outcome)
+		r.metrics.recordFlush(c, outcome)
 		r.unsent = r.unsent[1:]
 		r.releaseRows(c)
 	}
@@ -392,7 +392,7 @@ func newRecorderMetrics(reg prometheus.Registerer) recorderMetrics {
 		}, []string{"what", "outcome"}),
 	}
 	for _, what := range []string{labelUse, labelFailure} { // start at 0, so that alerts see the first increase
-		m.countDropped(what, 0)
+		m.recordDropped(what, 0)
 	}
 	if reg != nil {
 		reg.MustRegister(m.dropped, m.flushes)
@@ -400,11 +400,11 @@ func newRecorderMetrics(reg prometheus.Registerer) recorderMetrics {
 	return m
 }
 
-func (m recorderMetrics) countDropped(what string, n int) {
+func (m recorderMetrics) recordDropped(what string, n int) {
 	m.dropped.WithLabelValues(what).Add(float64(n))
 }
 
-func (m recorderMetrics) countFlush(c command.Command, outcome string) {
+func (m recorderMetrics) recordFlush(c command.Command, outcome string) {
 	what := labelUse
 	if c.Payload.Kind() == command.KindAppendSyncLog {
 		what = labelFailure

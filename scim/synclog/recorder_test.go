@@ -27,7 +27,7 @@ type spyLedger struct {
 
 func newSpyLedger(t testing.TB, organizations ...directory.OrganizationID) *spyLedger {
 	s := &spyLedger{t: t, Ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, command.MaxLevel)}
-	s.BeforeApply(func(c command.Command) error {
+	s.SetBeforeApplyHook(func(c command.Command) error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.proposed = append(s.proposed, c)
@@ -51,7 +51,7 @@ func (s *spyLedger) takeCommands() []command.Command {
 	return commands
 }
 
-func (s *spyLedger) rows(org directory.OrganizationID) []*directory.SyncRow {
+func (s *spyLedger) syncLogRows(org directory.OrganizationID) []*directory.SyncRow {
 	o, _ := s.FSM.View().Organization(org)
 	var rows []*directory.SyncRow
 	for row := range o.SyncLog() {
@@ -98,12 +98,12 @@ func TestRecorder_writesFailuresOnFlush(t *testing.T) {
 	if commands := r.takeCommands(); len(commands) != 3 {
 		t.Errorf("%d commands, want one for each organization", len(commands))
 	}
-	rows := r.rows("acme")
+	rows := r.syncLogRows("acme")
 	if len(rows) != 2 || rows[1].Detail != "failure 1" || rows[0].Detail != "failure 3" || rows[0].At == 0 ||
 		!rows[0].Failed() {
 		t.Errorf("acme has %v", rows)
 	}
-	if len(r.rows("globex")) != 1 {
+	if len(r.syncLogRows("globex")) != 1 {
 		t.Error("the row for globex is missing")
 	}
 	r.tick()
@@ -121,12 +121,12 @@ func TestRecorder_limitsRowsPerOrganization(t *testing.T) {
 	}
 	r.Add("globex", failureRow(1))
 	r.tick()
-	rows := r.rows("acme")
+	rows := r.syncLogRows("acme")
 	if len(rows) != failuresPerSecond || rows[0].Detail != "failure 19 (and 80 more like it)" ||
 		rows[1].Detail != "failure 18" {
 		t.Fatalf("%d rows, the last is %q", len(rows), rows[0].Detail)
 	}
-	if len(r.rows("globex")) != 1 {
+	if len(r.syncLogRows("globex")) != 1 {
 		t.Error("the row for globex is missing")
 	}
 	// The limit resets every second. If rows are suppressed after a flush, they are reported in the following second.
@@ -137,12 +137,12 @@ func TestRecorder_limitsRowsPerOrganization(t *testing.T) {
 	r.Add("acme", failureRow(98))
 	r.Add("acme", failureRow(99))
 	r.flush(t.Context(), false)
-	if rows := r.rows("acme"); len(rows) != 2*failuresPerSecond {
+	if rows := r.syncLogRows("acme"); len(rows) != 2*failuresPerSecond {
 		t.Errorf("%d rows after a second", len(rows))
 	}
 	r.Advance(time.Second)
 	r.tick()
-	if rows := r.rows("acme"); len(rows) != 2*failuresPerSecond+1 || rows[0].Detail != "failure 99 (and 1 more like it)" {
+	if rows := r.syncLogRows("acme"); len(rows) != 2*failuresPerSecond+1 || rows[0].Detail != "failure 99 (and 1 more like it)" {
 		t.Errorf("%d rows, the last is %q", len(rows), rows[0].Detail)
 	}
 	if long := appendSuppressedCount(strings.Repeat("ü", 300), 7); len(long) > maxDetail ||
@@ -199,12 +199,12 @@ func TestRecorder_logsIgnoredNamesOncePerCycle(t *testing.T) {
 		r.Add("globex", failureRow(1))
 	}
 	r.Flush(t.Context())
-	if acme, globex := len(r.rows("acme")), len(r.rows("globex")); acme != 2 || globex != 4 {
+	if acme, globex := len(r.syncLogRows("acme")), len(r.syncLogRows("globex")); acme != 2 || globex != 4 {
 		t.Errorf("%d and %d rows", acme, globex)
 	}
 	addIgnored("acme", "shoe")
 	r.Flush(t.Context())
-	if acme := len(r.rows("acme")); acme != 3 {
+	if acme := len(r.syncLogRows("acme")); acme != 3 {
 		t.Errorf("%d rows after another cycle", acme)
 	}
 }
@@ -218,11 +218,11 @@ func TestRecorder_retriesWithoutDuplicates(t *testing.T) {
 	r.Add("acme", failureRow(2))
 	r.tick()
 	r.SetUnavailable(false)
-	r.AfterApply(func(command.Command) error { return directory.Unavailable(time.Second, nil, "the answer was lost") })
+	r.SetAfterApplyHook(func(command.Command) error { return directory.Unavailable(time.Second, nil, "the answer was lost") })
 	r.tick()
-	r.AfterApply(nil)
+	r.SetAfterApplyHook(nil)
 	r.tick()
-	rows := r.rows("acme")
+	rows := r.syncLogRows("acme")
 	if len(rows) != 2 || rows[1].Detail != "failure 1" || rows[0].Detail != "failure 2" {
 		t.Errorf("%d rows", len(rows))
 	}
@@ -346,7 +346,7 @@ func TestRecorder_flushWaitsForLeader(t *testing.T) {
 			defer cancel()
 			start := time.Now()
 			r.Flush(ctx)
-			if rows, elapsed := len(s.rows("acme")), time.Since(start); rows != want || elapsed > min(timeout, 3*time.Second) {
+			if rows, elapsed := len(s.syncLogRows("acme")), time.Since(start); rows != want || elapsed > min(timeout, 3*time.Second) {
 				t.Errorf("%d rows after %s with a timeout of %s", rows, elapsed, timeout)
 			}
 		})
@@ -371,7 +371,7 @@ func TestRecorder_flushesInBackground(t *testing.T) {
 		})
 	}
 	writing.Wait()
-	for deadline := time.Now().Add(10 * time.Second); len(s.rows("acme")) == 0; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(10 * time.Second); len(s.syncLogRows("acme")) == 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("nothing was flushed")
 		}

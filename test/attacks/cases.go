@@ -64,8 +64,8 @@ var cases = [...]attack{
 		responseTests(15, 1), {httpapi, "TestAttack15_mixUpAtSharedRedirectURIFails", 3},
 	}},
 	16: {"mix-up where the provider does not send its issuer", []testRef{
-		{httpapi, "TestAttack16_mixUpWithoutIssuerFails", 1}, {httpapi, "TestAttack16_sharedRedirectURIRequiresReview", 1},
-		{httpapi, "TestAttack16_sharedRedirectURIKeepsRequiringIssuerParameter", 1},
+		{httpapi, "TestAttack16_mixUpFailsEvenWithoutIssuerParameter", 1}, {httpapi, "TestAttack16_sharedRedirectURIRequiresReview", 1},
+		{httpapi, "TestAttack16_issuerParameterStaysRequiredForSharedRedirectURI", 1},
 	}},
 	17: {
 		"discovery names another provider's authorization endpoint",
@@ -107,7 +107,7 @@ var cases = [...]attack{
 	31: {"look-alike email addresses", []testRef{{httpapi, "TestAttack31_lookalikeEmailAddressesDoNotMatch", 14}}},
 	32: {"user name of the administrator or the root user", []testRef{{httpapi, "TestAttack32_idpCannotSignInAsRoot", 1}}},
 	33: {"user deactivated by SCIM, valid token, just-in-time creation enabled", []testRef{
-		{httpapi, "TestAttack33_deactivatedUserCannotSignIn", 1}, {httpapi, "TestAttack33_justInTimeDoesNotRestoreRemovedUsers", 1},
+		{httpapi, "TestAttack33_deactivatedUserCannotSignIn", 1}, {httpapi, "TestAttack33_jitProvisioningDoesNotRestoreRemovedUsers", 1},
 	}},
 	34: {"foreign or numeric SCIM IDs", []testRef{{httpapi, "TestAttack34_externalIDsAreOpaqueAndScopedToOrganization", 11}}},
 	35: {
@@ -136,8 +136,8 @@ var cases = [...]attack{
 		{httpapi, "TestAttack39_redirectDuringRegistrationIsNotFollowed", 1},
 	}},
 	40: {"DNS records that change between check and connection (rebinding)", []testRef{
-		{egress, "TestAttack40_blocksDNSRebinding", 1}, {httpapi, "TestAttack40_rebindingAtRegistrationIsBlocked", 31},
-		{httpapi, "TestAttack40_rebindingDuringSignInIsBlocked", 4},
+		{egress, "TestAttack40_blocksDNSRebinding", 1}, {httpapi, "TestAttack40_dnsRebindingAtRegistrationIsBlocked", 31},
+		{httpapi, "TestAttack40_dnsRebindingDuringSignInIsBlocked", 4},
 	}},
 	41: {"endless, slow or deeply nested documents", []testRef{
 		responseTests(41, 1),

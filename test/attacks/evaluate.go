@@ -78,9 +78,9 @@ func (tr *testResults) evaluate(r row) rowResult {
 // testNamePattern extracts the attack number or module name from a test name.
 var testNamePattern = regexp.MustCompile(`(?:TestAttack|/)(\d\d)_|/(oidcc-[^/]+)`)
 
-// unlistedTests returns the tests that are named after an attack or a module but are missing from the corresponding
+// findUnlistedTests returns the tests that are named after an attack or a module but are missing from the corresponding
 // row.
-func (tr *testResults) unlistedTests() []string {
+func (tr *testResults) findUnlistedTests() []string {
 	known := map[string][]testRef{}
 	for _, r := range attackRows() {
 		known[fmt.Sprintf("%02s", r.name)] = r.tests

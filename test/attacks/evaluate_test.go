@@ -88,7 +88,7 @@ func TestUnlistedTests_findsTestsWithoutARow(t *testing.T) {
 		"httpapi TestAttack36_deactivationEndsSessionUnderLoad", "httpapi TestAttack99_new", "httpapi TestAttacks_maliciousProviderResponsesAreRejected/77_new",
 		"httpapi TestOIDF_passesFormPostPlan/oidcc-client-test-missing-aud", "oidc TestAttack20_replayedCallbackIsRefused",
 	}
-	if got := results.unlistedTests(); !slices.Equal(got, want) {
+	if got := results.findUnlistedTests(); !slices.Equal(got, want) {
 		t.Errorf("unlistedTests() = %q", got)
 	}
 }

@@ -64,7 +64,7 @@ func printReport(out io.Writer, results *testResults) error {
 	for _, text := range missing {
 		fmt.Fprintln(out, "missing:", text)
 	}
-	unlisted := results.unlistedTests()
+	unlisted := results.findUnlistedTests()
 	for _, name := range unlisted {
 		fmt.Fprintln(out, "not listed in any row:", name)
 	}

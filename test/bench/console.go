@@ -34,8 +34,8 @@ func (p *product) signInToConsole(ctx context.Context) (string, error) {
 	return "", fmt.Errorf("the console link did not set a cookie: status %d", resp.StatusCode)
 }
 
-// consoleWorkload returns a workload whose clients repeatedly load a page of the organization's console.
-func consoleWorkload(page func(p *product, n int) string) workload {
+// newConsoleWorkload returns a workload whose clients repeatedly load a page of the organization's console.
+func newConsoleWorkload(page func(p *product, n int) string) workload {
 	return func(p *product, count int) []client {
 		cookie, err := p.signInToConsole(context.Background())
 		if err != nil {
@@ -43,7 +43,7 @@ func consoleWorkload(page func(p *product, n int) string) workload {
 		}
 		clients := make([]client, count)
 		for i := range clients {
-			c := &conn{address: p.host(i)}
+			c := &conn{address: p.nodeAddress(i)}
 			n := i
 			clients[i] = func() error {
 				n += count

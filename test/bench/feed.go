@@ -84,7 +84,7 @@ func measureFeed(ctx context.Context, w io.Writer, p *product) error {
 
 // measureLatency creates users one at a time and prints the delay between each response and its webhook.
 func (f *feedBench) measureLatency(ctx context.Context, w io.Writer) error {
-	c := &conn{address: f.host(0)}
+	c := &conn{address: f.nodeAddress(0)}
 	latencies := make([]time.Duration, feedTrials)
 	for i := range latencies {
 		id, err := f.createUser(c, fmt.Sprintf("n%09d", f.unique.Add(1)))
@@ -106,7 +106,7 @@ func (f *feedBench) measureLatency(ctx context.Context, w io.Writer) error {
 
 // measureThroughput creates many users while the webhook is paused, resumes it, and prints the delivery rate.
 func (f *feedBench) measureThroughput(ctx context.Context, w io.Writer, resume func() error) error {
-	userIDs, err := f.populate(feedBacklog)
+	userIDs, err := f.createUsers(feedBacklog)
 	if err != nil {
 		return err
 	}
@@ -142,7 +142,7 @@ func (f *feedBench) measureLongPolls(ctx context.Context, w io.Writer) error {
 	var waiting sync.WaitGroup
 	for i := range longPolls {
 		waiting.Go(func() {
-			c := &conn{address: f.host(i)}
+			c := &conn{address: f.nodeAddress(i)}
 			path := "/api/v1/organizations/" + f.org.ID + "/events?after=latest&wait=30"
 			// only the cost matters, so ignore the response
 			_, _, _ = c.do(formatRequest(http.MethodGet, c.address, path, f.Operator, nil))

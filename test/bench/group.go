@@ -25,13 +25,13 @@ func measureGroups(ctx context.Context, w io.Writer, all products, rounds int) e
 	err := all.forEach(func(p *product) (err error) {
 		r := new(groupMeasurements)
 		results[p] = r
-		if p.largeGroupID, err = p.createGroup(p.host(0), "group of 1,000", p.users[:min(1000, len(p.users))]); err != nil {
+		if p.largeGroupID, err = p.createGroup(p.nodeAddress(0), "group of 1,000", p.users[:min(1000, len(p.users))]); err != nil {
 			return err
 		}
 		if r.bystanders, err = p.newBystanders(ctx); err != nil {
 			return err
 		}
-		r.idle = r.bystanders.runDuring(func() { time.Sleep(2 * time.Second) })
+		r.idle = r.bystanders.measureWaitDuring(func() { time.Sleep(2 * time.Second) })
 		return r.idle.err
 	})
 	for round := 0; err == nil && round < rounds; round++ {
@@ -51,14 +51,14 @@ func (r *groupMeasurements) measure(ctx context.Context, p *product) error {
 	if err != nil {
 		return err
 	}
-	follower := p.host(slices.Index(p.Nodes, leader) + 1)
+	follower := p.nodeAddress(slices.Index(p.Nodes, leader) + 1)
 	if p.allUsersGroupID != "" {
 		if err := p.deleteGroup(p.allUsersGroupID); err != nil {
 			return err
 		}
 	}
 	var seconds float64
-	waited := r.bystanders.runDuring(func() {
+	waited := r.bystanders.measureWaitDuring(func() {
 		began := time.Now()
 		p.allUsersGroupID, err = p.createGroup(follower, "group of everybody", p.users)
 		seconds = time.Since(began).Seconds()
@@ -80,8 +80,8 @@ func (r *groupMeasurements) printReport(w io.Writer, p *product) error {
 }
 
 func (p *product) deleteGroup(id string) error {
-	c := &conn{address: p.host(0)}
-	status, body, err := c.do(formatRequest(http.MethodDelete, c.address, p.path("/Groups/"+id), p.org.Token, nil))
+	c := &conn{address: p.nodeAddress(0)}
+	status, body, err := c.do(formatRequest(http.MethodDelete, c.address, p.scimPath("/Groups/"+id), p.org.Token, nil))
 	if err == nil && status != http.StatusNoContent {
 		return statusError("delete a group", status, body)
 	}

@@ -22,9 +22,9 @@ var idleGoal = goal{max: 2}
 
 // measureIdle measures the CPU time of all clusters over the same interval, during which nothing else runs.
 func measureIdle(ctx context.Context, w io.Writer, all products, dir string, skipBaselines bool) error {
-	etcdCPU := noCPU
+	etcdCPU := zeroCPUTime
 	if !skipBaselines {
-		ports, err := freePorts(6)
+		ports, err := findFreePorts(6)
 		if err != nil {
 			return err
 		}

@@ -33,45 +33,45 @@ var largeRows = []largeRow{
 	{"PUT", largeClients, 0, (*product).newPutClients},
 	{"PATCH active", largeClients, 0, (*product).newPatchClients},
 	{"userName eq", largeClients, 0, (*product).newFilterClients},
-	{"emails.value eq", largeClients, 0, filterWorkload(`emails.value eq "%s@bench.example"`)},
-	{"displayName co, a rare text", 1, 5, filterWorkload(`displayName co "%s"`)},
-	{"displayName co, a text of everybody", 1, 50, filterWorkload(`displayName co "person"`)},
-	{"page of 100 at the start", 2, 0, listWorkload(func(int) string { return "startIndex=1&count=100" })},
+	{"emails.value eq", largeClients, 0, newFilterWorkload(`emails.value eq "%s@bench.example"`)},
+	{"displayName co, a rare text", 1, 5, newFilterWorkload(`displayName co "%s"`)},
+	{"displayName co, a text of everybody", 1, 50, newFilterWorkload(`displayName co "person"`)},
+	{"page of 100 at the start", 2, 0, newListWorkload(func(int) string { return "startIndex=1&count=100" })},
 	{
 		"page of 100 at nine tenths", 2, 0,
-		listWorkload(func(users int) string { return fmt.Sprintf("startIndex=%d&count=100", users*9/10) }),
+		newListWorkload(func(users int) string { return fmt.Sprintf("startIndex=%d&count=100", users*9/10) }),
 	},
 	{"member of 10", largeClients, 0, func(p *product, n int) []client { return p.newMembershipToggleClients(p.smallGroupID, n) }},
 	{"member of 1,000", largeClients, 0, func(p *product, n int) []client { return p.newMembershipToggleClients(p.largeGroupID, n) }},
-	{"member of everybody", largeClients, 0, func(p *product, n int) []client { return p.newRejoinClients(p.allUsersGroupID, n) }},
+	{"member of everybody", largeClients, 0, func(p *product, n int) []client { return p.newLeaveAndRejoinClients(p.allUsersGroupID, n) }},
 	{"Bulk of 1,000 creates", 1, 300, (*product).newBulkClients},
-	{"console: people", 2, 0, consoleWorkload(func(*product, int) string { return "/people" })},
+	{"console: people", 2, 0, newConsoleWorkload(func(*product, int) string { return "/people" })},
 	{
 		"console: part of a name", 2, 0,
-		consoleWorkload(func(p *product, n int) string { return "/people?search=" + p.userName(n)[1:] }),
+		newConsoleWorkload(func(p *product, n int) string { return "/people?search=" + p.userName(n)[1:] }),
 	},
 	{
 		"console: a person", 2, 0,
-		consoleWorkload(func(p *product, n int) string { return "/people/" + p.users[n%len(p.users)] }),
+		newConsoleWorkload(func(p *product, n int) string { return "/people/" + p.users[n%len(p.users)] }),
 	},
-	{"console: teams, one of everybody", 1, 2, consoleWorkload(func(*product, int) string { return "/teams" })},
+	{"console: teams, one of everybody", 1, 2, newConsoleWorkload(func(*product, int) string { return "/teams" })},
 }
 
 func (p *product) userName(n int) string { return fmt.Sprintf("u%07d", n%len(p.users)) }
 
-// filterWorkload returns a workload whose clients search for one user after another. Any %s in the filter is replaced
+// newFilterWorkload returns a workload whose clients search for one user after another. Any %s in the filter is replaced
 // with the user's name.
-func filterWorkload(filter string) workload {
+func newFilterWorkload(filter string) workload {
 	return func(p *product, count int) []client {
 		return p.newReadClients("filter", count, func(n int) string {
-			return p.path("/Users?count=100&filter=" + url.QueryEscape(strings.Replace(filter, "%s", p.userName(n), 1)))
+			return p.scimPath("/Users?count=100&filter=" + url.QueryEscape(strings.Replace(filter, "%s", p.userName(n), 1)))
 		})
 	}
 }
 
-func listWorkload(query func(users int) string) workload {
+func newListWorkload(query func(users int) string) workload {
 	return func(p *product, count int) []client {
-		return p.newReadClients("list", count, func(int) string { return p.path("/Users?" + query(len(p.users))) })
+		return p.newReadClients("list", count, func(int) string { return p.scimPath("/Users?" + query(len(p.users))) })
 	}
 }
 
@@ -97,10 +97,10 @@ func measureLargeRows(ctx context.Context, w io.Writer, all products, s settings
 	for _, row := range rows {
 		for _, p := range all {
 			got := p.results[resultKey{row.name, row.clients}]
-			medianMillis := median(got, p50) / 1e6
+			medianMillis := median(got, sampleP50) / 1e6
 			fmt.Fprintf(t, "%s%s\t%d\t%.0f\t%.2f\t%.2f\t%.0f\t%.0f\t%s\t\n", p.label, row.name, row.clients,
-				median(got, rate), medianMillis, median(got, p99)/1e6,
-				median(got, cpu)/1e3, median(got, func(s sample) float64 { return s.allocations }),
+				median(got, sampleRate), medianMillis, median(got, sampleP99)/1e6,
+				median(got, sampleCPU)/1e3, median(got, func(s sample) float64 { return s.allocations }),
 				goal{max: row.maxMedian}.evaluate(medianMillis))
 		}
 	}
@@ -118,7 +118,7 @@ func (row largeRow) measure(ctx context.Context, p *product) error {
 	got.allocations = (after - before) / float64(got.count)
 	key := resultKey{row.name, row.clients}
 	p.results[key] = append(p.results[key], got)
-	p.recordCost(largePrefix+row.name, p50(got))
+	p.recordCost(largePrefix+row.name, sampleP50(got))
 	return errors.Join(got.err, err)
 }
 
@@ -126,14 +126,14 @@ func (row largeRow) measure(ctx context.Context, p *product) error {
 func (p *product) newPutClients(count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
-		c := &conn{address: p.host(i)}
+		c := &conn{address: p.nodeAddress(i)}
 		n := i
 		clients[i] = func() error {
 			n += count
 			body := bytes.Replace(userDocument(p.userName(n)), []byte("Engineer of Things"),
 				fmt.Appendf(nil, "Engineer %d", p.unique.Add(1)), 1)
 			status, respBody, err := c.do(formatRequest(http.MethodPut, c.address,
-				p.path("/Users/"+p.users[n%len(p.users)]), p.org.Token, body))
+				p.scimPath("/Users/"+p.users[n%len(p.users)]), p.org.Token, body))
 			if err == nil && status != http.StatusOK {
 				err = statusError("put", status, respBody)
 			}
@@ -143,8 +143,8 @@ func (p *product) newPutClients(count int) []client {
 	return clients
 }
 
-// newRejoinClients returns clients that repeatedly remove a member from the all-users group and add it back.
-func (p *product) newRejoinClients(group string, count int) []client {
+// newLeaveAndRejoinClients returns clients that repeatedly remove a member from the all-users group and add it back.
+func (p *product) newLeaveAndRejoinClients(group string, count int) []client {
 	clients := p.newMembershipToggleClients(group, count)
 	for i, toggle := range clients {
 		if err := toggle(); err != nil { // run the initial "add" now, so that the measurement starts with a "remove"
@@ -158,7 +158,7 @@ func (p *product) newRejoinClients(group string, count int) []client {
 func (p *product) newBulkClients(count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
-		c, ids := &conn{address: p.host(i)}, make([]string, 1000)
+		c, ids := &conn{address: p.nodeAddress(i)}, make([]string, 1000)
 		clients[i] = func() error {
 			return p.bulkCreate(c, ids, func(int) []byte {
 				return fmt.Appendf(nil,
@@ -173,10 +173,10 @@ func (p *product) newBulkClients(count int) []client {
 // listAllUsers reads all users with cursor pagination (RFC 9865) and checks that each appears exactly once. It returns
 // the number of users and pages.
 func (p *product) listAllUsers() (users, pages int, err error) {
-	c := &conn{address: p.host(1)}
+	c := &conn{address: p.nodeAddress(1)}
 	seen := make(map[string]bool)
 	for cursor := ""; ; {
-		path := p.path("/Users?attributes=id&count=1000&cursor=" + url.QueryEscape(cursor))
+		path := p.scimPath("/Users?attributes=id&count=1000&cursor=" + url.QueryEscape(cursor))
 		status, body, err := c.do(formatRequest(http.MethodGet, c.address, path, p.org.Token, nil))
 		if err != nil {
 			return 0, pages, err

@@ -68,7 +68,7 @@ func runPacedClients(clients []client, d, pause time.Duration, cpu func() time.D
 	}
 }
 
-func noCPU() time.Duration { return 0 }
+func zeroCPUTime() time.Duration { return 0 }
 
 // median returns the median of one statistic over the samples.
 func median(samples []sample, stat func(sample) float64) float64 {

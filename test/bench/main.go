@@ -156,7 +156,7 @@ func measureSmallRegion(ctx context.Context, s settings, dir string) error {
 	}
 	var cases []benchCase
 	for _, p := range all {
-		productCases, err := p.benchCases(ctx)
+		productCases, err := p.newBenchCases(ctx)
 		if err != nil {
 			return err
 		}
@@ -184,7 +184,7 @@ type benchCase struct {
 	measure func(clients int, d time.Duration) sample
 }
 
-func (p *product) benchCases(ctx context.Context) ([]benchCase, error) {
+func (p *product) newBenchCases(ctx context.Context) ([]benchCase, error) {
 	cases, err := p.newNeighborCases(ctx)
 	for _, w := range workloads {
 		cases = append(cases, benchCase{w.name, p, func(clients int, d time.Duration) sample {
@@ -201,7 +201,7 @@ func (p *product) benchCases(ctx context.Context) ([]benchCase, error) {
 func startBaselines(ctx context.Context, dir string) (cases []benchCase, stop func(), err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	stop = cancel
-	ports, err := freePorts(13)
+	ports, err := findFreePorts(13)
 	if err != nil {
 		return nil, stop, err
 	}
@@ -242,7 +242,7 @@ func (p *product) measureSingleCreate(ctx context.Context, d time.Duration) samp
 	return runClients([]client{func() error {
 		_, err := p.createUser(c, fmt.Sprintf("n%09d", p.unique.Add(1)))
 		return err
-	}}, d, noCPU)
+	}}, d, zeroCPUTime)
 }
 
 // fixedClientCount reports whether the named case always runs with the same number of clients. If so, it also returns
@@ -305,7 +305,7 @@ func (all products) addSample(owner *product, key resultKey, got sample) {
 	}
 }
 
-func freePorts(count int) ([]string, error) {
+func findFreePorts(count int) ([]string, error) {
 	addresses := make([]string, count)
 	for i := range addresses {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")

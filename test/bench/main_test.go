@@ -89,7 +89,7 @@ func TestBystanders_retryWhileRegionIsBusy(t *testing.T) {
 			}
 			return nil
 		}
-		got := bystanders{request}.runDuring(func() { <-started })
+		got := bystanders{request}.measureWaitDuring(func() { <-started })
 		if (got.err != nil) != fails || !fails && got.worst < 3*bystanderPause {
 			t.Errorf("status %d: waited %s, %v", status, got.worst, got.err)
 		}

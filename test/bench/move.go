@@ -30,8 +30,8 @@ func measureMove(ctx context.Context, w io.Writer, p *product, dir string) error
 	}
 	provider := bystanders{func() error { return p.createInEitherCluster(ctx, r) }}
 	began, movedWait := time.Now(), waitResult{}
-	destWait := destClients.runDuring(func() {
-		movedWait = provider.runDuring(func() { err = p.MoveOrganization(ctx, p.org, r, 0) })
+	destWait := destClients.measureWaitDuring(func() {
+		movedWait = provider.measureWaitDuring(func() { err = p.MoveOrganization(ctx, p.org, r, 0) })
 	})
 	if err := errors.Join(err, movedWait.err, destWait.err); err != nil {
 		return fmt.Errorf("%s: %w", largeMove, err)

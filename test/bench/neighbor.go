@@ -37,13 +37,13 @@ var neighborCases = []struct {
 	{"neighbour create, no limits", noisyClients, unlimited, (*product).newCreateUserClients},
 }
 
-// createNeighbor creates a second, small organization. All other rows use the main organization.
-func (p *product) createNeighbor(ctx context.Context) (quiet *product, err error) {
+// createNeighborOrganization creates a second, small organization. All other rows use the main organization.
+func (p *product) createNeighborOrganization(ctx context.Context) (quiet *product, err error) {
 	quiet = &product{Region: p.Region}
 	if quiet.org, err = p.NewOrganization(ctx, p.Nodes[0], "neighbour", "", "neighbour.example"); err != nil {
 		return nil, err
 	}
-	if quiet.users, err = quiet.populate(neighborUsers); err != nil {
+	if quiet.users, err = quiet.createUsers(neighborUsers); err != nil {
 		return nil, fmt.Errorf("populate the neighbor organization: %w", err)
 	}
 	return quiet, nil
@@ -51,7 +51,7 @@ func (p *product) createNeighbor(ctx context.Context) (quiet *product, err error
 
 // newNeighborCases creates the small organization and returns the noisy neighbor cases.
 func (p *product) newNeighborCases(ctx context.Context) ([]benchCase, error) {
-	quiet, err := p.createNeighbor(ctx)
+	quiet, err := p.createNeighborOrganization(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -61,8 +61,8 @@ func (p *product) newNeighborCases(ctx context.Context) ([]benchCase, error) {
 			if err := p.setRateLimit(ctx, n.rate); err != nil {
 				return sample{err: err}
 			}
-			stopNoise := p.startNoise(n.noisy)
-			s := runPacedClients(n.work(quiet, neighborClients), d, neighborPause, noCPU)
+			stopNoise := p.startBackgroundLoad(n.noisy)
+			s := runPacedClients(n.work(quiet, neighborClients), d, neighborPause, zeroCPUTime)
 			stopNoise()
 			if err := p.setRateLimit(ctx, unlimited); err != nil {
 				return sample{err: err}
@@ -88,18 +88,18 @@ func (p *product) setRateLimit(ctx context.Context, rate int) error {
 	return nil
 }
 
-// startNoise starts clients that alternate between creating and reading users as fast as they can. They ignore the
+// startBackgroundLoad starts clients that alternate between creating and reading users as fast as they can. They ignore the
 // responses.
-func (p *product) startNoise(count int) (stop func()) {
+func (p *product) startBackgroundLoad(count int) (stop func()) {
 	var done atomic.Bool
 	var wg sync.WaitGroup
 	for i := range count {
 		wg.Go(func() {
-			c := &conn{address: p.host(i)}
+			c := &conn{address: p.nodeAddress(i)}
 			for !done.Load() {
 				name := fmt.Sprintf("noise%09d", p.unique.Add(1))
-				_, _, _ = c.do(formatRequest(http.MethodPost, c.address, p.path("/Users"), p.org.Token, userDocument(name)))
-				_, _, _ = c.do(formatRequest(http.MethodGet, c.address, p.path("/Users/"+p.users[i%len(p.users)]),
+				_, _, _ = c.do(formatRequest(http.MethodPost, c.address, p.scimPath("/Users"), p.org.Token, userDocument(name)))
+				_, _, _ = c.do(formatRequest(http.MethodGet, c.address, p.scimPath("/Users/"+p.users[i%len(p.users)]),
 					p.org.Token, nil))
 			}
 		})
@@ -121,7 +121,7 @@ type waitResult struct {
 }
 
 func (p *product) newBystanders(ctx context.Context) (bystanders, error) {
-	quiet, err := p.createNeighbor(ctx)
+	quiet, err := p.createNeighborOrganization(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -152,9 +152,9 @@ func retryWhileBusy(request client) error {
 	}
 }
 
-// runDuring calls the given function while the bystanders send requests. It waits for their pending requests before it
+// measureWaitDuring calls the given function while the bystanders send requests. It waits for their pending requests before it
 // returns.
-func (b bystanders) runDuring(work func()) waitResult {
+func (b bystanders) measureWaitDuring(work func()) waitResult {
 	var done atomic.Bool
 	var running sync.WaitGroup
 	waits := make([]waitResult, len(b))

@@ -45,13 +45,13 @@ func startProduct(ctx context.Context, binary, dir string, users int) (*product,
 	if p.org, err = r.NewOrganization(ctx, r.Nodes[0], "bench", "", "bench.example"); err != nil {
 		return p, err
 	}
-	if p.users, err = p.populate(users); err != nil {
+	if p.users, err = p.createUsers(users); err != nil {
 		return p, fmt.Errorf("create %d users: %w", users, err)
 	}
-	if p.smallGroupID, err = p.createGroup(p.host(0), "small", p.users[:min(len(p.users), 10)]); err != nil {
+	if p.smallGroupID, err = p.createGroup(p.nodeAddress(0), "small", p.users[:min(len(p.users), 10)]); err != nil {
 		return p, err
 	}
-	p.largeGroupID, err = p.createGroup(p.host(0), "large", p.users[:min(len(p.users), 10_000)])
+	p.largeGroupID, err = p.createGroup(p.nodeAddress(0), "large", p.users[:min(len(p.users), 10_000)])
 	return p, err
 }
 
@@ -63,11 +63,11 @@ func (p *product) pids() []int {
 	return pids
 }
 
-func (p *product) host(i int) string {
+func (p *product) nodeAddress(i int) string {
 	return strings.TrimPrefix(p.Nodes[i%len(p.Nodes)].URL, "http://")
 }
 
-func (p *product) path(rest string) string { return "/scim/v2/" + p.org.ID + rest }
+func (p *product) scimPath(rest string) string { return "/scim/v2/" + p.org.ID + rest }
 
 // userDocument returns a SCIM user of about 1 KB, similar to what a large identity provider sends.
 func userDocument(name string) []byte {
@@ -91,9 +91,9 @@ const (
 	progressInterval  = 100_000 // number of users between progress messages
 )
 
-// populate creates the given number of users, spreading the requests across all nodes, and returns their IDs. The user
+// createUsers creates the given number of users, spreading the requests across all nodes, and returns their IDs. The user
 // names are numbered, continuing from the existing users.
-func (p *product) populate(count int) ([]string, error) {
+func (p *product) createUsers(count int) ([]string, error) {
 	first := len(p.users)
 	ids := make([]string, count)
 	errs := make([]error, populateClients)
@@ -101,7 +101,7 @@ func (p *product) populate(count int) ([]string, error) {
 	var wg sync.WaitGroup
 	for i := range errs {
 		wg.Go(func() {
-			c := &conn{address: p.host(i)}
+			c := &conn{address: p.nodeAddress(i)}
 			for {
 				end := int(claimed.Add(populateBatchSize))
 				part := ids[min(end-populateBatchSize, count):min(end, count)]
@@ -138,10 +138,10 @@ func (p *product) bulkCreate(c *conn, ids []string, document func(n int) []byte)
 		body = fmt.Appendf(body, `{"method":"POST","path":"/Users","bulkId":"b%d","data":%s}`, n, document(n))
 	}
 	body = append(body, ']', '}')
-	status, respBody, err := c.do(formatRequest(http.MethodPost, c.address, p.path("/Bulk"), p.org.Token, body))
+	status, respBody, err := c.do(formatRequest(http.MethodPost, c.address, p.scimPath("/Bulk"), p.org.Token, body))
 	for tries := 0; err == nil && status == http.StatusServiceUnavailable && tries < maxBulkRetries; tries++ {
 		time.Sleep(time.Second)
-		status, respBody, err = c.do(formatRequest(http.MethodPost, c.address, p.path("/Bulk"), p.org.Token, body))
+		status, respBody, err = c.do(formatRequest(http.MethodPost, c.address, p.scimPath("/Bulk"), p.org.Token, body))
 	}
 	if err != nil {
 		return err
@@ -168,7 +168,7 @@ func (p *product) createUser(c *conn, name string) (string, error) {
 // post creates a resource and returns its ID. It avoids decoding the JSON response in order to leave CPU time for the
 // nodes.
 func (p *product) post(c *conn, endpoint string, resource []byte) (string, error) {
-	status, body, err := c.do(formatRequest(http.MethodPost, c.address, p.path(endpoint), p.org.Token, resource))
+	status, body, err := c.do(formatRequest(http.MethodPost, c.address, p.scimPath(endpoint), p.org.Token, resource))
 	if err != nil {
 		return "", err
 	}
@@ -211,7 +211,7 @@ var workloads = []struct {
 func (p *product) newCreateUserClients(count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
-		c := &conn{address: p.host(i)}
+		c := &conn{address: p.nodeAddress(i)}
 		clients[i] = func() error {
 			_, err := p.createUser(c, fmt.Sprintf("n%09d", p.unique.Add(1)))
 			return err
@@ -224,7 +224,7 @@ func (p *product) newCreateUserClients(count int) []client {
 func (p *product) newReadClients(op string, count int, path func(n int) string) []client {
 	clients := make([]client, count)
 	for i := range clients {
-		c := &conn{address: p.host(i)}
+		c := &conn{address: p.nodeAddress(i)}
 		n := i * 7919
 		clients[i] = func() error {
 			n++
@@ -239,33 +239,33 @@ func (p *product) newReadClients(op string, count int, path func(n int) string) 
 }
 
 func (p *product) newGetClients(count int) []client {
-	return p.newReadClients("get", count, func(n int) string { return p.path("/Users/" + p.users[n%len(p.users)]) })
+	return p.newReadClients("get", count, func(n int) string { return p.scimPath("/Users/" + p.users[n%len(p.users)]) })
 }
 
 func (p *product) newFilterClients(count int) []client {
 	return p.newReadClients("filter", count, func(n int) string {
 		name := fmt.Sprintf("u%07d@bench.example", n%len(p.users))
-		return p.path("/Users?filter=" + url.QueryEscape(`userName eq "`+name+`"`))
+		return p.scimPath("/Users?filter=" + url.QueryEscape(`userName eq "`+name+`"`))
 	})
 }
 
 func (p *product) newPageClients(count int) []client {
 	return p.newReadClients("page", count, func(n int) string {
-		return p.path(fmt.Sprintf("/Users?startIndex=%d&count=100", 1+n*100%max(len(p.users)-100, 1)))
+		return p.scimPath(fmt.Sprintf("/Users?startIndex=%d&count=100", 1+n*100%max(len(p.users)-100, 1)))
 	})
 }
 
 func (p *product) newPatchClients(count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
-		c := &conn{address: p.host(i)}
+		c := &conn{address: p.nodeAddress(i)}
 		n := 0
 		clients[i] = func() error {
 			// deactivate, then reactivate, so that no request is a no-op
 			id, active := p.users[(i+n/2*count)%len(p.users)], n%2 == 1
 			body := fmt.Appendf(nil,
 				`{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","value":{"active":%t}}]}`, active)
-			status, respBody, err := c.do(formatRequest(http.MethodPatch, c.address, p.path("/Users/"+id), p.org.Token, body))
+			status, respBody, err := c.do(formatRequest(http.MethodPatch, c.address, p.scimPath("/Users/"+id), p.org.Token, body))
 			if err == nil && status != http.StatusOK {
 				err = statusError("patch", status, respBody)
 			}
@@ -281,7 +281,7 @@ func (p *product) newPatchClients(count int) []client {
 func (p *product) newMembershipToggleClients(group string, count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
-		c := &conn{address: p.host(i)}
+		c := &conn{address: p.nodeAddress(i)}
 		if i == len(p.joiners) {
 			id, err := p.createUser(c, fmt.Sprintf("j%07d", i))
 			if err != nil {
@@ -296,7 +296,7 @@ func (p *product) newMembershipToggleClients(group string, count int) []client {
 				op = `{"op":"remove","path":"members[value eq \"` + userID + `\"]"}`
 			}
 			body := []byte(`{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[` + op + `]}`)
-			status, respBody, err := c.do(formatRequest(http.MethodPatch, c.address, p.path("/Groups/"+group),
+			status, respBody, err := c.do(formatRequest(http.MethodPatch, c.address, p.scimPath("/Groups/"+group),
 				p.org.Token, body))
 			if err == nil && status != http.StatusOK && status != http.StatusNoContent {
 				err = statusError("member", status, respBody)

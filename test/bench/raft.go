@@ -56,7 +56,7 @@ func serveRaft(address, dir string, own string, all []string) error {
 		for i := range clients {
 			clients[i] = func() error { return node.Apply(command, time.Second).Error() }
 		}
-		s := runClients(clients, time.Duration(ms)*time.Millisecond, noCPU)
+		s := runClients(clients, time.Duration(ms)*time.Millisecond, zeroCPUTime)
 		if s.err != nil {
 			http.Error(w, s.err.Error(), http.StatusInternalServerError)
 			return
@@ -102,7 +102,7 @@ func startRaft(dir, own string, all []string) (*raft.Raft, error) {
 func startRaftNodes(ctx context.Context, dir string, ports []string) ([]string, error) {
 	peers := ports[3:6]
 	for i := range 3 {
-		nodeDir, err := newDir(dir, "raft-"+strconv.Itoa(i))
+		nodeDir, err := createDir(dir, "raft-"+strconv.Itoa(i))
 		if err != nil {
 			return nil, err
 		}
@@ -151,7 +151,7 @@ func measureRaftNode(address string, callers int, d time.Duration) (s sample, is
 	return sample{rate: result.Rate, p50: result.P50, p99: result.P99}, true
 }
 
-func newDir(parent, name string) (string, error) {
+func createDir(parent, name string) (string, error) {
 	dir := filepath.Join(parent, name)
 	return dir, os.MkdirAll(dir, 0o700)
 }

@@ -46,22 +46,22 @@ type ratioGoal struct {
 	goal
 }
 
-func rate(s sample) float64 { return s.rate }
-func p50(s sample) float64  { return float64(s.p50) }
-func p99(s sample) float64  { return float64(s.p99) }
-func cpu(s sample) float64  { return float64(s.cpu) }
+func sampleRate(s sample) float64 { return s.rate }
+func sampleP50(s sample) float64  { return float64(s.p50) }
+func sampleP99(s sample) float64  { return float64(s.p99) }
+func sampleCPU(s sample) float64  { return float64(s.cpu) }
 
 var ratioGoals = []ratioGoal{
-	{"create", etcdPut, 64, rate, goal{min: 1}},
-	{"create", etcdPut, 256, rate, goal{min: 1}},
-	{"PATCH active", "create", 64, rate, goal{min: 0.9}},
-	{singleCreate, bareRaft, 1, p50, goal{max: 1.3}},
-	{"get by id", bareGin, 64, rate, goal{min: 0.55}},
-	{"userName eq", bareGin, 64, rate, goal{min: 0.55}},
-	{"page of 100", bareGin, 64, rate, goal{min: 0.1}},
-	{"member of 10,000", "member of 10", 64, cpu, goal{max: 1.15}},
-	{"neighbour get, limits", "neighbour get, no limits", noisyClients, p99, goal{}},
-	{"neighbour create, limits", "neighbour create, no limits", noisyClients, p99, goal{}},
+	{"create", etcdPut, 64, sampleRate, goal{min: 1}},
+	{"create", etcdPut, 256, sampleRate, goal{min: 1}},
+	{"PATCH active", "create", 64, sampleRate, goal{min: 0.9}},
+	{singleCreate, bareRaft, 1, sampleP50, goal{max: 1.3}},
+	{"get by id", bareGin, 64, sampleRate, goal{min: 0.55}},
+	{"userName eq", bareGin, 64, sampleRate, goal{min: 0.55}},
+	{"page of 100", bareGin, 64, sampleRate, goal{min: 0.1}},
+	{"member of 10,000", "member of 10", 64, sampleCPU, goal{max: 1.15}},
+	{"neighbour get, limits", "neighbour get, no limits", noisyClients, sampleP99, goal{}},
+	{"neighbour create, limits", "neighbour create, no limits", noisyClients, sampleP99, goal{}},
 }
 
 func printMachineInfo(w io.Writer) {
@@ -111,11 +111,11 @@ func printReport(w io.Writer, s settings, p *product) {
 				}
 			}
 			cost := "–"
-			if c := median(samples, cpu); c > 0 {
+			if c := median(samples, sampleCPU); c > 0 {
 				cost = fmt.Sprintf("%.1f", c/1e3)
 			}
-			fmt.Fprintf(t, "%s\t%d\t%.0f\t%.2f\t%.2f\t%s\t%d\t\n", name, n, median(samples, rate),
-				median(samples, p50)/1e6, median(samples, p99)/1e6, cost, len(samples))
+			fmt.Fprintf(t, "%s\t%d\t%.0f\t%.2f\t%.2f\t%s\t%d\t\n", name, n, median(samples, sampleRate),
+				median(samples, sampleP50)/1e6, median(samples, sampleP99)/1e6, cost, len(samples))
 		}
 	}
 	_ = t.Flush()

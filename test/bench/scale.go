@@ -89,7 +89,7 @@ func populateLargeRegion(ctx context.Context, w io.Writer, p *product, s setting
 		return err
 	}
 	began := time.Now()
-	added, err := p.populate(s.large - len(p.users))
+	added, err := p.createUsers(s.large - len(p.users))
 	if err != nil {
 		return err
 	}
@@ -154,7 +154,7 @@ func measureMemory(ctx context.Context, w io.Writer, p *product, before []float6
 	if err := awaitSnapshots(ctx, p.Region); err != nil {
 		return err
 	}
-	c := &conn{address: p.host(0)}
+	c := &conn{address: p.nodeAddress(0)}
 	for i := range cachedEntries {
 		if _, err := p.createUser(c, "after"+strconv.Itoa(i)); err != nil {
 			return err
@@ -226,7 +226,7 @@ func timeRestart(ctx context.Context, p *product) (time.Duration, error) {
 			return 0, err
 		}
 	}
-	c := &conn{address: p.host(0)}
+	c := &conn{address: p.nodeAddress(0)}
 	var lastErr error
 	for time.Since(began) < restartTimeout {
 		if _, lastErr = p.createUser(c, fmt.Sprintf("restart-%d", time.Since(began))); lastErr == nil {

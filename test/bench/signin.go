@@ -193,7 +193,7 @@ func (b *signInBench) measureDeactivation(ctx context.Context) error {
 			return err
 		}
 		for _, node := range b.Nodes { // check that every node accepts the session
-			if status, err := br.sessionStatus(ctx, node); err != nil || status != http.StatusOK {
+			if status, err := br.fetchSessionStatus(ctx, node); err != nil || status != http.StatusOK {
 				return fmt.Errorf("session at %s: %d %w", node.Name, status, err)
 			}
 		}
@@ -226,7 +226,7 @@ func (b *signInBench) deactivate(ctx context.Context, br *browser, n int) (sent,
 	for i, node := range b.Nodes {
 		wg.Go(func() {
 			for ; ctx.Err() == nil; time.Sleep(time.Millisecond) {
-				status, err := br.sessionStatus(ctx, node)
+				status, err := br.fetchSessionStatus(ctx, node)
 				if err != nil || status != http.StatusOK {
 					ends[i], errs[i] = time.Now(), err
 					if err == nil && status != http.StatusUnauthorized {
@@ -244,7 +244,7 @@ func (b *signInBench) deactivate(ctx context.Context, br *browser, n int) (sent,
 	return sent, responded, slices.MaxFunc(ends, time.Time.Compare), errors.Join(append(errs, err)...)
 }
 
-func (br *browser) sessionStatus(ctx context.Context, node *region.Node) (int, error) {
+func (br *browser) fetchSessionStatus(ctx context.Context, node *region.Node) (int, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, node.URL+"/api/v1/session", nil)
 	if err != nil {
 		return 0, err
@@ -258,10 +258,10 @@ func (br *browser) sessionStatus(ctx context.Context, node *region.Node) (int, e
 
 // setActive activates or deactivates the nth user.
 func (b *signInBench) setActive(ctx context.Context, n int, active bool) error {
-	c := &conn{address: b.host(n)}
+	c := &conn{address: b.nodeAddress(n)}
 	body := fmt.Appendf(nil,
 		`{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","value":{"active":%t}}]}`, active)
-	status, respBody, err := c.do(formatRequest(http.MethodPatch, c.address, b.path("/Users/"+b.users[n%signInUsers]),
+	status, respBody, err := c.do(formatRequest(http.MethodPatch, c.address, b.scimPath("/Users/"+b.users[n%signInUsers]),
 		b.org.Token, body))
 	if err != nil {
 		return err

@@ -125,16 +125,16 @@ func (i *inventory) compare(org *orgModel) []string {
 	for _, c := range org.counters {
 		checkUser(c.userName, c.userName, &c.register, func(n int) func(int64) bool {
 			if n == 0 {
-				return c.matcher("")
+				return c.versionMatcher("")
 			}
-			return c.matcher(i.byName[c.userName][0].DisplayName)
+			return c.versionMatcher(i.byName[c.userName][0].DisplayName)
 		})
 	}
 	for _, l := range org.allLifecycles() {
-		checkUser(l.userName, l.externalID, &l.register, func(n int) func(int64) bool { return l.matcher(n > 0) })
+		checkUser(l.userName, l.externalID, &l.register, func(n int) func(int64) bool { return l.versionMatcher(n > 0) })
 	}
 	for _, m := range org.memberships {
-		if err := m.validateRead(m.minReadableVersion(), m.matcher(i.members[m.member])); err != nil {
+		if err := m.validateRead(m.minReadableVersion(), m.versionMatcher(i.members[m.member])); err != nil {
 			addViolation("membership is %v for %s, which %v", i.members[m.member], m.member, err)
 		}
 	}
@@ -204,7 +204,7 @@ func (tc *testCluster) fetchDigests(ctx context.Context) (seqs map[uint64]string
 	var g errgroup.Group
 	for _, tn := range tc.nodes {
 		g.Go(func() error {
-			seq, digest, err := tn.node.Digest(ctx)
+			seq, digest, err := tn.node.FetchDigest(ctx)
 			if err != nil {
 				return fmt.Errorf("digest of %s: %w", tn.node.Name, err)
 			}

@@ -34,7 +34,7 @@ func makeBackupLocationHang(ctx context.Context, t *trial) error {
 // fillBackupDisk makes the backup location too small for a backup.
 func fillBackupDisk(ctx context.Context, t *trial) error {
 	return t.withTinyBackupDisk(ctx, func() error { return nil }, func() error {
-		leader, err := t.cluster.leader(ctx)
+		leader, err := t.cluster.findLeader(ctx)
 		if err != nil {
 			return err
 		}
@@ -75,13 +75,13 @@ func simulateBackupLoss(ctx context.Context, t *trial) error {
 	return t.awaitBackup(ctx)
 }
 
-func (tc *testCluster) backupFiles() []string {
+func (tc *testCluster) listBackupFiles() []string {
 	files, _ := filepath.Glob(filepath.Join(tc.backupDir, "*.backup")) // the pattern is valid
 	return files
 }
 
 func (tc *testCluster) deleteBackups() (err error) {
-	for _, file := range tc.backupFiles() {
+	for _, file := range tc.listBackupFiles() {
 		err = errors.Join(err, os.Remove(file))
 	}
 	return err
@@ -92,7 +92,7 @@ func (t *trial) awaitBackup(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 	return retry(ctx, func(int) error {
-		files := t.cluster.backupFiles()
+		files := t.cluster.listBackupFiles()
 		if len(files) == 0 {
 			return errors.New("the region did not create a new backup")
 		}

@@ -59,11 +59,11 @@ func startCapture() (*packetCapture, error) {
 		return nil, fmt.Errorf("capture packets: %w", err)
 	}
 	c := &packetCapture{socket: os.NewFile(uintptr(fd), "packets"), flows: make(map[flow]bool)}
-	go c.read()
+	go c.readPackets()
 	return c, nil
 }
 
-func (c *packetCapture) read() {
+func (c *packetCapture) readPackets() {
 	for packet := make([]byte, 64); ; {
 		if _, err := c.socket.Read(packet); err != nil {
 			return

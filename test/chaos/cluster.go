@@ -168,7 +168,7 @@ func (tc *testCluster) awaitHealthy(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	for {
-		reason := tc.unhealthyReason(ctx)
+		reason := tc.findHealthProblem(ctx)
 		if reason == "" {
 			return nil
 		}
@@ -181,7 +181,7 @@ func (tc *testCluster) awaitHealthy(ctx context.Context) error {
 // maxLag is the maximum number of commands by which a healthy follower may trail the leader under load.
 const maxLag = 500
 
-func (tc *testCluster) unhealthyReason(ctx context.Context) string {
+func (tc *testCluster) findHealthProblem(ctx context.Context) string {
 	var states []region.Status
 	var newest uint64
 	for _, tn := range tc.nodes {
@@ -213,8 +213,8 @@ func (tc *testCluster) unhealthyReason(ctx context.Context) string {
 	return ""
 }
 
-// leader returns the node that is currently the leader.
-func (tc *testCluster) leader(ctx context.Context) (*testNode, error) {
+// findLeader returns the node that is currently the leader.
+func (tc *testCluster) findLeader(ctx context.Context) (*testNode, error) {
 	node, err := tc.region.Leader(ctx)
 	if err != nil {
 		return nil, err

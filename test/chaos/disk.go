@@ -75,8 +75,8 @@ func moveToTmpfs(dir string) error {
 	return os.RemoveAll(old)
 }
 
-// unmount unmounts each node's tmpfs, so that the run's directory can be removed.
-func unmount(nodes []*testNode) error {
+// unmountNodeDisks unmounts each node's tmpfs, so that the run's directory can be removed.
+func unmountNodeDisks(nodes []*testNode) error {
 	for _, tn := range nodes {
 		inMemory, err := isTmpfs(diskPath(tn))
 		if err == nil && inMemory {
@@ -106,7 +106,7 @@ func dirSize(dir string) (total int64, err error) {
 // injectDiskErrors makes the leader's disk report write errors, even though most of the data is actually written. The node must
 // exit before any client sees these errors.
 func injectDiskErrors(ctx context.Context, t *trial) error {
-	leader, err := t.cluster.leader(ctx)
+	leader, err := t.cluster.findLeader(ctx)
 	if err != nil {
 		return err
 	}
@@ -131,13 +131,13 @@ func injectDiskErrors(ctx context.Context, t *trial) error {
 // The node may reject requests, transfer leadership or exit, but the region must stay available.
 func fillDisk(percent int64) func(context.Context, *trial) error {
 	return func(ctx context.Context, t *trial) error {
-		leader, err := t.cluster.leader(ctx)
+		leader, err := t.cluster.findLeader(ctx)
 		if err != nil {
 			return err
 		}
 		ballast := filepath.Join(diskPath(leader), "ballast")
 		t.beginFault(leader, faultCrash)
-		if err := writeBallast(ballast, percent); err != nil {
+		if err := growFillerFile(ballast, percent); err != nil {
 			return err
 		}
 		err = errors.Join(sleep(ctx, partitionDuration), os.Remove(ballast))
@@ -159,8 +159,8 @@ func (t *trial) killIfStuck(ctx context.Context, tn *testNode) error {
 	return tn.node.Kill()
 }
 
-// writeBallast grows the given file until its file system is filled to the given percentage.
-func writeBallast(path string, percent int64) error {
+// growFillerFile grows the given file until its file system is filled to the given percentage.
+func growFillerFile(path string, percent int64) error {
 	file, err := os.Create(path)
 	if err != nil {
 		return err

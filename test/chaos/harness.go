@@ -65,7 +65,7 @@ func (h *harness) startExtraCluster(ctx context.Context) (*testCluster, error) {
 
 func (h *harness) close() error {
 	h.stopLoad()
-	return errors.Join(h.target.close(), h.other.close(), h.packets.socket.Close(), unmount(h.target.nodes))
+	return errors.Join(h.target.close(), h.other.close(), h.packets.socket.Close(), unmountNodeDisks(h.target.nodes))
 }
 
 // row is one line of the report. It holds the results for one kind of fault.

@@ -218,7 +218,7 @@ func (m *mirror) checkPendingSnapshot() {
 		return
 	}
 	for id, want := range m.pending.regionFacts {
-		for _, difference := range m.state[id].differences(want) {
+		for _, difference := range m.state[id].describeDifferences(want) {
 			m.addDiscrepancy(id, "the snapshot of %s %s", m.cursor, difference)
 		}
 	}
@@ -265,7 +265,7 @@ func (m *mirror) catchUp(ctx context.Context) {
 
 // compare compares the mirror's state with a node's inventory. The writers must be paused.
 func (m *mirror) compare(org *orgModel, found *inventory, tn *testNode) {
-	for _, difference := range m.state[org.id].differences(found.toFacts(org)) {
+	for _, difference := range m.state[org.id].describeDifferences(found.toFacts(org)) {
 		m.violationf("%s %s", tn.node.Name, difference)
 	}
 }
@@ -351,8 +351,8 @@ func userFact(displayName, userName, externalID string) string {
 	return cmp.Or(displayName, userName) + " " + userName + " " + externalID
 }
 
-// differences returns sorted messages that describe how f differs from the expected facts.
-func (f facts) differences(want facts) (all []string) {
+// describeDifferences returns sorted messages that describe how f differs from the expected facts.
+func (f facts) describeDifferences(want facts) (all []string) {
 	for key := range want {
 		if got, ok := f[key]; !ok || got != want[key] {
 			all = append(all, fmt.Sprintf("has %q with value %q, but the mirror has %q (exists: %t)", key, want[key], got, ok))

@@ -24,7 +24,7 @@ type counter struct {
 	id, userName string
 }
 
-func (*counter) matcher(displayName string) func(int64) bool {
+func (*counter) versionMatcher(displayName string) func(int64) bool {
 	return func(version int64) bool { return displayName == strconv.FormatInt(version, 10) }
 }
 
@@ -34,7 +34,7 @@ type membership struct {
 	member string
 }
 
-func (*membership) matcher(member bool) func(int64) bool {
+func (*membership) versionMatcher(member bool) func(int64) bool {
 	return func(version int64) bool { return member == (version%2 == 1) }
 }
 
@@ -46,7 +46,7 @@ type lifecycle struct {
 	id                   string // set when the create request is acknowledged; guarded by the register's mutex
 }
 
-func (*lifecycle) matcher(exists bool) func(int64) bool {
+func (*lifecycle) versionMatcher(exists bool) func(int64) bool {
 	return func(version int64) bool { return exists == (version == 1) }
 }
 

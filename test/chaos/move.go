@@ -63,11 +63,11 @@ func moveOrganization(ctx context.Context, t *trial) (err error) {
 
 // killLeadersDuringFreeze kills the leaders of both clusters in the last step of a move.
 func killLeadersDuringFreeze(ctx context.Context, t *trial, o region.Organization, second *testCluster) error {
-	old, err := t.cluster.leader(ctx)
+	old, err := t.cluster.findLeader(ctx)
 	if err != nil {
 		return err
 	}
-	next, err := second.leader(ctx)
+	next, err := second.findLeader(ctx)
 	if err != nil {
 		return err
 	}

@@ -40,14 +40,14 @@ func failoverNemeses(kills int) []nemesis {
 	second := time.Second
 	handover := goal{median: 15 * time.Millisecond}
 	return []nemesis{
-		{name: "calm (no strike)", limit: defaultGapLimit, trials: 5, short: 2, inject: injectNothing},
+		{name: "calm (no strike)", limit: defaultGapLimit, trials: 5, short: 2, inject: runWithoutFault},
 		{
 			name:    "packets against the residency report",
 			limit:   defaultGapLimit,
 			trials:  1,
 			short:   1,
 			prepare: checkResidencyReports,
-			inject:  injectNothing,
+			inject:  runWithoutFault,
 		},
 		{
 			name:   "leader SIGKILL",
@@ -71,7 +71,7 @@ func failoverNemeses(kills int) []nemesis {
 			limit:  defaultGapLimit,
 			trials: 3,
 			short:  2,
-			inject: freezeSuccessor,
+			inject: transferToFrozenFollower,
 		},
 		{
 			name:   "leader SIGSTOP 10 s",
@@ -215,13 +215,13 @@ func (t *trial) awaitNewLeader(ctx context.Context, old *testNode, frozen ...*te
 	}
 }
 
-func injectNothing(ctx context.Context, t *trial) error {
+func runWithoutFault(ctx context.Context, t *trial) error {
 	t.startMeasuring()
 	return sleep(ctx, 2*time.Second)
 }
 
 func killLeader(ctx context.Context, t *trial) error {
-	leader, err := t.cluster.leader(ctx)
+	leader, err := t.cluster.findLeader(ctx)
 	if err != nil {
 		return err
 	}
@@ -241,10 +241,10 @@ func killLeaderWithoutDNS(ctx context.Context, t *trial) error {
 	return killLeader(ctx, t)
 }
 
-// freezeSuccessor freezes a follower and requests two leadership transfers. The first transfer targets the frozen
+// transferToFrozenFollower freezes a follower and requests two leadership transfers. The first transfer targets the frozen
 // follower and must fail. The second may target any node. Clients of the other nodes must not be affected.
-func freezeSuccessor(ctx context.Context, t *trial) error {
-	leader, err := t.cluster.leader(ctx)
+func transferToFrozenFollower(ctx context.Context, t *trial) error {
+	leader, err := t.cluster.findLeader(ctx)
 	if err != nil {
 		return err
 	}
@@ -264,7 +264,7 @@ func freezeSuccessor(ctx context.Context, t *trial) error {
 }
 
 func pauseLeader(ctx context.Context, t *trial) error {
-	leader, err := t.cluster.leader(ctx)
+	leader, err := t.cluster.findLeader(ctx)
 	if err != nil {
 		return err
 	}
@@ -284,7 +284,7 @@ const partitionDuration = 8 * time.Second
 // Clients can still reach the old leader, which must respond to every request.
 func partitionLeader(selectDirections func(one string, others []string) []direction) func(context.Context, *trial) error {
 	return func(ctx context.Context, t *trial) error {
-		leader, err := t.cluster.leader(ctx)
+		leader, err := t.cluster.findLeader(ctx)
 		if err != nil {
 			return err
 		}
@@ -303,7 +303,7 @@ func partitionLeader(selectDirections func(one string, others []string) []direct
 }
 
 func stopLeader(ctx context.Context, t *trial) error {
-	leader, err := t.cluster.leader(ctx)
+	leader, err := t.cluster.findLeader(ctx)
 	if err != nil {
 		return err
 	}

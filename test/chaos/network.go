@@ -171,12 +171,12 @@ func inboundDirections(one string, others []string) []direction {
 }
 
 // blockTraffic silently drops all packets that are sent in the given directions.
-func blockTraffic(directions []direction) error { return changeRules("add", directions) }
+func blockTraffic(directions []direction) error { return changeBlackholeRules("add", directions) }
 
 // unblockTraffic undoes blockTraffic.
-func unblockTraffic(directions []direction) error { return changeRules("del", directions) }
+func unblockTraffic(directions []direction) error { return changeBlackholeRules("del", directions) }
 
-func changeRules(verb string, directions []direction) error {
+func changeBlackholeRules(verb string, directions []direction) error {
 	var lines []string
 	for _, d := range directions {
 		lines = append(lines, fmt.Sprintf("rule %s from %s to %s blackhole", verb, d.from, d.to))

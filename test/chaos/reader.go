@@ -70,7 +70,7 @@ func (r *reader) readCounter(ctx context.Context, c *counter) {
 		r.cluster.recorder.violationf("%s read %s: cannot decode the response: %.300s", r.name, c.userName, resp.body)
 		return
 	}
-	r.reportIfStale("displayName of "+c.userName, u.DisplayName, c.validateRead(floor, c.matcher(u.DisplayName)))
+	r.reportIfStale("displayName of "+c.userName, u.DisplayName, c.validateRead(floor, c.versionMatcher(u.DisplayName)))
 }
 
 func (r *reader) readGroup(ctx context.Context) {
@@ -88,7 +88,7 @@ func (r *reader) readGroup(ctx context.Context) {
 		return
 	}
 	for i, m := range r.org.memberships {
-		r.reportIfStale("membership of "+m.member, members[m.member], m.validateRead(floors[i], m.matcher(members[m.member])))
+		r.reportIfStale("membership of "+m.member, members[m.member], m.validateRead(floors[i], m.versionMatcher(members[m.member])))
 	}
 }
 
@@ -105,7 +105,7 @@ func (r *reader) findUserByName(ctx context.Context, l *lifecycle) {
 		r.cluster.recorder.violationf("%s looked for %s and found %d: %v", r.name, l.userName, len(users), err)
 		return
 	}
-	r.reportIfStale("existence by name of "+l.userName, len(users), l.validateRead(floor, l.matcher(len(users) == 1)))
+	r.reportIfStale("existence by name of "+l.userName, len(users), l.validateRead(floor, l.versionMatcher(len(users) == 1)))
 }
 
 // readUserByID reads a user by ID. It does nothing if the user's creation has not been acknowledged, because the ID is
@@ -120,7 +120,7 @@ func (r *reader) readUserByID(ctx context.Context, l *lifecycle) {
 	if !ok {
 		return
 	}
-	r.reportIfStale("existence by id of "+l.userName, resp.status, l.validateRead(floor, l.matcher(resp.status == http.StatusOK)))
+	r.reportIfStale("existence by id of "+l.userName, resp.status, l.validateRead(floor, l.versionMatcher(resp.status == http.StatusOK)))
 }
 
 func (r *reader) reportIfStale(subject string, seen any, err error) {

@@ -90,7 +90,7 @@ func TestLongestGap(t *testing.T) {
 	}
 }
 
-func TestTestNode_tracksFaults(t *testing.T) {
+func TestNode_tracksFaults(t *testing.T) {
 	tn := newTestNode(0, &region.Node{Name: "us-1", URL: "http://198.18.1.2:8080"})
 	before := time.Now()
 	if tn.faultSince(before) != faultNone {

@@ -21,7 +21,7 @@ const testOrgSize = 1000
 // Other organizations must not be affected.
 func recoverOrganization(ctx context.Context, t *trial) error {
 	r := t.cluster.region
-	leader, err := t.cluster.leader(ctx)
+	leader, err := t.cluster.findLeader(ctx)
 	if err != nil {
 		return err
 	}

@@ -60,21 +60,21 @@ func TestRegister_handlesVersionsWithEqualValues(t *testing.T) {
 	for range 3 {
 		m.ack(m.beginWrite())
 	}
-	if err := m.validateRead(m.minReadableVersion(), m.matcher(true)); err != nil {
+	if err := m.validateRead(m.minReadableVersion(), m.versionMatcher(true)); err != nil {
 		t.Errorf("reading a member after three toggles failed: %v", err)
 	}
-	if m.validateRead(m.minReadableVersion(), m.matcher(false)) == nil {
+	if m.validateRead(m.minReadableVersion(), m.versionMatcher(false)) == nil {
 		t.Error("a missing member after three toggles was not detected")
 	}
 	m.beginWrite() // the write is not acknowledged, so both values are valid until a read returns the newer one
 	floor := m.minReadableVersion()
-	if err := m.validateRead(floor, m.matcher(true)); err != nil {
+	if err := m.validateRead(floor, m.versionMatcher(true)); err != nil {
 		t.Error(err)
 	}
-	if err := m.validateRead(floor, m.matcher(false)); err != nil {
+	if err := m.validateRead(floor, m.versionMatcher(false)); err != nil {
 		t.Error(err)
 	}
-	if m.validateRead(m.minReadableVersion(), m.matcher(true)) == nil {
+	if m.validateRead(m.minReadableVersion(), m.versionMatcher(true)) == nil {
 		t.Error("a read that reverted to the older value was not detected")
 	}
 }

@@ -11,7 +11,7 @@ import (
 // printProgress prints the result of a nemesis that has just finished, with examples of any violations.
 func printProgress(r *row) {
 	fmt.Printf("%-20s %2d trials, median %s, worst %s, whole %s: %s\n", r.name, r.trials,
-		formatMillis(r.medianGap()), formatMillis(r.worstGap()), formatMillis(r.overallGap), verdict(r))
+		formatMillis(r.medianGap()), formatMillis(r.worstGap()), formatMillis(r.overallGap), formatVerdict(r))
 	for _, example := range r.stats.examples {
 		fmt.Println("   ", example)
 	}
@@ -30,7 +30,7 @@ func printReport(out io.Writer, rows []row, elapsed time.Duration) (failed int) 
 		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\t%d\t%d\t%s\t%d\t%d\t%d\t%d\t%s\t\n", r.name, r.trials,
 			formatMillis(r.medianGap()), formatGoal(r.goal.median), formatMillis(r.worstGap()), formatGoal(r.goal.worst),
 			formatMillis(r.overallGap), formatMillis(r.limit), len(r.stats.acks), r.stats.reads, formatMillis(r.stats.slowest),
-			r.stats.healthy503s, r.stats.faulted503s, r.stats.lost, r.stats.violations, verdict(r))
+			r.stats.healthy503s, r.stats.faulted503s, r.stats.lost, r.stats.violations, formatVerdict(r))
 		if len(r.failures()) > 0 {
 			failed++
 		}
@@ -51,8 +51,8 @@ func printReport(out io.Writer, rows []row, elapsed time.Duration) (failed int) 
 	return failed
 }
 
-// verdict summarizes a row. Failures take precedence over missed time goals.
-func verdict(r *row) string {
+// formatVerdict summarizes a row. Failures take precedence over missed time goals.
+func formatVerdict(r *row) string {
 	switch {
 	case len(r.failures()) > 0:
 		return "FAIL"

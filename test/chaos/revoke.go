@@ -16,7 +16,7 @@ import (
 // The follower keeps using the old CA file, as an attacker would. It must not receive any data until it has a new
 // certificate.
 func rejoinRevokedNode(ctx context.Context, t *trial) error {
-	leader, err := t.cluster.leader(ctx)
+	leader, err := t.cluster.findLeader(ctx)
 	if err != nil {
 		return err
 	}

@@ -125,7 +125,7 @@ func (m *postgresMirror) audit(ctx context.Context) (rows int) {
 		maps.DeleteFunc(want, func(key, _ string) bool {
 			return strings.HasPrefix(key, "group ") || strings.HasPrefix(key, "connection ")
 		})
-		for _, difference := range found[id].differences(want) {
+		for _, difference := range found[id].describeDifferences(want) {
 			m.cluster.recorder.violationf("TABLES: the region %s", difference)
 		}
 		rows += len(want)

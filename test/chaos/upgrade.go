@@ -104,7 +104,7 @@ func runUpgradeTest(ctx context.Context, s settings, from release, dir string) e
 	}
 	defer users.close()
 	r, err := region.Start(ctx, region.Options{
-		Binary: old, Dir: filepath.Join(dir, "region"), Configure: users.configure, Launcher: gomaxprocsLauncher,
+		Binary: old, Dir: filepath.Join(dir, "region"), Configure: users.configure, Launcher: gomaxprocsCommandPrefix,
 	})
 	if err != nil {
 		return err
@@ -133,7 +133,7 @@ func runUpgradeTest(ctx context.Context, s settings, from release, dir string) e
 	for _, tn := range clients.nodes {
 		tn.beginFault(faultCrash)
 	}
-	leader, err := clients.leader(ctx)
+	leader, err := clients.findLeader(ctx)
 	if err != nil {
 		return err
 	}
@@ -162,9 +162,9 @@ func runUpgradeTest(ctx context.Context, s settings, from release, dir string) e
 	return nil
 }
 
-// gomaxprocsLauncher returns a command prefix that gives each node a different GOMAXPROCS value. This checks that the
+// gomaxprocsCommandPrefix returns a command prefix that gives each node a different GOMAXPROCS value. This checks that the
 // setting does not affect a node's digest.
-func gomaxprocsLauncher(node int) []string {
+func gomaxprocsCommandPrefix(node int) []string {
 	return []string{"env", fmt.Sprint("GOMAXPROCS=", []int{1, 2, 8}[node])}
 }
 

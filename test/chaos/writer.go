@@ -82,16 +82,16 @@ const (
 
 // createResource creates a resource during setup, without retries, and returns its ID.
 func (w *writer) createResource(path string, resource map[string]any) (string, error) {
-	resp := w.client.do(w.home, http.MethodPost, w.path(path), encode(resource))
+	resp := w.client.do(w.home, http.MethodPost, w.scimPath(path), mustEncodeJSON(resource))
 	if resp.status != http.StatusCreated {
 		return "", fmt.Errorf("create %s: %s %d: %s %w", path, resp.outcome, resp.status, resp.body, resp.err)
 	}
 	return decodeID(resp.body)
 }
 
-func (w *writer) path(path string) string { return "/scim/v2/" + w.org.id + path }
+func (w *writer) scimPath(path string) string { return "/scim/v2/" + w.org.id + path }
 
-func encode(v any) []byte {
+func mustEncodeJSON(v any) []byte {
 	raw, err := json.Marshal(v)
 	if err != nil {
 		panic(err) // cannot happen, because callers pass only maps and strings
@@ -165,7 +165,7 @@ func (w *writer) toggleMembership(ctx context.Context, m *membership) {
 }
 
 func encodePatch(operation map[string]any) []byte {
-	return encode(map[string]any{"schemas": []string{schemaPatch}, "Operations": []any{operation}})
+	return mustEncodeJSON(map[string]any{"schemas": []string{schemaPatch}, "Operations": []any{operation}})
 }
 
 // createUser creates a new user. A conflict counts as success only if an earlier attempt may have created the user.
@@ -173,7 +173,7 @@ func (w *writer) createUser(ctx context.Context) {
 	l := w.org.newLifecycle(w.name)
 	resp, ok := w.sendWithRetry(ctx, writeRequest{
 		kind: "create", key: l.userName, version: l.beginWrite(), method: http.MethodPost, path: "/Users",
-		body: encode(map[string]any{
+		body: mustEncodeJSON(map[string]any{
 			"schemas": []string{schemaUser}, "userName": l.userName, "externalId": l.externalID, "active": true,
 		}),
 		retryStatus: http.StatusConflict,
@@ -252,7 +252,7 @@ func (w *writer) sendWithRetry(ctx context.Context, wr writeRequest) (response, 
 	for attempt := 0; ; attempt++ {
 		node := w.cluster.pickNode(w.home, attempt)
 		began := time.Now()
-		resp := w.client.do(node, wr.method, w.path(wr.path), wr.body)
+		resp := w.client.do(node, wr.method, w.scimPath(wr.path), wr.body)
 		expected := resp.status/100 == 2 || maybeApplied && resp.status == wr.retryStatus
 		w.cluster.recorder.record(op{
 			client: w.name, kind: wr.kind, key: wr.key, version: wr.version, target: w.cluster.nodes[node],

@@ -17,7 +17,7 @@ const publicHost = "us.domicile.example"
 func (s *scenario) createSecrets(ctx context.Context) (errs error) {
 	pki := func(dir string, args ...string) {
 		errs = errors.Join(errs,
-			execute(ctx, s.binary, append(append([]string{"pki"}, args...), "--dir", filepath.Join(s.dir, dir))...))
+			runProgram(ctx, s.binary, append(append([]string{"pki"}, args...), "--dir", filepath.Join(s.dir, dir))...))
 	}
 	read := func(file string) []byte {
 		content, err := os.ReadFile(filepath.Join(s.dir, file))

@@ -27,7 +27,7 @@ type loadGenerator struct {
 	created     atomic.Int64
 }
 
-func (l *loadGenerator) prepare(ctx context.Context, operator region.API) error {
+func (l *loadGenerator) createOrganizationAndToken(ctx context.Context, operator region.API) error {
 	var created struct{ ID, Token string }
 	err := errors.Join(operator.ApplyDevSettings(ctx),
 		operator.Do(ctx, http.MethodPost, "/organizations", object{"slug": "acme", "name": "Acme"}, &created))

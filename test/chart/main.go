@@ -88,8 +88,8 @@ func run(binary, dir string) error {
 	return err
 }
 
-// execute runs a program and waits for it to exit. If the program fails, the error includes its output.
-func execute(ctx context.Context, name string, args ...string) error {
+// runProgram runs a program and waits for it to exit. If the program fails, the error includes its output.
+func runProgram(ctx context.Context, name string, args ...string) error {
 	if out, err := exec.CommandContext(ctx, name, args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("%s %s: %w\n%s", name, strings.Join(args, " "), err, out)
 	}

@@ -29,6 +29,6 @@ func (s *scenario) runScript(ctx context.Context, script string) error {
 	if err := os.WriteFile(token, []byte(s.operator), 0o600); err != nil {
 		return err
 	}
-	return execute(ctx, "env", "PATH="+filepath.Join(s.dir, "image/usr/bin")+":"+os.Getenv("PATH"),
+	return runProgram(ctx, "env", "PATH="+filepath.Join(s.dir, "image/usr/bin")+":"+os.Getenv("PATH"),
 		"DOMICILE_URL="+s.url, "DOMICILE_TOKEN_FILE="+token, "bash", "-euxc", script)
 }

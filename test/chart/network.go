@@ -19,7 +19,7 @@ func setUpNetwork(ctx context.Context) error {
 		syscall.Mount("proc", "/proc", "proc", 0, ""),
 		syscall.Mount("tmpfs", "/run", "tmpfs", 0, "mode=755"),
 		os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0o644),
-		execute(ctx, "ip", "link", "set", "lo", "up"))
+		runProgram(ctx, "ip", "link", "set", "lo", "up"))
 }
 
 // addPodNetwork creates the network namespace for the nth pod. As in a real cluster, a replacement pod gets a new IP
@@ -31,7 +31,7 @@ func addPodNetwork(ctx context.Context, n int) (file, address string, err error)
 		"-n pod# addr add 198.18.#.2/30 dev eth0", "-n pod# link set eth0 up", "-n pod# link set lo up",
 		"-n pod# route add default via 198.18.#.1",
 	} {
-		if err := execute(ctx, "ip", strings.Fields(strings.ReplaceAll(line, "#", strconv.Itoa(n)))...); err != nil {
+		if err := runProgram(ctx, "ip", strings.Fields(strings.ReplaceAll(line, "#", strconv.Itoa(n)))...); err != nil {
 			return "", "", err
 		}
 	}
@@ -41,7 +41,7 @@ func addPodNetwork(ctx context.Context, n int) (file, address string, err error)
 // forwardPort listens on an IP address and port, and proxies each connection to a target. The given function selects the
 // target. Like kube-proxy, forward never tries a second target.
 func forwardPort(ctx context.Context, ip string, port int, target func() string) error {
-	if err := execute(ctx, "ip", "addr", "replace", ip+"/32", "dev", "lo"); err != nil {
+	if err := runProgram(ctx, "ip", "addr", "replace", ip+"/32", "dev", "lo"); err != nil {
 		return err
 	}
 	listener, err := net.Listen("tcp", net.JoinHostPort(ip, strconv.Itoa(port)))
@@ -54,13 +54,13 @@ func forwardPort(ctx context.Context, ip string, port int, target func() string)
 			if err != nil {
 				return
 			}
-			go relay(in, target())
+			go proxyConnection(in, target())
 		}
 	}()
 	return nil
 }
 
-func relay(in net.Conn, target string) {
+func proxyConnection(in net.Conn, target string) {
 	defer in.Close()
 	out, err := net.DialTimeout("tcp", target, 5*time.Second)
 	if err != nil {

@@ -14,21 +14,21 @@ import (
 // runProbes runs the pod's startup, liveness and readiness probes at their configured intervals.
 func (p *podProcess) runProbes(ctx context.Context) {
 	c := p.Spec.Containers[0]
-	for started := range p.probeResults(ctx, c.StartupProbe) {
+	for started := range p.pollProbe(ctx, c.StartupProbe) {
 		if started {
 			break
 		}
 		p.failOnError(errors.New("the startup probe failed"))
 	}
 	go func() {
-		for alive := range p.probeResults(ctx, c.LivenessProbe) {
+		for alive := range p.pollProbe(ctx, c.LivenessProbe) {
 			if !alive {
 				p.failOnError(errors.New("the liveness probe failed"))
 			}
 		}
 	}()
 	wasReady := false
-	for ready := range p.probeResults(ctx, c.ReadinessProbe) {
+	for ready := range p.pollProbe(ctx, c.ReadinessProbe) {
 		if ready != wasReady {
 			p.failOnError(p.reportStatus(context.WithoutCancel(ctx), "Running",
 				map[bool]string{true: "True", false: "False"}[ready]))
@@ -37,9 +37,9 @@ func (p *podProcess) runProbes(ctx context.Context) {
 	}
 }
 
-// probeResults runs a probe periodically. It yields true for each success. Once the failure threshold has been reached,
+// pollProbe runs a probe periodically. It yields true for each success. Once the failure threshold has been reached,
 // it yields false for each failure.
-func (p *podProcess) probeResults(ctx context.Context, probe *probe) iter.Seq[bool] {
+func (p *podProcess) pollProbe(ctx context.Context, probe *probe) iter.Seq[bool] {
 	var url string
 	for _, port := range p.Spec.Containers[0].Ports {
 		if port.Name == probe.HTTPGet.Port {

@@ -167,7 +167,7 @@ func (s *scenario) run(ctx context.Context) error {
 // to the last node, because scaling down removes that node first.
 func (s *scenario) checkRegion(ctx context.Context, nodes int) error {
 	if s.load.token == "" {
-		if err := s.load.prepare(ctx, s.adminClient()); err != nil {
+		if err := s.load.createOrganizationAndToken(ctx, s.adminClient()); err != nil {
 			return err
 		}
 	}
@@ -202,7 +202,7 @@ func (s *scenario) runStep(ctx context.Context, step step) error {
 	case step.script != "":
 		err = s.runScript(ctx, step.script)
 	default:
-		err = execute(ctx, "helm", strings.Fields(step.helm+" --wait")...)
+		err = runProgram(ctx, "helm", strings.Fields(step.helm+" --wait")...)
 	}
 	if step.wantErr != "" {
 		output := fmt.Sprint(err)

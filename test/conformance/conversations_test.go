@@ -82,7 +82,7 @@ func printReport(t *testing.T, own, strict scimtest.Report) {
 		title       string
 		own, strict scimtest.Tally
 	}{
-		{"identity provider", append(own.Tally(), tallyAll(own)...), append(strict.Tally(), tallyAll(strict)...)},
+		{"identity provider", append(own.Tally(), tallyTotal(own)...), append(strict.Tally(), tallyTotal(strict)...)},
 		{"RFC section", own.TallyBy(bySection), strict.TallyBy(bySection)},
 	} {
 		fmt.Println()
@@ -108,7 +108,7 @@ func printReport(t *testing.T, own, strict scimtest.Report) {
 	}
 }
 
-func tallyAll(r scimtest.Report) scimtest.Tally {
+func tallyTotal(r scimtest.Report) scimtest.Tally {
 	return r.TallyBy(func(scimtest.Result) []string { return []string{"all"} })
 }
 

@@ -220,15 +220,15 @@ func newSignedInBrowser(t *testing.T, r dev.RegionManifest, email, name string) 
 // and adds the "state" and "iss" parameters. The identity provider's page must be open.
 func sendCallback(t *testing.T, browser context.Context, values url.Values) {
 	t.Helper()
-	query := authorizationParams(t, browser)
+	query := readAuthorizationParams(t, browser)
 	values.Set("state", query.Get("state"))
 	values.Set("iss", devEnv.IdP.Issuer)
 	runStep(t, browser, "open the callback", chromedp.Navigate(query.Get("redirect_uri")+"?"+values.Encode()))
 }
 
-// authorizationParams returns the parameters of the authorization request. It reads them from the current URL, so the
+// readAuthorizationParams returns the parameters of the authorization request. It reads them from the current URL, so the
 // browser must be on the identity provider's page.
-func authorizationParams(t *testing.T, browser context.Context) url.Values {
+func readAuthorizationParams(t *testing.T, browser context.Context) url.Values {
 	t.Helper()
 	location, _ := currentPage(browser)
 	u, err := url.Parse(location)

@@ -45,7 +45,7 @@ func TestBrowser_signOutEndsIdentityProviderSession(t *testing.T) {
 // An application signs a user in through the region, which delegates to the organization's identity provider. Signing
 // out of the application also ends the sessions at the region and the identity provider. Likewise, signing out of the
 // region ends the application's session.
-func TestBrowser_signsInToAndOutOfApplication(t *testing.T) {
+func TestBrowser_supportsApplicationSignInAndSignOut(t *testing.T) {
 	us := devEnv.Regions[0]
 	app := startExampleApp(t, us)
 	browser := newBrowser(t)

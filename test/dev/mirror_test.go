@@ -287,7 +287,7 @@ func TestWebhook_exampleReceiverVerifiesSignatures(t *testing.T) {
 		t.Fatalf("the example receiver requires Python: %v", err)
 	}
 	us := devEnv.Regions[0]
-	free, err := port.FreeAddresses(1)
+	free, err := port.FindFreeAddresses(1)
 	if err != nil {
 		t.Fatal(err)
 	}

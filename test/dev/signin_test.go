@@ -45,7 +45,7 @@ func TestBrowser_regionSwitchKeepsEmail(t *testing.T) {
 
 // The sign-in page treats an email address from another region exactly like an unknown email address. In both cases, it
 // lets the user switch regions.
-func TestBrowser_wrongRegionRevealsNothing(t *testing.T) {
+func TestBrowser_treatsEmailFromOtherRegionAsUnknown(t *testing.T) {
 	us, eu := devEnv.Regions[0], devEnv.Regions[1]
 	browser := newBrowser(t)
 	pageTextFor := func(email string) string {

@@ -34,7 +34,7 @@ func awaitDigest(t *testing.T, r *region.Region) (seq uint64, digest string) {
 	eventually(t, "all nodes have the same digest", func() bool {
 		bodies = nil
 		for _, node := range r.Nodes {
-			bodies = append(bodies, fetch(t.Context(), t, r, node.Ops+"/digest"))
+			bodies = append(bodies, fetchBody(t.Context(), t, r, node.Ops+"/digest"))
 		}
 		return bodies[0] == bodies[1] && bodies[1] == bodies[2]
 	})
@@ -101,7 +101,7 @@ func TestBackup_runsOnSchedule(t *testing.T) {
 	}
 	hasVerified := func(node *region.Node) bool {
 		return regexp.MustCompile(`(?m)^domicile_backup_proven_timestamp_seconds\S* 1\.\d+e\+09$`).MatchString(
-			fetch(t.Context(), t, r, node.Ops+"/metrics"))
+			fetchBody(t.Context(), t, r, node.Ops+"/metrics"))
 	}
 	leader, err := r.Leader(t.Context())
 	if err != nil {
@@ -212,7 +212,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 
 // An operator can use any node to list the members, transfer leadership and remove a node. The removed node can rejoin
 // with an empty data directory.
-func TestMembers_supportTransferRemovalAndRejoin(t *testing.T) {
+func TestNodes_canTransferLeadershipLeaveAndRejoin(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
 	for _, node := range r.Nodes {

@@ -44,7 +44,7 @@ func startBucketRegion(t *testing.T, change func(n int, c *config.Config)) bucke
 	return r
 }
 
-func (r bucketRegion) must(err error) {
+func (r bucketRegion) requireNoError(err error) {
 	r.t.Helper()
 	if err != nil {
 		r.t.Fatal(err)
@@ -65,7 +65,7 @@ func (r bucketRegion) listBackups() []string {
 	})
 }
 
-func (r bucketRegion) requireUnchanged(before map[string][]byte) {
+func (r bucketRegion) checkObjectsUnchanged(before map[string][]byte) {
 	r.t.Helper()
 	after := r.bucket.Objects()
 	for key, content := range before {
@@ -81,7 +81,7 @@ func (r bucketRegion) awaitMetric(sample string) {
 	pattern := regexp.MustCompile(`(?m)^` + sample + `$`)
 	eventually(r.t, sample, func() bool {
 		leader, err := r.Leader(r.t.Context())
-		return err == nil && pattern.MatchString(fetch(r.t.Context(), r.t, r.Region, leader.Ops+"/metrics"))
+		return err == nil && pattern.MatchString(fetchBody(r.t.Context(), r.t, r.Region, leader.Ops+"/metrics"))
 	})
 }
 
@@ -89,8 +89,8 @@ func (r bucketRegion) awaitMetric(sample string) {
 // disk.
 func (r bucketRegion) restart() {
 	r.t.Helper()
-	r.must(errors.Join(r.Close(), os.RemoveAll(r.Nodes[2].DataDir())))
-	r.must(r.Launch(r.t.Context(), r.Nodes...))
+	r.requireNoError(errors.Join(r.Close(), os.RemoveAll(r.Nodes[2].DataDir())))
+	r.requireNoError(r.Launch(r.t.Context(), r.Nodes...))
 }
 
 const backupVerifiedMetric = `domicile_backup_proven_timestamp_seconds\S* 1\.\d+e\+09`
@@ -106,12 +106,12 @@ func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 	})
 	f := newFixture(t, r.Region)
 	ada := f.provisionUser(t, r.Nodes[2], newIdPUser("ada", "Ada"))
-	r.must(runCLI(t, r.Region, r.Nodes[1], "backup", "now"))
+	r.requireNoError(runCLI(t, r.Region, r.Nodes[1], "backup", "now"))
 	r.requireError(runCLI(t, r.Region, r.Nodes[2], "org", "restore", "acme", "--from", "2100-01-01T00:00:00Z",
 		"--dry-run"), "rejected the credentials")
 
-	r.must(r.SimulateDiskLoss())
-	r.must(r.AwaitUnready(t.Context(), "domicile backup start-over"))
+	r.requireNoError(r.SimulateDiskLoss())
+	r.requireNoError(r.AwaitUnready(t.Context(), "domicile backup start-over"))
 	before, backups := r.bucket.Objects(), r.listBackups()
 	newest := backups[len(backups)-1]
 	for _, node := range r.Nodes {
@@ -122,19 +122,19 @@ func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 		})
 	}
 	file := filepath.Join(t.TempDir(), "us.backup")
-	r.must(region.Run(t.Context(), binary, "backup", "get", "latest", "--config", r.Nodes[1].ConfigFile(), "--out", file))
+	r.requireNoError(region.Run(t.Context(), binary, "backup", "get", "latest", "--config", r.Nodes[1].ConfigFile(), "--out", file))
 	if got, err := os.ReadFile(file); err != nil || !bytes.Equal(got, before[newest]) {
 		t.Errorf("the file differs from %s: %v", newest, err)
 	}
 
-	r.must(r.RestoreAsDocumented(t.Context(), "../../docs/backup.md"))
+	r.requireNoError(r.RestoreAsDocumented(t.Context(), "../../docs/backup.md"))
 	for _, node := range r.Nodes {
 		if status, _ := f.callSCIM(t, node, http.MethodGet, "/Users/"+ada, nil); status != http.StatusOK {
 			t.Errorf("%s returned status %d for a user from before the restore", node.Name, status)
 		}
 	}
-	r.must(runCLI(t, r.Region, r.Nodes[1], "backup", "now"))
-	r.requireUnchanged(before)
+	r.requireNoError(runCLI(t, r.Region, r.Nodes[1], "backup", "now"))
+	r.checkObjectsUnchanged(before)
 }
 
 func TestDisaster_emptyRegionLeavesBackupsIntact(t *testing.T) {
@@ -146,8 +146,8 @@ func TestDisaster_emptyRegionLeavesBackupsIntact(t *testing.T) {
 	r.bucket.Rename(r.listBackups()[0], "us/"+old)
 	before := r.bucket.Objects()
 
-	r.must(r.SimulateDiskLoss())
-	r.must(r.AwaitReady(t.Context()))
+	r.requireNoError(r.SimulateDiskLoss())
+	r.requireNoError(r.AwaitReady(t.Context()))
 	r.awaitMetric(`domicile_backup_blocked\{reason="unchecked"\S* 1`)
 	r.bucket.Denied.Store(false)
 	r.restart()
@@ -164,15 +164,15 @@ func TestDisaster_emptyRegionLeavesBackupsIntact(t *testing.T) {
 		t.Fatalf("the empty region changed the bucket: %q", slices.Sorted(maps.Keys(after)))
 	}
 
-	r.must(r.SimulateDiskLoss())
-	r.must(r.AwaitUnready(t.Context(), old))
+	r.requireNoError(r.SimulateDiskLoss())
+	r.requireNoError(r.AwaitUnready(t.Context(), old))
 	startOver := []string{"backup", "start-over", "--config", r.Nodes[1].ConfigFile()}
 	r.requireError(region.Run(t.Context(), binary, startOver...), "--yes")
-	r.must(region.Run(t.Context(), binary, append(startOver, "--yes")...))
-	r.must(r.AwaitReady(t.Context()))
+	r.requireNoError(region.Run(t.Context(), binary, append(startOver, "--yes")...))
+	r.requireNoError(r.AwaitReady(t.Context()))
 	r.awaitMetric(backupVerifiedMetric)
 
-	r.must(r.SimulateDiskLoss())
-	r.must(r.AwaitUnready(t.Context(), path.Base(r.listBackups()[1])))
-	r.requireUnchanged(before)
+	r.requireNoError(r.SimulateDiskLoss())
+	r.requireNoError(r.AwaitUnready(t.Context(), path.Base(r.listBackups()[1])))
+	r.checkObjectsUnchanged(before)
 }

@@ -85,7 +85,7 @@ func TestMetrics_reportRaftLogFreeList(t *testing.T) {
 	} {
 		positive := regexp.MustCompile(`(?m)^` + name + ` [1-9]`)
 		eventually(t, name+" is above 0", func() bool {
-			return positive.MatchString(fetch(t.Context(), t, r, r.Nodes[0].Ops+"/metrics"))
+			return positive.MatchString(fetchBody(t.Context(), t, r, r.Nodes[0].Ops+"/metrics"))
 		})
 	}
 }
@@ -136,7 +136,7 @@ func TestRestore_recoversRegionFromLastDisk(t *testing.T) {
 	if err := errors.Join(survivor.Start(), survivor.AwaitReady(t.Context())); err != nil {
 		t.Fatal(err)
 	}
-	if gotSeq, after, err := survivor.Digest(t.Context()); err != nil || after != before || gotSeq != seq {
+	if gotSeq, after, err := survivor.FetchDigest(t.Context()); err != nil || after != before || gotSeq != seq {
 		t.Errorf("digest %s at seq %d after the restore (%v), want %s at %d", after, gotSeq, err, before, seq)
 	}
 	ids = append(ids, f.provisionUser(t, survivor, newIdPUser("alone", "Alone")))

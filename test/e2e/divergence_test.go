@@ -54,7 +54,7 @@ func rewriteLog(t *testing.T, r *region.Region, node *region.Node, old, replacem
 }
 
 // The data on all three nodes has diverged. The operator follows the manual, keeping one node and replacing the others.
-func TestDivergence_operatorKeepsOneNodeAsDocumented(t *testing.T) {
+func TestDivergence_canBeRepairedAsDocumented(t *testing.T) {
 	t.Parallel()
 	ctx, r := t.Context(), startRegion(t, nil)
 	survivor, others := r.Nodes[1], []*region.Node{r.Nodes[0], r.Nodes[2]}

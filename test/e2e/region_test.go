@@ -21,7 +21,7 @@ import (
 // A backup is taken while an email is pending. A region is then restored from that backup, as in a disaster recovery
 // drill. The region must not send anything until an operator ends quiet mode.
 func TestRestore_startsInQuietMode(t *testing.T) {
-	addresses, err := port.FreeAddresses(1)
+	addresses, err := port.FindFreeAddresses(1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 		if found := quiet(); found.Since == nil || found.Emails != 1 || len(sink.Messages()) != 0 {
 			t.Fatalf("the restored region is not in quiet mode: %+v, %d emails sent", found, len(sink.Messages()))
 		}
-		if !strings.Contains(fetch(t.Context(), t, r, node.Ops+"/metrics"), "domicile_cluster_quiet 1") {
+		if !strings.Contains(fetchBody(t.Context(), t, r, node.Ops+"/metrics"), "domicile_cluster_quiet 1") {
 			t.Error("the metrics do not report quiet mode")
 		}
 		if err := node.Stop(); err != nil {

@@ -74,7 +74,7 @@ func (c *secretCollector) checkNoLeaks(t *testing.T) {
 	contents := map[string]string{"the backup": string(raw)}
 	for _, node := range c.Nodes {
 		for _, page := range []string{"/metrics", "/status"} {
-			contents[page+" of "+node.Name] = fetch(t.Context(), t, c.Region, node.Ops+page)
+			contents[page+" of "+node.Name] = fetchBody(t.Context(), t, c.Region, node.Ops+page)
 		}
 	}
 	for _, node := range c.Nodes {
@@ -172,7 +172,7 @@ func sendInvalidRequests(t *testing.T, f *fixture, id string) {
 	}
 }
 
-func fetch(ctx context.Context, t *testing.T, r *region.Region, url string) string {
+func fetchBody(ctx context.Context, t *testing.T, r *region.Region, url string) string {
 	t.Helper()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {

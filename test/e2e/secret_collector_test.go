@@ -186,7 +186,7 @@ func (c *secretCollector) signInToApplication(t *testing.T, browser *oidctest.Br
 	}
 	c.record("application's secret", app.Secret)
 	eventually(t, "the region has a signing key", func() bool {
-		return strings.Contains(fetch(t.Context(), t, c.Region, c.Nodes[0].URL+"/oidc/jwks"), `"kid"`)
+		return strings.Contains(fetchBody(t.Context(), t, c.Region, c.Nodes[0].URL+"/oidc/jwks"), `"kid"`)
 	})
 	_, text := c.requestPage(t, browser, "/oidc/authorize?"+url.Values{
 		"response_type": {"code"}, "client_id": {app.ID}, "redirect_uri": {callback}, "scope": {"openid profile email"},

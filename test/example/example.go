@@ -66,7 +66,7 @@ func StartServer(t *testing.T, extraSQL ...string) *postgres.Server {
 // Start registers the application through a region's operator API, runs it until the test ends, and returns its URL.
 func (a Application) Start(t *testing.T, operator region.API, database string) string {
 	t.Helper()
-	free, err := port.FreeAddresses(1)
+	free, err := port.FindFreeAddresses(1)
 	requireNoError(t, err)
 	_, number, _ := net.SplitHostPort(free[0])
 	address := "http://localhost:" + number // Next.js rewrites 127.0.0.1 to localhost

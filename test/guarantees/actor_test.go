@@ -62,7 +62,7 @@ func (sc *stepContext) newSubstep() *stepContext {
 // chooseActor returns a random actor, usually one that is allowed to run the operation. If necessary, chooseActor signs
 // in a user or creates a credential.
 func (sc *stepContext) chooseActor(row api.Spec) *actor {
-	if sc.deleted || sc.chance(30) || row.MinAuthority == api.Operator && sc.chance(85) {
+	if sc.deleted || sc.randomBool(30) || row.MinAuthority == api.Operator && sc.randomBool(85) {
 		return operator
 	}
 	var chosen *actor
@@ -70,9 +70,9 @@ func (sc *stepContext) chooseActor(row api.Spec) *actor {
 	case roll < 4:
 		foreign := sc.newSubstep()
 		foreign.organization = pick(sc, sc.organizations...)
-		chosen = foreign.signedInActor("owner")
+		chosen = foreign.findSignedInActor("owner")
 	case roll < 8:
-		chosen = sc.signedInActor("member")
+		chosen = sc.findSignedInActor("member")
 	case roll < 12:
 		chosen = sc.findOrCreateCredential("setup link", (*stepContext).createSetupLink)
 	case roll < 15:
@@ -86,9 +86,9 @@ func (sc *stepContext) chooseActor(row api.Spec) *actor {
 			})
 		}
 	case roll < 45 || roll < 85 && api.Administrator.AtLeast(row.MinAuthority):
-		chosen = sc.signedInActor("administrator")
+		chosen = sc.findSignedInActor("administrator")
 	default:
-		chosen = sc.signedInActor("owner")
+		chosen = sc.findSignedInActor("owner")
 	}
 	if chosen == nil {
 		return operator
@@ -96,8 +96,8 @@ func (sc *stepContext) chooseActor(row api.Spec) *actor {
 	return chosen
 }
 
-// signedInActor returns an actor for a signed-in user with the given role, or nil if no such user can sign in.
-func (sc *stepContext) signedInActor(role string) *actor {
+// findSignedInActor returns an actor for a signed-in user with the given role, or nil if no such user can sign in.
+func (sc *stepContext) findSignedInActor(role string) *actor {
 	user := pick(sc, sc.now.filter("user", fieldIs("role", role), fieldIsNot("source", "root"))...)
 	if user == nil || sc.deleted {
 		return nil
@@ -131,7 +131,7 @@ func (sc *stepContext) signIn(email string) (id string) {
 	browser.StopAt = func(next *url.URL) bool { return next.Path == "/" }
 	// Like provisioning, a sign-in can create an owner if the default role is owner.
 	sc.withActor(&actor{name: "browser", browser: browser, mayChangeOwners: true})
-	sc.perform("sign-in", "sign in as "+email, nil, func() response {
+	sc.sendAndCheck("sign-in", "sign in as "+email, nil, func() response {
 		started := sc.postForm(browser, "/login/start", url.Values{"email": {email}, "return_to": {"/"}})
 		location := started.Header.Get("Location")
 		if client := must(url.Parse(location)).Query().Get("client_id"); client != "" && sc.clientDomains[client] == domain {

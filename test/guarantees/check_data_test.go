@@ -24,7 +24,7 @@ func (t *transition) checkErasure() {
 	exists := map[string]bool{}
 	for _, user := range t.after.allUsers() {
 		if exists[user.id()] = true; t.erased[user.id()] {
-			t.fail(erasure, "an erased user exists again", "%s", encode(user))
+			t.fail(erasure, "an erased user exists again", "%s", mustEncodeJSON(user))
 		}
 	}
 	values := map[string]string{}
@@ -60,13 +60,13 @@ func (t *transition) checkErasure() {
 		}
 		if held && !remaining {
 			t.erasedMarkers = append(t.erasedMarkers, p.marker())
-			t.checkExports(p.marker())
+			t.checkExportsOmitMarker(p.marker())
 			p.generation++
 		}
 	}
 }
 
-func (t *transition) checkExports(marker string) {
+func (t *transition) checkExportsOmitMarker(marker string) {
 	for _, row := range exports {
 		query := ""
 		if row.ID == do.ListEvents.ID || row.ID == do.Region.ListEvents.ID {
@@ -84,7 +84,7 @@ var listedAttributes = []string{"title", "custom"}
 
 // isDisclosed reports whether an attribute should be sent to recipients that are configured to receive listedAttributes.
 func (o *organization) isDisclosed(name string) bool {
-	withheld := o.now.record().getStrings("withheld_attributes")
+	withheld := o.now.organizationRecord().getStrings("withheld_attributes")
 	if strings.HasPrefix(name, "urn:") {
 		return !slices.Contains(withheld, name) && !slices.Contains(withheld, "custom")
 	}

@@ -45,29 +45,29 @@ func (t *transition) checkRevocations() {
 			t.fail(revocations, "a disabled connection is enabled again", "%s", connection.id())
 		}
 	}
-	t.checkSettings()
+	t.checkSettingsNotRelaxed()
 	t.checkRevokedSecrets()
 }
 
-func (t *transition) checkSettings() {
-	before, after := t.before.record(), t.after.record()
+func (t *transition) checkSettingsNotRelaxed() {
+	before, after := t.before.organizationRecord(), t.after.organizationRecord()
 	for _, name := range before.getStrings("withheld_attributes") {
-		if !slices.Contains(after.getStrings("withheld_attributes"), name) && !t.wasChosen("withheld_attributes") &&
-			!t.wasChosen("withheld_attributes:"+name) {
+		if !slices.Contains(after.getStrings("withheld_attributes"), name) && !t.wasExplicitlyRequested("withheld_attributes") &&
+			!t.wasExplicitlyRequested("withheld_attributes:"+name) {
 			t.fail(revocations, "a withheld attribute is disclosed again", "%s", name)
 		}
 	}
 	if before.getObject("sign_in").getBool("require_sso") && !after.getObject("sign_in").getBool("require_sso") &&
-		!t.wasChosen("sign_in.require_sso") {
+		!t.wasExplicitlyRequested("sign_in.require_sso") {
 		t.fail(revocations, "single sign-on is no longer required", "%s", t.slug)
 	}
-	if before.getBool("suspended") && !after.getBool("suspended") && !t.wasChosen("suspended") {
+	if before.getBool("suspended") && !after.getBool("suspended") && !t.wasExplicitlyRequested("suspended") {
 		t.fail(revocations, "a suspension has ended", "%s", t.slug)
 	}
 	old := t.before.find("schema", schemaURN)
 	current := t.after.find("schema", schemaURN)
 	if current != nil && len(current.getObjects("attributes")) < len(old.getObjects("attributes")) && !t.deletedWithoutCopy {
-		t.fail(revocations, "a schema has lost an attribute", "%s", encode(current))
+		t.fail(revocations, "a schema has lost an attribute", "%s", mustEncodeJSON(current))
 	}
 }
 

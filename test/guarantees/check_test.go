@@ -50,7 +50,7 @@ type transition struct {
 	before, after *observation
 }
 
-func (t *transition) wasChosen(name string) bool { return slices.Contains(t.chosen, name) }
+func (t *transition) wasExplicitlyRequested(name string) bool { return slices.Contains(t.chosen, name) }
 
 // checkGuarantees observes all organizations, checks the guarantees, and updates the model.
 func (w *world) checkGuarantees(a *action) {
@@ -59,7 +59,7 @@ func (w *world) checkGuarantees(a *action) {
 	}
 	w.checkResponse(a)
 	if a.target != nil && a.target.deleted {
-		w.sweep() // The organization may have been restored with records that have since expired.
+		w.removeExpiredRecords() // The organization may have been restored with records that have since expired.
 	}
 	var changed []*region
 	for _, r := range w.regions {
@@ -75,14 +75,14 @@ func (w *world) checkGuarantees(a *action) {
 			t.after = nil
 		}
 		if o != a.target && !a.global {
-			t.checkUntouched()
+			t.checkOrganizationUnchanged()
 		}
 		if o.deleted = t.after == nil; o.deleted {
 			continue
 		}
 		o.now = t.after
 		t.checkRemovedUsers()
-		t.checkOwners()
+		t.checkOwnerChanges()
 		t.checkRevocations()
 		t.checkErasure()
 		o.deletedWithoutCopy = false
@@ -105,7 +105,7 @@ func (w *world) checkResponse(a *action) {
 	}
 }
 
-func (t *transition) checkUntouched() {
+func (t *transition) checkOrganizationUnchanged() {
 	if t.deleted != (t.after == nil) {
 		t.fail(isolation, "another organization was deleted or restored", "%s", t.slug)
 	}
@@ -126,7 +126,7 @@ func (t *transition) checkRemovedUsers() {
 		}
 	}
 	for id, email := range t.removedEmails {
-		if t.wasChosen(id) || t.action.operation == "SCIM POST Users" && t.wasChosen(primaryEmail(t.after.find("user", id))) {
+		if t.wasExplicitlyRequested(id) || t.action.operation == "SCIM POST Users" && t.wasExplicitlyRequested(primaryEmail(t.after.find("user", id))) {
 			// A SCIM POST can re-create a deleted user.
 			delete(t.removedEmails, id)
 			continue
@@ -138,13 +138,13 @@ func (t *transition) checkRemovedUsers() {
 		}
 		if user := t.after.find("user", id); user.getBool("active") || hasMoreAccess(user, nil) ||
 			len(t.after.filter("session", fieldIs("user", id))) > 0 {
-			t.fail(leavers, "a user whom the identity provider removed has access", "%s", encode(user))
+			t.fail(leavers, "a user whom the identity provider removed has access", "%s", mustEncodeJSON(user))
 		}
 		if browser := t.browsers[id]; browser != nil && t.sessionUser(t.organization, browser) != "" {
 			t.fail(leavers, "the browser of a removed user is signed in", "%s", id)
 		}
 		if successors := t.after.filter("user", fieldIs("active", true), hasEmail(email)); len(successors) > 0 {
-			t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s", encode(successors))
+			t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s", mustEncodeJSON(successors))
 		}
 		if t.deletedWithoutCopy && t.after.find("user", id) == nil && t.after.find("deleted user", id) == nil {
 			// The user was both created and removed after the backup was taken. No copy of the organization was saved
@@ -167,7 +167,7 @@ var rolePreservingOperations = []string{
 	"sign-in", "SCIM PATCH Users", "SCIM DELETE Users", do.DeleteUser.ID, do.UpdateUser.ID, do.CreateOrganizationKey.ID,
 }
 
-func (t *transition) checkOwners() {
+func (t *transition) checkOwnerChanges() {
 	for _, c := range diffFacts(t.before.facts, t.after.facts) {
 		id := c.id
 		switch {

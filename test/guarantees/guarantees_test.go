@@ -72,7 +72,7 @@ type violation struct {
 	detail    string
 }
 
-func (v *violation) signature() string { return v.guarantee + ", " + v.operation + ": " + v.rule }
+func (v *violation) summary() string { return v.guarantee + ", " + v.operation + ": " + v.rule }
 
 // result is the outcome of a run.
 type result struct {
@@ -111,7 +111,7 @@ func minimizeSteps(t *testing.T, steps []step, failed result) result {
 		for i := 0; i+size <= len(steps); {
 			fewer := slices.Delete(slices.Clone(steps), i, i+size)
 			if r := run(t, command.MaxLevel, fewer); r.violation != nil &&
-				r.violation.signature() == failed.violation.signature() {
+				r.violation.summary() == failed.violation.summary() {
 				steps, failed = fewer[:r.steps], r
 			} else {
 				i += size
@@ -142,10 +142,10 @@ func (totals *tally) add(r result) bool {
 	if *duration > 0 && totals.runs%200 == 0 {
 		fmt.Printf("%d seeds, %d requests, %d different violations\n", totals.runs, totals.requests, len(totals.reported))
 	}
-	if r.violation == nil || totals.reported[r.violation.signature()] {
+	if r.violation == nil || totals.reported[r.violation.summary()] {
 		return false
 	}
-	totals.reported[r.violation.signature()] = true
+	totals.reported[r.violation.summary()] = true
 	return true
 }
 
@@ -170,7 +170,7 @@ func TestGuarantees(t *testing.T) {
 					if *shortenFailures {
 						r = minimizeSteps(t, steps, r)
 					}
-					t.Errorf("seed %d breaks the guarantee %s\n%s\n  %s", seed, r.violation.signature(),
+					t.Errorf("seed %d breaks the guarantee %s\n%s\n  %s", seed, r.violation.summary(),
 						r.violation.detail, strings.Join(r.trace, "\n  "))
 				}
 			}
@@ -185,7 +185,7 @@ func TestGuarantees(t *testing.T) {
 		t.Errorf("%s never succeeded: add a step for it, or list it in notGenerated", operation)
 	}
 	for operation := range total.succeeded {
-		if isNotGenerated(operation) {
+		if isExcludedOperation(operation) {
 			t.Errorf("%s is generated: remove it from notGenerated", operation)
 		}
 	}
@@ -197,7 +197,7 @@ func TestPreviousLevel_causesNoInternalErrors(t *testing.T) {
 	end := time.Now().Add(*duration / 10)
 	for seed := *firstSeed; seed < *firstSeed+previousLevelSeeds || time.Now().Before(end); seed++ {
 		if r := run(t, command.MaxLevel-1, generateSteps(seed)); r.violation != nil {
-			t.Fatalf("seed %d: %s\n%s\n  %s", seed, r.violation.signature(), r.violation.detail, strings.Join(r.trace, "\n  "))
+			t.Fatalf("seed %d: %s\n%s\n  %s", seed, r.violation.summary(), r.violation.detail, strings.Join(r.trace, "\n  "))
 		}
 	}
 }
@@ -207,7 +207,7 @@ func (totals *tally) uncoveredOperations() (operations []string) {
 	totals.mu.Lock()
 	defer totals.mu.Unlock()
 	for _, row := range api.Specs() {
-		if row.Method != http.MethodGet && totals.succeeded[row.ID] == 0 && !isNotGenerated(row.ID) {
+		if row.Method != http.MethodGet && totals.succeeded[row.ID] == 0 && !isExcludedOperation(row.ID) {
 			operations = append(operations, row.ID)
 		}
 	}
@@ -228,7 +228,7 @@ var otherOperations = []string{
 	"disclosure to an application", "disclosure to a key", "disclosure to a webhook", "disclosure to the feed",
 }
 
-func isNotGenerated(operation string) bool {
+func isExcludedOperation(operation string) bool {
 	for _, group := range notGenerated {
 		if slices.ContainsFunc(group.operations, func(row api.Spec) bool { return row.ID == operation }) {
 			return true

@@ -44,7 +44,7 @@ func (o object) getStrings(name string) (all []string) {
 	return all
 }
 
-func encode(value any) string { return string(must(json.Marshal(value))) }
+func mustEncodeJSON(value any) string { return string(must(json.Marshal(value))) }
 
 // response is a complete HTTP response.
 type response struct {

@@ -94,15 +94,15 @@ func (m *mirror) apply(event object) {
 	}
 	switch event.getString("type") {
 	case "organization.created", "organization.updated":
-		putOrganization(facts, event)
+		setOrganizationFacts(facts, event)
 	case "organization.deleted", "organization.moved":
 		delete(m.copies, organization)
 	case "user.created", "user.updated", "user.activated", "user.deactivated", "user.restored":
-		putUser(facts, user)
+		setUserFacts(facts, user)
 	case "user.deleted", "user.erased":
 		remove(user.id())
 	case "role.changed":
-		putRoles(facts, user.id(), event)
+		setRoleFacts(facts, user.id(), event)
 	case "team.created", "team.updated":
 		facts[fact{"team", team.id(), "name"}] = team.getString("name")
 	case "team.deleted":
@@ -114,47 +114,47 @@ func (m *mirror) apply(event object) {
 	case "connection.created", "connection.updated":
 		facts[fact{
 			"connection", event.getObject("connection").id(), "enabled",
-		}] = encode(event.getObject("connection").getBool("enabled"))
+		}] = mustEncodeJSON(event.getObject("connection").getBool("enabled"))
 	case "connection.deleted":
 		remove(event.getObject("connection").id())
 	}
 }
 
-func putOrganization(facts map[fact]string, organization object) {
+func setOrganizationFacts(facts map[fact]string, organization object) {
 	facts[fact{"organization", "", "name"}] = organization.getString("name")
-	facts[fact{"organization", "", "suspended"}] = encode(organization.getBool("suspended"))
+	facts[fact{"organization", "", "suspended"}] = mustEncodeJSON(organization.getBool("suspended"))
 }
 
-func putUser(facts map[fact]string, user object) {
+func setUserFacts(facts map[fact]string, user object) {
 	for _, field := range []string{"user_name", "display_name", "source", "external_id", "reference_id"} {
 		facts[fact{"user", user.id(), field}] = user.getString(field)
 	}
-	facts[fact{"user", user.id(), "emails"}] = encode(user.getStrings("emails"))
-	facts[fact{"user", user.id(), "active"}] = encode(user.getBool("active"))
+	facts[fact{"user", user.id(), "emails"}] = mustEncodeJSON(user.getStrings("emails"))
+	facts[fact{"user", user.id(), "active"}] = mustEncodeJSON(user.getBool("active"))
 	facts[fact{"user", user.id(), "attributes"}] = ""
 	if attributes := user.getObject("attributes"); len(attributes) > 0 {
-		facts[fact{"user", user.id(), "attributes"}] = encode(attributes)
+		facts[fact{"user", user.id(), "attributes"}] = mustEncodeJSON(attributes)
 	}
 }
 
-func putRoles(facts map[fact]string, user string, from object) {
+func setRoleFacts(facts map[fact]string, user string, from object) {
 	facts[fact{"user", user, "role"}], facts[fact{"user", user, "roles"}] = from.getString("role"), ""
 	if roles := from.getStrings("roles"); len(roles) > 0 {
-		facts[fact{"user", user, "roles"}] = encode(roles)
+		facts[fact{"user", user, "roles"}] = mustEncodeJSON(roles)
 	}
 }
 
 // expectedMirrorFacts returns the facts that a mirror should have about the organization.
 func (o *organization) expectedMirrorFacts() map[fact]string {
 	facts := map[fact]string{}
-	putOrganization(facts, o.now.record())
+	setOrganizationFacts(facts, o.now.organizationRecord())
 	for _, user := range o.now.resources["user"] {
 		disclosed := maps.Clone(user)
 		attributes := maps.Clone(user["attributes"].(map[string]any))
 		maps.DeleteFunc(attributes, func(name string, _ any) bool { return !o.isDisclosed(name) })
 		disclosed["attributes"] = attributes
-		putUser(facts, disclosed)
-		putRoles(facts, user.id(), user)
+		setUserFacts(facts, disclosed)
+		setRoleFacts(facts, user.id(), user)
 		for team, role := range user.getObject("teams") {
 			facts[fact{"membership", user.id(), team}] = role.(string)
 		}
@@ -163,7 +163,7 @@ func (o *organization) expectedMirrorFacts() map[fact]string {
 		facts[fact{"team", team.id(), "name"}] = team.getString("name")
 	}
 	for _, connection := range o.now.resources["connection"] {
-		facts[fact{"connection", connection.id(), "enabled"}] = encode(connection.getBool("enabled"))
+		facts[fact{"connection", connection.id(), "enabled"}] = mustEncodeJSON(connection.getBool("enabled"))
 	}
 	return facts
 }

@@ -74,7 +74,7 @@ func (w *world) observe(o *organization) *observation {
 			slices.SortStableFunc(seen.resources[list.kind], compareWithoutIDs)
 		}
 	}
-	seen.record()["withheld_attributes"] = sortedArray(seen.record().getStrings("withheld_attributes"))
+	seen.organizationRecord()["withheld_attributes"] = sortedArray(seen.organizationRecord().getStrings("withheld_attributes"))
 	for _, connection := range seen.resources["connection"] {
 		delete(connection, "name") // The name is generated, and contains a number that depends on the other connections.
 	}
@@ -98,7 +98,7 @@ func (w *world) observe(o *organization) *observation {
 				resource.getString("name"), resource.getString("display_name"), kind)
 			for field, value := range resource {
 				if !slices.Contains(volatileFields, field) {
-					seen.facts[fact{kind, resource.id(), field}] = encode(value)
+					seen.facts[fact{kind, resource.id(), field}] = mustEncodeJSON(value)
 				}
 			}
 		}
@@ -124,7 +124,7 @@ func sortedArray(set []string) (array []any) {
 	return array
 }
 
-func (o *observation) record() object { return o.resources["organization"][0] }
+func (o *observation) organizationRecord() object { return o.resources["organization"][0] }
 
 func (o *observation) filter(kind string, conditions ...func(object) bool) (found []object) {
 	for _, resource := range o.resources[kind] {
@@ -147,11 +147,11 @@ func (o *observation) find(kind, id string) object {
 
 var expiryField = regexp.MustCompile(`"expires_at":"([^"]+)"`)
 
-// expiredBy returns a predicate that reports whether a resource has expired by the given time. The predicate is also
+// newExpiryPredicate returns a predicate that reports whether a resource has expired by the given time. The predicate is also
 // true if only part of the resource has expired, such as an invitation or a role.
-func (o *observation) expiredBy(now time.Time) func(object) bool {
+func (o *observation) newExpiryPredicate(now time.Time) func(object) bool {
 	return func(resource object) bool {
-		return slices.ContainsFunc(expiryField.FindAllStringSubmatch(encode(resource)+string(o.access[resource.id()]),
+		return slices.ContainsFunc(expiryField.FindAllStringSubmatch(mustEncodeJSON(resource)+string(o.access[resource.id()]),
 			-1), func(match []string) bool {
 			return !must(time.Parse(time.RFC3339, match[1])).After(now)
 		})

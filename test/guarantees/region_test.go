@@ -90,7 +90,7 @@ func (noDeadlineRecorder) SetWriteDeadline(time.Time) error { return nil }
 // snapshot returns the entire state of the ledger as bytes.
 func (r *region) snapshot() []byte {
 	var snapshot bytes.Buffer
-	must(0, r.ledger.FSM.View().Snapshot(&snapshot))
+	must(0, r.ledger.FSM.View().WriteSnapshot(&snapshot))
 	return snapshot.Bytes()
 }
 

@@ -30,7 +30,7 @@ func (o *organization) scimPath(rest string) string { return "/scim/v2/" + o.id 
 func (w *world) send(r *region, by *actor, method, path string, body any) response {
 	var content io.Reader = http.NoBody
 	if body != nil {
-		content = strings.NewReader(encode(body))
+		content = strings.NewReader(mustEncodeJSON(body))
 	}
 	request := must(http.NewRequestWithContext(w.t.Context(), method, r.URL+path, content))
 	request.Header.Set("Content-Type", "application/json")
@@ -88,7 +88,7 @@ type stepContext struct {
 
 func (w *world) newStepContext(seed uint64) *stepContext {
 	sc := &stepContext{world: w, organization: w.organizations[0], rng: rand.New(rand.NewPCG(seed, 1))}
-	if sc.chance(15) {
+	if sc.randomBool(15) {
 		sc.organization = w.organizations[1]
 	}
 	if sc.deleted {
@@ -97,7 +97,7 @@ func (w *world) newStepContext(seed uint64) *stepContext {
 	return sc
 }
 
-func (sc *stepContext) chance(percent int) bool { return sc.rng.IntN(100) < percent }
+func (sc *stepContext) randomBool(percent int) bool { return sc.rng.IntN(100) < percent }
 
 func pick[T any](sc *stepContext, from ...T) T {
 	if len(from) == 0 {
@@ -112,7 +112,7 @@ func (sc *stepContext) pickPerson() *person { return pick(sc, sc.people...) }
 // Occasionally, the resource belongs to another organization.
 func (sc *stepContext) pickResource(kind string, conditions ...func(object) bool) object {
 	from := sc.organization
-	if sc.chance(3) {
+	if sc.randomBool(3) {
 		from = pick(sc, sc.organizations...)
 	}
 	return pick(sc, from.now.filter(kind, conditions...)...)
@@ -120,7 +120,7 @@ func (sc *stepContext) pickResource(kind string, conditions ...func(object) bool
 
 // randomExpiry randomly returns either nil or a time 36 hours in the future.
 func (sc *stepContext) randomExpiry() any {
-	if sc.chance(25) {
+	if sc.randomBool(25) {
 		return sc.clock.Now().Add(36 * time.Hour)
 	}
 	return nil
@@ -131,7 +131,7 @@ func (sc *stepContext) withActor(by *actor) *stepContext {
 	return sc
 }
 
-func (sc *stepContext) withChosen(chosen ...string) *stepContext {
+func (sc *stepContext) withExplicitChoices(chosen ...string) *stepContext {
 	sc.next.chosen = chosen
 	return sc
 }
@@ -159,13 +159,13 @@ func (sc *stepContext) doWithQuery(row api.Spec, query string, body any, ids ...
 		sc.actor, sc.next = sc.chooseActor(row), intent
 	}
 	path := operationPath(row, ids...) + query
-	return sc.perform(row.ID, row.Method+" "+path, body, func() response {
+	return sc.sendAndCheck(row.ID, row.Method+" "+path, body, func() response {
 		return sc.send(sc.region, sc.actor, row.Method, path, body)
 	})
 }
 
-// perform calls the send function, records the action in the trace, and checks the guarantees.
-func (sc *stepContext) perform(operation, description string, body any, send func() response) response {
+// sendAndCheck calls the send function, records the action in the trace, and checks the guarantees.
+func (sc *stepContext) sendAndCheck(operation, description string, body any, send func() response) response {
 	sc.advanceClock(11 * time.Second) // Advance past the deadline of earlier commands, so that the ledger drops their results.
 	a := sc.next
 	sc.next = action{}
@@ -174,7 +174,7 @@ func (sc *stepContext) perform(operation, description string, body any, send fun
 	a.target = sc.organization
 	a.actor = sc.actor
 	if body != nil {
-		description += " " + encode(body)
+		description += " " + mustEncodeJSON(body)
 	}
 	line := len(sc.trace)
 	sc.trace = append(sc.trace, fmt.Sprintf("%s, %s: %.400s", sc.slug, a.actor.name, sc.replaceIDsWithNames(description)))

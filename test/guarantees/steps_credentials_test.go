@@ -55,14 +55,14 @@ var credentialSteps = []stepKind{
 		sc.doWithQuery(do.RevokeOrganizationKey.Spec, pick(sc, "", "?cascade=true"), nil, sc.pickResource("key").id())
 	}},
 	{1, func(sc *stepContext) {
-		if link := sc.createSetupLink(); link != nil && sc.chance(60) {
+		if link := sc.createSetupLink(); link != nil && sc.randomBool(60) {
 			sc.do(do.RevokeSetupLink.Spec, nil, link.id)
 		}
 	}},
 	{2, func(sc *stepContext) {
 		id := sc.do(do.CreateScimClient.Spec, object{"name": "Okta", "redirect_uris": []string{sc.receiver.URL}}).decodeJSON().id()
 		sc.do(do.ApproveScimClient.Spec, nil, id)
-		if sc.chance(60) {
+		if sc.randomBool(60) {
 			sc.do(do.DeleteScimClient.Spec, nil, id)
 		}
 	}},
@@ -73,7 +73,7 @@ var credentialSteps = []stepKind{
 		if sc.do(do.RotateSecret.Spec, object{"client_secret": secret}, connection.id()).isSuccess() {
 			sc.registerClient(connection, secret)
 			sc.recordNewSecret(connection.id(), secret)
-			if sc.chance(80) && sc.do(do.DropPreviousSecret.Spec, nil, connection.id()).isSuccess() {
+			if sc.randomBool(80) && sc.do(do.DropPreviousSecret.Spec, nil, connection.id()).isSuccess() {
 				sc.retireOldSecrets(connection.id())
 			}
 		}
@@ -85,7 +85,7 @@ var credentialSteps = []stepKind{
 	}},
 	{1, func(sc *stepContext) {
 		id := sc.pickResource("webhook").id()
-		sc.do(do.UpdateWebhook.Spec, object{"attributes": pick(sc, listedAttributes, []string{}), "paused": sc.chance(30)}, id)
+		sc.do(do.UpdateWebhook.Spec, object{"attributes": pick(sc, listedAttributes, []string{}), "paused": sc.randomBool(30)}, id)
 		sc.doWithQuery(do.ReplayWebhook.Spec, "?after=latest", nil, id)
 		sc.do(do.TestWebhook.Spec, nil, id)
 	}},
@@ -93,7 +93,7 @@ var credentialSteps = []stepKind{
 		id := sc.pickResource("webhook").id()
 		if rotated := sc.do(do.RotateWebhookSecret.Spec, nil, id); rotated.isSuccess() {
 			sc.recordNewSecret(id, rotated.decodeJSON().getString("secret"))
-			if sc.chance(80) && sc.do(do.FinishWebhookRotation.Spec, nil, id).isSuccess() {
+			if sc.randomBool(80) && sc.do(do.FinishWebhookRotation.Spec, nil, id).isSuccess() {
 				sc.retireOldSecrets(id)
 			}
 		}

@@ -29,7 +29,7 @@ func (sc *stepContext) pickFromList(path, field string) object {
 
 // actAsUser selects a signed-in user as the actor, and reports whether it found such a user.
 func (sc *stepContext) actAsUser() bool {
-	return sc.withActor(sc.signedInActor(pick(sc, "member", "administrator", "owner"))).actor != nil
+	return sc.withActor(sc.findSignedInActor(pick(sc, "member", "administrator", "owner"))).actor != nil
 }
 
 // peopleSteps lists the steps that change users and their teams, roles and sessions.
@@ -37,9 +37,9 @@ var peopleSteps = []stepKind{
 	{7, func(sc *stepContext) {
 		email := sc.pickPerson().email()
 		invitation := object{
-			"email": email, "role": pick(sc, roles...), "confirm": sc.chance(30), "expires_at": sc.randomExpiry(),
+			"email": email, "role": pick(sc, roles...), "confirm": sc.randomBool(30), "expires_at": sc.randomExpiry(),
 		}
-		if invited := sc.withChosen(email).do(do.InviteUser.Spec, invitation); invited.isSuccess() && sc.chance(30) {
+		if invited := sc.withExplicitChoices(email).do(do.InviteUser.Spec, invitation); invited.isSuccess() && sc.randomBool(30) {
 			sc.advanceClock(time.Minute) // An invitation can be sent at most once a minute.
 			sc.newSubstep().do(do.SendInvitation.Spec, object{}, invited.decodeJSON().id())
 		}
@@ -47,7 +47,7 @@ var peopleSteps = []stepKind{
 	{3, func(sc *stepContext) {
 		user := sc.pickUnmanagedUser()
 		email := pick(sc, sc.personOf(user).otherEmail(), sc.pickPerson().email())
-		sc.withChosen(email).do(do.UpdateUser.Spec, object{"email": email}, user.id())
+		sc.withExplicitChoices(email).do(do.UpdateUser.Spec, object{"email": email}, user.id())
 	}},
 	{1, func(sc *stepContext) {
 		user := sc.pickUnmanagedUser()
@@ -55,14 +55,14 @@ var peopleSteps = []stepKind{
 	}},
 	{2, func(sc *stepContext) {
 		user := sc.pickUser()
-		sc.withChosen(user.id()).do(do.UpdateUser.Spec, object{"active": !user.getBool("active")}, user.id())
+		sc.withExplicitChoices(user.id()).do(do.UpdateUser.Spec, object{"active": !user.getBool("active")}, user.id())
 	}},
 	{4, func(sc *stepContext) {
 		sc.doWithQuery(do.DeleteUser.Spec, pick(sc, "", "", "?erase=true"), nil, sc.pickUnmanagedUser().id())
 	}},
 	{4, func(sc *stepContext) {
 		id := sc.pickResource("deleted user").id()
-		sc.withChosen(id).do(do.RestoreUser.Spec, nil, id)
+		sc.withExplicitChoices(id).do(do.RestoreUser.Spec, nil, id)
 	}},
 	{5, func(sc *stepContext) { sc.do(do.EraseUser.Spec, nil, sc.pickResource("deleted user").id()) }},
 	{3, func(sc *stepContext) {
@@ -93,19 +93,19 @@ var peopleSteps = []stepKind{
 		team, user := sc.pickResource("team").id(), sc.pickUser().id()
 		sc.do(do.PutTeamMember.Spec, object{"role": pick(sc, "member", "administrator"), "expires_at": sc.randomExpiry()},
 			team, user)
-		if sc.chance(30) {
+		if sc.randomBool(30) {
 			sc.newSubstep().do(do.RemoveTeamMember.Spec, nil, team, user)
 		}
 	}},
 	{3, func(sc *stepContext) {
 		loss := sc.pickFromList(operationPath(do.ListLosses.Spec, sc.id), "losses").id()
-		if sc.do(do.RestoreLoss.Spec, object{}, loss).isSuccess() && sc.chance(50) {
+		if sc.do(do.RestoreLoss.Spec, object{}, loss).isSuccess() && sc.randomBool(50) {
 			sc.do(do.EndLossRestoration.Spec, nil, loss)
 		}
 	}},
 	{2, func(sc *stepContext) {
 		link := sc.pickResource("link")
-		if sc.chance(50) {
+		if sc.randomBool(50) {
 			sc.do(do.DeleteLink.Spec, nil, link.getString("user"), link.id())
 		} else {
 			sc.do(do.DeleteLinks.Spec, nil, link.getString("user"))

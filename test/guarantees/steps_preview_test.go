@@ -8,8 +8,8 @@ import (
 	"domicile/internal/api"
 )
 
-// preview runs an operation that must change nothing.
-func (sc *stepContext) preview(row api.Spec, body any, ids ...string) response {
+// runPreview runs an operation that must change nothing.
+func (sc *stepContext) runPreview(row api.Spec, body any, ids ...string) response {
 	if sc.actor == nil {
 		sc.actor = sc.chooseActor(row)
 	}
@@ -26,7 +26,7 @@ func (sc *stepContext) checkPredictedCounts(predicted object, before *observatio
 	if gain, lose := sc.now.countUsersWithMoreAccess(before), before.countUsersWithMoreAccess(sc.now); predicted.getInt("gain") != gain || predicted.getInt("lose") != lose {
 		sc.fail(previews, "the number of users who gained or lost access differs from the preview",
 			"%d gained, %d lost: %v; predicted: %s",
-			gain, lose, diffFacts(before.facts, sc.now.facts), encode(predicted))
+			gain, lose, diffFacts(before.facts, sc.now.facts), mustEncodeJSON(predicted))
 	}
 }
 
@@ -39,8 +39,8 @@ func (sc *stepContext) changeGroupMappings() {
 	if group, team := sc.pickResource("group"), sc.pickManualTeam(); mode == "manual" && group != nil && team != nil {
 		rules["teams"] = []object{{"group": group.id(), "team": team.id()}}
 	}
-	settings := object{"mode": mode, mode: rules, "owner_by_group": sc.chance(60)}
-	predicted := sc.preview(do.PreviewAccess.Spec, settings)
+	settings := object{"mode": mode, mode: rules, "owner_by_group": sc.randomBool(60)}
+	predicted := sc.runPreview(do.PreviewAccess.Spec, settings)
 	before := sc.now
 	if settings["confirm"] = "owner"; predicted.isSuccess() {
 		settings["preview"] = predicted.decodeJSON()["preview"]
@@ -55,7 +55,7 @@ func (sc *stepContext) changeGroupMappings() {
 }
 
 func (sc *stepContext) renameUsers() {
-	predicted := sc.preview(do.RenameUsers.Spec, object{"dry_run": true})
+	predicted := sc.runPreview(do.RenameUsers.Spec, object{"dry_run": true})
 	before := sc.now
 	actual := sc.do(do.RenameUsers.Spec, object{"dry_run": false})
 	if !predicted.isSuccess() {
@@ -67,7 +67,7 @@ func (sc *stepContext) renameUsers() {
 	}
 	want, got := map[string]string{}, map[string]string{}
 	for _, rename := range predicted.decodeJSON().getObjects("renames") {
-		want[rename.id()] = encode(rename["to"])
+		want[rename.id()] = mustEncodeJSON(rename["to"])
 	}
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
 		if c.kind == "user" && c.field == "user_name" {
@@ -85,7 +85,7 @@ func (sc *stepContext) disableConnection() {
 	id := sc.pickResource("connection", fieldIs("enabled", true)).id()
 	canSignIn := func(user object) bool { return sc.newSubstep().signIn(primaryEmail(user)) == user.id() }
 	admitted := sc.now.filter("user", fieldIs("source", "scim"), fieldIs("active", true), canSignIn)
-	predicted := sc.withActor(operator).preview(do.PreviewSignIn.Spec, object{"disable_connection": id})
+	predicted := sc.withActor(operator).runPreview(do.PreviewSignIn.Spec, object{"disable_connection": id})
 	if !predicted.isSuccess() || !sc.do(do.DisableConnection.Spec, nil, id).isSuccess() {
 		return
 	}
@@ -101,8 +101,8 @@ func (sc *stepContext) disableConnection() {
 				predicted.body)
 		}
 	}
-	if sc.chance(70) {
-		sc.withChosen(id).do(do.EnableConnection.Spec, nil, id)
+	if sc.randomBool(70) {
+		sc.withExplicitChoices(id).do(do.EnableConnection.Spec, nil, id)
 	}
 }
 

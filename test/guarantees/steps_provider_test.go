@@ -58,15 +58,15 @@ func (sc *stepContext) callSCIM(method, resource, id string, body any) {
 		return
 	}
 	var predicted response
-	if record := sc.now.record(); sc.chance(15) && record["scim"] == "active" && !record.getBool("scim_paused") {
+	if record := sc.now.organizationRecord(); sc.randomBool(15) && record["scim"] == "active" && !record.getBool("scim_paused") {
 		dryRun := object{"method": method, "path": path}
 		if body != nil {
 			dryRun["body"] = body
 		}
-		predicted = sc.newSubstep().withActor(operator).preview(do.DryRunScim.Spec, dryRun)
+		predicted = sc.newSubstep().withActor(operator).runPreview(do.DryRunScim.Spec, dryRun)
 	}
 	sc.next = intent
-	actual := sc.withActor(idp).perform("SCIM "+method+" "+resource, method+" "+path, body, func() response {
+	actual := sc.withActor(idp).sendAndCheck("SCIM "+method+" "+resource, method+" "+path, body, func() response {
 		return sc.send(sc.region, idp, method, sc.scimPath(path), body)
 	})
 	if predicted.isSuccess() && predicted.decodeJSON().getInt("status") != actual.status {
@@ -95,12 +95,12 @@ var groupNames = []string{"Engineering", "Sales", "Support"}
 var providerSteps = []stepKind{
 	{8, func(sc *stepContext) {
 		p := sc.pickPerson()
-		sc.withChosen(p.email()).callSCIM(http.MethodPost, "Users", "", p.scimResource(sc.rng.IntN(4)))
+		sc.withExplicitChoices(p.email()).callSCIM(http.MethodPost, "Users", "", p.scimResource(sc.rng.IntN(4)))
 	}},
 	{3, func(sc *stepContext) {
 		user := sc.pickProvisionedUser()
 		p := sc.personOf(user)
-		sc.withChosen(user.id(), p.email()).callSCIM(http.MethodPut, "Users", user.id(), p.scimResource(sc.rng.IntN(4)))
+		sc.withExplicitChoices(user.id(), p.email()).callSCIM(http.MethodPut, "Users", user.id(), p.scimResource(sc.rng.IntN(4)))
 	}},
 	{5, func(sc *stepContext) {
 		user := pick(sc, sc.now.filter("user", fieldIs("source", "scim"))...)
@@ -110,7 +110,7 @@ var providerSteps = []stepKind{
 	}},
 	{2, func(sc *stepContext) {
 		id := sc.pickResource("user", fieldIs("active", false)).id()
-		sc.withChosen(id).callSCIM(http.MethodPatch, "Users", id, newPatch(replaceOp("active", true)))
+		sc.withExplicitChoices(id).callSCIM(http.MethodPatch, "Users", id, newPatch(replaceOp("active", true)))
 	}},
 	{1, func(sc *stepContext) { // The request fails, and the sync log keeps its body.
 		user := pick(sc, sc.now.filter("user", fieldIs("source", "scim"))...)
@@ -139,9 +139,9 @@ var providerSteps = []stepKind{
 	{2, func(sc *stepContext) {
 		days := pick(sc, 2, 2, 31)
 		sc.next.global = true
-		sc.withActor(operator).perform("time", fmt.Sprint(days, " days pass"), nil, func() response {
+		sc.withActor(operator).sendAndCheck("time", fmt.Sprint(days, " days pass"), nil, func() response {
 			sc.advanceClock(time.Duration(days) * 24 * time.Hour)
-			sc.sweep()
+			sc.removeExpiredRecords()
 			return response{status: http.StatusOK}
 		})
 	}},

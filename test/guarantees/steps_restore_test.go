@@ -12,10 +12,10 @@ import (
 // randomRestoreRequest returns a request to restore from a random backup. The request sometimes selects a restore step that
 // would be skipped by default. The second result lists the IDs of any such steps.
 func (sc *stepContext) randomRestoreRequest() (request object, also []string) {
-	request = object{"backup": pick(sc, sc.backups...), "exactly": !sc.deleted && sc.chance(20)}
-	if sc.chance(35) {
+	request = object{"backup": pick(sc, sc.backups...), "exactly": !sc.deleted && sc.randomBool(20)}
+	if sc.randomBool(35) {
 		var held []string
-		for _, step := range sc.newSubstep().withActor(operator).preview(do.PreviewRecovery.Spec, request).decodeJSON().getObjects("steps") {
+		for _, step := range sc.newSubstep().withActor(operator).runPreview(do.PreviewRecovery.Spec, request).decodeJSON().getObjects("steps") {
 			if step["outcome"] == "chosen" {
 				held = append(held, step.id())
 			}
@@ -30,13 +30,13 @@ func (sc *stepContext) randomRestoreRequest() (request object, also []string) {
 	return request, also
 }
 
-// restore previews a restore, runs it, and compares the result with the preview. It returns nil if the restore was
+// previewAndRestore previews a restore, runs it, and compares the result with the preview. It returns nil if the restore was
 // rejected.
-func (sc *stepContext) restore(request object, also []string) object {
+func (sc *stepContext) previewAndRestore(request object, also []string) object {
 	sc.withActor(operator)
-	predicted := sc.preview(do.PreviewRecovery.Spec, request)
+	predicted := sc.runPreview(do.PreviewRecovery.Spec, request)
 	before, wasDeleted := sc.now, sc.deleted
-	actual := sc.withChosen(also...).do(do.RecoverOrganization.Spec, request)
+	actual := sc.withExplicitChoices(also...).do(do.RecoverOrganization.Spec, request)
 	if predicted.status != actual.status {
 		sc.fail(previews, "the preview and the restore have different statuses", "%s, then %s", predicted.body, actual.body)
 	}
@@ -44,7 +44,7 @@ func (sc *stepContext) restore(request object, also []string) object {
 		return nil
 	}
 	for _, field := range []string{"steps", "done", "gain", "lose"} {
-		if want, got := encode(predicted.decodeJSON()[field]), encode(actual.decodeJSON()[field]); want != got {
+		if want, got := mustEncodeJSON(predicted.decodeJSON()[field]), mustEncodeJSON(actual.decodeJSON()[field]); want != got {
 			sc.fail(previews, "the restore differs from its preview in "+field, "%s, then %s", want, got)
 		}
 	}
@@ -74,10 +74,10 @@ func (sc *stepContext) checkChangesPreviewed(predicted object, before *observati
 			return step["outcome"] == "done" && (step.id() == c.id || resource == c.id || ofOrganization)
 		})
 		hidden := c.field == "attributes" && c.kind == "user" && // The operator does not see withheld attributes.
-			encode(before.record()["withheld_attributes"]) != encode(sc.now.record()["withheld_attributes"])
+			mustEncodeJSON(before.organizationRecord()["withheld_attributes"]) != mustEncodeJSON(sc.now.organizationRecord()["withheld_attributes"])
 		if !listed && !hidden && (!isDerivedChange(c) || predicted.getInt("done") == 0) {
 			sc.fail(previews, "the preview lacks a change of "+c.kind+" "+c.field, "%v; predicted: %s", c,
-				encode(predicted["steps"]))
+				mustEncodeJSON(predicted["steps"]))
 		}
 	}
 }
@@ -109,8 +109,8 @@ func (sc *stepContext) checkNewValues(predicted object) {
 // previous state.
 func (sc *stepContext) restoreAndUndo() {
 	before := sc.now
-	restored := sc.restore(sc.randomRestoreRequest())
-	if restored.getString("undo") == "" || sc.chance(50) {
+	restored := sc.previewAndRestore(sc.randomRestoreRequest())
+	if restored.getString("undo") == "" || sc.randomBool(50) {
 		return
 	}
 	temporary := sc.idsWithTemporaryAccess(before)
@@ -118,14 +118,14 @@ func (sc *stepContext) restoreAndUndo() {
 	if also := restored.getStrings("undo_also"); len(also) > 0 {
 		undo["also"] = also
 	}
-	undone := sc.restore(undo, restored.getStrings("undo_also"))
+	undone := sc.previewAndRestore(undo, restored.getStrings("undo_also"))
 	if undone == nil {
 		sc.fail(previews, "an undo was rejected", "%s", restored["undo"])
 	}
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
 		if !mayRemainAfterUndo(c, before, sc.now, temporary) {
 			sc.fail(previews, "the undo did not restore "+c.kind+" "+c.field, "%v; restore: %s; undo: %s", c,
-				encode(restored["steps"]), encode(undone["steps"]))
+				mustEncodeJSON(restored["steps"]), mustEncodeJSON(undone["steps"]))
 		}
 	}
 }
@@ -180,11 +180,11 @@ func mayRemainAfterUndo(c change, before, after *observation, temporary map[stri
 // deleteOrganization deletes an organization, sometimes while the backup location is full. The next step that uses the
 // organization restores it.
 func (sc *stepContext) deleteOrganization() {
-	if len(sc.backups) == 0 || sc.chance(20) {
+	if len(sc.backups) == 0 || sc.randomBool(20) {
 		sc.takeBackup()
 	}
 	sc.actor = sc.chooseActor(do.DeleteOrganization.Spec)
-	full := sc.chance(25)
+	full := sc.randomBool(25)
 	if full {
 		sc.trace = append(sc.trace, "the backup location is full during the next request")
 	}
@@ -202,11 +202,11 @@ func (sc *stepContext) restoreDeletedOrganization() {
 	before, lossy := sc.now, sc.deletedWithoutCopy
 	s := sc.newSubstep()
 	request, also := s.randomRestoreRequest()
-	onlyUndo := !lossy && sc.chance(40)
+	onlyUndo := !lossy && sc.randomBool(40)
 	if onlyUndo {
 		request, also = object{}, nil
 	}
-	if s.restore(request, also) == nil || sc.deleted {
+	if s.previewAndRestore(request, also) == nil || sc.deleted {
 		sc.fail(availability, "a deleted organization cannot be restored", "%s", sc.slug)
 	}
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
@@ -215,8 +215,8 @@ func (sc *stepContext) restoreDeletedOrganization() {
 		}
 	}
 	for _, user := range before.resources["user"] {
-		if sc.now.find("user", user.id()) == nil && !lossy && !before.expiredBy(sc.clock.Now())(user.getObject("invitation")) {
-			sc.fail(previews, "undoing a deletion lost a user", "%s", encode(user))
+		if sc.now.find("user", user.id()) == nil && !lossy && !before.newExpiryPredicate(sc.clock.Now())(user.getObject("invitation")) {
+			sc.fail(previews, "undoing a deletion lost a user", "%s", mustEncodeJSON(user))
 		}
 	}
 }
@@ -224,7 +224,7 @@ func (sc *stepContext) restoreDeletedOrganization() {
 // isCausedByExpiry reports whether a change can be explained by something that expired after the given observation was
 // made.
 func (sc *stepContext) isCausedByExpiry(c change, before *observation) bool {
-	expired := before.expiredBy(sc.clock.Now())
+	expired := before.newExpiryPredicate(sc.clock.Now())
 	switch c.kind {
 	case "team":
 		return slices.ContainsFunc(before.filter("user", expired), func(user object) bool {

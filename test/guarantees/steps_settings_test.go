@@ -31,7 +31,7 @@ func (w *world) registerClient(connection object, secret string) {
 func (sc *stepContext) unusedDomain() string {
 	for _, domain := range sc.domains() {
 		if len(sc.now.filter("connection", func(c object) bool {
-			return encode(c["domains"]) == encode([]string{domain})
+			return mustEncodeJSON(c["domains"]) == mustEncodeJSON([]string{domain})
 		})) == 0 {
 			return domain
 		}
@@ -40,7 +40,7 @@ func (sc *stepContext) unusedDomain() string {
 }
 
 func (sc *stepContext) updateOrganization(field string, change object) {
-	sc.withChosen(field).do(do.UpdateOrganization.Spec, change)
+	sc.withExplicitChoices(field).do(do.UpdateOrganization.Spec, change)
 }
 
 // requestConnection requests a change to a connection, and then completes the review of that request.
@@ -52,7 +52,7 @@ func (sc *stepContext) requestConnection() {
 		body["version"] = version
 		s := sc.newSubstep().withActor(operator)
 		if row.ID == do.ActivateConnectionRequest.ID || row.ID == do.EnableConnectionRequest.ID {
-			s.withChosen(connection.id())
+			s.withExplicitChoices(connection.id())
 		}
 		done := s.do(row, body, id)
 		version = done.decodeJSON()["version"]
@@ -62,7 +62,7 @@ func (sc *stepContext) requestConnection() {
 		!advance(do.SubmitConnectionRequest.Spec, object{}) {
 		return
 	}
-	if sc.chance(50) {
+	if sc.randomBool(50) {
 		advance(pick(sc, do.WithdrawConnectionRequest.Spec, do.ReturnConnectionRequest.Spec), object{"note": "Not yet."})
 		sc.newSubstep().do(do.DeleteConnectionRequest.Spec, nil, id)
 		return
@@ -78,7 +78,7 @@ func (sc *stepContext) restartDirectorySync() {
 	sc.newSubstep().do(do.DeleteGroup.Spec, nil, sc.pickResource("group").id())
 	sc.newSubstep().do(do.DeleteUser.Spec, nil, sc.pickProvisionedUser().id())
 	sc.do(do.RequestDirectorySync.Spec, nil)
-	if sc.chance(50) {
+	if sc.randomBool(50) {
 		sc.do(do.WithdrawDirectorySync.Spec, nil)
 	} else {
 		sc.do(do.ReturnDirectorySync.Spec, object{"note": "Not yet."})
@@ -118,10 +118,10 @@ var settingSteps = []stepKind{
 		sc.updateOrganization("withheld_attributes", object{"withheld_attributes": withheld})
 	}},
 	{2, func(sc *stepContext) {
-		sc.updateOrganization("sign_in.require_sso", object{"sign_in": object{"require_sso": sc.chance(70)}})
+		sc.updateOrganization("sign_in.require_sso", object{"sign_in": object{"require_sso": sc.randomBool(70)}})
 	}},
-	{1, func(sc *stepContext) { sc.withChosen("sign_in.require_sso").do(do.StopRequiringSSO.Spec, nil) }},
-	{1, func(sc *stepContext) { sc.updateOrganization("suspended", object{"suspended": sc.chance(40)}) }},
+	{1, func(sc *stepContext) { sc.withExplicitChoices("sign_in.require_sso").do(do.StopRequiringSSO.Spec, nil) }},
+	{1, func(sc *stepContext) { sc.updateOrganization("suspended", object{"suspended": sc.randomBool(40)}) }},
 	{1, func(sc *stepContext) {
 		sc.updateOrganization("name", object{
 			"name": pick(sc, "acme", "globex", "initech"), "delete_policy": pick(sc, "delete", "deactivate"),
@@ -131,12 +131,12 @@ var settingSteps = []stepKind{
 	{1, func(sc *stepContext) {
 		unused := newSchema(1)
 		unused["id"] = "urn:example:unused"
-		if sc.do(do.PutSchema.Spec, unused, unused.id()).isSuccess() && sc.chance(70) {
+		if sc.do(do.PutSchema.Spec, unused, unused.id()).isSuccess() && sc.randomBool(70) {
 			sc.do(do.DeleteSchema.Spec, nil, unused.id())
 		}
 	}},
 	{1, func(sc *stepContext) {
-		if sc.do(do.UpdateBrand.Spec, object{"name": pick(sc, "Harbor", "Summit")}).isSuccess() && sc.chance(50) {
+		if sc.do(do.UpdateBrand.Spec, object{"name": pick(sc, "Harbor", "Summit")}).isSuccess() && sc.randomBool(50) {
 			sc.do(do.DeleteBrand.Spec, nil)
 		}
 	}},
@@ -144,12 +144,12 @@ var settingSteps = []stepKind{
 		domain := sc.slug + "-new.example"
 		sc.do(do.ClaimDomain.Spec, object{"name": domain})
 		sc.do(do.VerifyDomain.Spec, nil, domain)
-		if sc.chance(50) {
+		if sc.randomBool(50) {
 			sc.do(do.DeleteDomain.Spec, nil, domain)
 		}
 	}},
 	{2, func(sc *stepContext) {
-		request := sc.newConnection(sc.unusedDomain(), sc.chance(50))
+		request := sc.newConnection(sc.unusedDomain(), sc.randomBool(50))
 		if created := sc.do(do.CreateConnection.Spec, request); created.isSuccess() {
 			sc.registerClient(created.decodeJSON(), request.getString("client_secret"))
 			sc.recordNewSecret(created.decodeJSON().id(), request.getString("client_secret"))
@@ -159,13 +159,13 @@ var settingSteps = []stepKind{
 		connection := sc.pickResource("connection")
 		sc.do(do.ReplaceConnection.Spec, object{
 			"issuer": connection["issuer"], "client_id": connection["client_id"], "auth_method": connection["auth_method"],
-			"domains": connection["domains"], "enabled": connection["enabled"], "just_in_time": sc.chance(70),
+			"domains": connection["domains"], "enabled": connection["enabled"], "just_in_time": sc.randomBool(70),
 		}, connection.id())
 	}},
 	{2, func(sc *stepContext) { sc.do(do.DisableConnection.Spec, nil, sc.pickResource("connection").id()) }},
 	{2, func(sc *stepContext) {
 		id := sc.pickResource("connection", fieldIs("enabled", false)).id()
-		sc.withChosen(id).do(do.EnableConnection.Spec, nil, id)
+		sc.withExplicitChoices(id).do(do.EnableConnection.Spec, nil, id)
 	}},
 	{1, func(sc *stepContext) { sc.do(do.DeleteConnection.Spec, nil, sc.pickResource("connection").id()) }},
 	{2, (*stepContext).requestConnection},
@@ -173,6 +173,6 @@ var settingSteps = []stepKind{
 	{1, (*stepContext).changeRegionResources},
 	{1, func(sc *stepContext) {
 		row := sc.pickFromList(operationPath(do.ListSyncLog.Spec, sc.id)+"?outcome=failed", "sync_log")
-		sc.preview(do.ReplaySyncRow.Spec, nil, row.id())
+		sc.runPreview(do.ReplaySyncRow.Spec, nil, row.id())
 	}},
 }

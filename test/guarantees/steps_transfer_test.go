@@ -21,7 +21,7 @@ func (sc *stepContext) moveOrganization() {
 	sc.requireSuccess(sc.withActor(operator).do(do.RequestMove.Spec, sc.doAsOperator(to, do.GetDestination.Spec, nil).decodeJSON()))
 	consent := object{"region": to.ID}
 	if !sc.newSubstep().do(do.ConsentToMove.Spec, consent).isSuccess() {
-		if owner := sc.signedInActor("owner"); owner == nil ||
+		if owner := sc.findSignedInActor("owner"); owner == nil ||
 			!sc.newSubstep().withActor(owner).do(do.ConsentToMove.Spec, consent).isSuccess() {
 			sc.requireSuccess(sc.do(do.CancelMove.Spec, nil))
 			return
@@ -29,14 +29,14 @@ func (sc *stepContext) moveOrganization() {
 	}
 	sc.requireSuccess(sc.do(do.FreezeMove.Spec, nil))
 	before := sc.now
-	if sc.chance(20) {
+	if sc.randomBool(20) {
 		sc.uploadArchive(sc.doAsOperator(from, do.CreateArchive.Spec, object{}, sc.id), to)
 		sc.doAsOperator(to, do.DeleteArchiveParts.Spec, nil, sc.id)
 		sc.requireSuccess(sc.do(do.UnfreezeMove.Spec, nil))
 		sc.requireSuccess(sc.do(do.CancelMove.Spec, nil))
 		return
 	}
-	sc.perform("move", "move to "+to.ID, nil, func() response {
+	sc.sendAndCheck("move", "move to "+to.ID, nil, func() response {
 		index := sc.uploadArchive(sc.doAsOperator(from, do.CreateArchive.Spec, object{}, sc.id), to)
 		arrival := sc.doAsOperator(to, do.ImportArchive.Spec, object{"index": index}).decodeJSON()
 		sc.region, sc.backups = to, nil
@@ -53,7 +53,7 @@ func (sc *stepContext) moveOrganization() {
 func (sc *stepContext) exerciseTestCopy() {
 	to, before := sc.otherRegion(sc.region), sc.now
 	victim := pick(sc, sc.now.filter("user", fieldIsNot("source", "root"))...)
-	sc.withActor(operator).perform("test copy", fmt.Sprintf("copy to %s, erase %s in the copy", to.ID, victim.id()), nil,
+	sc.withActor(operator).sendAndCheck("test copy", fmt.Sprintf("copy to %s, erase %s in the copy", to.ID, victim.id()), nil,
 		func() response {
 			order := object{"copy_for": sc.doAsOperator(to, do.GetDestination.Spec, nil).decodeJSON()}
 			index := sc.uploadArchive(sc.doAsOperator(sc.region, do.CreateArchive.Spec, order, sc.id), to)
@@ -82,14 +82,14 @@ func (sc *stepContext) exerciseTestCopy() {
 // pickImportRow returns a new import row for a person, or repeats a row that was imported earlier. The user in a repeated
 // row may have been erased in the meantime.
 func (sc *stepContext) pickImportRow() object {
-	if len(sc.imported) > 0 && sc.chance(50) {
+	if len(sc.imported) > 0 && sc.randomBool(50) {
 		return pick(sc, sc.imported...)
 	}
 	p := sc.pickPerson()
 	document := p.scimResource(0)
 	delete(document, schemaURN)
 	row := object{"reference_id": p.referenceID(), "resource": document, "roles": []string{pick(sc, roles...)}}
-	if sc.chance(25) {
+	if sc.randomBool(25) {
 		row["scim_id"] = "scim-" + p.referenceID()
 	}
 	return row
@@ -100,14 +100,14 @@ func (sc *stepContext) importPerson() {
 	part := func(dryRun bool) object {
 		return object{"dry_run": dryRun, "organization": object{"known_as": sc.slug}, "people": []object{row}}
 	}
-	predicted := sc.preview(do.ImportPart.Spec, part(true))
+	predicted := sc.runPreview(do.ImportPart.Spec, part(true))
 	actual := sc.do(do.ImportPart.Spec, part(false))
 	if !actual.isSuccess() {
 		return
 	}
 	want, got := sc.requireSuccess(predicted).decodeJSON().getObjects("people")[0], actual.decodeJSON().getObjects("people")[0]
-	if want["outcome"] != got["outcome"] || encode(want["notes"]) != encode(got["notes"]) {
-		sc.fail(previews, "the import differs from its dry run", "%s, then %s", encode(want), encode(got))
+	if want["outcome"] != got["outcome"] || mustEncodeJSON(want["notes"]) != mustEncodeJSON(got["notes"]) {
+		sc.fail(previews, "the import differs from its dry run", "%s, then %s", mustEncodeJSON(want), mustEncodeJSON(got))
 	}
 	// Skip invited users, because they can be imported again once their invitation expires.
 	if got["outcome"] != "refused" && sc.now.find("user", got.id())["invitation"] == nil {

@@ -37,7 +37,7 @@ const accessKey, secretKey = "region-us", "a key of this run alone"
 
 // startBucket starts an S3 server with one bucket. The bucket has Object Lock enabled and a default retention period.
 func startBucket(dir string) (*bucket, error) {
-	addresses, err := port.FreeAddresses(1)
+	addresses, err := port.FindFreeAddresses(1)
 	if err != nil {
 		return nil, err
 	}
@@ -173,7 +173,7 @@ func TestBackup_restoresFromBucketWithObjectLock(t *testing.T) {
 }
 
 // A backup larger than 16 MiB is uploaded in several parts, and the server verifies the checksum of each part.
-func TestBackup_uploadsMultipartWithObjectLock(t *testing.T) {
+func TestBackup_supportsMultipartUploadWithObjectLock(t *testing.T) {
 	b, err := startBucket(t.TempDir())
 	if err != nil {
 		t.Fatal(err)

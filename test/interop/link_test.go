@@ -13,7 +13,7 @@ import (
 
 // The link.sql script links each user to exactly one row, even under concurrent requests. It handles failures as the
 // manual describes.
-func TestRecipes_linkEachUserToOneRow(t *testing.T) {
+func TestLinkSQL_linksEachUserToOneRow(t *testing.T) {
 	database := example.StartDatabase(t)
 	userOf := func(issuer, subject, customer, email string) string {
 		db, err := pgx.Connect(t.Context(), database)

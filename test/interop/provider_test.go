@@ -24,7 +24,7 @@ type certifiedProvider struct {
 }
 
 func newCertifiedProvider(t *testing.T, client map[string]any, userinfoOnly bool) *certifiedProvider {
-	port := freePort(t)
+	port := findFreePort(t)
 	c := &certifiedProvider{
 		port: port, issuer: fmt.Sprintf("http://127.0.0.1:%d", port), client: client, userinfoOnly: userinfoOnly,
 	}
@@ -85,7 +85,7 @@ func TestCertifiedProvider_signsInAndOut(t *testing.T) {
 			if end := ada.browse(t, us.Nodes[0].URL+"/login"); end.status != http.StatusOK {
 				t.Fatalf("the sign-in ended with %d at %s:\n%s", end.status, end.url, end.body)
 			}
-			eventually(t, "ada is signed in", func(n *region.Node) bool { return sessionLogin(t, ada, n) == "ada" })
+			eventually(t, "ada is signed in", func(n *region.Node) bool { return fetchSessionLogin(t, ada, n) == "ada" })
 
 			// Signing out at the identity provider ends the session on every node through back-channel logout.
 			ada.submitAll = true
@@ -93,7 +93,7 @@ func TestCertifiedProvider_signsInAndOut(t *testing.T) {
 			if end.status >= 400 {
 				t.Fatalf("signing out at the provider: %d\n%s", end.status, end.body)
 			}
-			eventually(t, "ada is signed out", func(n *region.Node) bool { return sessionLogin(t, ada, n) == "" })
+			eventually(t, "ada is signed out", func(n *region.Node) bool { return fetchSessionLogin(t, ada, n) == "" })
 
 			outsider := newBrowserUser("mallory")
 			if end := outsider.browse(t, us.Nodes[0].URL+"/login"); end.status != http.StatusForbidden {
@@ -125,7 +125,7 @@ func TestCertifiedProvider_supportsRPInitiatedLogout(t *testing.T) {
 	if end.status != http.StatusOK || end.url.Path != "/logout/done" || !strings.HasPrefix(end.url.String(), us.Nodes[0].URL) {
 		t.Fatalf("signing out ended with %d at %s:\n%s", end.status, end.url, end.body)
 	}
-	eventually(t, "ada is signed out", func(n *region.Node) bool { return sessionLogin(t, ada, n) == "" })
+	eventually(t, "ada is signed out", func(n *region.Node) bool { return fetchSessionLogin(t, ada, n) == "" })
 }
 
 // If an application sends prompt=login, the parameter is forwarded to the identity provider, which authenticates the
@@ -159,7 +159,7 @@ func TestCertifiedProvider_receivesApplicationPromptAndLogout(t *testing.T) {
 	if end := ada.browse(t, got.Logout); end.url.String() != postLogoutURI+"?state=bye" {
 		t.Fatalf("signing out ended with %d at %s:\n%s", end.status, end.url, end.body)
 	}
-	eventually(t, "ada is signed out", func(n *region.Node) bool { return sessionLogin(t, ada, n) == "" })
+	eventually(t, "ada is signed out", func(n *region.Node) bool { return fetchSessionLogin(t, ada, n) == "" })
 	ada.stopAt = provider.issuer + "/interaction/"
 	if end := ada.browse(t, us.Nodes[0].URL+"/login"); !strings.HasPrefix(end.url.String(), ada.stopAt) {
 		t.Errorf("the identity provider did not prompt for credentials: %d at %s", end.status, end.url)

@@ -76,7 +76,7 @@ func TestRecipes(t *testing.T) {
 	}
 
 	// The rows are not linked yet, so an impostor could try to claim them now.
-	createImpostors(t, d)
+	createLookalikeOrganization(t, d)
 	each("a user of the other region cannot claim a row", func(t *testing.T, r recipe) {
 		d.newUser("ada").openAndClick(t, r.eu, "Sign in").requireText(t, "User 100: ada@acme.example", "Organization: Impostors")
 		d.newUser("eve").openAndClick(t, r.eu, "Sign in").requireText(t, "User 101: eve@acme.example", "Organization: Impostors")
@@ -196,9 +196,9 @@ func TestRecipes(t *testing.T) {
 	each("sessions resume when the region is back", func(t *testing.T, r recipe) { ada.browse(t, r.us).requireText(t, "User 1:") })
 }
 
-// createImpostors creates an organization for another customer in the "eu" region. The organization uses Acme's domain.
+// createLookalikeOrganization creates an organization for another customer in the "eu" region. The organization uses Acme's domain.
 // One of its users has Ada's email address, marked as verified. Another has the reference ID of Alan's row.
-func createImpostors(t *testing.T, d *devInstance) {
+func createLookalikeOrganization(t *testing.T, d *devInstance) {
 	t.Helper()
 	var users []oidctest.User
 	for _, login := range []string{"ada", "eve"} {

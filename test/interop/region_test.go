@@ -107,8 +107,8 @@ func (tn *tenant) createConnection(t *testing.T, fields map[string]any) connecti
 	return created
 }
 
-// sessionLogin returns the login name that a node reports for the user's session, or "" if the user is not signed in.
-func sessionLogin(t *testing.T, u *browserUser, node *region.Node) string {
+// fetchSessionLogin returns the login name that a node reports for the user's session, or "" if the user is not signed in.
+func fetchSessionLogin(t *testing.T, u *browserUser, node *region.Node) string {
 	t.Helper()
 	status, body, err := u.get(t.Context(), node.URL+"/api/v1/session")
 	if err != nil {
@@ -142,8 +142,8 @@ func eventually(t *testing.T, what string, holds func(*region.Node) bool) {
 	}
 }
 
-// freePort returns an unused TCP port.
-func freePort(t *testing.T) int {
+// findFreePort returns an unused TCP port.
+func findFreePort(t *testing.T) int {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 // A node runs with a keyring that is stored only in Vault, following the setup in docs/operations.md. If the node
 // cannot access Vault, it exits and logs the reason.
 func TestKeyring_loadsFromVault(t *testing.T) {
-	addresses, err := port.FreeAddresses(2) // Vault also uses the next port
+	addresses, err := port.FindFreeAddresses(2) // Vault also uses the next port
 	requireNoError(t, err)
 	t.Setenv("VAULT_ADDR", "http://"+addresses[0])
 	t.Setenv("VAULT_TOKEN", "of-this-run")

@@ -65,5 +65,5 @@ func TestZitadelProvider_signsIn(t *testing.T) {
 	if end := u.browse(t, us.Nodes[0].URL+"/login"); end.status != http.StatusOK {
 		t.Fatalf("the sign-in ended with %d at %s:\n%s", end.status, end.url, end.body)
 	}
-	eventually(t, "signed in", func(n *region.Node) bool { return sessionLogin(t, u, n) == person.Email })
+	eventually(t, "signed in", func(n *region.Node) bool { return fetchSessionLogin(t, u, n) == person.Email })
 }

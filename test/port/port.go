@@ -23,12 +23,12 @@ var block struct {
 	next   int // number of ports tried so far; allocation wraps around at the end of the block
 }
 
-// FreeAddresses returns the given number of loopback addresses (host:port), each with an unused port.
-func FreeAddresses(count int) ([]string, error) {
+// FindFreeAddresses returns the given number of loopback addresses (host:port), each with an unused port.
+func FindFreeAddresses(count int) ([]string, error) {
 	block.Lock()
 	defer block.Unlock()
 	if block.holder == nil {
-		if err := reserveBlock(); err != nil {
+		if err := reservePortBlock(); err != nil {
 			return nil, err
 		}
 	}
@@ -37,7 +37,7 @@ func FreeAddresses(count int) ([]string, error) {
 		if tried == blockSize-1 {
 			return nil, errors.New("found no free ports")
 		}
-		address := loopback(block.start + 1 + block.next%(blockSize-1))
+		address := loopbackAddress(block.start + 1 + block.next%(blockSize-1))
 		block.next++
 		if listener, err := net.Listen("tcp", address); err == nil {
 			_ = listener.Close()
@@ -55,7 +55,7 @@ func FindDevRange(from int) (int, error) {
 		for _, offset := range []int{
 			0, 1, 2, 3, 11, 12, 13, 21, 22, 23, 100, 101, 102, 103, 111, 112, 113, 121, 122, 123, 200, 225, 226, 230,
 		} {
-			listener, err := net.Listen("tcp", loopback(base+offset))
+			listener, err := net.Listen("tcp", loopbackAddress(base+offset))
 			if err != nil {
 				free = false
 				break
@@ -69,9 +69,9 @@ func FindDevRange(from int) (int, error) {
 	return 0, errors.New("found no free range of 300 ports")
 }
 
-func reserveBlock() error {
+func reservePortBlock() error {
 	for start := first; start < last; start += blockSize {
-		if listener, err := net.Listen("tcp", loopback(start)); err == nil {
+		if listener, err := net.Listen("tcp", loopbackAddress(start)); err == nil {
 			block.holder, block.start = listener, start
 			return nil
 		}
@@ -79,4 +79,4 @@ func reserveBlock() error {
 	return errors.New("every block of ports is in use")
 }
 
-func loopback(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
+func loopbackAddress(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }

@@ -100,7 +100,7 @@ func (s *Server) Start(ctx context.Context) error {
 		default:
 		}
 		if s.process == nil {
-			if err := s.launch(); err != nil {
+			if err := s.startProcess(); err != nil {
 				return err
 			}
 		}
@@ -116,7 +116,7 @@ func (s *Server) Start(ctx context.Context) error {
 	}
 }
 
-func (s *Server) launch() error {
+func (s *Server) startProcess() error {
 	log, err := os.OpenFile(filepath.Join(s.dir, "log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return err

@@ -27,7 +27,7 @@ const sampleSize = 50
 //
 // The organization must have the default group mappings and no manual assignments. There must be no concurrent writes.
 func (r *Region) CompareAccess(ctx context.Context, o Organization) (int, error) {
-	want, userIDs, err := r.expectedTeams(ctx, o)
+	want, userIDs, err := r.loadExpectedTeams(ctx, o)
 	if err != nil {
 		return 0, err
 	}
@@ -39,8 +39,8 @@ func (r *Region) CompareAccess(ctx context.Context, o Organization) (int, error)
 	return len(want), nil
 }
 
-// expectedTeams reads the groups and users over SCIM, and returns the expected teams and the IDs of the active users.
-func (r *Region) expectedTeams(ctx context.Context, o Organization) (teamMembers, []string, error) {
+// loadExpectedTeams reads the groups and users over SCIM, and returns the expected teams and the IDs of the active users.
+func (r *Region) loadExpectedTeams(ctx context.Context, o Organization) (teamMembers, []string, error) {
 	active := make(map[string]bool)
 	err := r.forEachResource(ctx, o, "/Users", "active", func(raw json.RawMessage) error {
 		user := struct {

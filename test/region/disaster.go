@@ -38,7 +38,7 @@ func (r *Region) AwaitUnready(ctx context.Context, text string) error {
 				break
 			}
 			if strings.HasPrefix(string(body), "[+]") || pause.For(ctx, 20*time.Millisecond) != nil {
-				return fmt.Errorf("%s responded with %q, want %q; log:\n%s", node.Name, body, text, node.logTail())
+				return fmt.Errorf("%s responded with %q, want %q; log:\n%s", node.Name, body, text, node.readLogTail())
 			}
 		}
 	}

@@ -103,11 +103,11 @@ func (n *Node) Start() error {
 		return fmt.Errorf("start %s: %w", n.Name, err)
 	}
 	n.cmd, n.done, n.stopping = cmd, make(chan struct{}), false
-	go n.wait(cmd, n.done)
+	go n.waitForExit(cmd, n.done)
 	return nil
 }
 
-func (n *Node) wait(cmd *exec.Cmd, done chan struct{}) {
+func (n *Node) waitForExit(cmd *exec.Cmd, done chan struct{}) {
 	err := cmd.Wait()
 	n.mu.Lock()
 	n.cmd, n.exit = nil, err
@@ -192,16 +192,16 @@ func (n *Node) IsReady(ctx context.Context) bool {
 func (n *Node) AwaitReady(ctx context.Context) error {
 	for !n.IsReady(ctx) {
 		if n.PID() == 0 {
-			return fmt.Errorf("node %s exited (%v); log:\n%s", n.Name, n.exit, n.logTail())
+			return fmt.Errorf("node %s exited (%v); log:\n%s", n.Name, n.exit, n.readLogTail())
 		}
 		if pause.For(ctx, 20*time.Millisecond) != nil {
-			return fmt.Errorf("node %s is not ready; log:\n%s", n.Name, n.logTail())
+			return fmt.Errorf("node %s is not ready; log:\n%s", n.Name, n.readLogTail())
 		}
 	}
 	return nil
 }
 
-func (n *Node) logTail() string {
+func (n *Node) readLogTail() string {
 	raw, err := os.ReadFile(n.LogFile())
 	if err != nil {
 		return err.Error()
@@ -224,8 +224,8 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 	return s, json.Unmarshal(body, &s)
 }
 
-// Digest returns the node's current seq and the digest of its state.
-func (n *Node) Digest(ctx context.Context) (seq uint64, digest string, err error) {
+// FetchDigest returns the node's current seq and the digest of its state.
+func (n *Node) FetchDigest(ctx context.Context) (seq uint64, digest string, err error) {
 	status, body, err := n.get(ctx, n.Ops+"/digest")
 	if err != nil {
 		return 0, "", err

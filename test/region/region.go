@@ -400,7 +400,7 @@ func (o *Options) addresses() ([]listenAddresses, error) {
 	if all != nil {
 		return all, nil
 	}
-	ports, err := port.FreeAddresses(3 * o.Size)
+	ports, err := port.FindFreeAddresses(3 * o.Size)
 	if err != nil {
 		return nil, err
 	}

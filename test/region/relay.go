@@ -111,9 +111,9 @@ func (r *relays) waitUntilConnected(a, b *Node) bool {
 	}
 }
 
-// track registers a connection so that it is closed together with the relays. It returns false if the relays are
+// trackConn registers a connection so that it is closed together with the relays. It returns false if the relays are
 // already closed.
-func (r *relays) track(conn net.Conn) bool {
+func (r *relays) trackConn(conn net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.open == nil {
@@ -123,7 +123,7 @@ func (r *relays) track(conn net.Conn) bool {
 	return true
 }
 
-func (r *relays) release(conn net.Conn) {
+func (r *relays) closeConn(conn net.Conn) {
 	_ = conn.Close()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -137,17 +137,17 @@ func (r *relays) serve(listener net.Listener, to *Node) {
 			return
 		}
 		r.work.Go(func() {
-			defer r.release(conn)
-			if r.track(conn) {
-				r.relay(conn, to)
+			defer r.closeConn(conn)
+			if r.trackConn(conn) {
+				r.forwardConn(conn, to)
 			}
 		})
 	}
 }
 
-// relay waits until neither end of a connection is isolated, and then forwards the connection to a node.
-func (r *relays) relay(conn net.Conn, to *Node) {
-	from := r.dialingNode(conn)
+// forwardConn waits until neither end of a connection is isolated, and then forwards the connection to a node.
+func (r *relays) forwardConn(conn net.Conn, to *Node) {
+	from := r.findDialingNode(conn)
 	if from == nil || !r.waitUntilConnected(from, to) {
 		return
 	}
@@ -155,8 +155,8 @@ func (r *relays) relay(conn net.Conn, to *Node) {
 	if err != nil {
 		return
 	}
-	defer r.release(onward)
-	if !r.track(onward) {
+	defer r.closeConn(onward)
+	if !r.trackConn(onward) {
 		return
 	}
 	var both sync.WaitGroup
@@ -186,9 +186,9 @@ func (r *relays) copyStream(to, from net.Conn, a, b *Node) {
 	}
 }
 
-// dialingNode returns the node that opened a connection. It returns nil if the other end no longer belongs to a node
+// findDialingNode returns the node that opened a connection. It returns nil if the other end no longer belongs to a node
 // process.
-func (r *relays) dialingNode(conn net.Conn) *Node {
+func (r *relays) findDialingNode(conn net.Conn) *Node {
 	socket, err := findSocketName(conn.RemoteAddr(), conn.LocalAddr())
 	if err != nil {
 		return nil

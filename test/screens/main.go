@@ -140,7 +140,7 @@ func (s *screenshotter) captureGroup(t pageGroup, home string) error {
 		return fmt.Errorf("sign in: %w", err)
 	}
 	for _, path := range t.paths {
-		if err := goTo(browser, home, path); err != nil {
+		if err := openPage(browser, home, path); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 		if err := s.capture(browser, screenshotName(path)); err != nil {
@@ -169,9 +169,9 @@ func screenshotName(path string) string {
 // is not at the parent path.
 var listPages = map[string]string{"connect": "sign-in", "requests": "sign-in"}
 
-// goTo opens a page. To open a detail page, it follows the first matching link on the list page. If there is no such
+// openPage opens a page. To open a detail page, it follows the first matching link on the list page. If there is no such
 // link, it stays on the list page.
-func goTo(browser context.Context, home, path string) error {
+func openPage(browser context.Context, home, path string) error {
 	parent, isDetail := strings.CutSuffix(path, "/:id")
 	kind := parent[strings.LastIndexByte(parent, '/')+1:]
 	list := strings.TrimSuffix(parent, kind) + cmp.Or(listPages[kind], kind)

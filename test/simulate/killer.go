@@ -33,9 +33,9 @@ func newLeaderKiller(r *region.Region, planned int) *leaderKiller {
 	return &leaderKiller{region: r, planned: planned}
 }
 
-// progressFunc returns a progress callback that kills the leader until the planned number of kills is reached. Each
+// newProgressCallback returns a progress callback that kills the leader until the planned number of kills is reached. Each
 // kill happens a third of the way through a phase that writes users or memberships.
-func (k *leaderKiller) progressFunc(ctx context.Context) func(simulate.Progress) {
+func (k *leaderKiller) newProgressCallback(ctx context.Context) func(simulate.Progress) {
 	killedIn := make(map[string]bool)
 	return func(p simulate.Progress) {
 		if !strings.HasSuffix(p.Phase, ": users") && !strings.HasSuffix(p.Phase, ": memberships") ||

@@ -83,7 +83,7 @@ func run(ctx context.Context, s settings) (err error) {
 			return fmt.Errorf("%s: %w", d.Name, err)
 		}
 		rows = append(rows, result)
-		if !result.passed(s.kills) {
+		if !result.hasPassed(s.kills) {
 			failed++
 		}
 		for i, difference := range result.report.Differences {
@@ -93,7 +93,7 @@ func run(ctx context.Context, s settings) (err error) {
 			}
 			fmt.Printf("  %s %s: %s %s\n", d.Name, difference.Kind, difference.Object, difference.Detail)
 		}
-		fmt.Printf("%-16s %s\n", d.Name, result.verdict(s.kills))
+		fmt.Printf("%-16s %s\n", d.Name, result.formatVerdict(s.kills))
 	}
 	printTable(rows, s.kills)
 	if failed > 0 {
@@ -124,9 +124,9 @@ type row struct {
 	teams  int // number of teams that every node derives
 }
 
-func (o *row) passed(kills int) bool { return o.report.Equal && len(o.kills) == kills }
+func (o *row) hasPassed(kills int) bool { return o.report.Equal && len(o.kills) == kills }
 
-func (o *row) verdict(kills int) string {
+func (o *row) formatVerdict(kills int) string {
 	switch {
 	case !o.report.Equal:
 		return fmt.Sprintf("NOT EQUAL: %d differences", len(o.report.Differences))
@@ -157,7 +157,7 @@ func (s *settings) runDialect(ctx context.Context, r *region.Region, d simulate.
 		Seed:        s.seed,
 		Concurrency: s.concurrency,
 		Rate:        s.rate,
-		Progress:    killer.progressFunc(ctx),
+		Progress:    killer.newProgressCallback(ctx),
 	})
 	if err != nil {
 		return row{}, err
@@ -185,7 +185,7 @@ func printTable(rows []row, kills int) {
 			r.Latency.P50.Round(10*time.Microsecond), r.Latency.P99.Round(100*time.Microsecond),
 			r.Latency.Max.Round(time.Millisecond), r.Retries, len(o.kills), r.CountDifferences(simulate.KindLost),
 			r.CountDifferences(simulate.KindDuplicate), other,
-			o.verdict(kills))
+			o.formatVerdict(kills))
 	}
 	_ = w.Flush()
 	lines := slices.Collect(func(yield func(string) bool) {

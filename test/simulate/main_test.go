@@ -107,7 +107,7 @@ func TestSimulate_survivesUnreliableNetwork(t *testing.T) {
 		t.Run(d.Name, func(t *testing.T) {
 			f := newFixture(t, r, d.Name)
 			c := f.config(d, 60, 8)
-			c.Base = startProxy(t, r, f, unreliableNetwork())
+			c.Base = startProxy(t, r, f, simulateUnreliableNetwork())
 			c.MaxWait = 20 * time.Millisecond
 			report := runSimulation(t, c)
 			requireNoDifferences(t, report)
@@ -121,7 +121,7 @@ func TestSimulate_survivesUnreliableNetwork(t *testing.T) {
 // The simulation detects a server whose data does not match what its responses claim.
 func TestSimulate_detectsServerDefects(t *testing.T) {
 	r := startRegion(t)
-	for i, defect := range defects() {
+	for i, defect := range serverDefects() {
 		t.Run(defect.name, func(t *testing.T) {
 			d, ok := simulate.FindDialect(defect.dialect)
 			if !ok {

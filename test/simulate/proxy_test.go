@@ -86,9 +86,9 @@ func send(client *http.Client, address string, original *http.Request, method st
 	return reply{resp.StatusCode, resp.Header, raw}
 }
 
-// unreliableNetwork simulates a bad network in front of a correct server. Every fifth request is processed but its
+// simulateUnreliableNetwork simulates a bad network in front of a correct server. Every fifth request is processed but its
 // response is lost. Some other requests are dropped or get an error status.
-func unreliableNetwork() interceptor {
+func simulateUnreliableNetwork() interceptor {
 	const reliableRequests = 12 // let the connection test pass; otherwise the identity provider would not start
 	var n atomic.Int64
 	return func(x *exchange) reply {
@@ -118,7 +118,7 @@ type defect struct {
 	kind          string // kind of difference that must be reported
 }
 
-func defects() []defect {
+func serverDefects() []defect {
 	return []defect{
 		{
 			"a deletion is acknowledged and not done", "entra", ackWithoutForwarding(matchRequest(http.MethodDelete, "/Users/")),

@@ -18,7 +18,7 @@ func describeImportOutcome(options Options, table string) string {
 		return "refused"
 	case len(p.Organizations) == 0:
 		return "skipped"
-	case strings.Contains(requestsJSON(p), `"active":false`):
+	case strings.Contains(marshalRequests(p), `"active":false`):
 		return "inactive"
 	case p.Organizations[0].People[0].isUnverified():
 		return "unverified"
@@ -140,11 +140,11 @@ func TestTable_detectsUnverifiedEmails(t *testing.T) {
 func TestTable_stripsApostropheFromEscapedColumns(t *testing.T) {
 	const plain = "user_id,email,family_name\nauth0|1,ann@acme.example,Lee\nauth0|2,gerard@acme.example,'t Hooft\n"
 	const escaped = "user_id,email,family_name\n\"'auth0|1\",\"'ann@acme.example\",\"'Lee\"\n\"'auth0|2\",\"'gerard@acme.example\",\"''t Hooft\"\n"
-	want := requestsJSON(mustRead(t, acme, plain))
-	if got := requestsJSON(mustRead(t, acme, escaped)); got != want || !strings.Contains(want, `"'t Hooft"`) {
+	want := marshalRequests(mustRead(t, acme, plain))
+	if got := marshalRequests(mustRead(t, acme, escaped)); got != want || !strings.Contains(want, `"'t Hooft"`) {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
-	if single := requestsJSON(mustRead(t, acme,
+	if single := marshalRequests(mustRead(t, acme,
 		"email,family_name\ngerard@acme.example,'t Hooft\n")); !strings.Contains(single, `"'t Hooft"`) {
 		t.Error(single)
 	}
@@ -166,8 +166,8 @@ func TestParseList_acceptsArrays(t *testing.T) {
 	})
 }
 
-// FuzzList checks that names are parsed correctly after PostgreSQL quoting, and that no cell yields an empty name.
-func FuzzList(f *testing.F) {
+// FuzzParseList checks that names are parsed correctly after PostgreSQL quoting, and that no cell yields an empty name.
+func FuzzParseList(f *testing.F) {
 	for _, seed := range []string{`a"b`, `{a,\`, "NULL", `["a",null]`} {
 		f.Add(seed)
 	}
@@ -189,11 +189,11 @@ func TestTable_readsClerkExport(t *testing.T) {
 			"user_1,Ann,ann,ann@acme.example,ann@acme.example,old@acme.example,+15550100\nuser_2,Bob,bob,bob@acme.example,,bob@acme.example,\n")
 	people := p.Organizations[0].People
 	if len(people) != 2 || people[0].name != "ann@acme.example" || people[0].isUnverified() || !people[1].isUnverified() {
-		t.Error(requestsJSON(p))
+		t.Error(marshalRequests(p))
 	}
 	if both := mustRead(t, acme,
 		"email,primary_email_address\na@a.example,b@a.example\n"); both.Organizations[0].People[0].name != "a@a.example" {
-		t.Error(requestsJSON(both))
+		t.Error(marshalRequests(both))
 	}
 }
 
@@ -211,7 +211,7 @@ func TestRead_rejectsNonSCIMJSON(t *testing.T) {
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"id":"3","UserName":"c","shoe":4}`, `{"totalResults":0}`)
 	if findings, _ := json.Marshal(p.Findings); len(p.Organizations[0].People) != 2 ||
 		!strings.Contains(string(findings), "enabled") {
-		t.Errorf("%s\n%s", requestsJSON(p), findings)
+		t.Errorf("%s\n%s", marshalRequests(p), findings)
 	}
 }
 

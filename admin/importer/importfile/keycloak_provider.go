@@ -49,9 +49,9 @@ func (org *realmOrganization) providerLinks() []realmProviderLink {
 	return links
 }
 
-// hasManualMembership reports whether the provider's new users had to be added to the organization manually in
+// requiresManualMembership reports whether the provider's new users had to be added to the organization manually in
 // Keycloak.
-func (org *realmOrganization) hasManualMembership(p *realmProvider) bool {
+func (org *realmOrganization) requiresManualMembership(p *realmProvider) bool {
 	links := slices.Clone(p.OrganizationLinks)
 	for _, link := range org.IdentityProviders {
 		if link.Alias == p.Alias {
@@ -133,13 +133,13 @@ func (p *realmProvider) secret() api.Secret {
 // socialProviders lists the Keycloak provider types that let anyone create an account.
 var socialProviders = strings.Fields("apple bitbucket facebook github gitlab google instagram linkedin linkedin-openid-connect microsoft paypal stackoverflow twitter")
 
-// allowsJustInTime reports whether Keycloak added every new user of the identity provider to the organization. If not,
+// allowsJustInTimeProvisioning reports whether Keycloak added every new user of the identity provider to the organization. If not,
 // it adds a finding with the reason.
-func (r *realmImport) allowsJustInTime(p *realmProvider, owner providerOwner, domains []string) bool {
+func (r *realmImport) allowsJustInTimeProvisioning(p *realmProvider, owner providerOwner, domains []string) bool {
 	condition := r.describeNewUserRestriction(p)
 	switch {
 	case condition != "":
-	case owner.org.hasManualMembership(p):
+	case owner.org.requiresManualMembership(p):
 		condition = "Keycloak did not add new users to the organization"
 	case p.ProviderID == "google" && len(domains) == 0:
 		condition = "Keycloak admitted only users of the hosted domain (add that domain to the connection)"
@@ -202,7 +202,7 @@ func (r *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 		next.Prompt = prompt
 	}
 	next.Domains = owner.org.domainsRoutedTo(p)
-	next.JustInTime = r.allowsJustInTime(p, owner, next.Domains)
+	next.JustInTime = r.allowsJustInTimeProvisioning(p, owner, next.Domains)
 	o.addConnection(next)
 	if r.accounts[o] == nil {
 		r.accounts[o] = make(map[string]api.ImportAccount)

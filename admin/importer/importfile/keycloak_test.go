@@ -16,7 +16,7 @@ const standardFlows = `[
 	{"alias":"organization","authenticationExecutions":[{"authenticator":"conditional-user-configured","requirement":"REQUIRED"},
 		{"authenticator":"idp-add-organization-member","requirement":"REQUIRED"}]}]`
 
-func realmJSONWith(provider, flows string) string {
+func buildRealmJSON(provider, flows string) string {
 	return `{"realm":"a","identityProviders":[{"alias":"p","providerId":"oidc",` + provider +
 		`}],"authenticationFlows":` + flows + `}`
 }
@@ -28,23 +28,23 @@ func checkFinding(t *testing.T, p *Plan, name, reason string) {
 	}
 }
 
-func TestKeycloak_enablesJustInTimeOnlyIfAllUsersWereAdmitted(t *testing.T) {
+func TestKeycloak_enablesJITOnlyIfRealmAcceptedAllUsers(t *testing.T) {
 	const plain = `"config":{"issuer":"https://idp.example","filteredByClaim":"false"}`
 	flows := func(old, next string) string { return strings.Replace(standardFlows, old, next, 1) }
-	if p := mustRead(t, acme, realmJSONWith(plain, standardFlows)); !p.Organizations[0].Connections[0].JustInTime {
+	if p := mustRead(t, acme, buildRealmJSON(plain, standardFlows)); !p.Organizations[0].Connections[0].JustInTime {
 		t.Errorf("the standard flow: %+v", p.Findings)
 	}
 	for name, realm := range map[string]string{
-		"a claim filter":       realmJSONWith(strings.Replace(plain, "false", "true", 1), standardFlows),
-		"a flow after sign-in": realmJSONWith(plain+`,"postBrokerLoginFlowAlias":"otp"`, standardFlows),
-		"another flow":         realmJSONWith(plain+`,"firstBrokerLoginFlowAlias":"link"`, standardFlows),
-		"the realm's flow":     realmJSONWith(plain, standardFlows+`,"firstBrokerLoginFlow":"link"`),
-		"no flows":             realmJSONWith(plain, "[]"),
-		"creation is disabled": realmJSONWith(plain, flows(`"ALTERNATIVE","priority":10`, `"DISABLED"`)),
-		"creation is ignored":  realmJSONWith(plain, flows(`"ALTERNATIVE","priority":20`, `"REQUIRED"`)),
-		"a further step":       realmJSONWith(plain, flows("idp-add-organization-member", "deny-access-authenticator")),
-		"a cycle":              realmJSONWith(plain, flows(`"flowAlias":"organization"`, `"flowAlias":"first broker login"`)),
-		"manual membership":    realmJSONWith(plain+`,"organizationLinks":[{"autoMembership":false}]`, standardFlows),
+		"a claim filter":       buildRealmJSON(strings.Replace(plain, "false", "true", 1), standardFlows),
+		"a flow after sign-in": buildRealmJSON(plain+`,"postBrokerLoginFlowAlias":"otp"`, standardFlows),
+		"another flow":         buildRealmJSON(plain+`,"firstBrokerLoginFlowAlias":"link"`, standardFlows),
+		"the realm's flow":     buildRealmJSON(plain, standardFlows+`,"firstBrokerLoginFlow":"link"`),
+		"no flows":             buildRealmJSON(plain, "[]"),
+		"creation is disabled": buildRealmJSON(plain, flows(`"ALTERNATIVE","priority":10`, `"DISABLED"`)),
+		"creation is ignored":  buildRealmJSON(plain, flows(`"ALTERNATIVE","priority":20`, `"REQUIRED"`)),
+		"a further step":       buildRealmJSON(plain, flows("idp-add-organization-member", "deny-access-authenticator")),
+		"a cycle":              buildRealmJSON(plain, flows(`"flowAlias":"organization"`, `"flowAlias":"first broker login"`)),
+		"manual membership":    buildRealmJSON(plain+`,"organizationLinks":[{"autoMembership":false}]`, standardFlows),
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := mustRead(t, acme, realm)
@@ -77,11 +77,11 @@ func TestKeycloak_importsLDAPUsersOnlyWithOption(t *testing.T) {
 	const realm = `{"realm":"a","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":true,"federationLink":"ldap-1"}]}`
 	p := mustRead(t, acme, realm)
 	if checkFinding(t, p, "ann", "--ldap-users"); len(p.Organizations[0].People) != 0 {
-		t.Error(requestsJSON(p))
+		t.Error(marshalRequests(p))
 	}
 	p = mustRead(t, Options{Organization: "acme", LDAPUsers: true}, realm)
 	if checkFinding(t, p, "ann", "no longer controls"); len(p.Organizations[0].People) != 1 {
-		t.Error(requestsJSON(p))
+		t.Error(marshalRequests(p))
 	}
 }
 
@@ -96,7 +96,7 @@ func TestKeycloak_doesNotLeakGroupsAcrossOrganizations(t *testing.T) {
 	p := mustRead(t, acme, twoCustomers)
 	one, two, defaultOrg := p.Organizations[0], p.Organizations[1], p.Organizations[2]
 	if len(one.Teams) != 1 || len(one.People[0].In) != 1 || len(two.Teams)+len(defaultOrg.Teams) != 0 {
-		t.Error(requestsJSON(p))
+		t.Error(marshalRequests(p))
 	}
 	checkFinding(t, p, "both", "skipped group /Merger in two")
 }
@@ -121,7 +121,7 @@ func TestKeycloak_unverifiedEmailDoesNotMatchOtherRows(t *testing.T) {
 	people := p.Organizations[0].People
 	if checkFinding(t, p, "mallory", "unverified"); len(people) != 2 || people[0].ReferenceID != "" ||
 		!people[1].isUnverified() {
-		t.Error(requestsJSON(p))
+		t.Error(marshalRequests(p))
 	}
 }
 
@@ -134,7 +134,7 @@ func TestKeycloak_mergingRowsPreservesProviderOnlyFlag(t *testing.T) {
 	people := p.Organizations[0].People
 	if ann := people[0]; !ann.ProviderOnly || len(ann.Accounts) != 1 || !people[1].ProviderPending ||
 		people[2].ProviderPending {
-		t.Error(requestsJSON(p))
+		t.Error(marshalRequests(p))
 	}
 }
 
@@ -143,7 +143,7 @@ func TestKeycloak_csvRowDoesNotActivateDisabledUser(t *testing.T) {
 		`{"realm":"saas","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":false}]}`)
 	if people := p.Organizations[0].People; len(people) != 1 ||
 		!strings.Contains(string(people[0].Resource), `"active":false`) {
-		t.Errorf("the requests are %s", requestsJSON(p))
+		t.Errorf("the requests are %s", marshalRequests(p))
 	}
 }
 
@@ -153,6 +153,6 @@ func TestKeycloak_disabledUserStaysInactiveAndKeepsTableData(t *testing.T) {
 	person := p.Organizations[0].People[0]
 	if resource := string(person.Resource); !strings.Contains(resource, `"active":false`) ||
 		!strings.Contains(resource, "Annika") || !person.ProviderOnly {
-		t.Errorf("the requests are %s", requestsJSON(p))
+		t.Errorf("the requests are %s", marshalRequests(p))
 	}
 }

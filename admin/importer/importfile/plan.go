@@ -262,7 +262,7 @@ const maxResourceBytes = 256 << 10
 
 var errTooLarge = fmt.Errorf("the user or group is larger than %d KiB", maxResourceBytes>>10)
 
-func matchKeys(referenceID, scimID, name string) (keys []matchKey) {
+func buildMatchKeys(referenceID, scimID, name string) (keys []matchKey) {
 	for _, k := range []matchKey{{"id", referenceID}, {"SCIM id", scimID}, {"name", name}} {
 		if k.value != "" {
 			keys = append(keys, k)
@@ -278,7 +278,7 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 	if len(next.Resource) > maxResourceBytes {
 		return nil, errTooLarge
 	}
-	keys := matchKeys(next.ReferenceID, next.SCIMID, next.name)
+	keys := buildMatchKeys(next.ReferenceID, next.SCIMID, next.name)
 	if next.isUnverified() && next.name != "" {
 		// Match rows by an unverified email address only if neither row has an ID.
 		keys = keys[:len(keys)-1]
@@ -388,7 +388,7 @@ func (o *Organization) addTeam(next *Team) (int, error) {
 	if len(next.Resource) > maxResourceBytes {
 		return 0, errTooLarge
 	}
-	keys := matchKeys(next.ReferenceID, next.SCIMID, next.name)
+	keys := buildMatchKeys(next.ReferenceID, next.SCIMID, next.name)
 	index := len(o.Teams)
 	for _, k := range keys {
 		i, known := o.teams[k]

@@ -29,8 +29,8 @@ func tryRead(options Options, contents ...string) (*Plan, error) {
 
 var acme = Options{Organization: "acme"}
 
-// requestsJSON returns all requests of the plan as JSON.
-func requestsJSON(p *Plan) string {
+// marshalRequests returns all requests of the plan as JSON.
+func marshalRequests(p *Plan) string {
 	var parts []api.ImportPart
 	for _, o := range p.Organizations {
 		for part := range o.SplitIntoParts() {
@@ -51,7 +51,7 @@ func encodeUTF16(text string) string {
 
 func TestTable_acceptsSpreadsheetVariants(t *testing.T) {
 	const clean = "id,email,name,active,teams\n007,zoe@acme.example,Zoë Müller,true,A|B\n8,bob@acme.example,Bob,false,\n"
-	want := requestsJSON(mustRead(t, acme, clean))
+	want := marshalRequests(mustRead(t, acme, clean))
 	if !strings.Contains(want, `"reference_id":"007"`) || !strings.Contains(want, `"displayName":"Zoë Müller"`) ||
 		!strings.Contains(want, `"active":false`) {
 		t.Fatal(want)
@@ -71,12 +71,12 @@ func TestTable_acceptsSpreadsheetVariants(t *testing.T) {
 		"joined":          with("A|B\n", "A\n007,ZOE@acme.example,Zoë Müller,true,B\n"),
 		"two pages":       with("8,", "id,email,name,active,teams\n8,"),
 	} {
-		if got := requestsJSON(mustRead(t, acme, variant)); got != want {
+		if got := marshalRequests(mustRead(t, acme, variant)); got != want {
 			t.Errorf("%s:\n%s\nwant\n%s", name, got, want)
 		}
 	}
 	options := Options{Organization: "acme", Columns: map[string]string{"email": "Contact", "title": ""}}
-	if got := requestsJSON(mustRead(t, options,
+	if got := marshalRequests(mustRead(t, options,
 		with("email", "contact", "teams", "teams,title", "A|B", "A|B,Dr"))); got != want {
 		t.Errorf("with mapped columns:\n%s", got)
 	}
@@ -114,7 +114,7 @@ func TestTable_rejectsInvalidRows(t *testing.T) {
 func TestTable_spreadsheetErrorsDoNotBecomeTeams(t *testing.T) {
 	p := mustRead(t, acme, "email,team,teams,unread\na@a.example,#N/A,,\nb@a.example,,A;#REF!,\nc@a.example,#general,,#N/A\n")
 	if o := p.Organizations[0]; len(o.People) != 1 || len(o.Teams) != 1 || o.Teams[0].Description != "#general" {
-		t.Error(requestsJSON(p))
+		t.Error(marshalRequests(p))
 	}
 }
 
@@ -173,7 +173,7 @@ const (
 
 func TestKeycloak_importsRealm(t *testing.T) {
 	p := mustRead(t, Options{}, sampleRealm)
-	o, sent := p.Organizations[0], requestsJSON(p)
+	o, sent := p.Organizations[0], marshalRequests(p)
 	if c := o.Connections[0]; o.New.Slug != "buro-1" || c.Issuer != "https://k.example/realms/k" ||
 		c.ClientSecret != "" || fmt.Sprint(c.Scopes) != "[groups]" {
 		t.Errorf("%+v with %+v", o.New, c)
@@ -190,7 +190,7 @@ func TestKeycloak_importsRealm(t *testing.T) {
 
 func TestSCIMLists_importsConcatenatedPages(t *testing.T) {
 	p := mustRead(t, Options{Organization: "acme", SCIMReferences: true}, sampleSCIMList)
-	if sent := requestsJSON(p); !strings.Contains(sent,
+	if sent := marshalRequests(p); !strings.Contains(sent,
 		`{"reference_id":"1","scim_id":"1","resource":{"userName":"a"},"in":[{"team":0}]}`) {
 		t.Error(sent)
 	}
@@ -225,7 +225,7 @@ func FuzzRead(f *testing.F) {
 	for _, seed := range []string{
 		sampleRealm, sampleSCIMList,
 		"sep=;\nid;email;teams;organization\n1;a@a.example;\"{A,B}\";Ö\n", encodeUTF16("email\ta\n"),
-		realmJSONWith(`"config":{"issuer":"https://idp.example"}`, standardFlows),
+		buildRealmJSON(`"config":{"issuer":"https://idp.example"}`, standardFlows),
 		"email,email_verified,locked,frozen\n'a@a.example,0,2024-01-05,no\n",
 	} {
 		f.Add(seed)

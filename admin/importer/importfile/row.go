@@ -92,7 +92,7 @@ func (p *Plan) addRow(r *row) error {
 	if err != nil {
 		return err
 	}
-	o, err := p.organizationForRow(r)
+	o, err := p.resolveRowOrganization(r)
 	if err == nil {
 		err = r.addSCIMEndpoint(o)
 	}
@@ -171,7 +171,7 @@ func (r *row) parsePerson(trustEmails bool) (*Person, error) {
 		address = r.get("user_name")
 	}
 	var err error
-	kind, _ := text.KindOf("email")
+	kind, _ := text.LookupKind("email")
 	if address != "" {
 		if prof.email, err = kind.Parse(address); err != nil {
 			return nil, err
@@ -214,7 +214,7 @@ func appendUnique[T comparable](list []T, item T) []T {
 	return append(list, item)
 }
 
-func (p *Plan) organizationForRow(r *row) (*Organization, error) {
+func (p *Plan) resolveRowOrganization(r *row) (*Organization, error) {
 	name, slug := r.getSingleLine("organization"), r.get("organization_slug")
 	named := api.ImportOrganization{KnownAs: cmp.Or(slug, name), IgnoreNames: slug != "", ReferenceID: r.get("organization_id")}
 	if named.KnownAs+named.ReferenceID == "" {

@@ -19,7 +19,7 @@ func newAppCommand() *cobra.Command {
 	run := rotate.RunE
 	rotate.RunE = func(cmd *cobra.Command, args []string) error {
 		if *finish {
-			return res.show(cmd, do.FinishApplicationRotation.Spec, args, nil)
+			return res.runAndPrint(cmd, do.FinishApplicationRotation.Spec, args, nil)
 		}
 		return run(cmd, args)
 	}

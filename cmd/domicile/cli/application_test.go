@@ -9,13 +9,13 @@ import (
 	"domicile/internal/api"
 )
 
-func TestApp_createsUpdatesRotatesAndDeletes(t *testing.T) {
+func TestAppCommand_managesApplications(t *testing.T) {
 	s := newShell(t)
 	if out := s.run("app", "list"); out != "No applications.\n" {
 		t.Fatalf("output for an empty list: %q", out)
 	}
-	s.expectError(2, "--redirect-uri", "app", "create", "--name", "Billing")
-	s.expectError(1, "must use https", "app", "create", "--name", "Billing", "--redirect-uri", "http://billing.example/")
+	s.assertError(2, "--redirect-uri", "app", "create", "--name", "Billing")
+	s.assertError(1, "must use https", "app", "create", "--name", "Billing", "--redirect-uri", "http://billing.example/")
 	var created, changed, rotated api.CreatedApplication
 	s.runJSON(&created, "app", "create", "--name", "Billing", "--redirect-uri", "https://billing.example/callback",
 		"--post-logout-uri", "https://billing.example/")
@@ -35,8 +35,8 @@ func TestApp_createsUpdatesRotatesAndDeletes(t *testing.T) {
 		!strings.Contains(help, "replaces the existing values") {
 		t.Fatalf("logout URIs are %q, want them replaced as the help describes:\n%s", changed.LogoutURIs, help)
 	}
-	s.expectError(1, "initiate_login_uri", "app", "update", created.ID, "--default")
-	s.expectError(1, "must use https", "app", "update", created.ID, "--initiate-login-uri", "http://billing.example/login")
+	s.assertError(1, "initiate_login_uri", "app", "update", created.ID, "--default")
+	s.assertError(1, "must use https", "app", "update", created.ID, "--initiate-login-uri", "http://billing.example/login")
 	s.runJSON(&changed, "app", "update", created.ID, "--initiate-login-uri", "https://billing.example/login", "--default")
 	if !changed.Default || changed.InitiateURI != "https://billing.example/login" || changed.BackChannelURI == "" {
 		t.Fatalf("after setting the initiate login URI: %+v", changed)
@@ -45,7 +45,7 @@ func TestApp_createsUpdatesRotatesAndDeletes(t *testing.T) {
 	if rotated.Secret == "" || rotated.Secret == created.Secret || !rotated.Rotating {
 		t.Fatalf("after rotate-secret: %+v", rotated)
 	}
-	s.expectError(1, "rotation is already in progress", "app", "rotate-secret", created.ID)
+	s.assertError(1, "rotation is already in progress", "app", "rotate-secret", created.ID)
 	if out := s.run("app", "rotate-secret", created.ID,
 		"--finish"); !regexp.MustCompile(`rotating +no`).MatchString(out) || strings.Contains(out, "client secret") {
 		t.Fatalf("output of rotate-secret --finish:\n%s", out)
@@ -55,7 +55,7 @@ func TestApp_createsUpdatesRotatesAndDeletes(t *testing.T) {
 		t.Fatalf("output of app get:\n%s", out)
 	}
 	s.run("app", "delete", created.ID)
-	s.expectError(1, `application "`+created.ID+`" not found`, "app", "get", created.ID)
+	s.assertError(1, `application "`+created.ID+`" not found`, "app", "get", created.ID)
 	var public api.CreatedApplication
 	s.runJSON(&public, "app", "create", "--name", "SPA", "--redirect-uri", "https://spa.example/", "--public")
 	if public.Secret != "" || !public.Public {
@@ -66,7 +66,7 @@ func TestApp_createsUpdatesRotatesAndDeletes(t *testing.T) {
 func TestApp_setsTokenOptions(t *testing.T) {
 	s := newShell(t)
 	create := []string{"app", "create", "--name", "Phone", "--redirect-uri", "com.example.app:/callback"}
-	s.expectError(1, "only public applications", create...)
+	s.assertError(1, "only public applications", create...)
 	var a api.CreatedApplication
 	s.runJSON(&a, append(create, "--public")...)
 	if a.Algorithm != "ES256" || a.RefreshTokens {

@@ -23,14 +23,14 @@ var legacyID = regexp.MustCompile(`^-[A-Za-z0-9_-]{42}$`)
 // argument. It assumes that the ID is the command's last positional argument.
 func escapeLegacyID(root *cobra.Command, args []string) []string {
 	i := slices.IndexFunc(args, legacyID.MatchString)
-	if i < 1 || slices.Contains(args[:i], "--") || takesValue(root, args, args[i-1]) {
+	if i < 1 || slices.Contains(args[:i], "--") || isFlagWithValue(root, args, args[i-1]) {
 		return args
 	}
 	return slices.Concat(args[:i], args[i+1:], []string{"--", args[i]})
 }
 
-// takesValue reports whether arg is a flag that takes the next argument as its value.
-func takesValue(root *cobra.Command, args []string, arg string) bool {
+// isFlagWithValue reports whether arg is a flag that takes the next argument as its value.
+func isFlagWithValue(root *cobra.Command, args []string, arg string) bool {
 	cmd, _, err := root.Find(args)
 	if err != nil || !strings.HasPrefix(arg, "-") || strings.Contains(arg, "=") {
 		return false

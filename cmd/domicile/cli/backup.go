@@ -94,7 +94,7 @@ func newBackupCreateCommand(t *target) *cobra.Command {
 			}
 			if summary != nil {
 				report := newBackupReport(file, size, *summary)
-				return t.print(messages, report, report.table())
+				return t.print(messages, report, report.toTable())
 			}
 			return t.print(messages, map[string]any{"file": file, "size": size, "verified": false}, table{rows: [][]string{
 				{"file", file}, {"size", formatBytes(size)}, {"verified", "no; pass --keyring or run 'domicile backup verify'"},
@@ -175,7 +175,7 @@ func newBackupVerifyCommand(t *target) *cobra.Command {
 				return err
 			}
 			report := newBackupReport(args[0], counter.size, summary)
-			return t.print(cmd.OutOrStdout(), report, report.table())
+			return t.print(cmd.OutOrStdout(), report, report.toTable())
 		},
 	}
 	cmd.Flags().StringVar(&keyring, "keyring", "", "the region's keyring file")
@@ -220,16 +220,16 @@ func newBackupReport(file string, size int64, s storage.BackupSummary) backupRep
 	return backupReport{File: file, Size: size, Verified: true, ledgerReport: newLedgerReport(s)}
 }
 
-func (r backupReport) table() table {
+func (r backupReport) toTable() table {
 	rows := [][]string{{"file", r.File}}
 	if r.Name != "" && r.Name != r.File {
 		rows = append(rows, []string{"backup", r.Name})
 	}
 	rows = append(rows, []string{"size", formatBytes(r.Size)}, []string{"verified", "yes"})
-	return table{rows: append(rows, r.rows()...)}
+	return table{rows: append(rows, r.tableRows()...)}
 }
 
-func (r ledgerReport) rows() [][]string {
+func (r ledgerReport) tableRows() [][]string {
 	return [][]string{
 		{"region", r.Region}, {"cluster", r.Cluster},
 		{"seq", strconv.FormatUint(r.Seq, 10)}, {"last change", r.Time.Format(time.RFC3339)}, {"key", r.Key},

@@ -37,7 +37,7 @@ func openBackupLocation(ctx context.Context, file string) (backupLocation, error
 	if err != nil {
 		return backupLocation{}, err
 	}
-	store, keyring, err := node.OpenBackups(ctx, cfg)
+	store, keyring, err := node.OpenBackupStore(ctx, cfg)
 	return backupLocation{store, keyring}, err
 }
 
@@ -189,7 +189,7 @@ func newBackupGetCommand(t *target) *cobra.Command {
 				return err
 			}
 			report.File = out
-			return t.print(messages, report, report.table())
+			return t.print(messages, report, report.toTable())
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", configUsage)
@@ -211,7 +211,7 @@ func verifyBackupInLocation(cmd *cobra.Command, t *target, file, selector string
 	if err != nil {
 		return err
 	}
-	return t.print(cmd.OutOrStdout(), report, report.table())
+	return t.print(cmd.OutOrStdout(), report, report.toTable())
 }
 
 func newBackupProbeCommand(t *target) *cobra.Command {

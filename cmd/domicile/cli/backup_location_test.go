@@ -41,7 +41,7 @@ func newStoppedNode(t *testing.T) *stoppedNode {
 	n.must(err)
 	certificate, key, err := seal.IssueNodeCertificate(ca, caKey, "us-1", []string{"127.0.0.1"}, time.Now(), time.Hour)
 	n.must(err)
-	peer, err := port.FreeAddresses(1)
+	peer, err := port.FindFreeAddresses(1)
 	n.must(err)
 	for name, content := range map[string][]byte{
 		"ca.pem": ca, "us-1.pem": certificate, "us-1.key": []byte(key.Reveal()), "keyring.json": n.keyring.Encode(),
@@ -80,9 +80,9 @@ func (n *stoppedNode) writeBackup(name string, changes int) {
 	}))
 }
 
-// expectResult runs a command with the node's configuration. It checks the exit status, and matches the combined output and
+// assertResult runs a command with the node's configuration. It checks the exit status, and matches the combined output and
 // error message against pattern.
-func (n *stoppedNode) expectResult(code int, pattern string, args ...string) {
+func (n *stoppedNode) assertResult(code int, pattern string, args ...string) {
 	n.t.Helper()
 	out, errMsg, got := (&shell{t: n.t}).runRaw("", append(args, "--config", n.path("domicile.yaml"))...)
 	if got != code || !regexp.MustCompile(`(?s)`+pattern).MatchString(out+errMsg) {
@@ -93,40 +93,40 @@ func (n *stoppedNode) expectResult(code int, pattern string, args ...string) {
 func TestRestore_rejectsLatestBackupFromEmptyRegion(t *testing.T) {
 	const real, empty = "us-20261222T200000Z.backup", "us-20261222T210000Z.backup"
 	n := newStoppedNode(t)
-	n.expectResult(1, "has no backups", "restore", "--from", "latest")
+	n.assertResult(1, "has no backups", "restore", "--from", "latest")
 	n.writeBackup(real, 5)
 	n.writeBackup(empty, 0)
-	n.expectResult(0, empty+` +1 .*`+real+` +6 `, "backup", "list")
+	n.assertResult(0, empty+` +1 .*`+real+` +6 `, "backup", "list")
 	warning := "warning: " + empty + ".*" + real
-	n.expectResult(0, warning, "backup", "verify", "latest")
-	n.expectResult(0, warning, "backup", "get", "latest", "--out", n.path("copy"))
-	n.expectResult(1, "nothing was restored.*--from "+real, "restore", "--from", "latest")
+	n.assertResult(0, warning, "backup", "verify", "latest")
+	n.assertResult(0, warning, "backup", "get", "latest", "--out", n.path("copy"))
+	n.assertResult(1, "nothing was restored.*--from "+real, "restore", "--from", "latest")
 	if _, err := os.Stat(n.path("data")); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the rejected restore created a data directory: %v", err)
 	}
-	n.expectResult(0, `^file +`+real+`.*seq +6\n`, "restore", "--from", "2026-12-22T20:30:00Z")
-	n.expectResult(1, "is not empty", "restore", "--from", empty)
+	n.assertResult(0, `^file +`+real+`.*seq +6\n`, "restore", "--from", "2026-12-22T20:30:00Z")
+	n.assertResult(1, "is not empty", "restore", "--from", empty)
 }
 
 func TestBackupLocation_rejectsInvalidUsageAndCorruptBackups(t *testing.T) {
 	const name = "us-20261222T200000Z.backup"
 	n := newStoppedNode(t)
-	n.expectResult(0, "wrote, read and deleted", "backup", "probe")
-	n.expectResult(0, "nothing was changed", "backup", "start-over")
+	n.assertResult(0, "wrote, read and deleted", "backup", "probe")
+	n.assertResult(0, "nothing was changed", "backup", "start-over")
 	n.writeBackup(name, 1)
-	n.expectResult(2, "--out FILE", "backup", "get", name)
-	n.expectResult(2, "--keyring FILE", "backup", "verify", name, "--keyring", n.path("keyring.json"))
-	n.expectResult(2, "one of --from", "restore", "--from", name, "--backup", n.path(name))
-	n.expectResult(1, "has no backup", "backup", "get", "keyring.json", "--out", "-")
-	n.expectResult(2, "--yes", "backup", "start-over")
-	n.expectResult(0, "kept forever", "backup", "start-over", "--yes")
-	n.expectResult(0, "kept forever", "backup", "list")
+	n.assertResult(2, "--out FILE", "backup", "get", name)
+	n.assertResult(2, "--keyring FILE", "backup", "verify", name, "--keyring", n.path("keyring.json"))
+	n.assertResult(2, "one of --from", "restore", "--from", name, "--backup", n.path(name))
+	n.assertResult(1, "has no backup", "backup", "get", "keyring.json", "--out", "-")
+	n.assertResult(2, "--yes", "backup", "start-over")
+	n.assertResult(0, "kept forever", "backup", "start-over", "--yes")
+	n.assertResult(0, "kept forever", "backup", "list")
 
 	info, err := os.Stat(n.path(name))
 	n.must(err)
 	n.must(os.Truncate(n.path(name), info.Size()-1))
-	n.expectResult(1, name, "backup", "get", name, "--out", n.path("copy"))
-	n.expectResult(1, name, "restore", "--from", "latest")
+	n.assertResult(1, name, "backup", "get", name, "--out", n.path("copy"))
+	n.assertResult(1, name, "restore", "--from", "latest")
 	for _, leftover := range []string{"copy", "data"} {
 		if _, err := os.Stat(n.path(leftover)); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("a corrupt backup left %s behind: %v", leftover, err)
@@ -153,7 +153,7 @@ func TestOrgRestore_failsFastIfBackupLocationFails(t *testing.T) {
 	for _, args := range [][]string{
 		{"org", "restore", "acme", "--from", "2030-01-01T00:00:00Z", "--dry-run"}, {"backup", "now"}, {"backup", "list"},
 	} {
-		if err := s.runAt(ctx, s.url, args...); err == nil || !strings.Contains(err.Error(), "no such file or directory") {
+		if err := s.runAgainstURL(ctx, s.url, args...); err == nil || !strings.Contains(err.Error(), "no such file or directory") {
 			t.Errorf("%q: %v", args, err)
 		}
 	}
@@ -219,7 +219,7 @@ func TestBackupNow_showsProgressAndLateErrors(t *testing.T) {
 	}
 }
 
-func FuzzFollowBackup(f *testing.F) {
+func FuzzFollowBackupProgress(f *testing.F) {
 	f.Add(`{"size":1}` + "\n" + `{"size":2,"backup":{"name":"us.backup"}}`)
 	f.Add(`{"size":1}`)
 	f.Fuzz(func(t *testing.T, body string) {
@@ -289,6 +289,6 @@ func TestRestore_rejectsCopyOfDeletedOrganization(t *testing.T) {
 	n := newStoppedNode(t)
 	n.writeBackup(real, 5)
 	n.writeBackup(saved, 8)
-	n.expectResult(1, "copy of one deleted organization", "restore", "--backup", n.path(saved))
-	n.expectResult(0, `^file +`+real, "restore", "--from", "latest")
+	n.assertResult(1, "copy of one deleted organization", "restore", "--backup", n.path(saved))
+	n.assertResult(0, `^file +`+real, "restore", "--from", "latest")
 }

@@ -28,7 +28,7 @@ func TestBackupCreate_writesFileOnlyOnSuccess(t *testing.T) {
 		}
 	}
 	ring := writeFile(t, "keyring.json", string(seal.GenerateKeyring().Encode()))
-	s.expectError(1, "not a backup file", "backup", "create", "--out", file, "--keyring", ring)
+	s.assertError(1, "not a backup file", "backup", "create", "--out", file, "--keyring", ring)
 	checkOnlyFile("")
 
 	var report struct {
@@ -44,14 +44,14 @@ func TestBackupCreate_writesFileOnlyOnSuccess(t *testing.T) {
 	if info.Mode().Perm() != 0o600 || info.Size() == 0 || report.Size != info.Size() || report.Verified {
 		t.Errorf("wrote %s with %d bytes, reported %+v", info.Mode(), info.Size(), report)
 	}
-	s.expectError(1, "not a backup file", "backup", "create", "--out", file, "--keyring", ring)
+	s.assertError(1, "not a backup file", "backup", "create", "--out", file, "--keyring", ring)
 	if after, err := os.Stat(file); err != nil || after.ModTime() != info.ModTime() {
 		t.Error("a backup that failed verification replaced the existing file")
 	}
 	checkOnlyFile("us.backup")
 
-	s.expectError(2, "--out FILE", "backup", "create")
-	s.expectError(1, "no such file", "backup", "create", "--out", filepath.Join(dir, "nowhere", "us.backup"))
+	s.assertError(2, "--out FILE", "backup", "create")
+	s.assertError(1, "no such file", "backup", "create", "--out", filepath.Join(dir, "nowhere", "us.backup"))
 	if _, errMsg, code := s.runRaw("", "backup", "create", "--out", file, "--url", s.url, "--token-file",
 		writeFile(t, "token", "wrong")); code != 1 {
 		t.Errorf("backup with an invalid token: exit %d %s, want 1", code, errMsg)
@@ -74,7 +74,7 @@ func TestBackupVerify_rejectsInvalidInput(t *testing.T) {
 		{2, "--keyring FILE", []string{file}},
 		{2, "usage", []string{"--keyring", ring}},
 	} {
-		s.expectError(test.code, test.wantErr, append([]string{"backup", "verify"}, test.args...)...)
+		s.assertError(test.code, test.wantErr, append([]string{"backup", "verify"}, test.args...)...)
 	}
 	if _, errMsg, code := s.runRaw("", "restore", "--config", file); code != 2 {
 		t.Errorf("restore without a source: exit %d %s", code, errMsg)

@@ -56,7 +56,7 @@ func newBrandSetCommand(res resource[api.Brand]) *cobra.Command {
 		case len(body) == 0:
 			return Usagef("nothing to update; specify at least one flag (see '%s --help')", cmd.CommandPath())
 		}
-		return res.show(cmd, o, args, body)
+		return res.runAndPrint(cmd, o, args, body)
 	}
 	return cmd
 }

@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestBrand_setsExportsAndDeletes(t *testing.T) {
+func TestBrandCommand_managesBrands(t *testing.T) {
 	const svg = `<svg xmlns="http://www.w3.org/2000/svg"/>`
 	s := newShell(t)
 	s.run("org", "create", "acme")
@@ -26,10 +26,10 @@ func TestBrand_setsExportsAndDeletes(t *testing.T) {
 		!strings.Contains(string(file), base64.StdEncoding.EncodeToString([]byte(svg))) {
 		t.Errorf("exported brand.json lacks the logo: %s (%v)", file, err)
 	}
-	s.expectError(1, "256 KiB", "brand", "set", "acme", "--logo", writeFile(t, "photo.jpg", strings.Repeat("x", 3<<20)))
-	s.expectError(1, "is empty", "brand", "set", "acme", "--logo", writeFile(t, "empty.png", ""))
-	s.expectError(2, "download the image first", "brand", "set", "acme", "--logo", "https://acme.example/logo.png")
-	s.expectError(2, "nothing to update", "brand", "set", "acme")
+	s.assertError(1, "256 KiB", "brand", "set", "acme", "--logo", writeFile(t, "photo.jpg", strings.Repeat("x", 3<<20)))
+	s.assertError(1, "is empty", "brand", "set", "acme", "--logo", writeFile(t, "empty.png", ""))
+	s.assertError(2, "download the image first", "brand", "set", "acme", "--logo", "https://acme.example/logo.png")
+	s.assertError(2, "nothing to update", "brand", "set", "acme")
 	var brand, afterDelete api.Brand
 	if s.runJSON(&brand, "brand", "set", "acme", "--logo",
 		""); brand.BrandFields != (api.BrandFields{Name: "Harbour", Color: "#7a1fa2"}) {

@@ -91,9 +91,9 @@ func (s *shell) run(args ...string) string {
 	return out
 }
 
-// expectError runs a command against the test region. It checks that the command exits with the given code and that the
+// assertError runs a command against the test region. It checks that the command exits with the given code and that the
 // error message contains the given substring.
-func (s *shell) expectError(code int, part string, args ...string) {
+func (s *shell) assertError(code int, part string, args ...string) {
 	s.t.Helper()
 	out, errMsg, got := s.runRaw("", append(args, "--url", s.url, "--token-file", s.tokenFile)...)
 	if got != code || !strings.Contains(errMsg, part) {
@@ -109,7 +109,7 @@ func (s *shell) runJSON(v any, args ...string) {
 	}
 }
 
-func TestOrg_createsUpdatesListsAndDeletes(t *testing.T) {
+func TestOrgCommand_managesOrganizations(t *testing.T) {
 	s := newShell(t)
 	if out := s.run("org", "list"); out != "No organizations.\n" {
 		t.Fatalf("output for an empty list: %q", out)
@@ -139,22 +139,22 @@ func TestOrg_createsUpdatesListsAndDeletes(t *testing.T) {
 	if s.runJSON(&all, "org", "list"); len(all) != 2 {
 		t.Fatalf("unexpected list: %+v", all)
 	}
-	s.expectError(1, `the short name "acme" is already used`, "org", "create", "acme")
-	s.expectError(1, `the short name "acme" is already used`, "org", "create", "Acme")
-	s.expectError(1, "the short name must be", "org", "create", "acme_inc")
-	s.expectError(1, "must be one word", "org", "create", "Acme Inc")
-	s.expectError(1, `organization "nobody" not found`, "org", "get", "nobody")
-	s.expectError(1, `organization "../x" not found`, "org", "get", "../x")
-	s.expectError(2, "empty", "org", "get", "")
-	s.expectError(2, "nothing to update", "org", "update", "acme")
-	s.expectError(2, "add --yes", "org", "delete", "acme")
+	s.assertError(1, `the short name "acme" is already used`, "org", "create", "acme")
+	s.assertError(1, `the short name "acme" is already used`, "org", "create", "Acme")
+	s.assertError(1, "the short name must be", "org", "create", "acme_inc")
+	s.assertError(1, "must be one word", "org", "create", "Acme Inc")
+	s.assertError(1, `organization "nobody" not found`, "org", "get", "nobody")
+	s.assertError(1, `organization "../x" not found`, "org", "get", "../x")
+	s.assertError(2, "empty", "org", "get", "")
+	s.assertError(2, "nothing to update", "org", "update", "acme")
+	s.assertError(2, "add --yes", "org", "delete", "acme")
 	if out := s.run("org", "delete", "acme", "--yes"); out != "Deleted organization acme.\n" {
 		t.Fatalf("output of org delete: %q", out)
 	}
-	s.expectError(1, `organization "acme" not found`, "org", "delete", "acme", "--yes")
+	s.assertError(1, `organization "acme" not found`, "org", "delete", "acme", "--yes")
 }
 
-func TestToken_createsListsAndRevokes(t *testing.T) {
+func TestTokenCommand_managesSCIMTokens(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	var created api.CreatedScimToken
@@ -172,13 +172,13 @@ func TestToken_createsListsAndRevokes(t *testing.T) {
 		t.Fatalf("unexpected list output:\n%s", list)
 	}
 	s.run("token", "revoke", "acme", created.ID)
-	s.expectError(1, `token "`+created.ID+`" not found`, "token", "revoke", "acme", created.ID)
-	s.expectError(1, `organization "nobody" not found`, "token", "list", "nobody")
-	s.expectError(2, "--expires-in must be", "token", "create", "acme", "--expires-in", "-1h")
-	s.expectError(2, "--expires-in must be", "token", "create", "acme", "--expires-in", "0")
+	s.assertError(1, `token "`+created.ID+`" not found`, "token", "revoke", "acme", created.ID)
+	s.assertError(1, `organization "nobody" not found`, "token", "list", "nobody")
+	s.assertError(2, "--expires-in must be", "token", "create", "acme", "--expires-in", "-1h")
+	s.assertError(2, "--expires-in must be", "token", "create", "acme", "--expires-in", "0")
 }
 
-func TestConnection_createsReplacesAndDeletes(t *testing.T) {
+func TestConnectionCommand_managesConnections(t *testing.T) {
 	s, issuer := newShell(t), admintest.NewIssuer(t)
 	s.run("org", "create", "acme")
 	if out := s.run("connection", "list", "acme"); out != "No connections.\n" {
@@ -186,7 +186,7 @@ func TestConnection_createsReplacesAndDeletes(t *testing.T) {
 	}
 	secret := writeFile(t, "secret", "hush\n")
 	base := []string{"connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "domicile"}
-	s.expectError(1, "a client secret is required", base...)
+	s.assertError(1, "a client secret is required", base...)
 	var created, replaced api.Connection
 	s.runJSON(&created, append(base, "--client-secret-file", secret, "--scope", "groups")...)
 	if created.RedirectURI == "" || !created.Enabled || created.Discovery.TokenEndpoint != issuer.URL+"/token" {
@@ -206,11 +206,11 @@ func TestConnection_createsReplacesAndDeletes(t *testing.T) {
 		strings.Contains(list, "hush") {
 		t.Fatalf("unexpected list output:\n%s", list)
 	}
-	s.expectError(1, "issuer", "connection", "set", "acme", "--issuer", "ftp://127.0.0.1", "--client-id", "x",
+	s.assertError(1, "issuer", "connection", "set", "acme", "--issuer", "ftp://127.0.0.1", "--client-id", "x",
 		"--client-secret-file", secret)
-	s.expectError(2, "--issuer and --client-id", "connection", "set", "acme")
+	s.assertError(2, "--issuer and --client-id", "connection", "set", "acme")
 	s.run("connection", "delete", "acme", created.ID)
-	s.expectError(1, `connection "`+created.ID+`" not found`, "connection", "delete", "acme", created.ID)
+	s.assertError(1, `connection "`+created.ID+`" not found`, "connection", "delete", "acme", created.ID)
 }
 
 func TestTarget_validatesRegionAndTokenFlags(t *testing.T) {

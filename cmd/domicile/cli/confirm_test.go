@@ -107,9 +107,9 @@ func TestConfirm_requiresYesFlagWithoutTerminal(t *testing.T) {
 	if isTerminal(null) || isTerminal(new(bytes.Buffer)) {
 		t.Error("the null device or a buffer was detected as a terminal")
 	}
-	s.expectError(2, "--yes", "org", "delete", "acme")
-	s.expectError(2, "preview with --dry-run", "user", "rename", "acme")
-	s.expectError(2, "cannot be used together", "user", "rename", "acme", "--yes", "--dry-run")
+	s.assertError(2, "--yes", "org", "delete", "acme")
+	s.assertError(2, "preview with --dry-run", "user", "rename", "acme")
+	s.assertError(2, "cannot be used together", "user", "rename", "acme", "--yes", "--dry-run")
 	s.run("user", "rename", "acme", "--dry-run")
 	s.run("token", "create", "acme")
 	var tokens []struct{ ID string }

@@ -87,9 +87,9 @@ func newConnectionSetCommand(res resource[api.Connection]) *cobra.Command {
 			}
 		}
 		if *id == "" {
-			return res.show(cmd, api.Do.CreateConnection.Spec, args, body)
+			return res.runAndPrint(cmd, api.Do.CreateConnection.Spec, args, body)
 		}
-		return res.show(cmd, api.Do.ReplaceConnection.Spec, append(args, *id), body)
+		return res.runAndPrint(cmd, api.Do.ReplaceConnection.Spec, append(args, *id), body)
 	}
 	return cmd
 }
@@ -119,7 +119,7 @@ func newConnectionAlgorithmCommand(res resource[api.Connection]) *cobra.Command 
 		if *anyAlgorithm == (*accept != "") {
 			return Usagef("specify exactly one of --accept and --any")
 		}
-		return res.show(cmd, api.Do.PinAlgorithm.Spec, args, api.AlgorithmChoice{Algorithm: *accept})
+		return res.runAndPrint(cmd, api.Do.PinAlgorithm.Spec, args, api.AlgorithmChoice{Algorithm: *accept})
 	}
 	return cmd
 }

@@ -63,7 +63,7 @@ func newConnectionRequestCreateCommand(res resource[api.ConnectionRequest]) *cob
 		if *connection != "" {
 			body["connection"] = *connection
 		}
-		return res.show(cmd, api.Do.CreateConnectionRequest.Spec, args, body)
+		return res.runAndPrint(cmd, api.Do.CreateConnectionRequest.Spec, args, body)
 	}
 	return cmd
 }
@@ -100,14 +100,14 @@ func newConnectionRequestEditCommand(res resource[api.ConnectionRequest]) *cobra
 		if err != nil {
 			return err
 		}
-		body, err := toJSONMap(toRequestEdit(&old))
+		body, err := toJSONMap(toConnectionRequestEdit(&old))
 		if err != nil {
 			return err
 		}
 		if err := fields.applyTo(cmd, body); err != nil {
 			return err
 		}
-		err = res.show(cmd, api.Do.EditConnectionRequest.Spec, args, body)
+		err = res.runAndPrint(cmd, api.Do.EditConnectionRequest.Spec, args, body)
 		if apiErr, ok := errors.AsType[*apiError](err); ok && apiErr.Field == "client_secret" {
 			err = fmt.Errorf("%w (use --client-secret-file or --auth-method private_key_jwt)", err)
 		}
@@ -116,8 +116,8 @@ func newConnectionRequestEditCommand(res resource[api.ConnectionRequest]) *cobra
 	return cmd
 }
 
-// toRequestEdit returns an update body that is prefilled with the current values of a connection request.
-func toRequestEdit(r *api.ConnectionRequest) api.ConnectionRequestEdit {
+// toConnectionRequestEdit returns an update body that is prefilled with the current values of a connection request.
+func toConnectionRequestEdit(r *api.ConnectionRequest) api.ConnectionRequestEdit {
 	edit := api.ConnectionRequestEdit{Version: r.Version, RequestFields: api.RequestFields{
 		Registration:  withoutSecretExpiry(r.Registration),
 		BreakGlass:    r.BreakGlass,
@@ -151,7 +151,7 @@ func newConnectionRequestStepCommand(
 	return &cobra.Command{
 		Use: usageLine(verb, o.Spec), Short: short, Args: ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return res.show(cmd, o.Spec, args, api.None{})
+			return res.runAndPrint(cmd, o.Spec, args, api.None{})
 		},
 	}
 }

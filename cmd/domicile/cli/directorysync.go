@@ -8,7 +8,7 @@ import (
 
 func newDirectorySyncCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	res := organizationResource(t)
+	res := newOrganizationResource(t)
 	return newCommandGroup("directory-sync", "Manage and review requests for directory sync (SCIM)", t,
 		newShowCommand(res, "request", do.RequestDirectorySync, ""),
 		newShowCommand(res, "withdraw", do.WithdrawDirectorySync, "Withdraw the request"),

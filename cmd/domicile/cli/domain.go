@@ -31,7 +31,7 @@ func newDomainClaimCommand(res resource[api.Domain]) *cobra.Command {
 		Short: "Claim a domain and show the DNS record needed to verify it",
 		Args:  ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return res.show(cmd, api.Do.ClaimDomain.Spec, args[:1], api.NewDomain{Name: args[1]})
+			return res.runAndPrint(cmd, api.Do.ClaimDomain.Spec, args[:1], api.NewDomain{Name: args[1]})
 		},
 	}
 }

@@ -24,7 +24,7 @@ import (
 func (s *shell) moveAcme(to *shell) {
 	s.t.Helper()
 	target := []string{"org", "move", "acme", "--to-url", to.url, "--to-token-file", to.tokenFile}
-	s.expectError(1, "Ask an owner to give consent", target...)
+	s.assertError(1, "Ask an owner to give consent", target...)
 	o, _ := s.ledgerView().OrganizationBySlug("acme")
 	s.ledger.MustApply(o.Record().ID, &command.StepMove{To: directory.MoveConsented})
 	s.run(target...)
@@ -75,7 +75,7 @@ func TestUserErase_leavesNoPersonalDataInAnyOutput(t *testing.T) {
 	outputs["audit log as CSV"] = s.run("audit", "list", "acme", "--csv")
 	var snapshot, archive bytes.Buffer
 	o, _ = view.Organization(org)
-	if err := errors.Join(view.Snapshot(&snapshot), view.WriteArchive(&archive, o, state.FullScope)); err != nil {
+	if err := errors.Join(view.WriteSnapshot(&snapshot), view.WriteArchive(&archive, o, state.FullScope)); err != nil {
 		t.Fatal(err)
 	}
 	outputs["audit export"], outputs["snapshot"], outputs["archive"] = string(file), snapshot.String(), archive.String()
@@ -113,23 +113,23 @@ func TestImport_erasedPeopleStayErased(t *testing.T) {
 				s.moveAcme(eu)
 				s = eu
 			}
-			s.runImport(1, file, "--organization", "acme").wantCounts(t, "people", map[string]int{"refused": 1})
+			s.runImport(1, file, "--organization", "acme").assertCounts(t, "people", map[string]int{"refused": 1})
 
 			// A new user can reuse the email address, but does not inherit the erased user's role.
 			s.run("user", "invite", "acme", "ann@acme.example")
-			s.runImport(1, file, "--organization", "acme").wantCounts(t, "people", map[string]int{"refused": 1})
+			s.runImport(1, file, "--organization", "acme").assertCounts(t, "people", map[string]int{"refused": 1})
 			s.provisionUser("acme", "ann@acme.example", "ann@acme.example")
 			if o, _ := s.ledgerView().OrganizationBySlug("acme"); o.GrantCount() != 0 {
 				t.Error("the new person has the role of the erased one")
 			}
 
 			s.run("org", "create", "globex")
-			s.runImport(0, file, "--organization", "globex").wantCounts(t, "people", map[string]int{"created": 1})
+			s.runImport(0, file, "--organization", "globex").assertCounts(t, "people", map[string]int{"created": 1})
 		})
 	}
 }
 
-func TestOrgCopy_erasureInACopyDoesNotAffectTheOriginal(t *testing.T) {
+func TestOrgCopy_erasureDoesNotAffectOriginal(t *testing.T) {
 	const name = "eu-20261222T200000Z.backup"
 	location, us := t.TempDir(), newShell(t)
 	eu := newOtherCluster(t, 1, func(p *services.Parts) {
@@ -151,15 +151,15 @@ func TestOrgCopy_erasureInACopyDoesNotAffectTheOriginal(t *testing.T) {
 	eu.run("user", "get", "acme", "ann@acme.example")
 }
 
-func testMirrorDropsWithheldAttributesAfterKeyRevocation(f *mirrorFixture) {
+func testMirrorDropsWithheldAttributes(f *mirrorFixture) {
 	const attributes = "SELECT attributes FROM domicile.people"
 	f.createUsers("ada")
 	f.withKey("--attribute", "title").runMirrorOnce()
-	f.wantRows(attributes, `{"title": "Engineer"}`)
+	f.assertRows(attributes, `{"title": "Engineer"}`)
 	var keys []api.Key
 	f.runJSON(&keys, "key", "list")
 	f.run("key", "revoke", keys[0].ID, "--yes")
 	f.run("org", "update", "acme", "--withhold", "title")
 	f.withKey("--attribute", "title").runMirrorOnceWithoutSnapshot()
-	f.wantRows(attributes, "{}")
+	f.assertRows(attributes, "{}")
 }

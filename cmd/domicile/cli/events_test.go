@@ -57,7 +57,7 @@ func TestWebhookTest_failsUnlessReceiverAccepts(t *testing.T) {
 		if wantErr == "" {
 			s.run("webhook", "test", "hook-1")
 		} else {
-			s.expectError(1, wantErr, "webhook", "test", "hook-1")
+			s.assertError(1, wantErr, "webhook", "test", "hook-1")
 		}
 		region.Close()
 	}

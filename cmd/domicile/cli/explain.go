@@ -11,7 +11,7 @@ import (
 
 func newExplainCommand() *cobra.Command {
 	t := new(target)
-	res := accessResource(t)
+	res := newUserAccessResource(t)
 	cmd := &cobra.Command{
 		Use:     "explain ORGANIZATION ID|NAME|EMAIL [TEAM|ROLE]",
 		Short:   "Explain how a user got their roles and teams, or why they lack a specific role or team",
@@ -21,14 +21,14 @@ func newExplainCommand() *cobra.Command {
 			if len(args) == 3 {
 				return t.explainTeamOrRole(cmd, args)
 			}
-			return res.show(cmd, api.Do.GetUserAccess.Spec, args, nil)
+			return res.runAndPrint(cmd, api.Do.GetUserAccess.Spec, args, nil)
 		},
 	}
 	t.addFlags(cmd)
 	return cmd
 }
 
-func accessResource(t *target) resource[api.UserAccess] {
+func newUserAccessResource(t *target) resource[api.UserAccess] {
 	return resource[api.UserAccess]{target: t, table: newUserAccessTable}
 }
 

@@ -66,8 +66,8 @@ func newShellWithCustomer(t *testing.T, changes ...func(*services.Parts)) (s *sh
 	return s, []string{string(token.Token), string(key.Secret), string(hook.Secret), "hush hush"}
 }
 
-// runAt runs a command against the given URL instead of the test region's URL.
-func (s *shell) runAt(ctx context.Context, address string, args ...string) error {
+// runAgainstURL runs a command against the given URL instead of the test region's URL.
+func (s *shell) runAgainstURL(ctx context.Context, address string, args ...string) error {
 	root := New("test")
 	root.SetOut(s.t.Output())
 	root.SetErr(s.t.Output())
@@ -281,7 +281,7 @@ func TestExport_rejectsExistingOutput(t *testing.T) {
 			t.Errorf("unexpected request for %s", r.URL)
 			return false
 		})
-		if err := s.runAt(t.Context(), address, args...); err == nil || !strings.Contains(err.Error(), wantErr) {
+		if err := s.runAgainstURL(t.Context(), address, args...); err == nil || !strings.Contains(err.Error(), wantErr) {
 			t.Errorf("%s: %v", args, err)
 		}
 	}
@@ -309,7 +309,7 @@ func TestOrgExport_retriesAndCleansUpAfterInterrupt(t *testing.T) {
 				}
 				return matches
 			})
-			if err := s.runAt(ctx, address, "org", "export", "acme", "--out", dir); err == nil ||
+			if err := s.runAgainstURL(ctx, address, "org", "export", "acme", "--out", dir); err == nil ||
 				!strings.Contains(err.Error(), "connections.json: ") {
 				t.Errorf("%s: %v", name, err)
 			}
@@ -334,7 +334,7 @@ func TestOrgExport_retriesAndCleansUpAfterInterrupt(t *testing.T) {
 		}
 		return isBusy
 	})
-	if err := s.runAt(t.Context(), address, "org", "export", "acme", "--out", existing); err != nil || len(busy) > 0 {
+	if err := s.runAgainstURL(t.Context(), address, "org", "export", "acme", "--out", existing); err != nil || len(busy) > 0 {
 		t.Errorf("export from a busy region: %v; paths never requested: %v", err, busy)
 	}
 }

@@ -53,7 +53,7 @@ func TestUserExport_writesPersonalData(t *testing.T) {
 		return false
 	})
 	file := filepath.Join(t.TempDir(), "Ann Lee.json")
-	if err := s.runAt(t.Context(), address, "user", "export", "acme", "Ann@acme.example", "--out", file); err != nil {
+	if err := s.runAgainstURL(t.Context(), address, "user", "export", "acme", "Ann@acme.example", "--out", file); err != nil {
 		t.Fatal(err)
 	}
 	export := readJSON[personalData](t, file)

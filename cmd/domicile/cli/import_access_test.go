@@ -60,7 +60,7 @@ func (r realmFixture) writeRealmExport(secret, users string) []string {
 			`","clientAuthMethod":"client_secret_basic"}}]}`), "--organization", "acme"}
 }
 
-func (r realmFixture) acme() *state.Organization {
+func (r realmFixture) acmeOrganization() *state.Organization {
 	o, _ := r.ledgerView().OrganizationBySlug("acme")
 	return o
 }
@@ -69,11 +69,11 @@ func (r realmFixture) acme() *state.Organization {
 func (r realmFixture) canSignIn(login string) bool {
 	r.t.Helper()
 	sessions := func() int {
-		ann, _ := r.acme().UserByName("ann@acme.example")
-		return len(slices.Collect(r.acme().SessionsOf(ann.Number)))
+		ann, _ := r.acmeOrganization().UserByName("ann@acme.example")
+		return len(slices.Collect(r.acmeOrganization().SessionsOf(ann.Number)))
 	}
 	before := sessions()
-	connection := slices.Collect(r.acme().Connections())[0]
+	connection := slices.Collect(r.acmeOrganization().Connections())[0]
 	r.provider.SetClient(oidctest.Client{
 		ID: "saas", Secret: "s3cret", RedirectURIs: []string{"https://us.example.com/signin-oidc/" + string(connection.ID)},
 	})
@@ -95,7 +95,7 @@ func (s *shell) getUser(slug, name string) (user api.User) {
 func TestImport_unverifiedEmailMatchesNoUser(t *testing.T) {
 	r := newRealmFixture(t)
 	r.run("user", "invite", "acme", "ann@acme.example", "--role", "owner")
-	r.runImport(1, r.writeRealmExport("s3cret", stranger)...).wantFinding(t, "realm.json:#1", "--trust-emails")
+	r.runImport(1, r.writeRealmExport("s3cret", stranger)...).assertFinding(t, "realm.json:#1", "--trust-emails")
 	if r.canSignIn("mallory@acme.example") || r.getUser("acme", "ann@acme.example").ReferenceID != "" {
 		t.Error("the stranger is the owner")
 	}
@@ -103,7 +103,7 @@ func TestImport_unverifiedEmailMatchesNoUser(t *testing.T) {
 	if !r.canSignIn("mallory@acme.example") {
 		t.Error("--trust-emails has no effect")
 	}
-	r.runImport(0, append(r.writeRealmExport("s3cret", stranger), "--dry-run")...).wantFinding(t, "realm.json:#1",
+	r.runImport(0, append(r.writeRealmExport("s3cret", stranger), "--dry-run")...).assertFinding(t, "realm.json:#1",
 		"an account with an unverified email address is linked to ann@acme.example")
 }
 
@@ -118,13 +118,13 @@ func TestImport_unlinksUnverifiedAccountOnSCIMTakeover(t *testing.T) {
 		t.Errorf("the events are %s", events)
 	}
 	r.runImport(1, writeFile(t, "t.csv", "email,role\nann@acme.example,owner\n"), "--organization",
-		"acme").wantFinding(t, "t.csv:2", "as unverified")
+		"acme").assertFinding(t, "t.csv:2", "as unverified")
 
 	var token api.CreatedScimToken
 	r.runJSON(&token, "token", "create", "acme")
 	identityProvider{r.shell, token.SCIMBase, string(token.Token)}.call(201, "POST", "/Users",
 		`{"userName":"ann@acme.example","emails":[{"value":"ann@acme.example"}]}`)
-	r.runImport(0, r.writeRealmExport("s3cret", stranger)...).wantFinding(t, "realm.json:#1", "skipped a linked account")
+	r.runImport(0, r.writeRealmExport("s3cret", stranger)...).assertFinding(t, "realm.json:#1", "skipped a linked account")
 	if r.canSignIn("mallory@acme.example") || !r.canSignIn("ann@acme.example") ||
 		r.getUser("acme", "ann@acme.example").EmailUnverified {
 		t.Error("the stranger can still sign in, or Ann cannot")
@@ -143,12 +143,12 @@ func TestImport_signInDoesNotMatchUnverifiedEmail(t *testing.T) {
 	}
 }
 
-func TestImport_unverifiedRowWithoutIDCanBeReimported(t *testing.T) {
+func TestImport_canReimportUnverifiedUserWithoutID(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	args := []string{writeFile(t, "t.csv", "email,email_verified\nann@acme.example,false\n"), "--organization", "acme"}
 	s.runImport(0, args...)
-	s.runImport(0, args...).wantCounts(t, "people", map[string]int{"unchanged": 1})
+	s.runImport(0, args...).assertCounts(t, "people", map[string]int{"unchanged": 1})
 }
 
 func TestImport_rejectsUnverifiedEmailUntilUpgrade(t *testing.T) {
@@ -161,8 +161,8 @@ func TestImport_rejectsUnverifiedEmailUntilUpgrade(t *testing.T) {
 	report := s.runImport(1,
 		writeFile(t, "t.csv", "email,email_verified\nann@acme.example,false\nbob@acme.example,true\n"),
 		"--organization", "acme")
-	report.wantCounts(t, "people", map[string]int{"created": 1, "refused": 1})
-	report.wantFinding(t, "t.csv:2", "until all nodes")
+	report.assertCounts(t, "people", map[string]int{"created": 1, "refused": 1})
+	report.assertFinding(t, "t.csv:2", "until all nodes")
 }
 
 func TestImport_doesNotMatchByUserName(t *testing.T) {
@@ -171,39 +171,39 @@ func TestImport_doesNotMatchByUserName(t *testing.T) {
 	r.runImport(1,
 		r.writeRealmExport("s3cret",
 			`{"id":"1","username":"ann","enabled":true,"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`)...).
-		wantFinding(t, "realm.json:#1", "a name alone does not identify a user")
+		assertFinding(t, "realm.json:#1", "a name alone does not identify a user")
 }
 
-func TestImport_aliasNeverMatchesAName(t *testing.T) {
+func TestImport_doesNotMatchAliasToOrganizationName(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "mallory", "--name", "Globex")
 	s.run("org", "create", "acme")
-	s.runImport(0, writeFile(t, "t.csv", "organization,team\nGlobex,Sales\n")).wantFinding(t, "t.csv:2",
+	s.runImport(0, writeFile(t, "t.csv", "organization,team\nGlobex,Sales\n")).assertFinding(t, "t.csv:2",
 		"organization mallory by its name")
 	report := s.runImport(0,
 		writeFile(t, "realm.json",
 			`{"realm":"saas","users":[{"id":"1","username":"hank","email":"hank@globex.example","enabled":true}],
 		"organizations":[{"id":"o1","alias":"globex","members":[{"username":"hank"}],"domains":[{"name":"globex.example"},{"name":"gmail.com"}]},{"id":"o2","alias":"acme"}]}`))
-	report.wantFinding(t, "realm.json", "organization acme by its slug")
-	report.wantFinding(t, "realm.json", "skipped the domain gmail.com")
+	report.assertFinding(t, "realm.json", "organization acme by its slug")
+	report.assertFinding(t, "realm.json", "skipped the domain gmail.com")
 	if globex, _ := s.importedUser("globex", "1"); !slices.Equal(globex.Record().Domains, []string{"globex.example"}) {
 		t.Errorf("the domains are %q", globex.Record().Domains)
 	}
 }
 
-func TestImport_rejectsSlugAndIDOfDifferentOrganizations(t *testing.T) {
+func TestImport_rejectsMismatchedOrganizationSlugAndID(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("org", "create", "beta", "--reference-id", "2")
 	const good, bad = "beta,2,bob@beta.example,\n", "acme,2,ann@acme.example,owner\n"
 	for _, rows := range []string{bad, good + bad, bad + good} {
 		s.runImport(1, writeFile(t, "t.csv", "organization,organization_id,email,role\n"+rows))
-		s.expectError(1, "ann@acme.example", "user", "get", "beta", "ann@acme.example")
+		s.assertError(1, "ann@acme.example", "user", "get", "beta", "ann@acme.example")
 	}
 	s.getUser("beta", "bob@beta.example")
 	sameName := writeFile(t, "t.csv", "organization,organization_id\nGlobex,3\nGlobex,4\n")
 	s.runImport(0, sameName, "--create-organizations")
-	s.runImport(0, sameName, "--create-organizations").wantCounts(t, "organizations", map[string]int{"unchanged": 2})
+	s.runImport(0, sameName, "--create-organizations").assertCounts(t, "organizations", map[string]int{"unchanged": 2})
 }
 
 func TestImport_addingSCIMIDLeavesOtherFieldsUnchanged(t *testing.T) {
@@ -232,7 +232,7 @@ func TestImport_missingConnectionDoesNotEnableEmailSignIn(t *testing.T) {
 	r.runImport(1, r.writeRealmExport("**********", ann)...)
 	r.runImport(0, r.writeRealmExport("s3cret", "")...)
 	r.runImport(0, r.writeRealmExport("**********", ann)...)
-	if kind, _ := r.acme().AccountKind("ann@acme.example"); kind != directory.AccountNone ||
+	if kind, _ := r.acmeOrganization().AccountKind("ann@acme.example"); kind != directory.AccountNone ||
 		!r.canSignIn("mallory@acme.example") {
 		t.Error("Ann can sign in by email, or not with her linked account")
 	}
@@ -252,8 +252,8 @@ func TestImport_inactiveUserCanBeActivated(t *testing.T) {
 	s.runJSON(&token, "token", "create", "acme")
 	identityProvider{s, token.SCIMBase, string(token.Token)}.call(201, "POST", "/Users",
 		`{"userName":"bob","active":false,"emails":[{"value":"bob@guest.example"}]}`)
-	s.expectError(1, "at the identity provider", "user", "update", "acme", "bob", "--active", "true")
-	s.expectError(1, "bob, who was deactivated by the identity provider", "user", "update", "acme", bob, "--active", "true")
+	s.assertError(1, "at the identity provider", "user", "update", "acme", "bob", "--active", "true")
+	s.assertError(1, "bob, who was deactivated by the identity provider", "user", "update", "acme", bob, "--active", "true")
 }
 
 func TestImport_rejectsOversizedFile(t *testing.T) {
@@ -271,7 +271,7 @@ func TestImport_rejectsOversizedFile(t *testing.T) {
 	}
 }
 
-func TestMove_reportsUsersImportedInBothClusters(t *testing.T) {
+func TestMove_rejectsUserImportedIntoBothClusters(t *testing.T) {
 	one, two := newShell(t), newOtherCluster(t, 0)
 	realm := writeFile(t, "realm.json", fmt.Sprintf(usersOnly, stranger))
 	one.run("org", "create", "acme")
@@ -279,9 +279,9 @@ func TestMove_reportsUsersImportedInBothClusters(t *testing.T) {
 	one.runImport(0, realm, "--organization", "acme")
 	two.run("import", realm, "--organization", "beta")
 	move := []string{"org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile}
-	one.expectError(1, "Ask an owner to give consent", move...)
+	one.assertError(1, "Ask an owner to give consent", move...)
 	one.consentToMove("us")
-	one.expectError(1, bobID+" (in beta)", move...)
+	one.assertError(1, bobID+" (in beta)", move...)
 	two.run("user", "delete", "beta", bobID, "--erase", "--yes")
 	one.run(move...)
 	if moved := two.getUser("acme", bobID); !moved.EmailUnverified {
@@ -308,7 +308,7 @@ func TestImport_newSCIMIDDoesNotReactivateUser(t *testing.T) {
 5,cy-left,cy@acme.example,false
 6,cy-returned,cy@acme.example,true
 `), "--organization", "acme")
-	report.wantCounts(t, "people", map[string]int{"created": 2, "refused": 4})
-	report.wantFinding(t, "t.csv:3", "the identity provider deleted")
-	report.wantFinding(t, "t.csv:4", "bob, who was deactivated by the identity provider")
+	report.assertCounts(t, "people", map[string]int{"created": 2, "refused": 4})
+	report.assertFinding(t, "t.csv:3", "the identity provider deleted")
+	report.assertFinding(t, "t.csv:4", "bob, who was deactivated by the identity provider")
 }

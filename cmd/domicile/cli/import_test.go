@@ -64,8 +64,8 @@ func (s *shell) importedUser(slug, referenceID string) (*state.Organization, *di
 	return o, user
 }
 
-// wantTeam checks the members of a team and their team roles.
-func (s *shell) wantTeam(slug, team string, want ...string) {
+// assertTeamMembers checks the members of a team and their team roles.
+func (s *shell) assertTeamMembers(slug, team string, want ...string) {
 	s.t.Helper()
 	cmd := new(cobra.Command)
 	cmd.SetContext(s.t.Context())
@@ -84,14 +84,14 @@ func (s *shell) wantTeam(slug, team string, want ...string) {
 	}
 }
 
-func (r importResult) wantCounts(t *testing.T, kind string, want map[string]int) {
+func (r importResult) assertCounts(t *testing.T, kind string, want map[string]int) {
 	t.Helper()
 	if !maps.Equal(r.Counts[kind], want) {
 		t.Errorf("%s: %v, want %v\n%+v", kind, r.Counts[kind], want, r.Findings)
 	}
 }
 
-func (r importResult) wantFinding(t *testing.T, where, reason string) {
+func (r importResult) assertFinding(t *testing.T, where, reason string) {
 	t.Helper()
 	if !slices.ContainsFunc(r.Findings, func(f importfile.Finding) bool {
 		return f.Location == where && strings.Contains(f.Reason, reason)
@@ -121,13 +121,13 @@ func TestImport_importsCSVFile(t *testing.T) {
 	if !slices.Equal(dryRun.Findings, applied.Findings) || !maps.EqualFunc(dryRun.Counts, applied.Counts, maps.Equal) {
 		t.Errorf("the dry run reported\n%+v\nbut the import reported\n%+v", dryRun, applied)
 	}
-	applied.wantCounts(t, "people", map[string]int{"created": 4, "refused": 2})
-	applied.wantCounts(t, "teams", map[string]int{"created": 2})
-	applied.wantFinding(t, "users.csv:5", "reformatted by a spreadsheet")
-	applied.wantFinding(t, "users.csv:6", "root user's address")
-	applied.wantFinding(t, "users.csv:7", "skipped a role")
-	applied.wantFinding(t, "users.csv:8", "organization not found")
-	s.wantTeam("acme", "Sales", "ann@acme.example member", "bob@acme.example member")
+	applied.assertCounts(t, "people", map[string]int{"created": 4, "refused": 2})
+	applied.assertCounts(t, "teams", map[string]int{"created": 2})
+	applied.assertFinding(t, "users.csv:5", "reformatted by a spreadsheet")
+	applied.assertFinding(t, "users.csv:6", "root user's address")
+	applied.assertFinding(t, "users.csv:7", "skipped a role")
+	applied.assertFinding(t, "users.csv:8", "organization not found")
+	s.assertTeamMembers("acme", "Sales", "ann@acme.example member", "bob@acme.example member")
 	o, ann := s.importedUser("acme", "1")
 	if kind, _ := o.AccountKind("ann@acme.example"); ann.DisplayName != "Ann Lee" || kind != directory.AccountInvited {
 		t.Errorf("Ann is %+v, and cannot sign in with an emailed code", ann)
@@ -147,17 +147,17 @@ func TestImport_importsCSVFile(t *testing.T) {
 	s.run("user", "delete", "acme", "eve@acme.example", "--erase", "--yes")
 	before = s.ledgerView()
 	second := s.runImport(1, file)
-	second.wantCounts(t, "people", map[string]int{"unchanged": 2, "refused": 4})
-	second.wantFinding(t, "users.csv:3", "was deleted from this organization")
-	second.wantFinding(t, "users.csv:7", "was deleted from this organization")
+	second.assertCounts(t, "people", map[string]int{"unchanged": 2, "refused": 4})
+	second.assertFinding(t, "users.csv:3", "was deleted from this organization")
+	second.assertFinding(t, "users.csv:7", "was deleted from this organization")
 	if s.ledgerView().Seq() != before.Seq() {
 		t.Error("the second run wrote to the ledger")
 	}
 
-	s.runImport(1, file, "--create-organizations").wantCounts(t, "organizations", map[string]int{"created": 1, "unchanged": 1})
+	s.runImport(1, file, "--create-organizations").assertCounts(t, "organizations", map[string]int{"created": 1, "unchanged": 1})
 	s.importedUser("beta-inc", "7")
 	s.runImport(0, writeFile(t, "members.csv", "user_id;team;team_id;team_role\n1;Board;t9;admin\n"), "--organization", "acme")
-	s.wantTeam("acme", "Board", "ann@acme.example administrator")
+	s.assertTeamMembers("acme", "Board", "ann@acme.example administrator")
 }
 
 func TestImport_resumesAfterFailure(t *testing.T) {
@@ -168,14 +168,14 @@ func TestImport_resumesAfterFailure(t *testing.T) {
 		table += fmt.Sprintf("%d,u%[1]d@acme.example,Team %d\n", i, i%3)
 	}
 	file, commands := writeFile(t, "users.csv", table), 0
-	s.ledger.BeforeApply(func(c command.Command) error {
+	s.ledger.SetBeforeApplyHook(func(c command.Command) error {
 		if commands++; commands > 2 {
 			return errors.New("the disk is gone")
 		}
 		return nil
 	})
-	s.expectError(1, "run it again to continue", "import", file, "--organization", "acme")
-	s.ledger.BeforeApply(nil)
+	s.assertError(1, "run it again to continue", "import", file, "--organization", "acme")
+	s.ledger.SetBeforeApplyHook(nil)
 	report := s.runImport(0, file, "--organization", "acme")
 	if people := report.Counts["people"]; people["unchanged"] == 0 || people["created"] == 0 {
 		t.Errorf("the second run did not resume: %v", people)
@@ -190,8 +190,8 @@ func TestImport_resumesAfterFailure(t *testing.T) {
 func TestImport_handlesConcurrentInvite(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	s.ledger.BeforeApply(func(c command.Command) error {
-		s.ledger.BeforeApply(nil)
+	s.ledger.SetBeforeApplyHook(func(c command.Command) error {
+		s.ledger.SetBeforeApplyHook(nil)
 		s.run("user", "invite", "acme", "bob@acme.example")
 		return nil
 	})
@@ -264,17 +264,17 @@ func TestImport_importsKeycloakRealm(t *testing.T) {
 	}
 	t.Cleanup(provider.Close)
 	dir := writeKeycloakExport(t, provider.Issuer())
-	s.runImport(1, dir, "--dry-run").wantCounts(t, "people", map[string]int{"created": 3})
+	s.runImport(1, dir, "--dry-run").assertCounts(t, "people", map[string]int{"created": 3})
 	if s.ledgerView().OrganizationCount() != 0 {
 		t.Fatal("the dry run created an organization")
 	}
 	report := s.runImport(1, dir)
-	report.wantCounts(t, "connections", map[string]int{"created": 1, "refused": 1})
-	report.wantFinding(t, "saas-realm.json", "masked")
-	report.wantFinding(t, "saas-realm.json", "SAML")
-	report.wantFinding(t, "saas-users-0.json:#2", "passwords")
-	report.wantFinding(t, "saas-users-0.json:#3", "service accounts")
-	s.wantTeam("acme", "Eng/Backend", "ann@acme.example member")
+	report.assertCounts(t, "connections", map[string]int{"created": 1, "refused": 1})
+	report.assertFinding(t, "saas-realm.json", "masked")
+	report.assertFinding(t, "saas-realm.json", "SAML")
+	report.assertFinding(t, "saas-users-0.json:#2", "passwords")
+	report.assertFinding(t, "saas-users-0.json:#3", "service accounts")
+	s.assertTeamMembers("acme", "Eng/Backend", "ann@acme.example member")
 	acme, ann := s.importedUser("acme", annID)
 	_, bob := s.importedUser("acme", bobID)
 	if _, twin := s.importedUser("beta", bobID); ann.ID != annID || bob.ID != bobID || twin.ID == bobID ||
@@ -317,7 +317,7 @@ func TestImport_importsKeycloakRealm(t *testing.T) {
 		acme.UserCount(directory.SourceJIT) != 0 {
 		t.Errorf("Ann is %+v", ann)
 	}
-	s.wantTeam("acme", "Eng/Backend", "alee member")
+	s.assertTeamMembers("acme", "Eng/Backend", "alee member")
 	s.run("user", "convert", "acme", "alee", "--to", "invited")
 	idp.call(409, "POST", "/Users", `{"userName":"alee"}`)
 }
@@ -381,8 +381,8 @@ func TestImport_takesOverSCIMEndpoint(t *testing.T) {
 				writeFile(t, "token", "old-token-of-acme\n"),
 			}
 			report := s.runImport(0, args...)
-			report.wantCounts(t, "people", map[string]int{"created": 2, "completed": 1})
-			report.wantFinding(t, "users.json:#2", "shoeSize")
+			report.assertCounts(t, "people", map[string]int{"created": 2, "completed": 1})
+			report.assertFinding(t, "users.json:#2", "shoeSize")
 			s.runImport(0, writeFile(t, "beta.csv", "organization,scim_id,user_name,scim_token_sha256\n"+
 				fmt.Sprintf("beta,1,zoe@beta.example,%x\n", seal.HashToken("old-token-of-beta"))), "--scim-path", path+"/")
 			acme := identityProvider{s, "https://us.example.com" + path, "old-token-of-acme"}
@@ -446,7 +446,7 @@ func continueProvisioning(t *testing.T, idp identityProvider) {
 	idp.call(204, "DELETE", "/Users/auth0%7C7", "")
 	idp.call(404, "GET", "/Users/auth0%7C7", "")
 	idp.call(204, "DELETE", "/Groups/2", "")
-	idp.wantTeam("acme", "Sales", "rob@acme.example member", "dee@acme.example member")
+	idp.assertTeamMembers("acme", "Sales", "rob@acme.example member", "dee@acme.example member")
 }
 
 func TestImport_revokedTokenStaysRevoked(t *testing.T) {
@@ -458,16 +458,16 @@ func TestImport_revokedTokenStaysRevoked(t *testing.T) {
 	}
 	idp := identityProvider{s, "https://us.example.com/scim/v2", "old-token-of-acme"}
 	s.runImport(0, append(args, "acme")...)
-	s.runImport(0, append(args, "acme")...).wantCounts(t, "SCIM endpoints", map[string]int{"unchanged": 1})
+	s.runImport(0, append(args, "acme")...).assertCounts(t, "SCIM endpoints", map[string]int{"unchanged": 1})
 	idp.call(200, "GET", "/Users", "")
 	token, _ := s.ledgerView().TokenByHash(seal.HashToken(idp.token))
 	s.run("token", "revoke", "acme", string(token.ID), "--yes")
-	s.runImport(1, append(args, "acme")...).wantFinding(t, "--organization", "has been revoked")
+	s.runImport(1, append(args, "acme")...).assertFinding(t, "--organization", "has been revoked")
 	idp.call(401, "GET", "/Users", "")
 	s.runImport(0, append(args, "beta")...) // allowed, because the first import may have put the token in the wrong organization
 }
 
-func TestImport_onlyAddsToExistingUsers(t *testing.T) {
+func TestImport_extendsExistingUsersWithoutOverwriting(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	table := func(code int, content string) importResult {
@@ -482,17 +482,17 @@ func TestImport_onlyAddsToExistingUsers(t *testing.T) {
 		}
 	}
 	table(0, "id,email,role,team,team_id\n1,ann@acme.example,admin,Ops,7\n2,bob@acme.example,admin,Sales,8\n")
-	table(1, "id,email,role\n2,ann@acme.example,owner\n").wantFinding(t, "t.csv:2", "the ID belongs to bob@acme.example")
-	table(1, "id,team,team_id\n2,Sales,7\n").wantFinding(t, "t.csv:2", `the ID belongs to team "Ops"`)
+	table(1, "id,email,role\n2,ann@acme.example,owner\n").assertFinding(t, "t.csv:2", "the ID belongs to bob@acme.example")
+	table(1, "id,team,team_id\n2,Sales,7\n").assertFinding(t, "t.csv:2", `the ID belongs to team "Ops"`)
 	wantRole("1", directory.RoleAdministrator)
 	wantRole("2", directory.RoleAdministrator)
-	s.wantTeam("acme", "Ops", "ann@acme.example member")
+	s.assertTeamMembers("acme", "Ops", "ann@acme.example member")
 
-	table(0, "id,role,team,team_role\n1,owner,Ops,admin\n2,,Ops,member\n2,,Ops,admin\n").wantCounts(t, "people",
+	table(0, "id,role,team,team_role\n1,owner,Ops,admin\n2,,Ops,member\n2,,Ops,admin\n").assertCounts(t, "people",
 		map[string]int{"completed": 2})
-	table(0, "id,role,team,team_role\n1,admin,Ops,member\n").wantCounts(t, "people", map[string]int{"unchanged": 1})
+	table(0, "id,role,team,team_role\n1,admin,Ops,member\n").assertCounts(t, "people", map[string]int{"unchanged": 1})
 	wantRole("1", directory.RoleOwner)
-	s.wantTeam("acme", "Ops", "ann@acme.example administrator", "bob@acme.example administrator")
+	s.assertTeamMembers("acme", "Ops", "ann@acme.example administrator", "bob@acme.example administrator")
 }
 
 func TestImport_reportsTeamAndGroupWithSameName(t *testing.T) {
@@ -510,29 +510,29 @@ func TestImport_reportsTeamAndGroupWithSameName(t *testing.T) {
 	s.runImport(0, table...)
 	o, _ := s.importedUser("acme", "1")
 	manualTeam, _ := o.ResolveReferenceID(directory.ReferenceTeam, "70")
-	s.runImport(0, lists...).wantFinding(t, "groups.json:#1", "domicile team delete acme "+manualTeam)
-	s.runImport(0, append(lists, table[0])...).wantFinding(t, "groups.json:#1", "two teams have this name")
+	s.runImport(0, lists...).assertFinding(t, "groups.json:#1", "domicile team delete acme "+manualTeam)
+	s.runImport(0, append(lists, table[0])...).assertFinding(t, "groups.json:#1", "two teams have this name")
 
 	s.run("team", "delete", "acme", manualTeam, "--yes")
 	s.runImport(0, append(lists, table[0])...)
-	s.runImport(0, table...).wantCounts(t, "people", map[string]int{"unchanged": 2})
+	s.runImport(0, table...).assertCounts(t, "people", map[string]int{"unchanged": 2})
 	identityProvider{s, "https://us.example.com/scim/v2", "old-token-of-acme"}.call(200, "PATCH", "/Groups/1",
 		fmt.Sprintf(patchRequestFormat, `{"op":"remove","path":"members[value eq \"1\"]"}`))
-	s.wantTeam("acme", "Sales", "cy@acme.example member")
+	s.assertTeamMembers("acme", "Sales", "cy@acme.example member")
 }
 
 func TestImport_rejectsInvalidUsage(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("org", "create", "beta")
-	s.expectError(2, "specify at least one file", "import")
-	s.expectError(2, "FIELD=HEADER", "import", "x.csv", "--column", "shoe=Size")
-	s.expectError(2, "are reserved", "import", "--organization", "acme", "--scim-path", "/organizations/x")
-	s.expectError(2, "SHA-256", "import", "--organization", "acme", "--scim-token-sha256", "$2b$10$abc")
-	s.expectError(1, "specify --organization", "import", writeFile(t, "users.csv", "email\nann@acme.example\n"))
+	s.assertError(2, "specify at least one file", "import")
+	s.assertError(2, "FIELD=HEADER", "import", "x.csv", "--column", "shoe=Size")
+	s.assertError(2, "are reserved", "import", "--organization", "acme", "--scim-path", "/organizations/x")
+	s.assertError(2, "SHA-256", "import", "--organization", "acme", "--scim-token-sha256", "$2b$10$abc")
+	s.assertError(1, "specify --organization", "import", writeFile(t, "users.csv", "email\nann@acme.example\n"))
 	hash := strings.Repeat("ab", 32)
 	s.runImport(0, "--organization", "acme", "--scim-token-sha256", hash)
-	s.runImport(1, "--organization", "beta", "--scim-token-sha256", hash).wantFinding(t, "--organization",
+	s.runImport(1, "--organization", "beta", "--scim-token-sha256", hash).assertFinding(t, "--organization",
 		"another organization already uses this token")
 	out := collapseSpaces(s.run("import", writeFile(t, "users.csv", "email,shoe\nann@acme.example,44\n"),
 		"--organization", "acme"))

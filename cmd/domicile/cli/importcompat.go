@@ -22,19 +22,19 @@ func isUnsupportedFieldError(err error) bool {
 	return ok && apiErr.Status == http.StatusBadRequest && newImportField.MatchString(apiErr.Field)
 }
 
-// postWithoutNewFields sends one part of the import, omitting the fields that v0.13 does not support. If omitting them would
+// postWithoutUnsupportedFields sends one part of the import, omitting the fields that v0.13 does not support. If omitting them would
 // grant more access than intended, the row is rejected instead.
-func (r *importRun) postWithoutNewFields(part api.ImportPart) (api.ImportOutcomes, error) {
+func (r *importRun) postWithoutUnsupportedFields(part api.ImportPart) (api.ImportOutcomes, error) {
 	if part.Organization.IgnoreNames {
 		part.Organization.IgnoreNames = false
-		if reason, err := r.checkNameMatch(part.Organization); reason != "" || err != nil {
+		if reason, err := r.checkNameOnlyMatch(part.Organization); reason != "" || err != nil {
 			return api.ImportOutcomes{Organization: rejectedOutcome(reason)}, err
 		}
 	}
 	people := part.People
 	part.People = nil
 	for _, person := range people {
-		if explainUpgradeNeeded(person) == "" {
+		if upgradeRequiredReason(person) == "" {
 			// A region with a v0.13 node cannot contain unverified email addresses, so there is no need to mark any as
 			// verified.
 			person.EmailUnverified, person.KeepAttributes = nil, false
@@ -46,15 +46,15 @@ func (r *importRun) postWithoutNewFields(part api.ImportPart) (api.ImportOutcome
 		return out, err
 	}
 	for i, person := range people {
-		if reason := explainUpgradeNeeded(person); reason != "" {
+		if reason := upgradeRequiredReason(person); reason != "" {
 			out.People = slices.Insert(out.People, i, rejectedOutcome(reason+": "+upgradeHint))
 		}
 	}
 	return out, nil
 }
 
-// explainUpgradeNeeded returns the reason why v0.13 cannot import a user safely, or "" if it can.
-func explainUpgradeNeeded(person api.ImportPerson) string {
+// upgradeRequiredReason returns the reason why v0.13 cannot import a user safely, or "" if it can.
+func upgradeRequiredReason(person api.ImportPerson) string {
 	switch {
 	case person.EmailUnverified != nil && *person.EmailUnverified:
 		return "the region does not support unverified email addresses yet"
@@ -64,10 +64,10 @@ func explainUpgradeNeeded(person api.ImportPerson) string {
 	return ""
 }
 
-// checkNameMatch returns a reason to reject the given organization, or "" if there is none. The organization is
+// checkNameOnlyMatch returns a reason to reject the given organization, or "" if there is none. The organization is
 // rejected if the region would match it to an existing one by name alone, or if the caller lacks permission to check
 // for such a match.
-func (r *importRun) checkNameMatch(org api.ImportOrganization) (reason string, err error) {
+func (r *importRun) checkNameOnlyMatch(org api.ImportOrganization) (reason string, err error) {
 	out, err := r.post(api.ImportPart{DryRun: true, Organization: org})
 	if err != nil || out.Organization.Outcome == api.ImportCreated || out.Organization.Outcome == api.ImportRefused {
 		return "", err

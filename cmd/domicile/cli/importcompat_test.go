@@ -42,7 +42,7 @@ func TestImport_sendsOnlySafeRowsToPreviousRelease(t *testing.T) {
 	s.run("org", "create", "acme")
 	s.run("org", "create", "mallory", "--name", "Globex")
 	s.runImport(0,
-		writeFile(t, "t.csv", "organization_slug,scim_id,user_name,email_verified\nacme,s1,dee,true\n")).wantCounts(t,
+		writeFile(t, "t.csv", "organization_slug,scim_id,user_name,email_verified\nacme,s1,dee,true\n")).assertCounts(t,
 		"people", map[string]int{"created": 1})
 
 	realm := writeFile(t, "realm.json", `{"realm":"saas","identityProviders":[{"alias":"saml","providerId":"saml"}],"users":[
@@ -53,11 +53,11 @@ func TestImport_sendsOnlySafeRowsToPreviousRelease(t *testing.T) {
 		"organizations":[{"id":"o1","alias":"acme","members":[{"username":"ann"},{"username":"bob"},{"username":"cy"}]},
 			{"id":"o2","alias":"globex","members":[{"username":"hank"}]},{"id":"o3","alias":"beta"}]}`)
 	report := s.runImport(1, realm)
-	report.wantCounts(t, "people", map[string]int{"created": 1, "refused": 3})
-	report.wantCounts(t, "organizations", map[string]int{"created": 1, "completed": 1, "refused": 1})
-	report.wantFinding(t, "realm.json:#1", "the email address is unverified")
-	report.wantFinding(t, "realm.json:#3", "an email code")
-	report.wantFinding(t, "realm.json", "organization mallory by name")
+	report.assertCounts(t, "people", map[string]int{"created": 1, "refused": 3})
+	report.assertCounts(t, "organizations", map[string]int{"created": 1, "completed": 1, "refused": 1})
+	report.assertFinding(t, "realm.json:#1", "the email address is unverified")
+	report.assertFinding(t, "realm.json:#3", "an email code")
+	report.assertFinding(t, "realm.json", "organization mallory by name")
 	s.getUser("acme", "bob@acme.example")
-	s.runImport(1, realm).wantCounts(t, "people", map[string]int{"unchanged": 1, "refused": 3})
+	s.runImport(1, realm).assertCounts(t, "people", map[string]int{"unchanged": 1, "refused": 3})
 }

@@ -57,7 +57,7 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 			break
 		}
 	}
-	return errors.Join(r.print(t), cmp.Or(runErr, r.rejectionError()))
+	return errors.Join(r.printReport(t), cmp.Or(runErr, r.rejectionError()))
 }
 
 // send sends one part of the import. A part without teams or users contains exactly one row. If the API rejects such a
@@ -65,7 +65,7 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 func (r *importRun) send(part api.ImportPart) (out api.ImportOutcomes, err error) {
 	part.DryRun = r.DryRun
 	if out, err = r.post(part); isUnsupportedFieldError(err) {
-		out, err = r.postWithoutNewFields(part)
+		out, err = r.postWithoutUnsupportedFields(part)
 	}
 	if errorStatus(err) == http.StatusBadRequest && len(part.Teams)+len(part.People) == 0 {
 		return api.ImportOutcomes{Organization: rejectedOutcome(err.Error())}, nil
@@ -212,7 +212,7 @@ func (r *importReport) rejectionError() error {
 	return nil
 }
 
-func (r *importRun) print(t *target) error {
+func (r *importRun) printReport(t *target) error {
 	w := r.cmd.OutOrStdout()
 	if t.IsJSON() {
 		return printJSON(w, r.importReport)

@@ -31,12 +31,12 @@ func TestKeyCommand(t *testing.T) {
 		t.Errorf("keys of acme:\n%s", list)
 	}
 	s.run("key", "revoke", key.ID, "--yes")
-	s.expectError(1, `key "`+owned.ID+`" not found`, "key", "revoke", owned.ID, "--yes")
+	s.assertError(1, `key "`+owned.ID+`" not found`, "key", "revoke", owned.ID, "--yes")
 	s.run("key", "revoke", owned.ID, "--of", "acme", "--yes")
-	s.expectError(2, "right", "key", "create", "--name", "x")
+	s.assertError(2, "right", "key", "create", "--name", "x")
 }
 
-func TestKey_revokeListsDescendants(t *testing.T) {
+func TestKeyRevoke_listsDescendantKeys(t *testing.T) {
 	s := newShell(t)
 	var first api.CreatedKey
 	s.runJSON(&first, "key", "create", "--name", "First", "--right", "keys:write")

@@ -54,7 +54,7 @@ func newKubernetesClient(accountDir, notInPod string) (*kubernetesClient, error)
 	return &kubernetesClient{api: c, namespace: files["namespace"]}, nil
 }
 
-func (k *kubernetesClient) claimPath(name string) string {
+func (k *kubernetesClient) volumeClaimPath(name string) string {
 	return "/api/v1/namespaces/" + k.namespace + "/persistentvolumeclaims/" + name
 }
 

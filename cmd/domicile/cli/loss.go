@@ -106,7 +106,7 @@ func newLossRestoreCommand(t *target) *cobra.Command {
 		if body.Until, err = parseTimeFlag("until", *until, text.ParsePeriodEnd); err != nil {
 			return err
 		}
-		return res.show(cmd, api.Do.RestoreLoss.Spec, args[:2], body)
+		return res.runAndPrint(cmd, api.Do.RestoreLoss.Spec, args[:2], body)
 	}
 	return cmd
 }

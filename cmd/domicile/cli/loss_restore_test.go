@@ -14,7 +14,7 @@ import (
 
 // When a group is renamed, its members lose their team memberships. The commands explain why, and can restore selected
 // memberships.
-func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
+func TestLoss_restoresAccessAfterGroupRename(t *testing.T) {
 	s := newShellWithGroups(t, "site-a")
 	var org api.Organization
 	s.runJSON(&org, "org", "get", "acme")
@@ -52,8 +52,8 @@ func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 		"the group site-a was renamed to Standort A, which the filter site-* excludes") != 3 {
 		t.Errorf("loss get printed\n%s", out)
 	}
-	s.expectError(2, `--since: "yesterday" is not a date or time`, "loss", "restore", "acme", loss, "--since", "yesterday")
-	s.expectError(1, "no user lost access through group", "loss", "restore", "acme", loss, "--group", "site-b")
+	s.assertError(2, `--since: "yesterday" is not a date or time`, "loss", "restore", "acme", loss, "--since", "yesterday")
+	s.assertError(1, "no user lost access through group", "loss", "restore", "acme", loss, "--group", "site-b")
 	s.run("loss", "restore", "acme", loss, "--until", "2001-01-01 00:00:00Z")
 	s.run("loss", "restore", "acme", loss, "--until", "1 Jan 2001")
 	s.run("loss", "restore", "acme", loss, "--person", "p1@acme.example", "--group", "site-a")
@@ -104,7 +104,7 @@ func TestMappingApply_rejectsMismatchedNameAndID(t *testing.T) {
 		writeFile(t, "rules.json", `{"auto":{"roles":[{"group":"Interns","role":"administrator"}]}}`), "--yes")
 	exported := s.run("mapping", "export", "acme")
 	edited := strings.Replace(exported, `"Interns"`, `"Admins"`, 1)
-	s.expectError(1, `is named "Interns", not "Admins"`, "mapping", "apply", "acme",
+	s.assertError(1, `is named "Interns", not "Admins"`, "mapping", "apply", "acme",
 		writeFile(t, "rules.json", edited), "--yes")
 	s.run("mapping", "apply", "acme",
 		writeFile(t, "rules.json", strings.Replace(edited, `"id of Interns"`, `"Admins"`, 1)), "--yes")

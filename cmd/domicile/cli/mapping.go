@@ -75,7 +75,7 @@ func newMappingTakeOverCommand(res resource[api.Access]) *cobra.Command {
 		Args:    ValidateArgs(cobra.MinimumNArgs(1)),
 		Example: "domicile mapping take-over acme IT",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return res.show(cmd, api.Do.TakeOverGroups.Spec, args[:1], api.TakeOver{Groups: args[1:]})
+			return res.runAndPrint(cmd, api.Do.TakeOverGroups.Spec, args[:1], api.TakeOver{Groups: args[1:]})
 		},
 	}
 }

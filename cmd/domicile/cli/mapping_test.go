@@ -79,7 +79,7 @@ func TestMapping_decodesAndValidatesFiles(t *testing.T) {
 		`{"mode":"manual","manual":{"teams":[{"group":"id of Küche & \"Bar\"","team":"Süd"}]}}`: `manually created team "Süd" not found`,
 	} {
 		for _, verb := range []string{"preview", "apply"} {
-			s.expectError(1, wantErr, "mapping", verb, "acme", writeFile(t, "rules.json", text))
+			s.assertError(1, wantErr, "mapping", verb, "acme", writeFile(t, "rules.json", text))
 		}
 	}
 }
@@ -197,10 +197,10 @@ func TestTeam_canBeSpecifiedByAnyName(t *testing.T) {
 			t.Errorf("%q is\n%s", name, out)
 		}
 		s.run("team", "delete", "acme", name, "--yes")
-		s.expectError(1, fmt.Sprintf("team %q not found", name), "team", "get", "acme", name)
+		s.assertError(1, fmt.Sprintf("team %q not found", name), "team", "get", "acme", name)
 	}
-	s.expectError(1, `group "Sales"`, "team", "delete", "acme", "sales", "--yes")
-	s.expectError(1, `team "" not found`, "team", "members", "acme", "")
+	s.assertError(1, `group "Sales"`, "team", "delete", "acme", "sales", "--yes")
+	s.assertError(1, `team "" not found`, "team", "members", "acme", "")
 }
 
 // Given a team or role, "explain" prints why the user does or does not have it.
@@ -232,8 +232,8 @@ func TestExplain_explainsSingleTeamOrRole(t *testing.T) {
 			t.Errorf("%s and %s: %s", tc.person, tc.teamOrRole, out)
 		}
 	}
-	s.expectError(1, `team or role "Nix" not found`, "explain", "acme", "ada", "Nix")
-	s.expectError(2, "ROLE must not be empty", "explain", "acme", "ada", " ")
+	s.assertError(1, `team or role "Nix" not found`, "explain", "acme", "ada", "Nix")
+	s.assertError(2, "ROLE must not be empty", "explain", "acme", "ada", " ")
 	s.run("mapping", "apply", "acme", writeFile(t, "manual.json", `{"mode":"manual"}`), "--yes")
 	s.run("team", "create", "acme", "--name", "IT")
 	s.run("mapping", "apply", "acme",
@@ -244,5 +244,5 @@ func TestExplain_explainsSingleTeamOrRole(t *testing.T) {
 		t.Errorf("while mappings are on hold: %s", out)
 	}
 	s.run("mapping", "apply", "acme", writeFile(t, "auto.json", `{"mode":"auto"}`), "--yes")
-	s.expectError(1, "IT matches 2 teams; specify one by ID", "explain", "acme", "ada", "IT")
+	s.assertError(1, "IT matches 2 teams; specify one by ID", "explain", "acme", "ada", "IT")
 }

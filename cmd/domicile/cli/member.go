@@ -28,7 +28,7 @@ func newMemberCommand() *cobra.Command {
 	keep.Long = "Keeps one node's data when the nodes have diverged and no version has a majority. The chosen node becomes the leader,\nand writes resume. Nodes with different data are excluded. They serve no requests, and their data directories are\nkept until you replace the nodes."
 	return newCommandGroup("member", "Manage the nodes of a region", t,
 		newListCommand(res, "list", do.ListMembers, "List the region's nodes, as seen by the responding node"), remove,
-		newMemberRemovedCommand(t), allow, newMemberTransferCommand(t),
+		newListRemovedNodesCommand(t), allow, newMemberTransferCommand(t),
 		keep, newMemberScaleCommand(t))
 }
 
@@ -62,7 +62,7 @@ func formatNodeDiskUsage(m *api.Member) string {
 	return fmt.Sprintf("%d%%", 100*(m.DiskSize-m.DiskFree)/m.DiskSize)
 }
 
-func newMemberRemovedCommand(t *target) *cobra.Command {
+func newListRemovedNodesCommand(t *target) *cobra.Command {
 	o := api.Do.ListMembers
 	return newOperationCommand("removed", o.Spec, "List removed nodes, which are not allowed to rejoin",
 		func(cmd *cobra.Command, args []string, _ any) error {

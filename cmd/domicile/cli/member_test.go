@@ -29,11 +29,11 @@ func TestMemberCommand(t *testing.T) {
 			t.Errorf("unexpected output %q", out)
 		}
 	}
-	s.expectError(1, `cluster member "us-9" not found`, "member", "transfer", "--to", "us-9")
-	s.expectError(2, "must not be empty", "member", "transfer", "--to", "")
-	s.expectError(1, `cluster member "us-9" not found`, "member", "remove", "us-9")
-	s.expectError(2, "must not be empty", "member", "remove", "")
-	s.expectError(2, "usage", "member", "remove")
+	s.assertError(1, `cluster member "us-9" not found`, "member", "transfer", "--to", "us-9")
+	s.assertError(2, "must not be empty", "member", "transfer", "--to", "")
+	s.assertError(1, `cluster member "us-9" not found`, "member", "remove", "us-9")
+	s.assertError(2, "must not be empty", "member", "remove", "")
+	s.assertError(2, "usage", "member", "remove")
 	if out := s.run("member", "remove", "us-1"); out != "Removed node us-1 from the region.\n" {
 		t.Errorf("unexpected output %q", out)
 	}
@@ -43,8 +43,8 @@ func TestMemberCommand(t *testing.T) {
 		t.Errorf("remaining nodes: %+v", members)
 	}
 	s.run("member", "remove", "us-2-1")
-	s.expectError(1, "has the only vote", "member", "remove", "us-3")
-	s.expectError(1, "no other node is a voter", "member", "transfer")
+	s.assertError(1, "has the only vote", "member", "remove", "us-3")
+	s.assertError(1, "no other node is a voter", "member", "transfer")
 }
 
 func TestFormatNodeRole(t *testing.T) {
@@ -72,11 +72,11 @@ func TestMemberList_showsFullDisksAndIssuers(t *testing.T) {
 func TestMemberKeep_requiresConfirmationAndExcludesOtherNodes(t *testing.T) {
 	nodes := admintest.NewFakeCluster("us-1", "us-2", "us-3")
 	s := newShell(t, func(p *services.Parts) { p.Operator = nodes })
-	s.expectError(1, "no decision is needed", "member", "keep", "us-2", "--yes")
+	s.assertError(1, "no decision is needed", "member", "keep", "us-2", "--yes")
 	nodes.SetDivergence("us-1", directory.DivergenceDisputed)
 	nodes.SetDivergence("us-2", directory.DivergenceDisputed)
-	s.expectError(2, "add --yes", "member", "keep", "us-2")
-	s.expectError(1, `cluster member "us-9" not found`, "member", "keep", "us-9", "--yes")
+	s.assertError(2, "add --yes", "member", "keep", "us-2")
+	s.assertError(1, `cluster member "us-9" not found`, "member", "keep", "us-9", "--yes")
 	s.run("member", "keep", "us-2", "--yes")
 	lines := strings.Split(s.run("member", "list"), "\n")
 	for i, want := range []string{"DATA", "excluded", "ok", "ok"} {

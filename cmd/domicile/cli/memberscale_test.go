@@ -162,7 +162,7 @@ func TestMemberScale(t *testing.T) {
 			if tc.wantErr == "" {
 				s.run(args...)
 			} else {
-				s.expectError(1, tc.wantErr, append(args, "--timeout", "2s")...)
+				s.assertError(1, tc.wantErr, append(args, "--timeout", "2s")...)
 			}
 			if got := changes(); got != tc.changes {
 				t.Errorf("changed %q, want %q", got, tc.changes)
@@ -174,10 +174,10 @@ func TestMemberScale(t *testing.T) {
 func TestMemberScale_rejectsInvalidUsage(t *testing.T) {
 	s, account, _ := scaleFixture{}.serve(t)
 	for _, replicas := range []string{"2", "8", "many"} {
-		s.expectError(2, "between 3 and 7", "member", "scale", "us", replicas, "--service-account", account)
+		s.assertError(2, "between 3 and 7", "member", "scale", "us", replicas, "--service-account", account)
 	}
-	s.expectError(2, "not a valid StatefulSet name", "member", "scale", "sts/us", "3", "--service-account", account)
-	s.expectError(1, "read the service account", "member", "scale", "us", "3", "--service-account", t.TempDir())
+	s.assertError(2, "not a valid StatefulSet name", "member", "scale", "sts/us", "3", "--service-account", account)
+	s.assertError(1, "read the service account", "member", "scale", "us", "3", "--service-account", t.TempDir())
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
-	s.expectError(2, "must run in a Kubernetes pod", "member", "scale", "us", "3", "--service-account", account)
+	s.assertError(2, "must run in a Kubernetes pod", "member", "scale", "us", "3", "--service-account", account)
 }

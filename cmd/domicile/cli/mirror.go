@@ -98,7 +98,7 @@ func newMirrorStatusCommand(t *target, schema *mirrorFlags) *cobra.Command {
 				return err
 			}
 			defer database.Close()
-			state, err := database.State(cmd.Context())
+			state, err := database.ReadState(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -133,8 +133,8 @@ func feedPath(organization, suffix string) string {
 	return api.OrganizationsPath + "/" + url.PathEscape(organization) + "/events" + suffix
 }
 
-// Find implements mirror.Feed.
-func (f eventFeed) Find(ctx context.Context, name string) (string, error) {
+// FindOrganization implements mirror.Feed.
+func (f eventFeed) FindOrganization(ctx context.Context, name string) (string, error) {
 	if id, _ := text.ParseSlug(name); organizationIDPattern.MatchString(id) {
 		return id, nil
 	}
@@ -146,8 +146,8 @@ func (f eventFeed) Find(ctx context.Context, name string) (string, error) {
 	return path.Base(found), markPermanent(err)
 }
 
-// Source implements mirror.Feed.
-func (f eventFeed) Source(ctx context.Context, organization string) (source api.EventSource, err error) {
+// FetchSource implements mirror.Feed.
+func (f eventFeed) FetchSource(ctx context.Context, organization string) (source api.EventSource, err error) {
 	err = f.call(ctx, http.MethodGet, feedPath(organization, "/source"), nil, &source)
 	switch status := errorStatus(err); {
 	case status == http.StatusForbidden && organization == "":
@@ -170,13 +170,13 @@ func markPermanent(err error) error {
 	return err
 }
 
-// Snapshot implements mirror.Feed.
-func (f eventFeed) Snapshot(ctx context.Context, organization string) (io.ReadCloser, error) {
+// OpenSnapshot implements mirror.Feed.
+func (f eventFeed) OpenSnapshot(ctx context.Context, organization string) (io.ReadCloser, error) {
 	return f.openStream(ctx, feedPath(organization, "/snapshot"))
 }
 
-// Events implements mirror.Feed.
-func (f eventFeed) Events(ctx context.Context, organization, after string, wait time.Duration) (page api.Events, err error) {
+// FetchEvents implements mirror.Feed.
+func (f eventFeed) FetchEvents(ctx context.Context, organization, after string, wait time.Duration) (page api.Events, err error) {
 	query := url.Values{"after": {after}, "page_size": {"1000"}, "wait": {strconv.Itoa(int(wait.Seconds()))}}
 	err = f.call(ctx, http.MethodGet, feedPath(organization, "?"+query.Encode()), nil, &page)
 	if status := errorStatus(err); status == http.StatusGone || status == http.StatusBadRequest {

@@ -66,7 +66,7 @@ func (f *mirrorFixture) mustQuery(statements string) string {
 	return rows
 }
 
-func (f *mirrorFixture) wantRows(query, want string) {
+func (f *mirrorFixture) assertRows(query, want string) {
 	f.t.Helper()
 	if got := f.mustQuery(query); got != want {
 		f.t.Errorf("%s\n got %s\nwant %s", query, got, want)
@@ -101,13 +101,13 @@ func (f *mirrorFixture) runMirrorOnceWithoutSnapshot(args ...string) {
 	}
 }
 
-func (f *mirrorFixture) wantMirrorError(part string, args ...string) {
+func (f *mirrorFixture) assertMirrorError(part string, args ...string) {
 	f.t.Helper()
-	f.expectError(1, part, append([]string{"mirror", "--once", "--to-file", f.urlFile}, args...)...)
+	f.assertError(1, part, append([]string{"mirror", "--once", "--to-file", f.urlFile}, args...)...)
 }
 
-// wantMatchesRegion checks that all tables match a fresh snapshot of the region.
-func (f *mirrorFixture) wantMatchesRegion() {
+// assertTablesMatchRegion checks that all tables match a fresh snapshot of the region.
+func (f *mirrorFixture) assertTablesMatchRegion() {
 	f.t.Helper()
 	f.runMirrorOnce("--schema", "fresh")
 	var differences []string
@@ -116,7 +116,7 @@ func (f *mirrorFixture) wantMatchesRegion() {
 			fmt.Sprintf(`SELECT 'extra', t::text FROM (TABLE domicile.%[1]s EXCEPT TABLE fresh.%[1]s) t
 			UNION ALL SELECT 'missing', t::text FROM (TABLE fresh.%[1]s EXCEPT TABLE domicile.%[1]s) t`, table))
 	}
-	f.wantRows(strings.Join(differences, " UNION ALL "), "")
+	f.assertRows(strings.Join(differences, " UNION ALL "), "")
 	f.mustQuery("DROP SCHEMA fresh CASCADE")
 }
 
@@ -128,7 +128,7 @@ func (f *mirrorFixture) startMirror(address string) (stop func() error, ended <-
 	var err error
 	go func() {
 		defer close(done)
-		err = f.runAt(ctx, address, "mirror", "--to-file", f.urlFile)
+		err = f.runAgainstURL(ctx, address, "mirror", "--to-file", f.urlFile)
 	}()
 	stop = func() error {
 		cancel()

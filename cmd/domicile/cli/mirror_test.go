@@ -29,7 +29,7 @@ func TestMirror(t *testing.T) {
 		"outages":      testMirrorOutages, "one_organization": testMirrorOneOrganization, "moves": testMirrorMoves,
 		"refusals":   testMirrorErrors,
 		"unverified": testMirrorUnverifiedEmails, "texts": testMirrorUnusualStrings, "status": testMirrorStatus,
-		"manual": testMirrorDocs, "withheld_without_a_key": testMirrorDropsWithheldAttributesAfterKeyRevocation,
+		"manual": testMirrorDocs, "withheld_without_a_key": testMirrorDropsWithheldAttributes,
 	} {
 		t.Run(name, func(t *testing.T) { subtest(newMirrorFixture(t, server, name)) })
 	}
@@ -58,9 +58,9 @@ func testMirrorChanges(f *mirrorFixture) {
 	if log := f.runMirrorOnce(); !strings.Contains(log, "organizations=1 people=2 teams=1 memberships=1 roles=2") {
 		f.t.Errorf("log after a snapshot:\n%s", log)
 	}
-	f.wantRows("SELECT reference_id, slug, domains, suspended, deleted FROM domicile.organizations",
+	f.assertRows("SELECT reference_id, slug, domains, suspended, deleted FROM domicile.organizations",
 		"customer-7 acme {acme.example} f f")
-	f.wantRows("SELECT id, reference_id, email, email_verified, active, source, attributes FROM domicile.people ORDER BY 1",
+	f.assertRows("SELECT id, reference_id, email, email_verified, active, source, attributes FROM domicile.people ORDER BY 1",
 		"ada 42 ada@acme.example t t scim {}; alan - alan@acme.example t t scim {}")
 
 	provider := f.newSCIMRequester("acme")
@@ -71,32 +71,32 @@ func testMirrorChanges(f *mirrorFixture) {
 	f.run("user", "give-role", "acme", "ada", "billing")
 	f.run("user", "give-role", "acme", "ada", "owner")
 	f.runMirrorOnceWithoutSnapshot()
-	f.wantRows(selectMemberships, "Money ada administrator; Money alan member")
-	f.wantRows(selectRoles, "ada billing; ada owner; alan member; guest@other.example member")
-	f.wantRows("SELECT user_name FROM domicile.people WHERE NOT email_verified", "guest@other.example")
+	f.assertRows(selectMemberships, "Money ada administrator; Money alan member")
+	f.assertRows(selectRoles, "ada billing; ada owner; alan member; guest@other.example member")
+	f.assertRows("SELECT user_name FROM domicile.people WHERE NOT email_verified", "guest@other.example")
 
 	provider(http.MethodPut, "/Users/alan", deactivatedAlan)
 	f.run("user", "delete", "acme", "guest@other.example")
 	f.run("org", "update", "acme", "--domain", "other.example", "--reference-id", "customer-8")
 	f.runMirrorOnceWithoutSnapshot()
-	f.wantRows("SELECT id, active, email_verified FROM domicile.people ORDER BY 1", "ada t f; alan f f")
-	f.wantRows(selectRoles, "ada billing; ada owner")
-	f.wantMatchesRegion()
+	f.assertRows("SELECT id, active, email_verified FROM domicile.people ORDER BY 1", "ada t f; alan f f")
+	f.assertRows(selectRoles, "ada billing; ada owner")
+	f.assertTablesMatchRegion()
 
 	f.run("user", "restore", "acme", "guest@other.example")
 	f.run("user", "invite", "acme", "brief@acme.example", "--team", "Money")
 	f.run("user", "delete", "acme", "brief@acme.example")
 	f.run("user", "erase", "acme", "brief@acme.example", "--yes")
 	f.runMirrorOnceWithoutSnapshot()
-	f.wantRows(selectUserNames, "ada; alan; guest@other.example")
-	f.wantRows(selectMemberships, "Money ada administrator")
+	f.assertRows(selectUserNames, "ada; alan; guest@other.example")
+	f.assertRows(selectMemberships, "Money ada administrator")
 	f.run("team", "delete", "acme", "Money", "--yes")
 	f.runMirrorOnceWithoutSnapshot()
-	f.wantMatchesRegion()
+	f.assertTablesMatchRegion()
 
 	f.run("org", "delete", "acme", "--yes")
 	f.runMirrorOnceWithoutSnapshot()
-	f.wantRows(countAcmeRows, "0")
+	f.assertRows(countAcmeRows, "0")
 }
 
 func testMirrorUnverifiedEmails(f *mirrorFixture) {
@@ -104,21 +104,21 @@ func testMirrorUnverifiedEmails(f *mirrorFixture) {
 	file := writeFile(f.t, "t.csv", "id,email,email_verified\n1,ann@acme.example,false\n")
 	f.runImport(0, file, "--organization", "acme")
 	f.runMirrorOnce()
-	f.wantRows(verified, "ann@acme.example f")
+	f.assertRows(verified, "ann@acme.example f")
 	f.runImport(0, file, "--organization", "acme", "--trust-emails")
 	f.runImport(0, writeFile(f.t, "t.csv", "id,email,email_verified\n2,bob@acme.example,false\n"), "--organization", "acme")
 	f.runMirrorOnceWithoutSnapshot()
-	f.wantRows(verified, "ann@acme.example t; bob@acme.example f")
+	f.assertRows(verified, "ann@acme.example t; bob@acme.example f")
 }
 
 func testMirrorAttributes(f *mirrorFixture) {
 	const attributes = "SELECT attributes FROM domicile.people"
 	f.createUsers("ada")
 	f.withKey().runMirrorOnce()
-	f.wantRows(attributes, "{}")
+	f.assertRows(attributes, "{}")
 	titles := f.withKey("--attribute", "title")
 	titles.runMirrorOnce()
-	f.wantRows(attributes, `{"title": "Engineer"}`)
+	f.assertRows(attributes, `{"title": "Engineer"}`)
 	f.withKey("--attribute", "title").runMirrorOnceWithoutSnapshot()
 
 	stop, ended := titles.startMirror(f.url)
@@ -133,13 +133,13 @@ func testMirrorAttributes(f *mirrorFixture) {
 	if err := stop(); err == nil || !strings.Contains(err.Error(), "has taken over") {
 		f.t.Errorf("two mirrors with different attributes: %v", err)
 	}
-	f.wantRows(attributes+" WHERE attributes <> '{}'", "")
+	f.assertRows(attributes+" WHERE attributes <> '{}'", "")
 
 	titles.runMirrorOnce()
-	f.wantRows(attributes+" GROUP BY 1", `{"title": "Engineer"}`)
+	f.assertRows(attributes+" GROUP BY 1", `{"title": "Engineer"}`)
 	f.run("org", "update", "acme", "--withhold", "title")
 	titles.runMirrorOnce()
-	f.wantRows(attributes+" GROUP BY 1", "{}")
+	f.assertRows(attributes+" GROUP BY 1", "{}")
 }
 
 // An application may define views and foreign keys on the mirrored tables. These must survive a new snapshot and must
@@ -158,10 +158,10 @@ func testMirrorForeignKeys(f *mirrorFixture) {
 	provider := f.newSCIMRequester("acme")
 	provider(http.MethodDelete, "/Users/alan", "")
 	f.runMirrorOnceWithoutSnapshot()
-	f.wantRows(selectDeleted, "alan - - {} - f")
+	f.assertRows(selectDeleted, "alan - - {} - f")
 	f.run("user", "restore", "acme", "alan")
 	f.runMirrorOnceWithoutSnapshot()
-	f.wantRows(selectDeleted, "")
+	f.assertRows(selectDeleted, "")
 
 	for _, id := range []string{"grace", "linus", "rosa"} {
 		provider(http.MethodDelete, "/Users/"+id, "")
@@ -170,18 +170,18 @@ func testMirrorForeignKeys(f *mirrorFixture) {
 	if log := f.runMirrorOnce(); !strings.Contains(log, "events were missed") {
 		f.t.Errorf("log after events expired:\n%s", log)
 	}
-	f.wantRows("TABLE staff", "ada; alan")
-	f.wantRows(selectDeleted, "grace - - {} - f")
-	f.wantRows("SELECT person FROM drafts", "ada")
-	f.wantRows(adasRow, written)
+	f.assertRows("TABLE staff", "ada; alan")
+	f.assertRows(selectDeleted, "grace - - {} - f")
+	f.assertRows("SELECT person FROM drafts", "ada")
+	f.assertRows(adasRow, written)
 
 	f.run("org", "delete", "acme", "--yes")
 	f.runMirrorOnceWithoutSnapshot()
-	f.wantRows(selectDeleted, "alan - - {} - f; grace - - {} - f")
-	f.wantRows("SELECT name, reference_id, suspended, deleted FROM domicile.organizations", "- - t t")
+	f.assertRows(selectDeleted, "alan - - {} - f; grace - - {} - f")
+	f.assertRows("SELECT name, reference_id, suspended, deleted FROM domicile.organizations", "- - t t")
 	f.mustQuery("DELETE FROM notes; DELETE FROM domicile.mirror")
 	f.runMirrorOnce()
-	f.wantRows(countAcmeRows, "0")
+	f.assertRows(countAcmeRows, "0")
 }
 
 // Readers never see a partially applied snapshot or change, even if the events of a change span several pages.
@@ -215,7 +215,7 @@ func testMirrorAtomicUpdates(f *mirrorFixture) {
 	wantSeen := func(want string) {
 		f.t.Helper()
 		seen = nil
-		if err := f.runAt(f.t.Context(), region, "mirror", "--once", "--to-file", f.urlFile); err != nil ||
+		if err := f.runAgainstURL(f.t.Context(), region, "mirror", "--once", "--to-file", f.urlFile); err != nil ||
 			strings.Join(seen, " ") != want {
 			f.t.Errorf("%s returned %q, want %q (%v)", watched, seen, want, err)
 		}
@@ -227,7 +227,7 @@ func testMirrorAtomicUpdates(f *mirrorFixture) {
 	})
 	watched = "SELECT count(*) FROM domicile.memberships"
 	wantSeen("0 0 0 0")
-	f.wantRows(watched, "1100")
+	f.assertRows(watched, "1100")
 }
 
 // Two mirrors share a schema and must survive both region and database outages.
@@ -268,11 +268,11 @@ func testMirrorOutages(f *mirrorFixture) {
 	if one, other := first(), second(); one != nil || other != nil {
 		f.t.Errorf("the mirrors ended with %v and %v", one, other)
 	}
-	f.wantRows("SELECT id FROM told ORDER BY 1", "alan; grace; linus") // each event was applied exactly once
-	f.wantMatchesRegion()
+	f.assertRows("SELECT id FROM told ORDER BY 1", "alan; grace; linus") // each event was applied exactly once
+	f.assertTablesMatchRegion()
 
 	down.Store(true)
-	if err := f.runAt(f.t.Context(), region, "mirror", "--once", "--to-file", f.urlFile, "--give-up-after",
+	if err := f.runAgainstURL(f.t.Context(), region, "mirror", "--once", "--to-file", f.urlFile, "--give-up-after",
 		"1s"); err == nil || !strings.Contains(err.Error(), "502") {
 		f.t.Errorf("--once while the region is down: %v", err)
 	}
@@ -285,22 +285,22 @@ func testMirrorOneOrganization(f *mirrorFixture) {
 	limited := f.withKey("--organization", "acme")
 	own := f.withKey("--of", "acme")
 	foreign := f.withKey("--organization", "globex")
-	limited.wantMirrorError("--of")
-	limited.wantMirrorError("use the organization ID", "--of", "acme")
-	f.wantMirrorError(`organization "initech" not found`, "--of", "initech")
+	limited.assertMirrorError("--of")
+	limited.assertMirrorError("use the organization ID", "--of", "acme")
+	f.assertMirrorError(`organization "initech" not found`, "--of", "initech")
 	limited.runMirrorOnce("--of", f.acme)
 	f.createUsers("alan")
 	own.runMirrorOnceWithoutSnapshot("--of", f.acme)
 	f.runMirrorOnceWithoutSnapshot("--of", "acme")
-	foreign.wantMirrorError(`organization "`+f.acme+`" not found`, "--of", f.acme)
-	f.wantMirrorError("is a copy of organization " + f.acme)
-	f.wantMirrorError("is a copy of organization "+f.acme, "--of", "globex")
-	f.wantRows(selectUserNames, "ada; alan")
+	foreign.assertMirrorError(`organization "`+f.acme+`" not found`, "--of", f.acme)
+	f.assertMirrorError("is a copy of organization " + f.acme)
+	f.assertMirrorError("is a copy of organization "+f.acme, "--of", "globex")
+	f.assertRows(selectUserNames, "ada; alan")
 
 	f.run("org", "delete", "acme", "--yes")
-	limited.wantMirrorError("was deleted", "--of", f.acme)
-	f.wantRows(countAcmeRows, "0")
-	f.wantMirrorError("was deleted", "--of", "acme")
+	limited.assertMirrorError("was deleted", "--of", f.acme)
+	f.assertRows(countAcmeRows, "0")
+	f.assertMirrorError("was deleted", "--of", "acme")
 }
 
 func testMirrorMoves(f *mirrorFixture) {
@@ -309,20 +309,20 @@ func testMirrorMoves(f *mirrorFixture) {
 	f.runMirrorOnce()
 	f.runMirrorOnce("--of", "acme", "--schema", "acme")
 	f.withCluster(eu).runMirrorOnce("--schema", "eu")
-	f.expectError(1, "Ask an owner to give consent", "org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
+	f.assertError(1, "Ask an owner to give consent", "org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
 	f.consentToMove("eu")
 	f.run("org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
 	f.runMirrorOnceWithoutSnapshot()
-	f.wantRows(countAcmeRows, "0")
+	f.assertRows(countAcmeRows, "0")
 	f.withCluster(eu).runMirrorOnce("--schema", "eu")
-	f.wantRows("SELECT o.reference_id, email FROM eu.people, eu.organizations o", "customer-7 ada@acme.example")
+	f.assertRows("SELECT o.reference_id, email FROM eu.people, eu.organizations o", "customer-7 ada@acme.example")
 
-	f.wantMirrorError("has moved to https://eu.example.com", "--of", "acme", "--schema", "acme")
-	f.wantRows("SELECT count(*) FROM acme.people", "0")
-	f.withCluster(eu).wantMirrorError("is a copy of organization", "--of", "acme", "--schema", "acme")
+	f.assertMirrorError("has moved to https://eu.example.com", "--of", "acme", "--schema", "acme")
+	f.assertRows("SELECT count(*) FROM acme.people", "0")
+	f.withCluster(eu).assertMirrorError("is a copy of organization", "--of", "acme", "--schema", "acme")
 	f.mustQuery("DELETE FROM acme.mirror")
 	f.withCluster(eu).runMirrorOnce("--of", "acme", "--schema", "acme")
-	f.wantRows("SELECT email FROM acme.people", "ada@acme.example")
+	f.assertRows("SELECT email FROM acme.people", "ada@acme.example")
 }
 
 func testMirrorErrors(f *mirrorFixture) {
@@ -331,17 +331,17 @@ func testMirrorErrors(f *mirrorFixture) {
 	f.mustQuery(`CREATE DATABASE latin ENCODING LATIN1 TEMPLATE template0`)
 	to := func(url string) []string { return []string{"--to-file", writeFile(f.t, "url", url)} }
 	copier := to("\ufeff" + f.server.URL("copier:se%2Fcret", f.database))
-	f.wantMirrorError("permission denied", copier...)
+	f.assertMirrorError("permission denied", copier...)
 	f.mustQuery("CREATE SCHEMA domicile AUTHORIZATION copier")
 	f.runMirrorOnce(copier...)
 
-	f.withCluster(newOtherCluster(f.t, 1)).wantMirrorError("is a copy of region us")
-	f.withCluster(newOtherCluster(f.t, 0)).wantMirrorError("cannot also mirror region us (cluster cluster-2)")
-	f.wantMirrorError("is a copy of region us", "--of", "acme")
-	f.wantMirrorError(`"people" already exists`, "--schema", "public")
-	f.wantMirrorError("password authentication failed", to(f.server.URL("copier:wrong", f.database))...)
-	f.wantMirrorError(`"none" does not exist`, to(f.server.URL("postgres", "none"))...)
-	f.wantMirrorError("encoding LATIN1", to(f.server.URL("postgres", "latin"))...)
+	f.withCluster(newOtherCluster(f.t, 1)).assertMirrorError("is a copy of region us")
+	f.withCluster(newOtherCluster(f.t, 0)).assertMirrorError("cannot also mirror region us (cluster cluster-2)")
+	f.assertMirrorError("is a copy of region us", "--of", "acme")
+	f.assertMirrorError(`"people" already exists`, "--schema", "public")
+	f.assertMirrorError("password authentication failed", to(f.server.URL("copier:wrong", f.database))...)
+	f.assertMirrorError(`"none" does not exist`, to(f.server.URL("postgres", "none"))...)
+	f.assertMirrorError("encoding LATIN1", to(f.server.URL("postgres", "latin"))...)
 	for _, url := range []string{
 		"DATABASE_URL=" + f.server.URL("copier:secret", "x"), f.server.URL("copier:secret%zz", "x"),
 		f.server.URL("copier:secret", "x") + "&connect_timeout=soon",
@@ -351,15 +351,15 @@ func testMirrorErrors(f *mirrorFixture) {
 			f.t.Errorf("%s: exit %d: %s", url, code, stderr)
 		}
 	}
-	f.expectError(2, "to-file", "mirror")
-	f.expectError(2, "a file that contains the URL", "mirror", "--to-file", f.server.URL("postgres", f.database))
-	f.expectError(2, "--schema must", "mirror", "--to-file", f.urlFile, "--schema", `a"b`)
+	f.assertError(2, "to-file", "mirror")
+	f.assertError(2, "a file that contains the URL", "mirror", "--to-file", f.server.URL("postgres", f.database))
+	f.assertError(2, "--schema must", "mirror", "--to-file", f.urlFile, "--schema", `a"b`)
 	stranger := f.withKey()
 	stranger.tokenFile = writeFile(f.t, "key", "dom_us_none")
-	stranger.wantMirrorError("not a valid operator token or API key")
+	stranger.assertMirrorError("not a valid operator token or API key")
 	f.mustQuery("UPDATE domicile.mirror_version SET version = version + 1")
-	f.wantMirrorError("use a newer domicile")
-	f.wantRows(selectUserNames, "ada")
+	f.assertMirrorError("use a newer domicile")
+	f.assertRows(selectUserNames, "ada")
 }
 
 // PostgreSQL rejects NUL bytes in text values, and long values in most indexes.
@@ -383,16 +383,16 @@ func testMirrorUnusualStrings(f *mirrorFixture) {
 	const texts = "SELECT display_name, name, attributes->>'title' FROM domicile.people, domicile.teams"
 	stored := strings.ReplaceAll(odd, "\x00", "\uFFFD")
 	titles.runMirrorOnceWithoutSnapshot()
-	f.wantRows(texts, stored+" "+stored+" a\uFFFDb \\u0000")
-	titles.wantMatchesRegion()
+	f.assertRows(texts, stored+" "+stored+" a\uFFFDb \\u0000")
+	titles.assertTablesMatchRegion()
 }
 
 func testMirrorStatus(f *mirrorFixture) {
 	status := []string{"mirror", "status", "--to-file", f.urlFile, "--max-behind", "10m"}
-	f.expectError(1, "does not contain a snapshot", status...)
+	f.assertError(1, "does not contain a snapshot", status...)
 	f.runMirrorOnce()
 	f.mustQuery("UPDATE domicile.mirror SET as_of = now() - interval '1 hour'")
-	f.expectError(1, "may be up to 1h0m", status...)
+	f.assertError(1, "may be up to 1h0m", status...)
 	f.runMirrorOnceWithoutSnapshot() // there are no new events
 	var state mirror.State
 	if f.runJSON(&state, status...); state.Region != "us" || state.Position == "" || state.Behind > 600 {
@@ -417,7 +417,7 @@ func testMirrorDocs(f *mirrorFixture) {
 	f.mustQuery("CREATE TABLE users (id bigint, customer_id text); INSERT INTO users VALUES (42, 'customer-7'), (43, 'customer-7')")
 	_, query, _ := strings.Cut(string(page), "```sql\n")
 	query, _, _ = strings.Cut(query, "```")
-	f.wantRows(query, "42 t {member} {Payments}")
+	f.assertRows(query, "42 t {member} {Payments}")
 	for column := range strings.SplitSeq(f.mustQuery(`SELECT table_name, column_name FROM information_schema.columns
 		WHERE table_schema = 'domicile' AND table_name NOT LIKE 'mirror%'`), "; ") {
 		table, name, _ := strings.Cut(column, " ")

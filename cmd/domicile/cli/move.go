@@ -51,7 +51,7 @@ func newMoveStepCommand[In any](
 		if err != nil {
 			return err
 		}
-		return res.show(cmd, o.Spec, args, in)
+		return res.runAndPrint(cmd, o.Spec, args, in)
 	}
 	return cmd
 }
@@ -82,7 +82,7 @@ func newMoveStatusTable(move *api.MoveStatus) table {
 	return newTableWithTasks(rows, move.Tasks)
 }
 
-func (t *target) printArrival(cmd *cobra.Command, a *api.Arrival) error {
+func (t *target) printImportResult(cmd *cobra.Command, a *api.Arrival) error {
 	rows := [][]string{{"outcome", a.Outcome}, {"id", a.ID}, {"slug", a.Slug}, {"users", fmt.Sprint(a.Users)}}
 	return t.print(cmd.OutOrStdout(), a, newTableWithTasks(rows, a.Tasks))
 }
@@ -210,7 +210,7 @@ func newMoveImportCommand(t *target) *cobra.Command {
 			}
 			cmd.PrintErrf("Next, run this against the old cluster: domicile move finish %s --receipt %s\n", arrival.ID, file)
 		}
-		return t.printArrival(cmd, &arrival)
+		return t.printImportResult(cmd, &arrival)
 	}
 	return cmd
 }

@@ -20,7 +20,7 @@ func TestMove_reportsMoveToAnotherClusterInSameRegion(t *testing.T) {
 	})
 	two.run("role", "create", "--id", "billing", "--name", "Billing")
 	move := []string{"org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile}
-	one.expectError(1, "Ask an owner to give consent", move...)
+	one.assertError(1, "Ask an owner to give consent", move...)
 	id := one.consentToMove("us")
 	one.run(move...)
 
@@ -28,7 +28,7 @@ func TestMove_reportsMoveToAnotherClusterInSameRegion(t *testing.T) {
 	if two.runJSON(&status, "move", "get", "acme"); !status.WithinRegion {
 		t.Errorf("the move is %+v", status)
 	}
-	one.wantResponse(http.StatusMisdirectedRequest, "but on another cluster", http.MethodGet, "/login/acme", "")
-	one.wantResponse(http.StatusMisdirectedRequest, "has moved to another cluster in", http.MethodPost,
+	one.assertResponse(http.StatusMisdirectedRequest, "but on another cluster", http.MethodGet, "/login/acme", "")
+	one.assertResponse(http.StatusMisdirectedRequest, "has moved to another cluster in", http.MethodPost,
 		"/scim/v2/"+id+"/Users", "")
 }

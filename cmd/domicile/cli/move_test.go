@@ -76,8 +76,8 @@ func (s *shell) exportFiles(without ...string) map[string]string {
 	return files
 }
 
-// wantSameFiles compares two exports. It skips any text that matches the given regular expression.
-func wantSameFiles(t *testing.T, got, want map[string]string, ignored string) {
+// assertSameFiles compares two exports. It skips any text that matches the given regular expression.
+func assertSameFiles(t *testing.T, got, want map[string]string, ignored string) {
 	t.Helper()
 	lines := func(text string) []string {
 		return strings.Split(regexp.MustCompile(ignored).ReplaceAllString(text, ""), "\n")
@@ -96,9 +96,9 @@ func wantSameFiles(t *testing.T, got, want map[string]string, ignored string) {
 	}
 }
 
-// wantResponse sends a request with the operator token, and checks that the response has the given status and contains
+// assertResponse sends a request with the operator token, and checks that the response has the given status and contains
 // substr.
-func (s *shell) wantResponse(status int, substr, method, path, body string) {
+func (s *shell) assertResponse(status int, substr, method, path, body string) {
 	s.t.Helper()
 	request, _ := http.NewRequestWithContext(s.t.Context(), method, s.url+path, strings.NewReader(body))
 	request.Host = "us.example.com"
@@ -118,8 +118,8 @@ func (s *shell) wantResponse(status int, substr, method, path, body string) {
 func TestOrgMove_resumesAndPreservesData(t *testing.T) {
 	one, _ := newShellWithCustomer(t)
 	two := newOtherCluster(t, 0)
-	one.expectError(2, "specify the destination", "org", "move", "acme")
-	one.expectError(1, "Ask an owner to give consent", "org", "move", "acme", "--to-url", two.url, "--to-token-file",
+	one.assertError(2, "specify the destination", "org", "move", "acme")
+	one.assertError(1, "Ask an owner to give consent", "org", "move", "acme", "--to-url", two.url, "--to-token-file",
 		two.tokenFile)
 	id := one.consentToMove("us")
 	before := one.exportFiles("index", "audit", "move", "roles") // omit the files that depend on the region
@@ -134,7 +134,7 @@ func TestOrgMove_resumesAndPreservesData(t *testing.T) {
 	from, to := one.startProxy(failNth), two.startProxy(failNth)
 	for nth := int32(1); ; nth++ {
 		left.Store(nth)
-		err := one.runAt(t.Context(), from, "org", "move", "acme", "--to-url", to, "--to-token-file", two.tokenFile)
+		err := one.runAgainstURL(t.Context(), from, "org", "move", "acme", "--to-url", to, "--to-token-file", two.tokenFile)
 		if err == nil {
 			break
 		}
@@ -142,15 +142,15 @@ func TestOrgMove_resumesAndPreservesData(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	wantSameFiles(t, two.exportFiles(), before, `"cursor": .*`)
+	assertSameFiles(t, two.exportFiles(), before, `"cursor": .*`)
 	one.run("org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile)
-	one.expectError(1, "has moved to", "user", "invite", "acme", "late@acme.example")
-	one.wantResponse(http.StatusServiceUnavailable, "another cluster", http.MethodPost, "/scim/v2/"+id+"/Users", "not read")
+	one.assertError(1, "has moved to", "user", "invite", "acme", "late@acme.example")
+	one.assertResponse(http.StatusServiceUnavailable, "another cluster", http.MethodPost, "/scim/v2/"+id+"/Users", "not read")
 }
 
 // An organization is moved to another region by copying files manually. Afterwards, the old region points all callers
 // to the new one.
-func TestMove_worksByCopyingFilesManually(t *testing.T) {
+func TestMove_supportsManualFileTransfer(t *testing.T) {
 	us, _ := newShellWithCustomer(t)
 	eu := newOtherCluster(t, 1)
 	t.Chdir(t.TempDir())
@@ -165,10 +165,10 @@ func TestMove_worksByCopyingFilesManually(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eu.expectError(1, "corrupt or truncated", "move", "import", writeFile(t, "half", string(first[:len(first)/2])))
-	eu.expectError(1, "not an organization archive", "move", "import", eu.tokenFile)
-	us.expectError(1, "created for eu/cluster-2", "move", "import", "first")
-	eu.expectError(1, `the short name "acme" is already used`, "move", "import", writeWindowsFile(string(first)))
+	eu.assertError(1, "corrupt or truncated", "move", "import", writeFile(t, "half", string(first[:len(first)/2])))
+	eu.assertError(1, "not an organization archive", "move", "import", eu.tokenFile)
+	us.assertError(1, "created for eu/cluster-2", "move", "import", "first")
+	eu.assertError(1, `the short name "acme" is already used`, "move", "import", writeWindowsFile(string(first)))
 	us.run("user", "invite", "acme", "late@acme.example")
 	us.run("move", "freeze", "acme")
 	us.run("move", "archive", "acme", "--since", "first", "--out", "final")
@@ -185,9 +185,9 @@ func TestMove_worksByCopyingFilesManually(t *testing.T) {
 		{newLoginLink, http.MethodPost, "/login/start", "email=P1@acme.example"},
 		{newLoginLink, http.MethodPost, "/login/local/mail", "email=ivy@acme.example&organization=acme"},
 	} {
-		us.wantResponse(http.StatusMisdirectedRequest, c[0], c[1], c[2], c[3])
+		us.assertResponse(http.StatusMisdirectedRequest, c[0], c[1], c[2], c[3])
 	}
-	us.wantResponse(http.StatusServiceUnavailable, "mail server", http.MethodPost, "/login/local/mail",
+	us.assertResponse(http.StatusServiceUnavailable, "mail server", http.MethodPost, "/login/local/mail",
 		"email=guest-elsewhere@acme.example")
 	us.run("org", "create", "acme")
 	us.run("user", "invite", "acme", "new@other.example")
@@ -250,10 +250,10 @@ func TestOrgRestore_restoresAllDeletedData(t *testing.T) {
 		t.Errorf("no undo command in %s", out)
 	}
 	s.run("domain", "verify", "acme", "hopper.example")
-	wantSameFiles(t, s.exportFiles(), before, `"(version|since|cursor|\w+_at)": .*`)
+	assertSameFiles(t, s.exportFiles(), before, `"(version|since|cursor|\w+_at)": .*`)
 
 	withLogs := s.exportFiles("index", "audit")
 	s.run("org", "delete", "acme", "--yes")
 	s.run(restore[:6]...)
-	wantSameFiles(t, s.exportFiles(), withLogs, `"cursor": .*`) // the cursor changes, so that consumers read a new snapshot
+	assertSameFiles(t, s.exportFiles(), withLogs, `"cursor": .*`) // the cursor changes, so that consumers read a new snapshot
 }

@@ -11,7 +11,7 @@ import (
 
 func newOrgCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	res := organizationResource(t)
+	res := newOrganizationResource(t)
 	get := newShowCommand(res, "get", do.GetOrganization, "Show an organization")
 	remove := newActionCommand(t, "delete", do.DeleteOrganization, "", "Deleted organization %s.")
 	get.Use, remove.Use = "get SLUG|ID", "delete SLUG|ID"
@@ -21,7 +21,7 @@ func newOrgCommand() *cobra.Command {
 		newOrgRestoreCommand(t), newOrgExportCommand(t), newOrgMoveCommand(t), newOrgCopyCommand(t), newOrgAttributesCommand(t))
 }
 
-func organizationResource(t *target) resource[api.Organization] {
+func newOrganizationResource(t *target) resource[api.Organization] {
 	return resource[api.Organization]{
 		target:    t,
 		columns:   "SLUG slug, NAME name, DOMAINS domains, SCIM, SCIM PROFILE scim_profile, CREATED created_at, ID id",
@@ -53,7 +53,7 @@ func newOrgCreateCommand(res resource[api.Organization]) *cobra.Command {
 		if name, _ := body["name"].(string); name == "" {
 			body["name"] = args[0]
 		}
-		return res.show(cmd, api.Do.CreateOrganization.Spec, nil, body)
+		return res.runAndPrint(cmd, api.Do.CreateOrganization.Spec, nil, body)
 	}
 	return cmd
 }
@@ -78,7 +78,7 @@ func newOrgUpdateCommand(res resource[api.Organization]) *cobra.Command {
 				return err
 			}
 		}
-		return res.show(cmd, api.Do.UpdateOrganization.Spec, args, body)
+		return res.runAndPrint(cmd, api.Do.UpdateOrganization.Spec, args, body)
 	}
 	return cmd
 }

@@ -47,10 +47,10 @@ func TestUserLookup_acceptsIDNameOrEmail(t *testing.T) {
 		if name == "--user" {
 			name = args[4]
 		}
-		s.expectError(1, `user "`+name+`" not found`, args...)
+		s.assertError(1, `user "`+name+`" not found`, args...)
 	}
-	s.expectError(1, `deleted user "rosa@acme.example" not found`, "user", "restore", "acme", "rosa@acme.example")
-	s.expectError(2, "the user must not be empty", "user", "get", "acme", "")
+	s.assertError(1, `deleted user "rosa@acme.example" not found`, "user", "restore", "acme", "rosa@acme.example")
+	s.assertError(2, "the user must not be empty", "user", "get", "acme", "")
 }
 
 // An email address that two users share is rejected as ambiguous.
@@ -97,7 +97,7 @@ func TestOutput_printsMessagesAsJSON(t *testing.T) {
 			t.Errorf("%v: exit %d %s: %s", args, code, stderr, out)
 		}
 	}
-	s.expectError(2, "must be table or json", "org", "list", "-o", "yaml")
+	s.assertError(2, "must be table or json", "org", "list", "-o", "yaml")
 }
 
 // IDs created by early releases may begin with a hyphen.
@@ -119,7 +119,7 @@ func TestArguments_acceptIDWithLeadingHyphen(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	// the error comes from the region, not from flag parsing
-	s.expectError(1, "credentials", "credentials", "delete", "acme", old)
+	s.assertError(1, "credentials", "credentials", "delete", "acme", old)
 }
 
 // provisionUser creates a user through SCIM and returns the user ID.

@@ -49,8 +49,8 @@ func TestProviderCommand(t *testing.T) {
 	if s.runJSON(&got, "provider", "show", issuer.URL); len(got.Moves) != 1 || got.ConnectionCount != 1 {
 		t.Errorf("got %+v", got)
 	}
-	s.expectError(1, "identity provider https://unknown.example not found", "provider", "show", "https://unknown.example")
-	s.expectError(2, "usage", "provider", "show")
+	s.assertError(1, "identity provider https://unknown.example not found", "provider", "show", "https://unknown.example")
+	s.assertError(2, "usage", "provider", "show")
 }
 
 func TestConnectionAlgorithmCommand(t *testing.T) {
@@ -59,10 +59,10 @@ func TestConnectionAlgorithmCommand(t *testing.T) {
 	var created api.Connection
 	s.runJSON(&created, "connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "x", "--auth-method",
 		"private_key_jwt")
-	s.expectError(2, "exactly one of --accept and --any", "connection", "algorithm", "acme", created.ID)
-	s.expectError(2, "exactly one of --accept and --any", "connection", "algorithm", "acme", created.ID, "--any",
+	s.assertError(2, "exactly one of --accept and --any", "connection", "algorithm", "acme", created.ID)
+	s.assertError(2, "exactly one of --accept and --any", "connection", "algorithm", "acme", created.ID, "--any",
 		"--accept", "ES256")
-	s.expectError(1, "has not offered the algorithm ES256", "connection", "algorithm", "acme", created.ID, "--accept", "ES256")
+	s.assertError(1, "has not offered the algorithm ES256", "connection", "algorithm", "acme", created.ID, "--accept", "ES256")
 	if out := collapseSpaces(s.run("connection", "algorithm", "acme", created.ID, "--any")); !strings.Contains(out,
 		"algorithm - algorithm offered - ") {
 		t.Fatalf("unexpected output:\n%s", out)

@@ -28,15 +28,15 @@ func TestSettingsCommand(t *testing.T) {
 	if len(got.Plans) != 3 || got.DefaultPlan != "basic" || got.RequestRate != -1 || got.Version == 0 {
 		t.Fatalf("got %+v", got)
 	}
-	s.expectError(1, `the plan "basic" does not include SCIM`, "token", "create", "acme")
+	s.assertError(1, `the plan "basic" does not include SCIM`, "token", "create", "acme")
 	s.run("org", "update", "acme", "--plan", "business")
 	s.run("token", "create", "acme")
-	s.expectError(1, "organization acme still uses", "settings", "set", "--plan", "basic=sign-in")
-	s.expectError(2, "--plan must have the form", "settings", "set", "--plan", "basic")
-	s.expectError(2, "--plan must have the form", "settings", "set", "--plan", "basic=mail")
-	s.expectError(1, "new_scim must be", "settings", "set", "--new-scim", "on")
+	s.assertError(1, "organization acme still uses", "settings", "set", "--plan", "basic=sign-in")
+	s.assertError(2, "--plan must have the form", "settings", "set", "--plan", "basic")
+	s.assertError(2, "--plan must have the form", "settings", "set", "--plan", "basic=mail")
+	s.assertError(1, "new_scim must be", "settings", "set", "--new-scim", "on")
 	s.run("org", "update", "acme", "--plan", "")
-	s.expectError(2, "--provider-port must be a number", "settings", "set", "--provider-port", "https")
+	s.assertError(2, "--provider-port must be a number", "settings", "set", "--provider-port", "https")
 	if out := collapseSpaces(s.run("settings", "set", "--provider-port", "8443,9443")); !strings.Contains(out,
 		"provider ports 8443, 9443 ") {
 		t.Fatalf("unexpected output:\n%s", out)
@@ -56,7 +56,7 @@ func TestOrg_configuresSCIMProvisioning(t *testing.T) {
 		org.DeletePolicy != "deactivate" {
 		t.Fatalf("created %+v", org)
 	}
-	s.expectError(1, "until single sign-on is set up", "org", "update", "acme", "--scim", "active")
+	s.assertError(1, "until single sign-on is set up", "org", "update", "acme", "--scim", "active")
 	s.run("settings", "set", "--scim-without-sign-in")
 	if out := s.run("org", "update", "acme", "--scim", "active",
 		"--scim-paused"); !strings.Contains(collapseSpaces(out), "scim active ") ||
@@ -93,9 +93,9 @@ func TestSCIMClientCommand(t *testing.T) {
 	if out := s.run("scim-client", "approve", "acme", created.ID); !strings.HasPrefix(out, "code     ") {
 		t.Fatalf("approved\n%s", out)
 	}
-	s.expectError(1, "redirect URI", "scim-client", "create", "acme", "--redirect-uri", "http://idp.example")
+	s.assertError(1, "redirect URI", "scim-client", "create", "acme", "--redirect-uri", "http://idp.example")
 	s.run("scim-client", "delete", "acme", created.ID)
-	s.expectError(1, `OAuth client "`+created.ID+`" not found`, "scim-client", "delete", "acme", created.ID)
+	s.assertError(1, `OAuth client "`+created.ID+`" not found`, "scim-client", "delete", "acme", created.ID)
 }
 
 func TestSchemaCommand(t *testing.T) {
@@ -103,7 +103,7 @@ func TestSchemaCommand(t *testing.T) {
 	s.run("org", "create", "acme")
 	const urn = "urn:example:scim:schemas:Badge:1.0:User"
 	file := writeFile(t, "badge.json", `{"id":"`+urn+`","name":"Badge","attributes":[{"name":"number","type":"string"}]}`)
-	s.expectError(1, "resource", "schema", "put", "acme", file)
+	s.assertError(1, "resource", "schema", "put", "acme", file)
 	s.run("schema", "put", "acme", file, "--resource", "User")
 	if list := s.run("schema", "list", "acme"); !strings.Contains(list, urn+"  Badge  User      1") {
 		t.Fatalf("listed\n%s", list)
@@ -112,11 +112,11 @@ func TestSchemaCommand(t *testing.T) {
 	if _, stderr, code := s.runRaw(got, "schema", "put", "acme", "-", "--url", s.url, "--token-file", s.tokenFile); code != 0 {
 		t.Fatalf("the output of schema get was rejected by schema put: %s\n%s", stderr, got)
 	}
-	s.expectError(1, "has no id", "schema", "put", "acme", writeFile(t, "empty.json", "{}"))
-	s.expectError(1, "must contain a JSON object", "schema", "put", "acme", writeFile(t, "list.json", "[]"))
-	s.expectError(1, "no such file", "schema", "put", "acme", file+".none")
+	s.assertError(1, "has no id", "schema", "put", "acme", writeFile(t, "empty.json", "{}"))
+	s.assertError(1, "must contain a JSON object", "schema", "put", "acme", writeFile(t, "list.json", "[]"))
+	s.assertError(1, "no such file", "schema", "put", "acme", file+".none")
 	s.run("schema", "delete", "acme", urn)
-	s.expectError(1, `schema "`+urn+`" not found`, "schema", "get", "acme", urn)
+	s.assertError(1, `schema "`+urn+`" not found`, "schema", "get", "acme", urn)
 }
 
 func TestUserCommand(t *testing.T) {
@@ -134,15 +134,15 @@ func TestUserCommand(t *testing.T) {
 	if out := s.run("user", "convert", "acme", ann.ID, "--to", "scim"); out != "converted  1\n" {
 		t.Fatalf("converted %q", out)
 	}
-	s.expectError(1, "managed by the organization's identity provider", "user", "delete", "acme", ann.ID)
+	s.assertError(1, "managed by the organization's identity provider", "user", "delete", "acme", ann.ID)
 	s.run("user", "convert", "acme", ann.ID, "--to", "invited")
 	if out := s.run("user", "rename", "acme",
 		"--dry-run"); out != "Every user name already matches the user's primary email address.\n" {
 		t.Fatalf("planned %q", out)
 	}
 	s.run("user", "rename", "acme", "--yes")
-	s.expectError(2, "--dry-run", "user", "rename", "acme")
-	s.expectError(2, "--to must be", "user", "convert", "acme", ann.ID)
+	s.assertError(2, "--dry-run", "user", "rename", "acme")
+	s.assertError(2, "--to must be", "user", "convert", "acme", ann.ID)
 	s.run("user", "delete", "acme", ann.ID)
 	if list := s.run("user", "deleted", "acme"); !strings.Contains(list, "ann@acme.example  invited") {
 		t.Fatalf("listed\n%s", list)
@@ -153,9 +153,9 @@ func TestUserCommand(t *testing.T) {
 	s.run("user", "restore", "acme", ann.ID)
 	s.run("user", "delete", "acme", ann.ID)
 	s.run("user", "erase", "acme", ann.ID)
-	s.expectError(1, `deleted user "`+ann.ID+`" not found`, "user", "erase", "acme", ann.ID)
+	s.assertError(1, `deleted user "`+ann.ID+`" not found`, "user", "erase", "acme", ann.ID)
 	s.run("user", "invite", "acme", "bob@acme.example")
-	s.expectError(1, "is taken", "user", "invite", "acme", "BOB@acme.example")
+	s.assertError(1, "is taken", "user", "invite", "acme", "BOB@acme.example")
 }
 
 func TestUserInvite_addsUserToTeams(t *testing.T) {
@@ -168,8 +168,8 @@ func TestUserInvite_addsUserToTeams(t *testing.T) {
 		"ann@acme.example") || strings.Contains(out, "bob") {
 		t.Errorf("listed\n%s", out)
 	}
-	s.expectError(1, "less than a minute ago", "user", "reinvite", "acme", "ann@acme.example")
-	s.expectError(2, "requires --team", "user", "invite", "acme", "eve@acme.example", "--team-role", "member")
+	s.assertError(1, "less than a minute ago", "user", "reinvite", "acme", "ann@acme.example")
+	s.assertError(2, "requires --team", "user", "invite", "acme", "eve@acme.example", "--team-role", "member")
 }
 
 func TestSyncLogCommand(t *testing.T) {
@@ -199,9 +199,9 @@ func TestSyncLogCommand(t *testing.T) {
 	if replayed.Status != http.StatusCreated { // the SCIM user would take over the invited user, who has never signed in
 		t.Fatalf("replayed %+v", replayed)
 	}
-	s.expectError(1, `entry "x" not found`, "sync-log", "replay", "acme", "x")
-	s.expectError(1, `row "9.9" not found`, "sync-log", "get", "acme", "9.9")
-	s.expectError(2, "--limit", "sync-log", "list", "acme", "--limit", "-1")
+	s.assertError(1, `entry "x" not found`, "sync-log", "replay", "acme", "x")
+	s.assertError(1, `row "9.9" not found`, "sync-log", "get", "acme", "9.9")
+	s.assertError(2, "--limit", "sync-log", "list", "acme", "--limit", "-1")
 }
 
 func TestPagination_fetchesPagesUpToLimit(t *testing.T) {

@@ -41,7 +41,7 @@ func TestOrgRestore_listsAllStepsAndFailsIfAnyIsRejected(t *testing.T) {
 	if out := s.run("org", "restore", "acme", "--from", backupName, "--dry-run"); strings.Count(out, "returns") != teams {
 		t.Errorf("the preview has %d steps", strings.Count(out, "returns"))
 	}
-	s.expectError(1, "steps rejected: 1", "org", "restore", "acme", "--from", backupName, "--yes")
+	s.assertError(1, "steps rejected: 1", "org", "restore", "acme", "--from", backupName, "--yes")
 }
 
 func TestOrgRestore_revertsDeletionAndPrintsUndoCommand(t *testing.T) {

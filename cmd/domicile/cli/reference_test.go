@@ -17,7 +17,7 @@ func TestSetReferenceIDCommand(t *testing.T) {
 	}
 	s.run("user", "set-reference-id", "acme", "ada@acme.example", "4711")
 	s.run("team", "set-reference-id", "acme", "ada", "4711")
-	s.expectError(1, "has the reference ID", "user", "set-reference-id", "acme", "alan@acme.example", "4711")
+	s.assertError(1, "has the reference ID", "user", "set-reference-id", "acme", "alan@acme.example", "4711")
 	for _, args := range [][]string{
 		{"org", "list", "--reference-id", "17"},
 		{"user", "list", "acme", "--reference-id", "4711"},

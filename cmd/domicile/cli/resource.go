@@ -64,7 +64,7 @@ func newShowCommand[In, Out, T any](
 	res resource[T], verb string, o api.Operation[In, Out], short string, examples ...string,
 ) *cobra.Command {
 	cmd := newOperationCommand(verb, o.Spec, short, func(cmd *cobra.Command, args []string, in any) error {
-		return res.show(cmd, o.Spec, args, in)
+		return res.runAndPrint(cmd, o.Spec, args, in)
 	})
 	cmd.Example = strings.Join(examples, "\n")
 	return cmd
@@ -87,8 +87,8 @@ func newActionCommand[In, Out any](t *target, verb string, o api.Operation[In, O
 	})
 }
 
-// show runs an operation that returns one resource, and prints it.
-func (res *resource[T]) show(cmd *cobra.Command, o api.Spec, args []string, in any) error {
+// runAndPrint runs an operation that returns one resource, and prints it.
+func (res *resource[T]) runAndPrint(cmd *cobra.Command, o api.Spec, args []string, in any) error {
 	item := new(T)
 	if err := res.target.send(cmd, o, args, in, item); err != nil {
 		return err

@@ -49,7 +49,7 @@ func newRestoreCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return out.print(cmd.OutOrStdout(), report, table{rows: append(report.rows(), next...)})
+				return out.print(cmd.OutOrStdout(), report, table{rows: append(report.tableRows(), next...)})
 			}
 			restore := restoreFromFile
 			if from != "" {
@@ -59,7 +59,7 @@ func newRestoreCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			s := report.table()
+			s := report.toTable()
 			s.rows = append(s.rows, next...)
 			return out.print(cmd.OutOrStdout(), report, s)
 		},
@@ -98,7 +98,7 @@ func restoreFromFile(cmd *cobra.Command, cfg config.Config, path string) (backup
 // unattended job.
 func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string) (report backupReport, err error) {
 	var l backupLocation
-	if l.store, l.keyring, err = node.OpenBackups(cmd.Context(), cfg); err != nil {
+	if l.store, l.keyring, err = node.OpenBackupStore(cmd.Context(), cfg); err != nil {
 		return report, err
 	}
 	found, doubt, err := l.find(cmd, selector)

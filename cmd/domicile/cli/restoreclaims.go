@@ -66,7 +66,7 @@ func (g *claimGuard) check(ctx context.Context) error {
 func claimExists(ctx context.Context, k *kubernetesClient, name string) (bool, error) {
 	var lastErr error
 	for {
-		found, err := k.call(ctx, http.MethodGet, k.claimPath(name), nil, new(struct{}))
+		found, err := k.call(ctx, http.MethodGet, k.volumeClaimPath(name), nil, new(struct{}))
 		if err == nil {
 			return found, nil
 		}

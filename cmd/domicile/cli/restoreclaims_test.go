@@ -12,10 +12,10 @@ import (
 
 const guardedBackup = "us-20261222T200000Z.backup"
 
-// newGuardedRestore starts a fake Kubernetes API. The status function determines the response status for each volume
+// newRestoreArgsBuilder starts a fake Kubernetes API. The status function determines the response status for each volume
 // claim. The returned function builds the arguments for a restore that runs only if us-2 and us-3 have no volume
 // claims.
-func newGuardedRestore(t *testing.T, status func(claim string) int) func(args ...string) []string {
+func newRestoreArgsBuilder(t *testing.T, status func(claim string) int) func(args ...string) []string {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /api/v1/namespaces/n/persistentvolumeclaims/{name}", func(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(status(r.PathValue("name")))
@@ -29,7 +29,7 @@ func newGuardedRestore(t *testing.T, status func(claim string) int) func(args ..
 	}
 }
 
-func (n *stoppedNode) wantNoData() {
+func (n *stoppedNode) assertNoDataDir() {
 	n.t.Helper()
 	if _, err := os.Stat(n.path("data")); !errors.Is(err, os.ErrNotExist) {
 		n.t.Errorf("the rejected restore left a directory: %v", err)
@@ -38,7 +38,7 @@ func (n *stoppedNode) wantNoData() {
 
 func TestRestore_failsWhileAnotherVolumeClaimExists(t *testing.T) {
 	const wantErr = `nothing was restored.*claims \(data-us-3\)`
-	restore := newGuardedRestore(t, func(claim string) int {
+	restore := newRestoreArgsBuilder(t, func(claim string) int {
 		if claim == "data-us-3" {
 			return http.StatusOK
 		}
@@ -46,37 +46,37 @@ func TestRestore_failsWhileAnotherVolumeClaimExists(t *testing.T) {
 	})
 	n := newStoppedNode(t)
 	n.writeBackup(guardedBackup, 1)
-	n.expectResult(1, wantErr, restore("--from", "latest")...)
-	n.expectResult(1, wantErr, restore("--backup", n.path(guardedBackup))...)
-	n.wantNoData()
+	n.assertResult(1, wantErr, restore("--from", "latest")...)
+	n.assertResult(1, wantErr, restore("--backup", n.path(guardedBackup))...)
+	n.assertNoDataDir()
 
-	n.expectResult(0, "seq", "restore", "--from", "latest")
+	n.assertResult(0, "seq", "restore", "--from", "latest")
 	before, err := os.ReadFile(n.path("data/node.json"))
 	n.must(err)
-	n.expectResult(1, wantErr, restore("--from-data", n.path("data"), "--yes")...)
+	n.assertResult(1, wantErr, restore("--from-data", n.path("data"), "--yes")...)
 	if after, err := os.ReadFile(n.path("data/node.json")); err != nil || string(after) != string(before) {
 		t.Errorf("the surviving node's data was modified in place: %v", err)
 	}
 
 	n.must(os.Rename(n.path("data"), n.path("survivor")))
-	n.expectResult(1, wantErr, restore("--from-data", n.path("survivor"), "--yes")...)
-	n.wantNoData()
+	n.assertResult(1, wantErr, restore("--from-data", n.path("survivor"), "--yes")...)
+	n.assertNoDataDir()
 }
 
 func TestRestore_failsIfClaimsCannotBeChecked(t *testing.T) {
-	restore := newGuardedRestore(t, func(string) int { return http.StatusForbidden })
+	restore := newRestoreArgsBuilder(t, func(string) int { return http.StatusForbidden })
 	n := newStoppedNode(t)
 	n.writeBackup(guardedBackup, 1)
-	n.expectResult(1, "data-us-2 could not be checked.*403", restore("--from", "latest", "--claims-timeout", "2s")...)
-	n.expectResult(2, "not a valid volume claim name", restore("--from", "latest", "--unless-claims", "pvc/data-us-4")...)
+	n.assertResult(1, "data-us-2 could not be checked.*403", restore("--from", "latest", "--claims-timeout", "2s")...)
+	n.assertResult(2, "not a valid volume claim name", restore("--from", "latest", "--unless-claims", "pvc/data-us-4")...)
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
-	n.expectResult(2, "only in a Kubernetes pod", restore("--from", "latest")...)
-	n.wantNoData()
+	n.assertResult(2, "only in a Kubernetes pod", restore("--from", "latest")...)
+	n.assertNoDataDir()
 }
 
 func TestRestore_waitsForPermissionToCheckTheClaims(t *testing.T) {
 	var permitted atomic.Bool
-	restore := newGuardedRestore(t, func(string) int {
+	restore := newRestoreArgsBuilder(t, func(string) int {
 		if !permitted.Swap(true) {
 			return http.StatusForbidden
 		}
@@ -84,5 +84,5 @@ func TestRestore_waitsForPermissionToCheckTheClaims(t *testing.T) {
 	})
 	n := newStoppedNode(t)
 	n.writeBackup(guardedBackup, 1)
-	n.expectResult(0, "^file +"+guardedBackup, restore("--from", "latest")...)
+	n.assertResult(0, "^file +"+guardedBackup, restore("--from", "latest")...)
 }

@@ -22,14 +22,14 @@ func newRoleCommand() *cobra.Command {
 		newActionCommand(t, "delete", do.DeleteRole, "", "Deleted role %s."))
 }
 
-func newGiveRoleCommand(t *target) *cobra.Command {
-	cmd := newShowCommand(accessResource(t), "give-role", api.Do.GiveRole, "Manually assign an organization role to a user")
+func newAssignRoleCommand(t *target) *cobra.Command {
+	cmd := newShowCommand(newUserAccessResource(t), "give-role", api.Do.GiveRole, "Manually assign an organization role to a user")
 	cmd.Long = "Assigns an organization role to a user: owner, administrator, or a custom role (see 'domicile role list')."
 	cmd.Example = "domicile user give-role acme ada@acme.example administrator --expires 30d"
 	return cmd
 }
 
-func newTakeRoleCommand(t *target) *cobra.Command {
+func newRevokeRoleCommand(t *target) *cobra.Command {
 	return newOperationCommand("take-role", api.Do.TakeRole.Spec, "Remove a manually assigned role from a user",
 		func(cmd *cobra.Command, args []string, _ any) error {
 			return t.sendAndReport(cmd, api.Do.TakeRole.Spec, args, nil,

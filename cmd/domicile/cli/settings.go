@@ -93,7 +93,7 @@ func newSettingsSetCommand(res resource[api.Settings]) *cobra.Command {
 			}
 			body["plans"] = all
 		}
-		return res.show(cmd, api.Do.PutSettings.Spec, args, body)
+		return res.runAndPrint(cmd, api.Do.PutSettings.Spec, args, body)
 	}
 	return cmd
 }

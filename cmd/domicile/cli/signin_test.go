@@ -23,7 +23,7 @@ func TestConnectionRequestCommand(t *testing.T) {
 	if out := s.run("request", "list", "acme"); out != "No requests.\n" {
 		t.Fatalf("an empty list is %q", out)
 	}
-	s.expectError(2, "--issuer and --client-id", "request", "create", "acme")
+	s.assertError(2, "--issuer and --client-id", "request", "create", "acme")
 	var created api.ConnectionRequest
 	s.runJSON(&created, "request", "create", "acme", "--issuer", issuer.URL, "--client-id", "domicile",
 		"--client-secret-file", secret,
@@ -42,8 +42,8 @@ func TestConnectionRequestCommand(t *testing.T) {
 		}
 	}
 	s.run("request", "submit", "acme", created.ID)
-	s.expectError(2, "--version is required", "request", "approve", "acme", created.ID)
-	s.expectError(1, "has changed since you last read it", "request", "return", "acme", created.ID, "--version", "1",
+	s.assertError(2, "--version is required", "request", "approve", "acme", created.ID)
+	s.assertError(1, "has changed since you last read it", "request", "return", "acme", created.ID, "--version", "1",
 		"--note", "x")
 	s.runJSON(&created, "request", "get", "acme", created.ID)
 	s.runJSON(&created, "request", "approve", "acme", created.ID, "--version", fmt.Sprint(created.Version))
@@ -52,7 +52,7 @@ func TestConnectionRequestCommand(t *testing.T) {
 		t.Fatalf("listed\n%s", list)
 	}
 	s.run("request", "activate", "acme", created.ID)
-	s.expectError(1, "cannot delete an active connection request", "request", "delete", "acme", created.ID)
+	s.assertError(1, "cannot delete an active connection request", "request", "delete", "acme", created.ID)
 	if out := s.run("request", "check", "acme", created.ID); !strings.Contains(out, issuer.URL+"/token") ||
 		strings.Contains(out, "canary") {
 		t.Fatalf("checked\n%s", out)
@@ -68,13 +68,13 @@ func TestConnectionRequestCommand(t *testing.T) {
 		next.Changes[2].Field != "break_glass" {
 		t.Fatalf("created %+v", next)
 	}
-	s.expectError(1, "(use --client-secret-file or --auth-method private_key_jwt)", "request", "edit", "acme", next.ID,
+	s.assertError(1, "(use --client-secret-file or --auth-method private_key_jwt)", "request", "edit", "acme", next.ID,
 		"--client-id", "another")
 	s.runJSON(&next, "request", "edit", "acme", next.ID, "--client-id", "another", "--client-secret-file", secret,
 		"--shared-redirect")
 	s.run("request", "submit", "acme", next.ID)
 	s.runJSON(&next, "request", "get", "acme", next.ID)
-	s.expectError(1, "trust_shared_callback is required", "request", "approve", "acme", next.ID, "--version",
+	s.assertError(1, "trust_shared_callback is required", "request", "approve", "acme", next.ID, "--version",
 		fmt.Sprint(next.Version))
 	s.runJSON(&next, "request", "approve", "acme", next.ID, "--version", fmt.Sprint(next.Version),
 		"--trust-shared-callback", "--note", "fine")
@@ -82,14 +82,14 @@ func TestConnectionRequestCommand(t *testing.T) {
 		t.Fatalf("note %q", next.Note)
 	}
 	s.run("request", "delete", "acme", next.ID)
-	s.expectError(1, `connection "nothing" not found in the organization`, "request", "create", "acme", "--connection",
+	s.assertError(1, `connection "nothing" not found in the organization`, "request", "create", "acme", "--connection",
 		"nothing")
 
 	var conn api.Connection
 	newer := writeFile(t, "newer", "canary-51c3\n")
 	s.runJSON(&conn, "connection", "rotate-secret", "acme", created.Connection, "--client-secret-file", newer,
 		"--expires-in", "24h")
-	s.expectError(1, "rotation is already in progress", "connection", "rotate-secret", "acme", created.Connection,
+	s.assertError(1, "rotation is already in progress", "connection", "rotate-secret", "acme", created.Connection,
 		"--client-secret-file", secret)
 	s.runJSON(&conn, "connection", "rotate-secret", "acme", created.Connection, "--client-secret-file", secret,
 		"--expires-in", "24h", "--replace-newest")
@@ -97,7 +97,7 @@ func TestConnectionRequestCommand(t *testing.T) {
 		t.Fatalf("rotated %+v", conn)
 	}
 	s.run("connection", "drop-previous-secret", "acme", created.Connection)
-	s.expectError(2, "--client-secret-file is required", "connection", "rotate-secret", "acme", created.Connection)
+	s.assertError(2, "--client-secret-file is required", "connection", "rotate-secret", "acme", created.Connection)
 	if out := collapseSpaces(s.run("connection", "get", "acme", created.Connection)); !strings.Contains(out,
 		"initiate login uri https://us.example.com/login/initiate/"+created.Connection) ||
 		!strings.Contains(out, "domains corp.example ") {
@@ -107,7 +107,7 @@ func TestConnectionRequestCommand(t *testing.T) {
 		"connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "subsidiary", "--client-secret-file",
 		secret, "--domain",
 	}
-	s.expectError(1, `belongs to the connection "`, append(set, "Corp.example")...)
+	s.assertError(1, `belongs to the connection "`, append(set, "Corp.example")...)
 	s.runJSON(&conn, append(set, "Sub.example")...)
 	if len(conn.Domains) != 1 || conn.Domains[0] != "sub.example" {
 		t.Fatalf("set %+v", conn)
@@ -135,15 +135,15 @@ func TestDomainCommand(t *testing.T) {
 		"record value "+created.Record.Value) {
 		t.Fatalf("got\n%s", out)
 	}
-	s.expectError(1, "public email service", "domain", "claim", "acme", "gmail.com")
-	s.expectError(1, `domain "other.example" not found`, "domain", "verify", "acme", "other.example")
+	s.assertError(1, "public email service", "domain", "claim", "acme", "gmail.com")
+	s.assertError(1, `domain "other.example" not found`, "domain", "verify", "acme", "other.example")
 	wanted := "expected the TXT record " + created.Record.Name + " with the value " + created.Record.Value +
 		", but found: "
-	s.expectError(1, "corp.example is not verified (missing): "+wanted+"no record", "domain", "verify", "acme", "corp.example")
+	s.assertError(1, "corp.example is not verified (missing): "+wanted+"no record", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name, "v=spf1 -all", "domicile-verification=wrong")
-	s.expectError(1, wanted+"v=spf1 -all | domicile-verification=wrong", "domain", "verify", "acme", "corp.example")
+	s.assertError(1, wanted+"v=spf1 -all | domicile-verification=wrong", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name+".corp.example", created.Record.Value)
-	s.expectError(1,
+	s.assertError(1,
 		"the record is at _domicile-challenge.corp.example.corp.example instead of _domicile-challenge.corp.example. Many DNS providers append the domain "+
 			"automatically, so enter only _domicile-challenge as the name", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name, `"`+created.Record.Value+`"`)
@@ -158,9 +158,9 @@ func TestDomainCommand(t *testing.T) {
 		}
 	}
 	s.dns.SetMode(dnstest.Refusing)
-	s.expectError(1, "corp.example is not verified (unclear)", "domain", "verify", "acme", "corp.example")
+	s.assertError(1, "corp.example is not verified (unclear)", "domain", "verify", "acme", "corp.example")
 	s.run("domain", "delete", "acme", "corp.example")
-	s.expectError(1, `domain "corp.example" not found`, "domain", "get", "acme", "corp.example")
+	s.assertError(1, `domain "corp.example" not found`, "domain", "get", "acme", "corp.example")
 }
 
 func TestSessionAndLinkCommands(t *testing.T) {
@@ -177,14 +177,14 @@ func TestSessionAndLinkCommands(t *testing.T) {
 		t.Fatalf("an empty list is %q", out)
 	}
 	s.run("session", "end", "acme", "--all")
-	s.expectError(1, `session "nothing" not found`, "session", "end", "acme", "nothing")
-	s.expectError(1, `user "nobody" not found`, "session", "end", "acme", "--user", "nobody")
+	s.assertError(1, `session "nothing" not found`, "session", "end", "acme", "nothing")
+	s.assertError(1, `user "nobody" not found`, "session", "end", "acme", "--user", "nobody")
 	for _, args := range [][]string{{"acme"}, {"acme", "x", "--all"}, {"acme", "--user", "x", "--all"}} {
-		s.expectError(2, "specify exactly one of the following: a session", append([]string{"session", "end"}, args...)...)
+		s.assertError(2, "specify exactly one of the following: a session", append([]string{"session", "end"}, args...)...)
 	}
-	s.expectError(1, `user "nobody" not found`, "link", "delete", "acme", "nobody", "nothing")
-	s.expectError(1, `user "nobody" not found`, "link", "delete", "acme", "nobody")
-	s.expectError(2, "--limit", "audit", "list", "acme", "--limit", "-1")
+	s.assertError(1, `user "nobody" not found`, "link", "delete", "acme", "nobody", "nothing")
+	s.assertError(1, `user "nobody" not found`, "link", "delete", "acme", "nobody")
+	s.assertError(2, "--limit", "audit", "list", "acme", "--limit", "-1")
 }
 
 func TestSignInLogCommand(t *testing.T) {
@@ -221,6 +221,6 @@ func TestSignInLogCommand(t *testing.T) {
 	if out := s.run("sign-in", "list", "acme", "--user", "nobody"); out != "No entries.\n" {
 		t.Fatalf("sign-ins of an unknown user: %q", out)
 	}
-	s.expectError(2, "--limit", "sign-in", "list", "acme", "--limit", "-1")
-	s.expectError(2, "no subcommand", "sign-in", "lost")
+	s.assertError(2, "--limit", "sign-in", "list", "acme", "--limit", "-1")
+	s.assertError(2, "no subcommand", "sign-in", "lost")
 }

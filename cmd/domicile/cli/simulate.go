@@ -99,7 +99,7 @@ func (f *simulateFlags) run(cmd *cobra.Command, args []string) error {
 	if err := out.print(cmd.OutOrStdout(), report, newSimulationReportTable(report)); err != nil {
 		return err
 	}
-	if err := f.printVerdict(cmd.OutOrStdout(), report); err != nil {
+	if err := f.printOverallResult(cmd.OutOrStdout(), report); err != nil {
 		return err
 	}
 	if !report.Equal {
@@ -222,9 +222,9 @@ func formatShortDuration(d time.Duration) string {
 	return d.Round(unit).String()
 }
 
-// printVerdict prints the differences and the overall result below the table. It prints nothing if the output format is
+// printOverallResult prints the differences and the overall result below the table. It prints nothing if the output format is
 // JSON, because the JSON report already contains both.
-func (f *simulateFlags) printVerdict(w io.Writer, r *simulate.Report) error {
+func (f *simulateFlags) printOverallResult(w io.Writer, r *simulate.Report) error {
 	if f.output.IsJSON() {
 		return nil
 	}

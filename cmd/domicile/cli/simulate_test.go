@@ -81,7 +81,7 @@ func TestSimulate_printsDifferences(t *testing.T) {
 		})
 	}
 	var out strings.Builder
-	if err := new(simulateFlags).printVerdict(&out, r); err != nil {
+	if err := new(simulateFlags).printOverallResult(&out, r); err != nil {
 		t.Fatal(err)
 	}
 	for _, part := range []string{"\nLOST: ada@x is not there\n", "… and 5 more", "NOT EQUAL: 25 differences."} {

@@ -29,7 +29,7 @@ func openStatefulSet(name, account string) (*statefulSet, error) {
 func (s *statefulSet) nodeName(ordinal int) string { return s.name + "-" + strconv.Itoa(ordinal) }
 
 func (s *statefulSet) dataClaimPath(ordinal int) string {
-	return s.claimPath("data-" + s.nodeName(ordinal))
+	return s.volumeClaimPath("data-" + s.nodeName(ordinal))
 }
 
 // fetchReplicaCount returns the StatefulSet's replica count, or 0 if the StatefulSet does not exist yet. The StatefulSet may be

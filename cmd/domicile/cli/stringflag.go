@@ -23,14 +23,14 @@ type stringsValue struct {
 // text.Kind that is used to normalize them.
 func StringsVar(flags *pflag.FlagSet, p *[]string, name, kind, usage string) {
 	value := &stringsValue{values: p, isList: true, kindName: kind}
-	value.kind, _ = text.KindOf(kind)
+	value.kind, _ = text.LookupKind(kind)
 	flags.Var(value, name, usage)
 }
 
 // newStringsValue returns a flag value for an API field, using the kind and allowed values from the field's tags.
 func newStringsValue(f *api.Field, isList bool) *stringsValue {
 	value := &stringsValue{values: new([]string), isList: isList, kindName: f.Rules["text"]}
-	value.kind, _ = text.KindOf(value.kindName)
+	value.kind, _ = text.LookupKind(value.kindName)
 	if f.HasRule("enum") {
 		value.allowed = strings.Split(f.Rules["enum"], "|")
 	}

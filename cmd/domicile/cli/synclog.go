@@ -46,7 +46,7 @@ func newSyncLogTryCommand(res resource[api.ScimRehearsal]) *cobra.Command {
 					return err
 				}
 			}
-			return res.show(cmd, api.Do.DryRunScim.Spec, args[:1], req)
+			return res.runAndPrint(cmd, api.Do.DryRunScim.Spec, args[:1], req)
 		},
 	}
 	cmd.Flags().StringVar(&file, "body", "", "file that contains the request body, or - for standard input")

@@ -28,7 +28,7 @@ func newTeamCommand() *cobra.Command {
 			"WHY": func(m *api.TeamMember) string { return strings.Join(formatReasons(m.Reasons), "; ") },
 		},
 	}
-	add := newShowCommand(accessResource(t), "add", do.PutTeamMember,
+	add := newShowCommand(newUserAccessResource(t), "add", do.PutTeamMember,
 		"Manually add a user to a team, or change their role in it")
 	add.Example = "domicile team add acme Payments ada@acme.example --role administrator --expires 30d"
 	return newCommandGroup("team", "Manage an organization's teams and their members", t,

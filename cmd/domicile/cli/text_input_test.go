@@ -102,7 +102,7 @@ func TestArguments_normalizePastedText(t *testing.T) {
 		!strings.Contains(list, "user.,team.") {
 		t.Errorf("webhooks\n%s", list)
 	}
-	s.expectError(1, `"hopper" is not a domain name; use a format like`, "org", "create", "bad", "--domain", "hopper")
+	s.assertError(1, `"hopper" is not a domain name; use a format like`, "org", "create", "bad", "--domain", "hopper")
 }
 
 // If an API key is not allowed to look up organizations by slug, the error names the missing permission. Using the

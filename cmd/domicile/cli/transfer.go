@@ -77,7 +77,7 @@ func (o *orgTransfer) copy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return o.printArrival(o.cmd, &arrival)
+	return o.printImportResult(o.cmd, &arrival)
 }
 
 // move starts a move, or resumes it from its current state.
@@ -112,7 +112,7 @@ func (o *orgTransfer) move(ctx context.Context) error {
 		return fmt.Errorf("%w\nThe organization may still be frozen. Run this command again to resume the move. Alternatively, if the organization is not in the destination cluster, run 'domicile move unfreeze %s' to unfreeze it", err, o.id)
 	}
 	o.cmd.PrintErrf("Move complete; the last step took %.1f s\n", time.Since(start).Seconds())
-	return o.printArrival(o.cmd, &arrival)
+	return o.printImportResult(o.cmd, &arrival)
 }
 
 func (o *orgTransfer) freezeAndCutOver(ctx context.Context) (api.Arrival, error) {

@@ -33,7 +33,7 @@ func newUserCommand() *cobra.Command {
 		newUserConvertCommand(t), newUserRenameCommand(t),
 		newListCommand(deleted, "deleted", do.ListDeletedUsers, "List deleted users that can still be restored"),
 		newShowCommand(res, "restore", do.RestoreUser, ""), newActionCommand(t, "erase", do.EraseUser, "", "Erased user %s."),
-		newGiveRoleCommand(t), newTakeRoleCommand(t), newUserExportCommand(t), newUserAttributesCommand(t),
+		newAssignRoleCommand(t), newRevokeRoleCommand(t), newUserExportCommand(t), newUserAttributesCommand(t),
 		newSetReferenceCommand(t, "user", "ada@acme.example"))
 }
 
@@ -75,7 +75,7 @@ func newUserInviteCommand(res resource[api.UserWithGroups]) *cobra.Command {
 		if len(invited) > 0 {
 			body["teams"] = invited
 		}
-		return res.show(cmd, api.Do.InviteUser.Spec, args[:1], body)
+		return res.runAndPrint(cmd, api.Do.InviteUser.Spec, args[:1], body)
 	}
 	return cmd
 }
@@ -95,7 +95,7 @@ func newUserConvertCommand(t *target) *cobra.Command {
 				return err
 			}
 			res := resource[api.UserConversionResult]{target: t}
-			return res.show(cmd, api.Do.ConvertUsers.Spec, args[:1], api.UserConversion{IDs: ids, To: to})
+			return res.runAndPrint(cmd, api.Do.ConvertUsers.Spec, args[:1], api.UserConversion{IDs: ids, To: to})
 		},
 	}
 	cmd.Flags().StringVar(&to, "to", "", "user type to convert to: scim or invited (required)")
@@ -109,7 +109,7 @@ func newUserRenameCommand(t *target) *cobra.Command {
 		Args: ValidateArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			res := resource[api.UserRenamingResult]{target: t, table: newRenameResultTable}
-			return res.show(cmd, api.Do.RenameUsers.Spec, args, api.UserRenaming{DryRun: dryRun})
+			return res.runAndPrint(cmd, api.Do.RenameUsers.Spec, args, api.UserRenaming{DryRun: dryRun})
 		},
 	}
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "show the planned renames and any conflicts, without changing anything")

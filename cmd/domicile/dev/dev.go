@@ -97,7 +97,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 	in.serve(control, in.controlHandler())
 	if o.Manifest == nil {
-		in.manifest.print(o.Out, o.Dir)
+		in.manifest.printSummary(o.Out, o.Dir)
 	} else if err := json.NewEncoder(o.Manifest).Encode(&in.manifest); err != nil {
 		return err
 	}
@@ -265,7 +265,7 @@ func (in *installation) node(name string) *region.Node {
 func (in *installation) onNodeExit(node *region.Node, err error) {
 	fmt.Fprintf(in.Out, "node %s exited (%v); run 'domicile dev restart %s --data %s' to restart it\n", node.Name, err,
 		node.Name, in.Dir)
-	in.fail(in.saveManifest())
+	in.reportFatalError(in.saveManifest())
 }
 
 // saveManifest writes dev.json with the current process IDs. It does nothing until startup is complete, so that a
@@ -289,11 +289,11 @@ func (in *installation) saveManifest() error {
 // serve serves HTTP on listener in the background until stop is called.
 func (in *installation) serve(listener net.Listener, handler http.Handler) {
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
-	go func() { in.fail(server.Serve(listener)) }()
+	go func() { in.reportFatalError(server.Serve(listener)) }()
 	in.stopFuncs = append(in.stopFuncs, func() { _ = server.Close() })
 }
 
-func (in *installation) fail(err error) {
+func (in *installation) reportFatalError(err error) {
 	if err = ignoreClosed(err); err == nil {
 		return
 	}

@@ -54,7 +54,7 @@ func (in *installation) startMail() error {
 		return fmt.Errorf("cannot start the mail sink: %w", err)
 	}
 	server := sink.Server()
-	go func() { in.fail(server.Serve(smtpListener)) }()
+	go func() { in.reportFatalError(server.Serve(smtpListener)) }()
 	in.stopFuncs = append(in.stopFuncs, func() { _ = server.Close() })
 	pages := http.NewServeMux()
 	pages.Handle("/", sink.Handler())

@@ -144,8 +144,8 @@ func (m *Manifest) organization(region, slug string) (OrganizationManifest, bool
 	return OrganizationManifest{}, false
 }
 
-// print writes a human-readable summary of the installation to w.
-func (m *Manifest) print(w io.Writer, dir string) {
+// printSummary writes a human-readable summary of the installation to w.
+func (m *Manifest) printSummary(w io.Writer, dir string) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w)
 	for _, r := range m.Regions {

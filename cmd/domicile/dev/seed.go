@@ -118,7 +118,7 @@ func createDemoOrganization(
 	if err := admin.Do(ctx, http.MethodPut, path+"/users/"+owner+"/roles/owner", map[string]any{}, nil); err != nil {
 		return none, err
 	}
-	return o, mapAdministrators(ctx, admin, path+"/access")
+	return o, mapAdministratorsGroup(ctx, admin, path+"/access")
 }
 
 // ownerConsoleURL returns a link that starts an IdP-initiated sign-in for the owner. One click at the demo identity
@@ -168,9 +168,9 @@ func provisionUsersAndGroups(ctx context.Context, scim region.API, d demoOrganiz
 	return owner, nil
 }
 
-// mapAdministrators maps the administrators group to the administrator role. Like a real user, it previews the change
+// mapAdministratorsGroup maps the administrators group to the administrator role. Like a real user, it previews the change
 // and then applies it.
-func mapAdministrators(ctx context.Context, admin region.API, path string) error {
+func mapAdministratorsGroup(ctx context.Context, admin region.API, path string) error {
 	mappings := map[string]any{
 		"mode": "auto", "auto": map[string]any{"roles": []map[string]any{{"group": administrators, "role": "administrator"}}},
 	}

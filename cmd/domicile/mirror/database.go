@@ -57,8 +57,8 @@ func (d *Database) Close() {
 	}
 }
 
-// State returns the state stored in the schema. It does not block while a mirror is writing.
-func (d *Database) State(ctx context.Context) (s State, err error) {
+// ReadState returns the state stored in the schema. It does not block while a mirror is writing.
+func (d *Database) ReadState(ctx context.Context) (s State, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	err = d.inTransaction(ctx, func(t *transaction) error {

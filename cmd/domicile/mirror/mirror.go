@@ -15,12 +15,12 @@ import (
 
 // Feed is the event feed of a region. The organization parameters are IDs; an empty string selects all organizations.
 type Feed interface {
-	// Find returns the ID of the organization with the given name.
-	Find(ctx context.Context, name string) (string, error)
-	Source(ctx context.Context, organization string) (api.EventSource, error)
-	Snapshot(ctx context.Context, organization string) (io.ReadCloser, error)
-	// Events returns the events after a position, or ErrMissed if the feed cannot resume from that position.
-	Events(ctx context.Context, organization, after string, wait time.Duration) (api.Events, error)
+	// FindOrganization returns the ID of the organization with the given name.
+	FindOrganization(ctx context.Context, name string) (string, error)
+	FetchSource(ctx context.Context, organization string) (api.EventSource, error)
+	OpenSnapshot(ctx context.Context, organization string) (io.ReadCloser, error)
+	// FetchEvents returns the events after a position, or ErrMissed if the feed cannot resume from that position.
+	FetchEvents(ctx context.Context, organization, after string, wait time.Duration) (api.Events, error)
 }
 
 // ErrMissed means that the mirror has missed events and must load a new snapshot.
@@ -114,7 +114,7 @@ func (m *Mirror) follow(ctx context.Context) error {
 
 // resolveSource determines which feed to mirror and stores it in m.source.
 func (m *Mirror) resolveSource(ctx context.Context) (err error) {
-	if m.state, err = m.Database.State(ctx); err != nil {
+	if m.state, err = m.Database.ReadState(ctx); err != nil {
 		return err
 	}
 	id := ""
@@ -122,23 +122,23 @@ func (m *Mirror) resolveSource(ctx context.Context) (err error) {
 		// Try the stored ID first. If the organization was deleted, its name may no longer exist or may now belong to
 		// another organization.
 		if m.state.Organization != "" {
-			m.source, err = m.Feed.Source(ctx, m.state.Organization)
+			m.source, err = m.Feed.FetchSource(ctx, m.state.Organization)
 			if _, permanent := errors.AsType[PermanentError](err); !permanent && (err != nil || m.source.Missing) {
 				return err
 			}
 		}
-		if id, err = m.Feed.Find(ctx, m.Of); err != nil {
+		if id, err = m.Feed.FindOrganization(ctx, m.Of); err != nil {
 			return err
 		}
 	}
-	m.source, err = m.Feed.Source(ctx, id)
+	m.source, err = m.Feed.FetchSource(ctx, id)
 	return err
 }
 
 // step performs one action, depending on the state of the schema and the source: it loads a snapshot, applies the next
 // events, or clears the tables.
 func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
-	if m.state, err = m.Database.State(ctx); err != nil {
+	if m.state, err = m.Database.ReadState(ctx); err != nil {
 		return false, err
 	}
 	if m.state.Region != "" && !isSameFeed(&m.state.EventSource, &m.source) {
@@ -208,7 +208,7 @@ const maxChangeEvents = 200_000
 func (m *Mirror) readEvents(ctx context.Context, wait time.Duration) (api.Events, error) {
 	all := api.Events{Next: m.state.Position}
 	for {
-		page, err := m.Feed.Events(ctx, m.source.Organization, all.Next, wait)
+		page, err := m.Feed.FetchEvents(ctx, m.source.Organization, all.Next, wait)
 		if err != nil {
 			return all, err
 		}

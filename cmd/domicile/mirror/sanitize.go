@@ -18,7 +18,7 @@ func sanitizeAll(texts []string) []string {
 	return all
 }
 
-func orNull(text string) any {
+func nullIfEmpty(text string) any {
 	if text == "" {
 		return nil
 	}

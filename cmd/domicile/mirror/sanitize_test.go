@@ -24,7 +24,7 @@ func TestToJSONB(t *testing.T) {
 	}
 }
 
-func FuzzDocument(f *testing.F) {
+func FuzzToJSONB(f *testing.F) {
 	f.Add(`{"a\u0000":[{"b":"\\\u0000"},1e999999]}`)
 	f.Fuzz(func(t *testing.T, given string) {
 		var attributes map[string]json.RawMessage

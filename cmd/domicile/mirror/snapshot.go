@@ -41,7 +41,7 @@ func (m *Mirror) stageSnapshot(ctx context.Context, s *stagingArea) (position st
 	idleTimer := time.AfterFunc(snapshotIdleTimeout, cancel)
 	defer idleTimer.Stop()
 	var body io.ReadCloser
-	if body, err = m.Feed.Snapshot(readCtx, m.source.Organization); err != nil {
+	if body, err = m.Feed.OpenSnapshot(readCtx, m.source.Organization); err != nil {
 		return "", err
 	}
 	defer body.Close()

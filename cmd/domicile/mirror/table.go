@@ -27,7 +27,7 @@ var (
 		softDelete: true,
 		row: func(e *api.Event) []any {
 			return []any{
-				e.Organization, orNull(e.ReferenceID), orNull(e.Slug), sanitize(e.Name), sanitizeAll(e.Domains),
+				e.Organization, nullIfEmpty(e.ReferenceID), nullIfEmpty(e.Slug), sanitize(e.Name), sanitizeAll(e.Domains),
 				e.Suspended, false,
 			}
 		},
@@ -42,9 +42,9 @@ var (
 				email = u.Emails[0]
 			}
 			return []any{
-				e.Organization, u.ID, orNull(u.ReferenceID), sanitize(u.UserName), orNull(u.DisplayName), orNull(email),
+				e.Organization, u.ID, nullIfEmpty(u.ReferenceID), sanitize(u.UserName), nullIfEmpty(u.DisplayName), nullIfEmpty(email),
 				u.Verified != nil && *u.Verified,
-				sanitizeAll(u.Emails), orNull(u.ExternalID), orNull(u.Phone), u.Confirmed, *u.Active, u.Source,
+				sanitizeAll(u.Emails), nullIfEmpty(u.ExternalID), nullIfEmpty(u.Phone), u.Confirmed, *u.Active, u.Source,
 				toJSONB(u.Attributes), u.Created, u.Modified, false,
 			}
 		},
@@ -55,7 +55,7 @@ var (
 		values:     strings.Fields("reference_id name deleted"),
 		softDelete: true,
 		row: func(e *api.Event) []any {
-			return []any{e.Organization, e.Team.ID, orNull(e.Team.ReferenceID), sanitize(e.Team.Name), false}
+			return []any{e.Organization, e.Team.ID, nullIfEmpty(e.Team.ReferenceID), sanitize(e.Team.Name), false}
 		},
 	}
 	memberships = &table{

@@ -8,9 +8,9 @@ import (
 	"domicile/cmd/domicile/node/config"
 )
 
-// checkNoAuthorityKey returns an error if ca.key is in the same directory as the node's credentials. It only checks
+// checkCAKeyAbsent returns an error if ca.key is in the same directory as the node's credentials. It only checks
 // whether the file exists, because the key does not belong there even if the current user cannot read it.
-func checkNoAuthorityKey(cfg config.Config) error {
+func checkCAKeyAbsent(cfg config.Config) error {
 	for _, credential := range []string{cfg.Peer.CAFile, cfg.Peer.CertificateFile, cfg.Peer.KeyFile, cfg.KeyringFile} {
 		path := filepath.Join(filepath.Dir(credential), "ca.key")
 		if _, err := os.Stat(path); err == nil && credential != "" {

@@ -31,7 +31,7 @@ func newNodeWithSharedVolume(t *testing.T) *testNode {
 	return tn
 }
 
-func TestCheck_onlyWarnsAboutBackupsAndMail(t *testing.T) {
+func TestCheck_treatsBackupAndMailProblemsAsWarnings(t *testing.T) {
 	// Outgoing connections to loopback are blocked outside dev mode, so no request may reach this server.
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		t.Error("the check called a blocked address")
@@ -60,7 +60,7 @@ func TestCheck_onlyWarnsAboutBackupsAndMail(t *testing.T) {
 	}
 }
 
-func TestBackups_succeedWithWarningOnDataVolume(t *testing.T) {
+func TestBackup_warnsIfStoredOnDataVolume(t *testing.T) {
 	tn := newNodeWithSharedVolume(t)
 	if result, err := Check(t.Context(), tn.configPath()); err != nil ||
 		!slices.Equal(result.Warnings, []string{backup.DataVolumeWarning}) {

@@ -13,12 +13,12 @@ import (
 // certificateWarningPeriod is how far in advance the node warns that the public certificate will expire.
 const certificateWarningPeriod = 14 * 24 * time.Hour
 
-// certificateProblem describes a problem with the public certificate, or returns "" if there is none. The description
+// describeCertificateProblem describes a problem with the public certificate, or returns "" if there is none. The description
 // includes a number of days, so it changes daily.
 //
 // An expired certificate does not stop the node. Otherwise all nodes would stop at once, even those that still work
 // because their proxy does not verify the certificate.
-func (l *liveSettings) certificateProblem(now time.Time) string {
+func (l *liveSettings) describeCertificateProblem(now time.Time) string {
 	pair := l.certificate.Load()
 	if pair == nil {
 		return ""
@@ -44,7 +44,7 @@ func (l *liveSettings) watchCertificate(ctx context.Context, logger *slog.Logger
 	defer ticker.Stop()
 	for lastProblem := ""; ; {
 		l.reloadCertificate()
-		if problem := l.certificateProblem(time.Now()); problem != lastProblem {
+		if problem := l.describeCertificateProblem(time.Now()); problem != lastProblem {
 			if lastProblem = problem; problem != "" {
 				logger.Warn(problem + "; replace the certificate and key files")
 			}
@@ -77,9 +77,9 @@ func (g certificateGauge) Collect(metrics chan<- prometheus.Metric) {
 	}
 }
 
-// checkCertificate is a health probe that returns the result of certificateProblem as an error.
+// checkCertificate is a health probe that returns the result of describeCertificateProblem as an error.
 func (l *liveSettings) checkCertificate() error {
-	if problem := l.certificateProblem(time.Now()); problem != "" {
+	if problem := l.describeCertificateProblem(time.Now()); problem != "" {
 		return errors.New(problem)
 	}
 	return nil

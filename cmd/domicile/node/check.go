@@ -62,7 +62,7 @@ func Check(ctx context.Context, file string) (CheckResult, error) {
 		}
 	}
 	return CheckResult{
-		identity, slices.Concat(n.warnings(time.Now()), export.Warnings, n.serviceWarnings(ctx)),
+		identity, slices.Concat(n.collectWarnings(time.Now()), export.Warnings, n.collectServiceWarnings(ctx)),
 	}, errors.Join(errs...)
 }
 
@@ -152,13 +152,13 @@ func peerAddresses(peers config.Peer) []string {
 	return slices.Compact(all)
 }
 
-// warnings returns the problems that do not prevent Serve from starting.
-func (n *node) warnings(now time.Time) []string {
+// collectWarnings returns the problems that do not prevent Serve from starting.
+func (n *node) collectWarnings(now time.Time) []string {
 	var found []string
-	if problem := n.keys.live.certificateProblem(now); problem != "" {
+	if problem := n.keys.live.describeCertificateProblem(now); problem != "" {
 		found = append(found, problem)
 	}
-	if err := checkNoAuthorityKey(n.cfg); err != nil {
+	if err := checkCAKeyAbsent(n.cfg); err != nil {
 		found = append(found, err.Error())
 	}
 	// This is only a warning, because the node can still join. A region that has shrunk keeps its original
@@ -167,7 +167,7 @@ func (n *node) warnings(now time.Time) []string {
 		found = append(found,
 			fmt.Sprintf("this node can join a region but cannot create one, because peer.bootstrap_expect is %d and only %d nodes are listed in peer.seeds and peer.advertise", wanted, listed))
 	}
-	region, _ := n.cfg.DirectoryRegions()
+	region, _ := n.cfg.ToDirectoryRegions()
 	if pair := n.keys.live.certificate.Load(); pair != nil {
 		for _, address := range []string{region.URL, region.LoginURL} {
 			if u, err := url.Parse(address); err == nil && pair.Leaf.VerifyHostname(u.Hostname()) != nil {
@@ -180,9 +180,9 @@ func (n *node) warnings(now time.Time) []string {
 	return found
 }
 
-// serviceWarnings returns problems with the backup location and with the mail server's token endpoint. An outage of
+// collectServiceWarnings returns problems with the backup location and with the mail server's token endpoint. An outage of
 // either service must not prevent a node from starting, so both are checked concurrently and with a timeout.
-func (n *node) serviceWarnings(ctx context.Context) []string {
+func (n *node) collectServiceWarnings(ctx context.Context) []string {
 	var location, volume, mail string
 	var checks sync.WaitGroup
 	if store := n.backups.store; store != nil {

@@ -51,9 +51,9 @@ func writeRegionKeys(t *testing.T, dir string) {
 	}
 }
 
-// exportedMetrics returns the labels of each metric that a node exports, keyed by metric name. Histograms also appear
+// collectExportedMetrics returns the labels of each metric that a node exports, keyed by metric name. Histograms also appear
 // under their _bucket, _sum and _count names.
-func exportedMetrics(t *testing.T) map[string][]string {
+func collectExportedMetrics(t *testing.T) map[string][]string {
 	t.Helper()
 	tn := newTestNode(t)
 	tn.replaceInFile("domicile.yaml", "drain_delay", "backup: {to: "+tn.dir+"}\ndrain_delay")
@@ -120,7 +120,7 @@ func checkQuery(t *testing.T, source, query string, known map[string][]string) {
 // The Prometheus rules and the dashboard must use only existing metrics. Every alert must have a test, and
 // docs/monitoring.md must document exactly these alerts.
 func TestDeploy_rulesAndDashboardUseExistingMetrics(t *testing.T) {
-	known := exportedMetrics(t)
+	known := collectExportedMetrics(t)
 	if known["domicile_raft_fsm_saturation_ratio_bucket"] == nil || known["domicile_storage_stalls_total"] == nil {
 		t.Fatalf("the test's registry lacks metrics of the real node: only %d names", len(known))
 	}

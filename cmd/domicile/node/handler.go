@@ -33,7 +33,7 @@ func providerPorts(node state.Viewer) []uint16 {
 func newServices(
 	cfg config.Config, k keys, o *observability, node *cluster.Node, backups *backup.Store,
 ) (*services.Services, http.Handler, error) {
-	region, regions := cfg.DirectoryRegions()
+	region, regions := cfg.ToDirectoryRegions()
 	agent := "Domicile (+" + region.URL + ")"
 	resolver, err := egress.NewResolver(egress.DNSConfig{Servers: cfg.DNS.Servers})
 	if err != nil {

@@ -26,7 +26,7 @@ func newEmailSender(cfg config.Config, k keys, node *cluster.Node) (*mail.Sender
 	if cfg.Mail.SMTP == "" {
 		return nil, nil
 	}
-	region, _ := cfg.DirectoryRegions()
+	region, _ := cfg.ToDirectoryRegions()
 	oauth, err := newMailOAuth(cfg, k)
 	if err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func newScheduler(
 	if err != nil {
 		return nil, err
 	}
-	region, _ := cfg.DirectoryRegions()
+	region, _ := cfg.ToDirectoryRegions()
 	identity := k.credentials.Identity()
 	clusterIdentity := state.Identity{Region: identity.Region, Cluster: identity.Cluster}
 	o.registry.MustRegister(jobs.NewGauges(node, time.Now))

@@ -121,7 +121,7 @@ func TestCheckRemovedKeys_reportsWhyKeyIsNeeded(t *testing.T) {
 func TestCAKey_isReportedIfStoredWithCredentials(t *testing.T) {
 	tn := newTestNode(t)
 	n, log, hangUp := tn.serveWithReload()
-	if err := checkNoAuthorityKey(n.cfg); err != nil {
+	if err := checkCAKeyAbsent(n.cfg); err != nil {
 		t.Errorf("without the key: %v", err)
 	}
 	writeFile(t, tn.path("ca.key"), nil)

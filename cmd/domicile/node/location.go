@@ -16,9 +16,9 @@ import (
 	"domicile/internal/seal"
 )
 
-// OpenBackups returns the store for the configured backup location, and the keyring that decrypts its backups. It does
+// OpenBackupStore returns the store for the configured backup location, and the keyring that decrypts its backups. It does
 // not need a running node, and reads only the peer credentials, the keyring and the bucket's secret key.
-func OpenBackups(ctx context.Context, cfg config.Config) (*backup.Store, *seal.Keyring, error) {
+func OpenBackupStore(ctx context.Context, cfg config.Config) (*backup.Store, *seal.Keyring, error) {
 	if cfg.Backup.To == "" {
 		return nil, nil, errors.New("no backup location is configured; set backup.to")
 	}
@@ -91,8 +91,8 @@ func bucketRole(s3 config.S3) *backup.Role {
 	return &backup.Role{Source: s3.Role, Endpoint: s3.RoleEndpoint, Region: s3.Location}
 }
 
-// roleHost returns the host that provides the role's credentials, or "" if there is none.
-func roleHost(s3 config.S3) string {
+// roleCredentialsHost returns the host that provides the role's credentials, or "" if there is none.
+func roleCredentialsHost(s3 config.S3) string {
 	if role := bucketRole(s3); role != nil {
 		if u, err := role.URL(); err == nil {
 			return u.Host

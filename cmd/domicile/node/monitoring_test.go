@@ -76,11 +76,11 @@ func runPromtool(t *testing.T, file string) {
 	}
 }
 
-func TestMetrics_includeClusterIDInOneSeriesOnly(t *testing.T) {
+func TestMetrics_onlyOneSeriesHasClusterID(t *testing.T) {
 	tn := newTestNode(t)
 	n, _ := tn.serve()
 	id := n.keys.credentials.Identity().Cluster
-	status, metrics := tn.probe("/metrics")
+	status, metrics := tn.getOpsEndpoint("/metrics")
 	if status != http.StatusOK || !strings.Contains(metrics, `domicile_cluster_info{cluster_id="`+id+`"} 1`) ||
 		strings.Count(metrics, id) != 1 {
 		t.Errorf("status %d, and the cluster ID occurs %d times", status, strings.Count(metrics, id))

@@ -66,7 +66,7 @@ func assembleNode(ctx context.Context, cfg config.Config, export telemetry.Setti
 	}
 	clusterCfg := clusterConfig(cfg, n.keys)
 	clusterCfg.BootstrapCheck = n.backups.bootstrap
-	clusterCfg.Logger, clusterCfg.Tracer, clusterCfg.Describe = n.logger, n.tracing.Tracer("cluster"), n.residencyReport
+	clusterCfg.Logger, clusterCfg.Tracer, clusterCfg.Describe = n.logger, n.tracing.Tracer("cluster"), n.buildResidencyReport
 	clusterCfg.Exit = func(code int) {
 		_ = n.output.Close()
 		os.Exit(code)

@@ -47,7 +47,7 @@ type testNode struct {
 
 func newTestNode(t *testing.T) *testNode {
 	t.Helper()
-	ports := freePorts(t, 3)
+	ports := findFreePorts(t, 3)
 	tn := &testNode{t: t, dir: t.TempDir(), public: ports[0], ops: ports[1], peer: ports[2]}
 	writeRegionKeys(t, tn.dir)
 	writeFile(t, tn.path("operator-token"), []byte(operatorToken+"\n"))
@@ -69,9 +69,9 @@ drain_delay: 1ms
 	return tn
 }
 
-func freePorts(t *testing.T, n int) []string {
+func findFreePorts(t *testing.T, n int) []string {
 	t.Helper()
-	addresses, err := port.FreeAddresses(n)
+	addresses, err := port.FindFreeAddresses(n)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -187,7 +187,7 @@ func (tn *testNode) get(path, token, accept string) (*http.Response, error) {
 	return transport.RoundTrip(request)
 }
 
-func (tn *testNode) probe(path string) (int, string) {
+func (tn *testNode) getOpsEndpoint(path string) (int, string) {
 	tn.t.Helper()
 	resp, err := http.Get("http://" + tn.ops + path)
 	if err != nil {
@@ -313,7 +313,7 @@ func TestCheck_rejectsKeyringThatCannotDecryptData(t *testing.T) {
 		once.t = t
 		once.serve()
 		for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
-			if status, _ := once.probe("/readyz"); status == http.StatusOK {
+			if status, _ := once.getOpsEndpoint("/readyz"); status == http.StatusOK {
 				return
 			}
 			if time.Now().After(deadline) {
@@ -365,7 +365,7 @@ func TestRun_shutdownEndsLongPollsAndStreams(t *testing.T) {
 		tn := newTestNode(t)
 		tn.serve()
 		for status := 0; status != http.StatusOK; time.Sleep(10 * time.Millisecond) {
-			status, _ = tn.probe("/readyz")
+			status, _ = tn.getOpsEndpoint("/readyz")
 		}
 		for path, accept := range map[string]string{
 			"/api/v1/events?after=latest&wait=30": "", "/api/v1/events?after=latest": "text/event-stream",
@@ -491,14 +491,14 @@ func TestCertificate_expiryIsReportedButNodeStaysReady(t *testing.T) {
 	}
 	n, log := tn.serve()
 	deadline := time.Now().Add(10 * time.Second)
-	status, text := tn.probe("/readyz")
-	for ; status != http.StatusOK && time.Now().Before(deadline); status, text = tn.probe("/readyz") {
+	status, text := tn.getOpsEndpoint("/readyz")
+	for ; status != http.StatusOK && time.Now().Before(deadline); status, text = tn.getOpsEndpoint("/readyz") {
 		time.Sleep(10 * time.Millisecond)
 	}
 	if status != http.StatusOK || !strings.Contains(text, "[!]certificate the public certificate expired") {
 		t.Errorf("/readyz returned %d %s", status, text)
 	}
-	if _, text := tn.probe("/metrics"); !strings.Contains(text, "domicile_public_certificate_expiry_timestamp_seconds") {
+	if _, text := tn.getOpsEndpoint("/metrics"); !strings.Contains(text, "domicile_public_certificate_expiry_timestamp_seconds") {
 		t.Error("the expiry metric is missing")
 	}
 	for !strings.Contains(log.String(), "the public certificate expired") {
@@ -511,7 +511,7 @@ func TestCertificate_expiryIsReportedButNodeStaysReady(t *testing.T) {
 	for left, want := range map[time.Duration]string{
 		15 * 24 * time.Hour: "", 13*24*time.Hour + time.Minute: "in 13 days", -49 * time.Hour: "2 days ago",
 	} {
-		if got := n.keys.live.certificateProblem(expiry.Add(-left)); want == "" && got != "" || !strings.Contains(got, want) {
+		if got := n.keys.live.describeCertificateProblem(expiry.Add(-left)); want == "" && got != "" || !strings.Contains(got, want) {
 			t.Errorf("%s before expiry: %q", left, got)
 		}
 	}
@@ -549,7 +549,7 @@ func TestFiles_acceptCommonTextEncodings(t *testing.T) {
 func TestStatus_keepsReleasedFields(t *testing.T) {
 	tn := newTestNode(t)
 	tn.serve()
-	_, text := tn.probe("/status")
+	_, text := tn.getOpsEndpoint("/status")
 	var status struct {
 		Commit *uint64 `json:"commit"`
 		Build  string  `json:"build"`
@@ -559,7 +559,7 @@ func TestStatus_keepsReleasedFields(t *testing.T) {
 	}
 }
 
-func TestVersion_isShown(t *testing.T) {
+func TestVersion_appearsInLogStatusAndMetrics(t *testing.T) {
 	tn := newTestNode(t)
 	_, log := tn.serve()
 	if first, _, _ := strings.Cut(log.String(), "\n"); !strings.Contains(first,
@@ -569,7 +569,7 @@ func TestVersion_isShown(t *testing.T) {
 	for path, want := range map[string]string{
 		"/status": fmt.Sprintf(`"version": %q`, release.Version()), "/metrics": fmt.Sprintf(`version=%q`, release.Version()),
 	} {
-		if _, text := tn.probe(path); !strings.Contains(text, want) {
+		if _, text := tn.getOpsEndpoint(path); !strings.Contains(text, want) {
 			t.Errorf("%s does not contain %s:\n%s", path, want, text)
 		}
 	}

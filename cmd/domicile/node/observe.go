@@ -84,8 +84,8 @@ func telemetrySettings(cfg config.Config) telemetry.Settings {
 	}, getenv)
 }
 
-// collectorNames returns the telemetry destinations for the residency report.
-func collectorNames(export telemetry.Settings) (names []string) {
+// telemetryDestinations returns the telemetry destinations for the residency report.
+func telemetryDestinations(export telemetry.Settings) (names []string) {
 	for _, address := range []string{export.Logs, export.Metrics, export.Traces} {
 		if collector, err := egress.NewCollector(address); err == nil && address != "" {
 			names = append(names, collector.String())

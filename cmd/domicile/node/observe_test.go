@@ -83,7 +83,7 @@ func TestOTelVariables_exportNothingUnlessEnabled(t *testing.T) {
 	}
 }
 
-func TestOTelVariables_supplyDefaultsAndAreReported(t *testing.T) {
+func TestOTelVariables_setDefaultsAndAppearInResidencyReport(t *testing.T) {
 	fromVariable, fromFile := newCollector(t), newCollector(t)
 	setOTelEnv(t, fromVariable)
 	allowed := runAndExport(t, "otel_variables: true\nmetrics: {endpoint: "+fromFile.URL+"}", http.Header{})

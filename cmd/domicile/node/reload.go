@@ -146,15 +146,15 @@ func (n *node) reload(file string) {
 		level = slog.LevelError
 		message = "reloaded the configuration with errors; invalid settings keep their previous values"
 	}
-	attributes := []slog.Attr{slog.Any("changed", nonNil(changed)), slog.Any("needs_restart", nonNil(needsRestart))}
+	attributes := []slog.Attr{slog.Any("changed", cloneNonNil(changed)), slog.Any("needs_restart", cloneNonNil(needsRestart))}
 	if err := errors.Join(errs...); err != nil {
 		attributes = append(attributes, slog.String("error", strings.ReplaceAll(err.Error(), "\n", "; ")))
 	}
 	n.logger.LogAttrs(context.Background(), level, message, attributes...)
 }
 
-// nonNil returns a non-nil copy of keys, so that an empty list is logged as [] instead of null.
-func nonNil(keys []string) []string { return append([]string{}, keys...) }
+// cloneNonNil returns a non-nil copy of keys, so that an empty list is logged as [] instead of null.
+func cloneNonNil(keys []string) []string { return append([]string{}, keys...) }
 
 // reloadOnSignal reloads the configuration whenever a signal arrives, and also watches the keyring. It runs until ctx
 // is canceled.
@@ -163,7 +163,7 @@ func (n *node) reloadOnSignal(ctx context.Context, signals <-chan os.Signal, fil
 	defer watcher.Wait()
 	watcher.Go(func() { n.watchKeyring(ctx) })
 	for {
-		if err := checkNoAuthorityKey(n.cfg); err != nil {
+		if err := checkCAKeyAbsent(n.cfg); err != nil {
 			n.logger.Warn(err.Error())
 		}
 		select {

@@ -25,9 +25,9 @@ import (
 // peer connection.
 const destinationsPerPage = 1000
 
-// residencyReport returns this node's part of the residency report as JSON. The list of outbound destinations is
+// buildResidencyReport returns this node's part of the residency report as JSON. The list of outbound destinations is
 // paginated, and starts at the given index.
-func (n *node) residencyReport(from int) ([]byte, error) {
+func (n *node) buildResidencyReport(from int) ([]byte, error) {
 	machine, _ := os.Hostname()              // empty if unknown
 	mounts, _ := os.ReadFile("/proc/mounts") // empty if unknown
 	keyring := "file " + n.cfg.KeyringFile
@@ -68,14 +68,14 @@ func (n *node) allowedDestinations() []api.Allowed {
 	return []api.Allowed{
 		row(egress.ToPeer, "all data", "nodes with a certificate of this cluster"),
 		row(egress.ToBackup, "all data, encrypted", cfg.Backup.To, hostOf(cfg.Backup.S3.Endpoint)),
-		row(egress.ToCredentials, "the node's identity token, if it has one", roleHost(cfg.Backup.S3)),
+		row(egress.ToCredentials, "the node's identity token, if it has one", roleCredentialsHost(cfg.Backup.S3)),
 		row(egress.ToProvider, "sign-in codes, client credentials",
 			describeRange(providerPorts(n.cluster), cfg.IdP.AllowPrivate)),
 		row(egress.ToApplication, "events about people, logs, logouts",
 			describeRange(cfg.Applications.AllowPorts, cfg.Applications.AllowPrivate)),
 		row(egress.ToMail, "mails, with names and addresses", cfg.Mail.SMTP, hostOf(cfg.Mail.OAuth.TokenURL)),
 		row(egress.ToPhone, "telephone numbers, codes", hostOf(cfg.Phone.Webhook)),
-		row(egress.ToTelemetry, "logs, metrics, traces", collectorNames(telemetrySettings(n.cfg))...),
+		row(egress.ToTelemetry, "logs, metrics, traces", telemetryDestinations(telemetrySettings(n.cfg))...),
 		row(egress.ToDNS, "host and domain names", append([]string{"the system's name servers"}, cfg.DNS.Servers...)...),
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 // When events arrive by webhook, a deactivation may be delivered before older events. The mirror must still reach the
 // correct state and feed position.
-func TestMirror_handlesEarlyDeactivation(t *testing.T) {
+func TestMirror_handlesOutOfOrderDeactivation(t *testing.T) {
 	m := &mirror{Rows: make(map[string]json.RawMessage)}
 	deliver := func(id, eventType string, active bool) {
 		m.apply(json.RawMessage(fmt.Sprintf(`{"id":%q,"type":"user.%s","organization":"acme","user":{"id":"ada","active":%t}}`, id, eventType, active)))

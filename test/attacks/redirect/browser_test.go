@@ -62,7 +62,7 @@ func TestOrigin_matchesChromium(t *testing.T) {
 	ctx, cancel := context.WithTimeout(browser, 2*time.Minute)
 	t.Cleanup(cancel)
 
-	targets := Targets(ownOrigin)
+	targets := TargetURLs(ownOrigin)
 	for i := range targets {
 		targets[i] = strings.ToValidUTF8(targets[i], "\ufffd") // browsers replace invalid UTF-8 in the same way
 	}

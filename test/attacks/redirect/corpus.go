@@ -9,9 +9,9 @@ import (
 // Evil is the attacker's host. The URLs in the corpus try to redirect the browser to this host.
 const Evil = "evil.example"
 
-// Targets returns the corpus of URLs for a server at the given origin, such as "https://us.example". The result has no
+// TargetURLs returns the corpus of URLs for a server at the given origin, such as "https://us.example". The result has no
 // duplicates.
-func Targets(origin string) []string {
+func TargetURLs(origin string) []string {
 	var all []string
 	for _, part := range [][]string{
 		absoluteURLs(), schemelessURLs(), controlCharacterURLs(), encodedURLs(), userinfoURLs(origin), unicodeURLs(),

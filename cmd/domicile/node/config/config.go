@@ -514,8 +514,8 @@ func isOrigin(s string) bool {
 		u.RawQuery == "" && u.Fragment == "" && u.User == nil && !strings.HasSuffix(s, "/")
 }
 
-// DirectoryRegions returns this node's region and the list of all regions as directory.Region values.
-func (c *Config) DirectoryRegions() (own directory.Region, all []directory.Region) {
+// ToDirectoryRegions returns this node's region and the list of all regions as directory.Region values.
+func (c *Config) ToDirectoryRegions() (own directory.Region, all []directory.Region) {
 	for _, r := range c.Regions {
 		region := directory.Region{ID: r.ID, Name: r.Name, URL: r.URL, LoginURL: r.LoginURL}
 		all = append(all, region)

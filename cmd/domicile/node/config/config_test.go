@@ -34,7 +34,7 @@ func TestLoad_zeroValuesAreUsable(t *testing.T) {
 	if c.Listen != "127.0.0.1:8080" || c.OpsListen != "127.0.0.1:9080" || c.DrainDelay != 5*time.Second || c.Dev {
 		t.Errorf("defaults are not as documented: %+v", c)
 	}
-	own, all := c.DirectoryRegions()
+	own, all := c.ToDirectoryRegions()
 	if own.LoginURL != "https://us.example.com/login" || len(all) != 1 {
 		t.Errorf("regions are %+v, own %+v", all, own)
 	}
