@@ -74,7 +74,7 @@ var importTable = map[string][]string{
 	"scim/patch":    {"scim/schema", "scim/filter"},
 	"scim/simulate": {"internal/pause", "internal/seal"},
 	"oidc":          append([]string{"oidc/..."}, serviceImports...),
-	// admin needs scim/schema to describe the resources that it hands over to the IdP
+	// admin uses scim/schema to build the SCIM resources of users that the IdP starts to manage.
 	"admin": append([]string{"admin/...", "fsm/feed", "scim/schema"}, serviceImports...),
 
 	"admin/importer/importfile": {"fsm/directory", "internal/...", "text"}, // also used by the CLI
@@ -101,8 +101,8 @@ func isTestPackage(pkg string) bool {
 
 const developmentMode = "cmd/domicile/dev"
 
-// libraries restricts each library to the listed packages and gives the reason. Tests and test packages may use any
-// library.
+// libraries lists the packages that may use each library, and the reason for the restriction. Tests and test packages
+// may use any library.
 var libraries = []struct {
 	name     string
 	packages []string
@@ -159,8 +159,8 @@ var deterministic = map[string][]string{
 	"internal/message": {},
 }
 
-// impure lists the standard library packages that deterministic packages must not import. The ban includes subpackages.
-// The subpackages in purePackages are exempt, because they only parse data.
+// impure lists the standard library packages that deterministic code must not import, including their subpackages. The
+// exceptions are in purePackages, which only parse data.
 var (
 	impure       = []string{"os", "net", "syscall", "log", "math/rand", "crypto/rand", "runtime", "plugin", "database"}
 	purePackages = []string{"net/url", "net/netip"}
@@ -177,11 +177,11 @@ const (
 	maxFunctionLines = 100
 )
 
-// source is one parsed Go file.
+// sourceFile is a parsed Go file.
 type sourceFile struct {
 	path  string // slash-separated, relative to the module root
 	pkg   string // directory of the file
-	test  bool   // a _test.go file
+	test  bool   // true for a _test.go file
 	lines int
 	text  []byte
 	tree  *ast.File
@@ -208,7 +208,7 @@ func TestArchitecture(t *testing.T) {
 	}
 }
 
-// walk calls the visit function for each regular file in the tree. It skips hidden directories, build output and nested
+// walk calls visit(name) for each regular file in the tree. It skips hidden directories, build output and nested
 // modules.
 func (c codebase) walk(visit func(name string)) {
 	c.Helper()
@@ -257,14 +257,14 @@ func (c *codebase) parse() {
 	})
 }
 
-// errorAt reports a rule violation at the position of node.
+// reportViolation reports a rule violation at the given node's position.
 func (c codebase) reportViolation(node ast.Node, format string, args ...any) {
 	c.Helper()
 	position := c.fset.Position(node.Pos())
 	c.Errorf("%s:%d: %s", position.Filename, position.Line, fmt.Sprintf(format, args...))
 }
 
-// matches reports whether pkg matches any of the patterns.
+// matchesAnyPattern reports whether pkg matches any of the patterns.
 func matchesAnyPattern(pkg string, patterns []string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		parent, wild := strings.CutSuffix(pattern, "/...")
@@ -278,8 +278,8 @@ func isPackageOrSubpackage(imported, name string) bool {
 	return imported == name || strings.HasPrefix(imported, name+"/")
 }
 
-// allowedImports returns the patterns that pkg may import. A package without a row in importTable inherits its parent's
-// row. A test package without a row may import everything.
+// allowedImports returns the patterns of the packages that pkg may import. A package that is not in importTable
+// inherits its parent's entry, unless it is a test package, which may then import anything.
 func allowedImports(pkg string) ([]string, bool) {
 	if _, ok := importTable[pkg]; !ok && isTestPackage(pkg) {
 		return []string{everything}, true

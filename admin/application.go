@@ -138,8 +138,8 @@ func (s *Service) deleteApplication(ctx context.Context, call api.Call, _ api.No
 	return api.None{}, err
 }
 
-// changeApplication calls the change function on a copy of the current record and stores the result. It retries on a
-// version conflict.
+// changeApplication applies a change to a copy of the application and stores the result. It retries on a version
+// conflict.
 func (s *Service) changeApplication(
 	ctx context.Context, call api.Call, change func(*directory.Application) error,
 ) (api.Application, error) {

@@ -40,8 +40,8 @@ func (s *Service) listAttributes(ctx context.Context, call api.Call, _ api.None)
 	}, nil
 }
 
-// attributeNames returns the names of the standard attributes, followed by the names of the stored attributes that the
-// organization's user extension schemas define.
+// attributeNames returns the names of the standard attributes, followed by those of the stored attributes in the
+// organization's user extension schemas.
 func attributeNames(o *state.Organization) []string {
 	names := directory.StandardAttributes()
 	for stored := range o.Schemas() {

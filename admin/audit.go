@@ -104,7 +104,7 @@ func (s *Service) queryAuditLog(
 
 // newUserFilter returns a predicate that matches a row if its actor or subject is the user being searched for.
 func (l *auditLog) newUserFilter(query string, rows iter.Seq[*directory.AuditRow]) func(*directory.AuditRow) bool {
-	if l.o == nil { // the region's log identifies actors only by the names stored in the ledger
+	if l.o == nil { // the region's log has no users to look up, so match the names stored in the rows
 		return func(row *directory.AuditRow) bool { return row.Actor == query || row.Subject == query }
 	}
 	matchesActorOrSubject := func(row *directory.AuditRow, match func(directory.ResourceID, ...string) bool) bool {

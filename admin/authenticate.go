@@ -53,7 +53,7 @@ func (s *Service) AuthenticateCookie(ctx context.Context, cookie, ip string) (ap
 		return api.Caller{}, invalidKeyError()
 	}
 	expiry := binary.BigEndian.Uint64(payload[len(directory.Hash{}):])
-	if uint64(s.deps.Now().Unix()) >= expiry { // the Unix time is never negative
+	if uint64(s.deps.Now().Unix()) >= expiry { // the conversion is safe because the current Unix time is positive
 		return api.Caller{}, invalidKeyError()
 	}
 	key, err := s.findKeyByHash(ctx, directory.Hash(payload[:len(directory.Hash{})]))
@@ -180,7 +180,7 @@ func (s *Service) RedeemLink(ctx context.Context, secret string) (link Link, coo
 	if !link.Once && key.Expires.UTC().Before(expiry) {
 		expiry = key.Expires.UTC()
 	}
-	// the Unix time is never negative
+	// The conversion to uint64 is safe because the expiry is after 1970.
 	payload := binary.BigEndian.AppendUint64(slices.Clone(key.Hash[:]), uint64(expiry.Unix()))
 	return link, s.cookies.SealText(payload, nil), expiry.Sub(now), nil
 }

@@ -55,7 +55,7 @@ func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api
 	}}, nil
 }
 
-// WriteBackup writes a backup on the region's own behalf, such as a scheduled backup.
+// WriteBackup writes a backup that the region itself initiates, such as a scheduled backup.
 func (s *Service) WriteBackup(ctx context.Context, to io.WriteCloser) error {
 	download, err := s.getBackup(ctx, api.Call{Caller: api.Caller{Actor: "jobs", Authority: api.Operator}}, api.None{})
 	if err != nil {
@@ -115,8 +115,8 @@ func (s *Service) collectBackupWarnings(ctx context.Context) []api.BackupWarning
 			continue
 		}
 		calls.Go(func() {
-			// The node's report includes a paginated list of destinations. A very large offset skips that list and
-			// keeps the report small.
+			// Pass a very large offset to skip the report's paginated list of outbound destinations, which is not
+			// needed here.
 			if data, err := s.deps.Operator.Describe(ctx, member, math.MaxInt32/2); err == nil {
 				_ = json.Unmarshal(data, &reports[i])
 			}

@@ -15,8 +15,8 @@ import (
 	"domicile/internal/api"
 )
 
-// progressInterval is the time between progress lines. These lines keep proxies from closing the connection during a
-// long backup.
+// progressInterval is how often a running backup writes a progress line to the response. The output keeps proxies from
+// closing an idle connection.
 const progressInterval = 2 * time.Second
 
 // createBackup writes a new backup to the region's backup location.

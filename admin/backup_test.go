@@ -23,8 +23,8 @@ type downloadBuffer struct {
 
 func (d *downloadBuffer) Close() error { return d.closeErr }
 
-// reentrantWriter calls its try function on every write. Tests use it to start a second backup while the first one is
-// in progress.
+// reentrantWriter runs a callback on every write. Tests use it to start a second backup while the first one is in
+// progress.
 type reentrantWriter struct {
 	downloadBuffer
 	try func() error

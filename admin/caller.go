@@ -11,8 +11,8 @@ import (
 )
 
 // ResolveSessionCaller returns the caller for a user who is signed in to the console. For a break-glass or root session, it
-// checks that the email address is still configured, because a session can remain active briefly after its address is
-// removed.
+// also checks that the account's email address is still configured. Such a session can remain active briefly after the
+// email address is removed.
 func (s *Service) ResolveSessionCaller(ctx context.Context, user *directory.User, session *directory.Session) (api.Caller, error) {
 	o, err := s.findSessionOrganization(ctx, session)
 	if err != nil {
@@ -65,7 +65,7 @@ func userAuthority(o *state.Organization, user *directory.User, now directory.Ti
 	return authorities[o.DeriveAccess(user, now).Role]
 }
 
-// authorities maps organization roles to authorities in the console.
+// authorities maps each organization role to its level of authority in the console.
 var authorities = map[directory.RoleID]api.Authority{
 	directory.RoleMember: api.Person, directory.RoleAdministrator: api.Administrator, directory.RoleOwner: api.Owner,
 }

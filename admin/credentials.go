@@ -33,8 +33,8 @@ func (s *Service) listCredentials(ctx context.Context, call api.Call, in api.Pag
 	}, nil
 }
 
-// toAPICredentials converts local credentials to their API form. The kind parameter is the type of account that their
-// email address currently belongs to.
+// toAPICredentials converts local credentials to their API form. The result includes the kind of account that currently
+// has their email address.
 func toAPICredentials(c *directory.Credentials, kind directory.AccountKind) api.Credentials {
 	return api.Credentials{
 		ID:          c.Handle,
@@ -50,8 +50,7 @@ func toAPICredentials(c *directory.Credentials, kind directory.AccountKind) api.
 	}
 }
 
-// deleteCredentials deletes the local credentials with the given handle and ends the sessions that were opened with
-// them.
+// deleteCredentials deletes an account's passkeys and recovery codes, and ends the sessions that were opened with them.
 func (s *Service) deleteCredentials(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {

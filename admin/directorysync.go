@@ -74,14 +74,14 @@ func (s *Service) applySyncStep(ctx context.Context, call api.Call, step syncSte
 	return s.getOrganization(ctx, call, api.None{})
 }
 
-// The kinds of api.Review.
+// Values of api.Review.Kind.
 const (
 	reviewConnection    = "connection"
 	reviewDirectorySync = "directory_sync"
 )
 
-// listPendingReviews returns a page of the requests that await the operator's review, sorted by organization. Within an
-// organization, a standalone request for directory sync comes before any connection requests.
+// listPendingReviews returns a page of the requests that await the operator's review, sorted by organization. An
+// organization's directory sync request is listed before its connection requests.
 func (s *Service) listPendingReviews(ctx context.Context, _ api.Call, in api.Paging) (api.Reviews, error) {
 	size, after, err := paging.Parse(in)
 	if err != nil {

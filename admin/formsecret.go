@@ -13,7 +13,7 @@ const formSecretLifetime = time.Hour
 // resubmitted. The scope identifies the caller, the page and the field. The result can be decrypted only with the same
 // scope.
 func (s *Service) SealFormSecret(secret string, scope ...string) string {
-	// the Unix time is never negative
+	// The conversion to uint64 is safe because the expiry is after 1970.
 	expiry := binary.BigEndian.AppendUint64(nil, uint64(s.deps.Now().Add(formSecretLifetime).Unix()))
 	return s.formSecrets.SealText(append(expiry, secret...), encodeScope(scope))
 }
@@ -23,7 +23,8 @@ func (s *Service) SealFormSecret(secret string, scope ...string) string {
 func (s *Service) OpenFormSecret(sealed string, scope ...string) string {
 	text, err := s.formSecrets.OpenText(sealed, encodeScope(scope))
 	if err != nil || len(text) < 8 || uint64(s.deps.Now().Unix()) >= binary.BigEndian.Uint64(text) {
-		// the Unix time is never negative
+		// The value is invalid or has expired. The conversion to uint64 is safe because the current Unix time is
+		// positive.
 		return ""
 	}
 	return string(text[8:])

@@ -19,8 +19,8 @@ import (
 	"domicile/internal/api"
 )
 
-// importPart imports one part of the data that an organization exported from another service. Rows that cannot be
-// imported are reported in the response.
+// importPart imports one batch of an organization's data from another service. Rows that cannot be imported are
+// reported in the response.
 func (s *Service) importPart(ctx context.Context, call api.Call, in api.ImportPart) (out api.ImportOutcomes, err error) {
 	err = ledger.RetryIfStale(func() error {
 		view, err := s.Viewer.View(ctx, state.Confirmed())
@@ -39,7 +39,7 @@ func (s *Service) importPart(ctx context.Context, call api.Call, in api.ImportPa
 	return out, err
 }
 
-// withDraft returns a Service that operates on a draft instead of the ledger.
+// withDraft returns a Service that applies its commands to a temporary copy of the ledger (a draft).
 func (s *Service) withDraft(draft *importer.Draft) *Service {
 	deps := s.deps
 	deps.Proposer, deps.Viewer = draft, draft
@@ -168,7 +168,7 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 	return err
 }
 
-// never is a time that the ledger will never reach.
+// never is a time in the distant future, used for records that do not expire.
 const never directory.Time = 1 << 62
 
 // importSCIMEndpoint imports a SCIM endpoint. Because the IdP is already using the endpoint, it is activated even if single

@@ -99,8 +99,7 @@ func validateEmail(address string) error {
 
 const maxDisplayName = 200
 
-// newInvitedUserFields returns the fields of an invited user in the form that SCIM stores, so that the user can be handed
-// over to the IdP later.
+// newInvitedUserFields returns an invited user's fields in SCIM format, so that the IdP can manage the user later.
 func newInvitedUserFields(in *api.NewUser) command.UserFields {
 	person := directory.Person{UserName: in.Email, DisplayName: in.DisplayName, Email: in.Email}
 	key := directory.Fold(in.Email)

@@ -19,11 +19,11 @@ import (
 
 const (
 	defaultKeyLifetime = 365 * 24 * time.Hour // used if the request has no expiry
-	// consoleLinkLifetime is how long a console link can be redeemed.
+	// consoleLinkLifetime is how long an unused console link stays valid.
 	consoleLinkLifetime = 10 * time.Minute
 
-	// maxCreators limits the length of a key's creator list, which records the key's creator, that creator's creator,
-	// and so on. The limit is higher than the number of such keys that can exist at the same time.
+	// maxCreators limits the length of a key's creator list, the chain of keys that led to its creation. The limit
+	// exceeds the number of keys in a chain that can exist at the same time.
 	maxCreators = 2*directory.MaxKeys + 2
 )
 
@@ -126,9 +126,9 @@ func (s *Service) mintKey(
 	return view, plaintext, err
 }
 
-// buildCreatorList returns the creator list that a new key inherits from the key that creates it. The creator may be
-// nil. When the list reaches maxCreators, the oldest revoked key is dropped, so that repeated key rotation cannot grow
-// the list without limit.
+// buildCreatorList returns the creator list that a new key inherits from its creator, which may be nil. When the list
+// reaches maxCreators, the oldest revoked key is dropped, so that repeated key rotation cannot grow the list without
+// limit.
 func buildCreatorList(view *state.View, creator *directory.Key) []string {
 	if creator == nil {
 		return nil

@@ -18,11 +18,11 @@ import (
 // during the revocation.
 const maxCascadeRounds = 10
 
-// revokeKey revokes a key of any kind. Once a node has applied the command, it rejects both the key and any browser
+// revokeKey revokes an API key or a link. Once a node has applied the command, it rejects both the key and any browser
 // sessions opened with it.
 //
-// If the key does not exist, the error is KindNotFound. With Cascade, a missing key is not an error if its descendants
-// still exist, so a cascade that failed partway can be retried.
+// If the key does not exist, the error is KindNotFound. With Cascade, a missing key is not an error as long as keys
+// that it created still exist. This allows a partly failed revocation to be retried.
 func (s *Service) revokeKey(ctx context.Context, call api.Call, in api.KeyRevocation) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.DeleteKey{ID: directory.KeyID(call.ID)})
 	if in.Cascade && directory.KindOf(err) == directory.KindNotFound {
@@ -34,8 +34,9 @@ func (s *Service) revokeKey(ctx context.Context, call api.Call, in api.KeyRevoca
 	return api.None{}, s.revokeDescendants(ctx, call)
 }
 
-// revokeDescendants revokes all descendants of the requested key. Each key is revoked before its creator. If one key
-// cannot be revoked, for example because its organization is frozen, the remaining keys are still revoked.
+// revokeDescendants revokes all keys that the requested key created, directly or indirectly. Each key is revoked before
+// its creator. If one key cannot be revoked, for example because its organization is frozen, the remaining keys are
+// still revoked.
 func (s *Service) revokeDescendants(ctx context.Context, call api.Call) error {
 	ancestors := map[string]bool{directory.ActorKeyPrefix + call.ID: true}
 	for range maxCascadeRounds {

@@ -11,8 +11,8 @@ import (
 	"domicile/internal/api"
 )
 
-// keyChain is a test fixture in which each key created the next. The chain consists of a region key, two organization
-// keys and a setup link, in that order.
+// keyChain is a test fixture with a region key, two organization keys and a setup link. Each was created by the one
+// before it.
 type keyChain struct {
 	*harness
 	org                      string

@@ -35,11 +35,11 @@ func (s *Service) convertUsers(ctx context.Context, call api.Call, in api.UserCo
 	return api.UserConversionResult{Converted: len(converted)}, err
 }
 
-// maxRenamesListed limits the length of the lists in a rename plan. The totals in the plan still count every user.
+// maxRenamesListed limits how many users are listed in the result of renameUsers. The totals still count every user.
 const maxRenamesListed = 1000
 
-// renameUsers atomically sets each user's userName to their primary email address. The root user is skipped. It returns
-// the rename plan, as computed just before the change.
+// renameUsers atomically sets each user's userName to their primary email address, except for the root user. It returns
+// the list of renames, which it computes just before the change.
 //
 // The error is KindConflict if names collide, and KindForbidden if the caller may not rename an affected owner. A dry
 // run writes nothing and lists the collisions instead of failing.

@@ -101,7 +101,7 @@ func (s *Service) deleteLinks(ctx context.Context, call api.Call, _ api.None) (a
 	}
 	for _, link := range links {
 		if err := s.unlinkIdentity(ctx, call, link); err != nil && directory.KindOf(err) != directory.KindNotFound {
-			// ignore links that were deleted concurrently
+			// Fail on any error except KindNotFound, which means that the link was deleted concurrently.
 			return api.None{}, err
 		}
 	}

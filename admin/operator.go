@@ -16,13 +16,13 @@ import (
 // that the caller can act on have the type *directory.Error.
 type Operator interface {
 	residency.Nodes
-	// HandOver transfers leadership to the voter with the given ID or node name. If neither is given, it picks any
+	// HandOver transfers leadership to the voter with the given ID or node name. If the argument is empty, it picks any
 	// other voter. It can be called on any node.
 	HandOver(ctx context.Context, to string) error
 	// Remove removes the node with the given ID or name from the region, on behalf of the given actor.
 	Remove(ctx context.Context, id, actor string) error
-	// KeepDataOf resolves a divergence between nodes by keeping the data from the node with the given ID or name. It is
-	// needed when there is no majority of nodes with the same data.
+	// KeepDataOf resolves a divergence between nodes by keeping one node's data. The node is identified by ID or name.
+	// Use it when no majority of nodes agrees on the data.
 	KeepDataOf(ctx context.Context, id, actor string) error
 	// WriteBackup writes an encrypted copy of view to w.
 	WriteBackup(w io.Writer, view *state.View) error
@@ -33,7 +33,7 @@ func (s *Service) listMembers(ctx context.Context, _ api.Call, _ api.None) (api.
 	out := api.Members{Members: collections.Map(s.deps.Operator.SurveyMembers(ctx), toAPIMember)}
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
-		return out, nil // do not fail: the operator needs the list of nodes most when the cluster is unhealthy
+		return out, nil // ignore the error, because the operator needs this list to diagnose an unhealthy cluster
 	}
 	for node := range view.KnownNodes() {
 		if node.Removed != 0 {

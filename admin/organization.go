@@ -20,7 +20,7 @@ import (
 	"domicile/internal/collections"
 )
 
-// The values of scim_token_mode.
+// Values of the scim_token_mode field.
 const (
 	tokenModeMany   = "many"
 	tokenModeSingle = "single"
@@ -277,8 +277,8 @@ func checkOperatorOnlyFields(authority api.Authority, names []string) error {
 	return nil
 }
 
-// endSessionsForRemovedAddresses ends root and break-glass sessions whose email address is no longer configured. Both
-// kinds of session are stored as sessions of the root user.
+// endSessionsForRemovedAddresses ends root and break-glass sessions whose email address is no longer configured. The
+// ledger stores both kinds under the root user.
 func (s *Service) endSessionsForRemovedAddresses(
 	ctx context.Context, call api.Call, o *state.Organization, next *directory.Organization,
 ) error {
@@ -344,8 +344,8 @@ func (s *Service) patchOrganization(ctx context.Context, call api.Call, document
 	return s.updateOrganization(ctx, call, patch)
 }
 
-// patchOrganizationInLedger is like patchOrganization, but works on another ledger, such as the temporary copy that a preview
-// uses.
+// patchOrganizationInLedger is like patchOrganization, but changes the given ledger, such as the temporary copy that a
+// preview uses.
 func (s *Service) patchOrganizationInLedger(
 	ctx context.Context, l ledger.Ledger, call api.Call, document string,
 ) (api.Organization, error) {

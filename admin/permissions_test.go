@@ -27,7 +27,7 @@ func grantablePermissions(t *testing.T) []string {
 // operation.
 func TestPermissions_matchOperations(t *testing.T) {
 	grantable := grantablePermissions(t)
-	used := map[string]bool{"owners:write": true} // no operation requires this permission; it only widens what other permissions allow
+	used := map[string]bool{"owners:write": true} // no operation requires owners:write; it lets a key apply its other permissions to owners
 	for _, o := range protectedOperations() {
 		subject, action, _ := strings.Cut(o.Scope, ":")
 		if !slices.Contains([]string{"read", "set-up", "write"}, action) ||
@@ -45,8 +45,8 @@ func TestPermissions_matchOperations(t *testing.T) {
 	}
 }
 
-// guestWriteOperations lists the write operations that a guest can run if the setup link includes every step. The list
-// deliberately duplicates the operation table.
+// guestWriteOperations lists the write operations that are allowed through a setup link that includes every step. The
+// list deliberately duplicates the operation table.
 var guestWriteOperations = []string{
 	"createConnectionRequest", "editConnectionRequest", "submitConnectionRequest", "claimDomain", "verifyDomain",
 	"requestDirectorySync", "createScimToken",
@@ -66,7 +66,8 @@ func TestPermissions_setupLinksAllowOnlySetupOperations(t *testing.T) {
 	}
 }
 
-// The sessions:write permission lets a key sign users out, and nothing else. The people:write permission includes it.
+// The sessions:write permission lets a key sign users out, and nothing else. The people:write permission implies
+// sessions:write.
 func TestSessionsPermission_allowsOnlyEndingSessions(t *testing.T) {
 	narrow := api.Caller{Authority: api.Operator, Permissions: []string{"sessions:write"}}
 	wide := api.Caller{Authority: api.Operator, Permissions: []string{"people:write"}}

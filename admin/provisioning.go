@@ -10,8 +10,7 @@ import (
 )
 
 // initProvisioning validates a new organization's plan and sets its initial SCIM state. If the request specifies a
-// state, the plan must allow that state. If the request specifies none and the plan includes SCIM, the region's default
-// is used.
+// state, the plan must allow it. Otherwise, the region's default state is used, provided that the plan includes SCIM.
 func initProvisioning(settings *directory.Settings, org *directory.Organization, specified bool) error {
 	if err := checkPlanExists(settings, org.Plan); err != nil {
 		return err
@@ -74,8 +73,8 @@ func checkPlanExists(settings *directory.Settings, plan string) error {
 		directory.Truncate(plan, 100))
 }
 
-// checkPlanAllowsSCIM returns an error if the SCIM state is requested, approved or active, but the organization's plan
-// does not include SCIM.
+// checkPlanAllowsSCIM returns an error if an organization's SCIM state is "requested", "approved" or "active" but its
+// plan does not include SCIM.
 func checkPlanAllowsSCIM(settings *directory.Settings, org *directory.Organization) error {
 	if allowed := settings.EffectivePlan(org.Plan); org.SCIM != directory.SCIMOff && !allowed.SCIM {
 		return input.NotInPlanError("scim", "SCIM", allowed.Name)

@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// getQuietMode returns the region's quiet mode status, including what is waiting to be sent. It reads this node's local
-// view.
+// getQuietMode returns the region's quiet mode status, including what the region has held back from sending. It reads
+// this node's local view.
 func (s *Service) getQuietMode(ctx context.Context, _ api.Call, _ api.None) (api.Quiet, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -33,7 +33,7 @@ func (s *Service) getQuietMode(ctx context.Context, _ api.Call, _ api.None) (api
 }
 
 // endQuietMode ends quiet mode, so that a restored region resumes sending emails and webhooks. If the region is not in
-// quiet mode, the call has no effect and discards nothing.
+// quiet mode, the call has no effect, even if in.Drop is set.
 func (s *Service) endQuietMode(ctx context.Context, call api.Call, in api.EndQuiet) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.EndQuiet{Drop: in.Drop})
 	return api.None{}, err

@@ -84,8 +84,8 @@ func TestSchema(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.DeleteSchema, apitest.AsOperator(org, badge), directory.KindNotFound, "")
 }
 
-// Another caller may store a schema between this caller's read and write. The write must then be backward compatible
-// with the stored schema, even if the read found no schema.
+// A concurrent request may store a schema between putSchema's read and write. The write must then be backward
+// compatible with that schema, even if the read found none.
 func TestPutSchema_preservesConcurrentChanges(t *testing.T) {
 	with := func(names ...string) api.ExtensionSchema {
 		attributes := numberAttribute

@@ -43,8 +43,8 @@ func findUserIncludingDeleted(o *state.Organization, id directory.ResourceID) *d
 	return nil
 }
 
-// matchesExactly reports whether the query equals the user's ID, name or email address, or one of the given names. The
-// given names come from the log row.
+// matchesExactly reports whether the query equals the user's ID, name or email address, or one of the names passed in
+// from the log row.
 func (m *userMatcher) matchesExactly(id directory.ResourceID, names ...string) bool {
 	if id != "" && string(id) == m.query {
 		return true
@@ -116,8 +116,8 @@ func newPeriodFilter(p api.Period) (func(directory.Time) bool, error) {
 	return func(at directory.Time) bool { return at >= since && (until == 0 || at < until) }, nil
 }
 
-// parsePeriodTime parses a timestamp or a date. A date means the start of that day in UTC, or the end of that day if
-// the end parameter is true.
+// parsePeriodTime parses a timestamp or a date. A date means the start of that day in UTC or, when parsing the end of a
+// period, the end of that day.
 func parsePeriodTime(field, value string, end bool) (directory.Time, error) {
 	normalize := text.ParsePeriodStart
 	if end {

@@ -45,8 +45,8 @@ type Deps struct {
 	NewID     func() string    // usually seal.NewID
 	Try       ledger.DryRunFunc
 	Resources importer.Resources // parses imported resources; nil disables imports
-	// RejectsSecrets reports whether the identity provider rejects a connection's newest client secret, and whether it
-	// rejects all of the connection's secrets.
+	// RejectsSecrets checks a connection's client secrets with the identity provider. Its results report whether the
+	// newest secret is rejected and whether all secrets are rejected.
 	RejectsSecrets func(context.Context, *directory.Connection) (newest, all bool)
 	Webhooks       *http.Client // delivers webhooks; nil uses Egress
 	Dev            bool         // allows http webhook URLs

@@ -209,7 +209,7 @@ func TestUpdateOrganization_validatesSCIMTransitions(t *testing.T) {
 	wantRejected(directory.KindForbidden, "scim", `{"scim": "requested"}`)
 	wantRejected(directory.KindInvalid, "plan", `{"plan": "gold"}`)
 
-	wantAccepted(`{"plan": "sync-only"}`) // a plan without sign-in does not require single sign-on
+	wantAccepted(`{"plan": "sync-only"}`) // SCIM can be enabled without single sign-on if the plan does not include sign-in
 	apitest.Run(t, h, api.Do.DeleteConnection, apitest.AsOperator(org, connection.ID))
 	wantAccepted(`{"scim": "active"}`)
 	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindForbidden, "enabled",

@@ -15,7 +15,7 @@ import (
 
 const (
 	defaultSetupLinkLifetime = 14 * 24 * time.Hour
-	setupPermissionSuffix    = ":set-up" // appended to a setup step's name to form the step's permission
+	setupPermissionSuffix    = ":set-up" // a setup step's permission is the step's name followed by this suffix
 )
 
 // createSetupLink creates a link that lets an outside administrator configure the organization's identity provider. The

@@ -113,7 +113,8 @@ func signInsByOutcome(o *state.Organization, outcome string) iter.Seq[*directory
 	}
 }
 
-// newSignInFilter returns a predicate that filters sign-ins by the query's user and reference.
+// newSignInFilter returns a predicate that filters sign-ins by user and by the reference code that is shown when a
+// sign-in is refused.
 func newSignInFilter(q *api.SignInQuery, o *state.Organization) func(*directory.SignIn) bool {
 	matchesUser := func(*directory.SignIn) bool { return true }
 	if q.User != "" {

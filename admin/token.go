@@ -13,7 +13,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// hintLength is how many of a token's last characters are stored for display.
+// hintLength is the number of trailing characters of a token that are stored for display.
 const hintLength = 4
 
 var tokenKinds = [...]string{

@@ -18,7 +18,8 @@ import (
 	"domicile/text"
 )
 
-// sourceNames holds the API name of each source. A user's source determines who manages the user.
+// sourceNames holds the API name of each user source, such as SCIM or invitation. The source determines who manages the
+// user.
 var sourceNames = [...]string{
 	directory.SourceSCIM: "scim", directory.SourceInvited: "invited", directory.SourceRoot: "root", directory.SourceJIT: "jit",
 }
@@ -155,9 +156,8 @@ func (q *userQuery) matches(o *state.Organization, u *directory.User, now direct
 		(q.search == "" || u.MatchesSearch(q.search)) && q.Matches(o, u, now)
 }
 
-// findCandidateUsers returns the users that might match a query, starting after the given cursor. The caller must still filter
-// these users. The sort order depends on the query, so findCandidateUsers also returns a function that formats cursors for that
-// order.
+// findCandidateUsers returns the users after a cursor that might match a query. The caller must still filter them. It
+// also returns a function that formats cursors, because the sort order depends on the query.
 func (s *Service) findCandidateUsers(
 	o *state.Organization, q *userQuery, after string,
 ) (iter.Seq[*directory.User], func(*directory.User) string, error) {
@@ -211,8 +211,8 @@ func findUsersByReferenceID(o *state.Organization, reference string) iter.Seq[*d
 	}
 }
 
-// usersSortedBySource returns an iterator over users, sorted by source and then oldest first. It starts after the given
-// source and number.
+// usersSortedBySource returns an iterator over users, sorted by source and then by age, oldest first. It starts after the
+// user with the given source and user number.
 func usersSortedBySource(o *state.Organization, source directory.Source, number directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for ; source.Valid(); source, number = source+1, 0 {
@@ -241,7 +241,7 @@ func (s *Service) getUser(ctx context.Context, call api.Call, _ api.None) (api.U
 	return api.UserWithGroups{}, userNotFoundError(id)
 }
 
-// deleteUser deletes a manually managed user. Unless the request also erases the user, the user can be restored for as
+// deleteUser deletes a manually managed user. Unless the request also asks for erasure, the user can be restored for as
 // long as the organization's policy allows. The error is KindConflict for the root user and for users that the IdP
 // manages.
 func (s *Service) deleteUser(ctx context.Context, call api.Call, in api.UserDeletion) (api.None, error) {

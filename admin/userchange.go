@@ -81,7 +81,8 @@ func (s *Service) buildUserChange(
 		return nil, err
 	}
 	if err := s.access.CheckNotLastOwner(o, call, u.ID); err != nil {
-		// a typo in the last owner's email address would lock out all owners
+		// The last owner's email address must not change, because a typo would leave the organization without an owner
+		// who can sign in.
 		return nil, err
 	}
 	next.Emails, next.Attributes = []string{directory.Fold(address)}, directory.WithEmail(next.Attributes, address)

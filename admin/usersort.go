@@ -12,7 +12,7 @@ import (
 	"domicile/internal/collections"
 )
 
-// maxSortedUsers limits how many matching users are collected and sorted for one page. With more matches, it is cheaper
+// maxSortedUsers limits how many matching users are collected and sorted for one page. Above this limit, it is cheaper
 // to scan all users in name order and stop when the page is full.
 const maxSortedUsers = 2000
 

@@ -35,9 +35,8 @@ const (
 type Error struct {
 	Code   Code
 	Detail string // a sentence for the client's developer, in printable ASCII with no quotation marks or backslashes
-	// Redirect is the URL that returns the error to the client through the browser. It is empty unless the redirect URI
-	// is known to belong to the client. If it is empty, the error must be shown to the user instead (RFC 6749
-	// §4.1.2.1).
+	// Redirect is the URL to which the browser is redirected to deliver the error to the client. It is set only if the
+	// redirect URI is known to belong to the client. Otherwise the error must be shown to the user (RFC 6749 §4.1.2.1).
 	Redirect string
 }
 

@@ -49,9 +49,9 @@ func (n *Node) WriteBackup(w io.Writer, view *state.View) error {
 	return nil
 }
 
-// runOnLeader runs an operation on the leader. If this node is the leader, it calls the local function. Otherwise it
-// sends a call of the given kind to the leader. It retries across leader changes for up to configChangeTimeout.
-// maybeDone reports whether the response to any attempt was lost.
+// runOnLeader runs an operation on the leader. If this node is the leader, it runs the operation locally. Otherwise it
+// sends a call of the given kind to the leader. It retries across leader changes for up to configChangeTimeout. The
+// maybeDone result is true if the response to any attempt was lost.
 func (n *Node) runOnLeader(
 	ctx context.Context, local func(context.Context) error, kind peer.Kind, body []byte,
 ) (maybeDone bool, err error) {

@@ -13,7 +13,7 @@ import (
 // measured, so they reflect the machine, its disk and the workload.
 type backlog struct {
 	applyTime   atomic.Int64 // nanoseconds spent applying entries since startup
-	coveredTime atomic.Int64 // the part of applyTime that the latest snapshot covers
+	coveredTime atomic.Int64 // value of applyTime when the latest snapshot was taken
 	cost        atomic.Int64 // nanoseconds it took to write or restore the latest snapshot
 
 	lastApplyTime time.Duration // applyTime at the previous call of isSnapshotDue
@@ -23,12 +23,12 @@ type backlog struct {
 }
 
 const (
-	// snapshotCostRatio sets the thresholds for taking a snapshot. A busy node takes one when the replay time reaches
-	// the snapshot cost times this ratio, which limits the time spent on snapshots. An idle node takes one much
-	// earlier, at the cost divided by this ratio.
+	// snapshotCostRatio sets the thresholds for taking a snapshot, relative to the time a snapshot takes (its cost). A
+	// busy node waits until the replay time reaches cost*snapshotCostRatio, which limits the time spent on snapshots.
+	// An idle node waits only until it reaches cost/snapshotCostRatio.
 	snapshotCostRatio = 4
-	// A node is idle after idleIntervals consecutive intervals in which it spent less than 1/idleRatio of the time
-	// applying entries.
+	// A node is idle if it spends less than 1/idleRatio of its time applying entries for idleIntervals intervals in a
+	// row.
 	idleRatio     = 500
 	idleIntervals = 2
 	// maxSnapshotCost caps the measured cost, so that a single disk stall does not distort the estimate for the next

@@ -20,9 +20,9 @@ import (
 	"domicile/internal/seal"
 )
 
-// maxInFlight is the maximum number of Raft entries in flight. Every entry requires disk flushes and tree copies on
-// every node. While an entry is in flight, new commands therefore wait in the queue. Another entry is started only if
-// there are enough commands to fill it.
+// maxInFlight is the maximum number of Raft entries in flight. Each entry costs disk flushes and tree copies on every
+// node, so new commands wait in the queue while an entry is in flight. Another entry is started only if there are
+// enough commands to fill it.
 const maxInFlight = 4
 
 // These errors mean that this node could not commit a command. After errNotLeader or errUnknown, the node that received
@@ -61,7 +61,7 @@ type batcher struct {
 	logger        *slog.Logger
 	metrics       *metrics
 
-	wake          chan struct{} // capacity 1
+	wake          chan struct{} // wakes the run loop; capacity 1
 	inFlight      atomic.Int64  // number of entries in flight
 	pending       atomic.Int64  // number of accepted commands that have no result yet
 	lastTimestamp atomic.Int64  // latest timestamp assigned to an entry

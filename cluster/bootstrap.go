@@ -10,18 +10,19 @@ import (
 	"domicile/fsm/directory"
 )
 
-// objectionKind is the kind of error that a node returns to prevent bootstrapping. A node that has no data sends the
-// error in response to callHello.
+// objectionKind is the kind of error that a node without data returns from callHello to prevent bootstrapping.
 const objectionKind = directory.KindConflict
 
 var errNotChecked = errors.New("the node is still checking whether the region can be bootstrapped")
 
-// A BootstrapCheck lets a node that has no data object to bootstrapping a new cluster. A single founder (see
-// Config.BootstrapExpect) can bootstrap the cluster, because Raft lets the other nodes vote without a configuration.
-// For this reason every seed runs the check, and an objection from any seed stops all founders. A node skips the check
-// if it has data or finds a cluster to join.
+// A BootstrapCheck lets a node without data block the creation of a new cluster. The error that it returns to do so is
+// called an objection.
 //
-// A nil *BootstrapCheck never objects.
+// Raft lets nodes vote before they have a configuration, so one founder (see Config.BootstrapExpect) could bootstrap
+// the cluster by itself. Every seed therefore runs the check, and an objection from any seed stops all founders. A node
+// skips the check if it has data or finds a cluster to join.
+//
+// A nil *BootstrapCheck never blocks bootstrapping.
 type BootstrapCheck struct {
 	// Check returns an error to prevent bootstrapping, or nil to allow it. It must return within seconds, and is never
 	// called concurrently.
@@ -35,8 +36,8 @@ type BootstrapCheck struct {
 	blocked   error     // the error that Err returns
 }
 
-// Err returns the objection raised by this node or by a seed, if nothing else prevents bootstrapping. Otherwise it
-// returns nil.
+// Err returns the error from a failed Check on this node or on a seed, if that failure is all that prevents
+// bootstrapping. Otherwise it returns nil.
 func (c *BootstrapCheck) Err() error {
 	if c == nil {
 		return nil

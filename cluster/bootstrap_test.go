@@ -31,8 +31,8 @@ func (f *fakeBootstrapChecks) configure(node int, config *cluster.Config) {
 	config.BootstrapCheck = f.checks[node]
 }
 
-// awaitBlocked waits until every running node reports the objection. It then waits long enough for several more
-// bootstrap attempts.
+// awaitBlocked waits until every running node reports that bootstrapping is blocked. It then waits long enough for
+// several more bootstrap attempts.
 func (f *fakeBootstrapChecks) awaitBlocked(t *testing.T, c *clustertest.Cluster) {
 	t.Helper()
 	for _, i := range c.Running() {
@@ -61,8 +61,8 @@ func TestBootstrap_oneFailedCheckBlocksAllNodes(t *testing.T) {
 	}
 }
 
-// No node bootstraps the cluster while one node's check is still running. The founder that has no check simulates a
-// node running an earlier release.
+// No node bootstraps the cluster while one node's check is still running. The node without a check simulates an earlier
+// release.
 func TestBootstrap_waitsForSlowCheck(t *testing.T) {
 	var calls atomic.Int64
 	slow := &cluster.BootstrapCheck{Check: func(ctx context.Context) error {

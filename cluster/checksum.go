@@ -21,8 +21,8 @@ import (
 func (n *Node) hasChecksum() bool { return n.fsm.View().Level() >= command.Level9 }
 
 // appendMarker appends a marker, which is an entry without commands. Unlike Raft's barrier, a marker reaches the state
-// machine, so all nodes can compare checksums at its index. If release is not empty, the nodes running that release
-// also compare their full state.
+// machine, so all nodes can compare checksums at its index. If a release is given, the nodes running that release also
+// compare their full state.
 func appendMarker(r *raft.Raft, release string) raft.Future {
 	return r.ApplyLog(raft.Log{Extensions: []byte(release)}, 0)
 }
@@ -31,8 +31,8 @@ func isComparisonMarker(log *raft.Log) bool {
 	return log.Type == raft.LogCommand && len(log.Data) == 0 && len(log.Extensions) > 0
 }
 
-// checkpoint returns the latest checkpoint, which the leader sends to other nodes for comparison. It is zero below
-// level 9.
+// checkpoint returns the latest log index and its checksum, which the leader sends to other nodes for comparison. Below
+// level 9, it returns the zero value.
 func (n *Node) checkpoint() agreement.Checkpoint {
 	if !n.hasChecksum() {
 		return agreement.Checkpoint{}
@@ -68,7 +68,8 @@ func (n *Node) verifyChecksum(ctx context.Context, leader agreement.Checkpoint) 
 	return nil
 }
 
-// recordingFSM records the checksum after each entry, and starts a comparison when a marker requests one.
+// recordingFSM records the checksum after each entry. It also starts a full-state comparison when a marker entry
+// requests one.
 type recordingFSM struct {
 	notifyingFSM
 	node *Node
@@ -79,7 +80,7 @@ func (f recordingFSM) Apply(log *raft.Log) any { return f.ApplyBatch([]*raft.Log
 
 // ApplyBatch implements raft.BatchingFSM.
 func (f recordingFSM) ApplyBatch(logs []*raft.Log) []any {
-	// A view is published only at the end of a batch, so the batch is split after a marker.
+	// Split the batch after a marker entry, because a view is published only at the end of a batch.
 	if i := slices.IndexFunc(logs, isComparisonMarker); i >= 0 && i < len(logs)-1 {
 		return append(f.ApplyBatch(logs[:i+1]), f.ApplyBatch(logs[i+1:])...)
 	}

@@ -30,12 +30,12 @@ const (
 	digestInterval = time.Second
 )
 
-// comparisons holds the latest full-state comparison. The comparison is not persisted, so a leader starts a new one
-// after every restart, such as during an upgrade.
+// comparisons holds the latest full-state comparison. It is kept only in memory, so the leader starts a new comparison
+// after every restart, including restarts for an upgrade.
 type comparisons struct {
-	release string // Snapshots of different releases may differ, and so may their digests.
-	// replayed is the last log index at startup. Markers up to this index are ignored, because the other nodes have
-	// already processed them.
+	release string // this node's release; digests are comparable only within a release, because snapshots may differ
+	// replayed is the last log index at startup. Marker entries up to this index are ignored, because the other nodes
+	// have already processed them.
 	replayed uint64
 	requests chan comparisonRequest // capacity 1
 
@@ -50,9 +50,9 @@ type comparisonRequest struct {
 
 type comparison struct {
 	started time.Time
-	result  agreement.Checkpoint // zero while the digest is computed
+	result  agreement.Checkpoint // zero until the digest has been computed
 	took    time.Duration        // time spent computing the digest
-	// incomplete is set while some node has no digest, for example because it was restarted.
+	// incomplete is true while any node lacks a digest, for example after a restart.
 	incomplete bool
 	lastMatch  time.Time // last time that all active nodes had the same digest, in this comparison or an earlier one
 }
@@ -80,7 +80,7 @@ func (c *comparisons) update(change func(*comparison)) {
 	change(&c.latest)
 }
 
-// schedule schedules a comparison of the view at a marker, replacing any request that is still pending. Only the state
+// schedule requests a comparison of the state as of a marker entry, replacing any pending request. Only the state
 // machine may call it.
 func (c *comparisons) schedule(marker *raft.Log, view *state.View) {
 	if string(marker.Extensions) != c.release || marker.Index <= c.replayed {
@@ -93,7 +93,7 @@ func (c *comparisons) schedule(marker *raft.Log, view *state.View) {
 	c.requests <- comparisonRequest{marker.Index, view}
 }
 
-// scheduleComparisons appends a marker whenever this node is the leader and a comparison is due.
+// scheduleComparisons appends a marker entry to the log whenever this node is the leader and a comparison is due.
 func (n *Node) scheduleComparisons(ctx context.Context) {
 	for pause.For(ctx, comparisonCheck) == nil {
 		if term, _ := n.leadership.establishedTerm(); term == 0 || !n.hasChecksum() || n.divergence.isDisputed() ||

@@ -29,8 +29,8 @@ type Config struct {
 	// Advertise.
 	Seeds []string
 	// BootstrapExpect is the number of founders, which are the nodes that bootstrap a new cluster. The founders are the
-	// nodes whose addresses sort first among Seeds and Advertise. They must all have the same seeds, and they wait
-	// until every seed has confirmed that it has no data.
+	// first nodes in the sorted list of the Seeds and Advertise addresses. They must all have the same seeds, and they
+	// wait until every seed has confirmed that it has no data.
 	//
 	// If the value is 1, a single node bootstraps the cluster. If it is 0 (the default), the node only joins an
 	// existing cluster. A node that has data ignores this field.
@@ -62,8 +62,8 @@ type Config struct {
 	Exit   func(code int) // terminates the process after a fatal error; defaults to os.Exit
 	// Now is the clock for deadlines and entry timestamps. The default is time.Now.
 	Now func() time.Time
-	// Describe returns one page of the report that this node provides to other nodes. The argument is the position of
-	// the page's first item. A page must be smaller than 1 MiB. By default, the node provides no report.
+	// Describe returns one page of this node's report, which other nodes fetch with Node.Describe. The argument is the
+	// position of the page's first item. A page must be smaller than 1 MiB. By default, the node provides no report.
 	Describe func(from int) ([]byte, error)
 	// Dial opens a TCP connection to a peer's IP address and port. The default is egress.Dial. Tests replace it to
 	// inject faults.
@@ -80,13 +80,13 @@ type Timing struct {
 	// times this duration. The default is 200 ms.
 	Heartbeat time.Duration
 	Election  time.Duration // a candidate without a majority retries after 1–2 times this duration; default 200 ms
-	Lease     time.Duration // how long a leader may lack a majority before it steps down; not used for reads; defaults to Heartbeat
+	Lease     time.Duration // the leader steps down after this long without a majority; not used for reads; defaults to Heartbeat
 	Commit    time.Duration // an idle leader sends a new commit index after 1–2 times this duration; default 1 ms
 	Cutoff    time.Duration // how long a node serves local views after its state was last confirmed; default 5 s
 	WriteWait time.Duration // maximum time a write waits for a leader and its response; default 5 s
 	ReadWait  time.Duration // maximum time a read waits for confirmation and for the state to catch up; default 5 s
 	DiskStall time.Duration // if a disk operation takes longer, the node disconnects from its peers and exits; default 10 s
-	Promote   time.Duration // how long a new node must keep up before it becomes a voter; default 2 s
+	Promote   time.Duration // how long a new node must keep up with the log before it becomes a voter; default 2 s
 	Drain     time.Duration // maximum time Shutdown waits for writes in flight; default 10 s
 	Leave     time.Duration // how long a removed node keeps serving, so that load balancers can react; default 30 s
 }
@@ -97,11 +97,12 @@ type Limits struct {
 	QueueBytes    int // default 16 MiB
 }
 
-// requestLifetime is the time between sending a command and the command's deadline. It is longer than WriteWait, so
-// that every retry can still find the stored result of the first attempt.
+// requestLifetime is how long a command remains valid after it is sent. It is longer than WriteWait, so that every
+// retry can still find the stored result of the first attempt.
 const requestLifetime = 10 * time.Second
 
-// maxLag is the number of committed entries that may be waiting to be applied. Beyond this limit, writes are rejected.
+// maxLag is the maximum number of committed entries that can be waiting to be applied. Beyond this limit, writes are
+// rejected.
 const maxLag = 5_000
 
 // withDefaults validates the configuration and fills in defaults for zero fields.

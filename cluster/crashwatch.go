@@ -53,9 +53,9 @@ type crashWatch struct {
 // would cost an election timeout.
 const electionStagger = 50 * time.Millisecond
 
-// startFirstElection starts an election shortly after startup, unless a leader is known. This saves Raft from waiting
-// for a heartbeat timeout when all nodes have restarted and there is no leader. An existing leader is not disrupted,
-// because the other nodes reject the pre-vote.
+// startFirstElection starts an election shortly after startup, unless a leader is known. This avoids waiting for a
+// heartbeat timeout after all nodes have restarted. An existing leader is not disrupted, because the other nodes reject
+// the pre-vote.
 //
 // To trigger the election, the method shortens the heartbeat timeout by 1 ns. Raft checks its timer whenever that
 // timeout is reduced.
@@ -255,9 +255,9 @@ func (w *crashWatch) pollVoters(ctx context.Context, lost *leader) crashPoll {
 	return poll
 }
 
-// lastIndex returns the index of this node's last log entry, after waiting for Raft's main loop to store any pending
-// entries. The wait is needed because entries from the crashed leader may still be arriving, and the index must not
-// change while the voters compare their logs.
+// lastIndex waits for Raft's main loop to store any pending entries, and then returns the index of this node's last log
+// entry. Entries from the crashed leader may still be arriving, and the index must not change while the voters compare
+// their logs.
 func (w *crashWatch) lastIndex(ctx context.Context) uint64 {
 	_ = await(ctx, pingRaft(w.raft))
 	return w.raft.LastIndex()

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-// Describe returns the result of Config.Describe on the given member.
+// Describe fetches one page of the given node's report (see Config.Describe).
 func (n *Node) Describe(ctx context.Context, member directory.Member, from int) ([]byte, error) {
 	if member.Self {
 		return n.describe(from)

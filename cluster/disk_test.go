@@ -97,7 +97,7 @@ func TestDisk_failedSyncLosesNothing(t *testing.T) {
 	writers.Wait()
 	c.Kill(faulty)
 
-	// Isolate the new leader while it has an uncommitted entry, so that it misses the next write, which the other two
+	// Isolate the new leader while it has an uncommitted entry. It then misses the next write, which the other two
 	// nodes acknowledge.
 	behind := c.WaitForLeader()
 	ahead := 3 - faulty - behind

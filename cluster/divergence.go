@@ -22,8 +22,8 @@ import (
 // disputeInterval is the time between polls of the running checksum.
 const disputeInterval = 100 * time.Millisecond
 
-// disputedKey is the stable store's key for disputedAt. The value is saved so that a restarted leader accepts no writes
-// before its first poll.
+// disputedKey is the key under which divergence.disputedAt is saved in Raft's stable store. Saving it keeps a restarted
+// leader from accepting writes before it has polled the voters again.
 var disputedKey = []byte("DomicileDisputed")
 
 var (
@@ -38,10 +38,10 @@ type divergence struct {
 	history      agreement.History
 	pollRequests chan struct{} // capacity 1; triggers a poll of the running checksum
 
-	differsFromLeader atomic.Bool // the checksum differed from the leader's at the last comparison; reads are rejected while this is true
-	// Each of these fields holds the index at which a poll found no majority. Zero means that there is no such index.
-	disputedAt   atomic.Uint64 // poll of the running checksum; writes are rejected while this is nonzero
-	mismatchedAt atomic.Uint64 // poll of the full state; a nonzero value only raises an alert
+	differsFromLeader atomic.Bool // true if the last checksum comparison with the leader failed; reads are then rejected
+	// The next two fields hold the log index at which no majority of voters agreed on the data, or 0 if there is none.
+	disputedAt   atomic.Uint64 // index at which the running checksums differ; writes are rejected while nonzero
+	mismatchedAt atomic.Uint64 // index at which the full-state digests differ; only raises an alert
 	exclusion    atomic.Pointer[storage.Exclusion]
 }
 
@@ -56,7 +56,8 @@ func (d *divergence) isExcluded() bool { return d.exclusion.Load() != nil }
 
 func (d *divergence) isDisputed() bool { return d.disputedAt.Load() != 0 }
 
-// noMajorityIndex returns the index at which the poll for a subject found no majority.
+// noMajorityIndex returns the field that records where the voters disagree: disputedAt for the running checksum, or
+// mismatchedAt for the full state.
 func (d *divergence) noMajorityIndex(s pollSubject) *atomic.Uint64 {
 	if s == subjectEntries {
 		return &d.disputedAt
@@ -97,8 +98,7 @@ func (n *Node) loadDivergence() error {
 	return err
 }
 
-// watchChecksums polls the voters whenever two running checksums are found to differ, and keeps polling until there is
-// a majority.
+// watchChecksums polls the voters whenever two running checksums differ, and keeps polling until a majority agrees.
 func (n *Node) watchChecksums(ctx context.Context) {
 	d := &n.divergence
 	for !d.isExcluded() {
@@ -154,9 +154,9 @@ func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
 
 var subjectNames = map[pollSubject]string{subjectEntries: "running checksum", subjectState: "full state"}
 
-// findDivergenceIndex returns the lowest log index at which all of the given voters are known to differ from this node. The last
-// argument is an index where a difference has already been found. Any node whose log extends to the returned index
-// holds one of the conflicting versions of the data.
+// findDivergenceIndex returns the lowest log index at which all of the given voters are known to differ from this node.
+// It searches up to the given index, where a difference has already been found. Any node whose log extends to the
+// returned index holds one of the conflicting versions of the data.
 func (n *Node) findDivergenceIndex(ctx context.Context, last uint64, differing []string) uint64 {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
@@ -170,15 +170,16 @@ func (n *Node) findDivergenceIndex(ctx context.Context, last uint64, differing [
 	}))
 }
 
-// checkpointForPoll returns the checkpoint to use in a poll. After a restart, ok is false until the node has reapplied the
-// disputed entry. A poll at an earlier entry would be misleading, because the nodes still agree there.
+// checkpointForPoll returns the checkpoint to compare with the other voters. After a restart, ok is false until the
+// node has reapplied the entry on which the voters disagreed. Comparing an earlier entry would be misleading, because
+// the nodes still agree there.
 func (n *Node) checkpointForPoll(s pollSubject) (own agreement.Checkpoint, ok bool) {
 	own = n.latestCheckpoint(s)
 	return own, own.Index != 0 && own.Index >= n.divergence.noMajorityIndex(s).Load()
 }
 
-// setNoMajorityIndex records that there is no majority at index, or clears the record if index is 0. It reports whether anything
-// changed.
+// setNoMajorityIndex records the log index at which no majority of voters agreed. An index of 0 clears the record. It
+// reports whether anything changed.
 func (n *Node) setNoMajorityIndex(s pollSubject, index uint64) bool {
 	at := n.divergence.noMajorityIndex(s)
 	if before := at.Load(); (before == 0) == (index == 0) || !at.CompareAndSwap(before, index) {

@@ -13,13 +13,13 @@ import (
 // request instead.
 //
 // Raft counts the followers' writes only after the leader's own write has finished. A follower may end up with entries
-// that the leader lost in a crash or a failed write. Such entries are as safe as any others that were sent before a
-// crash. No other node creates entries in that term, and a leader steps down if it fails to store its own entries.
+// that the leader lost in a crash or a failed write. This is safe, just as it is for any entry sent before a crash: no
+// other node creates entries in that term, and a leader steps down if it fails to store its own entries.
 //
-// While reads are being served, earlySender also notifies followers of commits immediately; see announce.
+// While reads are being served, earlySender also announces commits to followers immediately; see sendCommitIndex.
 type earlySender struct {
 	send       appendEntriesFunc
-	onAnnounce func(raft.ServerID, *raft.AppendEntriesRequest, bool) // called with the result of each announcement
+	onAnnounce func(raft.ServerID, *raft.AppendEntriesRequest, bool) // called with the result of each request from sendCommitIndex
 
 	mu        sync.Mutex
 	followers map[raft.ServerID]*followerLog // guarded by mu
@@ -147,7 +147,8 @@ func (s *earlySender) recordCommit(log *raft.Log) {
 	}
 }
 
-// recordRead records that a read is being confirmed. Most revocations also start with a read.
+// recordRead records the time of the latest read, so that commits are announced for the next announceWindow. This also
+// covers most revocations, because they start with a read.
 func (s *earlySender) recordRead() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -161,12 +162,12 @@ func (s *earlySender) recordRead() {
 // create operations about 10% more expensive.
 const announceWindow = 25 * time.Millisecond
 
-// sendCommitIndex sends the commit index to a follower immediately. Raft itself sends the index either on a timer or along
-// with the next entries, which the follower must first write to disk. Either delay would slow down reads and
+// sendCommitIndex sends the commit index to a follower immediately. Raft itself sends the index either on a timer or
+// along with the next entries, which the follower must first write to disk. Either delay would slow down reads and
 // revocations.
 //
-// A commit is announced only if it is from the same term as the follower's acknowledgment, because a later leader may
-// have replaced the acknowledged entries. The caller must hold mu.
+// The index is sent only if the commit and the follower's acknowledgment are from the same term. Otherwise a later
+// leader may have replaced the acknowledged entries. The caller must hold mu.
 func (s *earlySender) sendCommitIndex(id raft.ServerID, f *followerLog) {
 	index := min(s.committed.index, f.next.PrevLogEntry)
 	if s.committed.term != f.next.Term || index <= f.next.LeaderCommitIndex || time.Since(s.lastRead) > announceWindow {

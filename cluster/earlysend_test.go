@@ -27,7 +27,7 @@ func TestEarlySender_sendsEntriesAheadOfRaft(t *testing.T) {
 	later.Term = 4
 	for name, test := range map[string]struct {
 		before  func(s *earlySender)       // runs before entries 8 and 9 are stored
-		request *raft.AppendEntriesRequest // what Raft sends after they are stored
+		request *raft.AppendEntriesRequest // the request that Raft sends after entries 8 and 9 are stored
 		want    []sent
 	}{
 		"follower has the preceding entries": {
@@ -93,7 +93,7 @@ func TestEarlySender_sendsEntriesAheadOfRaft(t *testing.T) {
 	}
 }
 
-// If a follower is unreachable, Raft receives the error and no success response.
+// If a follower is unreachable, Raft receives the error instead of a success response.
 func TestEarlySender_reportsFailure(t *testing.T) {
 	errUnreachable := errors.New("gone")
 	s := newEarlySender(func(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error {

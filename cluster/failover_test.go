@@ -243,7 +243,7 @@ func TestFailover_recoversAfterPartition(t *testing.T) {
 
 // After all nodes restart, they elect a leader without first waiting for a heartbeat timeout.
 func TestFailover_fullRestartElectsLeaderImmediately(t *testing.T) {
-	heartbeat := time.Duration(0) // default
+	heartbeat := time.Duration(0) // zero selects the default
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
 		config.Timing.Heartbeat = heartbeat
 		config.Timing.Election = heartbeat

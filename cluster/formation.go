@@ -27,9 +27,9 @@ const (
 // helloResponse is the response to callHello. It identifies a node and describes what the node knows about the cluster.
 type helloResponse struct {
 	self      peer.Address
-	members   int    // servers in the configuration; 0 for a node without data
-	expect    int    // BootstrapExpect
-	founders  string // addresses of the founders according to this node's configuration
+	members   int    // number of servers in the Raft configuration; 0 for a node without data
+	expect    int    // the node's Config.BootstrapExpect
+	founders  string // addresses of the nodes that may bootstrap the cluster, according to this node's configuration
 	leader    peer.Address
 	addresses []string // known addresses of other nodes; not sent by early releases
 }
@@ -42,7 +42,7 @@ func (s *peerSession) handleHello(_ context.Context, r *wire.Reader, w *wire.Wri
 	m := s.node.members
 	hello := m.newHelloResponse()
 	if hello.members == 0 {
-		// An error from any seed stops all founders from bootstrapping, including founders that run an earlier release.
+		// Returning an error stops every node from bootstrapping the cluster, even nodes that run an earlier release.
 		if err := m.config.BootstrapCheck.helloError(); err != nil {
 			return err
 		}
@@ -115,9 +115,9 @@ func (m *membership) isRemoved() bool {
 	return !m.joining.Load() && len(m.servers()) > 0 && (!member || m.removals.removedAt(m.self.ID) != 0)
 }
 
-// isDetached reports whether this node was removed from its cluster and no longer has a leader. A removed node that is
-// still in the Raft configuration is not considered detached until Timing.Leave has passed. During that time, load
-// balancers may still send requests to the node, so it waits out elections like any other node.
+// isDetached reports whether this node was removed from its cluster and no longer has a leader. If the node is still in
+// the Raft configuration, isDetached returns false until Timing.Leave has passed. Load balancers may still send it
+// requests during that time, so it waits for elections to finish like any other node.
 func (m *membership) isDetached() bool {
 	if m.leadership.current.Load().isKnown() || !m.isRemoved() {
 		return false
@@ -135,7 +135,7 @@ func (m *membership) rejoinHint() string {
 // ready. Otherwise a node that is removed right after becoming ready could rejoin.
 //
 // An entry in the node's own log does not prove membership, because the next leader may lack that entry. Being a voter
-// does prove membership, because a node is promoted only after its addition is committed.
+// does, because a node is promoted only after the entry that added it is committed.
 func (m *membership) clearJoining() {
 	if !m.joining.Load() {
 		return
@@ -152,8 +152,8 @@ func (m *membership) clearJoining() {
 // bootstrapOrJoin bootstraps a cluster or joins one, and returns when this node is a member. It does nothing on a
 // removed node, which can rejoin only with an empty data directory.
 func (m *membership) bootstrapOrJoin(ctx context.Context) {
-	// Clear the objection on return. It advises the operator to restore the region, but another founder can make this
-	// node a member at any time, which makes that advice obsolete.
+	// Clear the blocked status on return. The status tells the operator to restore the region, which is unnecessary
+	// once this node is a member. Another node can bootstrap the cluster and make it a member at any time.
 	defer m.config.BootstrapCheck.setBlocked(nil, m.logger)
 	level := slog.LevelInfo
 	for ctx.Err() == nil && !m.isRemoved() {
@@ -196,8 +196,8 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 	}
 	objection = cmp.Or(check.run(ctx), objection)
 	if callErr != nil {
-		// Do not report the objection, because it advises the operator to restore the region. The unreachable seed may
-		// have the data, so a restore could lose writes.
+		// Do not report the bootstrap as blocked, because that status tells the operator to restore the region. The
+		// unreachable seed may have the data, so a restore could lose writes.
 		check.setBlocked(nil, m.logger)
 		if m.config.BootstrapExpect > 0 {
 			return fmt.Errorf("cannot bootstrap because an unreachable seed node may hold the region's data: %w",
@@ -211,8 +211,8 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 	return m.bootstrap(ctx, responses)
 }
 
-// broadcastHello sends callHello to all known addresses concurrently, and returns the other nodes' responses, keyed by
-// address. If a node's BootstrapCheck failed, its error is returned as the objection.
+// broadcastHello sends callHello to all known peer addresses concurrently, and returns the other nodes' responses,
+// keyed by address. If a node's BootstrapCheck failed, the second result is that node's error.
 func (m *membership) broadcastHello(ctx context.Context) (responses map[string]helloResponse, objection, callErr error) {
 	hosts := slices.Clone(m.config.Seeds)
 	for _, server := range m.servers() {
@@ -275,9 +275,9 @@ func (m *membership) sendHello(ctx context.Context, host string) (helloResponse,
 	return hello, nil
 }
 
-// bootstrap bootstraps Raft after every seed, and therefore every founder, has confirmed that it has no data. This
-// keeps wiped nodes from creating a second cluster when the original cluster is down or has been restored from a
-// backup. All founders write the same configuration, so it does not matter which of them goes first.
+// bootstrap bootstraps Raft once every seed has confirmed that it has no data. This keeps wiped nodes from creating a
+// second cluster when the original cluster is down or has been restored from a backup. The nodes that may bootstrap are
+// all seeds and write the same configuration, so it does not matter which goes first.
 func (m *membership) bootstrap(ctx context.Context, responses map[string]helloResponse) error {
 	founders := m.founderAddresses()
 	if !slices.Contains(founders, m.self.Host) {

@@ -16,10 +16,10 @@ import (
 // it gives Raft a synthetic success response, and Raft immediately sends a new request. If nothing changes within
 // maxHold, the held request is sent as is.
 //
-// The synthetic response tells Raft that the follower still accepts this leader and has the leader's log. That
-// information is no older than maxResponseAge. Every heartbeat response confirms it, because no other node changes the
-// follower's log within a term. Raft commits nothing based on the synthetic response, since the request has no entries.
-// Heartbeats are always sent, and they maintain the lease.
+// The synthetic response tells Raft that the follower still accepts this leader and has the leader's log. It is given
+// only if the follower has responded within maxResponseAge. A heartbeat response is enough, because no other node
+// changes the follower's log within a term. Raft commits nothing based on the synthetic response, since the request has
+// no entries. Heartbeats are always sent, and they maintain the lease.
 type idleSuppressor struct {
 	stopped <-chan struct{}
 	stored  atomic.Uint64 // index of the last log entry
@@ -42,8 +42,9 @@ type followerAck struct {
 type requestKey struct{ term, entry, entryTerm, commit uint64 }
 
 const (
-	// maxHold limits how long a request is held. During a hold, the follower receives only heartbeats, so if it
-	// restarts, it does not learn the commit index until the hold ends. A failed heartbeat ends the hold early.
+	// maxHold limits how long a request is held back. The follower receives only heartbeats during that time, so a
+	// follower that restarts must wait for the request to learn the commit index. A failed heartbeat releases the
+	// request early.
 	maxHold        = 500 * time.Millisecond
 	maxResponseAge = 100 * time.Millisecond
 )
@@ -80,8 +81,8 @@ func (s *idleSuppressor) blockIfRedundant(id raft.ServerID, args *raft.AppendEnt
 	return woken && last.requestKey == newRequestKey(args) && time.Since(last.lastAck) < maxResponseAge
 }
 
-// wait blocks until the log or the commit index changes, and returns true. It returns false if the deadline passes or
-// the node stops first.
+// wait blocks until the log or the commit index changes, and then returns true. It returns false if the deadline passes
+// or the node stops first.
 func (s *idleSuppressor) wait(changed <-chan struct{}, args *raft.AppendEntriesRequest, deadline time.Time) bool {
 	// The log may have changed before this request was registered as waiting, so check once now. Any later change
 	// closes the channel.
@@ -123,10 +124,10 @@ func (s *idleSuppressor) recordResponse(id raft.ServerID, args *raft.AppendEntri
 	}
 }
 
-// beginRemoval ensures that a follower learns of its own removal. If a request to the follower is in progress at the
-// time of the removal, Raft stops replicating and never notifies the follower. With held requests, this would almost
-// always happen. beginRemoval therefore stops holding requests for this follower, and lets only a few of them through.
-// Call the returned function when the removal is complete.
+// beginRemoval ensures that a follower learns of its own removal. If a request to the follower is in progress during
+// the removal, Raft stops replicating and never notifies the follower. Holding back requests would make that almost
+// certain. After beginRemoval, repeated requests to this follower are no longer held, and most get an immediate
+// synthetic response. Call the returned function when the removal is complete.
 func (s *idleSuppressor) beginRemoval(id raft.ServerID) (done func()) {
 	setLeaving := func(leaving raft.ServerID) {
 		s.mu.Lock()

@@ -16,17 +16,16 @@ import (
 	"domicile/internal/pause"
 )
 
-// catchUpTimeout is how long KeepDataOf waits for a running voter to copy the log. The timeout applies only if a majority is
-// possible without that voter.
+// catchUpTimeout is how long KeepDataOf waits for a running voter to catch up with the log. There is no limit if that
+// voter is needed for a majority.
 const catchUpTimeout = 3 * time.Second
 
-// KeepDataOf selects the voter whose data is kept when nodes have diverged and no version of the data has a majority. The id
-// argument is a node name or a Member.ID. The selected node becomes the leader and demotes other voters until its
-// version has a majority. The nodes with different data then exclude themselves, and the remaining nodes become voters
-// again.
+// KeepDataOf selects the voter whose data is kept when nodes have diverged and no version of the data has a majority.
+// The voter is specified by node name or Member.ID. It becomes the leader and demotes other voters until its version
+// has a majority. The nodes with different data then exclude themselves, and the remaining nodes become voters again.
 //
-// Keep fails with KindNotFound if the node does not exist. It fails with KindConflict if there is no divergence to
-// resolve or the node's data cannot be kept.
+// KeepDataOf fails with KindNotFound if the node does not exist. It fails with KindConflict if there is no divergence
+// to resolve or the node's data cannot be kept.
 func (n *Node) KeepDataOf(ctx context.Context, id, actor string) error {
 	members := n.surveyHealth(ctx)
 	i := slices.IndexFunc(members, func(m directory.Member) bool { return m.ID == id || m.Node == id })
@@ -87,8 +86,8 @@ func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 	if n.divergence.noMajorityIndex(s).Load() == 0 {
 		return nil // An earlier request has already resolved the divergence.
 	}
-	// Log the operator's choice first. From now on, a voter may copy the log and end the dispute, even if this request
-	// fails.
+	// Log the operator's choice first, because it can take effect even if this request fails: from now on, another
+	// voter may copy this node's log and give it a majority.
 	n.logger.Warn("an operator chose to keep this node's data", "actor", actor)
 	for catchUpDeadline := time.Now().Add(catchUpTimeout); n.divergence.noMajorityIndex(s).Load() != 0; {
 		if err := n.runResolutionStep(ctx, s, catchUpDeadline); err != nil {
@@ -107,8 +106,8 @@ func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 	return nil
 }
 
-// snapshotAndTruncateLog takes a snapshot and deletes the log entries that precede it. New nodes then copy this node's state directly,
-// because replaying the log might produce a different state.
+// snapshotAndTruncateLog takes a snapshot and deletes the log entries that precede it. This makes new nodes copy this
+// node's state instead of replaying the log, which might produce a different state.
 func (n *Node) snapshotAndTruncateLog(ctx context.Context) error {
 	// Wait until diverged nodes are excluded. Otherwise the snapshot could overwrite the data that they must preserve.
 	for slices.ContainsFunc(n.listParticipants(ctx), func(m directory.Member) bool {
@@ -136,8 +135,8 @@ func (n *Node) snapshotAndTruncateLog(ctx context.Context) error {
 	}
 }
 
-// runResolutionStep performs one step of resolveDivergence. If a majority has this node's data, it ends the dispute. Otherwise
-// it waits for a node to catch up or demotes a voter.
+// runResolutionStep performs one step of resolveDivergence. If a majority has this node's data, it marks the divergence
+// as resolved. Otherwise it waits for a node to catch up or demotes a voter.
 func (n *Node) runResolutionStep(ctx context.Context, s pollSubject, catchUpDeadline time.Time) error {
 	own, ok := n.checkpointForPoll(s)
 	if term, _ := n.leadership.establishedTerm(); term == 0 || !ok {
@@ -161,8 +160,8 @@ func (n *Node) runResolutionStep(ctx context.Context, s pollSubject, catchUpDead
 		switch {
 		case !slices.Contains(poll.UnresponsiveVoters(), member.ID):
 		case s == subjectState:
-			// Do not demote this voter. It would be promoted again without a comparison, and could later outvote this
-			// node.
+			// Do not demote this voter. It would be promoted again before its data was compared, and could later
+			// outvote this node.
 			return directory.Errorf(directory.KindConflict, "",
 				"the data on %s has not been compared yet. If the node is running, try again in a minute. Otherwise, start or remove it", member.Node)
 		case member.State != directory.MemberUp:

@@ -14,7 +14,8 @@ import (
 	"domicile/cluster/raftfix"
 )
 
-// leader identifies the node that this node believes to be the leader. The channel is closed when the leader changes.
+// leader identifies the current leader, as far as this node knows. Its changed channel is closed when the leader
+// changes.
 type leader struct {
 	address peer.Address
 	self    bool
@@ -61,8 +62,8 @@ type leadership struct {
 	self    peer.Address
 	logger  *slog.Logger
 	metrics *metrics
-	// transfers watches for rejected barriers, which reveal a stuck leadership transfer. Watching only writes would
-	// miss the problem: no read is confirmed without a barrier, so requests fail before they get to a write.
+	// transfers detects a stuck leadership transfer by watching for rejected barriers. Watching writes alone would not
+	// be enough, because requests read before they write, and no read is confirmed without a barrier.
 	transfers   *raftfix.TransferWatch
 	hasChecksum func() bool
 
@@ -70,8 +71,8 @@ type leadership struct {
 	// if there is no such term. The value may be stale, so establishedTerm compares it with Raft's current term.
 	// Writers must hold mu.
 	established atomic.Uint64
-	// barrierIndex is a log index that is recorded whenever this node establishes its leadership. All entries up to
-	// this index have been applied.
+	// barrierIndex is a log index up to which all entries are known to be applied. It is updated each time this node
+	// establishes itself as the leader.
 	barrierIndex atomic.Uint64
 	current      atomic.Pointer[leader]
 
@@ -167,8 +168,9 @@ func (l *leadership) establishTerm(ctx context.Context) {
 	}
 }
 
-// commitBarrier returns once an entry of the current term is applied. If the ledger has a running checksum, that entry
-// is a marker. The marker lets nodes compare checksums after a leadership change, even if nothing else is written.
+// commitBarrier returns once an entry of the current term is applied. If the ledger has a running checksum, the entry
+// comes from appendMarker. This lets nodes compare checksums after a leadership change, even if nothing else is
+// written.
 func (l *leadership) commitBarrier(ctx context.Context) error {
 	if !l.hasChecksum() {
 		// The entries before the barrier may raise the level and enable the checksum, so check again afterward.

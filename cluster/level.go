@@ -45,8 +45,8 @@ func (n *Node) raiseLevelLoop(ctx context.Context) {
 	}
 }
 
-// supportedLevel returns the highest level that every node supports. If this binary supports a higher level, laggard
-// names one of the nodes that do not.
+// supportedLevel returns the highest level that every node supports. If that is lower than this binary's highest level,
+// it also returns the name of a node that is holding the level back.
 func (n *Node) supportedLevel(ctx context.Context) (level uint64, laggard string) {
 	level = command.MaxLevel
 	for _, server := range n.members.servers() {

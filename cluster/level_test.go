@@ -25,8 +25,8 @@ func TestLevel_waitsForEveryMember(t *testing.T) {
 	}
 	clustertest.Eventually(t, "the level rises", risen, nil)
 
-	// The level must not be raised while a node is down. The ledger is already at this binary's highest level, so the
-	// test calls SupportedLevel directly to check what a later release would do.
+	// The level must not be raised while a node is down. The ledger is already at this binary's highest level, so call
+	// SupportedLevel directly to see whether a later release would raise it.
 	leader, down := c.WaitForLeader(), c.Followers()[0]
 	c.Kill(down)
 	if level, laggard := c.Node(leader).SupportedLevel(t.Context()); level >= command.MaxLevel || laggard != c.Name(down) {

@@ -44,15 +44,15 @@ type membership struct {
 	stable       raft.StableStore
 	leadership   *leadership
 	removals     *removalRecords
-	disputedAt   func() uint64 // nonzero during a dispute, when a new voter would copy the leader's data and sway the vote
+	disputedAt   func() uint64 // returns the log index at which the voters' data differs, or 0; no node is promoted while it is nonzero, because it would side with the leader
 	logger       *slog.Logger
 
 	joining  atomic.Bool // this node has never been a member
-	admitted atomic.Bool // a leader has confirmed that this node's addition is committed
+	admitted atomic.Bool // a leader has confirmed that the entry adding this node is committed
 
 	// These fields are used only by reconcileLoop.
 	caughtUpSince map[raft.ServerID]time.Time          // when each non-voter caught up
-	lastAddresses map[raft.ServerID]raft.ServerAddress // addresses in the previously seen configuration
+	lastAddresses map[raft.ServerID]raft.ServerAddress // peer addresses from the previous Raft configuration
 	removalLogged bool                                 // this node's removal has been logged
 }
 
@@ -180,8 +180,8 @@ func (m *membership) reconcileLoop(ctx context.Context) {
 	}
 }
 
-// syncConfiguration passes changes in the Raft configuration on to the peer link. If this node was removed, it also
-// logs a one-time warning.
+// syncConfiguration informs the peer link of changes to the Raft configuration. If this node was removed, it also logs
+// a one-time warning.
 func (m *membership) syncConfiguration() {
 	servers := m.servers()
 	for _, server := range servers {
@@ -240,7 +240,7 @@ func (m *membership) promoteNonvoter(ctx context.Context) {
 		err := await(changeCtx, m.raft.AddVoter(server.ID, server.Address, 0, 0))
 		m.logger.Info("promoting a node to voter", "member", peer.NodeName(server.ID), "error", err)
 		delete(m.caughtUpSince, server.ID)
-		return // one change at a time
+		return // Promote only one node at a time.
 	}
 }
 
@@ -262,7 +262,7 @@ func (m *membership) voters() []raft.Server {
 	return slices.DeleteFunc(slices.Clone(m.servers()), func(s raft.Server) bool { return s.Suffrage != raft.Voter })
 }
 
-// remove removes a node from the region. id is a node name or a server ID.
+// remove removes the node with the given name or server ID from the region.
 func (m *membership) remove(ctx context.Context, id, actor string) error {
 	if term, _ := m.leadership.establishedTerm(); term == 0 {
 		return errNotLeader

@@ -14,16 +14,16 @@ import (
 
 const (
 	monitorInterval = time.Second // time between checks
-	// maxWriteRejection is how long a leadership transfer may block writes. It allows for the time that Raft may spend
-	// waiting for a follower.
+	// maxWriteRejection is the maximum time that a leadership transfer may block writes. It includes the time that Raft
+	// may spend waiting for a follower.
 	maxWriteRejection = transportTimeout + 2*time.Second
 	// maxBarrierRejection is how long a leadership transfer may block a new leader's barrier. It is shorter than
 	// maxWriteRejection, because reads are also blocked until the first entry of a term is applied.
 	maxBarrierRejection = 3 * time.Second
 )
 
-// monitor detects failures that the Raft library does not notice. It also takes a snapshot when the backlog is too
-// large or the last snapshot is too old.
+// monitor detects failures that the Raft library does not notice. It also takes a snapshot when the log would take too
+// long to replay or the last snapshot is too old.
 type monitor struct {
 	node *Node
 
@@ -102,9 +102,9 @@ func (n *Node) watchTransfers(limit time.Duration) *raftfix.TransferWatch {
 	}}
 }
 
-// snapshotLoop takes a snapshot when the backlog is large enough. It also takes one after SnapshotMaxAge if anything
-// was written. Raft's own trigger only counts entries, which is a poor measure because an entry holds between 1 and 256
-// commands.
+// snapshotLoop takes a snapshot when the log would take too long to replay. It also takes one after SnapshotMaxAge if
+// anything was written. Raft's own trigger only counts entries, which is a poor measure because an entry holds between
+// 1 and 256 commands.
 func (m *monitor) snapshotLoop(ctx context.Context) {
 	config := m.node.config
 	lastSnapshot, seq := time.Now(), m.node.fsm.View().Seq()

@@ -61,7 +61,7 @@ type Node struct {
 
 	divergence  divergence
 	comparisons comparisons
-	keeping     chan struct{} // capacity 1; full while KeepDataOf demotes voters
+	keeping     chan struct{} // semaphore that is held while KeepDataOf demotes voters
 
 	intercept func(raftfix.Network) raftfix.Network // set by tests to delay individual requests
 
@@ -72,7 +72,7 @@ type Node struct {
 	clockWarned atomic.Int64 // when the last clock warning was logged, in Unix nanoseconds
 	draining    atomic.Bool
 	leaving     atomic.Bool
-	signedOff   atomic.Bool // see stopServingViews
+	signedOff   atomic.Bool // true once stopServingViews has been called
 
 	stopped  chan struct{}          // closed when the node stops
 	stopRaft func() <-chan struct{} // shuts down Raft; the returned channel is closed once Raft no longer uses the disk
@@ -328,7 +328,7 @@ func (n *Node) startGoroutines() {
 }
 
 const (
-	// maxClockOffset is the largest clock skew that does not cause a warning. For comparison, other systems typically
+	// maxClockOffset is the clock skew above which a warning is logged. For comparison, other systems typically
 	// tolerate about one minute of skew in our tokens, and we tolerate five minutes in theirs.
 	maxClockOffset       = 5 * time.Second
 	clockWarningInterval = time.Minute
@@ -381,7 +381,7 @@ func (n *Node) onHalt(err error) {
 	n.disconnectAndExit(ExitHalted, "the ledger cannot apply any more entries", "error", err)
 }
 
-// dumpStacksAndExit is like fail, but first logs the stacks of all goroutines to show what is blocked.
+// dumpStacksAndExit is like disconnectAndExit, but first logs the stacks of all goroutines to show what is blocked.
 func (n *Node) dumpStacksAndExit(reason string, args ...any) {
 	n.link.Fence()
 	stacks := make([]byte, 256<<10)

@@ -13,12 +13,12 @@ import (
 	"domicile/fsm/wire"
 )
 
-// A subject identifies what a poll compares. Its values are part of the wire protocol.
+// A pollSubject identifies what nodes compare when they check for divergence. Its values are part of the wire protocol.
 type pollSubject uint64
 
 const (
 	subjectEntries pollSubject = 1 // the running checksum
-	subjectState   pollSubject = 2 // the digest of the full state at a marker
+	subjectState   pollSubject = 2 // the digest of the full state
 )
 
 const (
@@ -28,7 +28,8 @@ const (
 	pollWait = pollTimeout - 100*time.Millisecond
 )
 
-// latestCheckpoint returns this node's latest checkpoint for a subject, or the zero value.
+// latestCheckpoint returns this node's latest checksum of the given kind, along with its log index. It returns the zero
+// value if there is none.
 func (n *Node) latestCheckpoint(s pollSubject) agreement.Checkpoint {
 	if s == subjectEntries {
 		return n.checkpoint()

@@ -95,7 +95,7 @@ type request struct {
 	lifetime     time.Duration // how far in the future the command's deadline is set
 	setsDeadline bool          // true if this node sets the deadline because the caller did not
 	maybeApplied bool          // an attempt got no response, so the command may have been applied
-	expirations  int           // number of times the ledger rejected the deadline for being in the past or too far ahead
+	expirations  int           // number of times the ledger rejected the deadline as expired or too far in the future
 }
 
 // encodeRequest encodes the command. It first sets the deadline if the caller has not set one.
@@ -149,8 +149,8 @@ func (n *Node) proposeWithRetry(ctx context.Context, r *request) (command.Result
 	}
 }
 
-// isDeadlineRejected reports whether the ledger rejected the deadline that this node set, because it was in the past or
-// too far ahead. This happens when a new leader's clock differs from the previous leader's.
+// isDeadlineRejected reports whether the ledger rejected this node's deadline as expired or too far in the future. This
+// happens when a new leader's clock differs from the previous leader's.
 func (r *request) isDeadlineRejected(result command.Result) bool {
 	return r.setsDeadline && result.Error != nil && result.Error.Kind == directory.KindExpired
 }
@@ -251,8 +251,8 @@ func (n *Node) enqueue(p *proposal, forwarded bool) error {
 	return n.batcher.enqueue(p)
 }
 
-// checkWritable returns an error if this leader cannot accept writes. This happens during a dispute, when the disk has
-// a problem, or when the state lags behind the log.
+// checkWritable returns an error if this leader cannot accept writes. This happens when no majority of voters agrees on
+// the data, when the disk has a problem, or when the state lags behind the log.
 func (n *Node) checkWritable() error {
 	if n.divergence.isDisputed() {
 		return newUnavailableError(nil, "%s", errDisputed)
@@ -264,8 +264,8 @@ func (n *Node) checkWritable() error {
 }
 
 // checkApplyLag returns an error if the state lags too far behind the commit index, since more writes would only
-// increase the delay. Raft's internal entries do not advance the applied index. To allow for them, all entries up to
-// barrierIndex, which was recorded when this leader was elected, count as applied.
+// increase the delay. Raft's internal entries do not advance the applied index, so all entries up to barrierIndex also
+// count as applied. That index was recorded when this leader was elected.
 func checkApplyLag(commit, applied, barrierIndex uint64) error {
 	if reached := max(applied, barrierIndex); commit > reached+maxLag {
 		return newUnavailableError(nil, "the leader has a backlog of %d entries to apply; try again later", commit-reached)

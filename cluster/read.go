@@ -110,20 +110,20 @@ type readConfirmer struct {
 	mu          sync.Mutex
 	running     bool               // a round is in progress; guarded by mu
 	next        *confirmationRound // round for callers that arrive during the current one; guarded by mu
-	confirmedAt time.Duration      // start time of the last round that the state has caught up with, relative to the started field; guarded by mu
+	confirmedAt time.Duration      // when the last round that the state has caught up with began, as an offset from the started field; guarded by mu
 }
 
 // confirmationRound is a single confirmation. It is shared by all callers that were waiting when it started.
 type confirmationRound struct {
 	done      chan struct{}
-	requested time.Time // time of the first request; the round's timeout starts then, so callers need no timer of their own
+	requested time.Time // when the first caller arrived; the round's timeout starts then, so callers need no timers
 	started   time.Time
 	readIndex
 	err error
 }
 
-// confirm waits for the next round to start and complete, and returns that round. It never uses a round that is already
-// in progress.
+// confirm waits for a new confirmation round to complete, and returns that round. It never joins a round that is
+// already in progress.
 func (r *readConfirmer) confirm(ctx context.Context) (*confirmationRound, error) {
 	r.mu.Lock()
 	if r.next == nil {
@@ -170,8 +170,8 @@ func (r *readConfirmer) run() {
 // node started.
 const neverConfirmed = 365 * 24 * time.Hour
 
-// age returns how long ago this node's state was last confirmed. The time is measured from the start of the last round
-// that the state has caught up with.
+// age returns how long ago this node's state was last confirmed. A confirmation round counts once the state has caught
+// up with it, and the age is measured from the start of that round.
 func (r *readConfirmer) age() time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -304,7 +304,7 @@ func (r *readConfirmer) confirmOnce(ctx context.Context, from *leader) (readInde
 	if err != nil {
 		return readIndex{}, err
 	}
-	r.onTime(index.at) // Update the offset on the leader too, so that a new leader stops using its predecessor's time.
+	r.onTime(index.at) // Update the clock offset on the leader too, so that a new leader stops using its predecessor's time.
 	return index, nil
 }
 

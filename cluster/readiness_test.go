@@ -68,8 +68,8 @@ func TestReady_newRegionHasTheHighestLevel(t *testing.T) {
 	}
 }
 
-// A new region becomes ready even if a node is down. Full disks keep the leader from raising the level before the test
-// kills that node.
+// A new region becomes ready even if a node is down. The test uses full disks so that the leader cannot raise the level
+// before the node is killed.
 func TestReady_stoppedNodeDoesNotBlockNewRegion(t *testing.T) {
 	c := newFullDiskCluster(t)
 	clustertest.Eventually(t, "a node waits for the level", func() bool {

@@ -89,7 +89,7 @@ func TestRemove_losesNoRequest(t *testing.T) {
 		t.Run(order, func(t *testing.T) {
 			c := clustertest.New(t, 4, clustertest.Options{})
 			c.WaitIdle()
-			leaving := c.WaitForLeader() // the hardest case
+			leaving := c.WaitForLeader() // Removing the leader is the hardest case.
 			staying := (leaving + 1) % 4
 			load := newScaleDownLoad(t, c)
 			time.Sleep(300 * time.Millisecond)

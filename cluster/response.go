@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// callStatus is the first byte of every response. It indicates whether the call was executed and, if not, whether the
-// caller may retry.
+// callStatus is the first byte of every response. It indicates whether the call was executed and whether the caller may
+// retry.
 type callStatus byte
 
 const (

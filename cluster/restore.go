@@ -69,7 +69,7 @@ func Restore(ctx context.Context, config Config, backup io.ReadSeeker) (storage.
 }
 
 // withQuietMode returns a copy of a restored view with quiet mode enabled. Quiet mode lasts until an operator confirms
-// that this is the real region. See Node.IsQuiet.
+// that the restore is not a drill. See Node.IsQuiet.
 func (c Config) withQuietMode(view *state.View) *state.View {
 	return view.WithQuietSince(directory.Time(c.Now().UnixMicro()))
 }
@@ -180,9 +180,9 @@ func (c Config) openDisk(dir string) (*storage.Storage, error) {
 	})
 }
 
-// initFromLedger stores a ledger as the first snapshot of a new cluster. The only member of that cluster is a new
-// incarnation of this node. The snapshot supersedes all earlier data, and its term is one in which no node can have
-// voted. The log is left empty, so every joining node receives the snapshot.
+// initFromLedger stores a ledger as the first snapshot of a new cluster. The only member of that cluster is this node,
+// under a new server ID. The snapshot supersedes all earlier data, and uses a term in which no node can have voted. The
+// log is left empty, so every joining node receives the snapshot.
 //
 // initFromLedger returns the contents of node.json. The caller must write that file last, so that no node can start
 // with an incomplete directory.

@@ -89,7 +89,7 @@ func TestRestore_recoversTheRegion(t *testing.T) {
 	}
 }
 
-// Two empty nodes must not bootstrap a cluster while a seed is unreachable, even if only two founders are required.
+// Two empty nodes must not bootstrap a cluster while a seed is unreachable, even if BootstrapExpect is 2.
 func TestRestore_foundersWaitForEverySeed(t *testing.T) {
 	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{
 		Configure: func(_ int, config *cluster.Config) { config.BootstrapExpect = 2 },
@@ -98,7 +98,7 @@ func TestRestore_foundersWaitForEverySeed(t *testing.T) {
 	for i := range 3 {
 		c.Wipe(i)
 	}
-	for i := range 3 { // Try each node, because the founders depend on the sort order of the addresses.
+	for i := range 3 { // Try each node, because the sort order of the peer addresses determines which nodes may bootstrap.
 		if _, err := cluster.Restore(t.Context(), c.Config(i), bytes.NewReader(backup)); err != nil {
 			t.Fatal(err)
 		}

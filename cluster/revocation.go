@@ -158,9 +158,8 @@ func (c *confirmationTracker) record(term uint64, member raft.ServerID) {
 	c.forTerm(term)[member] = time.Now()
 }
 
-// age returns the time since a node was last confirmed. If the node has not been confirmed in this term, the previous
-// leader may have confirmed it just before the term began. In that case, the age is measured from the first call to
-// this method.
+// age returns the time since a node's state was last confirmed. If there is no record for this term, age starts
+// counting now, because the previous leader may have confirmed the node's state just before the term began.
 func (c *confirmationTracker) age(term uint64, member raft.ServerID) time.Duration {
 	if term == 0 {
 		return 0 // This node is not the leader.
@@ -213,14 +212,14 @@ func (s *peerSession) handleSignOff(_ context.Context, r *wire.Reader, _ *wire.W
 }
 
 // recordConfirmation records that the peer's state was just confirmed with a read index. It does nothing if the peer
-// has signed off.
+// has announced that it no longer serves views.
 func (s *peerSession) recordConfirmation(term uint64) {
 	if !s.signedOff.Load() {
 		s.node.confirmed.record(term, s.peer.From.ID)
 	}
 }
 
-// invalidate records that a node no longer relies on any earlier confirmation.
+// invalidate records that a node has stopped serving views, so its earlier confirmations no longer matter.
 func (c *confirmationTracker) invalidate(term uint64, member raft.ServerID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

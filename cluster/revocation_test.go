@@ -95,7 +95,8 @@ func TestPropose_partitionedNodeDelaysRevocationOnlyBriefly(t *testing.T) {
 	if first > 2*cutoff {
 		t.Errorf("the revocation took %s, which is longer than the cutoff", first)
 	}
-	// A new leader may not start measuring the node's confirmation age until it sees this revocation.
+	// Revoke another token first, because a new leader may not start timing the isolated node until it sees a
+	// revocation.
 	timePropose(newRevokeTokenCommand(organization.Organization, 1))
 	time.Sleep(cutoff)
 	propose(t, c.Node(via), newCreateTokenCommand(organization.Organization, 2))

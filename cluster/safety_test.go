@@ -231,7 +231,7 @@ func TestSnapshot_frequencyDependsOnCost(t *testing.T) {
 		propose(t, c.Node(0), clustertest.CreateOrganizationCommand(i))
 	}
 	clustertest.Eventually(t, "a snapshot is taken", func() bool { return newest() > 0 }, nil)
-	taken, last := 0, c.Node(0).Status().Commit // A snapshot that is already in progress contains none of the next five writes.
+	taken, last := 0, c.Node(0).Status().Commit // Ignore any snapshot that is already in progress, because it contains none of the next five writes.
 	for i := range 5 {
 		propose(t, c.Node(0), clustertest.CreateOrganizationCommand(200+i))
 		time.Sleep(100 * time.Millisecond)
@@ -268,7 +268,7 @@ func TestMembership_supportsFullNodeLifecycle(t *testing.T) {
 		t.Error("the new member does not hold the ledger")
 	}
 
-	// A node that lost its disk joins as a new incarnation, and the previous one is removed.
+	// A node that lost its disk joins under a new server ID, and its old ID is removed.
 	former := c.Node(joined).Status().ID
 	c.Stop(joined)
 	c.Wipe(joined)
@@ -292,8 +292,7 @@ func TestMembership_supportsFullNodeLifecycle(t *testing.T) {
 }
 
 // A follower may apply a committed entry and serve it to a reader before the leader has applied it. The leader must
-// therefore wait until its own state has the entry before it returns a read index. It waits only while a command may
-// still be pending.
+// therefore apply the entry before returning a read index. The leader waits only if a command may still be pending.
 func TestReadIndex_waitsForLeaderToApplyCommits(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()
@@ -314,7 +313,7 @@ func TestReadIndex_waitsForLeaderToApplyCommits(t *testing.T) {
 	}
 }
 
-// Survey distinguishes running nodes from stopped ones, and a removed node reports that it is not ready.
+// SurveyMembers distinguishes running nodes from stopped ones, and a removed node reports that it is not ready.
 func TestSurvey_reportsStoppedNodes(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()

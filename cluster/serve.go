@@ -32,7 +32,7 @@ const (
 	callConfirmationAge peer.Kind = 10 // server ID → nanoseconds since that node was last confirmed
 	callSignOff         peer.Kind = 11 // the caller has stopped serving requests → empty
 	callDescribe        peer.Kind = 12 // position → result of Config.Describe
-	callChecksum        peer.Kind = 13 // subject, the caller's checkpoint → whether the checksum at that index is known, the checksum
+	callChecksum        peer.Kind = 13 // pollSubject, caller's checkpoint → whether the checksum at that index is known, checksum
 	callKeep            peer.Kind = 14 // server ID, actor → empty
 )
 

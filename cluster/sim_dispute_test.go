@@ -104,8 +104,8 @@ func TestDivergence_resolutionDoesNotWaitForASlowSnapshot(t *testing.T) {
 	})
 }
 
-// Three of five voters are running. One of them still lacks the disputed entry, but demoting it would leave no
-// majority.
+// Three of five voters are running. One of them still lacks the entry on which the others disagree, but demoting that
+// voter would leave no majority.
 func TestDivergence_resolutionWaitsForVoterNeededForMajority(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.bootstrap(5)

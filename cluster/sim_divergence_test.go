@@ -19,8 +19,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// forkLog performs one write through the leader, but each group of followers receives a different entry at that write's
-// index. All nodes keep the same seq, as in hashicorp/raft issue 695.
+// forkLog performs one write through the leader, but each group of followers receives a different entry at that log
+// index. All nodes still have the same seq, as in hashicorp/raft issue 695.
 func (w *world) forkLog(groups ...[]*machine) {
 	w.t.Helper()
 	w.expectDivergence.Store(true)
@@ -251,8 +251,8 @@ func TestDivergence_tieStopsWritesUntilTheOperatorDecides(t *testing.T) {
 		}
 		w.retire(joiner)
 
-		// The voter that comes back never received the disputed entry. It must not side with whichever node happens to
-		// be the leader.
+		// The returning voter never received the entry on which the others disagree. It must not side with whichever
+		// node happens to be the leader.
 		w.faults.clear()
 		if err := leader.node().HandOver(context.Background(), diverged.name); err != nil {
 			w.t.Fatal(err)
@@ -293,7 +293,7 @@ func TestDivergence_slowVoterBreaksTie(t *testing.T) {
 		heal := w.faults.add(dropEntries(func(m message) bool { return m.to == diverged.name }))
 		w.forkLog([]*machine{diverged})
 		w.faults.addFor(2*time.Second, dropEntries(func(m message) bool { return m.to == witness.name }))
-		w.clients.requests.Go(func() { w.write(leader) }) // Only the two nodes in the dispute receive this later entry.
+		w.clients.requests.Go(func() { w.write(leader) }) // Only the two nodes that disagree receive this later entry.
 		time.Sleep(20 * time.Millisecond)
 		heal()
 		w.awaitDivergence(2*time.Second, directory.DivergenceDisputed, leader, diverged)
@@ -302,8 +302,8 @@ func TestDivergence_slowVoterBreaksTie(t *testing.T) {
 	})
 }
 
-// The diverged node is down. The node chosen by the operator forms a majority together with a node that never received
-// the disputed entry.
+// The diverged node is down. The node chosen by the operator forms a majority with a node that never received the
+// conflicting entry.
 func TestDivergence_resolutionNeedsOnlyAMajority(t *testing.T) {
 	for _, test := range []struct{ restart, swap bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
 		simulate(t, 1, func(w *world) {
@@ -315,7 +315,7 @@ func TestDivergence_resolutionNeedsOnlyAMajority(t *testing.T) {
 			w.forkLog([]*machine{diverged})
 			w.awaitDivergence(time.Second, directory.DivergenceDisputed, leader, diverged)
 			w.faults.clear()
-			time.Sleep(time.Second) // A request from before the dispute may still be in flight.
+			time.Sleep(time.Second) // A request sent before the divergence may still be in flight.
 			w.revive(behind)
 			time.Sleep(15 * time.Second)
 			w.kill(diverged)
@@ -366,12 +366,12 @@ func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 			"operator"); directory.KindOf(err) != directory.KindConflict {
 			w.t.Errorf("Keep in a healthy region: %v", err)
 		}
-		for _, m := range w.allMachines() { // After the restart, the nodes first agree on this older state.
+		for _, m := range w.allMachines() { // Take snapshots, so that the nodes restart from a state on which they still agree.
 			must(m.node().Raft().Snapshot().Error())
 		}
 		w.forkLog([]*machine{kept}, []*machine{third})
 		w.awaitDivergence(time.Second, directory.DivergenceDisputed, w.allMachines()...)
-		time.Sleep(100 * time.Millisecond) // Give the nodes time to store the dispute.
+		time.Sleep(100 * time.Millisecond) // Give the nodes time to record the divergence on disk.
 
 		w.restart(w.allMachines()...)
 		for range 1000 {
@@ -403,8 +403,7 @@ func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 	})
 }
 
-// Two of five voters are down. The operator keeps a version of the data that is on only one of the three running
-// voters.
+// Two of five voters are down. The operator keeps a version of the data that only one of the three running voters has.
 func TestDivergence_operatorCanKeepMinorityDataWhileVotersAreDown(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.bootstrap(5)
@@ -489,7 +488,8 @@ func TestDivergence_fullComparisonRequiresSameRelease(t *testing.T) {
 			w.t.Error("the leader started a comparison")
 		}
 
-		// Simulate a node that was upgraded after the leader had checked the releases.
+		// Force a comparison, as if the node had been upgraded just after the leader checked that all nodes run the
+		// same release.
 		must(leader.node().StartComparison())
 		time.Sleep(3 * time.Second)
 		w.awaitDivergence(time.Millisecond, directory.DivergenceNone, w.allMachines()...)

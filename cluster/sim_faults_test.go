@@ -15,7 +15,7 @@ import (
 	"domicile/cluster/storage"
 )
 
-// fault affects the network, Raft's requests or the disks while it is active.
+// A fault disrupts the network, Raft RPCs or disk writes while it is active.
 type fault struct {
 	// latency returns an extra delay for data between two addresses.
 	latency func(from, to string) time.Duration
@@ -116,7 +116,8 @@ func dropEntries(match func(message) bool) fault {
 	}}
 }
 
-// simTransport wraps the network below the raftfix workarounds, so it sees the requests that a node actually sends.
+// simTransport intercepts Raft RPCs after the raftfix workarounds have been applied, so it sees the requests that a
+// node actually sends.
 type simTransport struct {
 	raftfix.Network
 	w *world

@@ -17,8 +17,8 @@ import (
 // would notice a loss.
 type invariants struct {
 	logger *slog.Logger
-	// expectDivergence is set by tests that cause nodes to diverge. In all other tests, the detector must never raise
-	// an alarm.
+	// expectDivergence is set by tests that cause nodes to diverge. In all other tests, no node may report a
+	// divergence.
 	expectDivergence atomic.Bool
 
 	mu        sync.Mutex

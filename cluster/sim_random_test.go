@@ -164,7 +164,7 @@ var faultKinds = []faultKind{
 			func(from, to string) bool { return from == victim.address && to == other.address },
 		})
 		w.faults.addFor(d, fault{latency: func(from, to string) time.Duration {
-			if isCut(from, to) { // Each connection has its own retransmission timer.
+			if isCut(from, to) { // Add jitter, because each connection has its own retransmission timer.
 				return time.Until(end) + w.durationBetween(time.Millisecond, 200*time.Millisecond)
 			}
 			return 0
@@ -185,7 +185,7 @@ var faultKinds = []faultKind{
 	}},
 	{"comparison", func(w *world, victim *machine, _ time.Duration) {
 		if n := victim.node(); n != nil {
-			go func() { _ = n.StartComparison() }() // Compare fails on a follower, and never returns if the node crashes.
+			go func() { _ = n.StartComparison() }() // StartComparison fails on a follower, and never returns if the node crashes.
 		}
 	}},
 	{"crash", func(w *world, victim *machine, _ time.Duration) {

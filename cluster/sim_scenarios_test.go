@@ -102,7 +102,7 @@ func TestSimulation_killedLeaderIsReplacedOnSlowDisks(t *testing.T) {
 	})
 }
 
-// A candidate denies pre-votes to rivals while its own election is in progress, but grants them afterwards.
+// A candidate denies pre-votes to other candidates while its own election is in progress, but grants them afterwards.
 func TestSimulation_candidateDeniesPreVotes(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) {
@@ -160,8 +160,8 @@ func TestSimulation_interruptedTransferDoesNotStopTheRegion(t *testing.T) {
 	})
 }
 
-// The test relies on checkDisk, which verifies the stored vote after each write. Storing a vote takes two writes, so
-// this also covers a crash between the two (hashicorp/raft issue 746).
+// Storing a vote takes two writes. checkDisk verifies the stored vote after each one, so the test also covers a crash
+// between them (hashicorp/raft issue 746).
 func TestSimulation_voteIsNeverPartiallyStored(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		_, second, third := w.startThreeNodes()
@@ -288,7 +288,7 @@ func TestSimulation_deletesLogThatContradictsSnapshot(t *testing.T) {
 		w.mustServe(5*time.Second, successor)
 		w.writeAndSnapshot(w.leader(), 10)
 
-		w.configure = nil // With few trailing entries, raft would delete the stale ones itself.
+		w.configure = nil // Use the default TrailingLogs. With a small value, Raft would delete the stale entries itself.
 		w.revive(old)
 		w.mustServe(30*time.Second, old)
 		if old.exits.Load() != 1 {

@@ -38,7 +38,7 @@ type world struct {
 	faults    faults
 	configure func(*cluster.Config)
 	clients   clientHistory
-	releases  []func() // each function releases the requests that one call to hold has delayed
+	releases  []func() // functions that release the requests delayed by holdMessages
 
 	ca      []byte
 	caKey   seal.Secret
@@ -222,8 +222,8 @@ func (w *world) start(m *machine) {
 		if p.killed.Load() {
 			return
 		}
-		// A node exits in order to restart after a stuck transfer or a stale log. Both are rare, so only two such exits
-		// are allowed.
+		// A node exits so that it can be restarted if a leadership transfer is stuck or its log is stale. Both cases
+		// are rare, so allow only two such exits.
 		if exits := m.exits.Add(1); code != cluster.ExitStalled || exits > 2 {
 			w.reportViolation("exit %d of %s has status %d", exits, m.name, code)
 		}

@@ -41,7 +41,7 @@ type Status struct {
 	Level   uint64    `json:"level"`
 	// how far the ledger's time is ahead of this node's clock, in nanoseconds
 	ClockOffset time.Duration        `json:"clock_offset"`
-	LastContact time.Duration        `json:"last_contact"` // nanoseconds since this node was last confirmed; -1 if never
+	LastContact time.Duration        `json:"last_contact"` // nanoseconds since the leader last confirmed this node's state; -1 if never
 	Draining    bool                 `json:"draining"`
 	Removed     bool                 `json:"removed"` // this node is no longer a member
 	Quiet       bool                 `json:"quiet"`   // the region was restored and is in quiet mode
@@ -89,7 +89,7 @@ func (n *Node) Status() Status {
 }
 
 // IsQuiet reports whether the region is in quiet mode, meaning that it sends nothing to other systems. A region enters
-// this mode when it is restored from a backup. The mode ends when an operator confirms that this is the real region.
+// this mode when it is restored from a backup. The mode ends when an operator confirms that the restore is not a drill.
 func (n *Node) IsQuiet() bool { return n.fsm.View().QuietSince() != 0 }
 
 // ledgerClockOffset returns how far the ledger's time is ahead of this node's clock, as of the leader's last response.
@@ -118,7 +118,7 @@ func (n *Node) Members() []directory.Member {
 	return members
 }
 
-// surveyTimeout is how long a node has to respond to a survey.
+// surveyTimeout is how long SurveyMembers waits for a node to respond.
 const surveyTimeout = 500 * time.Millisecond
 
 // health returns the health information that this node reports about itself.

@@ -52,7 +52,7 @@ func newTransport(n *Node) *transport {
 func (t *transport) AppendEntries(
 	id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) error {
-	if isHeartbeat(args) { // Raft sends up to ten heartbeats per timeout period, which make up most of an idle region's load.
+	if isHeartbeat(args) { // Slow down heartbeats. Raft sends up to ten per timeout period, and they are most of an idle region's load.
 		time.Sleep(time.Until(t.contacts.last(id).Add(t.heartbeatDelay)))
 	}
 	if err := t.node.withholdEntries(id, to, args); err != nil {

@@ -8,14 +8,14 @@ import (
 
 // mustWithhold reports whether this leader must hold back entries from a follower whose log ends at followerIndex.
 //
-// A voter that lacks the disputed entry would copy this node's version and give that version a majority. This node may
-// be the leader only by chance, so the operator must choose which version to keep.
+// If the voters disagree about an entry, a voter that lacks the entry would copy the leader's version and give it a
+// majority. Which node is the leader is a matter of chance, so the operator must choose which version to keep.
 func (n *Node) mustWithhold(followerIndex uint64) bool {
 	return followerIndex < n.divergence.disputedAt.Load() && len(n.keeping) == 0
 }
 
-// blockWhileWithholding blocks a request while mustWithhold is true. Failing the request instead would make Raft back off, which
-// could delay replication for up to ten seconds after the dispute ends.
+// blockWhileWithholding blocks a request while mustWithhold is true. Failing the request instead would make Raft back
+// off, which could delay replication for up to ten seconds after the divergence is resolved.
 func (n *Node) blockWhileWithholding(followerIndex uint64) error {
 	for n.mustWithhold(followerIndex) {
 		if n.raft.State() != raft.Leader {
@@ -26,9 +26,9 @@ func (n *Node) blockWhileWithholding(followerIndex uint64) error {
 	return nil
 }
 
-// withholdEntries blocks a request that contains entries, unless the follower already has the disputed entry. If a
-// response was lost, the leader may not know that the follower has that entry. withholdEntries therefore starts by
-// probing the follower's log with an empty request.
+// withholdEntries blocks a request that contains entries, unless the follower already has the entry on which the voters
+// disagree. It first probes the follower's log with an empty request, because the follower's acknowledgment of that
+// entry may have been lost.
 func (n *Node) withholdEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest) error {
 	if len(args.Entries) == 0 || !n.mustWithhold(args.PrevLogEntry) {
 		return nil

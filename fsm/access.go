@@ -44,8 +44,8 @@ func changeGrants(tx *txn, o *state.Organization, g *command.ChangeGrants) (comm
 	return tx.changedResult(tx.now), nil
 }
 
-// auditGrants records changed grants in the audit log. The row lists at most two of the first user's grants, followed
-// by the number of remaining grants.
+// auditGrants records changed grants in the audit log. The entry lists up to two grants of the first affected user, and
+// counts the rest.
 func (tx *txn) auditGrants(g *command.ChangeGrants) {
 	const maxListed = 2
 	all := slices.Concat(g.Put, g.Drop)
@@ -86,8 +86,8 @@ func checkGrantLimits(o *state.Organization, put []*directory.Grant) *directory.
 	return nil
 }
 
-// removeGrant removes any manual or converted grant with the same key as the given grant, and reports whether it
-// removed one. If the given grant specifies a role, only grants of that role are removed.
+// removeGrant removes the stored grants that match the given grant's key, whether manual or converted from group
+// access. It reports whether any were removed. If grant.Role is set, the role must match too.
 func (tx *txn) removeGrant(o *state.Organization, grant *directory.Grant) bool {
 	removed := false
 	for _, converted := range []bool{false, true} {
@@ -101,8 +101,8 @@ func (tx *txn) removeGrant(o *state.Organization, grant *directory.Grant) bool {
 	return removed
 }
 
-// addGrant stores a grant and reports whether anything changed. The grant replaces any manual or converted grant with
-// the same key.
+// addGrant stores a grant and reports whether anything changed. It replaces any grant with the same key, whether manual
+// or converted from group access.
 func (tx *txn) addGrant(o *state.Organization, grant *directory.Grant) bool {
 	converted := *grant
 	converted.Converted = true
@@ -177,12 +177,12 @@ func (tx *txn) validateGrant(o *state.Organization, user *directory.User, grant 
 	return nil
 }
 
-// putAccess replaces the organization's access settings. It does not change memberships or overrides, so reverting to
-// the previous settings restores all access.
+// putAccess replaces the organization's access settings. It does not change memberships or team role overrides, so
+// reverting to the previous settings restores all access.
 //
-// If the new settings remove a user from a team, the user's override for that team becomes inactive. Reverting the
-// settings reactivates the override. However, if the user's memberships change in the meantime, the override is
-// deleted.
+// If the new settings remove a user from a team, the user's role override in that team becomes inactive. Reverting the
+// settings reactivates it, but only if the user's memberships have not changed in the meantime. Such a change deletes
+// the override.
 func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Result, *directory.Error) {
 	old := o.Rules().Settings()
 	if p.ExpectVersion != old.Version {
@@ -231,9 +231,9 @@ func (tx *txn) validateMappingTargets(o *state.Organization, s *directory.Access
 	return nil
 }
 
-// convertGroupAccess is called when the identity provider stops managing a user. It converts the access that the user
-// gets from groups into grants, which are stored separately from the user's manual grants. No limit applies, because
-// the user already had this access.
+// convertGroupAccess converts the access that a user gets from groups into grants. It is called when the identity
+// provider stops managing the user. These grants are stored separately from manual grants, and are not subject to
+// limits because the user already had this access.
 func (tx *txn) convertGroupAccess(o *state.Organization, user *directory.User) {
 	for _, grant := range tx.grantsFromGroups(o, user) {
 		if old, ok := o.Grant(grant); ok && old.Role.Rank() >= grant.Role.Rank() {
@@ -280,9 +280,9 @@ func (tx *txn) grantsFromGroups(o *state.Organization, user *directory.User) (gr
 	return grants
 }
 
-// migrateConvertedUsers runs when the ledger reaches level 4. From that level on, switching a user to manual management
-// converts the user's group access into grants. migrateConvertedUsers creates those grants for users who were switched
-// before the upgrade.
+// migrateConvertedUsers creates the missing grants for users who were switched to manual management before level 4.
+// From that level on, the switch itself converts a user's group access into grants. The migration runs when the ledger
+// reaches level 4.
 func (tx *txn) migrateConvertedUsers() {
 	for _, found := range slices.Collect(tx.state.Organizations()) {
 		o, _ := tx.state.WritableOrganization(found.Record().ID)

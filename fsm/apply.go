@@ -32,8 +32,8 @@ type txn struct {
 	auditRow      *directory.AuditRow // pending audit row; nil if the command is not audited
 	auditInRegion bool                // also write auditRow, with its details, to the region's log
 
-	cause directory.LossStep // why users lose access; set only if this cannot be inferred from the command's kind
-	lost  []directory.Number // users for whom a lost membership or account has already been recorded
+	cause directory.LossStep // the reason for any lost access; set only if the command's kind does not imply it
+	lost  []directory.Number // users whose loss of a membership or account is already recorded
 
 	signInUser *directory.User // user whose invitation, credentials or linked account is being changed
 }
@@ -155,7 +155,7 @@ func typedHandler[P command.Payload](apply func(*txn, P) (command.Result, *direc
 	return func(tx *txn, p command.Payload) (command.Result, *directory.Error) { return apply(tx, p.(P)) }
 }
 
-// orgHandler is like handler, but also passes the command's organization to the wrapped function. It rejects the
+// orgHandler is like typedHandler, but also passes the command's organization to the wrapped function. It rejects the
 // command if the organization does not exist.
 func orgHandler[P command.Payload](apply func(*txn, *state.Organization, P) (command.Result, *directory.Error)) applyFunc {
 	return func(tx *txn, p command.Payload) (command.Result, *directory.Error) {
@@ -198,8 +198,8 @@ func (tx *txn) checkDeadline(deadline directory.Time) *directory.Error {
 	return nil
 }
 
-// apply runs the handler for a command, and then updates the audit log, the event feed and the recorded losses. Unless
-// the command is rejected, it also writes the command's note to the sync log.
+// apply runs the handler for a command, and then updates the audit log, the event feed and the recorded losses. If the
+// command succeeds and c.Note is set, apply also writes that note to the sync log.
 func (tx *txn) apply(c *command.Command) (command.Result, *directory.Error) {
 	apply, ok := handlers[c.Payload.Kind()]
 	if !ok {
@@ -251,9 +251,8 @@ func checkVersion(expected, current uint64) *directory.Error {
 	return directory.Errorf(directory.KindStale, "", "the resource is at version %d, not %d", current, expected)
 }
 
-// checkUpsertVersion is like checkVersion, but for a resource that may not exist yet. An expected version of 0 means
-// that the resource must not exist. If it has been created in the meantime, the command is rejected. Below level 3,
-// such a command overwrites the resource instead.
+// checkUpsertVersion is like checkVersion, but for a resource that may not exist yet. From level 3 on, an expected
+// version of 0 means that the resource must not exist. Below level 3, it allows an existing resource to be overwritten.
 func (tx *txn) checkUpsertVersion(expected, current uint64) *directory.Error {
 	if expected == 0 && current != 0 && tx.state.Level() >= command.Level3 {
 		return directory.Errorf(directory.KindStale, "",

@@ -12,7 +12,7 @@ import (
 )
 
 func stageArchivePart(tx *txn, p *command.StagePart) (command.Result, *directory.Error) {
-	if tx.checkOrganizationAbsent() != nil { // this is a repeated import; the request that sends the archive's index reports the outcome
+	if tx.checkOrganizationAbsent() != nil { // already imported; ignore this part, and let the request with the archive's index report the outcome
 		return command.Result{}, nil
 	}
 	_, exists := tx.state.ArchivePart(tx.organizationID, p.ID)
@@ -35,7 +35,7 @@ func dropArchiveParts(tx *txn, _ *command.DropParts) (command.Result, *directory
 	return tx.changedResult(tx.now), nil
 }
 
-// arrivalEvents maps each kind of arrival to its audit event.
+// arrivalEvents maps each reason for loading an organization from an archive to its audit event.
 var arrivalEvents = map[directory.ArrivalKind]string{
 	directory.ArrivalMoved: "organization.arrived", directory.ArrivalCopied: "organization.copied",
 	directory.ArrivalRestored: "organization.restored",
@@ -62,7 +62,7 @@ func importArchive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Err
 	feed.EmitArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {
 		if webhook.Cursor == (directory.EventPosition{}) {
-			// A zero cursor means that no events were missed. With any other cursor, the receiver needs a new snapshot.
+			// A zero cursor means that the webhook had missed no events. Otherwise, its receiver needs a new snapshot.
 			webhook.Cursor = o.PositionBeforeLastEvents(0)
 		}
 	}
@@ -97,7 +97,7 @@ func (tx *txn) checkOrganizationAbsent() *directory.Error {
 	return nil
 }
 
-// readStagedArchive reads the command's organization from the staged parts of its archive.
+// readStagedArchive reads the command's organization from the archive parts that were uploaded earlier.
 func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.ArrivingOrganization, *directory.Error) {
 	if refusal := tx.checkOrganizationAbsent(); refusal != nil {
 		return nil, refusal
@@ -125,8 +125,8 @@ func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.ArrivingOrganiz
 	return a, nil
 }
 
-// validateArrivingOrganization rejects an arriving organization that conflicts with an existing one. It also rejects an organization
-// whose roles or plan do not exist in this region.
+// validateArrivingOrganization rejects an organization from an archive if it conflicts with an existing one, or if its roles or plan
+// do not exist in this region.
 func (tx *txn) validateArrivingOrganization(a *state.ArrivingOrganization, kind directory.ArrivalKind) *directory.Error {
 	if arrivalEvents[kind] == "" {
 		return directory.Errorf(directory.KindInvalid, "", "unknown arrival kind %d", kind)

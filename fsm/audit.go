@@ -8,9 +8,9 @@ import (
 // eventCreated is written to both the organization's and the region's audit log.
 const eventCreated = "organization.created"
 
-// audit sets the audit row for the command. The row is written only if the command changes something. The audit log
-// records administrative changes to an organization. If the command has no organization, the row goes to the region's
-// audit log. Provisioning and sign-ins have their own logs.
+// audit sets the command's audit row, which is written only if the command changes something. The row goes to the
+// organization's audit log, or to the region's if the command has no organization. Only administrative changes are
+// audited; provisioning and sign-ins have their own logs.
 func (tx *txn) audit(event, subject, detail string, changes ...directory.AuditChange) {
 	if tx.state.Level() >= command.Level2 {
 		tx.auditRow = &directory.AuditRow{Event: event, Subject: subject, Detail: detail, Changes: changes}
@@ -55,8 +55,8 @@ func (tx *txn) writeAuditRow() {
 	}
 }
 
-// chainAuditRow links a row to the last row of its hash chain. The row's salts are derived from the request ID. That ID
-// is random, is never exposed, and is discarded soon afterward.
+// chainAuditRow links a row to the last row of its hash chain. The row's salts are derived from the request ID, which
+// is random, never exposed, and soon discarded.
 func (tx *txn) chainAuditRow(row *directory.AuditRow, last func(directory.AuditChain) *directory.AuditRow) *directory.AuditRow {
 	if tx.state.Level() >= command.Level7 {
 		row.LinkTo(last(row.Chain()), tx.id[:])

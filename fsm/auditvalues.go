@@ -22,7 +22,7 @@ type auditValue struct {
 // auditDiff returns the differences between two versions of a record, for the audit log. A nil pointer means that the
 // record does not exist.
 func auditDiff[T any](tx *txn, before, after *T, values func(*T) []auditValue) []directory.AuditChange {
-	if !tx.shouldAuditManual() { // fast path for provisioning, which sends most commands
+	if !tx.shouldAuditManual() { // fast path: most commands come from provisioning and are not audited
 		return nil
 	}
 	valuesOf := func(record *T) []auditValue {
@@ -52,7 +52,7 @@ func diffValues(before, after []auditValue) []directory.AuditChange {
 		old, next := find(before, v.field).items, find(after, v.field).items
 		if both := slices.Concat(old, next); slices.Equal(old, next) ||
 			len(both) == 1 && (both[0] == "false" || both[0] == "0") {
-			continue // the field is unchanged, or it is a zero field of a created or deleted record
+			continue // skip unchanged fields, and zero values in a created or deleted record
 		}
 		if change := (directory.AuditChange{Field: v.field}); v.secret {
 			all = append(all, change)

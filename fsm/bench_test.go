@@ -309,8 +309,8 @@ func BenchmarkSession(b *testing.B) {
 	}
 }
 
-// BenchmarkFeedHeap reports how much memory the feed uses for each MiB of its size limit. In this benchmark, only the
-// events keep the records alive.
+// BenchmarkFeedHeap reports the feed's actual memory use per MiB of its size limit. Nothing but the events references
+// the records, so the records count toward the result.
 func BenchmarkFeedHeap(b *testing.B) {
 	for b.Loop() {
 		l := newBenchLedger(b, 500)

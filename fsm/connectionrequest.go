@@ -17,7 +17,7 @@ func putConnectionRequest(tx *txn, o *state.Organization, p *command.PutConnecti
 	}
 	org := *o.Record()
 	if tx.state.Level() < command.Level6 {
-		org = directory.Organization{} // below level 6, only the domains in the request are considered
+		org = directory.Organization{} // below level 6, ignore the organization's existing domains
 	}
 	if refusal := asRefusal(p.ConnectionRequestChoices.ValidateBreakGlass(&org)); refusal != nil {
 		return command.Result{}, refusal
@@ -183,8 +183,8 @@ func activateRequest(tx *txn, o *state.Organization, request *directory.Connecti
 // client authentication.
 //
 // If the new record has no secret, it inherits the old secrets. It also inherits the expiry time of the secret or
-// certificate, unless it specifies an expiry time itself. If the new record has a different secret, the old secret is
-// kept as the previous secret, because the identity provider may accept either one for a while.
+// certificate, unless it has its own. If the new record has a different secret, the old one is kept as a fallback,
+// because the identity provider may accept either for a while.
 func carryOverSecret(old, next *directory.Connection) {
 	switch {
 	case len(next.ClientSecret) == 0:

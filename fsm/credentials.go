@@ -38,8 +38,8 @@ func putEnrollmentLink(tx *txn, o *state.Organization, p *command.PutSetupLink) 
 	return tx.changedResult(next.Created), nil
 }
 
-// consumeEnrollmentLink marks the enrollment link that authorized a credential change as used, if there is such a link.
-// It also invalidates the account's other links, which are no longer needed.
+// consumeEnrollmentLink uses up the enrollment link, if any, that authorized a credential change. It also invalidates
+// the account's other links, which are no longer needed.
 func consumeEnrollmentLink(c *directory.Credentials, setup command.Setup, now directory.Time) *directory.Error {
 	link, valid := c.EnrollmentLink(setup.Link, now)
 	if setup.Link != (directory.Hash{}) && !valid {
@@ -169,8 +169,8 @@ func deleteCredentials(tx *txn, o *state.Organization, c *command.DeleteCredenti
 	return tx.saveCredentials(o, &next, "passkeys and recovery codes deleted"), nil
 }
 
-// endLocalSessions ends sessions that were opened with an email address rather than through an identity provider. This
-// affects the account that currently has the email address, and the invited user for whom the credentials were created.
+// endLocalSessions ends sessions that were started without an identity provider. It does so for the account that now
+// has the email address creds.Email, and for the invited user that the credentials were created for.
 func endLocalSessions(tx *txn, o *state.Organization, creds *directory.Credentials) {
 	isLocal := func(s *directory.Session) bool { return s.Kind == directory.SessionLocal }
 	if invited, ok := o.User(creds.User); ok {

@@ -344,7 +344,7 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 	if _, ok := l.fsm.View().Attempt(testHash(1)); ok {
 		t.Error("a rejected attempt was counted for one of its keys")
 	}
-	l.mustApply("", count(0, 4, end)) // another service may use a higher limit
+	l.mustApply("", count(0, 4, end)) // each command carries its own limit, so a higher limit allows another attempt
 	l.mustApply("", count(1, 3, end))
 	l.checkAndReloadFromSnapshot()
 	l.now = end
@@ -452,7 +452,7 @@ func TestEnrollmentLinks_areSingleUseAndExpire(t *testing.T) {
 		Setup: command.Setup{Link: testHash(3), Next: testHash(4)}, Email: address, Hashes: []directory.Hash{testHash(500)},
 	})
 	l.now += 60_000_000
-	l.mustReject("acme", passkeyViaLink(1, 4, 5), directory.KindStale) // follow-up links expire with the original link
+	l.mustReject("acme", passkeyViaLink(1, 4, 5), directory.KindStale) // a link issued by using another link expires when the original does
 	l.mustApply("acme", link(6))
 	l.mustApply("acme", passkeyViaLink(1, 0, 7)) // a signed-in user needs no link
 	l.mustReject("acme", passkeyViaLink(2, 6, 0), directory.KindStale)

@@ -107,7 +107,7 @@ func TestDomains_belongToOneOrganization(t *testing.T) {
 	l.mustApply("other", put)
 	l.mustApply("other", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true})
 	l.mustReject("acme", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true}, directory.KindConflict)
-	l.reportDNSCheck(false) // acme's claim is still checked
+	l.reportDNSCheck(false) // DNS checks continue for acme's claim
 	l.mustApply("other", &command.DeleteDomain{Name: "new.example"})
 	l.reportDNSCheck(true)
 	if holder, _ := l.fsm.View().OrganizationByDomain("new.example"); holder.Record().ID != "acme" {

@@ -6,8 +6,8 @@ import (
 	"domicile/fsm/command"
 )
 
-// dropTestCopyErasureRecords removes the erasure records that test copies left behind. Below level 10, erasing a user
-// marked that user ID as erased in every organization.
+// dropTestCopyErasureRecords removes the erasure records that test copies left behind. Below level 10, erasing a user in
+// a test copy also marked the same user ID as erased in every other organization.
 func (tx *txn) dropTestCopyErasureRecords() {
 	for _, o := range slices.Collect(tx.state.Organizations()) {
 		if tx.state.Tombstone(o.Record().ID).Arrived != 0 {

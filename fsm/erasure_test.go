@@ -342,8 +342,8 @@ func TestErasure_keepsRowsOfUsersWithTheSameName(t *testing.T) {
 	}
 }
 
-// The result of an erasure must not depend on when the sync log index was built. A restarted node rebuilds the index,
-// and dry runs and rolled-back commands build an index on a copy of the log.
+// The result of an erasure must not depend on when the sync log index was built. That time varies: a restarted node
+// rebuilds the index, and dry runs and rolled-back commands index a copy of the log.
 func TestErasure_doesNotDependOnSyncLogIndex(t *testing.T) {
 	l := newLedgerAt(t, command.Level10)
 	l.mustApply("acme", &command.DeleteUser{ID: userID(1), Erase: true})
@@ -460,7 +460,7 @@ func TestErasure_doesNotAffectOriginalOfOldTestCopy(t *testing.T) {
 	}
 }
 
-// The index of the sync log stays correct when rows lose their documents or expire.
+// The sync log index stays correct when rows expire or their stored documents are dropped.
 func TestErasure_worksAfterSyncLogRowsExpire(t *testing.T) {
 	l := newLedgerAt(t, command.Level10)
 	for round := range 3 {

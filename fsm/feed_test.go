@@ -134,7 +134,7 @@ func mirrorFromView(v *state.View) *mirror {
 				m.members[organization+string(group.ID)+" "+string(id)] = ""
 			}
 		}
-		for group := range o.EffectiveGroupsStartingAt("") { // includes deleted groups that have restored members
+		for group := range o.EffectiveGroupsStartingAt("") { // includes deleted groups whose memberships an owner has restored
 			if team, ok := o.Rules().AutoTeamOf(group); ok {
 				m.teams[organization+string(team)] = group.DisplayName + o.ReferenceID(directory.ReferenceTeam, string(team))
 			}
@@ -145,7 +145,7 @@ func mirrorFromView(v *state.View) *mirror {
 			}
 		}
 		for user := range o.AllUsers() {
-			access := o.DeriveAccess(user, 0) // expired grants count until they are swept
+			access := o.DeriveAccess(user, 0) // expired grants still apply until the ledger removes them
 			m.users[organization+string(user.ID)] = formatMirrorUser(user, o.Phone(user.Number)) +
 				o.ReferenceID(directory.ReferenceUser, string(user.ID)) +
 				" | " + formatMirrorRoles(access.Role, access.Roles)
@@ -236,9 +236,9 @@ func TestFeed_reportsTeamOfDeletedGroupWhenMappingsChange(t *testing.T) {
 	}
 }
 
-// This test covers cases that random histories rarely reach:
+// This test covers cases that random command sequences rarely produce:
 //   - memberships that an owner restores and then removes
-//   - a group that succeeds a deleted group
+//   - a group that replaces a deleted group
 //   - phone numbers
 //   - erased users
 func TestFeed_reproducesStateInRareCases(t *testing.T) {

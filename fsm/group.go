@@ -123,8 +123,8 @@ func (tx *txn) changeMembers(
 	return changed
 }
 
-// addMember adds a member to a group and reports whether the membership is new. It first deletes the member's stale
-// overrides, so that the new membership does not reactivate them.
+// addMember adds a member to a group and reports whether the membership is new. It first deletes the member's inactive
+// team role overrides, which the new membership would otherwise reactivate.
 func (tx *txn) addMember(o *state.Organization, group, member directory.Number) bool {
 	if o.HasOverrides() && !o.IsMember(group, member) {
 		tx.state.DropStaleOverrides(o, member)
@@ -155,8 +155,8 @@ func deleteGroup(tx *txn, o *state.Organization, d *command.DeleteGroup) (comman
 	return tx.changedResult(group.Created), nil
 }
 
-// inheritFromDeletedGroup makes the given group the successor of a deleted group with the same external ID. This preserves
-// the group mappings when the identity provider deletes a group and creates it again.
+// inheritFromDeletedGroup lets a group take over from a deleted group with the same external ID. This preserves the
+// group mappings when the identity provider deletes and recreates a group.
 func (tx *txn) inheritFromDeletedGroup(o *state.Organization, group *directory.Group) {
 	if group.Source != directory.SourceSCIM || group.ExternalID == "" {
 		return
@@ -171,8 +171,8 @@ func (tx *txn) inheritFromDeletedGroup(o *state.Organization, group *directory.G
 	}
 }
 
-// recordFormerGroup remembers a deleted group, so that a recreated group can become its successor. It also deletes the
-// stale overrides of the group's members.
+// recordFormerGroup remembers a deleted group, so that a recreated group can inherit its mappings. It also deletes the
+// members' inactive team role overrides.
 func (tx *txn) recordFormerGroup(o *state.Organization, group *directory.Group, members []directory.Number) {
 	for _, member := range members {
 		tx.state.DropStaleOverrides(o, member)
@@ -209,12 +209,11 @@ func touchGroup(tx *txn, o *state.Organization, group *directory.Group) {
 // memberChange describes how a command changes the members of a group. The add field is sorted and has no duplicates.
 type memberChange struct {
 	add, remove []directory.Number
-	staged      *directory.StagedChange // staged change that the command consumes, or nil
+	staged      *directory.StagedChange // member changes that were sent ahead of this command, or nil
 }
 
-// resolveMemberChange resolves the members that a command lists, and merges them with the members in the command's
-// staged change. If the command adds an unknown ID, the returned error includes that ID. Staged members that have since
-// been deleted are skipped.
+// resolveMemberChange looks up the members that a command lists, and merges them with any that were staged (sent ahead
+// of the command). Adding an unknown ID is an error. Staged members that have since been deleted are skipped.
 func resolveMemberChange(
 	o *state.Organization, add, remove []directory.ResourceID, staged directory.ChangeID,
 ) (memberChange, *directory.Error) {

@@ -61,8 +61,8 @@ func (tx *txn) applyImportStep(step command.Payload) (command.Result, *directory
 
 // checkImportConflicts rejects a new user who would duplicate an imported user. There are two cases:
 //   - An import uses an ID that another organization has already imported.
-//   - The identity provider creates a user who matches an unclaimed imported user. After this rejection, the service
-//     lets the identity provider take over the imported user.
+//   - The identity provider creates a user who matches an imported user that it does not manage yet. The SCIM service
+//     then hands the imported user over to the identity provider instead.
 func (tx *txn) checkImportConflicts(o *state.Organization, c *command.CreateUser) *directory.Error {
 	if tx.importing && tx.state.IsImportedAnywhere(c.ID) {
 		return directory.Errorf(directory.KindConflict, "id", "ID %s is already used by another user or group", c.ID)

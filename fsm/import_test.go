@@ -30,7 +30,7 @@ func TestImport(t *testing.T) {
 		&command.UpdateGroup{ID: "group", Mode: command.MembersDelta, Add: []directory.ResourceID{userID(3)}},
 		&command.PutSCIMID{ID: "group", SCIMID: "1"},
 		&command.PutSCIMID{ID: userID(2), SCIMID: "1"},
-		&command.PutSCIMID{ID: userID(3), SCIMID: "1"}, // rejected
+		&command.PutSCIMID{ID: userID(3), SCIMID: "1"}, // rejected: another user already has this SCIM ID
 		createInvitedUserCommand(4),
 	}})
 	o := l.organization("acme")

@@ -66,10 +66,9 @@ func (tx *txn) findRecentDeprovisioning(o *state.Organization, address string) s
 	return ""
 }
 
-// supersedeUser replaces the old user with a new one. The new user inherits the grants from the old user's pending
-// invitation. The owner role is inherited only if the email address is in one of the organization's domains. The
-// identity provider is not trusted for other domains, so it must not be able to create an owner by claiming an address
-// there.
+// supersedeUser replaces an existing user with a new one, who inherits the grants from any pending invitation. The
+// owner role is inherited only if the email address is in one of the organization's domains. Otherwise the identity
+// provider could create an owner by claiming an address in a domain for which it is not trusted.
 func (tx *txn) supersedeUser(o *state.Organization, old, next *directory.User) {
 	inheritReferenceID(o, old, next)
 	invitation, invited := o.Invitation(old.ID)

@@ -298,7 +298,7 @@ func TestInvitations_areReplacedOnlyWhilePending(t *testing.T) {
 func TestInvitations_needConfirmationAfterDeprovisioning(t *testing.T) {
 	for name, test := range map[string]struct {
 		deprovision    func(l *ledger)
-		forgottenAfter directory.Time // time after which no confirmation is needed; if 0, the test confirms instead of waiting
+		forgottenAfter directory.Time // how long confirmation is required; if 0, the test confirms instead of waiting
 	}{
 		"deactivated": {func(l *ledger) {
 			inactive := createUserWithEmailCommand("", 0, "ada@acme.example", "lovelace@acme.example").UserFields

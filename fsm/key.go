@@ -103,8 +103,8 @@ func touchKey(tx *txn, use *command.TokenUse) bool {
 	return true
 }
 
-// recordKeyCreators runs when the ledger reaches level 10. For each existing API key, it stores the chain of creators
-// in the key's own record. The chain is then still known after an intermediate key is deleted.
+// recordKeyCreators stores each existing API key's chain of creators in the key's own record, so that the chain
+// survives the deletion of an intermediate key. It runs when the ledger reaches level 10.
 func (tx *txn) recordKeyCreators() {
 	for _, key := range slices.Collect(tx.state.AllKeys()) {
 		next := *key
@@ -113,8 +113,8 @@ func (tx *txn) recordKeyCreators() {
 	}
 }
 
-// auditKeyCreator adds the original creator of the command's API key to the audit row. It does nothing if the command
-// was not sent with an API key.
+// auditKeyCreator adds the API key's original creator to the audit row. It does nothing if the command was not sent
+// with an API key.
 func (tx *txn) auditKeyCreator() {
 	if key, ok := tx.state.KeyByActor(tx.organizationID, tx.actor); ok && tx.state.Level() >= command.Level10 {
 		tx.auditRow.Changes = append(tx.auditRow.Changes, directory.AuditChange{

@@ -105,7 +105,8 @@ func testUserFields(i int, active bool) command.UserFields {
 	}
 }
 
-// signInCommand returns a command that signs in user i. The session and the sign-in transaction are derived from n.
+// signInCommand returns a command that signs in the i-th user. Each value of n produces a different session and sign-in
+// transaction.
 func (l *ledger) signInCommand(i, n int) *command.OpenSession {
 	connection, _ := l.organization("acme").Connection("connection")
 	return &command.OpenSession{

@@ -79,8 +79,8 @@ func convertUsers(tx *txn, o *state.Organization, c *command.ConvertUsers) (comm
 	return tx.changedResult(tx.now), nil
 }
 
-// validateConversion rejects a conversion if a user is unknown, if a user is the root user, or if the target source is
-// not allowed.
+// validateConversion checks a request to change the source of users, which determines who manages them. It rejects
+// unknown users, the root user, and sources that users cannot be switched to.
 func validateConversion(o *state.Organization, ids []directory.ResourceID, to directory.Source) *directory.Error {
 	if len(ids) > directory.MaxConvert {
 		return directory.Errorf(directory.KindTooLarge, "ids", "at most %d users can be converted in one request",
@@ -117,7 +117,7 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 		next.Version = tx.seq
 		if tx.state.Level() >= command.Level4 && user.Source == directory.SourceSCIM {
 			tx.convertGroupAccess(o, user)
-			o.RemoveMembershipsRestoredFrom(0, user.Number) // restored memberships were converted to grants too
+			o.RemoveMembershipsRestoredFrom(0, user.Number) // drop the memberships that an owner restored, since grants now replace them too
 		}
 		if to == directory.SourceSCIM {
 			tx.dropUnverifiedLinks(o, user)

@@ -53,10 +53,10 @@ func (tx *txn) isFromProvider() bool {
 	return tx.state.Level() >= command.Level4 && directory.IsProviderActor(tx.actor)
 }
 
-// appendToLoss adds a step to the actor's open loss, or starts a new loss if there is none. A step records that all of
-// the given users lost the same access.
+// appendToLoss adds a step to the actor's ongoing loss record, and starts a new record if there is none. A step records
+// that all of the given users lost the same access.
 func (tx *txn) appendToLoss(o *state.Organization, step directory.LossStep, target directory.Number, users []*directory.User) {
-	o.SweepLosses(len(users)+64, tx.now) // keep the work proportional to the size of the command
+	o.SweepLosses(len(users)+64, tx.now) // limit the cleanup in proportion to the size of the command
 	loss := directory.Loss{Seq: tx.seq, Begun: tx.now, Actor: tx.actor}
 	if open, ok := o.OngoingLoss(tx.now, tx.actor); ok {
 		loss = *open

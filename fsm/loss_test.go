@@ -58,7 +58,7 @@ func (l *ledger) lossEmailCount() (n int) {
 	return n
 }
 
-// countTeamsAfterSnapshotRestore restores the FSM from a snapshot and then returns the number of teams that user i is in.
+// countTeamsAfterSnapshotRestore restores the FSM from a snapshot and then counts the i-th user's teams.
 func (l *ledger) countTeamsAfterSnapshotRestore(i int) int {
 	l.Helper()
 	before := l.fsm.View().Digest()
@@ -71,8 +71,8 @@ func (l *ledger) countTeamsAfterSnapshotRestore(i int) int {
 	return len(o.DeriveAccess(user, l.now).Teams)
 }
 
-// One alert email is sent per loss. It is sent only if both the count threshold and the percentage threshold are
-// exceeded within the time window.
+// A loss triggers one alert email, and only if it exceeds both the count and percentage thresholds within the time
+// window.
 func TestMassLossAlert_isSentOncePerLoss(t *testing.T) {
 	l := newLossLedger(t, 50)
 	for i := range 10 {
@@ -102,8 +102,8 @@ func TestMassLossAlert_isSentOncePerLoss(t *testing.T) {
 	}
 }
 
-// A restored membership is stored separately from the identity provider's data. It lasts until the identity provider
-// adds the user again, even if the group was deleted.
+// A restored group membership is stored separately from the identity provider's data. It lasts until the identity
+// provider adds the user to the group again. A membership can be restored even if its group was deleted.
 func TestRestoreLoss(t *testing.T) {
 	l := newLossLedger(t, 3)
 	l.applyAsProvider(&command.DeleteGroup{ID: "staff"})

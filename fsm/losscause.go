@@ -10,8 +10,8 @@ import (
 )
 
 // The code in this file finds the losses that a command causes indirectly, for example by changing a group mapping or
-// renaming a group. The feed compares access before and after every command, so new causes are detected without any
-// code changes here. A new cause only needs a description in directory.LossFormats.
+// renaming a group. It relies on the feed, which compares access before and after every command. A new cause therefore
+// needs only a description in directory.LossFormats.
 
 // recordAccessLoss records the teams and roles that users lost through a command. It skips users that
 // recordProviderLoss has already recorded.
@@ -83,8 +83,8 @@ func (c *lossCauseFinder) find(user *directory.User, lost directory.LossStep) di
 	return cause
 }
 
-// findInMappings determines the cause of a loss that follows a change to the group mappings. It looks for the group
-// that provided the team or role under the previous mappings.
+// findInMappings determines why a user lost access when the group mappings changed. It looks for the group that
+// provided the team or role under the previous mappings.
 func (c *lossCauseFinder) findInMappings(user *directory.User, lost *directory.LossStep) (cause directory.LossStep) {
 	if c.before == nil {
 		before := c.o.AccessHistory()

@@ -39,7 +39,7 @@ func restoreLoss(tx *txn, o *state.Organization, r *command.RestoreLoss) (comman
 			continue // already restored by this loop, possibly through an equivalent group
 		}
 		changed = true
-		tx.state.DropStaleOverrides(o, membership.User) // the restored membership must not reactivate a stale override
+		tx.state.DropStaleOverrides(o, membership.User) // otherwise the restored membership would reactivate old team role overrides
 		o.RestoreMembership(loss.Seq, membership.User, membership.Group, tx.membershipStartTime())
 	}
 	for _, fact := range grants {

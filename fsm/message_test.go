@@ -83,8 +83,8 @@ func TestAckMessages(t *testing.T) {
 	}
 }
 
-// Every queued message has a unique position. This includes messages queued by a sweep, even though they use the seq of
-// the preceding command.
+// Every outbox message has a unique position. This also holds for messages that are queued while expired records are
+// cleaned up, although they share the previous command's seq.
 func TestMessages_haveUniquePositions(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	ackAllMessages(l)

@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// expectWelcomeEmails queues an email to the root user's new email address and to each new break-glass address.
+// expectWelcomeEmails queues a welcome email for each root or break-glass email address that the change adds.
 func (m *model) expectWelcomeEmails(id directory.OrganizationID, old, next directory.Organization) {
 	fresh := slices.DeleteFunc(slices.Clone(next.BreakGlass), func(a string) bool { return slices.Contains(old.BreakGlass, a) })
 	if next.RootEmail != "" && next.RootEmail != old.RootEmail {
@@ -117,7 +117,8 @@ func (m *model) writeConnection(id directory.OrganizationID, o *modelOrg, c dire
 	return c
 }
 
-// notifyOwner queues an email about a connection that was changed without a connection request.
+// notifyOwner queues an email that tells the owner that a connection was changed directly, rather than through a
+// connection request.
 func (m *model) notifyOwner(id directory.OrganizationID, connection directory.ConnectionID) {
 	if m.level >= 2 {
 		m.queueMessage(directory.Message{Kind: directory.MessageConnection, Organization: id, Subject: string(connection)})
@@ -134,7 +135,7 @@ func ownerVisibleFields(c directory.Connection) string {
 		}())
 }
 
-// pinAlgorithm pins the connection to a signing algorithm.
+// pinAlgorithm sets the only signing algorithm that the connection accepts.
 func (m *model) pinAlgorithm(o *modelOrg, c directory.Connection, algorithm string) {
 	c.Algorithm = algorithm
 	c.AlgorithmOffered = ""

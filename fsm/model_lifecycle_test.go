@@ -13,7 +13,7 @@ import (
 
 // lifecycleModel models an organization's staged changes, sync log and deleted users.
 type lifecycleModel struct {
-	staged  map[directory.ChangeID]directory.StagedChange // all parts are merged into one
+	staged  map[directory.ChangeID]directory.StagedChange // the parts of each change, merged into one value
 	deleted map[directory.ResourceID]modelDeletedUser
 	sync    []directory.SyncRow // oldest first
 	counts  directory.SyncCounts
@@ -35,7 +35,7 @@ func (l *lifecycleModel) removeExpired(now directory.Time) {
 	maps.DeleteFunc(l.deleted, func(_ directory.ResourceID, d modelDeletedUser) bool { return d.Expires != 0 && d.Expires <= now })
 }
 
-// applyAndLog applies a command and writes its note to the sync log.
+// applyAndLog applies a command and adds the resulting rows to the sync log.
 func (m *model) applyAndLog(c command.Command) command.Result {
 	before := m.syncRowFor(c)
 	result := m.dispatch(c.Organization, c.Payload)
@@ -65,7 +65,7 @@ func (m *model) applyAndLog(c command.Command) command.Result {
 	return result
 }
 
-// syncRowFor returns a sync log row that describes the current state of the resource that the command affects.
+// syncRowFor returns a sync log row for the resource that c affects. The row describes the resource's current state.
 func (m *model) syncRowFor(c command.Command) (row directory.SyncRow) {
 	o := m.orgs[c.Organization]
 	if o == nil {

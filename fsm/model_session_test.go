@@ -29,8 +29,8 @@ func (m *model) isExpired(s directory.Session) bool {
 	return s.Expires <= m.at || s.Idle > 0 && used+s.Idle <= m.at
 }
 
-// endSessions ends the matching sessions. If an application joined one of those sessions and has a back-channel URI, a
-// logout is queued for that application.
+// endSessions ends the matching sessions. It queues a logout notification for each application that used one of the
+// sessions and has a back-channel logout URI.
 func (m *model) endSessions(match func(directory.Session) bool) (ended int) {
 	for hash, s := range m.sessions {
 		if !match(s) {
@@ -55,8 +55,8 @@ func (m *model) queueMessage(e directory.Message) {
 	m.messages = append(m.messages, e)
 }
 
-// checkSingleUse rejects the command if a single-use value is already used or has expired. The caller marks the value
-// as used after its other checks have passed.
+// checkSingleUse rejects the command if a single-use value has expired or was already used. It does not mark the value
+// as used; the caller does so after its other checks pass.
 func (m *model) checkSingleUse(hash directory.Hash, expires directory.Time) {
 	_, used := m.transactions[hash]
 	rejectIf(used, directory.KindReplayed)
@@ -277,8 +277,8 @@ func (o *modelOrg) lookupEmail(email string) (invited directory.ResourceID, know
 	return "", false
 }
 
-// dropOrphanedRecords deletes credentials whose email address no longer has an account, or now belongs to a different
-// invited user. It also drops the sign-ins of unknown users.
+// dropOrphanedRecords deletes credentials if their email address no longer has an account or now belongs to a different
+// invited user. It also deletes the sign-in log rows of unknown users.
 func (m *model) dropOrphanedRecords() {
 	for _, o := range m.orgs {
 		o.dropSignInsOfUnknownUsers()
@@ -390,7 +390,6 @@ func (m *model) setSessionDetails(s *directory.Session, d command.SessionDetails
 	s.Seq = m.seq
 }
 
-// oldestRootUser returns the oldest root user.
 func (o *modelOrg) oldestRootUser() (root directory.User, ok bool) {
 	for _, u := range o.users {
 		if u.Source == directory.SourceRoot && (!ok || u.Number < root.Number) {
@@ -450,8 +449,8 @@ func equalCredentials(a, b map[string]directory.Credentials) bool {
 	return maps.EqualFunc(a, b, func(a, b directory.Credentials) bool { return fmt.Sprint(a) == fmt.Sprint(b) })
 }
 
-// compareMessages compares the view's messages with the model's. It ignores ordinals and human-readable details, which
-// the model does not predict. If the messages match, it copies the view's messages to the model.
+// compareMessages compares the view's messages with the model's. It ignores each message's ordinal and human-readable
+// details, because the model does not predict them. If the messages match, the model adopts the view's copies.
 func (m *model) compareMessages(v *state.View) error {
 	var got []directory.Message
 	for message := range v.Messages() {

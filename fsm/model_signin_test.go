@@ -51,7 +51,7 @@ func (m *model) recordRefusals(o *modelOrg, r *command.RecordRefusals) command.R
 	return result
 }
 
-// isUnknownUser reports whether no existing or restorable user has the ID.
+// isUnknownUser reports whether the user neither exists nor can be restored.
 func (o *modelOrg) isUnknownUser(id directory.ResourceID) bool {
 	_, exists := o.users[id]
 	_, deleted := o.deleted[id]

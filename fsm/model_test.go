@@ -21,7 +21,7 @@ type model struct {
 	sessions     map[directory.Hash]directory.Session
 	transactions map[directory.Hash]directory.Time
 	results      map[command.RequestID]modelResult
-	order        []command.RequestID // results expire in the order in which they were applied
+	order        []command.RequestID // request IDs, oldest first; their results expire in this order
 	level        uint64
 	pinned       bool // whether the last sign-in changed the connection's pinned algorithm
 	regionModel

@@ -92,8 +92,8 @@ func recordArchiveTransfer(tx *txn, o *state.Organization, a *command.NoteArchiv
 	return tx.changedResult(tx.now), nil
 }
 
-// auditTransfer records which other cluster is involved in a transfer of the organization's data. The row is written to
-// the audit logs of both the organization and the region.
+// auditTransfer records a transfer of the organization's data to or from another cluster. The row is written to both
+// the organization's and the region's audit log.
 func (tx *txn) auditTransfer(event string, o *state.Organization, other *directory.Cluster) {
 	tx.audit(event, o.Record().Slug, other.Region.ID+"/"+other.ID)
 	tx.auditInRegion = true

@@ -50,8 +50,8 @@ func updateOrganization(tx *txn, o *state.Organization, u *command.UpdateOrganiz
 		}
 	}
 	if next.RootEmail == old.RootEmail {
-		// If the operator changes the root user's email address, the history of addresses is dropped so that the change
-		// cannot be reverted.
+		// Keep the history of root email addresses only if the address is unchanged. Dropping the history ensures that
+		// a change made by the operator cannot be reverted.
 		next.RootMoves = old.RootMoves
 	}
 	changed := changedOrganizationFields(old, next)
@@ -118,7 +118,7 @@ func writeOrganization(tx *txn, old, next *directory.Organization) {
 	}
 }
 
-// republishAffectedUsers adds feed events for users whose data, as applications see it, has changed. That happens if
+// republishAffectedUsers emits feed events for users whose data now looks different to applications. That happens if
 // the list of withheld attributes changes, or if an email address becomes verified or unverified.
 func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
 	affectsRecipient := !slices.Equal(old.Withheld, next.Withheld) &&
@@ -171,8 +171,8 @@ func sendEnrollmentLinks(tx *txn, old, next *directory.Organization) {
 	}
 }
 
-// signOutRemovedAddresses ends the sessions and deletes the credentials of email addresses that no longer belong to the
-// root user or to a break-glass account.
+// signOutRemovedAddresses handles email addresses that no longer belong to the root user or a break-glass account. It
+// ends their sessions and deletes their credentials.
 func signOutRemovedAddresses(tx *txn, old, next *directory.Organization) {
 	if old.RootEmail == next.RootEmail && slices.Equal(old.BreakGlass, next.BreakGlass) {
 		return

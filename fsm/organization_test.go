@@ -7,7 +7,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// The command that suspends an organization also ends all of its sessions. Afterward, only owners can sign in. Resuming
+// Suspending an organization ends all of its sessions in the same command. Afterward, only owners can sign in. Resuming
 // the organization restores access. Both changes appear in the audit log.
 func TestUpdateOrganization_suspensionEndsSessions(t *testing.T) {
 	l := newSessionLedger(t, 2)

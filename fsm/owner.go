@@ -140,8 +140,8 @@ func ownerGroups(rules *directory.AccessRules) (groups []directory.ResourceID) {
 	return groups
 }
 
-// effectiveMappings returns the group mappings that currently apply. Until groups are activated, only the default role
-// applies.
+// effectiveMappings returns the group mappings that currently apply. While the mappings are on hold, only the default
+// role applies.
 func effectiveMappings(s *directory.AccessSettings) *directory.AccessRules {
 	if s.Waiting {
 		return &directory.AccessRules{DefaultRole: s.ActiveRules().DefaultRole}

@@ -31,7 +31,7 @@ func TestOwnerProtection_rollsBackOnlyRejectedCommand(t *testing.T) {
 			}
 			entry.Commands = append(entry.Commands, c.Encode())
 		}
-		entry.Commands = append(entry.Commands, entry.Commands[2]) // A retry still returns the original result.
+		entry.Commands = append(entry.Commands, entry.Commands[2]) // a retry must still return the original result
 		f := newFSM(t)
 		for i, result := range f.Apply(&raft.Log{Index: 1, Type: raft.LogCommand, Data: entry.Encode()}).(ApplyResult).Results {
 			if (result.Error != nil) != (i == 4) {
@@ -120,8 +120,8 @@ func TestOwnerProtection_allowsDeletionAtDeletedUserLimit(t *testing.T) {
 	}
 }
 
-// An administrator can change any access setting except those that set the default role or grant the owner role.
-// Explicitly setting a field to its default value does not count as a change.
+// An administrator can change any access setting that does not affect the default role or who is an owner. Explicitly
+// setting a field to its default value does not count as a change.
 func TestHaveSameOwnerMappings(t *testing.T) {
 	owners := []directory.GroupRole{{Group: "board", Role: directory.RoleOwner}}
 	current := directory.AccessSettings{OwnerByGroup: true, Manual: directory.AccessRules{Roles: owners}}

@@ -31,8 +31,8 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 		return command.Result{}, refusal
 	}
 	if textChanged {
-		// The unchanged document may share a command or snapshot buffer with the replaced document. Clone the text so
-		// that the buffer can be freed.
+		// Only one of the two documents is replaced, but both may point into the same command or snapshot buffer. Clone
+		// their text so that the buffer can be freed.
 		next.Metadata.Text, next.Keys.Text = strings.Clone(next.Metadata.Text), strings.Clone(next.Keys.Text)
 		cached.Text = p.Text
 		next.Moves = appendEndpointChanges(next.Moves, p.Moves, at)

@@ -17,8 +17,8 @@ const (
 
 const anIssuer = "https://idp.example"
 
-// putProviderCommand returns a command that stores an identity provider's document. The command is based on the
-// currently stored copy, as if a service had just read that copy.
+// putProviderCommand returns a command that stores an identity provider's discovery document or key set. The command
+// includes the hash of the currently stored copy, as if a service had just read it.
 func (l *ledger) putProviderCommand(document directory.ProviderDocument, text string, at directory.Time) *command.PutProvider {
 	put := &command.PutProvider{Issuer: anIssuer, Document: document, Text: text, Fetched: at}
 	if p, ok := l.fsm.View().Provider(anIssuer); ok {
@@ -144,7 +144,7 @@ func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 	l.mustApply("", first)
 	l.mustReject("", late, directory.KindStale)
 	late.Seen = (&directory.ProviderCopy{Text: "1"}).Hash()
-	l.mustApply("", late) // simulates a retry by a service (a real retry would omit the endpoint change)
+	l.mustApply("", late) // retry with the current hash (a real retry would also omit Moves)
 	p, _ := l.fsm.View().Provider(anIssuer)
 	want := []directory.EndpointMove{{Endpoint: "jwks_uri", From: "a", To: "b", At: l.now - aMinute}}
 	if !reflect.DeepEqual(p.Moves, want) {

@@ -21,13 +21,13 @@ func TestStepProvisioning(t *testing.T) {
 	}
 	l.mustReject("acme", step(directory.SCIMRequested, directory.SCIMApproved, ""), directory.KindConflict)
 	l.mustApply("acme", step(directory.SCIMOff, directory.SCIMRequested, ""))
-	// already requested
+	// SCIM has already been requested.
 	l.mustReject("acme", step(directory.SCIMOff, directory.SCIMRequested, ""), directory.KindConflict)
-	// not reviewed yet
+	// The request has not been reviewed yet.
 	l.mustReject("acme", step(directory.SCIMApproved, directory.SCIMActive, ""), directory.KindConflict)
-	// same state
+	// The new state must differ from the old one.
 	l.mustReject("acme", step(directory.SCIMRequested, directory.SCIMRequested, ""), directory.KindConflict)
-	// note too long
+	// The note is too long.
 	l.mustReject("acme", step(directory.SCIMRequested, directory.SCIMOff, strings.Repeat("x", 2001)), directory.KindTooLarge)
 	l.mustApply("acme", step(directory.SCIMRequested, directory.SCIMOff, "first the contract"))
 	if org := l.acmeRecord(); org.SCIM != directory.SCIMOff || org.SCIMNote != "first the contract" || org.SCIMSince != l.now {
@@ -36,7 +36,7 @@ func TestStepProvisioning(t *testing.T) {
 	l.mustApply("acme", step(directory.SCIMOff, directory.SCIMRequested, ""))
 	l.mustApply("acme", step(directory.SCIMRequested, directory.SCIMOff, "")) // withdrawn by an owner
 	l.mustApply("acme", step(directory.SCIMOff, directory.SCIMRequested, ""))
-	// operators can also set the state directly
+	// Operators can also set the state directly.
 	l.updateAcme(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMApproved })
 	l.mustApply("acme", step(directory.SCIMApproved, directory.SCIMActive, ""))
 	l.updateAcme(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMActive })
@@ -49,8 +49,7 @@ func TestStepProvisioning(t *testing.T) {
 	l.checkAndReloadFromSnapshot()
 }
 
-// A connection request can also ask for directory sync. Directory sync is approved only the first time that the request
-// is activated.
+// A connection request can include directory sync. Only the request's first activation approves directory sync.
 func TestStepConnectionRequest_firstActivationApprovesSync(t *testing.T) {
 	l := newLedger(t).raiseToLevel4().withAcme(0)
 	l.mustApply("acme", &command.PutConnectionRequest{

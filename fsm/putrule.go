@@ -11,8 +11,8 @@ type putRule struct {
 }
 
 // check validates a command that creates or replaces a record. An expected version of 0 creates the record; any other
-// version replaces it. The last three arguments are whether the record exists, its current version, and the total
-// number of records.
+// version replaces it. The caller passes whether the record was found, its current version, and the number of existing
+// records.
 func (r putRule) check(id string, expected uint64, found bool, current uint64, count int) *directory.Error {
 	switch {
 	case found && expected == 0:

@@ -40,7 +40,7 @@ func (gen *generator) randomAccessCommand(org directory.OrganizationID) command.
 	}
 }
 
-// randomRestoreLossCommand returns a command that either restores recently lost access or revokes previously restored access.
+// randomRestoreLossCommand returns a command that either restores recently lost access or undoes an earlier restoration.
 func (gen *generator) randomRestoreLossCommand(org directory.OrganizationID) command.Payload {
 	r := new(command.RestoreLoss)
 	o, ok := gen.view.Organization(org)
@@ -100,7 +100,8 @@ func (gen *generator) randomRoleID() directory.RoleID {
 	return directory.RoleID(gen.randomName("role", 3))
 }
 
-// randomTeamID usually returns the ID of a stored team or an automatic team. Sometimes it returns an unknown ID.
+// randomTeamID usually returns the ID of an existing team, whether manual or automatic. Sometimes it returns an unknown
+// ID.
 func (gen *generator) randomTeamID(org directory.OrganizationID) directory.TeamID {
 	ids := []directory.TeamID{directory.TeamID(gen.randomName("team", 4))}
 	if o, ok := gen.view.Organization(org); ok {

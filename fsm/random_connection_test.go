@@ -33,8 +33,8 @@ func (gen *generator) randomConnectionCommand(org directory.OrganizationID) comm
 	}
 }
 
-// randomPutProviderCommand returns a command that stores a fetched document. The command usually has the correct hash of the stored
-// copy.
+// randomPutProviderCommand returns a command that stores an identity provider's discovery document or key set. The command's Seen
+// hash usually matches the stored copy.
 func (gen *generator) randomPutProviderCommand() *command.PutProvider {
 	p := &command.PutProvider{
 		Issuer: gen.randomName("https://idp", 3), Document: directory.ProviderDocument(1 + gen.IntN(2)),
@@ -55,7 +55,7 @@ func (gen *generator) randomPutProviderCommand() *command.PutProvider {
 	return p
 }
 
-// randomAlgorithmCommand returns a command that offers or pins a signing algorithm.
+// randomAlgorithmCommand returns a random OfferAlgorithm or PinAlgorithm command.
 func (gen *generator) randomAlgorithmCommand(org directory.OrganizationID) command.Payload {
 	connection := directory.ConnectionID(gen.randomName(string(org)+"-connection", 2))
 	if gen.IntN(2) == 0 {
@@ -163,7 +163,8 @@ func (gen *generator) randomPutConnectionRequestCommand(org directory.Organizati
 	return p
 }
 
-// randomStepConnectionRequestCommand returns a command whose state transition is usually valid.
+// randomStepConnectionRequestCommand returns a random command that changes a connection request's state. The transition is usually
+// valid.
 func (gen *generator) randomStepConnectionRequestCommand(org directory.OrganizationID) *command.StepConnectionRequest {
 	r := &command.StepConnectionRequest{
 		ID: gen.randomConnectionRequestID(), To: directory.ConnectionRequestState(gen.IntN(7)), Note: gen.randomName("note ", 3),

@@ -35,8 +35,8 @@ func (gen *generator) randomTokenID() directory.TokenID {
 	return directory.TokenID(gen.randomName("token", 8))
 }
 
-// randomSCIMClientID returns the ID of one of the organization's SCIM clients. Sometimes it returns another organization's
-// client instead.
+// randomSCIMClientID usually returns the ID of one of the organization's SCIM clients, and sometimes the ID of another
+// organization's client.
 func (gen *generator) randomSCIMClientID(org directory.OrganizationID) directory.SCIMClientID {
 	if gen.IntN(8) == 0 {
 		return "org0-client0"
@@ -65,8 +65,8 @@ func (gen *generator) randomPutSettingsCommand() *command.PutSettings {
 	return p
 }
 
-// randomCreateTokenCommand returns a command that is usually valid. It creates a bearer token, an access token, or an access token
-// with a refresh token.
+// randomCreateTokenCommand returns a random command that creates a bearer token, an access token, or a pair of access and refresh
+// tokens. The command is usually valid.
 func (gen *generator) randomCreateTokenCommand(org directory.OrganizationID) *command.CreateToken {
 	cmd := new(command.CreateToken)
 	client := gen.randomSCIMClientID(org)

@@ -45,7 +45,7 @@ func (gen *generator) nextEntry(view *state.View) ([]byte, []command.Command) {
 	gen.now += directory.Time(gen.IntN(4_000_000))
 	entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: gen.now}
 	if gen.IntN(10) == 0 {
-		entry.At -= 5_000_000 // simulate a new leader whose clock is behind
+		entry.At -= 5_000_000 // simulate a new leader with a slow clock
 	}
 	commands := make([]command.Command, 1+gen.IntN(8))
 	for i := range commands {
@@ -88,8 +88,8 @@ func (gen *generator) randomHash(n int) directory.Hash {
 	return directory.Hash{0: byte(gen.IntN(n)), 31: 1}
 }
 
-// randomSubject returns a subject that identifies the user at the identity provider. Each user has two possible subjects.
-// Sometimes another user's subject is returned instead.
+// randomSubject returns one of the user's two possible OIDC subjects. Sometimes it returns another user's subject
+// instead.
 func (gen *generator) randomSubject(user directory.ResourceID) string {
 	if gen.IntN(10) == 0 {
 		user = gen.randomResourceID()
@@ -131,8 +131,8 @@ func (gen *generator) randomResourceIDs(org directory.OrganizationID) []director
 	return ids
 }
 
-// randomExpectedVersion returns a value for ExpectVersion. It is usually 0 (any version) or the current version, and
-// sometimes a wrong one.
+// randomExpectedVersion returns a random value for ExpectVersion. The value is usually 0 (any version) or the current
+// version, but sometimes it does not match.
 func (gen *generator) randomExpectedVersion(current uint64) uint64 {
 	switch gen.IntN(6) {
 	case 0:
@@ -345,7 +345,7 @@ func (gen *generator) randomOrganizationFields() command.OrganizationFields {
 func (gen *generator) randomUserFields() command.UserFields {
 	name := gen.randomName("User", 14)
 	if gen.IntN(4) == 0 {
-		name = gen.randomName("mail", 6) + "@d0.example" // users who sign in locally have names of this form
+		name = gen.randomName("mail", 6) + "@d0.example" // local sign-in uses an email address as the user name
 	}
 	f := command.UserFields{
 		Active: gen.IntN(4) > 0, UserName: name, UserNameKey: directory.Fold(name), DisplayName: gen.randomName("Display ", 2),

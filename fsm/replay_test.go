@@ -19,8 +19,8 @@ var update = flag.Bool("update", false, "regenerate the unreleased golden replay
 // replay is a recorded log that is checked into the repository. It consists of hex-encoded entries, one per line, and
 // the expected digest after each entry.
 //
-// The log starts with a scenario: a sequence of golden commands from the command package. The commands are ordered so
-// that each one finds the version that it expects.
+// The log starts with a scenario, which is a sequence of commands from the command package's golden files. The commands
+// are ordered so that their version checks pass.
 type replay struct {
 	name     string
 	released bool // if true, -update does not regenerate the files
@@ -72,7 +72,7 @@ var replays = []replay{
 		"move_root", "move_root_2",
 	}},
 	{"replay_4_scim", true, []string{"raise_level_4", "create_organization", "step_scim", "step_scim_2", "put_request_4"}},
-	{"replay_4_raised", true, []string{ // a user is converted from SCIM before the ledger reaches level 4
+	{"replay_4_raised", true, []string{ // a SCIM user is converted before the ledger reaches level 4
 		"raise_level", "create_organization", "update_organization", "create_client", "create_token", "put_connection",
 		"create_user",
 		"replace_user", "create_group", "convert_users", "raise_level_4", "put_team", "put_team_2", "put_role", "change_grants",
@@ -91,7 +91,7 @@ var replays = []replay{
 		"raise_level_5", "create_organization", "update_organization", "create_client", "create_token",
 		"put_connection", "create_user", "move_user",
 	}},
-	{"replay_5_feed", true, []string{ // the digests cover the feed's events
+	{"replay_5_feed", true, []string{ // the digests include feed events
 		"raise_level_5", "create_organization", "update_organization", "put_connection", "put_role", "put_team",
 		"put_team_2", "create_user",
 		"create_group", "update_group", "change_grants", "put_access", "delete_group", "delete_user", "erase_user",
@@ -133,7 +133,7 @@ var replays = []replay{
 			"raise_level_8", "create_organization", "put_connection", "import", "put_scim_id", "put_scim_path", "put_link",
 		},
 	},
-	{"replay_8_tokens", true, []string{ // one refresh token is used in order, and another is used out of order
+	{"replay_8_tokens", true, []string{ // one refresh token is used in sequence, and another out of sequence
 		"raise_level_8", "create_organization", "update_organization", "create_user", "put_connection_2",
 		"put_application_4", "open_session_2",
 		"join_session_2", "rotate_refresh", "rotate_refresh_2", "put_signing_key_3",

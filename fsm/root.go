@@ -46,7 +46,7 @@ func changeRootEmail(tx *txn, o *state.Organization, r *command.MoveRoot) (comma
 		append(moves, directory.RootEmailChange{Seq: tx.seq, From: old.RootEmail, At: tx.now}))
 	tx.state.PutCredentials(o, &nextCreds)
 	if next.AccountKind(old.RootEmail) == directory.AccountBreakGlass {
-		// the old email address is now a break-glass address and has no credentials
+		// Send an enrollment link, because the old email address is now a break-glass address without credentials.
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: old.RootEmail})
 	}
 	tx.enqueueMessage(directory.Message{Kind: directory.MessageRootEmailChanged, Subject: old.RootEmail, Detail: r.To})
@@ -54,9 +54,9 @@ func changeRootEmail(tx *txn, o *state.Organization, r *command.MoveRoot) (comma
 	return tx.changedResult(old.Created), nil
 }
 
-// checkRootEmailNotReused rejects a command that gives the root user's email address to another user, because that
-// user could not sign in with it. A user who already has the address can still be updated, so that the identity
-// provider can deactivate that user. The old record is nil if the user is new.
+// checkRootEmailNotReused rejects giving the root user's email address to another user, who could not sign in with it.
+// A user who already has the address can still be updated, so that deactivation keeps working. The old record is nil if
+// the user is new.
 func (tx *txn) checkRootEmailNotReused(o *state.Organization, old, next *directory.User) *directory.Error {
 	root := o.Record().RootEmail
 	if tx.state.Level() < command.Level10 || next.Source == directory.SourceRoot || !next.HasEmailAddress(root) ||
@@ -67,10 +67,10 @@ func (tx *txn) checkRootEmailNotReused(o *state.Organization, old, next *directo
 }
 
 // revertRootEmail reverts the change with the given seq, restoring the root user's previous email address. It also
-// deletes all credentials, because whoever made the change may have added passkeys first.
+// deletes the root user's credentials, because whoever made the change may have added passkeys first.
 //
-// Access to the mailbox alone must not unlock the account. Someone who can vouch for the account holder must therefore
-// send a new enrollment link.
+// It sends no enrollment link, because access to the mailbox alone must not unlock the account. Someone who can vouch
+// for the account holder must send one.
 func revertRootEmail(tx *txn, o *state.Organization, seq uint64) (command.Result, *directory.Error) {
 	old := o.Record()
 	moves := o.Record().RevertibleRootEmailChanges(tx.now)

@@ -76,7 +76,7 @@ func TestChangeRootEmail(t *testing.T) {
 	l.mustApply("acme", &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: founder, UserNameKey: founder, Emails: []string{founder}, Attributes: "{}",
 	}})
-	// changing the email address back would lock out the user who now has it
+	// Changing the email address back would lock out the user who now has that address.
 	l.mustReject("acme", l.changeRootEmailCommand(shared, founder, 2), directory.KindConflict)
 	l.checkAndReloadFromSnapshot()
 }
@@ -110,7 +110,7 @@ func TestChangeRootEmail_rejectsInvalidChanges(t *testing.T) {
 	l.mustApply("acme", l.changeRootEmailCommand(founder, shared, 1))
 	l.mustReject("acme", l.changeRootEmailCommand(shared, "next@acme.example", 1), directory.KindReplayed)
 	l.mustApply("acme", &command.DeleteCredentials{Email: shared})
-	// without credentials, the root user could not sign in
+	// The change is rejected because the root user has no credentials and could not sign in afterward.
 	l.mustReject("acme", l.changeRootEmailCommand(shared, "next@acme.example", 2), directory.KindConflict)
 	l.checkAndReloadFromSnapshot()
 }

@@ -48,8 +48,8 @@ func TestRootEmail_cannotBeAssignedToOtherUsers(t *testing.T) {
 	}
 }
 
-// The operator can give the root user an email address that another user already has, for example when the root user's
-// mailbox is lost.
+// The operator can give the root user an email address that another user already has, for example if the root user's
+// mailbox is lost. The other user can still be updated and deleted.
 func TestRootEmail_doesNotBlockUpdatesToExistingUser(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: command.Level10})

@@ -87,9 +87,9 @@ func deleteSchema(tx *txn, o *state.Organization, s *command.DeleteSchema) (comm
 	return tx.changedResult(schema.Created), nil
 }
 
-// findResourceUsingSchema returns a user or group that has values for a schema. A substring search for the quoted URN
-// is enough: a match is always an object key, because quotes inside JSON strings are escaped and the URN itself never
-// is.
+// findResourceUsingSchema returns a user or group that has values for a schema. It only needs a substring search for
+// the quoted URN. A match is always a JSON object key, because quotes inside string values are escaped. No match is
+// missed, because a URN is never escaped.
 func findResourceUsingSchema(o *state.Organization, schema *directory.Schema) (directory.ResourceID, bool) {
 	key := `"` + schema.URN + `":{`
 	if schema.Resource == "Group" {

@@ -75,8 +75,8 @@ func TestSchemaCommands_enforceConstraints(t *testing.T) {
 	}
 }
 
-// A schema cannot be deleted while a resource has values for it. Its URN is ignored if it appears inside a string
-// value, or in a resource of a different type.
+// A schema cannot be deleted while a resource uses it. The schema's URN does not count as a use if it appears inside a
+// string value or in a resource of another type.
 func TestDeleteSchema_rejectsSchemaInUse(t *testing.T) {
 	l := newLedger(t).withAcme(2)
 	l.mustApply("acme", putEmployeeSchemaCommand("{}"))

@@ -55,8 +55,8 @@ func suspendedError() *directory.Error {
 	return directory.Errorf(directory.KindForbidden, "suspended", "the organization is suspended")
 }
 
-// checkSingleUse rejects a single-use value that has already been used or has expired. The noun argument describes the
-// value in the error message.
+// checkSingleUse rejects a single-use value that has already been used or has expired. The error message refers to the
+// value by the given noun, such as "sign-in".
 func (tx *txn) checkSingleUse(hash directory.Hash, expires directory.Time, noun string) *directory.Error {
 	if tx.state.IsTransactionUsed(hash) {
 		return directory.Errorf(directory.KindReplayed, "", "this %s has already been used", noun)

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// rootKey is the root user's case-folded user name. No email address can match this value. If another user already has
-// this name, the root user's unpredictable ID is appended to make it unique.
+// rootKey is the root user's case-folded user name. It cannot collide with an email address. If another user already
+// has this name, the root user's random ID is appended to make it unique.
 const rootKey = "\x00root"
 
 func openLocalSession(tx *txn, o *state.Organization, cmd *command.OpenLocalSession) (command.Result, *directory.Error) {

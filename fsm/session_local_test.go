@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// localSignInCommand returns a command that opens a local session for the given email address. The session and the challenge
-// are derived from n.
+// localSignInCommand returns a command that opens a local session for the given email address. Each value of n produces
+// a different session and challenge.
 func (l *ledger) localSignInCommand(n int, address string) *command.OpenLocalSession {
 	return &command.OpenLocalSession{
 		ID: directory.SessionID(fmt.Sprint("session-", n)), Hash: testHash(n), Email: address, User: "root-1",
@@ -26,7 +26,7 @@ func (l *ledger) invite(id directory.ResourceID, address string) {
 	}})
 }
 
-// updateAcme updates the organization. It starts from the default fields and applies the given function to them.
+// updateAcme resets acme's fields to their defaults, as modified by the given function.
 func (l *ledger) updateAcme(change func(*command.OrganizationFields)) {
 	fields := command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
@@ -72,7 +72,7 @@ func TestOpenLocalSession_signsInRootUser(t *testing.T) {
 	l.checkAndReloadFromSnapshot()
 }
 
-// The root user can sign in even if another user has taken rootKey as a user name.
+// The root user can sign in even if another user already has its reserved user name, rootKey.
 func TestOpenLocalSession_succeedsIfRootUserNameIsTaken(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	squatter := testUserFields(0, true)

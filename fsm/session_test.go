@@ -105,7 +105,8 @@ func TestOpenSession_storesSessionDetails(t *testing.T) {
 	}
 }
 
-// At level 1, a sign-in stores exactly what the first release stored, even if the command has more details.
+// At level 1, a sign-in is stored exactly as it was in the first release. Any additional details in the command are
+// ignored.
 func TestOpenSession_ignoresDetailsAtLevelOne(t *testing.T) {
 	plain, detailed := newLedger(t).withAcme(1), newLedger(t).withAcme(1)
 	plain.mustApply("acme", plain.signInCommand(0, 0))
@@ -244,8 +245,8 @@ func TestTouchSessions(t *testing.T) {
 	l.checkAndReloadFromSnapshot()
 }
 
-// Using a session before its idle timeout extends the session, even if the use is recorded after the timeout. Using it
-// after the timeout does not.
+// A session is extended if it was used before its idle timeout, even if the ledger learns of the use only later. A use
+// after the timeout does not extend the session.
 func TestTouchSessions_extendsOnlyIfUsedBeforeIdleTimeout(t *testing.T) {
 	for at, want := range map[directory.Time]bool{599_999_999: true, 600_000_000: false} {
 		l := newSessionLedger(t, 1)
@@ -253,7 +254,7 @@ func TestTouchSessions_extendsOnlyIfUsedBeforeIdleTimeout(t *testing.T) {
 		opened := l.now
 		session, _ := l.fsm.View().Session(testHash(0))
 		l.now += 700_000_000
-		fork := l.fsm.View().Fork() // the fork has not swept the session yet
+		fork := l.fsm.View().Fork() // the expired session still exists in the fork
 		tx := newTxn(fork, &command.Command{})
 		tx.now = l.now
 		if got := touchSession(tx, &command.SessionUse{Hash: session.Hash, At: opened + at}); got != want {
@@ -297,7 +298,7 @@ func TestJoinSession(t *testing.T) {
 	l.checkAndReloadFromSnapshot()
 }
 
-// Applications that joined a session are notified when it ends, whatever the cause.
+// When a session ends for any reason, the applications that used it are notified.
 func TestSessions_applicationsAreNotifiedWhenSessionEnds(t *testing.T) {
 	for name, end := range map[string]command.Payload{
 		"deactivated":          &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)},

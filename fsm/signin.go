@@ -6,8 +6,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// logSignIn adds a newly opened session to the sign-in log. The email argument is set only for the root user and
-// break-glass accounts.
+// logSignIn adds a new session to the sign-in log. An email address is passed only for the root user and break-glass
+// accounts.
 func (tx *txn) logSignIn(o *state.Organization, session *directory.Session, email, measures string, linked bool) {
 	if tx.state.Level() < command.Level2 {
 		return

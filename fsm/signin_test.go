@@ -60,7 +60,8 @@ func TestSignIns_recordOneRowPerSession(t *testing.T) {
 	l.checkAndReloadFromSnapshot()
 }
 
-// The ledger stores the refusals that services report. It overwrites any fields that only the ledger may set.
+// The ledger stores the refused sign-ins that services report. If a service sets a field that is reserved for the
+// ledger, the ledger overwrites it.
 func TestRecordRefusals(t *testing.T) {
 	l := newSessionLedger(t, 3)
 	l.mustApply("acme", &command.DeleteUser{ID: userID(1)})

@@ -134,7 +134,7 @@ func TestStageMembers_limitsParts(t *testing.T) {
 	l.mustReject("acme", &command.StageMembers{Change: testChangeID(1)}, directory.KindTooLarge)
 }
 
-// A staged change expires a fixed time after its last part was added.
+// A staged change expires if no part is added to it for a fixed period.
 func TestStagedChange_expires(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	l.mustApply("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(0, 1)})

@@ -19,7 +19,8 @@ import (
 	"domicile/internal/ui/uitest"
 )
 
-// readStoredFormats returns a map from each current error format to the format that the ledger stores.
+// readStoredFormats returns a map from each error's format string in the source code to the format string that the
+// ledger stores for it.
 func readStoredFormats(t *testing.T) (table map[string]string) {
 	t.Helper()
 	data, err := os.ReadFile("directory/storedformats.json")
@@ -79,7 +80,8 @@ func TestStoredFormats_matchTheSource(t *testing.T) {
 	}
 }
 
-// The golden list changes only when an error is added or removed, never when one is reworded.
+// The golden list of stored format strings changes only when an error is added or removed. Rewording an error must not
+// change the list.
 func TestStoredFormats_matchGoldenList(t *testing.T) {
 	data, err := os.ReadFile("testdata/storedformats.golden")
 	if err != nil {

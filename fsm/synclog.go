@@ -28,8 +28,8 @@ func (s syncSubject) withoutDocument() syncSubject {
 	return s
 }
 
-// logSyncNote writes the sync log row for an applied command. The row's document shares the command's buffer. The row's
-// other strings outlive the document, so they are copied to avoid keeping that buffer alive.
+// logSyncNote writes the sync log row for an applied command. The row's document points into the command's buffer. The
+// other strings are kept longer than the document, so they are copied to let that buffer be freed.
 func (tx *txn) logSyncNote(note *directory.SyncNote, changed bool) {
 	row := directory.SyncRow{
 		Actor:    tx.actor,

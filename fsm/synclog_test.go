@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// applyWithNote applies a command that carries a sync log note.
+// applyWithNote applies a command with its Note field set, so that it is recorded in the sync log.
 func (l *ledger) applyWithNote(p command.Payload, note directory.SyncNote) command.Result {
 	c := l.newCommand("acme", p)
 	c.Actor, c.Note = "token:1", &note

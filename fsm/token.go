@@ -79,8 +79,8 @@ func validateNewToken(tx *txn, o *state.Organization, t *command.NewToken, earli
 	return nil
 }
 
-// checkAuthorizationUnused checks that an authorization has not been used and has not expired. It is called when the
-// authorization is exchanged for tokens.
+// checkAuthorizationUnused checks that an OAuth authorization has not been used and has not expired. It is called when
+// the authorization is exchanged for tokens.
 func checkAuthorizationUnused(tx *txn, cmd *command.CreateToken) *directory.Error {
 	switch {
 	case cmd.Consume == directory.Hash{}:

@@ -126,7 +126,7 @@ func TestCreateToken_consumesCodeOnce(t *testing.T) {
 	l.mustReject("acme", late, directory.KindUnauthenticated)
 	l.mustApply("acme", code(1, testHash(1)))
 	l.mustReject("acme", code(2, testHash(1)), directory.KindReplayed)
-	replayedSignIn := l.signInCommand(0, 1) // its sign-in transaction has the same hash as the code
+	replayedSignIn := l.signInCommand(0, 1) // this sign-in uses the same hash as the authorization code
 	l.mustReject("acme", replayedSignIn, directory.KindReplayed)
 	l.mustApply("acme", l.signInCommand(0, 2))
 	l.mustReject("acme", code(2, testHash(2)), directory.KindReplayed)

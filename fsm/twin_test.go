@@ -51,9 +51,9 @@ func TestFSM_isDeterministic(t *testing.T) {
 	}
 }
 
-// replay applies the history to a new FSM. The batch argument is the maximum number of entries per batch. If the
-// restores argument is positive, it is the average number of batches between snapshots. Each snapshot is restored into
-// a new FSM, which applies the remaining entries.
+// replay applies the history to a new FSM, in batches no larger than the given batch size. If restores > 0, it takes a
+// snapshot after that many batches on average. It then restores the snapshot into a new FSM and continues with that
+// FSM.
 func (h history) replay(t *testing.T, batch, restores int, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 2))
 	f := newFSM(t)

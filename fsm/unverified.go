@@ -27,8 +27,8 @@ func clearUnverifiedEmail(o *state.Organization, id directory.ResourceID) {
 	}
 }
 
-// markLinksVerified is called when the import source reports that a previously unverified email address is now
-// verified. The accounts that were linked through that address are then known to belong to the user.
+// markLinksVerified marks the accounts that were linked through a user's unverified email address as belonging to that
+// user. It is called when an import reports that the address is now verified.
 func markLinksVerified(o *state.Organization, id directory.ResourceID) {
 	clearUnverifiedEmail(o, id)
 	for _, link := range slices.Collect(o.LinksOf(id)) {
@@ -40,8 +40,8 @@ func markLinksVerified(o *state.Organization, id directory.ResourceID) {
 	}
 }
 
-// dropUnverifiedLinks is called when the real owner of an unverified email address takes over the user record. Accounts
-// that were linked through that address may belong to someone else, so their links and sessions are deleted.
+// dropUnverifiedLinks deletes the account links and sessions that were created through an unverified email address,
+// because they may belong to someone else. It is called when the real owner of the address takes over the user record.
 func (tx *txn) dropUnverifiedLinks(o *state.Organization, user *directory.User) {
 	clearUnverifiedEmail(o, user.ID)
 	for _, link := range slices.Collect(o.LinksOf(user.ID)) {

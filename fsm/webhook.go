@@ -37,7 +37,8 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 		next.WebhookProgress = old.WebhookProgress
 		next.Resume = 0 // retry immediately, so that the caller sees whether the change works
 		if old.Gone != 0 && !next.Paused {
-			// Restart the retry period for the rejected event, so that a new alert is sent if the event keeps failing.
+			// The webhook is being resumed. Reset its failure state, so that a new alert is sent if the event keeps
+			// failing.
 			next.Gone = 0
 			next.Failing = 0
 			next.Notified = false
@@ -76,7 +77,7 @@ func ackWebhook(tx *txn, w *command.AckWebhook) (command.Result, *directory.Erro
 		return command.Result{}, nil
 	}
 	if move := tx.state.LatestMove(tx.organizationID); move.State == directory.MoveLeft && w.Cursor == move.FinalEvent().EventPosition {
-		state.Webhooks.Delete(tx.state, old) // the webhook was kept only to deliver this event
+		state.Webhooks.Delete(tx.state, old) // the organization has moved, and its final event has been delivered
 		return tx.changedResult(old.Created), nil
 	}
 	next := *old

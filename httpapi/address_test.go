@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// The client's IP address is read from the configured header, in any format that trusted proxies use. Other headers are
-// ignored. Throttling one client does not affect others, and a client cannot evade the limit by sending its own header.
+// The client's IP address is read only from the configured header, in any of the formats that proxies use. Throttling
+// one client does not affect others, and a client cannot evade the limit by sending its own header.
 func TestClientIP_comesOnlyFromConfiguredHeader(t *testing.T) {
 	env := newRateLimitedEnv(t)
 	newSender := func(header string) func(headers ...string) int {
@@ -29,7 +29,7 @@ func TestClientIP_comesOnlyFromConfiguredHeader(t *testing.T) {
 	const forwarded = "X-Forwarded-For"
 	for name, c := range map[string]struct {
 		header      string
-		same, other []string // headers of the rate-limited client and of another client
+		same, other []string // request headers for the throttled client (same) and for a second client (other)
 	}{
 		"v4 with a port": {"", []string{forwarded, "203.0.113.7:51234"}, []string{forwarded, "203.0.113.8:51234"}},
 		"v6 with a port": {"", []string{forwarded, "[2001:db8::1]:443"}, []string{forwarded, "[2001:db8:77::1]:443"}},

@@ -79,7 +79,7 @@ func (p *provisionedOrg) getLatestLoss() (path string, byUser map[string][]map[s
 	return path, byUser
 }
 
-// If a renamed group no longer matches the filter, a loss is recorded.
+// Renaming a group so that it no longer matches the filter is recorded as a loss.
 func TestLosses_areRecordedWhenRenamedGroupNoLongerMatchesFilter(t *testing.T) {
 	p := newProvisionedOrg(t, 20)
 	group := p.createGroup("site-a", p.users)

@@ -69,7 +69,7 @@ func (srv *server) eventStreamHandler(r *openapi.Route, page openapi.Handler) op
 					return nil // the client disconnected
 				}
 			}
-			if len(events.Events) == 0 { // send only the position from which the client can resume
+			if len(events.Events) == 0 { // no events, so send only the position to resume from
 				if _, err := fmt.Fprintf(w, "id: %s\n\n", events.Next); err != nil {
 					return nil // the client disconnected
 				}

@@ -16,9 +16,9 @@ import (
 // organization is not in this region.
 const fieldUnknown = "unknown"
 
-// signInURL returns a URL that starts a sign-in for the given target. After the sign-in, the browser is redirected to
-// the returnTo URL. The result always points to this service, even if the user will be redirected without seeing a
-// page. This ensures that the sign-in rate limits apply and that cookies are set on the right host.
+// signInURL returns a URL that starts a sign-in for the given target and then redirects to returnTo. The URL always
+// points to this service, even if the service only forwards the user to an identity provider. This ensures that the
+// sign-in rate limits apply and that cookies are set on the right host.
 func (srv *server) signInURL(e apps.SignInTarget, returnTo string) string {
 	path, query := pathLogin, url.Values{"return_to": {returnTo}}
 	switch {
@@ -39,8 +39,8 @@ func (srv *server) signInURL(e apps.SignInTarget, returnTo string) string {
 	return path + "?" + query.Encode()
 }
 
-// renderAccountChooser asks the user to choose an account. Each choice is a link that contains a sealed request. The
-// link that keeps the current account works only for the user who is currently signed in.
+// renderAccountChooser asks the user to choose an account. Each choice is a link that contains a sealed authorization
+// request. The link for continuing with the current account works only for the user who is signed in.
 func (srv *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResult) error {
 	returnTo := srv.resumeURL(c, next.Request)
 	principal, err := srv.currentUser(c)
@@ -69,9 +69,9 @@ func (srv *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResul
 	return srv.render(c, http.StatusOK, page)
 }
 
-// appSignInURL returns an application URL that restarts the sign-in in another region. The other region cannot read the
-// application's pending request, so the application must send a new one. The returnTo URL identifies the pending
-// request. The result is "" if no request is pending or the application has no such URL.
+// appSignInURL returns the URL at which an application starts a new sign-in in another region. A new sign-in is needed
+// because the other region cannot read the pending authorization request in returnTo. The result is "" if no request is
+// pending or the application has no such URL.
 func (srv *server) appSignInURL(c *gin.Context, region directory.Region, returnTo string) string {
 	id, _ := srv.pendingApplication(c, returnTo)
 	if id == "" {

@@ -125,9 +125,9 @@ func (srv *server) safeReturnURL(c *gin.Context, address string) (string, error)
 	return address, err
 }
 
-// parseRedirectTarget returns the redirect target from the query parameter "rd" or "to". The "to" parameter holds the
-// encoded form that toReturnPath generates. Some proxies cannot escape URLs, and append the raw URL to "rd=". In that
-// case the target is the rest of the query, including any ampersands.
+// parseRedirectTarget returns the redirect target from the query parameter "rd" or "to". The "to" parameter holds a
+// target encoded by toReturnPath. Some proxies cannot escape URLs and append the raw URL to "rd=". In that case, the
+// target is the rest of the query string, including any ampersands.
 func parseRedirectTarget(query string) string {
 	if raw, ok := strings.CutPrefix(query, "rd="); ok {
 		if strings.HasPrefix(raw, "/") || strings.Contains(raw, "://") {

@@ -78,7 +78,7 @@ func TestApps_nativeClientSignsInAndRefreshes(t *testing.T) {
 }
 
 // Once a native application is registered, the Content Security Policy allows forms to redirect to that application.
-// All links on the pages must still work in a browser.
+// The HTML templates must not replace the application's URLs with a placeholder for unsafe links.
 func TestApps_nativeClientRelaxesFormActionPolicy(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)

@@ -82,9 +82,9 @@ func (env *appEnv) checkRecentAuthTime(code string) {
 	}
 }
 
-// An application's prompt and max_age parameters are forwarded to the identity provider. The identity provider then
-// asks for the password again, even though the user has a session there, and the ID token has the new auth_time. One
-// node starts the sign-in, and the other handles the authorization request and the callback.
+// An application's prompt and max_age parameters are forwarded to the identity provider, which asks for the password
+// again even though the user has a session there. The ID token then has the new auth_time. One node starts the sign-in,
+// and the other handles the authorization request and the callback.
 func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 	for name, test := range map[string]struct {
 		connSettings   directory.ConnectionSettings
@@ -152,8 +152,8 @@ func TestApps_reusesSessionWithinMaxAge(t *testing.T) {
 	}
 }
 
-// A user could strip the reauthentication requirement from a URL, a form or the request to the identity provider. The
-// sign-in then still opens a session, but the application gets no authorization code.
+// If a user strips the reauthentication requirement from a URL, a form or the request to the identity provider, the
+// sign-in still creates a session. However, the application gets no authorization code.
 func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 	for name, test := range map[string]struct {
 		fault oidctest.Fault
@@ -199,7 +199,7 @@ func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 }
 
 // If the identity provider does not return auth_time, we force reauthentication with prompt=login. A max_age request
-// then takes two round trips, but never more.
+// then takes two round trips to the identity provider, but never more.
 func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 	t.Run("prompt=login", func(t *testing.T) {
 		env := newAppEnv(t, false)

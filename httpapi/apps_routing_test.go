@@ -164,8 +164,8 @@ func TestDirectSignIn_resolvesOrganizationByPrecedence(t *testing.T) {
 	}
 }
 
-// If an organization has several connections, the domain selects one. If the choice is still ambiguous, the user sees a
-// sign-in page.
+// If an organization has several connections, the domain determines which one is used. If the choice is still
+// ambiguous, the user sees a sign-in page.
 func TestDirectSignIn_showsPageIfAmbiguous(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
@@ -270,8 +270,8 @@ func TestAccountChooser_appearsIfHintNamesAnotherUser(t *testing.T) {
 	}
 }
 
-// If the identity provider returns a different user than the login hint named, the user is always asked which account
-// to use. The sign-in never continues automatically.
+// If the user who signs in at the identity provider does not match the login hint, we always ask which account to use.
+// The sign-in never continues automatically.
 func TestAccountChooser_appearsIfIdPReturnsAnotherUser(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)

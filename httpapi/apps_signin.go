@@ -23,9 +23,9 @@ const (
 	fieldConfirm = "confirm"
 	resumePath   = apps.PathAuthorize + "?" + fieldResume + "="
 
-	// requestCookie is the name prefix of the cookies that v0.2 uses. That release stores an application's request in a
-	// cookie, and puts only a short cookie name in the URL. The format is still needed during an upgrade from v0.2,
-	// when a browser may reach both old and new nodes.
+	// requestCookie is the name prefix of the cookies in which v0.2 stores an application's authorization request. That
+	// release puts only a short cookie name in the URL. The cookies are still needed during an upgrade from v0.2, when
+	// a browser may reach both old and new nodes.
 	requestCookie  = "domicile_request_"
 	maxRequestName = 16
 
@@ -61,7 +61,7 @@ func (srv *server) resumeAuthorization(c *gin.Context, pending string, abandon b
 }
 
 // continueAuthorization takes the next step of an authorization request. It redirects to the application, shows the
-// account chooser, or starts a sign-in that returns to the request.
+// account chooser, or starts a sign-in after which the request resumes.
 func (srv *server) continueAuthorization(c *gin.Context, next apps.AuthorizeResult, err error) error {
 	switch {
 	case err != nil:

@@ -115,7 +115,7 @@ func TestApps_advertisedEndpointsExist(t *testing.T) {
 			t.Errorf("%s: %d %v", path, a.status, a.header)
 		}
 	}
-	// The authorization server for identity providers is a separate issuer.
+	// The authorization server that identity providers use for SCIM has its own issuer URL.
 	if other := env.doFromBackend(http.MethodGet, "/.well-known/oauth-authorization-server",
 		nil); strings.Contains(other.body, "/oidc") {
 		t.Errorf("the OAuth server metadata refers to the OIDC issuer: %s", other.body)
@@ -332,8 +332,8 @@ func TestApps_redirectsAuthorizePostToGet(t *testing.T) {
 	}
 }
 
-// If the request includes an ID token for the current session, the user is signed out and redirected immediately.
-// Otherwise the user must confirm the logout, and only our own page may post the confirmation.
+// If a logout request includes an ID token for the current session, the user is signed out and redirected immediately.
+// Otherwise the user must confirm the logout, and the confirmation is accepted only from our own page.
 func TestApps_logoutRequiresHintOrConfirmation(t *testing.T) {
 	env := newAppEnv(t, false)
 	logoutURL := func(pairs ...string) string {
@@ -378,7 +378,8 @@ func TestApps_logoutRequiresHintOrConfirmation(t *testing.T) {
 	}
 }
 
-// An application can verify every signature, even if it caches the key set for the maximum allowed time.
+// A new signing key is published before it is used. An application can therefore verify every signature, even if it
+// caches the key set for as long as allowed.
 func TestApps_publishesNewKeyBeforeUsingIt(t *testing.T) {
 	env := newAppEnv(t, false)
 	ctx, provider, _ := env.newStandardClient(oauth2.AuthStyleInParams)

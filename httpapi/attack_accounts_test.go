@@ -41,8 +41,8 @@ func (e *testEnv) sessionUserID(b *oidctest.Browser) directory.ResourceID {
 	return directory.ResourceID(id)
 }
 
-// An attacker tries to set up an account with the victim's email address before the victim first signs in. The attacker
-// must not control that account afterward. A name that users can choose themselves must never be enough to link an
+// An attacker tries to set up an account with the victim's email address before the victim's first sign-in. The
+// attacker must not end up controlling the victim's account. A user-chosen name must never be enough to link an
 // identity to an account.
 func TestAttack30_accountCannotBePreHijacked(t *testing.T) {
 	const address = "victim@acme.example"
@@ -181,7 +181,7 @@ func (tn *tenant) provisionUser(token, jsonFields string) string {
 }
 
 // An externalId is an opaque string that belongs to the identity provider. It is never treated as a number or as one of
-// our IDs. An ID can never be used to access another organization.
+// our IDs. Neither kind of ID gives access to another organization's data.
 func TestAttack34_externalIDsAreOpaqueAndScopedToOrganization(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

@@ -29,8 +29,8 @@ func (tn *tenant) countTokenAndUserinfoCalls() int {
 
 // Two organizations, "acme" and "evil", use the shared redirect URI. A victim starts a sign-in with "evil", whose
 // authorization endpoint forwards the victim to acme's identity provider with acme's client ID. That identity provider
-// returns a code and identifies itself in the iss parameter. Because the sign-in was started with a different issuer,
-// the code must not be sent to "evil" or anywhere else.
+// returns a code and identifies itself in the iss parameter. The issuer does not match the one that the sign-in started
+// with, so the code must not be sent to "evil" or anywhere else.
 func TestAttack15_mixUpAtSharedRedirectURIFails(t *testing.T) {
 	for name, test := range map[string]struct {
 		advertisedIss bool // whether the malicious provider advertised the iss parameter when its connection was created
@@ -75,8 +75,8 @@ func TestAttack15_mixUpAtSharedRedirectURIFails(t *testing.T) {
 	}
 }
 
-// A callback that repeats a significant parameter is rejected, whether the second value is the same, different or
-// empty. This also applies if one value is in the query and the other in the form.
+// A callback is rejected if it repeats the code, state, iss or error parameter, whether the second value is the same,
+// different or empty. This also applies if one value is in the query and the other is in the form.
 func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -144,8 +144,8 @@ func (e *testEnv) plantCookie(b *oidctest.Browser, name, value string) {
 	b.SetCookies(e.serverURL(), []*http.Cookie{{Name: name, Value: value, Path: "/", Secure: true}})
 }
 
-// The attacker starts a sign-in, and plants some combination of its cookie, callback URL and code in the victim's
-// browser. The victim must end up either in their own account or signed out.
+// The attacker starts a sign-in and then plants its cookie, callback URL and code in the victim's browser, in various
+// combinations. The victim must end up either signed out or signed in to their own account.
 func TestAttack46_plantedCookieCannotHijackSignIn(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -153,8 +153,8 @@ func TestAttack46_plantedCookieCannotHijackSignIn(t *testing.T) {
 	acme.addProvisionedUser("sub-mallory", "mallory@acme.example")
 	for _, test := range []struct {
 		name string
-		// plant prepares the victim's browser and returns the URL that the victim is lured to. The parameter "own" is
-		// the victim's callback URL, and "theirs" is the attacker's.
+		// plant prepares the victim's browser and returns the URL that the victim is lured to. It receives the victim's
+		// callback URL (own), the attacker's cookie (planted) and the attacker's callback URL (theirs).
 		plant func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, theirs *url.URL) string
 		want  oidc.Reason
 	}{

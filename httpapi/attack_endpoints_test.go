@@ -144,8 +144,8 @@ func (c idpCall) previousPath() string {
 	return path
 }
 
-// The discovery document of a valid issuer lists an endpoint with an internal address. The node must not connect to
-// that address. The test is repeated for each endpoint.
+// The discovery document of a valid issuer lists an endpoint on an internal host. The node must not connect to that
+// host. The test is repeated for each endpoint.
 func TestAttack38_internalURLsInDiscoveryDocumentAreBlocked(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	m.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
@@ -165,8 +165,8 @@ func TestAttack38_internalURLsInDiscoveryDocumentAreBlocked(t *testing.T) {
 	})
 }
 
-// An endpoint of a valid issuer redirects to an internal address. The node must not follow the redirect. Each endpoint
-// is tested.
+// An endpoint of a valid issuer redirects to an internal host. The node must not follow the redirect. The test is
+// repeated for each endpoint.
 func TestAttack39_redirectToInternalAddressIsNotFollowed(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	m.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
@@ -186,7 +186,7 @@ func TestAttack39_redirectToInternalAddressIsNotFollowed(t *testing.T) {
 	})
 }
 
-// An owner registers a valid issuer whose discovery URL redirects to an internal address. The node must not follow the
+// An owner registers a valid issuer whose discovery URL redirects to an internal host. The node must not follow the
 // redirect.
 func TestAttack39_redirectDuringRegistrationIsNotFollowed(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)

@@ -145,7 +145,7 @@ func TestAttack51_forgedBackChannelLogoutIsRejected(t *testing.T) {
 		newBrowser := acme.signInWithNewBrowser("alice@acme.example")
 		e.activeNode.Store(1)
 		if a := acme.sendLogoutToken(token); a.status != http.StatusOK {
-			// the token refers to an IdP session, but our session for it has already ended
+			// the token must be accepted even though the session that it refers to has already ended
 			t.Errorf("status %d", a.status)
 		}
 		e.wantSignedIn(newBrowser, true)

@@ -215,9 +215,9 @@ func parseURLOrEmpty(address string) *url.URL {
 	return u
 }
 
-// runAndFingerprint calls the given function and returns the fingerprint of the response, along with the number of ledger writes
-// and identity provider requests. If two probes have equal results, the server did the same work for both, so an
-// attacker cannot tell them apart by timing.
+// runAndFingerprint calls the given function and returns the fingerprint of the response, along with the number of
+// ledger writes and identity provider requests. Equal results mean that the server did the same work for two requests,
+// so an attacker cannot tell the requests apart by timing.
 func (e *testEnv) runAndFingerprint(tn *tenant, try func() reply) string {
 	e.t.Helper()
 	seq := e.ledger.FSM.View().Seq()

@@ -37,7 +37,7 @@ func rewriteQuery(u *url.URL, pairs ...string) string {
 // The authorization endpoint of a malicious organization, "evil", forwards a victim to acme's identity provider. The
 // forwarded request uses the code challenge and nonce from a sign-in that the attacker started. Acme's identity
 // provider does not send the iss parameter, so the code could end up at the attacker's token endpoint. The attack fails
-// because acme's identity provider rejects the redirect URI that belongs to "evil".
+// because acme's identity provider rejects the malicious organization's redirect URI.
 func TestAttack16_mixUpFailsEvenWithoutIssuerParameter(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

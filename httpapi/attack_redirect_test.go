@@ -104,7 +104,8 @@ func (e *testEnv) returnURLInputs(tn *tenant) []returnURLInput {
 	}
 	query := func(path, name, target string) string { return path + "?" + url.Values{name: {target}}.Encode() }
 	returnURLOf := func(page reply) string {
-		// Decode the return_to parameter. An absolute URL is wrapped in a local path.
+		// Extract the return_to parameter. The server encodes an absolute URL as a local path, so decode it if
+		// necessary.
 		returnTo := parseURLOrEmpty(page.header.Get("Location")).Query().Get("return_to")
 		if wrapped, ok := strings.CutPrefix(returnTo, "/auth/start?to="); ok {
 			text, _ := base64.RawURLEncoding.DecodeString(wrapped)

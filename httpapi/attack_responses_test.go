@@ -35,7 +35,7 @@ func writeRepeated(w io.Writer, text string, times int) {
 	}
 }
 
-// chunk is 64 KiB of padding. A thousand chunks are larger than any legitimate document.
+// chunk is 64 KiB of padding. Repeated a thousand times, it is larger than any legitimate document.
 var chunk = strings.Repeat("x", 64<<10)
 
 func abusiveResponses() []abusiveResponse {
@@ -151,8 +151,8 @@ func TestAttack41_endlessResponsesAreCutOff(t *testing.T) {
 }
 
 const (
-	// On each node, at most maxWaitingSignIns sign-ins may wait for the same identity provider. The test exceeds that
-	// limit by excessSignIns.
+	// A node lets at most maxWaitingSignIns sign-ins wait for one identity provider. The test starts excessSignIns more
+	// than that.
 	maxWaitingSignIns, excessSignIns = 64, 8
 	hangTimeout                      = 10 * time.Second
 )

@@ -46,7 +46,7 @@ const (
 const unallocatedIP = "3000::1"
 
 // The issuer's host name resolves first to a public IP address and later to an internal one, or to both at once. The
-// error tells the owner only that the address is not allowed.
+// error tells the owner only that the IP address is not allowed.
 func TestAttack40_dnsRebindingAtRegistrationIsBlocked(t *testing.T) {
 	env := newAdminEnv(t)
 	f, trap := env.newOrgFixture("acme"), newTrapListener(t)
@@ -103,7 +103,7 @@ func TestAttack40_dnsRebindingAtRegistrationIsBlocked(t *testing.T) {
 	trap.checkNoConnections(t)
 }
 
-// An issuer URL with an internal address is rejected, no matter how the address is written.
+// An issuer URL that points to an internal host is rejected, no matter how the host is written.
 func TestAttack38_internalIssuersAreRejected(t *testing.T) {
 	env := newAdminEnv(t)
 	f, trap := env.newOrgFixture("acme"), newTrapListener(t)

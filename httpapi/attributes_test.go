@@ -105,8 +105,8 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 	f.submitAsOwner("/attributes", url.Values{"do": {"release"}, "name": {"title"}})
 	checkAttributes(listing, `{"department":"Sums","title":"\u003cAnalyst\u003e"}`)
 
-	// An API key cannot give access to attributes that the key itself cannot read. Changing a webhook's URL counts as
-	// giving access to the webhook's attributes.
+	// An API key cannot disclose attributes that it cannot read itself. Changing a webhook's URL counts as disclosing
+	// the attributes that the webhook receives.
 	hook := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: "/api/v1/webhooks",
 		body: `{"name":"x","url":"https://127.0.0.1:1/","paused":true,"attributes":["manager"]}`,

@@ -373,7 +373,8 @@ func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 		}
 	}
 	for field := range ownerFields {
-		// The fields include the break-glass list. Otherwise a one-hour session could grant itself permanent access.
+		// This includes the list of break-glass addresses. If a one-hour session could edit that list, it could give
+		// itself permanent access.
 		if got := change(f.breakGlass, field, ownerFields[field]); got.status != http.StatusForbidden {
 			t.Errorf("break-glass, %s: status %d: %s", field, got.status, got.body)
 		}

@@ -15,7 +15,7 @@ import (
 // is never selected by looking up a user's email address, because that would reveal which organization the user belongs
 // to.
 const (
-	keyBrandOrganization   = "about"   // context key for the organization that the handler selected
+	keyBrandOrganization   = "about"   // context key for the organization set by setBrandOrganization
 	keySessionOrganization = "session" // context key for the organization of the signed-in user
 
 	// brandCookie tells the code entry page and the signed-out page which organization's brand to show. These pages
@@ -45,7 +45,7 @@ func (srv *server) brandOrganization(c *gin.Context) string {
 
 // applyBrand returns the page with the branding of the request's organization.
 func (srv *server) applyBrand(c *gin.Context, page ui.Page) ui.Page {
-	if login, ok := page.(ui.SignIn); ok { // the general sign-in page has no slug and shows no organization's brand
+	if login, ok := page.(ui.SignIn); ok { // the slug is empty on the general sign-in page, so that page is unbranded
 		setBrandOrganization(c, login.Slug)
 	}
 	name := srv.brandOrganization(c)
@@ -65,7 +65,7 @@ func (srv *server) setBrandCookie(c *gin.Context) {
 	}
 }
 
-// restoreBrandFromCookie selects the brand of the organization that saveBrand stored.
+// restoreBrandFromCookie reads the cookie set by saveBrand and selects that organization's brand.
 func (srv *server) restoreBrandFromCookie(c *gin.Context) {
 	setBrandOrganization(c, cookieValue(c.Request, srv.cookieName(brandCookie)))
 }

@@ -214,7 +214,8 @@ func TestBrand_isEditableInConsole(t *testing.T) {
 	wantBrand(t, "removed", do("do=remove&sure=yes"), false)
 }
 
-// The stored logo is not validated again, because it may predate the current checks and fail them.
+// The stored logo is not validated again, because it may have been uploaded before the current checks existed and could
+// fail them.
 func TestBrand_storedLogoDoesNotBlockOtherChanges(t *testing.T) {
 	t.Parallel()
 	env := newAdminEnv(t)

@@ -102,9 +102,8 @@ func (srv *server) redirectToConsole(c *gin.Context) error {
 	}
 }
 
-// authorizePage authenticates the caller, finds the organization that the page belongs to, and checks that the caller
-// may open the page. The handled result is true if a response was already written, such as a redirect to the sign-in
-// page.
+// authorizePage authenticates the caller, finds the page's organization, and checks that the caller may open the page.
+// It also reports whether it has already written a response, such as a redirect to the sign-in page.
 func (srv *server) authorizePage(c *gin.Context, page *pages.Page) (req *pages.Request, handled bool, err error) {
 	slug := c.Param("organization")
 	if move, moved := srv.Console.FindCompletedMove(c.Request.Context(), slug); moved {
@@ -195,8 +194,8 @@ func (srv *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
 		}
 		flash, undo := srv.popFlash(c)
 		if created := srv.lastSecretFormDigest(c); strings.HasPrefix(created, shortHash(c.Request.URL.Path)) {
-			// The user has opened the page again, so another submission of the same form is a new request, not a
-			// reload.
+			// The user has reopened the page, so treat the next submission as a new request even if the form is
+			// identical.
 			srv.deleteCookie(c, srv.cookieName(createdCookie))
 		}
 		req.Context = ledger.WithSharedView(req.Context)
@@ -274,8 +273,8 @@ func (srv *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 	}
 }
 
-// lastSecretFormDigest returns the digest of the last form that created a secret. Because a secret is shown only once, the
-// digest is used to detect a page reload that resubmits the form.
+// lastSecretFormDigest returns the digest of the last form that created a secret. A secret is shown only once, so the
+// console uses the digest to detect when a page reload resubmits that form.
 func (srv *server) lastSecretFormDigest(c *gin.Context) string {
 	return cookieValue(c.Request, srv.cookieName(createdCookie))
 }

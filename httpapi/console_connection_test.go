@@ -99,8 +99,8 @@ func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
 	}
 }
 
-// The sign-in page and the overview flag a connection that has never been used. The sign-in page also lists the
-// connection's unverified domains.
+// The console's sign-in settings page and the overview both flag a connection that has never been used. The settings
+// page also lists the connection's unverified domains.
 func TestConsole_flagsUnusedConnection(t *testing.T) {
 	_, tn, b := newTenantWithOwner(t)
 	tn.checkConsolePage(b, "/sign-in", nil, []string{"No one has signed in through this connection yet"})
@@ -240,8 +240,8 @@ func (tn *tenant) storedConnection() *directory.Connection {
 	return c
 }
 
-// The connection form offers the same settings as the API. The console's sign-in page points to the page for setup
-// links.
+// The connection form offers the same settings as the API. The console's sign-in settings page links to the section
+// where setup links are managed.
 func TestConsole_connectionFormAcceptsAdvancedSettings(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	tn.checkConsolePage(b, "/sign-in", []string{`href="keys#links"`}, nil)
@@ -288,9 +288,9 @@ func TestConsole_connectionFormShowsAllErrors(t *testing.T) {
 	}
 }
 
-// A connection without domains covers all of the organization's domains. If the form for a second connection prefilled
-// a domain, submitting the defaults would move users to the new connection. The form therefore prefills none, and the
-// page then reports that the new connection is unused.
+// A connection that lists no domains serves all of the organization's domains. The form for a second connection must
+// not prefill a domain, or submitting the defaults would move users to the new connection. After the form is submitted,
+// the page reports that the new connection is unused.
 func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	form := defaultFormValues(t, reply{body: e.get(b, "/console/acme/connect/generic").body}, "create")
@@ -307,8 +307,8 @@ func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
 	tn.checkConsolePage(b, "/sign-in", []string{"all verified domains that no other connection uses"}, nil)
 }
 
-// If a connection has a pending change request, the console links to that request. Submitting a form that was opened
-// before the request existed shows an error page with the same link.
+// If a connection has a pending change request, the console links to that request. If the user submits a form that
+// predates the request, an error page shows the same link.
 func TestConsole_linksToPendingConnectionChange(t *testing.T) {
 	e, tn, b := newTenantWithOwner(t)
 	page := "/connect/generic?connection=" + string(tn.connection)

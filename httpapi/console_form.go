@@ -86,8 +86,8 @@ func (srv *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *p
 		srv.withLayout(c, all, page, req, ui.Console{File: page.File, Submitted: req.Form, Data: data}))
 }
 
-// restoreFormSecrets fills in the form's secrets from an earlier, rejected submission. Newly entered secrets take
-// precedence.
+// restoreFormSecrets restores the secret fields that the user filled in before the form was rejected. Newly entered
+// values take precedence.
 func (srv *server) restoreFormSecrets(c *gin.Context, req *pages.Request) {
 	for _, entry := range req.Form[ui.FieldKept] {
 		field, sealed, _ := strings.Cut(entry, " ")

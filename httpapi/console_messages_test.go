@@ -102,7 +102,7 @@ func TestConsole_confirmsIrreversibleActions(t *testing.T) {
 	}
 }
 
-// The user selects the last valid day as the expiry date. Every page shows that same date.
+// The expiry date that the user enters is the last day of validity. Every page shows that same date.
 func TestConsole_showsExpiryDateAsEntered(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

@@ -25,9 +25,9 @@ func (srv *server) setCookie(c *gin.Context, name, value string, age time.Durati
 	})
 }
 
-// setTransactionCookie stores the state of a pending sign-in in a cookie. Some identity providers respond by posting a
-// form from their own page. Browsers then send the cookie only if it has SameSite=None. That setting is not available
-// in development mode, which uses plain HTTP.
+// setTransactionCookie stores the state of a pending sign-in in a cookie. Some identity providers respond with a
+// cross-site form POST, and browsers include the cookie in such a request only if it has SameSite=None. That setting is
+// unavailable in development mode, which uses plain HTTP.
 func (srv *server) setTransactionCookie(c *gin.Context, redirect oidc.Redirect) {
 	site := http.SameSiteLaxMode
 	if redirect.CrossSite && !srv.Dev {

@@ -57,8 +57,8 @@ func (srv *server) localSignInHandler(p *localSignInPage) handler {
 	}
 }
 
-// renderLocalSignIn renders a page that offers a passkey and the other available sign-in methods. It preserves values
-// from the submitted form or the link.
+// renderLocalSignIn renders the page for signing in with a passkey or another available method. It prefills the fields
+// from the submitted form or the URL.
 func (srv *server) renderLocalSignIn(
 	c *gin.Context, p *localSignInPage, status int, formValue func(string) string, notice string,
 ) error {
@@ -77,7 +77,7 @@ func (srv *server) renderLocalSignIn(
 	}
 	page.BackURL, page.Self = withReturnTo(pathLogin, page.ReturnTo), srv.brandedLink(c, withReturnTo(p.path, page.ReturnTo))
 	if link := srv.brandedLink(c, page.BackURL); !strings.HasPrefix(link, pathLocal+"?") {
-		// the organization has an identity provider
+		// The organization has an identity provider, so go back to its own sign-in page.
 		page.BackURL = link
 	}
 	prompt, err := srv.Local.BeginPasskeySignIn(c.Request.Context())
@@ -97,8 +97,8 @@ func (srv *server) startPasskeyPrompt(c *gin.Context, prompt local.PasskeyPrompt
 	return string(prompt.Options)
 }
 
-// parseForm checks that a form was submitted from our own origin, and parses the form. If it rejects the form, it sets
-// the handled result to true. The caller must then return the error immediately.
+// parseForm parses a form after checking that it was submitted from our own origin. If the form is rejected, parseForm
+// returns handled=true, and the caller must return err immediately.
 func (srv *server) parseForm(c *gin.Context) (formValue func(string) string, handled bool, err error) {
 	if !srv.isSameOrigin(c.Request) {
 		return nil, true, srv.rejectCrossOriginForm(c)

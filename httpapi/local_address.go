@@ -12,8 +12,8 @@ import (
 
 const pathAddress = "/account/address"
 
-// emailChangeNotices maps each refusal reason to a notice. The notice explains why the root user's email address cannot
-// be changed.
+// emailChangeNotices holds the notices that explain why the root user's email address cannot be changed, keyed by
+// refusal reason.
 var emailChangeNotices = map[local.Reason]string{
 	local.ReasonForm:           "This email address is not supported. It must contain exactly one @ followed by a domain, and use only ASCII characters.",
 	local.ReasonAddressTaken:   "This email address already belongs to someone in your organization or is a break-glass address. The root account needs its own address.",

@@ -115,8 +115,8 @@ func (env *localEnv) extractPasskeyOptions(page reply) []byte {
 	return []byte(html.UnescapeString(match[1]))
 }
 
-// extractFromEmail checks that exactly one email was sent, and that it went to the given address. It matches the
-// pattern against that email and returns the first submatch.
+// extractFromEmail checks that exactly one email was sent, and that it went to the given recipient. It returns the
+// pattern's first submatch in that email.
 func (env *localEnv) extractFromEmail(to string, pattern *regexp.Regexp) string {
 	env.testEnv.t.Helper()
 	emails := env.takeEmails()
@@ -181,7 +181,7 @@ func (env *localEnv) wantRedirect(a reply, to string) {
 	}
 }
 
-// wantPage checks that the response has the given status and contains text.
+// wantPage checks that the response has the given status and contains the given text.
 func (env *localEnv) wantPage(a reply, status int, text string) {
 	env.testEnv.t.Helper()
 	if a.status != status || !strings.Contains(a.body, text) {

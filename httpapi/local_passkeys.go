@@ -19,10 +19,10 @@ const (
 	pathKeys  = "/account/keys"
 )
 
-// reauthenticateURL is the URL of a sign-in that returns to the passkeys page.
+// reauthenticateURL asks the user to sign in again and then returns to the passkeys page.
 var reauthenticateURL = pathLocal + "?return_to=" + url.QueryEscape(pathKeys)
 
-// requireUser returns the signed-in user. If there is none, it writes a response and sets handled to true.
+// requireUser returns the signed-in user. If no user is signed in, it writes a response and returns handled=true.
 func (srv *server) requireUser(c *gin.Context) (p local.Caller, handled bool, err error) {
 	principal, err := srv.currentUser(c)
 	switch directory.KindOf(err) {

@@ -27,8 +27,8 @@ const (
 )
 
 // renderLocalRefusal renders the page for a refused local sign-in or credential change. The page shows a reference ID
-// and a fixed message that depends on the class of the refusal. It links to the path given in back, where the user can
-// start over. After a successful retry, the user continues to returnTo.
+// and a fixed message for the refusal's class. It also links back to the given path so that the user can start over.
+// After a successful retry, the user continues to returnTo.
 func (srv *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo string) error {
 	refusal, ok := errors.AsType[*local.Refusal](err)
 	if !ok {

@@ -46,8 +46,8 @@ func TestLocal_rootSignsInWithPasskey(t *testing.T) {
 	}
 }
 
-// For a break-glass address, a passkey or recovery code is only the first step of the sign-in. Each code works once,
-// the session is short, and the owners are notified.
+// For a break-glass address, a passkey or recovery code is only the first step of the sign-in. An emailed code is also
+// required. Each code works once, the session is short-lived, and the owners are notified.
 func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()
@@ -187,7 +187,8 @@ func TestAttack54_localResponsesAreIdentical(t *testing.T) {
 	}
 }
 
-// A code becomes invalid after five incorrect guesses, counted across both nodes. Requests for emails are limited too.
+// A code becomes invalid after five incorrect guesses, counted across both nodes. The number of emails that can be
+// requested is also limited.
 func TestAttack55_codesCannotBeBruteForced(t *testing.T) {
 	env := newLocalEnv(t)
 	b := env.newBrowser()

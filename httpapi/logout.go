@@ -105,8 +105,8 @@ func (srv *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 	return nil
 }
 
-// setLogoutHint sets a cookie with the hint that the identity provider expects at logout. If this sign-in has no hint,
-// it deletes any cookie from an earlier sign-in.
+// setLogoutHint stores the identity provider's logout hint in a cookie. If this sign-in has no hint, it deletes any
+// cookie left over from an earlier sign-in.
 func (srv *server) setLogoutHint(c *gin.Context, done oidc.SignInResult) {
 	name := srv.SignIn.HintCookieName()
 	switch {

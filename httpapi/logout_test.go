@@ -138,7 +138,7 @@ func TestOIDF_passesBackchannelLogoutPlan(t *testing.T) {
 	t.Run("oidcc-client-test-rp-backchannel-rpinitlogout", func(t *testing.T) {
 		e.t = t
 		b := acme.signInWithNewBrowser("alice@acme.example")
-		other := e.newBrowser() // this browser gets a second local session from the same IdP session
+		other := e.newBrowser() // this browser signs in to Domicile again with the same IdP session
 		other.SetCookies(e.serverURL(), e.cookiesMatching(b, "oidctest_"))
 		if done := e.signIn(other, "alice@acme.example"); done.status != http.StatusSeeOther {
 			t.Fatalf("second sign-in %d", done.status)

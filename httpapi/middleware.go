@@ -29,8 +29,8 @@ type routeHandler struct {
 	headers []staticHeader
 }
 
-// staticHeader is a response header that is the same for all responses on a route. The responses share one slice of values.
-// This is safe because the slice's capacity equals its length, so appending to it makes a copy.
+// staticHeader is a fixed response header of a route. All of the route's responses share the same slice of values. This is
+// safe because the slice has no spare capacity, so appending to it makes a copy.
 type staticHeader struct {
 	name  string
 	value []string

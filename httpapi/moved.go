@@ -32,7 +32,7 @@ func requestedOrganization(c *gin.Context) string {
 	form := c.Request.Form
 	named := cmp.Or(c.Param("slug"), c.Param("connection"), form.Get("connection"), extractSlug(form.Get("organization")))
 	if named != "" || strings.HasPrefix(c.FullPath(), invitedSignIn.path) {
-		// an invited user's email domain does not identify the organization
+		// Do not fall back to the email domain, which does not identify an invited user's organization.
 		return named
 	}
 	return directory.EmailDomain(normalizeEmail(form.Get("email")))
@@ -45,7 +45,7 @@ func (srv *server) renderMovedPage(c *gin.Context, move *directory.Move) error {
 	}
 	link = cmp.Or(srv.appSignInURL(c, move.Other.Region, c.Request.Form.Get("return_to")), link)
 	frame := srv.frame("Your organization has moved")
-	frame.Region = "" // the organization's data is no longer stored here
+	frame.Region = "" // hide this region's name, because the organization's data is now stored elsewhere
 	message := ui.Message{
 		Frame:   frame,
 		Tone:    ui.ToneNotice,

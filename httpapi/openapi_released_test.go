@@ -47,8 +47,8 @@ func readLastReleaseVersion(t *testing.T) string {
 }
 
 // The OpenAPI document must be backward compatible with the last release. Everything that a client may rely on must
-// still exist with the same type, and requests must have no new required fields. The release commit, which removes -dev
-// from the version, must save the new document as the next baseline.
+// still exist with the same type, and requests must have no new required fields. The commit that removes -dev from the
+// version must save the new document as the next baseline.
 func TestOpenAPI_isBackwardCompatible(t *testing.T) {
 	released := loadReleasedContract(t, readLastReleaseVersion(t))
 	current := buildCurrentContract(t)
@@ -137,7 +137,7 @@ func readContract(t *testing.T, text []byte) apiContract {
 	return c
 }
 
-// addSchema records the facts from a schema and its nested schemas in the contract. The location argument identifies the
+// addSchema adds the facts about a schema and its nested schemas to the contract. The given location identifies the
 // value that the schema describes.
 func (c apiContract) addSchema(location string, schema contractSchema) {
 	if schema.Reference != "" {

@@ -134,7 +134,7 @@ func TestAPI_everyStringInputIsNormalized(t *testing.T) {
 		for input, want := range texttest.Spellings[s.schema.Text] {
 			if !s.inArray && strings.Contains(want, " | ") ||
 				s.schema.MaxLength > 0 && len(want) > s.schema.MaxLength && !s.inArray {
-				want = texttest.Rejected // the field takes only one value, or the value is too long
+				want = texttest.Rejected // a list in a single-valued field, or a value that is too long
 			}
 			if got := s.decodeAndNormalize(t, input); got != want {
 				t.Errorf("%s: %q in %s was read as %q, want %q", s.operation, input, strings.Join(s.path, "."), got, want)

@@ -111,7 +111,7 @@ func (srv *server) isSameOrigin(r *http.Request) bool {
 		return true
 	}
 	u, err := url.Parse(origin)
-	return err == nil && u.Host == r.Host // the page was loaded from another host name, such as that of a single node
+	return err == nil && u.Host == r.Host // also accept other host names for this service, such as a single node's
 }
 
 // loginOrigin returns the public origin (scheme, host and port) of the sign-in page.
@@ -144,8 +144,8 @@ func (srv *server) getAsset(c *gin.Context) error {
 	return sendAsset(c, asset, ok)
 }
 
-// sendAsset writes an asset, or returns a 404 error if found is false. Asset names contain a hash of the content, so
-// browsers can cache them indefinitely.
+// sendAsset writes an asset, or returns a 404 error if the asset was not found. Asset names contain a hash of the
+// content, so browsers can cache assets indefinitely.
 func sendAsset(c *gin.Context, asset ui.Asset, found bool) error {
 	if !found {
 		return routingError(http.StatusNotFound)

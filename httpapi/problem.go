@@ -14,8 +14,8 @@ import (
 	"domicile/scim"
 )
 
-// httpError is an error that is ready to be written as a response. All fields except cause are safe to show to the
-// client.
+// httpError is an error that is ready to be written as a response. Everything in it except the underlying cause is safe
+// to show to the client.
 type httpError struct {
 	status     int
 	kind       directory.Kind // 0 for HTTP-level errors such as 405 and 415
@@ -39,7 +39,7 @@ func (httpErr *httpError) Unwrap() error { return httpErr.cause }
 
 // translate returns the detail as a sentence in the reader's language.
 func (httpErr *httpError) translate(l *ui.Language) string {
-	if httpErr.message.String() != httpErr.detail { // The detail has no translatable form, or was changed later.
+	if httpErr.message.String() != httpErr.detail { // The detail has no translatable message, or no longer matches it.
 		return ui.ToSentence(l.TranslateText(httpErr.detail))
 	}
 	return ui.ToSentence(l.Translate(httpErr.message))

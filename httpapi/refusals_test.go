@@ -13,8 +13,8 @@ import (
 	"domicile/internal/ui/uitest"
 )
 
-// sentenceLike matches the user-facing strings of the sign-in pages. In the source code, they appear as notices or as
-// field values in structs from package ui.
+// sentenceLike matches strings that look like user-facing text. It is applied to notices and to the text fields of
+// pages.
 var sentenceLike = regexp.MustCompile(`^[“%A-Z][^_/]*$`)
 
 // Every user-facing string in this package must be translated into every language.
@@ -33,7 +33,7 @@ func TestPageStrings_areTranslated(t *testing.T) {
 				regexp.MustCompile("^(Heading|Text|Advice|Action|title)$").MatchString(key.Name) {
 				check(n.Value)
 			}
-			if _, ok := n.Key.(*ast.SelectorExpr); ok { // notices about a changed email address
+			if _, ok := n.Key.(*ast.SelectorExpr); ok { // an entry in emailChangeNotices
 				check(n.Value)
 			}
 		case *ast.ValueSpec:

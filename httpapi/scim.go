@@ -25,7 +25,7 @@ import (
 var classSCIMGroups = &routeClass{name: "scim", protocol: protocolSCIM, maxBody: 32 << 20, timeout: 20 * time.Second}
 
 const (
-	pathSCIM  = scimRoot + "v2/:org" // base path that is configured in the identity provider; :org is the organization ID
+	pathSCIM  = scimRoot + "v2/:org" // the base path that identity providers are given; :org is the organization ID
 	mediaSCIM = "application/scim+json"
 	mediaJSON = "application/json"
 )
@@ -45,7 +45,7 @@ type scimCall struct {
 	query scim.Query
 	body  []byte // nil if the operation has no body
 	gate  largeBodySemaphore
-	large bool // whether the call has acquired a slot from the semaphore
+	large bool // whether the call holds a slot in the largeBodySemaphore
 }
 
 // largeBodySemaphore limits the number of large requests in progress, so that a few clients cannot exhaust memory. A
@@ -258,8 +258,8 @@ func (s *scimAPI) getSchema(c *gin.Context, org directory.OrganizationID, call *
 	return s.engine.Schema(c.Request.Context(), org, call.actor, c.Param("id"), call.query)
 }
 
-// checkMediaType returns an error unless the Content-Type is missing or is listed in RFC 7644 §3.8. The comparison
-// ignores case. It also ignores the charset parameter, which has no effect on JSON (RFC 8259 §11). The JSON parser
+// checkMediaType accepts a missing Content-Type and the types listed in RFC 7644 §3.8, and returns an error for any
+// other type. It ignores case and the charset parameter, which has no effect on JSON (RFC 8259 §11). The JSON parser
 // validates the encoding.
 func checkMediaType(contentType string) error {
 	if contentType == "" {
@@ -272,8 +272,8 @@ func checkMediaType(contentType string) error {
 	return &scim.Error{Status: http.StatusUnsupportedMediaType, Detail: "the Content-Type must be " + mediaSCIM}
 }
 
-// readBody reads the request body. The middleware has already limited its size. If the body is larger than largeBody,
-// readBody acquires a slot first.
+// readBody reads the request body, whose size the middleware has already limited. If the body exceeds largeBody bytes,
+// readBody first acquires a slot in the largeBodySemaphore.
 func (call *scimCall) readBody(r *http.Request) error {
 	const grow = 64 << 10 // limits the initial allocation, because Content-Length is untrusted
 	var body bytes.Buffer

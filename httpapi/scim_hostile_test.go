@@ -81,8 +81,8 @@ func (env *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
 	}
 }
 
-// newPopulatedSCIMEnv returns a SCIM test environment with one user and one group, along with their paths. The returned
-// state function lists all users and groups, so that tests can check that nothing has changed.
+// newPopulatedSCIMEnv returns a SCIM test environment with one user and one group, along with their paths. It also
+// returns a function that lists all users and groups, so that tests can check that nothing has changed.
 func newPopulatedSCIMEnv(t *testing.T) (env *scimEnv, user, group string, state func() string) {
 	t.Helper()
 	env = newSCIMEnv(t)
@@ -126,7 +126,7 @@ func TestSCIM_rejectsMaliciousBodies(t *testing.T) {
 				})
 			}
 			r := env.send(t, "POST", "/Users/.search", in.Text, nil)
-			if r.StatusCode >= 500 { // an object with only unknown fields is a valid, empty search
+			if r.StatusCode >= 500 { // a search may succeed, because an object with only unknown fields is a valid request
 				t.Errorf("search: %s", r.Status)
 			}
 		})

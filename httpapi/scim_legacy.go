@@ -42,8 +42,8 @@ func (s legacySCIMPathRewriter) ServeHTTP(w http.ResponseWriter, r *http.Request
 func (s legacySCIMPathRewriter) toStandardPath(r *http.Request, authorization string) (string, bool) {
 	path := removeExtraSlashes(r.URL.Path)
 	if strings.HasPrefix(path, apps.PathVerify+"/") {
-		// This is a forward-auth request with the original path appended. If it were routed to SCIM, the proxy would
-		// treat a 200 response as permission for the original request.
+		// This is a forward-auth request with the original path appended. If the SCIM handler responded with 200, the
+		// proxy would wrongly allow the original request.
 		return "", false
 	}
 	segments := strings.Split(path, "/")

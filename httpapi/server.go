@@ -29,8 +29,7 @@ import (
 	"domicile/scim/oauth"
 )
 
-// Deps holds the services and settings that the HTTP layer depends on. Each optional field has a comment that describes
-// its default.
+// Deps holds the services and settings that the HTTP layer depends on. Optional fields document their defaults.
 type Deps struct {
 	SCIM    *scim.Engine
 	SignIn  *oidc.Service
@@ -165,8 +164,8 @@ func removeExtraSlashes(path string) string {
 
 // Timeouts of the public server. Each route class also has its own timeout for the handler.
 const (
-	// readHeaderTimeout limits the time for the TLS handshake and for reading the request headers. It is long enough
-	// for a poor connection that loses the same packet three times, with retransmissions after 1, 3 and 7 seconds.
+	// readHeaderTimeout limits the time for the TLS handshake and for reading the request headers. It allows for a
+	// packet to be lost three times on a poor connection, with retransmissions after 1, 3 and 7 seconds.
 	readHeaderTimeout = 15 * time.Second
 	readTimeout       = 30 * time.Second
 	writeTimeout      = time.Minute

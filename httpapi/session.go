@@ -94,8 +94,8 @@ func (srv *server) getHome(c *gin.Context) error {
 	return srv.render(c, http.StatusOK, page)
 }
 
-// displayNameAndEmail returns the name and email address of the user who signed in. A break-glass session acts as the root
-// user, but displayNameAndEmail returns the person who actually signed in.
+// displayNameAndEmail returns the name and email address of the user who signed in. For a break-glass session, this is
+// the holder of the break-glass address, not the root user whom the session acts as.
 func displayNameAndEmail(principal oidc.Principal) (name, email string) {
 	switch {
 	case principal.Kind != directory.SessionBreakGlass:

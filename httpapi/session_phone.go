@@ -33,7 +33,8 @@ func (srv *server) phoneRoutes() []route {
 }
 
 // newPhoneCall returns an api.Call for an operation on the signed-in user's own phone number. It rejects break-glass
-// sessions, because they act on behalf of the root user. If err is not nil, newPhoneCall just returns it.
+// sessions, because they act on behalf of the root user. A non-nil err is returned unchanged, so callers can pass in
+// the results of currentUser directly.
 func newPhoneCall(principal oidc.Principal, err error) (api.Call, error) {
 	if err == nil && principal.Kind == directory.SessionBreakGlass {
 		err = directory.Errorf(directory.KindForbidden, "", "a break-glass session can be used only to manage connection settings")

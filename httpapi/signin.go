@@ -93,9 +93,9 @@ func (srv *server) getOrganizationLoginPage(c *gin.Context) error {
 	return srv.render(c, http.StatusOK, page)
 }
 
-// regionLinks returns a link for each region. Each link normally points to the same page in that region. If returnTo
-// refers to an application's pending request, the link restarts the sign-in through that application instead. The links
-// contain no data from the current request.
+// regionLinks returns links to the same page in each region. If returnTo refers to an application's pending request,
+// the links instead go to that application, which restarts the sign-in. The links contain no data from the current
+// request.
 func (srv *server) regionLinks(c *gin.Context, path, returnTo string) []ui.Region {
 	links := make([]ui.Region, 0, len(srv.Regions))
 	for _, region := range srv.Regions {
@@ -141,8 +141,8 @@ func (srv *server) startSignIn(c *gin.Context) error {
 }
 
 // switchRegion redirects the browser to another region's sign-in page. If returnTo refers to an application's pending
-// request, the sign-in restarts through that application instead. The email address is passed along, because the user
-// would enter it in the other region anyway.
+// request, the browser instead goes to that application, which restarts the sign-in. The email address is passed along,
+// because the user would enter it in the other region anyway.
 func (srv *server) switchRegion(c *gin.Context, id, input, returnTo string) error {
 	for _, region := range srv.Regions {
 		if region.ID != id {
@@ -255,14 +255,14 @@ func isPrefetch(r *http.Request) bool {
 	return strings.HasPrefix(r.Header.Get("Sec-Purpose"), "prefetch")
 }
 
-// shouldRetryAsGet reports whether a POST callback should be repeated as a GET request because it lacks the transaction
+// shouldRetryAsGet reports whether a POST callback should be retried as a GET request because it lacks the transaction
 // cookie.
 //
 // The cookie can be missing for two reasons. First, a cross-site POST includes only SameSite=None cookies, and
-// development mode cannot set those over plain HTTP. Second, the form may have been posted twice. In that case the GET
-// includes the other cookies, which show whether the user is already signed in.
+// development mode cannot set those over plain HTTP. Second, the form may have been posted twice. In that case, the GET
+// request includes the session cookie if the user is already signed in.
 //
-// Forms that contain tokens are never repeated, so that tokens do not appear in URLs.
+// Forms that contain tokens are never retried, so that tokens do not appear in URLs.
 func (srv *server) shouldRetryAsGet(r *http.Request, values url.Values) bool {
 	return !hasCookie(r, srv.SignIn.TransactionCookieName(values)) && values.Get("state") != "" &&
 		!values.Has("id_token") && !values.Has("access_token") && len(values.Encode()) <= maxRedirectQuery
@@ -293,8 +293,8 @@ func (srv *server) handleFailedCallback(c *gin.Context, err error, connection di
 // recordCallbackFailure deletes the transaction cookie of a failed sign-in, and counts the failure against the client's
 // rate limit.
 //
-// A failure is not counted if the region was unavailable. If the authorization code is also still unused, the cookie is
-// kept so that the callback can be retried.
+// If the sign-in failed because the region was unavailable, the failure is not counted. In that case, the cookie is
+// kept as long as the authorization code is unused, so that the callback can be retried.
 func (srv *server) recordCallbackFailure(c *gin.Context, err error, values url.Values) {
 	refusal, _ := errors.AsType[*oidc.Refusal](err)
 	unavailable := directory.KindOf(err) == directory.KindUnavailable

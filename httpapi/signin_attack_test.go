@@ -21,7 +21,7 @@ import (
 // Each test in this file reproduces an attack that has succeeded against another system. The attack numbers are stable
 // identifiers from the table in test/attacks. The remaining attacks are tested in other files.
 
-// These attacks use responses from the identity provider, or from an attacker who impersonates it.
+// Each case sends a malicious response from the identity provider, or from an attacker who impersonates it.
 func TestAttacks_maliciousProviderResponsesAreRejected(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -238,7 +238,7 @@ func TestAttack20_replayedCallbackIsRefused(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	acme.configureIdP("", oidctest.CodeReusable) // only the ledger can prevent the replay now
+	acme.configureIdP("", oidctest.CodeReusable) // the IdP now accepts reused codes, so only the ledger can prevent a replay
 	b := e.newBrowser()
 	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 	thief := e.newBrowser()

@@ -61,7 +61,7 @@ func TestSignIn_separatesConnectionsByDomain(t *testing.T) {
 		}
 	}
 
-	// An administrator can make the subsidiary's identity provider assert any email address.
+	// The subsidiary's administrator can make its identity provider assert any email address.
 	for _, test := range []struct {
 		email  string
 		claims map[string]any

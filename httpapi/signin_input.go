@@ -20,7 +20,7 @@ func normalizeEmail(input string) string {
 
 // resolveSlug returns the slug of the organization that matches the user's input. The input may be a name, a slug or a
 // sign-in link. If no organization matches, it returns a slug derived from the input. Organizations without single
-// sign-on match only if the invited argument is true.
+// sign-on match only for invited users.
 func (srv *server) resolveSlug(c *gin.Context, text string, invited bool) string {
 	name := trimInput(text)
 	if name == "" {

@@ -101,8 +101,8 @@ func TestSignIn_failedCallbackConsumesTransaction(t *testing.T) {
 	}
 }
 
-// A node does not know which codes another node has sent to the identity provider. A replay on another node fails
-// because the identity provider accepts each code only once.
+// A node does not know which authorization codes other nodes have redeemed. Replaying a callback on another node still
+// fails, because the identity provider accepts each code only once.
 func TestSignIn_reliesOnIdPToRejectCrossNodeReplay(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

@@ -72,9 +72,9 @@ func maxAgeParam(demand oidc.AuthRequirements) string {
 	return strconv.FormatInt(demand.MaxAge, 10)
 }
 
-// pendingApplication looks up the pending request that returnTo refers to, and returns its application and sign-in
-// requirements. It returns zero values if no request is pending. A user could tamper with a short return URL. This is
-// harmless, because the sign-in is later checked against the sealed request.
+// pendingApplication returns the application and the sign-in requirements of the pending authorization request in
+// returnTo. It returns zero values if no request is pending. A user could tamper with a shortened return URL, but this
+// is harmless because the sign-in is later checked against the sealed request.
 func (srv *server) pendingApplication(c *gin.Context, returnTo string) (directory.ApplicationID, oidc.AuthRequirements) {
 	if srv.Apps == nil {
 		return "", oidc.AuthRequirements{}
@@ -157,7 +157,8 @@ func cancelSignInURL(returnTo string) string {
 	return returnTo + separator + fieldAbandon + "=yes"
 }
 
-// restartInApplication sends the user to the start page of an application after the original request was lost.
+// restartInApplication redirects the user to an application's start page. It is used when the original authorization
+// request has been lost.
 func (srv *server) restartInApplication(c *gin.Context, id directory.ApplicationID) error {
 	app, err := srv.findApplication(c, func(place *apps.ApplicationLink) bool { return place.Application == id })
 	switch {
@@ -192,8 +193,8 @@ func (srv *server) findApplication(c *gin.Context, match func(*apps.ApplicationL
 	return apps.ApplicationLink{}, err
 }
 
-// redirectAfterSignIn redirects to returnTo, or to the default application if there is no destination. For example,
-// there is no destination if the user came from the identity provider's dashboard.
+// redirectAfterSignIn redirects to returnTo. If the sign-in has no destination, as when it starts from the identity
+// provider's dashboard, the user goes to the default application.
 func (srv *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 	if returnTo = oidc.SanitizeReturnTo(returnTo); returnTo == "/" {
 		// If the lookup fails, fall back to our home page, which also lists the applications.

@@ -145,8 +145,9 @@ func TestReturnToApp_usesDefaultApplicationForDashboardTile(t *testing.T) {
 	if a := env.get(b, env.signInUntilCallback(b, appUserEmail, "/account/keys")); a.header.Get("Location") != "/account/keys" {
 		t.Errorf("a sign-in for one of our own pages ends at %s", a.header.Get("Location"))
 	}
-	// If a request is old, the application has probably discarded its state, so the sign-in restarts at the
-	// application. An old request with a prompt parameter is still completed, so that the user is not prompted twice.
+	// If an authorization request is old, the application has probably discarded its state, so the sign-in restarts at
+	// the application. The exception is a request with a prompt parameter, which is completed so that the user is not
+	// prompted twice.
 	returnTo := env.startPendingRequest(env.newBrowser())
 	returnToWithPrompt := env.startPendingRequest(env.newBrowser(), "prompt", "select_account")
 	env.ledger.Advance(14 * time.Hour)
@@ -272,7 +273,7 @@ func TestSignIn_retriesSilently(t *testing.T) {
 		env := newAppEnv(t, false)
 		b := env.newBrowser()
 		callback := env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b))
-		twin := env.cloneBrowser(b) // the first response never reaches the browser
+		twin := env.cloneBrowser(b) // the clone receives the first response, so the original browser never sees it
 		if a := env.get(twin, callback); a.status != http.StatusSeeOther {
 			t.Fatalf("first callback: %d", a.status)
 		}

@@ -76,8 +76,8 @@ const (
 	codeAuthRequired = 530 // RFC 4954 §6
 	codeClosing      = 421 // RFC 5321 §4.2.3
 	codeNoStorage    = 452
-	subjectSystem    = 3 // enhanced status code subject (RFC 3463 §3.4)
-	subjectPolicy    = 7 // enhanced status code subject (RFC 3463 §3.8)
+	subjectSystem    = 3 // second number of an enhanced status code: mail system status (RFC 3463 §3.4)
+	subjectPolicy    = 7 // second number of an enhanced status code: security or policy status (RFC 3463 §3.8)
 )
 
 // isSenderError reports whether a permanent error code refers to the sender or a quota. If so, the email itself is
@@ -88,7 +88,7 @@ func isSenderError(e smtp.EnhancedCode) bool {
 	case 1:
 		return e[2] == 7 || e[2] == 8 || e[2] == 90 // bad sender address, or Microsoft's daily limit
 	case 2:
-		return e[2] == 252 // not allowed to send from this address
+		return e[2] == 252 // not allowed to send from this email address
 	case subjectSystem:
 		return e[2] == 2 // the system is not accepting messages
 	case 4:

@@ -68,7 +68,7 @@ func (o *OAuth) authenticate(ctx context.Context, client *smtp.Client, username 
 	return nil
 }
 
-// xoauth2 implements the XOAUTH2 SASL mechanism. It predates OAUTHBEARER, and Microsoft and Google still require it.
+// xoauth2 implements the XOAUTH2 SASL mechanism. Microsoft and Google still require this predecessor of OAUTHBEARER.
 type xoauth2 struct{ username, token string }
 
 // Start implements sasl.Client.

@@ -10,7 +10,7 @@ import (
 	"domicile/internal/ui"
 )
 
-// Multipart boundaries. They cannot occur inside a part: in quoted-printable text, '=' is always followed by two hex
+// These multipart boundaries cannot occur inside a part. In quoted-printable text, '=' is always followed by two hex
 // digits or a line break, and base64 does not use '_'.
 const (
 	boundary        = "=_part"

@@ -89,8 +89,8 @@ func TestSend_classifiesEnhancedStatusCodes(t *testing.T) {
 	}
 }
 
-// Tokens come from the configured endpoint. They are reused until shortly before they expire, and are fetched again
-// after the server rejects one.
+// Access tokens come from the configured endpoint. A token is reused until it is about to expire or the mail server
+// rejects it.
 func TestSend_cachesAndRenewsOAuthTokens(t *testing.T) {
 	settings, pool := newTLSConfig()
 	issued, lifetime := 0, 3600

@@ -102,9 +102,9 @@ func New(config Config) (*Sender, error) {
 	}, nil
 }
 
-// Send sends one email. It first waits until a connection is available, and then waits for the mail server, which may
-// take many minutes. Canceling ctx ends either wait. Errors may wrap ErrRejected, ErrDenied, ErrDeferred or
-// ErrUnconfirmed. They include the server's status codes, but never the text of its responses.
+// Send sends one email. It may block for many minutes, first waiting for a free connection and then for the mail
+// server, unless ctx is canceled. Errors may wrap ErrRejected, ErrDenied, ErrDeferred or ErrUnconfirmed. They include
+// the server's status codes, but never the text of its responses.
 func (s *Sender) Send(ctx context.Context, m Message) error {
 	to, err := ParseAddress(m.To)
 	if err != nil {

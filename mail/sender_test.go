@@ -64,7 +64,7 @@ func startSMTPServer(t *testing.T, server *smtp.Server, implicit bool) string {
 	t.Cleanup(func() {
 		_ = errors.Join(server.Close(), listener.Close())
 		<-done
-	}) // close the listener too, because Serve may not have started yet
+	}) // the cleanup closes the listener as well as the server, because Serve may not have started yet
 	return address
 }
 
@@ -324,7 +324,7 @@ func TestSend_classifiesResponses(t *testing.T) {
 		want     error // nil for a temporary failure of the whole server
 	}{
 		{450, smtp.EnhancedCode{4, 2, 0}, mail.ErrDeferred}, // greylisting
-		{451, smtp.EnhancedCode{4, 7, 1}, mail.ErrDeferred}, // greylisting, as other servers report it
+		{451, smtp.EnhancedCode{4, 7, 1}, mail.ErrDeferred}, // greylisting, with the code that some other servers use
 		{452, smtp.EnhancedCode{4, 2, 2}, mail.ErrDeferred}, // a full mailbox
 		{452, smtp.EnhancedCode{4, 3, 1}, nil},              // a full disk
 		{432, smtp.EnhancedCode{4, 3, 2}, nil},              // too many connections

@@ -52,8 +52,8 @@ func tokenAlgorithm(raw string) string {
 // The algorithm is pinned at the first sign-in. Without the pin, an attacker could get the identity provider to enable
 // another key type, and then use the weakest available algorithm.
 //
-// If the identity provider no longer advertises the pinned algorithm, it has switched deliberately. That is not a
-// violation, and the next sign-in updates the pin.
+// If the identity provider no longer advertises the pinned algorithm, the change is assumed to be deliberate. It is not
+// a violation, and the next sign-in updates the pin.
 func (signed signingInfo) violatesPin(connection *directory.Connection) bool {
 	return connection.Algorithm != "" && connection.Algorithm != signed.algorithm &&
 		slices.Contains(signed.advertised, connection.Algorithm)

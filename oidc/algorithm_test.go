@@ -33,10 +33,10 @@ func (f *flow) setAlgorithms(alg jose.SignatureAlgorithm, advertised ...jose.Sig
 		f.t.Fatal(err)
 	}
 	f.provider.AdvertiseAlgorithms(advertised...)
-	f.Advance(time.Minute) // get past the rate limit for refetching documents
+	f.Advance(time.Minute) // wait until the rate limit allows the IdP's documents to be fetched again
 }
 
-// wantPinnedAlgorithm checks the connection's pinned algorithm, and the offered algorithm that is awaiting an owner's approval.
+// wantPinnedAlgorithm checks which algorithm the connection has pinned, and which new algorithm is awaiting an owner's approval.
 func (f *flow) wantPinnedAlgorithm(algorithm, offered string) {
 	f.t.Helper()
 	if conn := f.storedConnection(); conn.Algorithm != algorithm || conn.AlgorithmOffered != offered {
@@ -74,7 +74,7 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 	}
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256, jose.PS256)
 	f.mustSignIn("alice@acme.example")
-	f.wantPinnedAlgorithm("RS256", "ES256") // the offered algorithm is still awaiting approval
+	f.wantPinnedAlgorithm("RS256", "ES256") // ES256 is still awaiting approval
 
 	f.setAlgorithms(jose.ES256, jose.RS256, jose.ES256, jose.PS256)
 	f.mustApply(&command.PinAlgorithm{Connection: connection, Algorithm: "ES256"})
@@ -100,8 +100,8 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 	}
 }
 
-// Every supported algorithm can be pinned. A token that uses a different algorithm is refused, and its algorithm is
-// recorded as offered.
+// Every supported algorithm can be pinned. A token that uses a different algorithm is refused, and that algorithm is
+// recorded for an owner to approve.
 func TestAlgorithm_anySupportedAlgorithmCanBePinned(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
@@ -164,7 +164,7 @@ func TestAlgorithm_isNotRecordedFromInvalidToken(t *testing.T) {
 	}
 }
 
-// The sign-in is refused even if the offered algorithm cannot be written to the ledger.
+// A sign-in with an unapproved algorithm is refused even if that algorithm cannot be recorded in the ledger.
 func TestAlgorithm_mismatchIsRefusedEvenIfRecordingFails(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
@@ -186,8 +186,8 @@ func TestAlgorithm_mismatchIsRefusedEvenIfRecordingFails(t *testing.T) {
 	f.wantPinnedAlgorithm("RS256", "ES256")
 }
 
-// Logout tokens must also use the pinned algorithm. Unlike an ID token, a logout token with a different algorithm does
-// not cause that algorithm to be recorded as offered.
+// Logout tokens must also use the pinned algorithm. If a logout token uses another algorithm, that algorithm is not
+// recorded for approval, as it would be for an ID token.
 func TestAlgorithm_pinAppliesToLogoutTokens(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)

@@ -26,8 +26,10 @@ import (
 const assertionLifetime = time.Minute
 
 // NewSigningKey generates a signing key for the given purpose, and returns the command that stores the key in the
-// ledger. The private key in the command is sealed. The key ID is the thumbprint of the public key (RFC 7638). The
-// expect argument is the ID of the newest key that the caller knows of for this purpose.
+// ledger. The private key in the command is sealed. The key ID is the thumbprint of the public key (RFC 7638).
+//
+// The last argument guards against concurrent changes. It must be the ID of the newest existing key with the same
+// purpose.
 func NewSigningKey(
 	keyring *seal.Keyring, identity state.Identity, now time.Time, use directory.KeyUse, expect string,
 ) (command.PutSigningKey, error) {
@@ -136,12 +138,13 @@ func parseCertifiedKey(key *directory.SigningKey) (*jose.JSONWebKey, error) {
 // buildAssertionCredentials returns the client assertions for private_key_jwt authentication (OpenID Connect Core §9, RFC
 // 7523 §3).
 //
-// If the identity provider fetches our key set, there is one assertion. Its audience is a single string, the issuer, so
-// that no other identity provider accepts the assertion.
+// If the identity provider fetches our key set, there is one assertion. Its only audience is the issuer, given as a
+// string, so that no other identity provider accepts the assertion.
 //
 // If a certificate was uploaded instead, there is one assertion per valid certificate. The audience is then the token
-// endpoint, as the Entra ID documentation specifies. (Entra ID's version 1.0 issuer is on a different host.) An
-// attacker cannot choose the endpoint, because it comes from a discovery document on Microsoft's own host.
+// endpoint, as the Entra ID documentation specifies. With Entra ID version 1.0, the issuer and the token endpoint are
+// on different hosts. An attacker cannot choose the endpoint, because it comes from a discovery document on Microsoft's
+// own host.
 func (s *Service) buildAssertionCredentials(
 	ctx context.Context, connection *directory.Connection, meta *provider.Metadata,
 ) ([]clientCredential, *Refusal) {

@@ -51,7 +51,7 @@ func (s *Service) processBackchannelLogout(ctx context.Context, id directory.Con
 	if reason != "" {
 		return refuse(reason, nil)
 	}
-	if signed.violatesPin(connection) { // do not record the algorithm, because an owner might then pin an algorithm that sign-ins do not use
+	if signed.violatesPin(connection) { // unlike a sign-in, do not offer the algorithm to an owner, who might pin one that ID tokens do not use
 		return refuse(ReasonAlgorithmChanged, nil)
 	}
 	refusal = s.endSessions(ctx, connection, &command.EndSessions{
@@ -64,9 +64,9 @@ func (s *Service) processBackchannelLogout(ctx context.Context, id directory.Con
 	})
 }
 
-// ignoreReplayIfApplied lets an identity provider repeat a request whose response was lost. If the request was refused as a
-// replay, ignoreReplayIfApplied asks the done callback whether the original request is still in effect. If so, the repeated
-// request succeeds. Other refusals are returned unchanged.
+// ignoreReplayIfApplied lets an identity provider repeat a request whose response was lost. If the request was refused
+// as a replay, it calls the given function to check whether the original request is still in effect, and returns nil if
+// so. Other refusals are returned unchanged.
 func (s *Service) ignoreReplayIfApplied(
 	ctx context.Context, id directory.ConnectionID, refusal *Refusal, done func(*state.Organization) bool,
 ) *Refusal {
@@ -149,7 +149,7 @@ type logoutClaims struct {
 func validateLogoutClaims(claims claimSet, now time.Time, connection *directory.Connection) (logoutClaims, Reason) {
 	var logout logoutClaims
 	if !hasLogoutEvent(claims) || claims.has("nonce") {
-		return logout, ReasonTokenType // an ID token or a different type of event
+		return logout, ReasonTokenType // not a logout token, but an ID token or another type of event
 	}
 	if !isIssuedBy(claims, connection.Issuer) {
 		return logout, ReasonTokenIssuer
@@ -190,7 +190,7 @@ func hasLogoutEvent(claims claimSet) bool {
 	return err == nil
 }
 
-// hasOnlyAudience reports whether audience is the token's only audience.
+// hasOnlyAudience reports whether the token's aud claim contains the given audience and no other.
 func hasOnlyAudience(claims claimSet, audience string) bool {
 	list := claims.audience()
 	return len(list) == 1 && list[0] == audience

@@ -29,7 +29,7 @@ func caseSensitiveNames() []string {
 }
 
 // parseClaims parses a single JSON object. It rejects duplicate members, invalid UTF-8 and trailing data. It also
-// rejects names that differ from a protected name only by case (under Unicode case folding).
+// rejects any name that differs only in case from one in caseSensitiveNames, using Unicode case folding.
 func parseClaims(text []byte) (claimSet, error) {
 	if !utf8.Valid(text) {
 		return nil, errClaims

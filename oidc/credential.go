@@ -95,16 +95,16 @@ func ClientSecretScope(
 // maxCredentialOrders is the maximum number of connections that a credentialOrder remembers.
 const maxCredentialOrders = 1000
 
-// credentialOrder remembers which credential worked for each connection, so that later sign-ins try it first. Some
-// identity providers invalidate the authorization code after a failed attempt. Without this record, every sign-in would
-// start with the rejected credential and fail.
+// credentialOrder remembers which credential worked for each connection, so that later sign-ins try it first. This
+// matters because some identity providers invalidate the authorization code after a failed attempt. If the rejected
+// credential were always tried first, every sign-in would fail.
 type credentialOrder struct {
 	mu       sync.Mutex
 	accepted map[directory.ConnectionID]acceptedCredential // guarded by mu
 }
 
 type acceptedCredential struct {
-	fingerprint directory.Hash // see credentialFingerprint
+	fingerprint directory.Hash // hash of the connection's credentials, used to detect that they have changed
 	previous    bool
 }
 

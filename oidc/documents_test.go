@@ -22,8 +22,8 @@ const (
 
 var providerDown = oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryFails, oidctest.KeysFail}}
 
-// A freshly started node can sign in users while the IdP's discovery and JWKS endpoints are down. It uses the documents
-// that another node stored in the ledger, as long as they are recent enough.
+// A node that has just started can sign users in while the IdP's discovery and JWKS endpoints are down. It uses the
+// documents that another node stored in the ledger, as long as they are recent enough.
 func TestAttack43_coldNodeUsesStoredDocuments(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
@@ -168,7 +168,7 @@ func TestRefreshProviders(t *testing.T) {
 	}
 }
 
-// Run writes buffered data and returns when its context is canceled.
+// Run stores fetched documents in the ledger in the background. It returns when its context is canceled.
 func TestRun(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)

@@ -36,7 +36,7 @@ func providerErrorReason(err error) Reason {
 
 // exchangeCode redeems the authorization code at the token endpoint, at most once per sign-in. It uses only the
 // connection's configured client authentication method, because trying other methods could invalidate the code. If the
-// identity provider rejects a client secret or certificate during a rotation, exchange retries once with the other
+// identity provider rejects a client secret or certificate during a rotation, exchangeCode retries once with the other
 // credential.
 func (s *Service) exchangeCode(
 	ctx context.Context, connection *directory.Connection, meta *provider.Metadata, t *transaction, code string,
@@ -109,7 +109,8 @@ func classifyExchangeError(connection *directory.Connection, err error) *Refusal
 	case idp.ByIssuer(connection.Issuer).ClassifyError(providerErr.Description) == idp.FailureSecretExpired:
 		return refuse(ReasonClientSecretExpired, err)
 	case providerErr.Code == "invalid_client", providerErr.Status == http.StatusUnauthorized:
-		// Check the status too, because some identity providers send a different error code, or none.
+		// Status 401 also counts, because some identity providers omit the invalid_client error code or send a
+		// different one.
 		return refuse(ReasonClientSecret, err)
 	default:
 		return refuse(ReasonExchange, err)

@@ -38,8 +38,8 @@ type SignInResult struct {
 	User              *directory.User
 	Organization      directory.OrganizationID
 	ReturnTo          string // a path on this origin
-	TransactionCookie string // name of the transaction cookie to delete
-	LogoutHint        string // value for HintCookieName, which lasts as long as the session; may be empty
+	TransactionCookie string // name of the cookie that tracked this sign-in; the caller must delete it
+	LogoutHint        string // optional value for the cookie named by HintCookieName, which has the same lifetime as the session
 }
 
 // FinishSignIn completes a sign-in. It validates the callback, exchanges the code, verifies the ID token, finds the user and
@@ -58,14 +58,14 @@ func (s *Service) FinishSignIn(ctx context.Context, callback Callback) (SignInRe
 	}
 	for _, cookie := range callback.Cookies {
 		if cookie.Name == s.SessionCookieName() {
-			_ = s.Close(ctx, cookie.Value) // best effort: the cookie is replaced, and the old session expires anyway
+			_ = s.Close(ctx, cookie.Value) // errors are ignored, because the cookie is about to be replaced and the old session will expire
 		}
 	}
 	return result, nil
 }
 
-// TransactionCookieName returns the name of the transaction cookie for a callback, so that the caller can delete it
-// regardless of the outcome.
+// TransactionCookieName returns the name of the cookie that tracks the sign-in that a callback belongs to. The caller
+// uses it to delete the cookie, whether or not the sign-in succeeds.
 func (s *Service) TransactionCookieName(values url.Values) string {
 	return s.transactionCookieName(values.Get("state"))
 }
@@ -114,8 +114,8 @@ func (s *Service) finishTransaction(ctx context.Context, callback Callback, t *t
 	return result, refusal
 }
 
-// signInWithIdentity opens a session for an identity that the identity provider has authenticated. It fails if a connection
-// setting that the sign-in depends on changes in the meantime.
+// signInWithIdentity opens a session for an identity that the identity provider has authenticated. It fails if the
+// connection's sign-in settings change before the session is opened.
 func (s *Service) signInWithIdentity(
 	ctx context.Context, callback Callback, t *transaction, connection *directory.Connection, id *identity,
 ) (SignInResult, *Refusal) {
@@ -204,8 +204,8 @@ func (s *Service) loadTransaction(callback Callback) (*transaction, *Refusal) {
 	return t, nil
 }
 
-// revalidateConnection returns the transaction's connection. It fails if a setting that the sign-in depends on has
-// changed since the sign-in started, or if the transaction has already been used. The ledger repeats both checks, but
+// revalidateConnection returns the connection of a sign-in in progress. It fails if the connection's sign-in settings
+// have changed since the start, or if the sign-in has already been completed. The ledger repeats both checks, but
 // checking here avoids an unnecessary code exchange.
 func (s *Service) revalidateConnection(ctx context.Context, t *transaction) (*directory.Connection, *Refusal) {
 	// Use a confirmed (up-to-date) view, because another node may have started or finished this sign-in. Also, a

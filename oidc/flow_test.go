@@ -193,7 +193,7 @@ func (f *flow) wantRefusal(err error, want Reason) {
 	}
 }
 
-// flushDocuments writes pending IdP documents to the ledger.
+// flushDocuments writes newly fetched discovery documents and key sets to the ledger.
 func (f *flow) flushDocuments() { f.service.providers.Flush(context.Background()) }
 
 func (f *flow) organization() *state.Organization {

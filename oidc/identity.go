@@ -21,12 +21,12 @@ type identity struct {
 	email           string
 	emailVerified   bool   // the IdP reports the email address as verified, or all of this IdP's email addresses are trusted
 	emailUnverified bool   // the IdP explicitly reports the email address as unverified
-	domain          string // domain of the organization that owns the account; set only for shared issuers
+	domain          string // domain of the organization that owns the account; set only if all of the IdP's customers share one issuer
 	shared          bool   // the issuer is shared by all customers of the IdP
 	token           string // raw ID token for id_token_hint; empty if the IdP has no logout endpoint
 	signed          signingInfo
 	measures        string           // numeric diagnostics for the sign-in log; see directory.SignIn
-	userinfo        *userinfoRequest // source of additional claims; nil if unavailable or already fetched
+	userinfo        *userinfoRequest // pending request for additional claims; nil if it is not needed, not possible, or already sent
 
 	authentication
 }
@@ -38,7 +38,8 @@ type userinfoRequest struct {
 	profile     *idp.Provider
 }
 
-// providerProfile returns the known quirks of a connection's identity provider, merged with the connection's settings.
+// providerProfile returns the description of a connection's identity provider from package idp, merged with the
+// connection's settings.
 func providerProfile(connection *directory.Connection) *idp.Provider {
 	profile := *idp.ByIssuer(connection.Issuer)
 	profile.Authoritative = profile.Authoritative || connection.Authoritative
@@ -51,7 +52,7 @@ type authentication struct {
 	methods       []string // amr claim (authentication methods)
 	context       string   // acr claim (authentication context class)
 	authTime      int64    // auth_time in Unix seconds; 0 if absent
-	sessionExpiry int64    // session_expiry claim in Unix seconds: when the IdP session ends at the latest; 0 if absent
+	sessionExpiry int64    // latest time at which the IdP session ends (session_expiry claim), in Unix seconds; 0 if absent
 }
 
 func authenticationFromClaims(claims claimSet) authentication {
@@ -111,9 +112,9 @@ func (id *identity) readEmail(claims claimSet, p *idp.Provider) {
 // needed.
 func (id *identity) isComplete() bool { return id.email != "" && len(id.usernames) > 0 }
 
-// fetchUserinfo calls the UserInfo endpoint (Core §5.3) to fill in claims that are missing from the ID token. It runs
-// at most once per identity. The response must have the same subject as the ID token, and never overrides existing
-// values.
+// fetchUserinfo calls the UserInfo endpoint (OpenID Connect Core §5.3) to fill in claims that are missing from the ID
+// token. It runs at most once per identity. The response must have the same subject as the ID token, and never
+// overrides existing values.
 func (s *Service) fetchUserinfo(ctx context.Context, id *identity) *Refusal {
 	req := id.userinfo
 	id.userinfo = nil

@@ -23,7 +23,8 @@ func (f *flow) wantLogged(substrings ...string) {
 	}
 }
 
-// The UserInfo endpoint is called only if the ID token matches no user, so its failure does not block other sign-ins.
+// The UserInfo endpoint is called only if the ID token matches no user. If the endpoint fails, other sign-ins still
+// succeed.
 func TestUserInfo_isFetchedOnlyWhenNeeded(t *testing.T) {
 	f := newFlow(t, command.Level2)
 	f.addAlice(nil)
@@ -36,7 +37,7 @@ func TestUserInfo_isFetchedOnlyWhenNeeded(t *testing.T) {
 	f.mustSignIn("alice@acme.example")
 	f.provider.ResetRequests()
 	f.provider.SetFaults(oidctest.Faults{Lasting: broken})
-	f.mustSignIn("alice@acme.example") // matched by link
+	f.mustSignIn("alice@acme.example") // matched by the existing account link
 	f.addAccount("sub-bob", "bob@acme.example", nil)
 	f.addUser(directory.SourceSCIM, "bob", "sub-bob", true)
 	f.mustSignIn("bob@acme.example") // matched by externalId
@@ -58,8 +59,8 @@ func TestJIT_requiresEmailButNotUsername(t *testing.T) {
 	f.mustSignIn("carol@acme.example")
 }
 
-// If the connection is marked as authoritative, an email address is trusted even without an email_verified claim. The
-// address is not trusted if the claim is explicitly false.
+// If the connection is marked as authoritative, an email address is trusted even without an email_verified claim, but
+// not if the claim is false.
 func TestFlow_trustsEmailFromAuthoritativeConnection(t *testing.T) {
 	f := newFlow(t, command.Level3)
 	f.addAccount("sub-guest", "guest@acme.example", map[string]any{"email_verified": nil, "preferred_username": "g"})
@@ -76,7 +77,7 @@ func TestFlow_trustsEmailFromAuthoritativeConnection(t *testing.T) {
 	f.wantSignInRefused("away@elsewhere.example", ReasonNotProvisioned)
 }
 
-// The sign-in log shows the IdP's clock offset and the diagnostics of a refusal.
+// The sign-in log shows the IdP's clock offset and details of why a sign-in was refused.
 func TestSignInLog_includesDiagnostics(t *testing.T) {
 	for level, want := range map[uint64]string{command.Level2: "", command.Level3: "iat_from_now=180"} {
 		f := newFlow(t, level)
@@ -138,8 +139,8 @@ func TestIsIssuedTo_requiresAZPForMultipleAudiences(t *testing.T) {
 	f.wantLogged(`"audiences":2`)
 }
 
-// An IdP's clock may be off by up to five minutes. The authentication age is measured on that clock, so skew cannot be
-// used to bypass max_age.
+// An IdP's clock may be off by up to five minutes. The time since authentication is measured on the IdP's clock, so
+// skew cannot be used to bypass max_age.
 func TestFlow_toleratesClockSkew(t *testing.T) {
 	for drift, ok := range map[time.Duration]bool{
 		3 * time.Minute: true, -3 * time.Minute: true, 5 * time.Minute: true, -5 * time.Minute: true,

@@ -87,7 +87,7 @@ func (s *Service) findUser(
 	return matchUser(o, connection, id)
 }
 
-// deleteLinks deletes links that conflict with the directory's user records. Deleting a link also ends the sessions
+// deleteLinks deletes identity links that contradict the current user records. Deleting a link also ends the sessions
 // that were opened through it.
 func (s *Service) deleteLinks(ctx context.Context, connection *directory.Connection, links []*directory.Link) *Refusal {
 	for _, link := range links {

@@ -23,7 +23,7 @@ func newJITFlow(t *testing.T) *flow {
 	return f
 }
 
-// An unknown identity in one of the organization's domains is provisioned exactly once.
+// A new user whose email address is in one of the organization's domains is provisioned exactly once.
 func TestJIT_createsUserOnce(t *testing.T) {
 	f := newJITFlow(t)
 	f.addAccount("sub-new", "New@acme.example", nil)

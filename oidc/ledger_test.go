@@ -44,7 +44,7 @@ func (l *ledger) mustApply(p command.Payload) {
 	l.MustApply(acme, p)
 }
 
-// addUser creates a user whose ID equals its name.
+// addUser creates a user and uses name as the user ID.
 func (l *ledger) addUser(source directory.Source, name, external string, active bool, emails ...string) {
 	l.tb.Helper()
 	l.mustApply(&command.CreateUser{ID: directory.ResourceID(name), Source: source, UserFields: command.UserFields{

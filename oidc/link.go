@@ -12,14 +12,16 @@ import (
 // matchUser returns the provisioned user that an identity belongs to.
 //
 // If the identity provider uses one issuer for all its customers, the account must be in one of the organization's
-// domains. An existing link takes precedence unless it is stale (see isStaleLink). Without a link, matchUser tries the
-// external ID, the username and the email address, in that order. It skips users that must not be linked to this
-// identity. If a skipped user is already linked to another identity, the refusal names that user so that an owner can
-// investigate.
+// domains.
+//
+// If the identity is already linked to a user, that user is returned, unless the link is stale (see isStaleLink).
+// Otherwise matchUser tries the external ID, the username and the email address, in that order. It skips users who must
+// not be linked to this identity. If a skipped user is already linked to another identity, the refusal names that user
+// so that an owner can investigate.
 func matchUser(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, *Refusal) {
 	org := o.Record()
 	if id.shared && !isOrganizationDomain(org, id.domain) {
-		return nil, refuse(ReasonForeignAccount, nil) // also applies to a linked account that has left the organization
+		return nil, refuse(ReasonForeignAccount, nil) // refuse even a linked account, because it may have left the organization
 	}
 	byID, found := findByExternalID(o, id.external)
 	if link, ok := o.Link(connection.ID, id.issuer, id.subject); ok && !(found && isStaleLink(o, link, byID)) {
@@ -48,9 +50,8 @@ func matchUser(o *state.Organization, connection *directory.Connection, id *iden
 	return nil, refusal
 }
 
-// isStaleLink reports whether a link should be ignored in favor of byID, the user whose external ID matches the
-// identity. A link is stale if it points to a user other than byID, and that user is deleted, is inactive or has a
-// different external ID.
+// isStaleLink reports whether a link should be ignored in favor of the user who was found by external ID. This is the
+// case if the link points to another user, who is deleted, is inactive, or has an external ID of their own.
 func isStaleLink(o *state.Organization, link *directory.Link, byID *directory.User) bool {
 	user, ok := o.User(link.User)
 	return link.User != byID.ID && (!ok || !user.Active || user.ExternalID != "")
@@ -83,8 +84,8 @@ func isOrganizationDomain(org *directory.Organization, domain string) bool {
 	return directory.IsASCII(domain) && slices.Contains(org.Domains, strings.ToLower(domain))
 }
 
-// belongsToOtherConnection reports whether an email address is in one of the organization's domains for which the given
-// connection is not authoritative.
+// belongsToOtherConnection reports whether an email address's domain belongs to the organization but is not served by
+// the given connection.
 func belongsToOtherConnection(o *state.Organization, connection *directory.Connection, address string) bool {
 	domain := emailDomain(address)
 	return slices.Contains(o.Record().Domains, domain) && !o.IsAuthoritative(connection, domain)
@@ -110,10 +111,8 @@ func findByExternalID(o *state.Organization, external string) (*directory.User, 
 // excluded because their userName is an email address, which proves nothing unless the identity provider has verified
 // it.
 //
-// A username is skipped if it is:
-//   - an email address that is known to be unverified
-//   - an address whose domain belongs to another of the organization's connections
-//   - the root user's address
+// A username is skipped if it is an email address that is known to be unverified, that belongs to the root user, or
+// whose domain is served by another of the organization's connections.
 func findByUserName(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, bool) {
 	for _, name := range id.usernames {
 		key := directory.Fold(name)
@@ -182,7 +181,8 @@ func hasAnyLink(o *state.Organization, user *directory.User) bool {
 	return false
 }
 
-// findUnique returns the one user for which match is true. It returns false if no user matches or several do.
+// findUnique returns the only user who satisfies the predicate. It returns false if there is no such user, or more than
+// one.
 func findUnique(users iter.Seq[*directory.User], match func(*directory.User) bool) (*directory.User, bool) {
 	var found *directory.User
 	for user := range users {

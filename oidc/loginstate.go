@@ -9,11 +9,12 @@ import (
 	"domicile/fsm/directory"
 )
 
-// loginState is the encrypted content of the state parameter (RFC 6749 §4.1.1). It preserves the user's destination in
-// case the transaction cookie is lost. Unlike that cookie, it does not prove that this browser started the sign-in.
+// loginState is the encrypted content of the state parameter (RFC 6749 §4.1.1). It duplicates the URL to open after
+// sign-in, in case the cookie that tracks the sign-in is lost. Unlike that cookie, it does not prove that this browser
+// started the sign-in.
 type loginState struct {
 	Connection    directory.ConnectionID `json:"c"`
-	ReturnTo      string                 `json:"to,omitempty"` // a short path on this origin
+	ReturnTo      string                 `json:"to,omitempty"` // short local path to open after sign-in
 	SelectAccount bool                   `json:"s,omitempty"`  // the IdP was asked to prompt for account selection
 	Retries       int                    `json:"n,omitempty"`  // number of automatic retries that led to this attempt
 	Started       int64                  `json:"t"`            // Unix seconds
@@ -27,12 +28,12 @@ const (
 	maxState = 1 << 10
 )
 
-// stateAAD is the associated data for encrypting the state parameter. It differs from every cookie name, so a state
-// cannot be used as a cookie.
+// stateAAD is the associated data for encrypting the state parameter. It differs from every cookie name, so the
+// parameter's value cannot be passed off as a cookie.
 var stateAAD = []byte("state")
 
-// sealState encrypts state for use as the state parameter. The result is unguessable because each ciphertext has a
-// random nonce and its own authentication tag.
+// sealState encrypts a loginState for use as the state parameter. The result is unguessable because each ciphertext has
+// a random nonce and its own authentication tag.
 func (s *Service) sealState(state loginState) (string, error) {
 	return s.box.SealJSON(state, stateAAD)
 }
@@ -43,8 +44,8 @@ func (s *Service) openState(text string) (state loginState, ok bool) {
 	return state, err == nil
 }
 
-// addRetryInfo reads the user's destination from the callback's state parameter and stores it in the refusal. If a
-// retry is likely to succeed, it also sets refusal.Retry.
+// addRetryInfo copies the URL to open after sign-in from the callback's state parameter to the refusal. If a retry is
+// likely to succeed, it also sets refusal.Retry.
 func (s *Service) addRetryInfo(callback Callback, refusal *Refusal) {
 	login, ok := s.openState(callback.Values.Get("state"))
 	if !ok || callback.Connection != "" && callback.Connection != login.Connection {
@@ -73,8 +74,8 @@ func (s *Service) addRetryInfo(callback Callback, refusal *Refusal) {
 	}
 }
 
-// isRetryable reports whether a retry is likely to succeed. That is the case if the sign-in was lost or submitted
-// twice, but not if it was denied.
+// isRetryable reports whether a retry is likely to succeed. That is the case if the sign-in's state was lost or its
+// callback was submitted twice, but not if the sign-in was denied.
 func isRetryable(refusal *Refusal) bool {
 	if tokenErr, ok := errors.AsType[*oauth2.RetrieveError](refusal.Err); ok && refusal.Reason == ReasonExchange {
 		return tokenErr.ErrorCode == "invalid_grant" // the code has expired or was already used, possibly by another node

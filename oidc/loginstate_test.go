@@ -6,7 +6,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// FuzzLoginState checks that only a state sealed by this region can be decrypted.
+// FuzzLoginState checks that a state parameter can be decrypted only if this region sealed it.
 func FuzzLoginState(f *testing.F) {
 	s := &Service{box: seal.GenerateKeyring().Box("login transaction", "eu", "c")}
 	want := loginState{Connection: "c", ReturnTo: "/a", Started: 1}

@@ -28,19 +28,21 @@ const (
 // can end its session too.
 type LogoutRedirect struct {
 	URL   string // empty if there is no logout endpoint to redirect to
-	State string // value for LogoutStateCookieName, which lasts for LogoutStateLifetime
+	State string // value for the cookie named by LogoutStateCookieName, which expires after LogoutStateLifetime
 	Local bool   // the session was opened without an identity provider
 }
 
-// LogoutStateCookieName returns the name of the cookie that holds the state parameter during RP-initiated logout.
+// LogoutStateCookieName returns the name of the cookie that holds the state parameter while the user signs out at the
+// identity provider.
 func (s *Service) LogoutStateCookieName() string { return s.cookieName("domicile_logout") }
 
 // HintCookieName returns the name of the cookie that holds SignInResult.LogoutHint.
 func (s *Service) HintCookieName() string { return s.cookieName("domicile_hint") }
 
-// SignOut ends the session like Close. It also returns a redirect that ends the session at the identity provider
-// (OpenID Connect RP-Initiated Logout 1.0 §2). The hint argument is the value of HintCookieName, or "" if the browser has
-// no such cookie. Any error is a *directory.Error with KindUnavailable, and means that the session may still be open.
+// SignOut ends the session, like Close. It also returns a redirect that ends the session at the identity provider
+// (OpenID Connect RP-Initiated Logout 1.0 §2). The last argument is the value of the cookie named by HintCookieName, or
+// "" if the browser has no such cookie. Any error is a *directory.Error with KindUnavailable, and means that the
+// session may still be open.
 func (s *Service) SignOut(ctx context.Context, cookieValue, hint string) (LogoutRedirect, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err == nil {
@@ -93,7 +95,7 @@ func (s *Service) buildLogoutRedirect(
 }
 
 // RecordLogoutReturn updates the metrics when a browser returns from the identity provider's logout page. It reports
-// whether the returned state parameter conflicts with the value of LogoutStateCookieName. A mismatch does not affect the
+// whether the returned state parameter conflicts with the one in the logout cookie. A mismatch does not affect the
 // session, because the session ended before the redirect.
 func (s *Service) RecordLogoutReturn(stateParam, cookieValue string) (mismatch bool) {
 	switch {
@@ -108,8 +110,8 @@ func (s *Service) RecordLogoutReturn(stateParam, cookieValue string) (mismatch b
 	return false
 }
 
-// sealHint encrypts an ID token for HintCookieName. The value can be decrypted only in this region, and only for this
-// session and issuer. sealHint returns "" if the token is too long for a cookie.
+// sealHint encrypts an ID token for the cookie named by HintCookieName. The value can be decrypted only in this region,
+// and only for this session and issuer. sealHint returns "" if the token is too long for a cookie.
 func (s *Service) sealHint(session directory.SessionID, issuer, token string) string {
 	if token == "" {
 		return ""
@@ -158,7 +160,7 @@ func (s *Service) processFrontchannelLogout(ctx context.Context, id directory.Co
 	}
 	origin := directory.Origin(connection.Issuer)
 	if strings.ContainsAny(origin, " ;,*'\"") {
-		origin = "'none'" // these characters are unsafe in a Content-Security-Policy header
+		origin = "'none'" // the origin contains characters that are unsafe in a Content-Security-Policy header
 	}
 	if len(o.ConnectionSessions(connection.ID, "", sid)) == 0 {
 		return origin, nil // no session to end; skip the write, because this endpoint is unauthenticated

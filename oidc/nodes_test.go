@@ -115,7 +115,7 @@ func TestNodes_onlyLeaderFetchesInSteadyState(t *testing.T) {
 	if writes < 118 || writes > 124 {
 		t.Errorf("%d writes", writes)
 	}
-	// The other writes each open one of the 72 sessions. The first of them also pins the algorithm.
+	// Each of the remaining 72 writes opens a session. The first one also pins the algorithm.
 	if rest := int(r.FSM.View().Seq()-start) - writes; rest != 72 {
 		t.Errorf("%d other writes", rest)
 	}

@@ -10,8 +10,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// replayMargin is how long the ledger remembers a used transaction past its expiry. Without this margin, clock skew
-// could allow a replay.
+// replayMargin is the extra time for which the ledger remembers a completed sign-in after that sign-in would have
+// expired. Without this margin, clock skew could allow a replay.
 const replayMargin = 5 * time.Minute
 
 // sessionParams holds the inputs for opening a session.
@@ -33,8 +33,8 @@ func (p *sessionParams) lifetime(now time.Time) time.Duration {
 	return ttl
 }
 
-// buildCommand returns the command that consumes the transaction, links the identity and opens the session. Fields
-// added in later releases are set only if the ledger's level supports them, so that users can sign in during an
+// buildCommand returns the command that marks the sign-in as completed, links the identity and opens the session.
+// Fields added in later releases are set only if the ledger's level supports them, so that users can sign in during an
 // upgrade.
 func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 	t, id := p.transaction, p.identity

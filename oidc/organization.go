@@ -29,13 +29,13 @@ func hasSingleSignOn(view *state.View, o *state.Organization) bool {
 	return ok && planAllowsSignIn(view, connection)
 }
 
-// ResolveSlug finds the organization that matches a user's input and returns its slug. The name argument can be an
-// organization's name, one of its domains, or an email address in one of those domains. An exact name match takes
-// precedence over a match that ignores accents, spaces and punctuation. If includeLocal is true, organizations without
-// single sign-on also match.
+// ResolveSlug returns the slug of the organization that matches a user's input. It takes the input in two forms:
+// formatted as a slug, and as plain text. The text can be an organization's name, one of its domains, or an email
+// address in one of those domains. An exact name match takes precedence over a match that ignores accents, spaces and
+// punctuation. If includeLocal is true, organizations without single sign-on also match.
 //
-// The slug argument is the same input, formatted as a slug. ResolveSlug returns it unchanged if there is no unique
-// match. That way, outsiders cannot tell whether the input matched no organization or several.
+// If there is no unique match, ResolveSlug returns the given slug unchanged. That way, outsiders cannot tell whether
+// the input matched no organization or several.
 func (s *Service) ResolveSlug(ctx context.Context, slug, name string, includeLocal bool) string {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -70,8 +70,8 @@ func (s *Service) ResolveSlug(ctx context.Context, slug, name string, includeLoc
 	return slug
 }
 
-// nameMatches reports whether any spelling of the name equals the normalized input, ignoring all non-alphanumeric
-// characters.
+// nameMatches reports whether a name matches the normalized input, ignoring non-alphanumeric characters. Alternative
+// spellings also match, such as "mueller" for "müller".
 func nameMatches(name, normalized string) bool {
 	for spelling := range strings.SplitSeq(directory.ExpandSpellings(directory.Fold(name)), "\t") {
 		if keepAlphanumeric(spelling) == normalized {

@@ -9,8 +9,8 @@ import (
 	"domicile/oidc/local"
 )
 
-// WouldLockOut reports whether a change would lock out a user who can currently sign in. It uses the real sign-in logic to
-// simulate the same attempts against the views from before and after the change.
+// WouldLockOut reports whether a change would lock out a user who can currently sign in. It simulates the user's
+// possible sign-ins with the real sign-in logic, once before the change and once after it.
 func WouldLockOut(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool {
 	o, ok := before.Organization(organization)
 	if !ok {
@@ -27,10 +27,10 @@ type simulatedSignIn struct {
 	identity   identity
 }
 
-// listPossibleSignIns returns a simulated sign-in for each of the user's identity provider accounts. These include the
-// linked accounts. The user is also assumed to have an account at each identity provider that is authoritative for
-// their email address. Callers pass the view from before the change, because changing Domicile's settings does not
-// create an account at an identity provider.
+// listPossibleSignIns returns a simulated sign-in for each of the user's identity provider accounts. In addition to the
+// linked accounts, it assumes an account at each identity provider that serves the user's email domain. Pass the view
+// from before the change being previewed, because changing Domicile's settings does not create an account at an
+// identity provider.
 func listPossibleSignIns(view *state.View, o *state.Organization, user *directory.User) []simulatedSignIn {
 	address := cmp.Or(user.Email(), user.UserName)
 	start := StartRequest{OrganizationSlug: o.Record().Slug, Email: address}
@@ -45,7 +45,7 @@ func listPossibleSignIns(view *state.View, o *state.Organization, user *director
 		usable = usable || connection.Enabled
 		a := simulatedSignIn{start, connection, predictIdentity(o, connection, user)}
 		a.identity.issuer, a.identity.subject = link.Issuer, link.Subject
-		if routed == nil || routed.ID != connection.ID { // assume that the sign-in starts at the IdP or from the connection's direct link
+		if routed == nil || routed.ID != connection.ID { // the email address does not lead to this connection, so assume that the user starts at the IdP or follows a direct link
 			a.start = StartRequest{Connection: connection.ID}
 		}
 		attempts = append(attempts, a)
@@ -62,8 +62,8 @@ func listPossibleSignIns(view *state.View, o *state.Organization, user *director
 	return attempts
 }
 
-// predictIdentity returns the identity that the identity provider would send for the user, assuming that the
-// provider's data matches the directory.
+// predictIdentity returns the identity that the identity provider would send for the user, assuming that its data
+// matches the user's record.
 func predictIdentity(o *state.Organization, connection *directory.Connection, user *directory.User) identity {
 	id := identity{
 		issuer: connection.Issuer, external: user.ExternalID, usernames: []string{user.UserName},

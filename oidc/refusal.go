@@ -65,8 +65,8 @@ const (
 	ReasonNewcomerTaken       Reason = "newcomer_taken"
 	ReasonLinkConflict        Reason = "link_conflict"
 	ReasonReplayed            Reason = "replayed"
-	ReasonSubjectUnknown      Reason = "subject_unknown"   // revocation requests only
-	ReasonSubjectProtected    Reason = "subject_protected" // revocation requests only
+	ReasonSubjectUnknown      Reason = "subject_unknown"   // used only for requests to revoke a user's sessions
+	ReasonSubjectProtected    Reason = "subject_protected" // used only for requests to revoke a user's sessions
 	ReasonUnavailable         Reason = "unavailable"
 	ReasonInternal            Reason = "internal"
 )
@@ -181,7 +181,7 @@ type Refusal struct {
 	CodeUsed bool
 	// Connection is the connection to use when retrying the sign-in. It is empty if unknown.
 	Connection directory.ConnectionID
-	// ReturnTo is the destination to use when retrying the sign-in.
+	// ReturnTo is the path to open after a successful retry of the sign-in.
 	ReturnTo string
 	// SelectAccount reports whether the identity provider was asked to prompt for account selection.
 	SelectAccount bool

@@ -17,7 +17,7 @@ import (
 
 const (
 	refusalFlushInterval = 5 * time.Second // interval between flushes of buffered refusals
-	maxUnmergedRefusals  = 20              // number of buffered rows in a log after which similar refusals are merged
+	maxUnmergedRefusals  = 20              // once a sign-in log has this many buffered rows, similar refusals are merged
 	maxBufferedRefusals  = 5000            // maximum number of rows buffered on this node
 )
 
@@ -27,10 +27,10 @@ const (
 type refusalBuffer struct {
 	mu   sync.Mutex
 	logs map[logKey]*refusalLog // guarded by mu
-	rows int                    // total number of rows in logs and unsent; guarded by mu
+	rows int                    // total number of rows in the logs and unsent fields; guarded by mu
 
 	writing sync.Mutex        // serializes flushes
-	unsent  []command.Command // guarded by the writing mutex
+	unsent  []command.Command // commands that are waiting to be proposed; guarded by the mutex above
 }
 
 // logKey identifies an organization's sign-in log. It holds either the organization ID or a connection ID.
@@ -73,7 +73,7 @@ func (r *refusalBuffer) add(key logKey, row directory.SignIn) (outcome string) {
 	}
 	mk := mergeKey{row.Method, row.Reason, row.User, row.Email}
 	if row.Method == directory.SignInProvider {
-		mk.email = "" // unauthenticated callers can supply any email address
+		mk.email = "" // merge regardless of the email address, because unauthenticated callers can supply any value
 	}
 	first, seen := log.first[mk]
 	switch {
@@ -120,9 +120,9 @@ func (s *Service) bufferRefusal(key logKey, row directory.SignIn) {
 	}
 }
 
-// recordRefusal adds a refusal to its organization's sign-in log. If the refusal does not name a connection, the
-// organization is looked up by the connection ID from the request. If that connection does not exist, the refusal
-// appears only in the node's log and metrics.
+// recordRefusal adds a refusal to its organization's sign-in log. It finds the organization through the refusal's
+// connection or, if the refusal has none, through the connection ID in the request. If the requested connection does
+// not exist, the refusal appears only in the node's log and metrics.
 func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, requested directory.ConnectionID, row directory.SignIn) {
 	row.Reason = string(refusal.Reason)
 	row.Reference = refusal.Reference

@@ -29,7 +29,7 @@ func unsolicitedCallback() Callback {
 	}
 }
 
-// Each refusal appears in the organization's sign-in log, with the same reference as on the error page. The entry
+// Each refusal appears in the organization's sign-in log, with the reference code that the error page shows. The entry
 // contains only the details that are known.
 func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 	f := newFlow(t, command.Level2)
@@ -52,7 +52,7 @@ func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 	wantRefusal(err, ReasonTransactionMissing, "provider connection  Firefox on Linux 192.0.2.7")
 	_, late := f.runUntilCallback(StartRequest{Connection: connection}, "nobody@acme.example")
 	f.Advance(transactionLifetime)
-	late.Connection = "" // shared redirect URI, so only the transaction identifies the connection
+	late.Connection = "" // with the shared redirect URI, only the transaction cookie identifies the connection
 	_, err = f.service.FinishSignIn(t.Context(), late)
 	wantRefusal(err, ReasonTransactionExpired, "provider connection  Firefox on Linux 192.0.2.7")
 	first := f.flushAndListRefusals()

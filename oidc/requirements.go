@@ -10,9 +10,9 @@ const (
 	promptSelect = "select_account"
 )
 
-// AuthRequirements holds an application's requirements for a sign-in (Core §3.1.2.1). They apply in addition to the
-// connection's settings, and are passed on to the identity provider. The caller must verify that the resulting session
-// meets the requirements.
+// AuthRequirements holds an application's requirements for a sign-in (OpenID Connect Core §3.1.2.1). They apply in
+// addition to the connection's settings, and are passed on to the identity provider. The caller must verify that the
+// resulting session meets the requirements.
 type AuthRequirements struct {
 	ForceLogin bool  // the user must reauthenticate
 	Select     bool  // the user must select an account

@@ -18,7 +18,7 @@ func corpusBaseURL(t testing.TB) *url.URL {
 	return base
 }
 
-// No target in the open redirect corpus can send a browser to another origin.
+// No URL in the corpus of open redirect attacks can send a browser to another origin.
 func TestAttack45_redirectCorpusStaysOnOrigin(t *testing.T) {
 	base := corpusBaseURL(t)
 	for _, target := range redirect.TargetURLs(corpusOrigin) {
@@ -29,7 +29,7 @@ func TestAttack45_redirectCorpusStaysOnOrigin(t *testing.T) {
 	}
 }
 
-// FuzzSanitizeReturnTo_browserStaysOnOrigin checks that a browser stays on the origin for every accepted target.
+// FuzzSanitizeReturnTo_browserStaysOnOrigin checks that no accepted return URL sends a browser to another origin.
 func FuzzSanitizeReturnTo_browserStaysOnOrigin(f *testing.F) {
 	targets := redirect.TargetURLs(corpusOrigin)
 	for i := 0; i < len(targets); i += 20 { // use a sample, because each seed delays the start of fuzzing

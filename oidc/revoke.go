@@ -97,7 +97,7 @@ func validateRevocationClaims(
 ) (id string, expires time.Time, reason Reason) {
 	for _, forbidden := range []string{"nonce", "at_hash", "c_hash", "events"} {
 		if claims.has(forbidden) {
-			return "", expires, ReasonTokenType // an ID token or a logout token
+			return "", expires, ReasonTokenType // not a revocation token, but an ID token or a logout token
 		}
 	}
 	if _, ok := validateIssueTime(claims, now, revocationTokenLifetime+clockDrift); !ok || !isUnexpired(claims, now) {

@@ -24,7 +24,7 @@ type Deps struct {
 	Viewer   state.Viewer
 	Keyring  *seal.Keyring
 	Identity state.Identity   // region and cluster that all encrypted values are bound to
-	Region   directory.Region // redirect URIs have the same origin as Region.LoginURL
+	Region   directory.Region // the region; its LoginURL determines the origin of the redirect URIs
 	HTTP     *http.Client     // client from package egress; must not follow redirects
 	Now      func() time.Time // defaults to time.Now
 	Logger   *slog.Logger     // if nil, logs are discarded
@@ -73,8 +73,8 @@ func New(deps Deps) *Service {
 	}
 }
 
-// Run performs background writes until ctx is done. It saves session activity, refusals and identity provider documents
-// to the ledger.
+// Run performs background writes until ctx is done. It saves session activity, refused sign-ins, and identity
+// providers' discovery documents and keys to the ledger.
 func (s *Service) Run(ctx context.Context) {
 	var group sync.WaitGroup
 	group.Go(func() { s.providers.Run(ctx) })

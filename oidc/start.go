@@ -23,36 +23,36 @@ const maxHint = 254 // maximum length of an email address (RFC 5321 §4.5.3.1)
 // StartRequest holds the parameters for starting a sign-in. The connection is selected by the first of these fields
 // that is set: Connection, OrganizationSlug, Issuer, Email.
 type StartRequest struct {
-	Email            string // sent as login_hint; its domain selects the connection, even if OrganizationSlug is set
+	Email            string // sent as login_hint; its domain also selects among an organization's connections
 	OrganizationSlug string
 	Connection       directory.ConnectionID
-	// Issuer is set for an IdP-initiated sign-in (Core §4). If no other field selects the connection, exactly one
-	// enabled connection must have this issuer.
+	// Issuer is set for an IdP-initiated sign-in (OpenID Connect Core §4). If no other field selects the connection,
+	// exactly one enabled connection must have this issuer.
 	Issuer           string
 	LoginHint        string           // supplied by the IdP, and sent only to that IdP
-	ReturnTo         string           // destination after sign-in, or target_link_uri; unsafe values become "/"
+	ReturnTo         string           // URL to open after sign-in, such as the IdP's target_link_uri; unsafe values become "/"
 	Requirements     AuthRequirements // requirements of the application that requested the sign-in
 	Cookies          []*http.Cookie   // request cookies, used to limit concurrent sign-ins per browser
-	ExtraCookieBytes int              // size of an additional cookie that the caller sets for ReturnTo
+	ExtraCookieBytes int              // size of the extra cookie, if any, in which the caller stores a long return URL
 	UserAgent        string           // User-Agent header; the browser family is recorded with a refusal
 	Address          string           // client IP address; recorded with a refusal
 
 	retries int // number of automatic retries, including this one
 }
 
-// Redirect holds the URL to send the browser to and the transaction cookie to set. The cookie must have the attributes
-// Secure, HttpOnly, Path=/ and SameSite=Lax.
+// Redirect holds the URL to send the browser to, and the cookie that tracks the sign-in. The caller must set the cookie
+// with the attributes Secure, HttpOnly, Path=/ and SameSite=Lax.
 type Redirect struct {
 	URL         string
 	CookieName  string
 	CookieValue string
-	CrossSite   bool // use SameSite=None instead, because the IdP responds with a form post
+	CrossSite   bool // the cookie needs SameSite=None, because the IdP responds with a form post
 	MaxAge      time.Duration
 	Drop        []string // names of older cookies to delete
 }
 
-// StartSignIn begins a sign-in. It uses only the domain of the email address, so the result does not reveal whether a user
-// exists. Start itself does not write to the ledger: refusals are buffered and written later. Any error is a *Refusal.
+// StartSignIn begins a sign-in. It uses only the domain of the email address, so the result does not reveal whether a
+// user exists. It does not write to the ledger: refusals are buffered and written later. Any error is a *Refusal.
 func (s *Service) StartSignIn(ctx context.Context, req StartRequest) (Redirect, error) {
 	redirect, refusal := s.buildSignInRedirect(ctx, req)
 	s.deps.Metrics.starts.WithLabelValues(outcomeLabel(refusal)).Inc()
@@ -139,7 +139,7 @@ func (s *Service) resolveConnection(ctx context.Context, req StartRequest) (*dir
 	return nil, refuse(ReasonNoConnection, nil)
 }
 
-// planAllowsSignIn reports whether the organization that owns the connection has a plan that includes sign-in.
+// planAllowsSignIn reports whether single sign-on is included in the plan of the connection's organization.
 func planAllowsSignIn(view *state.View, connection *directory.Connection) bool {
 	o, ok := view.Organization(connection.Organization)
 	return ok && view.Settings().EffectivePlan(o.Record().Plan).SignIn
@@ -202,8 +202,8 @@ func loginHint(connection *directory.Connection, req StartRequest) string {
 	return hint
 }
 
-// buildAuthorizationURL returns the URL of the authentication request (Core §3.1.2.1, RFC 7636). It preserves any query
-// parameters of the authorization endpoint.
+// buildAuthorizationURL returns the URL of the authentication request (OpenID Connect Core §3.1.2.1, RFC 7636). It preserves
+// any query parameters of the authorization endpoint.
 func buildAuthorizationURL(meta *provider.Metadata, connection *directory.Connection, t *transaction, req StartRequest) string {
 	query := url.Values{
 		"response_type":         {"code"},

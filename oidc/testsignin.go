@@ -29,7 +29,7 @@ type testSignIn struct {
 type Claim struct{ Name, Value string }
 
 // ForTestSignIn returns a new Service that runs one test sign-in against a temporary ledger. All checks run as usual,
-// but sessions and links are written only to the temporary ledger. No logs or metrics are recorded. The name argument
+// but sessions and links are written only to the temporary ledger. No logs or metrics are recorded. The given name
 // distinguishes the test's callback from real callbacks.
 func (s *Service) ForTestSignIn(ledger interface {
 	command.Proposer
@@ -73,7 +73,7 @@ func (t *testSignIn) recordClaims(claims claimSet) {
 	for name, raw := range claims {
 		known := slices.ContainsFunc(t.claims, func(c Claim) bool { return c.Name == name })
 		if known || len(t.claims) == maxClaims || slices.Contains([]string{"nonce", "at_hash", "c_hash", "jti"}, name) {
-			continue // duplicate, over the limit, or not about the user
+			continue // skip duplicates, claims beyond the limit, and claims that do not describe the user
 		}
 		value, ok := claims.stringClaim(name)
 		if !ok {

@@ -77,7 +77,7 @@ func (s *Service) flushTouches(ctx context.Context) {
 	}
 	for _, batch := range s.touches.drain() {
 		if view.Level() < command.Level2 {
-			continue // not supported at this ledger level
+			continue // recording session activity requires ledger level 2
 		}
 		if err := s.writeTouchBatch(ctx, &batch); err != nil {
 			s.deps.Logger.WarnContext(ctx, "failed to record session activity; will retry", slog.Any("error", err))

@@ -17,7 +17,7 @@ const (
 	transactionFormat = 1
 	maxTransactions   = 5       // concurrent sign-ins per browser
 	maxCookieBytes    = 4 << 10 // browsers' size limit for one cookie
-	maxCookieHeader   = 7 << 10 // total size of all cookies; nginx rejects 8 KiB by default
+	maxCookieHeader   = 7 << 10 // limit on the total size of all cookies; by default, nginx rejects headers over 8 KiB
 )
 
 // transaction is a sign-in in progress. It is stored only in an encrypted cookie. Any node can therefore finish the
@@ -41,7 +41,7 @@ type transaction struct {
 	RedirectURI string `json:"uri"`
 	ReturnTo    string `json:"to"`
 	Fresh       bool   `json:"fresh,omitempty"` // the IdP was asked to reauthenticate the user
-	Started     int64  `json:"iat"`             // Started and Expires are in Unix seconds
+	Started     int64  `json:"iat"`             // Started and Expires are Unix times in seconds
 	Expires     int64  `json:"exp"`
 }
 
@@ -49,7 +49,7 @@ func (t *transaction) startTime() time.Time { return time.Unix(t.Started, 0) }
 
 func (t *transaction) isExpired(now time.Time) bool { return now.Unix() >= t.Expires }
 
-// matchesConnection reports whether the connection settings that the sign-in depends on are unchanged since it started.
+// matchesConnection reports whether the relevant connection settings are unchanged since the sign-in started.
 func (t *transaction) matchesConnection(connection *directory.Connection) bool {
 	if t.Trust == "" {
 		return connection.Version == t.ConnectionVersion
@@ -91,8 +91,8 @@ func (s *Service) openTransaction(name, value string) (*transaction, error) {
 
 // CookiesToDrop returns the names of the transaction cookies to delete before setting a new cookie of newSize bytes.
 // The result always includes invalid and expired cookies. It also includes the oldest cookies if the count or total
-// size would exceed the limits. A user can still continue a sign-in whose cookie was dropped, because the state
-// parameter holds the destination.
+// size would exceed the limits. A user whose cookie was dropped can still continue, because the state parameter holds
+// the return URL.
 func (s *Service) CookiesToDrop(cookies []*http.Cookie, newSize int) []string {
 	type liveCookie struct {
 		name    string

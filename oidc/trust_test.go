@@ -88,7 +88,7 @@ func TestFlow_detectsRelevantChangesWhileOpeningSession(t *testing.T) {
 				if _, ok := c.Payload.(*command.OpenSession); ok && remaining > 0 {
 					remaining--
 					put := f.currentConnectionCommand()
-					put.ClientSecret = f.sealSecret("newer still") // ensures that the version changes
+					put.ClientSecret = f.sealSecret("newer still") // force a new connection version
 					test.change(put)
 					f.mustApply(put)
 				}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// maxUsedCodes is the maximum number of entries in each generation of a usedCodeSet.
+// maxUsedCodes is the maximum number of entries in each of a usedCodeSet's two maps.
 const maxUsedCodes = 100_000
 
 // usedCodeSet remembers the transactions for which this node has attempted a code exchange. Each entry is kept for as
@@ -17,7 +17,7 @@ const maxUsedCodes = 100_000
 type usedCodeSet struct {
 	mu       sync.Mutex
 	current  map[string]struct{} // transaction IDs; mu guards this and the following fields
-	previous map[string]struct{} // transaction IDs of the previous generation
+	previous map[string]struct{} // older transaction IDs, moved here from current
 	rotated  time.Time
 }
 

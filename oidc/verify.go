@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	maxTokenSize       = 256 << 10 // large enough for an ID token with a thousand groups, although the groups claim is ignored
+	maxTokenSize       = 256 << 10 // fits an ID token that lists a thousand groups (the groups claim itself is ignored)
 	maxProviderJWTSize = 32 << 10  // size limit for logout tokens and revocation JWTs
 	maxSubject         = 255       // maximum length of the sub claim (OpenID Connect Core §2)
 
@@ -79,7 +79,7 @@ func (s *Service) verifyToken(
 	return claims, alg, nil
 }
 
-// tokenError describes a rejected token. It exposes only numeric diagnostics.
+// tokenError describes a rejected token. It reveals only sizes, counts and times, never the token's contents.
 type tokenError struct {
 	size   int      // token size in bytes
 	claims claimSet // nil if the claims were not parsed
@@ -202,7 +202,8 @@ func validateAuthentication(claims claimSet, now time.Time, want tokenExpectatio
 	if claims.has("auth_time") && (!ok || authTime > now.Unix()+max(drift, 0)+slack) {
 		return ReasonTokenAuthTime
 	}
-	// Measure max_age from the start of the sign-in. The identity provider cannot have evaluated it any earlier.
+	// Measure max_age from the start of the sign-in, which is the earliest time at which the identity provider could
+	// have checked it.
 	if want.maxAge > 0 && (!ok || authTime < want.started.Unix()+drift-want.maxAge-slack) {
 		return ReasonTokenAuthTime
 	}

@@ -27,7 +27,7 @@ type Actor struct {
 	Profile      directory.SCIMProfile
 	RequestID    string
 	Client       string // product name from the User-Agent header
-	Rate         int    // the organization's limit in requests per second per node; 0 means unlimited
+	Rate         int    // the organization's rate limit on each node, in requests per second; 0 means unlimited
 
 	firstUse bool           // whether this is the token's first use, as far as this node knows
 	types    *resourceTypes // the organization's resource types when the request arrived; nil if not loaded
@@ -70,8 +70,8 @@ func (e *Engine) Authenticate(ctx context.Context, org directory.OrganizationID,
 	return actor, nil
 }
 
-// parseBearer extracts the token from an Authorization header. It tolerates a repeated "Bearer" prefix, quotes and
-// angle brackets. Administrators may enter these by mistake, for example in a field that already adds the prefix.
+// parseBearer extracts the token from an Authorization header. It tolerates common mistakes by administrators: quotes,
+// angle brackets, and a repeated "Bearer" prefix, as when the identity provider already adds one.
 func parseBearer(header string) (token string, ok bool) {
 	fields := strings.Fields(header)
 	for len(fields) > 0 && strings.EqualFold(strings.TrimSuffix(fields[0], ":"), "Bearer") {

@@ -133,8 +133,8 @@ func TestAuthenticate_explainsWhySCIMIsUnavailable(t *testing.T) {
 	}
 }
 
-// The time and IP address are recorded for an accepted token, but not for a rejected token. The client name comes from
-// the User-Agent header.
+// Authenticate records when and from which IP address a token was used, but only if it accepts the token. It takes the
+// client name from the User-Agent header.
 func TestAuthenticate_recordsTokenUse(t *testing.T) {
 	env := newTestEnv(t)
 	env.Recorder = synclog.NewRecorder(env.ledger, env.Now, nil)

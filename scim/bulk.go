@@ -34,11 +34,11 @@ type bulkOperation struct {
 	version string
 	data    any
 
-	// id is the ID of the resource that a POST creates. It is assigned in advance, so that other operations can refer
-	// to it.
+	// id identifies the resource that a POST creates. It is assigned in advance, so that other operations can refer to
+	// the resource.
 	id         directory.ResourceID
 	references map[string]bool // bulkIds that the operation refers to; computed on first use
-	done       bool            // whether the operation has been started; it may still be running
+	done       bool            // set when the operation starts, not when it finishes
 	status     int
 	location   string
 	etag       string
@@ -53,7 +53,7 @@ type bulkJob struct {
 	*request
 	operations   []*bulkOperation
 	posts        map[string]*bulkOperation // keyed by bulkId
-	failOnErrors int                       // 0 means no limit
+	failOnErrors int                       // number of errors after which processing stops; 0 means no limit
 	failures     int
 }
 
@@ -148,7 +148,8 @@ func getField(o schema.Object, name string) any {
 }
 
 // run executes the operations in rounds. An operation is postponed if it refers to a resource that has not been created
-// yet. If a round makes no progress, run breaks the cycle by creating a group without its pending members.
+// yet. If a round makes no progress, the references form a cycle. To break it, run creates a group without the members
+// that do not exist yet.
 func (j *bulkJob) run(ctx context.Context) {
 	for {
 		progress := false
@@ -214,8 +215,8 @@ func referencedBulkIDs(operation *bulkOperation) map[string]bool {
 	return found
 }
 
-// breakCycle runs the first waiting operation without its pending members, and queues a PATCH that adds them once they
-// exist. It returns false if no operation is waiting or failOnErrors has been reached.
+// breakCycle runs the first waiting operation, leaving out the group members that do not exist yet. It queues a PATCH
+// to add them later. It returns false if no operation is waiting or the failOnErrors limit has been reached.
 func (j *bulkJob) breakCycle(ctx context.Context) bool {
 	i := slices.IndexFunc(j.operations, func(operation *bulkOperation) bool { return !operation.done })
 	if i < 0 || j.hasReachedErrorLimit() {

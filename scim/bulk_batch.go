@@ -16,8 +16,8 @@ import (
 const maxConcurrentSteps = 128
 
 // nextBatch returns the next steps that can run concurrently, beginning at the given index. Operations can run
-// concurrently if their order does not affect the result. They must use the same method, have no bulkId references, and
-// not affect the same IDs, names or email addresses (see bulkStep.claims).
+// concurrently if their order does not affect the result. This requires that they use the same method, have no bulkId
+// references, and share no IDs, names or email addresses (see bulkStep.claims).
 func (j *bulkJob) nextBatch(ctx context.Context, start int) []*bulkStep {
 	first := j.newStep(ctx, j.operations[start])
 	steps, claimed := []*bulkStep{first}, make(map[string]bool)
@@ -55,8 +55,8 @@ func (j *bulkJob) maxBatchSize() int {
 	return maxConcurrentSteps
 }
 
-// tryAcquireClaims adds the step's claims to the given set. If another step already holds one of the claims, tryAcquireClaims adds
-// nothing and returns false.
+// tryAcquireClaims adds the IDs, names and email addresses that the step affects to the given set. If any of them is already in
+// the set, tryAcquireClaims adds nothing and returns false.
 func (s *bulkStep) tryAcquireClaims(claimed map[string]bool) bool {
 	if slices.ContainsFunc(s.claims, func(text string) bool { return claimed[text] }) {
 		return false

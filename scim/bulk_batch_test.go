@@ -15,7 +15,7 @@ import (
 	"domicile/scim"
 )
 
-// Unrelated new users are proposed concurrently. If two users have the same name, the first one wins.
+// Unrelated users are created concurrently. If two users have the same name, the first one wins.
 func TestBulk_createsUnrelatedUsersConcurrently(t *testing.T) {
 	env := newTestEnv(t)
 	const users = 20
@@ -98,7 +98,7 @@ func TestBulk_matchesSequentialExecution(t *testing.T) {
 
 const existingUserCount = 8
 
-// createExistingUsers creates the users that the random operations change, and returns their IDs by name.
+// createExistingUsers creates the users on which the random operations act, and returns their IDs keyed by name.
 func (env *testEnv) createExistingUsers(t *testing.T) map[string]string {
 	t.Helper()
 	ids := make(map[string]string)
@@ -113,8 +113,8 @@ func (env *testEnv) createExistingUsers(t *testing.T) map[string]string {
 // bulkOperationBuilder returns the JSON of a bulk operation, given the IDs of the existing users and the operation's index.
 type bulkOperationBuilder func(ids map[string]string, number int) string
 
-// randomOperations returns random operations, grouped into runs that use the same HTTP method. The operations affect a
-// small set of users whose names, external IDs and email addresses often collide.
+// randomOperations returns random operations, in which consecutive operations often use the same HTTP method. They
+// affect a small set of users whose names, external IDs and email addresses often collide.
 func randomOperations(rng *rand.Rand) []bulkOperationBuilder {
 	var operations []bulkOperationBuilder
 	for len(operations) < 40 {
@@ -152,8 +152,8 @@ func randomOperations(rng *rand.Rand) []bulkOperationBuilder {
 	return operations
 }
 
-// describeUsers describes the users, omitting values that differ between test environments. The description includes
-// the order in which a lookup by external ID returns them.
+// describeUsers returns a description of each user, omitting values that differ between test environments. It also
+// records the order in which a lookup by external ID returns the users.
 func (env *testEnv) describeUsers() (list []string) {
 	o := env.currentOrganization()
 	for u := range o.AllUsers() {

@@ -83,7 +83,7 @@ func (s *bulkStep) selectHandler(ctx context.Context, id string, c Conditions) e
 		s.claims = append([]string{user.UserNameKey, user.ExternalID}, user.Emails...)
 		return err
 	case "PUT":
-		s.exclusive = true // a PUT may reuse a name that an earlier operation releases
+		s.exclusive = true // a PUT may need a name that an earlier operation makes available
 		s.run = func(ctx context.Context) (Response, error) { return s.replace(ctx, id, &Query{}, c) }
 	case "PATCH":
 		s.exclusive = s.exclusive || containsName(s.operation.data, "userName")

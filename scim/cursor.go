@@ -13,7 +13,7 @@ import (
 type pagePosition struct {
 	kind      Kind
 	number    directory.Number
-	sortValue []byte // JSON document that contains only the resource's sort value; nil if the list is not sorted
+	sortValue []byte // the resource's sort value, as a JSON document; nil if the list is not sorted
 }
 
 // cursor is a position in the results of a query (RFC 9865 §2). It is sealed and handed to the client, so the service

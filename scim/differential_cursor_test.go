@@ -69,7 +69,7 @@ func checkCursorPagination(t *testing.T, seed uint64) {
 	}
 }
 
-// queryIDs runs a query as a single page, and returns the IDs in response order.
+// queryIDs fetches all results of a query in one page, and returns their IDs in response order.
 func (env *randomEnv) queryIDs(t testing.TB, kinds []scim.Kind, q scim.Query) (list []string) {
 	t.Helper()
 	q.HasCursor, q.Count = false, scim.MaxPage

@@ -35,7 +35,7 @@ type pagination struct {
 	DefaultPaginationMethod string `json:"defaultPaginationMethod"`
 	DefaultPageSize         int    `json:"defaultPageSize"`
 	MaxPageSize             int    `json:"maxPageSize"`
-	CursorTimeout           int    `json:"cursorTimeout"` // seconds
+	CursorTimeout           int    `json:"cursorTimeout"` // in seconds
 }
 
 type authenticationScheme struct {

@@ -198,7 +198,7 @@ type dryRunLedger struct {
 	effects []api.ScimEffect
 }
 
-// stagedMembers holds the member IDs that were staged for a large change.
+// stagedMembers holds the member IDs of a large group change, which arrives in several parts.
 type stagedMembers struct{ add, remove []directory.ResourceID }
 
 // View implements state.Viewer.
@@ -267,7 +267,8 @@ func lookupName(o *state.Organization, kind Kind, id directory.ResourceID) strin
 	return ""
 }
 
-// filterByMembership returns the IDs that belong to the group if isMember is true, or those that do not if it is false.
+// filterByMembership filters ids by membership in the group. It keeps the members if isMember is true, and the
+// non-members otherwise.
 func filterByMembership(o *state.Organization, group directory.ResourceID, ids []directory.ResourceID, isMember bool) []string {
 	g, ok := o.Group(group)
 	if !ok {

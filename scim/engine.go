@@ -16,7 +16,7 @@ import (
 type Deps struct {
 	Proposer command.Proposer
 	Viewer   state.Viewer
-	// Try applies a command to a temporary copy of a view (fsm.DryRun). If it is nil, dry runs are disabled.
+	// Try applies a command to a temporary copy of a view; see fsm.DryRun. If Try is nil, dry runs are disabled.
 	Try      func(*state.View, command.Command) (command.Result, *state.View)
 	Region   directory.Region   // this region; its URL is the prefix of resource locations
 	Regions  []directory.Region // all regions; used to direct callers to the correct region
@@ -55,7 +55,7 @@ func New(deps Deps) *Engine {
 	}}
 }
 
-// Kind identifies a resource type. A query on the server root orders its results by Kind.
+// Kind identifies a resource type. A query across all resource types orders its results by Kind.
 type Kind uint8
 
 // The resource types of RFC 7643 §4.
@@ -67,7 +67,7 @@ const (
 
 var kindNames = [kinds + 1]string{"User", "Group", ""}
 
-// String returns the resource type's name, as in meta.getResourceType.
+// String returns the resource type's name, as it appears in meta.resourceType.
 func (k Kind) String() string { return kindNames[k] }
 
 // endpoint returns the path of the resource type, relative to the base URL.
@@ -77,7 +77,7 @@ func (k Kind) endpoint() string { return [kinds + 1]string{"/Users", "/Groups", 
 // identity provider, and every resource location starts with it.
 func (e *Engine) BaseURL(org directory.OrganizationID) string { return e.Region.SCIMBase(org) }
 
-// dialect returns the set of quirks that are tolerated for a profile.
+// dialect returns the set of quirks that are tolerated for the given SCIM client profile.
 func (e *Engine) dialect(p directory.SCIMProfile) schema.Dialect {
 	if d, ok := e.dialects[p]; ok {
 		return d

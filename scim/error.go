@@ -83,7 +83,7 @@ var errorMappings = map[directory.Kind]errorMapping{
 	directory.KindTooLarge:        {statusTooLarge, ""},
 	directory.KindUnavailable:     {statusUnavailable, ""},
 	directory.KindExpired:         {statusUnavailable, ""},
-	// The organization moved during this request. A retry will learn the new location.
+	// The organization moved during this request. The client gets the new location when it retries.
 	directory.KindMoved: {statusUnavailable, ""},
 }
 
@@ -130,7 +130,7 @@ func fromLedgerError(ledgerErr *directory.Error) *Error {
 	return scimErr
 }
 
-// ceilSeconds rounds d up to whole seconds. The result is at least 1, because clients only accept positive integers.
+// ceilSeconds rounds d up to whole seconds. The result is at least 1, because clients accept only positive integers.
 func ceilSeconds(d time.Duration) int { return max(1, int(math.Ceil(d.Seconds()))) }
 
 // notFoundError returns the 404 error for a resource that does not exist or is not visible to the actor.

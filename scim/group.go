@@ -13,8 +13,9 @@ import (
 	"domicile/scim/schema"
 )
 
-// maxMembersInResponse is the size of the largest group that a PATCH response includes. For larger groups, the response
-// is a 204, which RFC 7644 §3.5.2 allows. Clients time out on large responses, and they already know what they sent.
+// maxMembersInResponse is the largest number of members for which a PATCH returns the group. For larger groups, the
+// response is a 204, which RFC 7644 §3.5.2 allows. Clients time out on large responses, and they already know what they
+// sent.
 const maxMembersInResponse = 200
 
 // maxUnknownListed is the maximum number of unknown members that an error message lists.
@@ -34,10 +35,9 @@ func (t *resourceTypes) toGroupFields(o schema.Object) (command.GroupFields, err
 	}, nil
 }
 
-// findMembers looks up the members that a client sent, and returns them in creation order. In some dialects, members
-// that do not exist or are not visible are skipped, so that one outdated ID does not block the other changes. This
-// happens only if the request has at least one valid member. Set hasOtherMembers if another part of the request
-// contains one.
+// findMembers looks up the members that a client sent, and returns them in creation order. For some SCIM clients, it
+// skips unknown members, so that one outdated ID does not block the other changes. It does so only if the request has
+// at least one valid member. Set hasOtherMembers if a valid member appears elsewhere in the request.
 func (r *request) findMembers(o *state.Organization, members []schema.Member, hasOtherMembers bool) ([]record, error) {
 	found := make([]record, 0, len(members))
 	var unknown []string // holds at most maxUnknownListed+1 IDs
@@ -129,7 +129,7 @@ func (r *request) tryCreateGroup(ctx context.Context, id directory.ResourceID, q
 }
 
 // checkGroupName returns a conflict error if the group's name is taken. This early check runs only for large changes,
-// to avoid staging members for a command that will fail. The ledger makes the final check.
+// to avoid sending many members to the ledger for a command that will fail. The ledger makes the final check.
 func (v *view) checkGroupName(fields *command.GroupFields, id directory.ResourceID, members int) error {
 	if !needsStaging(members) {
 		return nil

@@ -53,9 +53,9 @@ func (e *Engine) parseImported(
 	return t, parsed, leftOut, nil
 }
 
-// FindOrganizationByLegacyPath finds the organization for a request that was sent to a legacy base path, that is, the path of the
-// organization's previous SCIM service. The token identifies the organization, so all organizations can share one path.
-// FindOrganizationByLegacyPath does not authenticate the request.
+// FindOrganizationByLegacyPath finds the organization for a request that was sent to the base path of its previous SCIM
+// service. The token identifies the organization, so several organizations can share one path. This method does not
+// authenticate the request.
 func (e *Engine) FindOrganizationByLegacyPath(ctx context.Context, path, authorization string) (directory.OrganizationID, bool) {
 	view, err := e.Viewer.View(ctx, state.Local())
 	if err != nil {

@@ -8,7 +8,8 @@ import (
 	"domicile/scim/filter"
 )
 
-// index finds the resources that match a comparison of the form "path op value", without a scan. The result is exact.
+// index finds the resources that match a comparison of the form "path op value", without a scan. It returns no false
+// positives.
 type index struct {
 	path   string // in canonical form, as in filter.Compare
 	op     filter.Op
@@ -61,8 +62,8 @@ var indexedAttributes = [kinds]string{
 	Groups: "id, displayName, externalId, members.value",
 }
 
-// findIndex returns the index that can evaluate a comparison, along with the rank of that index. It returns nil and -1
-// if no index applies. No index is used for an empty value, because empty values are never stored.
+// findIndex returns the index that can evaluate a comparison, and its position in indexes. It returns nil and -1 if no
+// index applies. No index is used for an empty value, because empty values are never stored.
 func findIndex(kind Kind, path string, op filter.Op, value string) (x *index, rank int) {
 	for i := range indexes[kind] {
 		if x := &indexes[kind][i]; value != "" && x.path == path && x.op == op {

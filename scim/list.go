@@ -33,7 +33,7 @@ type compiledQuery struct {
 	selection  selection
 	filterText string
 	sortText   string
-	start      int // zero-based
+	start      int // zero-based index of the first result
 	count      int
 	useCursor  bool   // whether the query uses cursor-based pagination
 	cursor     string // empty for the first page
@@ -93,8 +93,7 @@ func (r *request) list(ctx context.Context, params *Query) (Response, error) {
 // bothKinds lists the resource types of a query on the server root, in response order.
 var bothKinds = [kinds]Kind{Users, Groups}
 
-// concreteKinds returns the resource types that k stands for: k itself if it is a specific type, or both Users and Groups
-// otherwise.
+// concreteKinds returns k alone if it is a specific resource type. Otherwise it returns both Users and Groups.
 func (k Kind) concreteKinds() []Kind {
 	if k == kinds {
 		return bothKinds[:]
@@ -102,8 +101,8 @@ func (k Kind) concreteKinds() []Kind {
 	return bothKinds[k : k+1]
 }
 
-// compileQuery validates a query against the organization's schemas and decodes its cursor. The position is nil for the
-// first page.
+// compileQuery validates a query against the organization's schemas and decodes its cursor into a page position. The
+// position is nil for the first page.
 func (r *request) compileQuery(t *resourceTypes, params *Query) (*compiledQuery, *pagePosition, error) {
 	q := &compiledQuery{
 		scope: "root", selection: t.compileSelection(params), filterText: params.Filter,

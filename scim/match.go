@@ -23,7 +23,7 @@ type matcher struct {
 	pos     *pagePosition
 	budget  int
 	total   int
-	hits    []matchedRecord // all matches if the list is sorted; otherwise one page plus one extra match
+	hits    []matchedRecord // all matches if the list is sorted; otherwise at most one more than the page size
 	partial schema.Object   // the current record, with only the attributes that the query needs; reused for each record
 }
 
@@ -125,8 +125,8 @@ func (m *matcher) loadAttributes(attrs *neededAttributes, r *record) (schema.Obj
 	return m.partial, err
 }
 
-// mayBeOnPage reports whether the latest match can be on the requested page. If the list is not sorted, matches are
-// found in response order.
+// mayBeOnPage reports whether the match that was just found could be on the requested page. In an unsorted list,
+// matches are found in response order, so the other pages can be skipped.
 func (m *matcher) mayBeOnPage(r *record) bool {
 	switch {
 	case m.q.sortText != "":
@@ -139,8 +139,7 @@ func (m *matcher) mayBeOnPage(r *record) bool {
 	return m.total > m.q.start
 }
 
-// buildPage builds a page from the first matches in the window, up to the requested count. It stores the records in the
-// buffer.
+// buildPage builds a page from the given matches, up to the requested count. It stores the records in the buffer.
 func (m *matcher) buildPage(window []matchedRecord, b *buffer) (page, error) {
 	found := page{total: m.total, hasMore: len(window) > m.q.count}
 	window = window[:min(len(window), m.q.count)]
@@ -155,7 +154,7 @@ func (m *matcher) buildPage(window []matchedRecord, b *buffer) (page, error) {
 	return found, err
 }
 
-// compare orders two matches by sort key. Matches with equal keys are ordered by resource type, then by creation.
+// compare orders two matches by sort key. Ties are broken by resource type, then by creation order.
 func (m *matcher) compare(a, b matchedRecord) int {
 	return cmp.Or(m.sortOrder().Compare(a.key, b.key), cmp.Compare(a.kind, b.kind), cmp.Compare(a.number, b.number))
 }

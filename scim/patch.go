@@ -170,8 +170,8 @@ func (v *view) findMatchingMembers(current record, n filter.Node, add []record) 
 }
 
 // groupPatchResponse returns the response to a group PATCH. By default, a small group is returned in the body, and a
-// large group results in a 204. If the response lists members, groupPatchResponse first waits for a view that includes
-// the write. It does not wait if the view from before the write already shows that the group is large.
+// large group results in a 204. To list the members, groupPatchResponse waits for a view that includes the write. It
+// skips the wait if it already knows that the response will be a 204.
 func (r *request) groupPatchResponse(
 	ctx context.Context, v *view, group record, removed int, seq uint64, opts responseOptions,
 ) (Response, error) {

@@ -16,14 +16,15 @@ import (
 // finds all resources of that type.
 type plan struct {
 	kind Kind
-	// index is used to look up candidates by p.value. If index is nil, every resource is a candidate.
+	// index is used to look up the candidates that match the plan's value. If index is nil, every resource is a
+	// candidate.
 	index *index
 	value string
 	// members lists the IDs of members that every matching group must contain. The list lets the plan evaluate the
 	// filter `members.value eq "id"` without loading the members.
 	members []directory.ResourceID
-	// substring is a case-folded string that must occur in a name or email address of each candidate. It only narrows
-	// the candidates; the filter is still evaluated.
+	// substring is case-folded text that must occur in a candidate's name or email address. It only narrows the search;
+	// the filter is still evaluated.
 	substring string
 	// stringFilters are comparisons that each test one string attribute of a user. They let a scan reject most users
 	// cheaply.

@@ -22,7 +22,7 @@ type Query struct {
 	HasFilter  bool // distinguishes an empty filter, which is an error, from no filter
 	SortBy     string
 	SortOrder  string
-	StartIndex int // 1-based; smaller values mean 1
+	StartIndex int // 1-based; values below 1 are treated as 1
 	Count      int // valid if HasCount is set; negative values mean 0
 	HasCount   bool
 	Cursor     string // valid if HasCursor is set; an empty cursor requests the first page
@@ -65,7 +65,7 @@ func (q *Query) setParameter(name, value string) error {
 			name = strings.ToLower(plain)
 		}
 	}
-	if strings.Contains(value, "%20") { // if a client encodes spaces as %20, "+" is a literal plus sign (RFC 3986 §3.4)
+	if strings.Contains(value, "%20") { // a client that encodes spaces as %20 uses "+" as a literal plus sign (RFC 3986 §3.4)
 		value = strings.ReplaceAll(value, "+", "%2B")
 	}
 	text, err := url.QueryUnescape(value)

@@ -336,8 +336,8 @@ func TestList_rejectsMismatchedOrExpiredCursor(t *testing.T) {
 	}
 }
 
-// TestListAll checks that a query on the server root lists users and then groups, with both index and cursor
-// pagination.
+// TestListAll checks that a query on the server root lists users and then groups, with both index-based and
+// cursor-based pagination.
 func TestListAll(t *testing.T) {
 	env := newTestEnv(t)
 	var want []string
@@ -384,7 +384,8 @@ func TestListAll(t *testing.T) {
 	}
 }
 
-// TestRender_givesSameOutputWithAndWithoutDecoding checks that splicing and decoding produce the same representation of a resource.
+// TestRender_givesSameOutputWithAndWithoutDecoding checks that a resource is rendered the same way whether or not its
+// stored JSON is decoded first.
 func TestRender_givesSameOutputWithAndWithoutDecoding(t *testing.T) {
 	env := newTestEnv(t)
 	u := env.create(t, scim.Users, fmt.Sprintf(benchUser, 1))

@@ -10,7 +10,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// record is a user or a group, in the form from which responses are rendered.
+// record holds the data needed to render a user or a group in a response.
 type record struct {
 	kind       Kind
 	source     directory.Source
@@ -22,9 +22,10 @@ type record struct {
 	attributes string // the stored document; if empty, user.Attributes is used
 	user       *directory.User
 	group      *directory.Group
-	// decoded caches the decoded attributes if the request has already parsed them. It must not be modified.
+	// decoded holds the parsed document, if the request has already parsed it. It must not be modified.
 	decoded schema.Object
-	// links holds the members of a group that was just written, because the view does not include that write yet.
+	// links holds the members of a group that was just written. They cannot be read from the view, which does not
+	// include that write yet.
 	links []record
 }
 
@@ -64,8 +65,8 @@ func (r record) afterWrite(attributes string, result command.Result) record {
 	return r
 }
 
-// isNew reports whether the record was just created. A new record has no ledger number yet, and is not a member of any
-// group.
+// isNew reports whether the record was just created. The ledger has not numbered a new record yet, and it is not a
+// member of any group.
 func (r record) isNew() bool { return r.number == 0 }
 
 // isVisible reports whether the identity provider can see the record. An identity provider sees only the resources that
@@ -98,8 +99,8 @@ func (r record) externalID() string {
 	return r.user.ExternalID
 }
 
-// findRecord returns the visible record with the given ID. An imported record can also be found by the ID that it had
-// in the previous service.
+// findRecord returns the visible record with the given ID. An imported record can also be found by its ID in the
+// service that it was imported from.
 func findRecord(o *state.Organization, kind Kind, id string) (record, bool) {
 	if localID, ok := o.ResolveSCIMID(kind == Groups, id); ok {
 		id = string(localID)
@@ -121,8 +122,8 @@ func findRecord(o *state.Organization, kind Kind, id string) (record, bool) {
 	return r, r.isVisible()
 }
 
-// findUserOrGroup returns the visible user or group with the given ID, since a member can be either. If a user and a
-// group were imported with the same ID, it returns the user.
+// findUserOrGroup returns the visible user or group with the given ID. It is used for group members, which can be of
+// either type. If a user and a group were imported with the same ID, it returns the user.
 func findUserOrGroup(o *state.Organization, id directory.ResourceID) (record, bool) {
 	if r, ok := findRecord(o, Users, string(id)); ok {
 		return r, true
@@ -185,8 +186,7 @@ func recordsFrom(o *state.Organization, kind Kind, position int) iter.Seq[record
 	return visibleRecords(o.GroupsBySource(directory.SourceSCIM, position), groupRecord)
 }
 
-// recordsAfter returns an iterator over the visible records of a resource type whose number is greater than n, in
-// creation order.
+// recordsAfter is like recordsFrom, but starts after the record with ledger number n.
 func recordsAfter(o *state.Organization, kind Kind, n directory.Number) iter.Seq[record] {
 	if kind == Users {
 		return visibleRecords(o.UsersAfter(directory.SourceSCIM, n), userRecord)

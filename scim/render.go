@@ -31,7 +31,7 @@ type selection struct {
 	// spliced is true if the response can be built by prepending a few attributes to the stored JSON, without decoding
 	// it.
 	spliced bool
-	// members is true if a spliced response includes the group's members.
+	// members is true if the response includes the group's members. It applies only if spliced is true.
 	members    bool
 	projection [kinds]schema.Projection
 }
@@ -200,8 +200,8 @@ func (v *view) location(r *record) string {
 // maxIndirect is the maximum number of groups that are visited to find indirect memberships.
 const maxIndirect = 1000
 
-// findIndirectGroups returns the groups that transitively contain the direct groups, nearest first. Each group is visited
-// once, so cycles are safe.
+// findIndirectGroups returns all ancestors of the given groups, nearest first. Each group is visited once, so cycles are
+// safe.
 func findIndirectGroups(o *state.Organization, direct []directory.Number) []record {
 	if !slices.ContainsFunc(direct, o.IsInAnyGroup) {
 		return nil

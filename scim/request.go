@@ -17,12 +17,12 @@ type request struct {
 	*Engine
 	Actor
 	dialect   schema.Dialect
-	kind      Kind   // set to the constant kinds if the request is not for a specific resource type
+	kind      Kind   // the resource type, or the special value kinds if the request has no specific type
 	operation string // metric label
 	quirks    schema.Quirks
 	note      directory.SyncNote // sync log data that is attached to the write command
 
-	// These fields describe a failure in the sync log.
+	// The following fields are used to describe a failed request in the sync log.
 	id               string
 	name             string
 	body             requestBody
@@ -37,15 +37,15 @@ func (e *Engine) newRequest(a Actor, method directory.SyncMethod, operation stri
 	}
 }
 
-// finish updates the metrics and the sync log. Operations defer it with pointers to their named results.
+// finish updates the metrics and the sync log. Callers defer it, passing pointers to their named results.
 func (r *request) finish(resp *Response, err *error) {
 	resp.Quirks = r.quirks
 	r.Metrics.recordOperation(r.kind, r.operation, resp, *err)
 	r.recordOutcome(resp, *err)
 }
 
-// recordOutcome adds a sync log entry for a request that no command has logged. It does so only if the request failed,
-// or if the request changed nothing and some of its input was ignored.
+// recordOutcome adds a sync log entry if the request failed, or if it changed nothing and some of its input was
+// ignored. Successful writes are logged by their ledger command instead.
 func (r *request) recordOutcome(resp *Response, err error) {
 	r.copyQuirksToNote()
 	switch {
@@ -56,8 +56,9 @@ func (r *request) recordOutcome(resp *Response, err error) {
 	}
 }
 
-// hasIgnoredInput reports whether any input was ignored that might have changed the resource. List elements without a
-// value count in a PATCH, which contains only intended changes. They do not count in a PUT, where they are routine.
+// hasIgnoredInput reports whether the request ignored any input that might have changed the resource. In a PATCH, a
+// list element without a value counts as such input, because a PATCH contains only intended changes. In a PUT, such
+// elements are common and do not count.
 func (r *request) hasIgnoredInput() bool {
 	return len(r.note.Ignored) > 0 ||
 		r.note.Method == directory.SyncPatch && slices.Contains(r.note.Quirks, schema.LabelsOnly.Name())
@@ -113,7 +114,8 @@ func (r *request) propose(ctx context.Context, p command.Payload) (command.Resul
 	return r.proposeCommand(ctx, command.Command{Organization: r.Organization, Actor: r.actorName(), Note: &note, Payload: p})
 }
 
-// proposeWithoutLogEntry is like propose, but adds no sync log entry. It is used for the staged parts of a write.
+// proposeWithoutLogEntry is like propose, but adds no sync log entry. It is used for the parts of a write that is too
+// large for one command.
 func (r *request) proposeWithoutLogEntry(ctx context.Context, p command.Payload) error {
 	_, err := r.proposeCommand(ctx, command.Command{Organization: r.Organization, Actor: r.actorName(), Payload: p})
 	return err

@@ -14,7 +14,7 @@ import (
 // resourceTypes holds the resource types of an organization: the standard ones, extended by the organization's own
 // schemas. It is immutable.
 type resourceTypes struct {
-	version uint64 // state.Organization.SchemasVersion
+	version uint64 // the SchemasVersion of the organization when these types were built
 	byKind  [kinds]*schema.ResourceType
 	// returnsAll is true if every stored attribute is returned by default.
 	returnsAll bool

@@ -86,8 +86,8 @@ func (c Conditions) checkIfMatch(version uint64) error {
 			truncateETags(c.IfMatch)}
 }
 
-// truncateETags shortens a list of entity tags for an error message. It adds no quotes, because the tags are already
-// quoted.
+// truncateETags shortens a list of entity tags for an error message. It does not quote the result, because the tags are
+// already quoted.
 func truncateETags(header string) string {
 	const maxLength = 64
 	if strings.ContainsFunc(header, isUnprintable) {

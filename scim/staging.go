@@ -12,7 +12,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// needsStaging reports whether a change to the given number of members is too large for one command.
+// needsStaging reports whether a change that affects this many members is too large for one command.
 func needsStaging(members int) bool { return members > directory.MaxStagedIDs }
 
 // proposeWithMembers changes members atomically, using the given function to propose the command. A large change is

@@ -137,8 +137,8 @@ func TestStaging_retriesExpiredChange(t *testing.T) {
 	}
 }
 
-// A large change is rejected before anything is staged if the group name is already taken. If too many changes are
-// already staged, the client is told to retry.
+// If the group name is already taken, a large change is rejected before any of its parts are written. If too many large
+// changes are pending, the client is told to retry.
 func TestStaging_rejectsConflictsAndFullQueue(t *testing.T) {
 	env := newTestEnv(t)
 	users := env.seedUsers(t, largeChange)

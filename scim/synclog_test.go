@@ -38,8 +38,8 @@ func newTestEnvWithRecorder(t testing.TB) *testEnv {
 	return env
 }
 
-// TestSyncLog_recordsWritesButNotNoOps checks that a write adds one row if it changes something, and that no-ops and
-// reads add none.
+// TestSyncLog_recordsWritesButNotNoOps checks that a write adds one row if it changes something, and that reads and
+// no-op writes add none.
 func TestSyncLog_recordsWritesButNotNoOps(t *testing.T) {
 	env := newTestEnvWithRecorder(t)
 	id := env.create(t, scim.Users,

@@ -11,7 +11,7 @@ func appendUint(out []byte, n uint64) []byte { return strconv.AppendUint(out, n,
 const (
 	// timeLength is the number of bytes that appendTime appends.
 	timeLength = len("2026-01-31T12:00:00.000Z")
-	// maxTime is the end of the year 9999. The leader's timestamps lie between the Unix epoch and maxTime.
+	// maxTime is the end of the year 9999. All ledger timestamps lie between the Unix epoch and maxTime.
 	maxTime directory.Time = 253402300799999999
 )
 
@@ -44,7 +44,7 @@ func appendTime(out []byte, t directory.Time) []byte {
 	return append(out, 'Z')
 }
 
-// digitPairs holds the numbers 0 to 99 with two digits each.
+// digitPairs holds the two-digit strings "00" to "99", concatenated.
 const digitPairs = "00010203040506070809" +
 	"10111213141516171819" +
 	"20212223242526272829" +

@@ -136,9 +136,8 @@ func usesUnknownSchema(quirks []schema.QuirkUse, err error) bool {
 }
 
 // resolveCreateConflict handles a new user that conflicts with an existing user. If the existing user was imported, the
-// identity provider takes over that user. If the existing user is inactive and has the same externalId, it is assumed
-// to be the same person, and is reactivated if the dialect allows it. In all other cases, the conflict error is
-// returned.
+// identity provider takes over that user. An inactive user with the same externalId is assumed to be the same person,
+// and is reactivated if the client's dialect allows it. In all other cases, the conflict error is returned.
 func (r *request) resolveCreateConflict(
 	ctx context.Context, fields command.UserFields, q *Query, conflictErr error,
 ) (Response, error) {

@@ -41,8 +41,8 @@ type mutation struct {
 
 // mutate writes to an existing resource. It looks up the resource, checks If-Match, and then compiles and proposes the
 // write. After a conflict with another write, it retries on a fresh view (invariant 5). The first attempt takes no
-// lock, so that uncontended writes never wait. Retries are serialized on this node, so that they only compete with
-// other nodes.
+// lock, so that uncontended writes never wait. Retries take a lock, so that they do not conflict with other retries on
+// this node.
 func (r *request) mutate(ctx context.Context, id string, c Conditions, m mutation) (Response, error) {
 	r.id = id
 	for tries := 1; ; tries++ {
@@ -164,11 +164,11 @@ func (r *request) replace(ctx context.Context, id string, q *Query, c Conditions
 	})
 }
 
-// preserveOmitted keeps a PUT from removing certain values. If o omits any of the following, they are copied from the
-// current resource:
+// preserveOmitted prevents a PUT from removing certain values. If o omits any of the following, they are copied from
+// the current resource:
 //   - immutable attributes
-//   - the labels of a multi-valued attribute that was sent as a plain string
-//   - externalId, if the dialect preserves it
+//   - sub-attributes such as "type", if a multi-valued attribute was sent as a plain string
+//   - externalId, if the client's dialect preserves it
 func (r *request) preserveOmitted(rt *schema.ResourceType, current record, o schema.Object) error {
 	externalID := current.externalID()
 	if _, ok := o["externalId"]; !ok && externalID != "" && r.tolerate(schema.KeepExternalID, "externalId") {

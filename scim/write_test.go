@@ -32,8 +32,8 @@ func (env *testEnv) replace(kind scim.Kind, id, body string, c scim.Conditions) 
 	return env.Replace(context.Background(), env.actor, kind, id, []byte(body), scim.Query{}, c)
 }
 
-// injectConcurrentWrite runs the given function once, after the engine has loaded its view and before the engine's next
-// command is applied.
+// injectConcurrentWrite runs the given function once, just before the engine's next command is applied. By then, the
+// engine has already loaded its view.
 func (env *testEnv) injectConcurrentWrite(change func()) {
 	env.ledger.SetBeforeApplyHook(func(command.Command) error {
 		env.ledger.SetBeforeApplyHook(nil)
@@ -195,8 +195,8 @@ func TestWrite_rejectsDuplicateNamesAndUnknownIDs(t *testing.T) {
 	requireSCIMError(t, err, 404, "") // a user ID does not identify a group
 }
 
-// A POST with the userName and externalId of an inactive user reactivates that user under the same ID. Any other use of
-// the name is a conflict.
+// A POST with the userName and externalId of an inactive user reactivates that user under the same ID. Any other POST
+// with that userName is a conflict.
 func TestCreateUser_reactivatesInactiveUser(t *testing.T) {
 	env := newTestEnv(t)
 	body := func(external string, active bool) string {

@@ -10,8 +10,8 @@ import (
 	"domicile/internal/message"
 )
 
-// maxHost is the maximum length in bytes of a domain as the user entered it. A stricter limit of 253 bytes applies
-// after conversion to ASCII.
+// maxHost is the maximum length of a domain name in bytes, before conversion to ASCII. After conversion, the limit is
+// 253 bytes.
 const maxHost = 1000
 
 // ParseDomain parses a domain name and returns its ASCII form. It also accepts a URL, an email address, a domain with a
@@ -159,7 +159,7 @@ func ParseURI(text string) (string, error) {
 func ParseContact(text string) (string, error) {
 	input := trimInput(text)
 	if strings.HasPrefix(input, "mailto:") && !strings.ContainsFunc(input, IsBlank) {
-		// keep the link as is, since it may include a subject
+		// Keep the mailto link unchanged, because it may include a subject.
 		return input, nil
 	}
 	if !strings.Contains(input, "@") || strings.Contains(input, "/") {

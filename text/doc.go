@@ -5,6 +5,6 @@
 // rejected with an error that shows the expected format. Fields in package api declare their kind in a tag, such as
 // text=domain. ARCHITECTURE.md explains how to add a kind.
 //
-// Parsers see only the input, so checks such as whether a domain is available or a team exists are left to other
-// packages. Parsers are idempotent and run in linear time. Their errors quote only the beginning of the input.
+// Parsers see only the input, so other packages check whether, for example, a domain is available or a team exists.
+// Parsers are idempotent and run in linear time. Their errors quote only the beginning of the input.
 package text

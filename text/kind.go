@@ -16,8 +16,8 @@ type Kind struct {
 	split func(string) []string // splits a list into items; nil if lists are not allowed
 }
 
-// kinds holds all kinds, keyed by the name that is used in struct tags. Every parser accepts empty input, because each
-// field decides whether a value is required.
+// kinds holds every Kind, keyed by its name in struct tags. All parsers accept empty input, because whether a value is
+// required depends on the field.
 var kinds = map[string]Kind{
 	"domain": {ParseDomain, splitWords},
 	"email":  {ParseEmail, splitAddresses},
@@ -115,8 +115,8 @@ func trimInput(text string) string {
 	}
 }
 
-// unquote removes one pair of enclosing quotes. It leaves the text unchanged if the same quotation marks also appear
-// between the enclosing pair, as in `"a" and "b"`.
+// unquote removes one pair of enclosing quotes, unless the same quotation marks also appear inside the text, as in `"a"
+// and "b"`.
 func unquote(text string) string {
 	for _, q := range quotes {
 		inner, opened := strings.CutPrefix(text, q.open)

@@ -9,8 +9,8 @@ import (
 	"domicile/internal/message"
 )
 
-// ParseName normalizes a name. It trims spaces and quotes, and replaces special spaces with ordinary ones. For example,
-// text from web pages and word processors often contains no-break spaces.
+// ParseName normalizes a name. It trims spaces and quotes, and replaces Unicode spaces, which are common in pasted
+// text, with ASCII spaces.
 func ParseName(text string) (string, error) {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -58,9 +58,9 @@ func ParseFreeText(text string) (string, error) {
 // credentialChars contains the characters that identity providers use in client IDs and secrets.
 const credentialChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~+/="
 
-// ParseCredential parses a client ID or secret that was copied from an identity provider. Enclosing quotes are removed
-// if the rest of the value contains only credentialChars, because such quotes must have been added during copying. In
-// all other cases the quotes are kept, because they may be part of the value.
+// ParseCredential parses a client ID or secret that was copied from an identity provider. If the text between enclosing
+// quotes contains only credentialChars, the quotes must have been added during copying and are removed. Otherwise they
+// are kept, because they may be part of the value.
 func ParseCredential(text string) (string, error) {
 	value := strings.TrimFunc(text, IsBlank)
 	if inner := unquote(value); inner != "" && strings.Trim(inner, credentialChars) == "" {

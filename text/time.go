@@ -9,8 +9,8 @@ import (
 	"domicile/internal/message"
 )
 
-// units defines the duration units that time.ParseDuration does not support, in terms of units that it does support. A
-// day is 24 hours, and a week is 7 days.
+// units defines the duration units that time.ParseDuration lacks, as multiples of the units it supports. A day is 24
+// hours, and a week is 7 days.
 var units = map[string]struct {
 	factor time.Duration
 	unit   string

@@ -23,7 +23,7 @@ type Difference struct {
 	Roles  []RoleDifference
 	Page   []UserDifference // the users whose access changes, limited to CompareOptions.Size
 	More   bool             // true if there are more affected users after Page
-	Digest string           // two digests are equal if and only if the same users gain and lose the same access
+	Digest string           // hash of the changes; equal digests mean that the same users gain and lose the same access
 }
 
 // TeamDifference describes how a change affects one team.
@@ -49,7 +49,7 @@ type UserDifference struct {
 // CompareOptions selects the page of users that Compare returns, and the time at which access is evaluated.
 type CompareOptions struct {
 	Size   int
-	Source directory.Source // Source and Number are the sort key of the last user on the previous page
+	Source directory.Source // with Number, identifies the last user on the previous page
 	Number directory.Number
 	Now    directory.Time
 }

@@ -27,8 +27,8 @@ func CountMembers(o *state.Organization, id directory.TeamID, now directory.Time
 }
 
 // memberCountCache caches the sizes of one organization's teams. Every change to an organization produces a new
-// *state.Organization, which resets the cache. An expired grant may still be counted until the next reset, which
-// happens at the latest when the ledger deletes the grant.
+// *state.Organization, which resets the cache. An expired grant may therefore still be counted until the ledger deletes
+// it or makes another change.
 type memberCountCache struct {
 	mu    sync.Mutex
 	org   weak.Pointer[state.Organization] // org and teams are guarded by mu

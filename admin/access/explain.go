@@ -61,7 +61,7 @@ func explanationOutcome(o *state.Organization, user *directory.User, e *api.Acce
 
 func explainRole(o *state.Organization, access *directory.Access, role directory.RoleID) api.AccessExplanation {
 	reasons := slices.DeleteFunc(slices.Clone(access.Reasons), func(r directory.Reason) bool {
-		// the owner role includes the administrator role
+		// Keep the reasons for higher roles too. For example, an owner is also an administrator.
 		return r.Role != role && (role.Rank() == 0 || r.Role.Rank() < role.Rank())
 	})
 	out := api.AccessExplanation{

@@ -11,8 +11,8 @@ import (
 	"domicile/text"
 )
 
-// resolveGroupFilter parses and case-folds the patterns of the group filter, which determines which groups become teams.
-// Each entry is split on commas, unless the entry as a whole is already in the filter or matches an existing group.
+// resolveGroupFilter parses and case-folds the group filter's patterns. The filter determines which groups become
+// teams. Each entry is split on commas, unless the whole entry is already in the filter or matches an existing group.
 func (n *nameResolver) resolveGroupFilter(field string, entries []string) []string {
 	folded := make([]string, 0, len(entries))
 	for i, entry := range entries {

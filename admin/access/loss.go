@@ -44,8 +44,8 @@ func toAPILossReason(step *directory.LossStep) api.LossCause {
 	return api.LossCause{Description: fmt.Sprintf(text, values...), Reason: text, Values: values}
 }
 
-// FindLargestLossStep returns the step that affected the most users. It considers only the first 1,000 steps of the loss,
-// and returns nil if no step was recorded.
+// FindLargestLossStep returns the step of a loss that affected the most users, or nil if no step was recorded. A step is
+// one command that revoked access. Only the first 1,000 steps are considered.
 func FindLargestLossStep(o *state.Organization, l *directory.Loss) (largest *directory.LossStep) {
 	const maxSteps = 1000
 	n := 0
@@ -77,8 +77,8 @@ func (s *Service) ListLosses(ctx context.Context, call api.Call, in api.Paging) 
 	}, nil
 }
 
-// isLossVisible reports whether the API should show a loss. A loss is shown as long as it can be restored or some of its
-// restored access is still active.
+// isLossVisible reports whether the API should show a loss. A loss is shown while it can still be restored, and while
+// any access restored from it is still active.
 func (s *Service) isLossVisible(l *directory.Loss) bool {
 	return l.Restored+l.Regranted > 0 || !l.Expired(s.now())
 }
@@ -181,8 +181,8 @@ func (s *Service) iterateAffectedUsers(o *state.Organization, loss *directory.Lo
 	}
 }
 
-// iterateRestoredAccess returns an iterator over a loss's restored access that is still active. The results are sorted by user
-// number, starting after n.
+// iterateRestoredAccess returns an iterator over the access that was restored from a loss and is still active. The
+// results are sorted by user number, starting after n.
 func iterateRestoredAccess(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[directory.LossFact] {
 	if loss.Regranted == 0 {
 		return o.MembershipsRestoredFrom(loss.Seq, n)
@@ -251,7 +251,7 @@ func toAPIAffectedUser(o *state.Organization, loss *directory.Loss, p *affectedU
 	return out
 }
 
-// withLossCause copies the time, actor and reason from a loss step to a lost item. The step may be nil.
+// withLossCause returns the item with the time, actor and reason of the loss step that removed it. The step may be nil.
 func withLossCause(item api.LostThing, step *directory.LossStep) api.LostThing {
 	if step == nil {
 		return item
@@ -295,8 +295,8 @@ func (a *currentAccess) describeGroup(number directory.Number) api.LostGroup {
 	return group
 }
 
-// describeAccess returns a lost team membership or role, with its current status. For old losses that have no recorded
-// steps, the step argument is nil and only the restored access is known.
+// describeAccess describes a lost team membership or role, with its current status. Old losses have no recorded steps.
+// For these, step is nil and only the restored access is described.
 func (a *currentAccess) describeAccess(loss *directory.Loss, step *directory.LossStep) (items []api.LostThing) {
 	if step == nil {
 		for _, grant := range a.grants {
@@ -385,7 +385,7 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 	return api.LossRestored{Loss: toAPILoss(o, loss), Skipped: leftOut}, nil
 }
 
-// parseLossSelector returns the part of a loss that a request selects.
+// parseLossSelector converts a request's filters, such as groups and a time range, to a selector for the access to restore.
 func parseLossSelector(
 	o *state.Organization, loss *directory.Loss, in *api.LossRestoration,
 ) (part directory.LossSelector, err error) {
@@ -441,7 +441,7 @@ func (s *Service) EndRestoration(ctx context.Context, call api.Call, in api.Rest
 	for fact := range iterateRestoredAccess(o, loss, 0) {
 		p, ok := find(fact.User)
 		if ok && (in.User == "" || in.User == string(p.user.ID)) && !slices.Contains(ids[max(0, len(ids)-1):], p.user.ID) {
-			// Facts are sorted by user, so checking the last ID in the list is enough to avoid duplicates.
+			// The records are sorted by user, so comparing with the last ID in the list is enough to avoid duplicates.
 			ids = append(ids, p.user.ID)
 		}
 	}

@@ -48,8 +48,8 @@ func activeUsers(o *state.Organization, numbers iter.Seq[directory.Number]) iter
 	}
 }
 
-// groupMemberIterators returns two iterator functions: one for a group's provisioned members and one for its restored
-// members.
+// groupMemberIterators returns two functions that iterate over a group's members. One yields the provisioned members,
+// and the other yields the members whose lost membership was restored.
 func groupMemberIterators(o *state.Organization) []func(group, n directory.Number) iter.Seq[directory.Number] {
 	return []func(group, n directory.Number) iter.Seq[directory.Number]{o.MembersAfter, o.RestoredMembers}
 }
@@ -100,7 +100,7 @@ func mergeNextBatch(sources []userSource, after directory.Number) (users []*dire
 		count := 0
 		for user := range source(after) {
 			users = append(users, user)
-			if count++; count == batchSize { // end the batch here, so that this source's unread users are not skipped
+			if count++; count == batchSize { // this source may have more users, so the batch must not extend past this one
 				end, more = min(end, user.Number), true
 				break
 			}

@@ -60,7 +60,7 @@ func (s *Service) applyToCopy(call api.Call, c *mappingChange) (*state.Organizat
 	return ledger.FindOrganization(view, call)
 }
 
-// syncWindow is how long a sync is assumed to keep running after the identity provider's last change.
+// syncWindow is how recent the identity provider's last change must be for a sync to count as still running.
 const syncWindow = directory.Time(60 * 1_000_000)
 
 // maxPreviewTeams limits the number of teams in a preview.
@@ -103,8 +103,8 @@ func toAPIPreview(o *state.Organization, next *directory.Rules, d Difference, no
 	return out
 }
 
-// findNameCollisions returns the invited and just-in-time users whose names conflict with users that the identity provider
-// tried to provision. The most recent conflict comes first. Only conflicts that are still in the sync log are found.
+// findNameCollisions returns the invited and just-in-time users whose names caused a conflict during provisioning, most
+// recent first. It finds only conflicts that are still in the sync log.
 func findNameCollisions(o *state.Organization, converted []directory.ResourceID) []api.Collision {
 	var found []api.Collision
 	seen := make(map[directory.Number]bool)

@@ -372,7 +372,7 @@ func TestMembers_matchesFullScan(t *testing.T) {
 			}
 			var got []directory.ResourceID
 			after := directory.Number(0)
-			for more := true; more; { // simulate pages of one member
+			for more := true; more; { // read one member at a time to simulate pagination
 				more = false
 				for user := range access.TeamMembers(o, id, after, r.now()) {
 					got = append(got, user.ID)

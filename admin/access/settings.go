@@ -149,8 +149,8 @@ func (n *nameResolver) recordError(field, format string, args ...any) {
 	}
 }
 
-// recordLookupError records an error for a name that has no match or several matches. The last two parameters are the format
-// strings for these two cases.
+// recordLookupError records an error for a name that has no match or several matches. The caller provides a format
+// string for each case.
 func (n *nameResolver) recordLookupError(field, name string, found int, missing, ambiguous string) {
 	const maxNameLength = 128 // longer names are truncated in the error message
 	if found == 0 {
@@ -214,8 +214,9 @@ func (n *nameResolver) resolveGroup(field, name, givenName string) directory.Res
 	return origin
 }
 
-// lookupGroup returns the origin ID of a group, given the group's ID, origin ID or unique name. The ID of a deleted
-// group is accepted if the current mappings still use it.
+// lookupGroup finds a group by ID or unique name and returns the ID that mappings use for it; see
+// directory.Group.Origin. That ID is also accepted as input, as is the ID of a deleted group that the current mappings
+// still use.
 func (n *nameResolver) lookupGroup(field, name string) directory.ResourceID {
 	id := directory.ResourceID(name)
 	if group, ok := n.o.Group(id); ok {

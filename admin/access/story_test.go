@@ -334,7 +334,7 @@ func (s *scenarioRunner) putGrant(grant command.Grant) {
 	s.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{grant}})
 }
 
-// updateSettings calls the change function on the current access settings and stores the result.
+// updateSettings applies a change to the current access settings and stores the result.
 func (s *scenarioRunner) updateSettings(change func(*directory.AccessSettings)) {
 	next := *s.organization().Rules().Settings()
 	version := next.Version

@@ -30,7 +30,7 @@ func (n *groupNames) lookup(origin directory.ResourceID) mappedGroup {
 	}
 	if n.deleted == nil {
 		n.deleted = make(map[directory.ResourceID]*directory.Group)
-		for former := range n.o.FormerGroups() { // if several groups have the same origin, the last one wins
+		for former := range n.o.FormerGroups() { // if a group was recreated and deleted again, the last entry wins
 			n.deleted[former.Group.Origin()] = &former.Group
 		}
 	}
@@ -41,8 +41,8 @@ func (n *groupNames) lookup(origin directory.ResourceID) mappedGroup {
 	return mappedGroup{group.DisplayName, n.describeGroupState(group, false)}
 }
 
-// describeGroupState reports whether a group was deleted. If it was, and exactly one provisioned group now has the same name, the
-// result includes the ID of that successor.
+// describeGroupState reports whether a group was deleted. For a deleted group, the result includes the ID of its replacement if
+// exactly one provisioned group now has the same name.
 func (n *groupNames) describeGroupState(group *directory.Group, exists bool) api.GroupState {
 	if exists {
 		return api.GroupState{}

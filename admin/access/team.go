@@ -16,7 +16,7 @@ type Team struct {
 	directory.TeamFields
 	Key              string           // case-folded name; teams are sorted by Key, then by ID
 	Group            *directory.Group // the group that the team is derived from, or nil
-	Stored           *directory.Team  // nil if the team has no manually created data
+	Stored           *directory.Team  // the team's record in the ledger, or nil if the team is only derived from a group
 	HasDuplicateName bool             // another team has the same name
 }
 

@@ -37,8 +37,7 @@ func (f Filter) FindCandidates(o *state.Organization, after directory.Number, no
 	return mergeUsers(roleHolderSources(o, f.Role), after)
 }
 
-// roleHolderSources returns the sources to search for users with the given organization role. Together, the sources
-// include every user who might have the role.
+// roleHolderSources returns user iterators that together yield every user who might have the given organization role.
 func roleHolderSources(o *state.Organization, role directory.RoleID) []userSource {
 	if role == o.Rules().DefaultRole() {
 		return []userSource{func(n directory.Number) iter.Seq[*directory.User] {

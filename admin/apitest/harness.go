@@ -24,7 +24,7 @@ import (
 	"domicile/oidc"
 )
 
-// The actor names that AsOperator and AsOwner use.
+// Actor names used by AsOperator and AsOwner.
 const (
 	Actor = "operator"
 	Owner = "user:root"
@@ -209,7 +209,7 @@ func WantRejected[In, Out any](
 	return err.Error()
 }
 
-// ForEachPage calls the fetch function for each page of a list, until no next-page token is returned.
+// ForEachPage calls fetch for each page of a list, and stops when fetch returns no next-page token.
 func ForEachPage(size int, fetch func(api.Paging) api.NextPage) {
 	for p := (api.Paging{PageSize: size}); ; {
 		if p.PageToken = fetch(p).NextPageToken; p.PageToken == "" {

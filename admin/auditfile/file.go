@@ -38,7 +38,8 @@ type jsonRow struct {
 	Hash         string            `json:"hash,omitempty"`
 }
 
-// erasedPrefix marks an entry of Salts that holds the digest of an erased value instead of a salt.
+// erasedPrefix marks an erased value in a row's Salts field. Such an entry holds the value's digest instead of its
+// salt.
 const erasedPrefix = "erased:"
 
 // Encode encodes an audit log as JSON lines. The rows must be ordered oldest first.
@@ -80,8 +81,8 @@ func toJSONRow(row *directory.AuditRow) jsonRow {
 
 func encodeHash(hash directory.Hash) string { return hex.EncodeToString(hash[:]) }
 
-// toRow converts the line to an audit row. It does not report malformed content. Such content is detected later as a
-// hash mismatch.
+// toRow converts a JSON row to an audit row. It does not report malformed content, which is detected later as a hash
+// mismatch.
 func (l *jsonRow) toRow() *directory.AuditRow {
 	row := &directory.AuditRow{
 		At:           directory.Time(l.At.UnixMicro()),

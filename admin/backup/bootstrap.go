@@ -12,7 +12,7 @@ type BootstrapGuard struct {
 	Store  *Store
 	Logger *slog.Logger
 
-	lastResult error // result of the last check that could list the backups
+	lastResult error // result of the most recent check in which the backups could be listed
 	warned     bool
 }
 
@@ -33,7 +33,7 @@ func (g *BootstrapGuard) Check(ctx context.Context) error {
 		if backups := list.backupsWithoutKeepFile(); len(backups) > 0 {
 			candidate.Store(&EarlierRegionError{g.Store.Location.String(), backups[0]})
 		}
-		// Check the owner file first. If the location belongs to another cluster, reading all of its backup headers
+		// First check which cluster owns the location. If it is another cluster, reading all of its backup headers
 		// could exceed the timeout.
 		if m, err := readOwner(ctx, g.Store.Location); err == nil &&
 			m != (locationOwner{g.Store.Identity.Region, g.Store.Identity.Cluster}) {

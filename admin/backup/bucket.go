@@ -26,7 +26,7 @@ type Bucket struct {
 	reader       minio.Core
 	writer       *minio.Client
 	name, prefix string
-	versioned    atomic.Bool // set once a deletion has left a delete marker
+	versioned    atomic.Bool // true once a deletion has left an S3 delete marker, which shows that versioning is enabled
 }
 
 // BucketConfig configures a Bucket. Set either Role, or both AccessKey and SecretKey. Prefix and Region are optional.
@@ -104,8 +104,8 @@ func (b *Bucket) Create(ctx context.Context, name string) (File, error) {
 	u := &upload{PipeWriter: w, done: make(chan error, 1)}
 	options := minio.PutObjectOptions{
 		PartSize: partSize, ContentType: "application/octet-stream",
-		// Object Lock requires a checksum for each part. Omit the checksum for Google Cloud Storage, which receives
-		// each upload as a single stream, so the checksum is not known in advance.
+		// S3 Object Lock requires a checksum for each part. Omit it for Google Cloud Storage, where each upload is a
+		// single stream whose checksum is not known in advance.
 		SendContentMd5: !s3utils.IsGoogleEndpoint(*b.writer.EndpointURL()),
 	}
 	go func() {

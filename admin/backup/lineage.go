@@ -23,10 +23,10 @@ type Header struct {
 
 // Lineage distinguishes a ledger from other ledgers with the same cluster ID.
 type Lineage struct {
-	Founded  time.Time // see state.View.Founded; zero for a ledger that was upgraded from level 8 or below
+	Founded  time.Time // when the ledger was bootstrapped (see state.View.Founded); zero if it was upgraded from level 8 or below
 	Restored bool      // an operator restored the ledger and confirmed that the restore is not a test
-	Since    time.Time // when the ledger was bootstrapped or the oldest known node joined; none of this ledger's backups predates this time
-	Seq      uint64    // current seq from a confirmed view; this ledger's backups have a higher seq only if the ledger was restored
+	Since    time.Time // lower bound on the times of this ledger's backups: the bootstrap time, or the time when the oldest known node joined
+	Seq      uint64    // the ledger's current, confirmed seq; its own backups can have a higher seq only after a restore
 }
 
 // ReadLineage returns the lineage of the ledger, based on a confirmed view.
@@ -93,16 +93,16 @@ func (s *Store) belongsToLedger(header Header, lineage Lineage) bool {
 	return s.belongsToCluster(header) && header.Founded.Equal(lineage.Founded) && !lineage.isBehind(header)
 }
 
-// isBehind reports whether the ledger has fewer changes than the backup. This comparison is the only way to detect that
-// an earlier release bootstrapped a new, empty ledger. isBehind always returns false if the ledger has a bootstrap time
-// or was restored.
+// isBehind reports whether the ledger has fewer changes than the backup. Earlier releases did not record a bootstrap
+// time, so this is the only way to detect that one of them bootstrapped a new, empty ledger. The result is always false
+// if the ledger has a bootstrap time or was restored.
 func (l Lineage) isBehind(backup Header) bool {
 	return l.Founded.IsZero() && !l.Restored && backup.Seq > l.Seq
 }
 
-// checkCanWrite checks that the ledger may write to the location. It returns an *EarlierRegionError if the location has
-// backups of another ledger but none of this ledger. The other ledger's backups are ignored if they are protected by
-// keep files.
+// checkCanWrite checks that the ledger may write to the location. It returns an *EarlierRegionError if the location
+// contains only another ledger's backups. Backups of another ledger are ignored if they are protected by keep files
+// (see keepFileName).
 func (s *Store) checkCanWrite(ctx context.Context) (listing, Lineage, error) {
 	if err := claimLocation(ctx, s.Location, s.Identity); err != nil {
 		return listing{}, Lineage{}, err
@@ -115,8 +115,8 @@ func (s *Store) checkCanWrite(ctx context.Context) (listing, Lineage, error) {
 	if err != nil || lineage.Restored || len(list.backupsWithoutKeepFile()) == 0 {
 		return list, lineage, err
 	}
-	// A ledger that was upgraded from an earlier release is blocked only if it is known to have replaced another
-	// ledger.
+	// A ledger that was upgraded from an earlier release has no bootstrap time. Block its backups only if it is known
+	// to have replaced another ledger.
 	upgraded := lineage.Founded.IsZero()
 	var earlierErr, readErr error
 	for _, b := range list.backups {

@@ -188,8 +188,8 @@ func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
 	}
 }
 
-// After start-over, the bootstrap guard has no effect until there is a new backup. The new backup must therefore be
-// taken immediately, and must not reuse a name that already has a keep file.
+// After StartOver, nothing prevents another empty bootstrap until there is a new backup. That backup must therefore be
+// taken immediately, and must not reuse the name of a protected backup.
 func TestStartOver_nextBackupIsTakenImmediately(t *testing.T) {
 	f, _ := newRegionWithBackups(t)
 	f.startOver(t)
@@ -347,7 +347,8 @@ func TestBootstrapGuard_blocksWhileBackupsExist(t *testing.T) {
 	if err := guard.Check(t.Context()); err != nil || !strings.Contains(f.log.String(), "injected fault") {
 		t.Errorf("an unreadable location: %v; log: %s", err, &f.log)
 	}
-	// The guard blocks bootstrapping even if it can only list the backups, and keeps blocking during a later outage.
+	// The guard blocks bootstrapping even if it can list the backups but not read them. It keeps blocking if the
+	// location later becomes unavailable.
 	for _, location := range []Location{
 		newFailingLocation(lost.Location, "open"), lost.Location, newFailingLocation(lost.Location, "list"),
 	} {

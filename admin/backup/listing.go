@@ -22,17 +22,17 @@ func (s *Store) listFiles(ctx context.Context) (listing, error) {
 	return listing{names, parseBackupNames(names, s.Identity.Region)}, nil
 }
 
-// keepFileName returns the name of the keep file that protects a backup from deletion. The name must not contain
-// ".backup.", because earlier releases treat such files as unfinished backups and delete them.
+// keepFileName returns the name of a backup's keep file, a marker that protects the backup from deletion. The name must
+// not contain ".backup.", because earlier releases treat such files as unfinished backups and delete them.
 func keepFileName(b Backup) string { return strings.TrimSuffix(b.Name, extension) + ".keep" }
 
-// hasKeepFile reports whether b has a keep file.
+// hasKeepFile reports whether b is protected from deletion by a keep file.
 func (list listing) hasKeepFile(b Backup) bool {
 	_, ok := slices.BinarySearch(list.names, keepFileName(b))
 	return ok
 }
 
-// backupsWithoutKeepFile returns the backups that have no keep file, newest first.
+// backupsWithoutKeepFile returns the backups that are not protected from deletion, newest first.
 func (list listing) backupsWithoutKeepFile() []Backup {
 	return slices.DeleteFunc(slices.Clone(list.backups), list.hasKeepFile)
 }

@@ -49,8 +49,8 @@ func findAbandonedBackups(names []string, region string, now time.Time) (files [
 	return files
 }
 
-// Retention specifies how long backups are kept. Hours is how long every backup is kept, Days is how long daily backups
-// are kept, and Weeks is how long weekly backups are kept.
+// Retention specifies how long backups are kept. All backups are kept for the given number of hours, daily backups for
+// the given number of days, and weekly backups for the given number of weeks.
 type Retention struct{ Hours, Days, Weeks int }
 
 const (

@@ -20,7 +20,7 @@ const (
 	Instance    = "instance"
 )
 
-// Environment variables that Kubernetes and Amazon ECS set for a role.
+// Environment variables that Kubernetes and Amazon ECS set to provide IAM role credentials.
 const (
 	envTokenFile   = "AWS_WEB_IDENTITY_TOKEN_FILE"
 	envRoleARN     = "AWS_ROLE_ARN"
@@ -77,7 +77,7 @@ func (r Role) webIdentityURL() (string, error) {
 	if os.Getenv(envTokenFile) == "" || os.Getenv(envRoleARN) == "" {
 		return "", fmt.Errorf("%s and %s must be set", envTokenFile, envRoleARN)
 	}
-	// Never default to Amazon's global endpoint, because it is hosted in the United States.
+	// Never default to Amazon's global endpoint. It is hosted in the United States, which may be outside this region.
 	switch region := cmp.Or(r.Region, os.Getenv(envRegion)); {
 	case r.Endpoint != "":
 		return r.Endpoint, nil

@@ -34,7 +34,7 @@ func setEnv(t *testing.T, env map[string]string) {
 type credentialServer struct {
 	*httptest.Server
 	requests, issued atomic.Int64
-	lifetime         atomic.Int64 // a time.Duration
+	lifetime         atomic.Int64 // lifetime of the issued credentials, as a time.Duration
 }
 
 func newCredentialServer(t *testing.T) *credentialServer {

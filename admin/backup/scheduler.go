@@ -16,7 +16,7 @@ type Scheduler struct {
 	Config
 	lastVerified atomic.Int64 // Unix time of the newest backup that this node has verified, or 0
 	running      atomic.Bool
-	blocked      atomic.Value // holds the BlockReason from the last run
+	blocked      atomic.Value // the BlockReason from the last run
 	warnVersions sync.Once    // ensures that VersionsWarning is logged only once
 }
 
@@ -62,7 +62,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 		defer s.running.Store(false)
 		return s.run(ctx)
 	})
-	if errors.Is(err, errStuck) { // If earlier calls are still hanging, the function above may never have started.
+	if errors.Is(err, errStuck) { // The callback may never have started, so clear the running flag here.
 		s.running.Store(false)
 	}
 	return err
@@ -147,7 +147,8 @@ func (s *Scheduler) prune(ctx context.Context, lineage Lineage) error {
 	if err != nil {
 		return err
 	}
-	// Backups of other ledgers must not fill this ledger's daily and weekly retention slots.
+	// Consider only this ledger's backups, so that another ledger's backup is never chosen as the daily or weekly one
+	// to keep.
 	var own []Backup
 	readErrs := make(map[Backup]error)
 	for _, b := range list.backupsWithoutKeepFile() {

@@ -21,7 +21,7 @@ const Latest = "latest"
 // time. A time selects the last backup taken at or before that time. The backups must be sorted newest first.
 func FindBackupIndex(backups []Backup, wanted string) int {
 	before, parseErr := text.ParseTime(wanted)
-	if strings.Count(wanted, ":") == 1 { // Backup lists omit seconds, so a time without seconds matches the whole minute.
+	if strings.Count(wanted, ":") == 1 { // Backup times are displayed without seconds, so such a time matches the whole minute.
 		before = before.Add(time.Minute - time.Second)
 	}
 	return slices.IndexFunc(backups, func(b Backup) bool { return b.Name == wanted || parseErr == nil && !b.At.After(before) })
@@ -70,8 +70,8 @@ func (s *Store) readEntries(ctx context.Context, list listing, backups []Backup)
 type Discontinuity struct {
 	Selected, Older Entry
 	// Serious indicates that the selected backup probably comes from a region that was bootstrapped by accident. It is
-	// true if the older backup has more changes than the selected one, unless an operator has since run start-over or
-	// selected the backup by name.
+	// true if the older backup has more changes than the selected one. It is false if an operator has since run
+	// 'domicile backup start-over' or selected the backup by name.
 	Serious bool
 }
 
@@ -122,8 +122,8 @@ func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinui
 	return entries[0].Backup, s.findDiscontinuity(entries[0], entries[1:]), nil
 }
 
-// findDiscontinuity looks for an older backup that belongs to a different ledger. It returns the newest serious
-// discontinuity or, if none is serious, the newest discontinuity. It returns nil if there is none.
+// findDiscontinuity looks for an older backup that belongs to a different ledger, and returns nil if there is none. If
+// there are several, it returns the newest one, preferring those that are marked Serious.
 func (s *Store) findDiscontinuity(selected Entry, older []Entry) *Discontinuity {
 	var first *Discontinuity
 	newer := selected

@@ -9,7 +9,7 @@ import (
 func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 	for name, test := range map[string]struct {
 		lost, next Lineage
-		seq        uint64 // initial seq of the successor region
+		seq        uint64 // initial seq of the region that replaces the original one
 		startOver  bool
 		want       string
 	}{

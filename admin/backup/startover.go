@@ -8,9 +8,9 @@ import (
 
 const keepFileContent = "Domicile never deletes the backup that this file is named after, and ignores that backup when bootstrapping an empty region.\n"
 
-// StartOver protects every unprotected backup with a keep file and returns those backups. It first passes them to the
-// confirm callback, and changes nothing if the callback returns an error. The progress callback receives the number of
-// files written so far.
+// StartOver writes a keep file, which prevents deletion, for each backup that has none, and returns those backups. It
+// first passes them to the confirm callback, and changes nothing if the callback returns an error. The progress
+// callback receives the number of files written so far.
 func (s *Store) StartOver(ctx context.Context, confirm func([]Backup) error, progress func(done int)) ([]Backup, error) {
 	var list listing
 	err := s.withTimeout(ctx, QuickTimeout, func(ctx context.Context) (err error) {

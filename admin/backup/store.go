@@ -169,8 +169,8 @@ func (f verifyingFile) Close() error {
 	if err := f.File.Close(); err != nil {
 		return err
 	}
-	// Verify a second time before deleting the file. The first read can fail if another node has just replaced the file
-	// with its own backup of the same name, which must not be deleted.
+	// Verify a second time before deleting the file. The first attempt can fail if another node has just written a
+	// backup with the same name. That backup must not be deleted.
 	if err := f.verify(); err != nil && f.verify() != nil {
 		return errors.Join(err, f.remove())
 	}

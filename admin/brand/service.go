@@ -67,7 +67,7 @@ func (s Service) delete(ctx context.Context, call api.Call, _ api.None) (api.Non
 	return api.None{}, err
 }
 
-// put replaces the brand with the result of the change function.
+// put calls a function to compute the new brand from the current one, and stores the result.
 func (s Service) put(
 	ctx context.Context, call api.Call, change func(*directory.Brand) (directory.BrandFields, error),
 ) (api.Brand, error) {

@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// diffRequest lists the changes that activating a request would make. For the organization's domains, it lists only
-// additions, because activation never removes a domain. A domain is added as soon as it is verified.
+// diffRequest lists the changes that activating a connection request would make. Activation never removes a domain from
+// the organization, so only added domains are listed. Each domain is added as soon as it is verified.
 func diffRequest(request *directory.ConnectionRequest, active *directory.Connection, org *directory.Organization) []api.Change {
 	next := request.ToConnection()
 	next.Enabled = true

@@ -30,7 +30,7 @@ type registration struct {
 	Issuer        string // either the issuer URL (trailing slash optional) or the discovery document's URL
 	ClientID      string
 	ClientSecret  seal.Secret // if zero, the existing secret is kept
-	SecretExpires *time.Time  // if nil, an existing secret or certificate keeps its expiry, and a new one never expires
+	SecretExpires *time.Time  // if nil, the existing expiry is kept; a new secret or certificate then has no expiry
 	directory.ConnectionSettings
 }
 
@@ -97,8 +97,8 @@ func (s *Service) toAPIConnectionSetup(c *directory.Connection) api.ConnectionSe
 	return setup
 }
 
-// getConnectionSetup returns the URLs for the organization's next connection. An administrator can register them at the
-// identity provider before requesting the connection. The same URLs are returned until a request or connection uses
+// getConnectionSetup returns the URLs that the organization's next connection will use, so that an administrator can
+// register them at the identity provider in advance. The same URLs are returned until a request or connection uses
 // them.
 func (s *Service) getConnectionSetup(
 	_ context.Context, _ api.Call, o *state.Organization, _ api.None,
@@ -198,7 +198,7 @@ func (s *Service) PutConnection(ctx context.Context, call api.Call, in api.NewCo
 	return resp, err
 }
 
-// createConnection creates a connection and returns its ID. The fill function sets the connection's fields.
+// createConnection creates a connection and returns its ID. The callback sets the connection's fields.
 func (s *Service) createConnection(
 	ctx context.Context, call api.Call, fill func(*state.Organization, *directory.Connection) error,
 ) (string, error) {
@@ -215,9 +215,9 @@ func (s *Service) createConnection(
 	return string(next.ID), s.writeConnection(ctx, call, next)
 }
 
-// checkCanPutConnection checks the preconditions for PutConnection. To replace a connection, the connection must exist. To create one,
-// the organization must be below its connection limit. If the connection is enabled, the plan must also include
-// sign-in.
+// checkCanPutConnection checks the preconditions for PutConnection. A connection can be replaced only if it exists, and
+// created only if the organization is below its connection limit. If the connection is enabled, the plan must also
+// include sign-in.
 func (s *Service) checkCanPutConnection(ctx context.Context, call api.Call, enabled bool) error {
 	view, o, err := s.ReadOrganization(ctx, call)
 	if err != nil {
@@ -264,7 +264,7 @@ func (s *Service) applyRegistration(next *directory.Connection, in *registration
 		next.PreviousSecret = nil
 	}
 	if next.Issuer != in.Issuer || next.ClientID != in.ClientID {
-		next.Algorithm, next.AlgorithmOffered = "", "" // the ledger also resets these fields
+		next.Algorithm, next.AlgorithmOffered = "", "" // a different client may use a different algorithm; the ledger resets these fields too
 	}
 	next.Issuer = in.Issuer
 	next.ClientID = in.ClientID
@@ -275,11 +275,11 @@ func (s *Service) applyRegistration(next *directory.Connection, in *registration
 }
 
 // resolveSecret returns the sealed client secret and the expiry to store for a registration. If the registration has no
-// secret and the issuer and client ID are unchanged, the old connection's secret is reused. The old connection may have
-// been built from a connection request. A missing secret is not an error.
+// secret and the issuer and client ID are unchanged, the existing secret is reused. That secret can come from a
+// connection or a connection request. A missing secret is not an error.
 //
-// If the client uses a certificate that was uploaded to the identity provider, the expiry is the certificate's. If the
-// identity provider fetches the client's keys instead, there is no expiry.
+// If the client uses a certificate that was uploaded to the identity provider, the expiry is that of the certificate.
+// If the identity provider fetches the client's keys instead, there is no expiry.
 func (s *Service) resolveSecret(
 	in *registration, old *directory.Connection,
 ) (secret seal.Sealed, expires directory.Time, err error) {
@@ -413,9 +413,9 @@ func (s *Service) dropPreviousSecret(ctx context.Context, call api.Call, _ api.N
 	return api.None{}, err
 }
 
-// pinAlgorithm sets the signing algorithm that a connection accepts. If the identity provider has offered a new
-// algorithm, the caller can choose it, or dismiss the offer by choosing the current algorithm. An empty value pins
-// whichever algorithm the next sign-in uses. For any other value, the error is KindConflict.
+// pinAlgorithm sets the signing algorithm that a connection accepts. If the identity provider has started using a new
+// algorithm, the caller can choose either the new algorithm or the current one. An empty value pins whichever algorithm
+// the next sign-in uses. For any other value, the error is KindConflict.
 func (s *Service) pinAlgorithm(ctx context.Context, call api.Call, in api.AlgorithmChoice) (api.Connection, error) {
 	if _, err := s.Propose(ctx, call, &command.PinAlgorithm{
 		Connection: directory.ConnectionID(call.ID), Algorithm: in.Algorithm,
@@ -473,8 +473,8 @@ func sortedConnections(o *state.Organization) []*directory.Connection {
 	})
 }
 
-// connectionName returns the display name of a connection, which does not have to exist yet. The name is unique among
-// both existing and requested connections.
+// connectionName returns a connection's display name. The connection need not exist yet. The name is unique among both
+// existing and requested connections.
 func connectionName(o *state.Organization, c *directory.Connection) string {
 	all := sortedConnections(o)
 	for request := range o.ConnectionRequests() {

@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-// Choosing prompt=login causes a warning if the identity provider does not support it.
+// Setting prompt=login produces a warning if the identity provider does not support it.
 func TestCollectWarnings_reportsUnsupportedPromptLogin(t *testing.T) {
 	for _, test := range []struct {
 		issuer, prompt string

@@ -233,9 +233,9 @@ func (s *Service) deleteDomain(ctx context.Context, call api.Call, _ api.None) (
 	return api.None{}, err
 }
 
-// RecheckDomains repeats the DNS check for verified domains that are due, a few at a time. It runs as a job on the
-// leader and returns only ledger errors. If the result for a domain is inconclusive, the next call checks that domain
-// again.
+// RecheckDomains repeats the DNS check for the verified domains that are due, a few at a time. It runs as a job on the
+// leader. It returns errors from the ledger, but not from DNS. If the result for a domain is inconclusive, the next
+// call checks that domain again.
 func (s *Service) RecheckDomains(ctx context.Context) error {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {

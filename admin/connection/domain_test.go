@@ -132,7 +132,7 @@ func TestDomain_needsNoVerificationIfAssignedByOperator(t *testing.T) {
 	}
 }
 
-// Resolvers that fail are ignored, and all others must agree.
+// Failing resolvers are ignored, and the remaining resolvers must agree.
 func TestVerifyDomain_requiresResolversToAgree(t *testing.T) {
 	for name, test := range map[string]struct {
 		set  func(record, value string, a, b *dnstest.Server)
@@ -210,7 +210,7 @@ func TestRecheckDomains_domainIsLostIfRecordStaysMissing(t *testing.T) {
 	want("b.example", "verified", true, 1)
 	h.DNS.SetMode(dnstest.Failing)
 	recheck(8 * day)
-	want("b.example", "verified", true, 1) // a resolver failure does not count as a miss
+	want("b.example", "verified", true, 1) // a resolver failure does not count as a missing record
 	h.DNS.SetMode(dnstest.Normal)
 	recheck(0)
 	recheck(day + time.Hour)
@@ -221,8 +221,8 @@ func TestRecheckDomains_domainIsLostIfRecordStaysMissing(t *testing.T) {
 	}
 }
 
-// The job fails if the ledger is unavailable, but ignores errors about a single claim, such as one that was just
-// deleted.
+// The job fails if the ledger is unavailable. It ignores errors that affect only one domain claim, such as a claim that
+// was just deleted.
 func TestRecheckDomains_returnsOnlyLedgerErrors(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")

@@ -32,8 +32,8 @@ func (f *connectionRequestFields) enforceCallerPermissions(
 	}
 	f.phone, f.breakGlass = phone, breakGlass
 	if choices := f.toRequestChoices(); choices.ValidateBreakGlass(org) != nil {
-		// An owner chose these break-glass addresses earlier, but their domains are no longer in the request. Fall back
-		// to the organization's current break-glass addresses.
+		// Use the organization's current break-glass addresses, because the domains of the ones that an owner chose
+		// earlier have been removed from the request.
 		f.breakGlass = org.BreakGlass
 	}
 	return nil

@@ -14,8 +14,8 @@ import (
 // maxListedConnections limits how many connections are listed for each identity provider.
 const maxListedConnections = 20
 
-// listProviders returns a page of identity providers, sorted by issuer. It lists the providers whose documents are
-// stored in the region.
+// listProviders returns a page of the identity providers whose discovery documents are stored in the region, sorted by
+// issuer.
 func (s *Service) listProviders(ctx context.Context, _ api.Call, in api.ProviderQuery) (api.Providers, error) {
 	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
@@ -39,7 +39,7 @@ func (s *Service) listProviders(ctx context.Context, _ api.Call, in api.Provider
 }
 
 // toAPIProvider converts a stored identity provider to its API form. The result lists the connections that use the
-// provider, but omits the stored documents.
+// provider, but omits the documents fetched from it.
 func toAPIProvider(view *state.View, p *directory.Provider) api.Provider {
 	resp := api.Provider{Issuer: p.Issuer, Fetched: p.Metadata.Fetched.UTCOrNil(), KeysFetched: p.Keys.Fetched.UTCOrNil()}
 	for c := range view.ConnectionsByIssuer(p.Issuer) {

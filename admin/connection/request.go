@@ -22,7 +22,7 @@ import (
 // connectionRequestFields holds the settings that an owner enters in a connection request.
 type connectionRequestFields struct {
 	registration
-	domains    []string // case-folded; any that the organization does not own yet will be claimed
+	domains    []string // case-folded; domains that the organization does not own yet will be claimed
 	breakGlass []string // email addresses; each must belong to a requested or owned domain, or to a subdomain of one
 	phone      directory.PhonePolicy
 
@@ -45,8 +45,8 @@ func fromAPIRequestFields(in *api.RequestFields) connectionRequestFields {
 	}
 }
 
-// currentSettings returns the active settings that a request would replace. It also returns the same settings in the
-// form of API request fields.
+// currentSettings returns the active settings that a request would replace, both in their stored form and as API
+// request fields.
 func currentSettings(
 	o *state.Organization, request *directory.ConnectionRequest,
 ) (*directory.ConnectionRequestChoices, api.RequestFields) {
@@ -155,7 +155,7 @@ func (s *Service) createConnectionRequest(
 	}
 	err = s.writeConnectionRequest(ctx, call, next, fields)
 	if e, ok := errors.AsType[*directory.Error](err); ok && connection == "" && e.Field == "connection" {
-		// a concurrent request took this connection ID
+		// A concurrent request has already used this connection ID, so generate a new one.
 		next.Connection = directory.ConnectionID(s.deps.NewID())
 		err = s.writeConnectionRequest(ctx, call, next, fields)
 	}
@@ -222,8 +222,8 @@ func (s *Service) getRequestWithDiscovery(
 }
 
 // prepareRequest applies the caller's patch to the active settings, validates the result, and claims the requested
-// domains. It starts with the checks that need no network access. The findTarget function must return the request to
-// update, or an error if that request cannot be updated.
+// domains. Local checks run before any network request. The findTarget callback returns the request to update, or an
+// error if it cannot be updated.
 func (s *Service) prepareRequest(
 	ctx context.Context, call api.Call, applyPatch func(api.RequestFields) (api.RequestFields, error),
 	findTarget func(*state.Organization) (*directory.ConnectionRequest, error),
@@ -386,13 +386,11 @@ func (s *Service) writeConnectionRequest(
 	return err
 }
 
-// newStepHandler returns the operation that runs the given step on a request.
+// newStepHandler returns a handler that runs one workflow step, such as submit or activate, on a connection request.
 //
-// The operation returns KindInvalid if a required client secret is missing, KindForbidden if the plan does not include
-// sign-in, and KindStale if the version is outdated. It returns KindConflict in these cases:
-//   - The request's state does not allow the step.
-//   - Another connection in the region uses the same client.
-//   - trust_shared_callback is required but not set.
+// The handler returns KindInvalid if a required client secret is missing, KindForbidden if the plan does not include
+// sign-in, and KindStale if the version is outdated. It returns KindConflict if the request's state does not allow the
+// step, if another connection in the region uses the same client, or if trust_shared_callback is required but not set.
 func (s *Service) newStepHandler(
 	step directory.ConnectionRequestStep,
 ) api.Method[api.ConnectionRequestStep, api.ConnectionRequest] {
@@ -474,8 +472,8 @@ func validateStep(step directory.ConnectionRequestStep, in *api.ConnectionReques
 // the audit log always records it, even if the rest of the note is long.
 const trustedNote = "Approved for the shared redirect URI, although the identity provider does not identify itself in its responses."
 
-// buildStepNote returns the note to store with a step. If an approval requires trust_shared_callback, the note records
-// that the operator set this flag.
+// buildStepNote returns the note to store with a workflow step. If an approval requires trust_shared_callback, the note
+// records that the operator set this flag.
 func buildStepNote(
 	step directory.ConnectionRequestStep, request *directory.ConnectionRequest, in *api.ConnectionRequestApproval,
 ) (string, error) {
@@ -504,7 +502,7 @@ func checkSharedCallbackTrust(s *directory.ConnectionSettings, trusted bool) err
 		"trust_shared_callback is required because the connection uses the shared redirect URI and the identity provider does not identify itself (RFC 9207). Its responses cannot be distinguished from another provider's. Unless you trust this provider, register the connection's own redirect URI instead")
 }
 
-// checkStepAllowed checks the preconditions of a step before it is proposed, because the ledger's own errors would not
+// checkStepAllowed checks the preconditions of a workflow step before it is proposed. The ledger's own errors would not
 // tell the user how to fix the problem.
 func checkStepAllowed(
 	view *state.View, o *state.Organization, request *directory.ConnectionRequest, step directory.ConnectionRequestStep,
@@ -555,8 +553,8 @@ func (s *Service) getConnectionRequest(ctx context.Context, call api.Call, _ api
 	return s.toAPIConnectionRequest(o, request), nil
 }
 
-// checkConnectionRequest refetches a request's discovery document. It returns KindInvalid for the issuer field if the
-// document cannot be fetched or now names a different issuer.
+// checkConnectionRequest refetches the discovery document for a request. If the fetch fails or the issuer has changed,
+// it returns a KindInvalid error for the issuer field.
 func (s *Service) checkConnectionRequest(
 	ctx context.Context, call api.Call, o *state.Organization, _ api.None,
 ) (api.Discovery, error) {
@@ -636,8 +634,8 @@ func (s *Service) deleteConnectionRequest(ctx context.Context, call api.Call, _ 
 	return api.None{}, err
 }
 
-// findConnectionRequest looks up the connection request that a call refers to and returns it as it would take effect
-// now; see ResolveRequest. If a nonzero version is given, it must match the request's version.
+// findConnectionRequest returns the connection request named in the call, with ResolveRequest applied. A nonzero
+// version must match the request's current version.
 func findConnectionRequest(o *state.Organization, call api.Call, version uint64) (*directory.ConnectionRequest, error) {
 	request, ok := o.ConnectionRequest(directory.ConnectionRequestID(call.ID))
 	if !ok {
@@ -650,8 +648,8 @@ func findConnectionRequest(o *state.Organization, call api.Call, version uint64)
 	return ResolveRequest(o, request), nil
 }
 
-// secretState returns the state that the client secret would have if the request were activated. The connection
-// argument is nil if the connection does not exist yet.
+// secretState returns the state that the client secret would have if the request were activated. For a new connection,
+// pass a nil *directory.Connection.
 func secretState(request *directory.ConnectionRequest, active *directory.Connection) string {
 	switch {
 	case !request.AuthMethod.NeedsSecret():

@@ -15,7 +15,7 @@ import (
 	"domicile/internal/api"
 )
 
-// toRequestEdit converts the input for a new request to an edit of an existing request, without a version.
+// toRequestEdit converts the input for a new request into an edit of an existing request. The version is left unset.
 func toRequestEdit(in api.NewConnectionRequest) api.ConnectionRequestEdit {
 	return api.ConnectionRequestEdit{RequestFields: in.RequestFields}
 }
@@ -166,7 +166,7 @@ func (h *harness) editAndCheckSecret(t *testing.T, org, id string, in api.NewCon
 	}
 }
 
-// A client secret must be sent only to the issuer and client that it was entered for.
+// A client secret must never be reused with a different issuer or client ID.
 func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 	h := newHarness(t)
 	issuer := admintest.NewIssuer(t)

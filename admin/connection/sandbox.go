@@ -48,15 +48,15 @@ func (s *Service) newSandbox(ctx context.Context) (*Sandbox, *Service, error) {
 	return sandbox, New(ledger.Ledger{Proposer: sandbox, Viewer: ledger.Viewer{Viewer: sandbox}, Try: s.Try}, s.deps), nil
 }
 
-// PrepareTestSignIn returns a sandbox for a test sign-in. If the call refers to a connection request, the request's
-// remaining steps are run in the sandbox to activate it. If the call refers to a connection, the connection is enabled
-// in the sandbox. If a step fails, its error is returned. PrepareTestSignIn does not check permissions.
+// PrepareTestSignIn returns a sandbox in which the call's connection is ready for a test sign-in. A connection is
+// enabled there, and a connection request is taken through its remaining steps until it is active. If a step fails, its
+// error is returned. PrepareTestSignIn does not check permissions.
 func (s *Service) PrepareTestSignIn(ctx context.Context, call api.Call) (*Sandbox, error) {
 	sandbox, svc, err := s.newSandbox(ctx)
 	if err != nil {
 		return nil, err
 	}
-	call.Authority = api.Operator // package admin has authorized the caller
+	call.Authority = api.Operator // the admin package has already authorized the caller
 	request, err := svc.getConnectionRequest(ctx, call, api.None{})
 	if directory.KindOf(err) == directory.KindNotFound {
 		_, err := svc.newSetEnabledHandler(true)(ctx, call, api.None{})

@@ -8,8 +8,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// An uploaded certificate keeps its expiry, just as a secret does. Keys that the identity provider fetches have no
-// expiry, and a secret's expiry does not carry over to a certificate.
+// The expiry of an uploaded certificate is tracked like that of a client secret. Keys that the identity provider
+// fetches have no expiry. Switching from a secret to a certificate clears the old expiry.
 func TestResolveSecret_tracksCertificateExpiry(t *testing.T) {
 	const entra = "https://login.microsoftonline.com/7a9b1c1e-0000-4000-8000-000000000001/v2.0"
 	given := time.UnixMicro(5000)

@@ -21,8 +21,8 @@ type Deps struct {
 	DNS      *egress.Resolver // looks up domain verification records
 	NewID    func() string
 	Now      func() time.Time
-	// RejectsSecrets reports which of a connection's client secrets the identity provider rejects. The first result
-	// refers to the newest secret, and the second to all secrets.
+	// RejectsSecrets reports whether the identity provider rejects a connection's newest client secret, and whether it
+	// rejects all of the connection's secrets.
 	RejectsSecrets func(context.Context, *directory.Connection) (newest, all bool)
 	// LocksOut reports whether a change would lock out a user who can currently sign in.
 	LocksOut func(before, after *state.View, organization directory.OrganizationID, user *directory.User,

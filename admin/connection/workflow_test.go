@@ -183,7 +183,7 @@ func TestConnectionRequest_rejectsDomainOfAnotherConnection(t *testing.T) {
 	in.Domains = []string{"acme.example"}
 	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, second.ID), directory.KindConflict,
 		"domains", apitest.FullPatch(toRequestEdit(in)))
-	// A request may include the domain if it updates the connection that the domain belongs to.
+	// A request for the connection that already has the domain may include it.
 	in.Connection, in.ClientID = first.Connection, "domicile"
 	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in))
 }

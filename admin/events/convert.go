@@ -14,8 +14,8 @@ var sourceNames = [...]string{
 	directory.SourceSCIM: "scim", directory.SourceInvited: "invited", directory.SourceRoot: "root", directory.SourceJIT: "jit",
 }
 
-// rowsToEvents converts rows to events, starting after a position. A row that lists several users yields one event per
-// user. The user data in the events includes only the given attributes.
+// rowsToEvents converts feed rows to events, starting after the given position. A row that lists several users yields
+// one event per user. The events include only the given user attributes.
 func rowsToEvents(
 	view *state.View, attributes []string, rows iter.Seq[*directory.EventRow], after directory.EventPosition,
 ) iter.Seq[PositionedEvent] {

@@ -12,8 +12,8 @@ import (
 	"domicile/internal/collections"
 )
 
-// Log rows are merged into the feed at read time. These offsets are added to the rows' ordinals, so that log rows sort
-// after all events with the same seq.
+// Log rows are merged into the feed when it is read. These offsets are added to each row's ordinal, so that log rows
+// sort after all events with the same seq.
 const (
 	offsetRegion  = 1 << 29
 	offsetAudit   = 1 << 30
@@ -67,8 +67,8 @@ func (m *eventMerger) addAllLogs(view *state.View) {
 	}
 }
 
-// clampToArrivalSeq raises seq, if necessary, to the seq at which the organization last moved to this cluster. Rows from
-// before the move must be skipped, because their positions belong to another cluster.
+// clampToArrivalSeq returns seq, or the seq at which the organization last moved to this cluster if that is higher.
+// Rows from before the move must be skipped, because their positions belong to another cluster.
 func clampToArrivalSeq(view *state.View, o *state.Organization, seq uint64) uint64 {
 	if view.Tombstone(o.Record().ID).Arrived == 0 {
 		return seq
@@ -115,8 +115,8 @@ func isLogPosition(view *state.View, o *state.Organization, pos directory.EventP
 		return pos.Ordinal >= offsetRegion && pos.Seq <= view.Seq()
 	}
 	if view.Tombstone(o.Record().ID).Deleted != 0 {
-		// If the organization was restored after this row was written, the row exists again, but the events that
-		// followed it are lost.
+		// Reject a position from before a restore. The restore brought back the log row, but not the events that
+		// followed it.
 		for row := range o.AuditRowsFrom(pos.Seq + 1) {
 			if row.Event == "organization.restored" {
 				return false

@@ -60,8 +60,7 @@ func (n *notifier) wait(ctx context.Context, seq uint64, timeout time.Duration) 
 	return true
 }
 
-// batchDelay is a short delay before readers are woken. It combines changes that are made in quick succession, so that
-// readers are not woken for every command.
+// batchDelay is how long to wait before waking readers, so that a burst of commands wakes them only once.
 const batchDelay = 20 * time.Millisecond
 
 func (n *notifier) watchLedger(seq uint64) {

@@ -211,11 +211,11 @@ func FormatCursor(p directory.EventPosition) string {
 	return directory.FormatPair(p.Seq, p.Ordinal) + "." + strconv.FormatInt(int64(p.At), 36)
 }
 
-// FormatOutOfOrderEventID returns the ID for a copy of an event that is delivered out of order, ahead of earlier events. The upTo
-// argument is the position that the receiver has reached.
+// FormatOutOfOrderEventID returns the ID for a copy of an event that is delivered early, while the receiver is still at
+// position upTo.
 //
-// The copy needs its own ID, or the receiver would later drop the real event as a duplicate. The ID parses as that same
-// position, so a reader that continues from the ID misses no events.
+// The copy needs its own ID, or the receiver would later drop the real event as a duplicate. ParseCursor maps the ID to
+// upTo, so a reader that resumes from it misses no events.
 func FormatOutOfOrderEventID(upTo, event directory.EventPosition) string {
 	return FormatCursor(upTo) + earlySeparator + FormatCursor(event)
 }
@@ -277,7 +277,7 @@ func (s *Service) Wait(ctx context.Context, seq uint64, timeout time.Duration) {
 	s.notifier.wait(ctx, seq, timeout)
 }
 
-// FindLastExpiredPosition returns the position at which the expired part of the feed ends.
+// FindLastExpiredPosition returns the position up to which events have expired.
 func (s *Service) FindLastExpiredPosition(ctx context.Context, call api.Call) (directory.EventPosition, error) {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {

@@ -87,8 +87,8 @@ func TestList_reportsDeletedOrganization(t *testing.T) {
 	}
 }
 
-// A reader must fetch a snapshot if it missed an organization's deletion and that event has since expired. In this
-// test, the cursor points to another organization's last expired event, which by itself would not require a snapshot.
+// A reader must fetch a snapshot if it missed an organization's deletion event and that event has expired. Here the
+// cursor is at another organization's last expired event, so only the deletion makes a snapshot necessary.
 func TestList_requiresSnapshotIfDeletionEventExpired(t *testing.T) {
 	l := admintest.NewLedger(t)
 	for _, id := range []directory.OrganizationID{"other", acme} {
@@ -156,7 +156,7 @@ func FuzzParseCursor(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		pos, err := events.ParseCursor(text)
-		// An ID from FormatOutOfOrderEventID parses as the cursor in front of its tilde.
+		// For an ID from FormatOutOfOrderEventID, the cursor is the part before the tilde.
 		cursor, _, _ := strings.Cut(text, "~")
 		if err == nil && text != "" && events.FormatCursor(pos) != cursor {
 			t.Errorf("%q is read as %+v, which is %q", text, pos, events.FormatCursor(pos))

@@ -54,9 +54,8 @@ func (p *Part) checkEmailMatch(user *directory.User, r *personRow) error {
 	return nil
 }
 
-// wasImportedFromRow reports whether an earlier import created the user from this same row. It applies only to rows without
-// IDs. The row must list exactly the accounts that are linked to the user. Otherwise, a match could let another account
-// sign in as the user.
+// wasImportedFromRow reports whether an earlier import created the user from this row. It applies only to rows without IDs.
+// The row must list exactly the user's linked accounts, so that a match cannot let another account sign in as the user.
 func (p *Part) wasImportedFromRow(user *directory.User, r *personRow) bool {
 	o := p.currentOrg()
 	return r.EmailUnverified != nil &&
@@ -66,8 +65,8 @@ func (p *Part) wasImportedFromRow(user *directory.User, r *personRow) bool {
 }
 
 // checkNotDeprovisioned rejects a new, active user if the identity provider deleted or deactivated a user with the same
-// name or email address. The two may be the same user despite different IDs, because the IDs in the import file may be
-// outdated.
+// name or email address. The IDs in the import file may be outdated, so the users may be the same even if their IDs
+// differ.
 func (p *Part) checkNotDeprovisioned(r *personRow) error {
 	o := p.currentOrg()
 	for _, name := range []string{r.UserNameKey, r.email()} {

@@ -12,8 +12,8 @@ import (
 	"domicile/internal/api"
 )
 
-// Draft stands in for the ledger during one request. It applies steps to a copy of a view and records them for Commit.
-// All steps must belong to the same organization.
+// Draft stands in for the ledger during one request. It applies commands, called steps, to a copy of a view and records
+// them for Commit. All steps must belong to the same organization.
 type Draft struct {
 	try          ledger.DryRunFunc
 	baseSeq      uint64 // seq of the initial view
@@ -59,8 +59,8 @@ func (d *Draft) clearDraftVersion(step command.Payload) {
 	}
 }
 
-// ApplyRow runs a function that applies the steps of one row, and returns the row's outcome. If the row is rejected,
-// its steps are rolled back and the outcome contains the reason. Other errors are returned to the caller.
+// ApplyRow calls apply to import one row, and returns the row's outcome. If the row is rejected, its steps are rolled
+// back and the outcome contains the reason. Other errors are returned to the caller.
 func (d *Draft) ApplyRow(apply func(*api.ImportOutcome) error) (api.ImportOutcome, error) {
 	before := *d
 	var row api.ImportOutcome

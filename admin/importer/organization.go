@@ -6,8 +6,8 @@ import (
 	"domicile/internal/api"
 )
 
-// FindOrganization returns the existing organization that the request identifies and the name of the field that
-// matched. It returns nil if no organization matches.
+// FindOrganization returns the existing organization that matches the request, or nil if there is none. It also returns
+// the name of the field that matched.
 func FindOrganization(view *state.View, in *api.ImportOrganization) (found *directory.Organization, by string, err error) {
 	if o, ok := view.OrganizationByReferenceID(in.ReferenceID); ok && in.ReferenceID != "" {
 		found = o.Record()
@@ -50,8 +50,8 @@ func checkNotMoved(view *state.View, in *api.ImportOrganization) error {
 		move.Other.Region.URL, move.Other.ID)
 }
 
-// findMatchingOrganizations returns the organizations that match the request's KnownAs field. Organizations that have a
-// reference ID are included only if includeReferenced is true. Matches by name are returned only if there are no other
+// findMatchingOrganizations returns the organizations that match the request's KnownAs field. It skips organizations
+// that have a reference ID unless includeReferenced is true. It falls back to matching by name only if nothing else
 // matches.
 func findMatchingOrganizations(view *state.View, in *api.ImportOrganization, includeReferenced bool) []*directory.Organization {
 	var exact, named []*directory.Organization

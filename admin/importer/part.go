@@ -31,10 +31,10 @@ type Part struct {
 	teams        []teamIDs       // indexed by position in the request
 	deleted      map[string]bool // usernames and email addresses of deleted users
 
-	deprovisioned map[string]bool // the entries of the deleted map that the identity provider may have deleted
+	deprovisioned map[string]bool // like the deleted map, but only users whom the identity provider may have deleted
 }
 
-// Import imports the rows of a request and stores their outcomes in the out parameter.
+// Import imports the rows of a request and writes their outcomes to *out.
 func (p *Part) Import(ctx context.Context, in *api.ImportPart, out *api.ImportOutcomes) (err error) {
 	p.dryRun, p.teams, p.deleted = in.DryRun, make([]teamIDs, len(in.Teams)), make(map[string]bool)
 	for token := range p.currentOrg().Tokens() {
@@ -43,8 +43,8 @@ func (p *Part) Import(ctx context.Context, in *api.ImportPart, out *api.ImportOu
 	p.deprovisioned = make(map[string]bool)
 	for deleted := range p.currentOrg().DeletedUsers() {
 		p.deleted[deleted.User.UserNameKey], p.deleted[deleted.User.Email()] = true, true
-		// If the organization was restored without a saved copy, it is unknown who deleted the user. Assume that the
-		// identity provider did.
+		// The actor is unknown if the organization was restored without a pre-deletion copy. In that case, assume that
+		// the identity provider deleted the user.
 		if deleted.User.Source == directory.SourceSCIM || deleted.Actor == "" {
 			p.deprovisioned[deleted.User.UserNameKey], p.deprovisioned[deleted.User.Email()] = true, true
 		}

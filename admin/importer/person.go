@@ -83,7 +83,7 @@ func (p *Part) findUser(r *personRow) (*directory.User, error) {
 			return nil, rejectf("the user was deleted from this organization")
 		}
 	}
-	// Check this before matching by email address. Otherwise, a user who has since been given the same email address
+	// Check for an erased person before matching by email address. Otherwise, a new user with the same email address
 	// would get the erased person's roles.
 	if p.Draft.view.IsErasedIdentity(p.Organization, r.ReferenceID, r.SCIMID,
 		append([]string{r.UserNameKey}, r.Emails[:min(1, len(r.Emails))]...)...) {
@@ -130,8 +130,8 @@ func (p *Part) deriveUserID(r *personRow) directory.ResourceID {
 
 var uuidPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-// newUserID returns the ID for a new user. It keeps the row's own ID if that ID is a UUID and is unique in the region,
-// and can therefore serve as the sub claim.
+// newUserID returns the ID for a new user. It reuses the row's ID if that is a UUID and unique in the region, because
+// such an ID can serve as the sub claim.
 func (p *Part) newUserID(r *personRow) directory.ResourceID {
 	rowID := directory.ResourceID(r.ID)
 	free := uuidPattern.MatchString(r.ID)
@@ -158,7 +158,7 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 	case o.Record().AccountKind(r.UserNameKey) != directory.AccountNone:
 		return nil, rejectf("the email address belongs to the root user or a break-glass account")
 	case r.ProviderOnly && len(r.Accounts) > 0, r.ProviderPending:
-		// the user must sign in through an identity provider, even if there is no connection to that provider yet
+		// The user must sign in through an identity provider, even if that provider is not connected yet.
 		cmd.Source = directory.SourceJIT
 	case directory.EmailDomain(r.UserName) == "" || !slices.Equal(r.Emails, []string{r.UserNameKey}):
 		return nil, rejectf("the user could not sign in with this user name, which must match their only email address")

@@ -35,8 +35,8 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (teamIDs, 
 	case p.currentOrg().HasUserOrTeam(directory.ReferenceTeam, string(found.id)):
 		row.ID = string(found.id)
 		if duplicate := p.noteDuplicateName(found.id, row); !duplicate || found.group == "" {
-			// Skip the reference ID if a group-derived team has the same name as a manually created team, because the
-			// manually created team may already have that ID.
+			// Skip the reference ID if this team comes from a group and a manually created team has the same name. That
+			// team may already have the ID.
 			err = p.setReferenceID(directory.ReferenceTeam, row.ID, in.ReferenceID)
 		}
 	case in.ReferenceID != "":
@@ -48,8 +48,9 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (teamIDs, 
 	return found, nil
 }
 
-// noteDuplicateName reports whether a group-derived team and a manually created team share this team's name. If so, it
-// adds a note, because the identity provider cannot remove members from the manually created team.
+// noteDuplicateName reports whether this team's name is used both by a team that comes from a group and by a manually
+// created team. If so, it adds a note, because the identity provider cannot remove members from the manually created
+// team.
 func (p *Part) noteDuplicateName(id directory.TeamID, row *api.ImportOutcome) bool {
 	current, _ := access.FindTeam(p.currentOrg(), id)
 	if !current.HasDuplicateName {

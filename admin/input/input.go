@@ -11,8 +11,8 @@ import (
 
 func FoldEmail(address string) string { return directory.Fold(strings.TrimSpace(address)) }
 
-// FoldDomain normalizes a domain name. It lowercases only ASCII letters, because lowercasing a non-ASCII look-alike
-// character could turn it into an ASCII letter, which validation would then fail to reject.
+// FoldDomain normalizes a domain name. It lowercases only ASCII letters. Lowercasing a Unicode look-alike could turn it
+// into an ASCII letter and let it pass validation.
 func FoldDomain(domain string) string {
 	return toASCIIDomain(directory.LowerASCII(strings.TrimSpace(domain)))
 }

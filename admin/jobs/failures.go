@@ -40,7 +40,7 @@ type failureNotifier struct {
 // pendingReport tracks an organization whose failures have not been reported yet.
 type pendingReport struct {
 	backoff
-	emailed uint64 // number of failures covered by an email that was sent but is not yet recorded in the ledger
+	emailed uint64 // number of failures that have been emailed but not yet recorded as such in the ledger
 	done    bool   // the notification is recorded in the ledger
 }
 

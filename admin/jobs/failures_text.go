@@ -71,9 +71,9 @@ func (c emailComposer) formatFailedDeactivations(rows []*directory.SyncRow) []st
 	return text
 }
 
-// findNewestFailures returns two lists of unreported failures. The first contains the most recent failures, newest first.
-// The second contains one failed deactivation for each user who is still active, no matter how many other failures
-// followed it. The search stops once the second list has more than maxListedFailures entries.
+// findNewestFailures returns the most recent unreported failures, newest first. It also returns one unreported failed
+// deactivation for each user who is still active, even if many newer failures followed. It stops searching once it has
+// found more than maxListedFailures such users.
 func findNewestFailures(o *state.Organization, unreported uint64) (rows, active []*directory.SyncRow) {
 	for row := range o.SyncLog() {
 		if unreported == 0 || len(active) > maxListedFailures {

@@ -124,7 +124,7 @@ func (env *testEnv) syncCounts(org directory.OrganizationID) directory.SyncCount
 	return o.SyncCounts()
 }
 
-// createApplications creates region applications with the given IDs.
+// createApplications registers applications with the given IDs in the region.
 func (env *testEnv) createApplications(ids ...directory.ApplicationID) {
 	env.Helper()
 	for _, id := range ids {

@@ -37,8 +37,8 @@ var kindNames = [...]string{
 	directory.MessageMove:              "move",
 }
 
-// kindDomainLost is the name used in metrics and logs for messages about a lost domain. These messages have their own
-// name so that alerts can match them.
+// kindDomainLost is the name used in metrics and logs for messages about a domain that has lost its verification. The
+// separate name lets alerts match these messages.
 const kindDomainLost = "domain_lost"
 
 // kindName returns the name of the message's kind for metrics and logs. Known kinds are listed by messageKinds.
@@ -88,7 +88,7 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 	render := func(text string) string { return fill(c.Text(text)) }
 	var emails []mail.Message
 	owners, to := ownerEmails(o, m.At), slices.Clone(n.to(c, org, m))
-	if slices.Contains(to, "") { // an empty email address stands for the owners of an organization that has no root user
+	if slices.Contains(to, "") { // The root user's email address is empty if there is no root user. Notify the owners instead.
 		to = append(to, owners...)
 	}
 	to = slices.DeleteFunc(to, func(address string) bool { return address == "" })
@@ -110,7 +110,7 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 		link := n.page
 		switch isActor := isCausedBy(o, m, address); {
 		case isActor && n.actorText == "":
-			continue // the recipient made the change
+			continue // do not notify the user who made the change
 		case isActor:
 			email.Text = []string{render(n.actorText)}
 		case !slices.Contains(owners, address) && !slices.Contains(c.operators, address):
@@ -134,8 +134,8 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 	return emails
 }
 
-// composeRegionEmails returns one email per operator for a message about the region itself. The only such email reports that a
-// region webhook was stopped. A webhook that is still being retried triggers an alert instead.
+// composeRegionEmails returns one email per operator for a message about the region itself. An email is sent only when
+// one of the region's webhooks has been stopped. A webhook that is still being retried triggers an alert instead.
 func (c emailComposer) composeRegionEmails(m *directory.Message) (emails []mail.Message) {
 	if m.Kind != directory.MessageWebhook || m.Detail != directory.DetailGone {
 		return nil

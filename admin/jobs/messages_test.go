@@ -36,8 +36,8 @@ func (env *testEnv) render(m *directory.Message) (to []string, subject, text str
 	return to, subject, text
 }
 
-// Each message is sent to the right recipients. The email explains what happened, what to do, where to do it, and why
-// the recipient received the email.
+// Each message is sent to the right recipients. The email explains what happened, what to do and where, and why it was
+// sent.
 func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
@@ -223,7 +223,7 @@ func TestEmails_actorGetsConfirmationOrNoEmail(t *testing.T) {
 		Active: true, UserName: "rosa@acme.example", UserNameKey: "rosa@acme.example", DisplayName: "Rosa Lind",
 		Emails: []string{"rosa@acme.example"}, Attributes: "{}",
 	}})
-	env.setBreakGlass("acme", "rosa@acme.example") // The operator sets the root user's email address to Rosa's.
+	env.setBreakGlass("acme", "rosa@acme.example") // the operator also makes Rosa the root user
 	for i, tc := range []struct {
 		actor string
 		do    command.Payload

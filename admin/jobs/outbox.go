@@ -23,7 +23,7 @@ const (
 	minRetryDelay      = time.Second      // initial backoff while a receiver is failing
 	maxRetryDelay      = 10 * time.Minute // maximum backoff while a receiver is failing
 	finalAttemptMargin = 10 * time.Minute // time between the final attempt and the message's expiry
-	backlogAge         = time.Minute      // an earlier leader has probably already tried to deliver messages older than this
+	backlogAge         = time.Minute      // age after which an earlier leader has probably tried to deliver a message
 )
 
 // LogoutTimeout is how long an application has to accept a logout notification. It leaves enough time for an
@@ -46,13 +46,13 @@ type outbox struct {
 	queues     map[destination]*queue
 }
 
-// destination identifies the receiver of a queue. It is an application ID, or empty for the mail server.
+// destination identifies a queue's receiver: an application ID, or "" for the mail server.
 type destination = directory.ApplicationID
 
 // queue holds the deliveries that are due for one receiver. Rejected messages are retried one at a time, and only while
 // no other message is waiting. This keeps a large number of rejected messages from delaying new ones.
 type queue struct {
-	waiting  []*delivery // ordered with new messages first
+	waiting  []*delivery // new messages first
 	rejected []*delivery
 	retrying bool // a rejected message is being retried
 	busy     int  // number of running workers
@@ -66,7 +66,7 @@ type delivery struct {
 	backoff
 	rejected  bool     // the last attempt failed because of a problem with this message, not with the receiver
 	accepted  []string // recipients whose email the mail server accepted
-	failed    []string // recipients whose email was rejected or not confirmed; they are skipped until all deferred emails are sent
+	failed    []string // recipients whose email was rejected or unconfirmed; not retried until all deferred emails are sent
 	failedErr error    // error for one of the failed recipients
 }
 
@@ -204,7 +204,7 @@ func (o *outbox) startWorkers(ctx context.Context) {
 	}
 }
 
-// runWorker delivers messages from a queue until next returns nil.
+// runWorker delivers messages from a queue until dequeue returns nil.
 func (o *outbox) runWorker(ctx context.Context, q *queue) {
 	for {
 		d := o.dequeue(ctx, q)
@@ -342,7 +342,7 @@ func (o *outbox) recordAttempt(ctx context.Context, q *queue, d *delivery, outco
 	o.Metrics.recordMessage(kindName(d.Message), outcome)
 	level := slog.LevelWarn
 	if wasRejected && outcome != outcomeGivenUp && errors.Is(err, errRejected) {
-		level = slog.LevelDebug // Thousands of logouts may be rejected every ten minutes.
+		level = slog.LevelDebug // Avoid flooding the log, because thousands of logouts may be rejected again every ten minutes.
 	}
 	o.Logger.LogAttrs(ctx, level, "failed to deliver outbox message",
 		slog.String("kind", kindName(d.Message)), slog.String("outcome", outcome), slog.Uint64("seq", d.Seq),

@@ -137,7 +137,8 @@ func TestOutbox_emailsEachRecipientOnce(t *testing.T) {
 		env.runOutbox(o)
 		env.Advance(time.Second)
 	}
-	// The first change is emailed to the current list. The second is emailed to the current list and the previous one.
+	// The first change is emailed to the new break-glass addresses. The second is emailed to both the new and the
+	// previous ones.
 	env.checkRecipients("in the end", "ana@acme.example", "bo@acme.example", "bo@acme.example", "rosa@acme.example",
 		"rosa@acme.example")
 	if env.countPendingMessages() != 0 || len(o.deliveries) != 0 || env.ackCommands.Load() != 1 {
@@ -214,8 +215,8 @@ func TestOutbox_notifiesPreviousRootAddress(t *testing.T) {
 	}
 }
 
-// Messages that have no sender or no recipient are counted as not sent, and are acknowledged in batches of limited
-// size.
+// Messages that have no recipient or no means of delivery are counted as not sent. They are acknowledged in batches of
+// limited size.
 func TestOutbox_acknowledgesUndeliverableMessages(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "")
@@ -230,7 +231,7 @@ func TestOutbox_acknowledgesUndeliverableMessages(t *testing.T) {
 		env.runOutbox(o)
 		return env.countPendingMessages() == 0
 	})
-	if env.ackCommands.Load() != 3 { // each list change also queues an email to the new address
+	if env.ackCommands.Load() != 3 { // each change to the break-glass addresses also queues an email to the new address
 		t.Errorf("%d commands acknowledged %d messages", env.ackCommands.Load(), 2*(command.MaxMessageIDs+1)+1)
 	}
 	lists := counterValue(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeNotSent))

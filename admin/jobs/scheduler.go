@@ -49,8 +49,8 @@ type Deps struct {
 	Refresh func(context.Context) error
 	// Backup takes a backup if one is due. If this field is nil, scheduled backups are disabled.
 	Backup func(context.Context) error
-	// NewKey creates a signing key for the given purpose. The second argument is the ID of the newest existing key for
-	// that purpose. If NewKey is nil, the job is disabled.
+	// NewKey creates a signing key for the given purpose. It is passed the ID of the newest existing key for that
+	// purpose. If NewKey is nil, the job is disabled.
 	NewKey func(use directory.KeyUse, expect string) (*command.PutSigningKey, error)
 }
 
@@ -158,15 +158,15 @@ func (s *Scheduler) runLoop(ctx context.Context, j job) {
 		} else if level := s.regionLevel(ctx); level > 0 && (remaining <= 0 || level > lastLevel) {
 			lastLevel = max(lastLevel, level)
 			s.runOnce(ctx, j)
-			remaining = seal.Jitter(j.interval) - pause/2 // subtracting half a pause rounds the interval to the nearest poll
+			remaining = seal.Jitter(j.interval) - pause/2 // subtract half a poll interval to round to the nearest poll
 		}
 		slept = seal.Jitter(pause)
 		timer.Reset(slept)
 	}
 }
 
-// regionLevel returns the region's level from this node's local view, or 0 if it is unknown. When the level increases, as it
-// does in a new region, jobs run again to do any work that needed the higher level.
+// regionLevel returns the region's level from this node's local view, or 0 if it is unknown. Jobs run again whenever
+// the level rises, for example just after a region is created, because some of their work may require the new level.
 func (s *Scheduler) regionLevel(ctx context.Context) uint64 {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -189,7 +189,7 @@ func (s *Scheduler) runOnce(ctx context.Context, j job) {
 func runWithRecover(ctx context.Context, run func(context.Context) error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			// the panic value is omitted because it may contain personal data
+			// Omit the panic value, because it may contain personal data.
 			err = fmt.Errorf("panic of type %T\n%s", r, debug.Stack())
 		}
 	}()

@@ -15,7 +15,7 @@ import (
 type Ledger struct {
 	Proposer command.Proposer
 	Viewer   state.Viewer
-	Try      DryRunFunc // required for previews, and for callers who may not change owners
+	Try      DryRunFunc // required for previews, and for checking that a command does not change owners
 }
 
 // DryRunFunc applies a command to a temporary copy of a view. See fsm.DryRun.
@@ -67,8 +67,8 @@ func FindOrganization(view *state.View, call api.Call) (*state.Organization, err
 	return nil, OrganizationNotFoundError(id)
 }
 
-// FindCompletedMove returns the move record of an organization that has left this cluster. It reads this node's local view. See
-// state.View.Left.
+// FindCompletedMove returns the move record of an organization that has moved to another cluster. It reads from this
+// node's local view. See state.View.Left.
 func (l Ledger) FindCompletedMove(ctx context.Context, name string) (*directory.Move, bool) {
 	if name == "" {
 		return nil, false
@@ -125,8 +125,8 @@ func (l Ledger) ProposeCommand(ctx context.Context, c command.Command) (command.
 	return result, result.Err()
 }
 
-// enforceLegacyOwnerProtection enforces the command's ProtectOwners flag on ledgers below level 10, whose log cannot
-// store the flag. It applies the command to a copy of the view to run the check, and then clears the flag.
+// enforceLegacyOwnerProtection enforces ProtectOwners for ledgers below level 10, which cannot store that flag in the
+// log. It checks the command with a dry run and then clears the flag.
 func (l Ledger) enforceLegacyOwnerProtection(ctx context.Context, c *command.Command) error {
 	view, err := l.Viewer.View(ctx, state.Local())
 	if err == nil && view.Level() >= command.Level10 {
@@ -185,8 +185,7 @@ func NotFoundError(kind, id string) error {
 	return directory.Errorf(directory.KindNotFound, "", "%s %q not found", kind, directory.Truncate(id, maxIDLen))
 }
 
-// RetryIfUnversioned is like RetryIfStale, but retries only if the version is 0, which means that the caller expects no
-// particular version.
+// RetryIfUnversioned is like RetryIfStale, but does not retry if the caller expects a specific (nonzero) version.
 func RetryIfUnversioned(version uint64, change func() error) error {
 	if version != 0 {
 		return change()

@@ -74,7 +74,7 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 		if view.QuietSince() != 0 {
 			return nil, errQuiet
 		}
-		if move.State == directory.MoveFrozen { // a frozen organization's data is the same no matter when the archive is written
+		if move.State == directory.MoveFrozen { // use the time of the freeze, because the data cannot have changed since
 			a.index.Created = move.Modified.UTC()
 		}
 		a.scope, a.index.Frozen, a.index.Tasks = archiveScope(&s.Region, to), move.Frozen, listManualTasks(view, live,
@@ -93,7 +93,7 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 	return a, err
 }
 
-// archiveScope returns the kinds of data that remain valid after a move between the given regions.
+// archiveScope returns the kinds of data that can be carried over from one region to the other.
 func archiveScope(from, to *directory.Region) state.ArchiveScope {
 	switch {
 	case from.ID != to.ID:
@@ -108,8 +108,9 @@ func archiveScope(from, to *directory.Region) state.ArchiveScope {
 // snapshot.
 var StaleCursor = directory.EventPosition{Ordinal: 1}
 
-// prepareWebhooks resets the cursors of webhooks that are up to date, and sets all other cursors to StaleCursor. For a
-// move to another region, the webhooks are also paused, because their receivers may be located in the old region.
+// prepareWebhooks resets the cursor of each webhook that is up to date, and sets the other cursors to StaleCursor. If
+// the organization is moving to another region, it also pauses the webhooks, because their receivers may be in the old
+// region.
 func prepareWebhooks(fork *state.State, o *state.Organization, pause bool) {
 	for _, webhook := range slices.Collect(fork.WebhooksOf(o.Record().ID)) {
 		next := *webhook

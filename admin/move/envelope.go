@@ -21,7 +21,7 @@ type archiveIndex struct {
 	From    api.Destination `json:"from"`
 	Created time.Time       `json:"made"`
 	Level   uint64          `json:"level"`  // ledger level, which determines the record formats
-	Frozen  uint64          `json:"frozen"` // see directory.Move; 0 if the archive is not final
+	Frozen  uint64          `json:"frozen"` // seq at which the organization was frozen; 0 if the archive is not final
 	Copy    bool            `json:"copy"`
 	OfCopy  bool            `json:"of_copy,omitempty"` // the source organization is itself a test copy
 	Parts   []byte          `json:"parts"`             // concatenated part IDs, in order
@@ -29,8 +29,8 @@ type archiveIndex struct {
 	Tasks   []api.MoveTask  `json:"tasks"`
 }
 
-// secret is a decrypted secret in the index. Secrets are sent separately from their records. Otherwise, re-encrypting a
-// secret would change an archive part whose data had not changed.
+// secret is a decrypted secret in the archive index. Secrets are kept apart from their records, so that re-encrypting
+// one does not alter an otherwise unchanged archive part.
 type secret struct {
 	Row    string `json:"row"`
 	Field  string `json:"field"`

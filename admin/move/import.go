@@ -115,7 +115,7 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 	case exists:
 		return conflictError("the organization already exists in this cluster as %s; if that is a test copy, delete it first", o.Record().Slug)
 	case x.Copy && tombstone.Arrived != 0 && created <= tombstone.Deleted:
-		// The copy would overwrite the record that is needed to restore the original.
+		// The test copy would overwrite the tombstone that is needed to restore the original.
 		return conflictError("this test copy was created before the original organization was deleted in this cluster; create a new copy")
 	case x.OfCopy && tombstone.Original && move.State != directory.MoveLeft:
 		return conflictError("the original organization was deleted in this cluster, and importing a test copy would prevent restoring it; use another cluster")

@@ -356,8 +356,8 @@ func TestMove_freezePreventsLostWrites(t *testing.T) {
 	}
 }
 
-// The source cluster never gets its receipt, and the organization then moves on to a third cluster. The source must not
-// be able to send its stale data again.
+// The organization moves to a second cluster and then to a third, but the first cluster never gets its receipt. The
+// first cluster must not be able to send its stale data again.
 func TestMove_rejectsStaleArchiveAfterSecondMove(t *testing.T) {
 	one := newSourceCluster(t, 0)
 	two := newCluster(t, "us", "two")

@@ -14,7 +14,7 @@ import (
 const (
 	minPartSize = 32 << 10
 	maxPartSize = 256 << 10
-	cutBits     = 15 // a part ends where this many leading bits of the hash are zero, which happens every 32 KiB on average
+	cutBits     = 15 // number of leading zero bits in the hash that end a part; this occurs every 32 KiB on average
 )
 
 // gear maps each byte value to a pseudorandom number for the rolling hash.

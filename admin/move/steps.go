@@ -44,7 +44,7 @@ func (s *Service) getStatus(ctx context.Context, call api.Call, _ api.None) (api
 }
 
 // advanceMove advances a move to the command's target state. It does nothing if the move is already in that state, so
-// every request is idempotent. The check callback may reject the transition based on the current state.
+// requests are idempotent. The callback can inspect the current move and reject the transition.
 func (s *Service) advanceMove(
 	ctx context.Context, call api.Call, m command.StepMove, check func(*directory.Move) error,
 ) (api.MoveStatus, error) {
@@ -85,7 +85,8 @@ func (s *Service) giveConsent(ctx context.Context, call api.Call, in api.MoveCon
 	if err != nil {
 		return api.MoveStatus{}, err
 	}
-	// The operator can create API keys that act as owners, so trace the caller's key back to its original creator.
+	// Find out who originally created the caller's API key, because the operator can also create keys with owner
+	// permissions.
 	origin := call.Actor
 	if key, ok := view.KeyByActor(directory.OrganizationID(call.Organization), call.Actor); ok {
 		origin = view.CreatorsOf(key)[0]

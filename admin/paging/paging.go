@@ -9,7 +9,7 @@ import (
 	"domicile/internal/api"
 )
 
-// These are the page sizes for paginated lists.
+// Page sizes for paginated lists.
 const (
 	defaultPageSize = 50
 	maxPageSize     = 200

@@ -74,7 +74,7 @@ func (s *Service) SendCode(ctx context.Context, call api.Call) (sealed string, s
 		return "", sent, err
 	}
 	random := seal.NewRequestID()
-	// The modulo bias (2^64 is not a multiple of 10^8) is at most 2^-37.
+	// The modulo bias is negligible: at most 2^-37.
 	code := fmt.Sprintf("%0*d", codeDigits, binary.BigEndian.Uint64(random[:8])%100_000_000)
 	expires := s.Now().Add(CodeTTL)
 	c := challenge{ID: seal.NewID(), Number: number, Expires: expires.Unix()}

@@ -39,7 +39,7 @@ type Deps struct {
 	ledger.Ledger
 	Keyring  *seal.Keyring
 	Identity state.Identity   // binds encrypted challenges to this region and cluster
-	Region   directory.Region // messages include the host of the region's sign-in page
+	Region   directory.Region // provides the host of the sign-in page, which appears in messages
 	Sender   Sender           // nil if the region cannot send codes
 	Now      func() time.Time
 	Logger   *slog.Logger

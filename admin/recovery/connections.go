@@ -52,7 +52,8 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 	}
 	wanted, now := toPutConnection(old), toPutConnection(current)
 	if old.Version == current.Version || !secret.weakens(&now, &wanted) {
-		// Keep the current secret. Re-encryption may have changed its bytes without changing the connection's version.
+		// Keep the current secret. Its bytes can differ from the backup even at the same version, because it may have
+		// been re-encrypted.
 		secret.copy(&wanted, &now)
 	}
 	guards := []safeguard[fields]{

@@ -64,8 +64,8 @@ func newClientStep(change string, client *directory.SCIMClient, payload command.
 	})
 }
 
-// newTokenStep returns a step for a SCIM token. The step lists all tokens, because in an organization that allows only one
-// token, restoring a token replaces the others.
+// newTokenStep returns a step for a SCIM token. The step lists all tokens, because restoring one replaces the others if
+// the organization allows only a single token.
 func (p *planner) newTokenStep(change string, token *directory.Token, payload command.Payload) step {
 	s := newStep(change, token.ID, token.Name, payload)
 	if p.now.Record().SingleToken {
@@ -80,8 +80,9 @@ func (p *planner) newTokenStep(change string, token *directory.Token, payload co
 	})
 }
 
-// findKeysWithRevokedCreator returns the API keys and setup links that descend from a revoked region-level API key. The
-// cascading revocation missed them because their organization had already been deleted.
+// findKeysWithRevokedCreator returns the API keys and setup links that were created, directly or indirectly, by a
+// region API key that is now revoked. They were not revoked along with it because their organization was already
+// deleted.
 func findKeysWithRevokedCreator(fork *state.State, id directory.OrganizationID, now *state.View) (keys []*directory.Key) {
 	deleted := now.Tombstone(id).Deleted
 	revoked := make(map[string]bool)

@@ -45,9 +45,9 @@ func findTombstone(view *state.View, name string) (*directory.Tombstone, error) 
 	}
 }
 
-// undelete recreates a deleted organization from its copy, or from the backup if there is no copy. If the deadline
-// passes before all parts are staged, undelete records how many parts remain and returns a view that does not contain
-// the organization yet.
+// undelete recreates a deleted organization from its saved copy, or from the backup if there is no copy. The data is
+// written in parts. If the deadline passes first, undelete records how many parts remain and returns a view without the
+// organization.
 func (r *recovery) undelete(ctx, readCtx context.Context, then orgView, now *state.View) (*state.View, error) {
 	id := then.Record().ID
 	if refusal := now.LatestMove(id).CheckWritable(); refusal != nil {
@@ -99,7 +99,7 @@ func (r *recovery) openCopy(ctx context.Context, then orgView, t *directory.Tomb
 	return saved, err == nil, err
 }
 
-// recreate stages the parts of a draft organization and then creates the organization in a single command.
+// recreate writes a draft organization to the ledger in parts, and then creates the organization with a single command.
 func (r *recovery) recreate(
 	ctx context.Context, fork *state.State, o *state.Organization, now *state.View,
 ) (*state.View, error) {
@@ -190,9 +190,8 @@ const (
 	restoredSlug = "-restored"
 )
 
-// dropConflictingResources removes any of a draft's domains, reference ID and connections that other organizations now use. If the
-// slug is taken, it adds a suffix. It returns the conflicting values, with each connection represented by its client
-// ID.
+// dropConflictingResources removes a draft's domains, reference ID and connections if other organizations now use them.
+// If the slug is taken, it adds a suffix. It returns the conflicting values, using the client ID for a connection.
 func dropConflictingResources(fork *state.State, o *state.Organization, now *state.View) (lost []string) {
 	record := *o.Record()
 	if _, taken := now.OrganizationBySlug(record.Slug); taken {
@@ -224,8 +223,8 @@ func dropConflictingResources(fork *state.State, o *state.Organization, now *sta
 	return lost
 }
 
-// dropMissingRolesAndPlan removes a draft's plan and roles if they no longer exist in the region. It returns their
-// names.
+// dropMissingRolesAndPlan removes a draft's references to plans and roles that no longer exist in the region. It
+// returns their names.
 func dropMissingRolesAndPlan(fork *state.State, o *state.Organization, now *state.View) (missing []string) {
 	if record := *o.Record(); !now.Settings().HasPlan(record.Plan) {
 		missing, record.Plan = append(missing, record.Plan), ""

@@ -17,8 +17,8 @@ func (p *planner) restoreGrants() {
 			if !exists || grant.Converted || grant.Expired(p.now.region.Timestamp()) {
 				continue
 			}
-			// A converted grant preserves access that the user once had through groups. Restoring the old grant would
-			// replace the converted one, so skip the old grant unless it has a higher role.
+			// The user may now have a converted grant, which stands in for access that used to come from a group.
+			// Restoring the old grant would replace it, so do that only if the old grant has a higher role.
 			if converted, ok := p.findGrant(p.now, user, grant, true); ok && converted.Role.Rank() >= grant.Role.Rank() {
 				continue
 			}
@@ -50,7 +50,7 @@ func (p *planner) removeGrants() {
 	}
 }
 
-// findGrantInBackup returns the backup's counterpart to one of a user's current grants.
+// findGrantInBackup returns the grant in the backup that corresponds to one of a user's current grants.
 func (p *planner) findGrantInBackup(user *directory.User, current *directory.Grant) (*directory.Grant, bool) {
 	old, _ := p.findUserInBackup(user.ID)
 	if old == nil {
@@ -59,8 +59,8 @@ func (p *planner) findGrantInBackup(user *directory.User, current *directory.Gra
 	if grant, ok := p.findGrant(p.then, old, current, false); ok {
 		return grant, true
 	}
-	// The current grant may have replaced a converted grant. Ignore grants that restored access after a loss, because
-	// such access is temporary and must not become permanent.
+	// Fall back to a converted grant (see directory.Grant), which the current grant may have replaced. Ignore grants
+	// that were restored from a loss, because they are temporary and must not become permanent.
 	grant, ok := p.findGrant(p.then, old, current, true)
 	_, stays := p.findGrant(p.now, user, current, true)
 	return grant, ok && !stays && grant.Loss == 0 && old.Source == user.Source && grant.Role.Rank() <= current.Role.Rank()
@@ -93,8 +93,8 @@ func toCommandGrant(user *directory.User, g *directory.Grant) command.Grant {
 	return command.Grant{User: user.ID, Team: g.Team, Override: g.Override, Role: g.Role, Expires: g.Expires}
 }
 
-// newGrantStep returns a step for a grant. The step's name includes the team's name, which is looked up in the source
-// argument.
+// newGrantStep returns a step for a grant. The step's name includes the team name, which is looked up in the given
+// view.
 func newGrantStep(change string, source orgView, user *directory.User, grant *directory.Grant, payload command.Payload) step {
 	name, field := user.UserName+": "+string(grant.Role), "role"
 	if grant.Team != "" {

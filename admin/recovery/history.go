@@ -26,16 +26,16 @@ func (p *planner) isAuditCompleteSinceBackup() bool {
 	return false
 }
 
-// findDeletionIfUnchanged returns the audit row that records a resource's deletion. The kind must be "connection" or
-// "webhook". The ok result is true only if the log proves that the resource did not change between the backup and the
-// deletion. Without that proof, the resource's secret may have been replaced.
+// findDeletionIfUnchanged returns the audit row for the deletion of a "connection" or "webhook". It returns false
+// unless the log proves that the resource did not change between the backup and the deletion. Without that proof, the
+// resource's secret may have been replaced.
 func (p *planner) findDeletionIfUnchanged(kind, id string) (deletion *directory.AuditRow, ok bool) {
 	for row := range p.auditRowsSinceBackup() {
 		switch {
 		case row.Subject == id && row.Event == kind+".changed":
 			return nil, false
 		case deletion == nil && kind == "connection" && strings.HasPrefix(row.Event, "request."):
-			// Rows for connection requests do not identify the connection.
+			// Audit rows for connection requests do not name the connection, so assume that this one changed.
 			return nil, false
 		case row.Subject == id && row.Event == kind+".deleted":
 			deletion = row
@@ -49,8 +49,8 @@ func wasTrueBeforeChange(row *directory.AuditRow, field string) bool {
 	return slices.ContainsFunc(row.Changes, func(c directory.AuditChange) bool { return c.Field == field && c.Old == "true" })
 }
 
-// findManuallyActivatedUsers returns the users who were activated manually since the backup. Only a user's most recent
-// activation counts, and it must not have come from the identity provider.
+// findManuallyActivatedUsers returns the users who were activated since the backup, and whose latest activation was manual
+// rather than by the identity provider.
 func (p *planner) findManuallyActivatedUsers() map[directory.ResourceID]bool {
 	last := make(map[directory.ResourceID]uint64)
 	for row := range p.auditRowsSinceBackup() { // The audit log does not record changes by the identity provider.
@@ -71,9 +71,9 @@ func (p *planner) findManuallyActivatedUsers() map[directory.ResourceID]bool {
 	return activated
 }
 
-// findUsersRestoredAfterIdPDeletion returns the users who were restored since the backup and have no earlier manual
-// deletion on record. The identity provider probably deleted these users. If such a user is deleted again, for example
-// by an undo, the deletion is still attributed to the identity provider.
+// findUsersRestoredAfterIdPDeletion returns the users who were restored since the backup and were probably deleted by the
+// identity provider, because the audit log shows no manual deletion. If such a user is deleted again, for example by an
+// undo, the deletion is still attributed to the identity provider.
 func (p *planner) findUsersRestoredAfterIdPDeletion() map[directory.ResourceID]bool {
 	restored := make(map[directory.ResourceID]bool)
 	for row := range p.auditRowsSinceBackup() {

@@ -119,8 +119,8 @@ func (p *planner) restoreSchemas() {
 		if current.Version == 0 {
 			s.Change = changeRestore
 		}
-		// The current schema is larger than the one in the backup. From level 10 on, the ledger rejects a change that
-		// shrinks a schema, so skip the step instead of failing.
+		// From level 10 on, the ledger does not allow a schema to shrink. If the current schema is larger than the
+		// backup's, skip the step instead of failing.
 		if refusal := directory.ValidateSchemaChange(current.Document, old.Document); refusal != nil {
 			s.payload, s.Reason = nil, refusal.Detail
 		}
@@ -214,7 +214,7 @@ func (p *planner) restoreMappings() {
 	s.widens = func(before, after orgView) bool {
 		return access.Compare(before.Organization, after.Organization, access.CompareOptions{Now: after.region.Timestamp()}).Gain > 0
 	}
-	p.applyStep(s.withFields(func(org orgView) []fieldValue { // The audit log records only the mappings of the active mode.
+	p.applyStep(s.withFields(func(org orgView) []fieldValue { // Report the inactive mode's mappings, which the audit log omits.
 		settings := org.Rules().Settings()
 		if old.Mode == directory.AccessManual {
 			return []fieldValue{hiddenField("auto", fmt.Sprint(settings.Auto))}

@@ -18,7 +18,7 @@ import (
 // The outcomes of a step.
 const (
 	outcomeDone     = "done"
-	outcomeHeldBack = "chosen" // the step was held back because it was not selected
+	outcomeHeldBack = "chosen" // the step was skipped because the caller did not select it
 	outcomeRefused  = "refused"
 	outcomeSkipped  = "skipped"
 	outcomeUntried  = "untried"
@@ -32,8 +32,8 @@ type recovery struct {
 	call     api.Call
 	preview  bool
 	deadline time.Time
-	// heldBackDeadline limits the time spent describing steps that were not selected. Every request describes them
-	// again, so without a limit they could leave no time for the selected steps.
+	// heldBackDeadline limits the time spent reporting steps that the caller did not select. Every request reports them
+	// again, so without a limit there might be no time left for the selected steps.
 	heldBackDeadline time.Time
 
 	result  api.Recovered
@@ -138,7 +138,7 @@ func (s *Service) sweepExpired(view *state.View) *state.View {
 	return fork.Publish()
 }
 
-// extendDeadline ensures that at least half of requestTimeout remains for work after a slow read of a backup.
+// extendDeadline extends the deadline after a slow backup read, so that at least half of requestTimeout remains.
 func (r *recovery) extendDeadline() {
 	if earliest := r.service.Now().Add(requestTimeout / 2); r.deadline.Before(earliest) {
 		r.deadline = earliest
@@ -183,8 +183,8 @@ func (r *recovery) runSteps(ctx context.Context, then, now orgView) orgView {
 	return p.now
 }
 
-// runStep performs a dry run of a step to find out what it changes. It then commits the step, unless the step is held
-// back. It returns the resulting state of the organization.
+// runStep performs a dry run of a step to find out what it changes. It then commits the step, unless the step requires
+// an opt-in that the caller did not give. It returns the resulting state of the organization.
 func (r *recovery) runStep(ctx context.Context, now orgView, s step) orgView {
 	heldBack := s.optIn && !slices.Contains(r.ExtraIDs, s.ID)
 	switch {
@@ -239,7 +239,7 @@ func (r *recovery) postponeStep(s step) {
 	}
 }
 
-// handleStepError handles the error from a step, and returns the state of the organization to continue with.
+// handleStepError handles a step's error and returns the organization state to use for the next step.
 func (r *recovery) handleStepError(ctx context.Context, now orgView, s step, err error) orgView {
 	refusal, ok := errors.AsType[*directory.Error](err)
 	switch {
@@ -301,8 +301,8 @@ func (r *recovery) takeUndoBackup(ctx context.Context, now *state.View) error {
 	return nil
 }
 
-// collectUndoIDs returns the IDs that a later request must list in "also" to undo this recovery. Items that this
-// request did not change are omitted, because they were revoked by another caller.
+// collectUndoIDs returns the IDs that a later request must list in its "also" field to undo this recovery. It
+// includes only items that this request changed, so that an undo does not reverse another caller's revocations.
 func (r *recovery) collectUndoIDs(before, after orgView) (ids []string) {
 	p := planner{then: before, now: after, exactly: true, apply: func(now orgView, s step) orgView {
 		if s.optIn && r.touched[s.key()] {

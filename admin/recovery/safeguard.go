@@ -7,8 +7,8 @@ import (
 	"domicile/fsm/command"
 )
 
-// safeguard describes a field of T that may have been changed to tighten security. If the value in the backup is less
-// strict, the field is restored only if the caller selects it.
+// safeguard describes a security-related field of T. If the backup's value is less strict than the current one, the
+// field is restored only if the caller selects it.
 type safeguard[T any] struct {
 	id      string // ID of the step that restores the field
 	reason  string

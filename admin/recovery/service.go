@@ -48,7 +48,7 @@ const (
 	// requestTimeout limits how long one request works on a recovery or waits for a backup to be read. After the
 	// timeout, the response reports the progress so far.
 	requestTimeout = 10 * time.Second
-	// maxCachedReads allows one backup and one copy of a deleted organization to be cached at the same time.
+	// maxCachedReads leaves room in the cache for one backup and one copy of a deleted organization.
 	maxCachedReads = 2
 )
 

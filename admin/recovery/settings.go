@@ -74,8 +74,8 @@ func removeString(list []string, item string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(other string) bool { return other == item })
 }
 
-// restoreDomains restores domain claims with their DNS challenges, so that the claims are verified again. Adding a
-// domain directly to the organization would bypass verification, so that step runs only if the caller selects it.
+// restoreDomains restores domain claims with their DNS challenges, so that the claims can be verified again. A domain
+// is added directly only if the caller selects it, because that bypasses verification.
 func (p *planner) restoreDomains() {
 	for old := range p.then.Domains() {
 		if _, exists := p.now.Domain(old.Name); !exists {

@@ -13,13 +13,13 @@ import (
 // step restores, reverts or removes one item, or one field of an item.
 type step struct {
 	api.RecoveryStep
-	payload command.Payload // nil if the step is reported but not run; the Why field gives the reason
+	payload command.Payload // nil if the step is reported but not run; the Reason field explains why
 	optIn   bool            // whether the step runs only if it is selected by ID
 	remark  string          // reported if the step is applied
 	item    string          // ID of the item that the step changes, if it differs from the step's ID
 
 	values func(orgView) []fieldValue       // returns fields that are missing from the command's audit row
-	widens func(before, after orgView) bool // nil if the planner sets Widens directly
+	widens func(before, after orgView) bool // reports whether the step grants more access; nil if the planner sets WidensAccess directly
 }
 
 // The kinds of change that a step makes.

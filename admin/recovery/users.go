@@ -40,7 +40,7 @@ func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, deprovision
 	case slices.ContainsFunc(addressesOf(user), func(address string) bool { return deprovisioned[address] }):
 		s = s.requireOptIn("the identity provider deactivated or deleted a user with this email address")
 	case slices.ContainsFunc(addressesOf(user), p.wasErasedSinceBackup):
-		// The identity provider may have deleted that user, but the erasure removed any record of who did.
+		// The erased user may have been deleted by the identity provider, but the erasure left no record of that.
 		s = s.requireOptIn("a user with this email address was erased")
 	}
 	p.applyStep(s)
@@ -55,8 +55,8 @@ func (p *planner) restoreInvitedUser(old, current *directory.User) {
 		}
 		p.applyStep(newUserStep(changeRevert, old, move).requireOptIn(reasonAddressChanged))
 	case old.Source != directory.SourceInvited:
-		// This user became an invited user after the backup. Keep the current data, because the identity provider may
-		// have changed it before the conversion.
+		// This user was converted to an invited user after the backup. Keep the current data, because the identity
+		// provider may have changed it before the conversion.
 	case !slices.Equal(old.Emails, current.Emails):
 		p.applyStep(newUserStep(changeRevert, old,
 			newReplaceUserCommand(current, old, current.Active)).requireOptIn(reasonAddressChanged))

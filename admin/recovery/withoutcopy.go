@@ -111,8 +111,7 @@ func (d *draft) reconcileUsers() {
 }
 
 // isAddressUncertain reports whether a user's email address in the backup may now belong to someone else. Tombstones
-// from before level 10 are not detailed enough to tell. For those, the result is true only for owners and
-// administrators.
+// written below level 10 lack the detail to decide, so it then returns true only for owners and administrators.
 func (d *draft) isAddressUncertain(user *directory.User) bool {
 	if user.Source != directory.SourceInvited && user.Source != directory.SourceJIT {
 		return false

@@ -20,10 +20,10 @@ const (
 	// The retry delay equals the time since the first failure, clamped to these limits.
 	minRetryDelay = time.Second
 	maxRetryDelay = 10 * time.Minute
-	maxRetryAfter = time.Hour        // upper limit for Retry-After, because it also delays events that end a user's access
+	maxRetryAfter = time.Hour        // caps Retry-After, because the wait also delays events that end a user's access
 	batchSize     = 100              // number of events that are read and acknowledged together
 	ackInterval   = time.Second      // time after which a partial batch is acknowledged
-	idleTimeout   = 30 * time.Second // longest wait for new events
+	idleTimeout   = 30 * time.Second // maximum time to wait for new events
 )
 
 // typeSnapshot is the event type that tells a receiver to read a snapshot. It is sent if events expired before they
@@ -85,7 +85,7 @@ func (s *Service) runSender(ctx context.Context, key webhookKey, isLeader func()
 			return
 		}
 		if expedited == nil {
-			// honor a Retry-After that the previous leader received
+			// Honor any Retry-After deadline that the previous leader received.
 			expedited = &expediteState{upTo: w.Cursor, outdated: make(map[string]bool), retryAt: w.Resume}
 		}
 		var wait time.Duration
@@ -191,14 +191,14 @@ func (s *Service) readNextEvents(ctx context.Context, w *directory.Webhook) (eve
 	return events.Page{Events: []events.PositionedEvent{needed}}, err
 }
 
-// expediteState tracks expedited events. An event is expedited (sent out of order) if it ends a user's access and is
-// queued behind a rejected event. The state also includes the receiver's Retry-After deadline.
+// expediteState tracks expedited events and the receiver's Retry-After deadline. An event is expedited (sent out of
+// order) if it ends a user's access and is queued behind an event that the receiver rejected.
 type expediteState struct {
 	upTo      directory.EventPosition  // position of the last scanned event
 	rejected  []events.PositionedEvent // expedited events that were also rejected; retried during the next wait
 	retryAt   directory.Time           // nothing is sent before this time
-	outdated  map[string]bool          // users whose expedited events must be resent because an older event was delivered after them
-	rescanEnd directory.EventPosition  // up to this position, the scan resends events only for users in the outdated map
+	outdated  map[string]bool          // users who need their expedited events resent because an older event was delivered later
+	rescanEnd directory.EventPosition  // end of the range already scanned; within it, events are resent only for outdated users
 }
 
 func (s *expediteState) isThrottled(now time.Time) bool { return now.Before(s.retryAt.UTC()) }
@@ -225,8 +225,8 @@ func (s *expediteState) advanceScan(event *events.PositionedEvent) bool {
 
 // endsAccess reports whether an event ends a user's access. The view must be at least as new as the event.
 //
-// It returns false if the access has since been restored, because the event that restored it may already have been
-// delivered and would not be sent again.
+// It returns false if the user has since regained access. The event that restored access may already have been
+// delivered, and would not be sent again.
 func endsAccess(view *state.View, event *events.PositionedEvent) bool {
 	if event.Kind == directory.SessionEnded {
 		return true
@@ -245,8 +245,8 @@ func endsAccess(view *state.View, event *events.PositionedEvent) bool {
 // maxExpeditedRetries limits how many rejected expedited events are kept for retrying.
 const maxExpeditedRetries = 100
 
-// sendExpeditedEvents sends the queued events that end a user's access ahead of a rejected event. If the retry parameter is true,
-// it first retries the expedited events that were rejected earlier. It reports whether the receiver is still
+// sendExpeditedEvents sends queued events that end a user's access, letting them overtake a rejected event. If the retry parameter
+// is true, it first retries the expedited events that were rejected earlier. It reports whether the receiver is still
 // responding.
 //
 // Every expedited event is sent again later, in order. The early copy has its own ID. Otherwise the receiver would drop
@@ -356,7 +356,7 @@ func (s *Service) decryptSigningKeys(w *directory.Webhook) (keys []Key, err erro
 	return keys, nil
 }
 
-// newFeedCall returns the caller on whose behalf a webhook's feed is read.
+// newFeedCall returns the api.Call that is used to read the feed on behalf of a webhook.
 func newFeedCall(w *directory.Webhook) api.Call {
 	return api.Call{Caller: api.Caller{Attributes: w.Attributes}, Organization: string(w.Organization)}
 }

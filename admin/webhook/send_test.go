@@ -334,8 +334,8 @@ func TestWebhook_failingReceiverDoesNotBlockOthers(t *testing.T) {
 	up.await(t, "user.created ada")
 }
 
-// During a rotation, events are signed with both secrets. A replay sends events again. Skipping is allowed only if an
-// event was rejected.
+// Events are signed with both secrets during a rotation, and can be replayed. An event can be skipped only if it was
+// rejected.
 func TestWebhook_rotatesSecretAndReplays(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	created := w.create(t, r, "user.created")

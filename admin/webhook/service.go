@@ -173,7 +173,7 @@ func (s *Service) generateSecret(w *directory.Webhook) (seal.Secret, error) {
 	if err != nil {
 		return seal.Secret{}, err
 	}
-	// some libraries accept only standard base64
+	// Use standard base64, because some webhook libraries accept no other variant.
 	secret := seal.NewSecret(prefixSecret + base64.StdEncoding.EncodeToString(key))
 	sealed, err := s.Keyring.Seal(s.secretScope(w), secret)
 	w.Secret = sealed
@@ -184,8 +184,8 @@ func (s *Service) secretScope(w *directory.Webhook) seal.Scope {
 	return w.ID.SecretRow().SealContext(s.Identity.Region, s.Identity.Cluster, w.Organization)
 }
 
-// put stores a webhook if its version is still current. If a position is given, put also moves the webhook's cursor to
-// that position.
+// put stores a webhook unless it has changed since it was read. If a position is given, put also moves the webhook's
+// cursor there.
 func (s *Service) put(
 	ctx context.Context, call api.Call, w *directory.Webhook, from *directory.EventPosition,
 ) (command.Result, error) {

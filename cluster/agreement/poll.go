@@ -85,8 +85,8 @@ func (p Poll) CanDemote() bool {
 // Split or Inconclusive, and this node must be a voter.
 //
 // A voter with a different checksum is demoted first, provided that the responding voters still form a majority to
-// commit the change. A silent voter is demoted only as a last resort, because its demotion could give the majority to
-// another checksum. Among silent voters, one that is down is preferred over one that is merely slow.
+// commit the change. An unresponsive voter is demoted only as a last resort, because its demotion could give the
+// majority to another checksum. In that case, a voter that is down is chosen before one that is merely slow.
 func (p Poll) NextVoterToDemote(down []string) string {
 	silent := p.UnresponsiveVoters()
 	differing := slices.DeleteFunc(slices.Clone(p.Votes), func(v Vote) bool { return !p.differsFromOwn(v) })

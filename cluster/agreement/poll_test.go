@@ -7,7 +7,7 @@ import (
 )
 
 // newTestPoll returns a poll with one voter per character. The character is the voter's checksum, or '-' if the voter
-// is silent. The node's own checksum is 'a'.
+// did not respond. The node's own checksum is 'a'.
 func newTestPoll(voters string) Poll {
 	p := Poll{Own: Sum{'a'}}
 	for i, c := range []byte(voters) {

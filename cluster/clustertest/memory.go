@@ -182,8 +182,8 @@ func (c *memoryConn) Read(p []byte) (int, error) {
 	}
 }
 
-// tryRead reads data that has already arrived. If there is none, it returns the time at which to retry. That is the
-// next packet's arrival time or the read deadline, whichever is earlier, or the zero time if there is neither.
+// tryRead reads data that has already arrived. If there is none, it returns when to retry: at the next packet's arrival
+// or at the read deadline, whichever is earlier. The time is zero if neither exists.
 func (c *memoryConn) tryRead(p []byte) (n int, retry time.Time, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

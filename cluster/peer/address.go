@@ -10,13 +10,13 @@ import (
 // id@host:port, so that a caller can specify which node it expects to reach. This matters when a node loses its disk
 // and comes back at the same host:port. Such a node has a new ID, and must not store entries or vote under its old ID.
 type Address struct {
-	ID   raft.ServerID // certificate name + "-" + incarnation; empty for a seed, which may be any node
+	ID   raft.ServerID // see NewServerID; empty for a seed, which may be any node
 	Host string        // host:port
 }
 
-// NewServerID returns the Raft server ID for a node's incarnation, a random value that changes with each new data
-// directory. Hyphens are removed from the incarnation, so that the last hyphen in the ID separates it from the node
-// name.
+// NewServerID returns the Raft server ID for a node name and an incarnation. The incarnation is a random value that
+// changes with each new data directory. Its hyphens are removed, so that the last hyphen in the ID marks the end of the
+// node name.
 func NewServerID(node, incarnation string) raft.ServerID {
 	return raft.ServerID(node + "-" + strings.ReplaceAll(incarnation, "-", ""))
 }

@@ -27,9 +27,8 @@ type dnsEntry struct {
 	done chan struct{} // closed when the running lookup finishes; nil if none is running
 }
 
-// lookupTimeout is the timeout for a DNS lookup. It is longer than the dial timeout, because the system resolver waits
-// five seconds before it tries the second name server. If the result arrives too late for one dial, the next dial uses
-// it.
+// lookupTimeout limits a DNS lookup. It is longer than the dial timeout, because the system resolver waits five seconds
+// before it tries the second name server. A result that arrives after a dial has timed out is used by the next dial.
 const lookupTimeout = 30 * time.Second
 
 func newAddressBook(resolve func(context.Context, string) ([]string, error)) *addressBook {
@@ -77,7 +76,7 @@ func (b *addressBook) lastAddress(id raft.ServerID) string {
 	return ""
 }
 
-// endpoint is an IP address and port to dial, together with the host name that resolved to it. If the lookup failed,
+// endpoint is an IP address and port to dial, and the host name that was resolved to obtain them. If the lookup failed,
 // only err is set.
 type endpoint struct {
 	host, address string

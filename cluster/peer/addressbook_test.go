@@ -26,8 +26,8 @@ func mustDial(t *testing.T, from *Link, to Address) {
 	_ = conn.Close()
 }
 
-// Go's resolver waits five seconds for the first name server, but a follower must be able to reach its peers
-// immediately.
+// A follower must reach its peers immediately, even though Go's resolver waits five seconds for an unresponsive name
+// server.
 func TestDial_usesCachedAddressWhileDNSIsDown(t *testing.T) {
 	var dnsDown atomic.Bool
 	eu := newTestCA(t, "eu")
@@ -126,8 +126,8 @@ func TestDial_findsMovedNodeAtAnnouncedAddress(t *testing.T) {
 	}
 }
 
-// After a node's disk is replaced, peers keep dialing the old incarnation until it is removed from the cluster. These
-// calls must not be counted as rejected connections.
+// After a node's disk is replaced, peers keep dialing the node's old identity until it is removed from the cluster.
+// These attempts must not be counted as rejected connections.
 func TestLink_omitsOldIncarnationFromRejectionCount(t *testing.T) {
 	eu, us := newTestCA(t, "eu"), newTestCA(t, "us")
 	calls := make(chan Conn, 8)

@@ -16,22 +16,21 @@ import (
 // certificateState tracks the certificate problems that a link has seen.
 type certificateState struct {
 	mu         sync.Mutex
-	distrusted error       // why this node's certificate fails verification against its CA file; guarded by mu
-	rejected   dialFailure // a peer rejected this node's certificate; guarded by mu
-	untrusted  dialFailure // this node rejected a peer's certificate; guarded by mu
+	distrusted error       // set if this node's certificate cannot be verified with its own CA file; guarded by mu
+	rejected   dialFailure // latest rejection of this node's certificate by a peer; guarded by mu
+	untrusted  dialFailure // latest rejection of a peer's certificate by this node; guarded by mu
 }
 
-// dialFailure is the most recent certificate failure of one kind on an outgoing connection. Incoming connections are
-// ignored, because anyone who can reach the port can make a handshake fail.
+// dialFailure records an outgoing connection that failed because of a certificate. Incoming connections are not
+// recorded, because anyone who can reach the port can make a handshake fail.
 type dialFailure struct {
 	err error
 	at  time.Time
 	own *x509.Certificate // this node's certificate at the time of the failure
 }
 
-// CertificateProblem returns an error if there is a problem with the certificate of this node or of a recently dialed
-// peer. The error describes the problem and how to fix it. Problems older than the given duration are ignored.
-// CertificateProblem never blocks.
+// CertificateProblem returns an error if this node or a recently dialed peer has a certificate problem. The error
+// explains how to fix the problem. Problems older than the given duration are ignored. CertificateProblem never blocks.
 func (l *Link) CertificateProblem(within time.Duration) error {
 	own := l.config.Credentials.Certificate()
 	s := &l.certificates

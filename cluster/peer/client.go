@@ -16,8 +16,8 @@ var (
 	ErrAbandoned = errors.New("the leader changed") // the stop channel passed to Call was closed
 )
 
-// unresponsiveTimeout is used to detect dead connections. If a call gives up after waiting at least this long and
-// nothing was received in that time, the connection is closed.
+// unresponsiveTimeout is how long a connection may stay silent before it is considered dead. The connection is closed
+// when a call gives up after at least this long without receiving anything.
 const unresponsiveTimeout = time.Second
 
 // Client makes calls to other nodes. It keeps one connection per peer, which it opens on first use.
@@ -32,9 +32,8 @@ type Client struct {
 // NewClient returns a Client that dials through link.
 func NewClient(link *Link) *Client { return &Client{link: link, conns: make(map[string]*callConn)} }
 
-// Call sends a request to a peer and waits for the response. It gives up when ctx is done or the stop channel is
-// closed. The channel may be nil. The request body is the concatenation of the given parts. Call copies them before it
-// starts to wait.
+// Call sends a request to a peer and waits for the response. It gives up when ctx is done or the optional stop channel
+// is closed. The request body is the concatenation of the given parts, which are copied.
 func (c *Client) Call(ctx context.Context, to Address, stop <-chan struct{}, kind Kind, parts ...[]byte) ([]byte, error) {
 	conn := c.getOrDial(to)
 	select {
@@ -50,7 +49,8 @@ func (c *Client) Call(ctx context.Context, to Address, stop <-chan struct{}, kin
 	return conn.call(ctx, stop, kind, parts...)
 }
 
-// getOrDial returns the open connection to a peer, or one that is being opened.
+// getOrDial returns the connection to a peer, and starts dialing if there is none. The returned connection may not be
+// ready yet.
 func (c *Client) getOrDial(to Address) *callConn {
 	key := to.String()
 	c.mu.Lock()

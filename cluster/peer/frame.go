@@ -55,8 +55,8 @@ func (o *Outbox) Put(kind Kind, number uint32, parts ...[]byte) error {
 	return err
 }
 
-// Send is like Put, but writes the frame directly to w if no other goroutine is writing. It may therefore block until
-// the peer reads. Send is intended for the goroutine that reads the peer's requests.
+// Send is like Put, but writes the frame directly to w if no other goroutine is writing, so it may block until the peer
+// reads. Call it from the goroutine that reads the peer's requests.
 func (o *Outbox) Send(w io.Writer, kind Kind, number uint32, parts ...[]byte) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -40,10 +40,10 @@ const (
 
 var (
 	errFenced = errors.New("this node has disconnected from its peers")
-	// errWrongNode means that the caller expected a different node at this address.
+	// errWrongNode is returned when a peer dials this node but intended to reach another one.
 	errWrongNode = errors.New("the caller expected a different node at this address")
-	// errOldIncarnation means that the caller expected a previous incarnation of this node. The node's data directory
-	// has since been replaced.
+	// errOldIncarnation is returned when a peer tries to reach a previous incarnation of this node. A node gets a new
+	// incarnation whenever its data directory is replaced.
 	errOldIncarnation = errors.New("the caller expected a previous incarnation of this node")
 )
 
@@ -64,8 +64,8 @@ type Config struct {
 	Resolve  func(ctx context.Context, host string) ([]string, error)
 	Logger   *slog.Logger
 	OnReject func() // called for each incoming connection that is rejected during the handshake
-	// CheckBlocked, if set, is called for incoming connections. It returns nil if the given node may connect. If the
-	// node is blocked, it returns the response to send when that node makes its first call.
+	// CheckBlocked, if set, is called for each incoming connection. It returns nil to accept the node. To block the
+	// node, it returns the response to send to the node's first call.
 	CheckBlocked func(from Address) []byte
 }
 
@@ -86,7 +86,7 @@ type Link struct {
 	done    sync.WaitGroup
 
 	mu     sync.Mutex
-	conns  map[net.Conn]raft.ServerID // all TCP connections; for incoming ones, the value is the caller's ID; guarded by mu
+	conns  map[net.Conn]raft.ServerID // maps each TCP connection to the caller's ID, if the connection is incoming; guarded by mu
 	fenced bool                       // guarded by mu
 }
 
@@ -101,8 +101,7 @@ func NewLink(config Config) *Link {
 // RecordAddress records the address that a node announced for itself, for example in its hello message.
 func (l *Link) RecordAddress(node Address) { l.book.set(node) }
 
-// RecordAddressIfUnknown records a node's address that was learned from another node. An address that is already known
-// takes precedence.
+// RecordAddressIfUnknown records a node's address as reported by another node. It does not overwrite a known address.
 func (l *Link) RecordAddressIfUnknown(node Address) { l.book.setIfUnknown(node) }
 
 // KnownAddresses returns the last known addresses of other nodes, in the form id@host:port.
@@ -200,9 +199,9 @@ func rejectBlockedPeer(conn *tls.Conn, response []byte) {
 	}
 }
 
-// reportRejection counts and logs a rejected connection. It does not count broken connections. It also does not count
-// calls to a previous incarnation of this node, because peers keep making such calls until they learn that the node has
-// lost its data.
+// reportRejection counts and logs a rejected connection. Network errors are not counted. Calls to a previous
+// incarnation of this node are not counted either, because they are expected until peers learn that the node has lost
+// its data.
 func (l *Link) reportRejection(remote net.Addr, err error) {
 	var netErr net.Error
 	switch {
@@ -253,13 +252,12 @@ func (l *Link) serverHandshake(conn *tls.Conn) (Address, error) {
 	return caller, conn.SetReadDeadline(time.Time{})
 }
 
-// fallbackDelay is how long Dial waits for one address before it tries the next one in parallel.
+// fallbackDelay is how long Dial waits for a connection attempt before it starts the next one in parallel.
 const fallbackDelay = 250 * time.Millisecond
 
 var errNoAddress = errors.New("no IP address found")
 
-// Dial opens a connection to a node for the given protocol. It tries all addresses that the address book has for the
-// node.
+// Dial opens a connection to a node for the given protocol. It tries each of the node's known network addresses.
 func (l *Link) Dial(ctx context.Context, protocol string, to Address) (*tls.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
@@ -275,7 +273,7 @@ func (l *Link) Dial(ctx context.Context, protocol string, to Address) (*tls.Conn
 		}
 		select {
 		case results <- dialResult{conn, err}:
-		case <-ctx.Done(): // another address succeeded first, or the dial was canceled
+		case <-ctx.Done(): // another attempt succeeded first, or the dial was canceled
 			if conn != nil {
 				_ = conn.NetConn().Close()
 			}
@@ -368,7 +366,7 @@ func encodeHello(target, caller Address) []byte {
 	w.Text(string(target.ID))
 	w.Text(string(caller.ID))
 	w.Text(caller.Host)
-	// The names are short, so the length fits in 16 bits.
+	// The length fits in 16 bits, because the hello message contains only short names.
 	return append(binary.BigEndian.AppendUint16(nil, uint16(len(w.Bytes()))), w.Bytes()...)
 }
 
@@ -391,8 +389,8 @@ func readHello(r io.Reader) (target, caller Address, err error) {
 	return target, caller, fields.Finish()
 }
 
-// Fence closes the listener and all connections, and prevents new connections. The node then appears to be down. If the
-// disk is hung, fencing is the only way to make the peers elect another leader, because a Raft shutdown would block on
+// Fence closes the listener and all connections, and prevents new ones, so that the node appears to be down. If the
+// disk hangs, this is the only way to make the peers elect another leader, because shutting down Raft would block on
 // the disk.
 func (l *Link) Fence() {
 	l.mu.Lock()
@@ -446,7 +444,7 @@ type trackedConn struct {
 	link *Link
 
 	certificate atomic.Pointer[x509.Certificate] // the peer's certificate; nil until the handshake is complete
-	// checked holds the CAs that the certificate was last verified against. Only recheckCertificates uses it.
+	// checked holds the CAs that were last used to verify the certificate. It is accessed only by recheckCertificates.
 	checked *seal.Authorities
 }
 
@@ -458,9 +456,9 @@ func (c *trackedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// These timeouts close a connection when sent data stays unacknowledged or the peer stops reading. Without them, TCP
-// would back off for minutes and keep waiting long after a partition has healed. Raft connections have a longer
-// timeout, because a peer with a slow disk may take a long time to read a snapshot.
+// These timeouts limit how long sent data may remain unacknowledged or unread before the connection is closed. Without
+// them, TCP would back off for minutes, long after a partition has healed. Raft connections have a longer timeout,
+// because a peer with a slow disk may take a long time to read a snapshot.
 const (
 	peerAckTimeout = time.Second
 	raftAckTimeout = 5 * time.Second

@@ -37,7 +37,7 @@ func newTestCA(t *testing.T, region string) *testCA {
 	return &testCA{t: t, cert: cert, key: key}
 }
 
-// listen starts a Link for a node. The Link sends each incoming call connection to the given channel.
+// listen starts a Link for a node. Incoming ProtocolCall connections are sent to the given channel.
 func (c *testCA) listen(node, incarnation string, calls chan<- Conn) *Link {
 	c.t.Helper()
 	cert, key, err := seal.IssueNodeCertificate(c.cert, c.key, node, nil, time.Now(), time.Hour)

@@ -2,12 +2,12 @@ package raftfix
 
 import "github.com/hashicorp/raft"
 
-// skipAppliedEntries removes the entries that this node has already applied from an AppendEntries request. It also bypasses
-// Raft's consistency check of the preceding entry (raft issues 248 and 697).
+// skipAppliedEntries trims an AppendEntries request so that it contains no entries that this node has already applied.
+// It also bypasses Raft's consistency check on the preceding entry (raft issues 248 and 697).
 //
-// Raft rejects the request if the preceding entry is covered by a snapshot. After one lost response, a leader would
-// then send the same snapshot forever. Bypassing the check is safe because applied entries are committed. They
-// therefore match the log of any leader that Raft accepts.
+// That check fails if the preceding entry is covered by a snapshot, so a single lost response could make the leader
+// resend the same snapshot forever. Bypassing the check is safe because applied entries are committed, and therefore
+// match the log of every legitimate leader.
 func (t *Transport) skipAppliedEntries(args *raft.AppendEntriesRequest) {
 	r := t.raft.Load()
 	if r == nil || args.PrevLogEntry == 0 {

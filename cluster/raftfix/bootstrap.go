@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// UndoPartialBootstrap lets a node bootstrap again if it crashed during an earlier attempt. Call it before raft.NewRaft.
-// This workaround has no upstream issue.
+// UndoPartialBootstrap lets a node bootstrap again if it crashed during an earlier attempt. Call it before
+// raft.NewRaft. There is no upstream issue for this bug.
 //
 // Raft writes term 1 and then the first log entry. If only the term is on disk, the node is stuck: Raft refuses to
 // bootstrap, but cannot elect a leader without a configuration. No node votes or leads in term 1, so it is safe to

@@ -7,16 +7,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// admitCandidate makes Raft consider a candidate that is not a voter in this node's configuration (possibly raft issue
-// 472).
+// admitCandidate makes Raft process a vote request even if the candidate is not a voter in this node's configuration
+// (possibly raft issue 472).
 //
-// Raft normally rejects such a candidate. However, this node may have been down when the candidate was promoted, and
-// can learn of the promotion only from a leader. The cluster might then never elect a leader, even though a majority of
-// the voters is running. According to the Raft thesis (section 4.1), servers process vote requests without consulting
-// their configuration.
+// Raft normally rejects such a request. However, this node may have been down when the candidate was promoted, and only
+// a leader can tell it about the promotion. The cluster might then never elect a leader, even though a majority of the
+// voters is running. The Raft thesis (section 4.1) says that servers process vote requests without consulting their
+// configuration.
 //
-// admitCandidate replaces the ID in the request header with the ID of a known voter. This works because Raft uses the
-// ID only for this check, and records the vote by server address. Terms and logs are compared as usual.
+// The workaround is to replace the ID in the request header with the ID of a known voter. Raft uses the ID only for the
+// voter check, and records the vote by server address. Terms and logs are compared as usual.
 func (t *Transport) admitCandidate(rpc raft.RPC) {
 	var header *raft.RPCHeader
 	switch args := rpc.Command.(type) {

@@ -11,10 +11,10 @@ import (
 // maxElectionTimeout is long enough for an election on disks that take 600 ms per fsync.
 const maxElectionTimeout = 5 * time.Second
 
-// BackOffElections doubles the election timeout whenever the term increases without a leader, and resets the timeout
-// once a leader is elected. It runs until ctx is done. This workaround has no upstream issue.
+// BackOffElections doubles the election timeout after each term that elects no leader, and resets it once a leader is
+// elected. It runs until ctx is done. There is no upstream issue for this bug.
 //
-// An election requires eight sequential fsyncs. With a fixed timeout, an election on slow disks would never finish. A
+// An election requires eight sequential fsyncs, so with a fixed timeout it would never finish on slow disks. A
 // partitioned node does not back off, because pre-vote prevents its term from increasing.
 func BackOffElections(ctx context.Context, r *raft.Raft) error {
 	changes := make(chan raft.Observation, 1)

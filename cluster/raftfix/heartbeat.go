@@ -12,11 +12,11 @@ func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) {
 	t.Network.SetHeartbeatHandler(t.handleHeartbeat)
 }
 
-// handleHeartbeat handles a heartbeat and leaves all state changes to Raft's main loop.
+// handleHeartbeat responds to a heartbeat, but leaves all state changes to Raft's main loop.
 //
-// The main loop blocks on disk writes, but a leader must not lose its lease just because its followers have slow disks.
-// A heartbeat for the current term is therefore acknowledged here. Raft receives a copy later, as if the network had
-// delayed the heartbeat.
+// The main loop blocks on disk writes, and a leader must not lose its lease just because its followers have slow disks.
+// Heartbeats for the current term are therefore acknowledged immediately. The main loop receives a copy later, as if
+// the network had delayed it.
 func (t *Transport) handleHeartbeat(rpc raft.RPC) {
 	args, ok := rpc.Command.(*raft.AppendEntriesRequest)
 	if !ok || args.Term != t.currentTerm() || t.raft.Load().State() == raft.Shutdown {

@@ -6,18 +6,18 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// handlePreVote passes a pre-vote request to Raft, but denies the pre-vote if this node has voted recently. This
-// workaround has no upstream issue.
+// handlePreVote passes a pre-vote request to Raft, but denies it if this node has voted recently. There is no upstream
+// issue for this bug.
 //
 // Raft grants a pre-vote even if it has just voted in an election that is still in progress. On slow disks, the
-// followers time out before the candidate has stored its own vote. They then start competing elections, and the vote
-// splits repeatedly.
+// followers time out before the candidate has stored its own vote. They then start competing elections, which causes
+// repeated split votes.
 func (t *Transport) handlePreVote(rpc raft.RPC) {
 	response := t.call(rpc)
 	result, ok := response.Response.(*raft.RequestPreVoteResponse)
 	if r, voted := t.raft.Load(), t.voted.Load(); ok && r != nil && voted != nil {
-		// Denying pre-votes for half the election timeout does not delay a candidate's retry. Even with a fast disk, a
-		// candidate waits longer than that before it retries.
+		// Deny pre-votes for half the election timeout after voting. This never delays a retry, because a candidate
+		// always waits longer than that, even with a fast disk.
 		result.Granted = result.Granted && time.Since(*voted) > r.ReloadableConfig().ElectionTimeout/2
 	}
 	rpc.Respond(response.Response, response.Error)

@@ -12,7 +12,7 @@ import (
 const (
 	// MaxPool is the maximum number of idle connections per peer.
 	MaxPool = 3
-	// A failed request is retried only if the failure occurred within redialWindow.
+	// A request is retried only if it fails within redialWindow.
 	redialWindow = 100 * time.Millisecond
 )
 
@@ -36,11 +36,11 @@ func (t *Transport) RequestPreVote(
 	return retryOnBrokenConn(func() error { return t.Network.RequestPreVote(id, to, args, resp) })
 }
 
-// retryOnBrokenConn retries a request that failed because a pooled connection was broken, which happens after the peer's process
-// has exited. Each failed attempt removes one connection from the pool.
+// retryOnBrokenConn retries a request that failed on a broken connection. Pooled connections break when the peer's
+// process exits, and each failed attempt removes one of them from the pool.
 //
-// Raft sends each vote request only once, so a lost request costs an election timeout. This workaround has no upstream
-// issue.
+// Raft sends each vote request only once, so a lost request delays the election by a full timeout. There is no upstream
+// issue for this bug.
 func retryOnBrokenConn(request func() error) error {
 	start := time.Now()
 	err := request()

@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// successorTimeout is how long the target of a leadership transfer has to start its election.
+// successorTimeout is how long to wait for the target of a leadership transfer to start its election.
 const successorTimeout = time.Second
 
 // TimeoutNow implements raft.Transport. It uses a shorter timeout than the underlying transport, because the leader
@@ -36,7 +36,7 @@ func (t *Transport) TimeoutNow(
 type TransferWatch struct {
 	// Limit is how long raft may keep rejecting entries within one term before the transfer is considered stuck.
 	Limit time.Duration
-	// OnStuck is called for every rejection after Limit has passed.
+	// OnStuck is called each time Raft rejects an entry after Limit has elapsed.
 	OnStuck func(elapsed time.Duration)
 
 	mu    sync.Mutex

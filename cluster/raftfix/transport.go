@@ -30,8 +30,8 @@ type Transport struct {
 }
 
 // NewTransport returns a Transport that wraps the given network. The caller must call Attach after raft.NewRaft, and
-// Close when done. The onStaleLog function is called if the log conflicts with an installed snapshot. That function
-// must restart the node.
+// Close when done. If the log conflicts with an installed snapshot, the Transport calls onStaleLog, which must restart
+// the node.
 func NewTransport(network Network, logs raft.LogStore, onStaleLog func()) *Transport {
 	// The channel's buffer holds one heartbeat while the main loop is busy; see handleHeartbeat.
 	t := &Transport{
@@ -44,8 +44,7 @@ func NewTransport(network Network, logs raft.LogStore, onStaleLog func()) *Trans
 // Attach connects the transport to the raft instance that uses it.
 func (t *Transport) Attach(r *raft.Raft) { t.raft.Store(r) }
 
-// currentTerm returns Raft's current term. Until Attach is called, it returns 0, which never matches the term of a
-// request.
+// currentTerm returns Raft's current term, or 0 if Attach has not been called yet. No request has term 0.
 func (t *Transport) currentTerm() uint64 {
 	if r := t.raft.Load(); r != nil {
 		return r.CurrentTerm()

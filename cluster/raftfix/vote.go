@@ -9,18 +9,18 @@ const (
 	keyVoteCandidate = "LastVoteCand"
 )
 
-// NewOrderedVoteStore returns a store that saves a vote in a safe order: first the candidate, then the term (raft issues 746 and
-// 661).
+// NewOrderedVoteStore returns a store that saves a vote in a safe order: first the candidate, then the term (raft
+// issues 746 and 661).
 //
-// Raft writes the term first. After a crash between the two writes, the node appears to have voted for the previous
-// candidate in the new term. Raft later grants that vote without comparing logs. With the order reversed, a crash can
-// only leave a vote in a past term, which is harmless.
+// Raft writes the term first. After a crash between the two writes, the node appears to have voted in the new term for
+// the candidate of an earlier term. Raft would then grant that candidate its vote without comparing logs. With the
+// order reversed, a crash can only leave a vote in a past term, which is harmless.
 func NewOrderedVoteStore(store raft.StableStore) raft.StableStore {
 	return &orderedVoteStore{StableStore: store}
 }
 
-// orderedVoteStore needs no lock, because only raft's main loop writes votes, and it always writes both the term and the
-// candidate.
+// orderedVoteStore delays writing a vote's term until the candidate is stored. It needs no lock, because only Raft's
+// main loop writes votes, and it always writes both values.
 type orderedVoteStore struct {
 	raft.StableStore
 	pendingTerm uint64

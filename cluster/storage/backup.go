@@ -32,7 +32,7 @@ type BackupSummary struct {
 	Seq     uint64            // seq of the last command
 	Time    time.Time         // time of the last command
 	Key     string            // ID of the encryption key
-	Size    int64             // plaintext size in bytes, which raft's Restore requires
+	Size    int64             // plaintext size in bytes, as required by raft.Raft.Restore
 	Digest  [sha256.Size]byte // see state.View.Digest
 
 	Organizations, Users, Groups, Tokens, Connections, Sessions int
@@ -127,7 +127,7 @@ func ReadBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (io.Reader
 	return reader, nil
 }
 
-// ReadBackupKeyIDs returns the IDs of the keys that are needed to restore a backup, according to its label.
+// ReadBackupKeyIDs reads a backup's first line and returns the IDs of the keys needed to restore the backup.
 func ReadBackupKeyIDs(r io.Reader) ([]string, error) {
 	found, _, err := readLabel(r, labelBackup)
 	return append(strings.Fields(found.OtherKeys), found.Key), err
@@ -215,8 +215,8 @@ func openBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (*backupRe
 	return &backupReader{plain: bufio.NewReaderSize(plain, backupChunk+sha256.Size), digest: sha256.New()}, found, nil
 }
 
-// backupReader returns all but the last 32 bytes of the decrypted stream, and verifies that those 32 bytes are the
-// SHA-256 hash of the rest.
+// backupReader reads the decrypted contents of a backup. It strips the 32-byte SHA-256 hash from the end of the stream
+// and verifies it.
 type backupReader struct {
 	plain  *bufio.Reader
 	digest hash.Hash

@@ -17,7 +17,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// newBackupView returns a ledger with n organizations. Each organization contains the marker string.
+// newBackupView returns a view of a ledger with n organizations, each of which contains the marker string.
 func newBackupView(t *testing.T, id seal.Identity, n int) *state.View {
 	t.Helper()
 	s := state.New(state.Identity{Region: id.Region, Cluster: id.Cluster})
@@ -276,8 +276,8 @@ func FuzzReadLabel(f *testing.F) {
 	})
 }
 
-// The saved copy of a deleted organization is sealed in the same way as a backup. Its label identifies the ledger and
-// lists the keys that are needed to decrypt the organization's secrets.
+// The copy that is saved before an organization is deleted uses the backup format. Its first line identifies the ledger
+// and lists the keys needed to decrypt the organization's secrets.
 func TestBackup_canContainSingleOrganization(t *testing.T) {
 	old := seal.GenerateKeyring()
 	s := newBackupView(t, testIdentity, 3).Fork()

@@ -15,8 +15,8 @@ const exclusionFile = "excluded.json"
 // Exclusion records that a node's data differs from the majority's, so that the node stays out of service after a
 // restart.
 type Exclusion struct {
-	// Incarnation is the excluded incarnation, as recorded in node.json. Restoring from this directory creates a new
-	// incarnation, which ends the exclusion.
+	// Incarnation is the random ID from node.json at the time the node was excluded. Restoring from this directory
+	// generates a new ID, which ends the exclusion.
 	Incarnation string    `json:"incarnation"`
 	Time        time.Time `json:"time"`
 	Reason      string    `json:"reason"`
@@ -31,7 +31,7 @@ func (e Exclusion) Write(dir string) error {
 	return writeDurably(filepath.Join(dir, exclusionFile), append(raw, '\n'))
 }
 
-// ReadExclusion returns the exclusion recorded for an incarnation, or nil if there is none.
+// ReadExclusion returns the exclusion stored in dir, or nil if there is none for the given incarnation of the node.
 func ReadExclusion(dir, incarnation string) (*Exclusion, error) {
 	path := filepath.Join(dir, exclusionFile)
 	raw, err := os.ReadFile(path)

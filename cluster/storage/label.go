@@ -36,10 +36,10 @@ type label struct {
 	Cluster   string `json:"cluster"`
 	Index     uint64 `json:"index,omitempty"` // raft index; snapshots only
 	Term      uint64 `json:"term,omitempty"`
-	Seq       uint64 `json:"seq,omitempty"` // ledger seq; this field and those below are set only for backups
+	Seq       uint64 `json:"seq,omitempty"` // ledger seq; this and the following fields are set only for backups
 	Time      string `json:"time,omitempty"`
 	Key       string `json:"key,omitempty"`  // ID of the key that the file is sealed with
-	OtherKeys string `json:"also,omitempty"` // IDs of other keys needed for secrets in the backup
+	OtherKeys string `json:"also,omitempty"` // IDs of additional keys needed to decrypt secrets in the backup
 }
 
 // encode returns the label formatted as the first line of a file.

@@ -29,7 +29,7 @@ type sealedLog struct {
 	metrics *metrics
 
 	mu      sync.Mutex // serializes StoreLogs, as bbolt does anyway
-	scratch []byte     // ciphertext buffer, which the inner store copies; guarded by mu
+	scratch []byte     // ciphertext buffer, reusable because the inner store copies it; guarded by mu
 	entries []raft.Log // guarded by mu
 	refs    []*raft.Log
 }
@@ -129,9 +129,9 @@ func (s *sealedLog) decryptEntry(index uint64, entry *raft.Log) error {
 	return nil
 }
 
-// entryAAD returns the additional authenticated data for an entry's Data field. If the extensions argument is true, the
-// result is for the Extensions field instead. AppendedAt is not included, because it is only informational and the
-// inner store does not guarantee nanosecond precision.
+// entryAAD returns the additional authenticated data for an entry's Data field, or for its Extensions field if the last
+// argument is true. AppendedAt is not authenticated, because it is only informational and the inner store may not
+// preserve nanoseconds.
 func entryAAD(log *raft.Log, sealedExtensions []byte, extensions bool) []byte {
 	aad := make([]byte, 0, 18+len(sealedExtensions))
 	aad = binary.BigEndian.AppendUint64(aad, log.Index)

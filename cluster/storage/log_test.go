@@ -13,7 +13,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// newTestSealedLog returns a sealedLog that wraps bolt directly, without the cache and the watchdog.
+// newTestSealedLog returns a sealedLog that wraps the given store directly, without the cache or the watchdog.
 func newTestSealedLog(t testing.TB, bolt raft.LogStore, ring *seal.Keyring, id seal.Identity) *sealedLog {
 	t.Helper()
 	return newSealedLog(bolt, ring, id, new(logByteCounter), newMetrics())

@@ -40,7 +40,7 @@ type changeSet struct {
 	err       error // set if a write failed, in which case its effect is unknown
 }
 
-// begin starts recording writes. All keys count as changed, because the copy does not contain any keys yet.
+// begin starts recording writes. It marks all stable store keys as changed, because the copy does not contain them yet.
 func (j *journal) begin() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -190,7 +190,7 @@ func (c *logCopy) replay(changed *changeSet) error {
 		if err == nil {
 			err = c.to.Set([]byte(key), value)
 		}
-		if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) { // The key does not exist if the only attempt to write it failed.
+		if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) { // The key may be missing if writing it failed.
 			return err
 		}
 	}
@@ -212,7 +212,7 @@ func (c *logCopy) replaceOriginal() (err error) {
 	close(c.file.replaced)
 	c.file.store, c.file.replaced = c.to, make(chan struct{})
 	if err := syncDirectory(c.config.Dir); err != nil {
-		// A power loss could undo the rename and lose all entries that raft stores from now on.
+		// The rename is not durable, so a power loss could discard every entry that Raft stores from now on.
 		c.config.OnFailure("replace_log", err)
 		return err
 	}

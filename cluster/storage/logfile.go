@@ -39,9 +39,9 @@ func openLogFile(config Config) (*logFile, error) {
 	return &logFile{store: store, replaced: make(chan struct{}), journal: &journal{keys: keys}}, nil
 }
 
-// readStableStoreKeys returns all keys in the stable store of the given file, which must not be open. It reads the file
-// directly, because raft-boltdb has no method to list keys. The list lets a log copy include keys that were written
-// before this process started.
+// readStableStoreKeys returns all keys in the stable store, so that a copy of the log can include keys that were
+// written before this process started. It reads the file directly, because raft-boltdb cannot list keys. The file must
+// not be open.
 func readStableStoreKeys(path string, lockTimeout time.Duration) (map[string]bool, error) {
 	keys := make(map[string]bool)
 	if file, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && file.Size() == 0 {

@@ -67,8 +67,8 @@ type logByteCounter struct{ appended, covered atomic.Int64 }
 
 func (t *logByteCounter) add(n int64) { t.appended.Add(n) }
 
-// total returns the current count. Call it when a snapshot starts, and pass the result to markCovered when the snapshot
-// is complete.
+// total returns the number of bytes appended so far. Call it when a snapshot starts, and pass the result to markCovered
+// when the snapshot is complete.
 func (t *logByteCounter) total() int64 { return t.appended.Load() }
 
 func (t *logByteCounter) markCovered(mark int64) { t.covered.Store(mark) }

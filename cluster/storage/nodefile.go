@@ -21,7 +21,7 @@ const (
 	restoringFile = "node.json.restoring"
 )
 
-// NodeFile is the content of node.json. It records which node owns a data directory, and that node's incarnation.
+// NodeFile is the content of node.json. It identifies the node that owns a data directory.
 type NodeFile struct {
 	Format      int       `json:"format"`
 	Region      string    `json:"region"`
@@ -113,8 +113,8 @@ func ReadNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 	return record, nil
 }
 
-// DisableNodeFile renames node.json. This prevents any node from starting with the data directory until NodeFile.Write
-// stores a new incarnation.
+// DisableNodeFile renames node.json, so that no node can start from the data directory until NodeFile.Write creates the
+// file again.
 func DisableNodeFile(dir string) error {
 	err := os.Rename(filepath.Join(dir, nodeFile), filepath.Join(dir, restoringFile))
 	if err != nil && !errors.Is(err, os.ErrNotExist) { // an interrupted restore may have renamed it already

@@ -8,11 +8,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// repairLog makes the log consistent with the newest snapshot. If there is no snapshot, the argument is nil.
+// repairLog makes the log consistent with the newest snapshot, which may be nil.
 //
-// The log entry at the snapshot's index may have a different term than the snapshot. In that case, neither that entry
-// nor any later one was committed. The snapshot covers all earlier entries, so the whole log is deleted. If the log
-// were kept, Raft would install the leader's snapshot repeatedly and never catch up (hashicorp/raft issue 697).
+// If the log entry at the snapshot's index has a different term than the snapshot, neither that entry nor any later one
+// was committed. The snapshot covers all earlier entries, so the whole log is deleted. Otherwise Raft would install the
+// leader's snapshot repeatedly and never catch up (hashicorp/raft issue 697).
 func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logger) error {
 	first, err := logs.FirstIndex()
 	if err != nil {
@@ -52,13 +52,12 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 // size.
 var maxStaleTail = uint64(raft.DefaultConfig().MaxAppendEntries)
 
-// truncateStaleTail deletes stale entries from the end of the log. An entry is stale if its term is lower than that of
-// an earlier entry, which never happens in a valid log. The covered and coveredTerm arguments are the last index and
-// term of the newest snapshot.
+// truncateStaleTail deletes stale entries from the end of the log. An entry is stale if it has a lower term than an
+// earlier entry, which never happens in a valid log. The caller passes the last index and term of the newest snapshot.
 //
-// Stale entries arise when a batch reaches the disk even though its write returns an error. Raft later overwrites only
-// the first few entries of that batch. The remaining entries were never committed. If they were kept, the next election
-// would compare logs by the last stale entry, and could elect a leader that lacks acknowledged writes.
+// Stale entries arise when a batch reaches the disk even though the write returns an error, and Raft later overwrites
+// only the start of that batch. The remaining entries were never committed. If they were kept, the next election would
+// use them to compare logs, and could elect a leader that lacks acknowledged writes.
 func truncateStaleTail(logs raft.LogStore, covered, coveredTerm, last uint64, logger *slog.Logger) error {
 	from := covered + 1
 	if last > covered+maxStaleTail {

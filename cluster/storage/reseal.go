@@ -41,7 +41,7 @@ type resealer struct {
 	log       *sealedLog
 	snapshots *sealedSnapshots
 
-	soleKey atomic.Value // string; ID of the only key that the disk needs, or ""
+	soleKey atomic.Value // holds a string: the ID of the key that seals all data on disk, or "" if not known
 	stop    context.CancelFunc
 	done    sync.WaitGroup
 }
@@ -49,9 +49,9 @@ type resealer struct {
 // isResealed reports whether all data on disk is sealed with the node's active key.
 func (r *resealer) isResealed() bool { return r.soleKey.Load() == r.nodeRing.ActiveID() }
 
-// start reseals the disk if the active key has changed since the last run. It then watches the node's keyring until
-// Close is called. While Raft is running, the sealedWithKey marker is written through the given stable store, which
-// stops the node if a write fails.
+// start reseals the data on disk if the active key has changed since the last run. It then watches the node's keyring
+// until Close is called. Once Raft is running, the sealedWithKey marker is written to the given store, which stops the
+// node if a write fails.
 func (r *resealer) start(stable raft.StableStore) {
 	ctx, stop := context.WithCancel(context.Background())
 	r.stop = stop
@@ -83,7 +83,7 @@ func (r *resealer) resealAtStartup(ctx context.Context) error {
 	if marker != nil || last != 0 {
 		return r.reseal(ctx, r.file)
 	}
-	// A new directory has no log to rewrite, but it has a snapshot if it was restored.
+	// A new directory has no log to rewrite, but it may contain a snapshot from a restore.
 	if err := r.resealSnapshots(ctx); err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func (r *resealer) logFailure(err error) {
 	r.config.Logger.Warn("cannot reseal the disk with the active key; older keys are still needed until a retry succeeds", "error", err)
 }
 
-// reseal switches the disk to the node's active key, and rewrites all data that is sealed with other keys.
+// reseal starts using the node's active key for new writes, and rewrites all data that is sealed with other keys.
 func (r *resealer) reseal(ctx context.Context, stable raft.StableStore) error {
 	start := time.Now()
 	r.soleKey.Store("")
@@ -169,8 +169,8 @@ func (r *resealer) resealLog(ctx context.Context) error {
 	return rewriteLog(ctx, r.file, r.config)
 }
 
-// resealSnapshots deletes all snapshots that are not sealed with the active key. If that includes the newest snapshot,
-// it first makes a copy that is sealed with the active key.
+// resealSnapshots deletes all snapshots that are not sealed with the active key. If the newest snapshot is one of them,
+// it is first copied and resealed.
 func (r *resealer) resealSnapshots(ctx context.Context) error {
 	if err := r.waitForPendingSnapshots(ctx); err != nil {
 		return err
@@ -199,8 +199,8 @@ func (r *resealer) resealSnapshots(ctx context.Context) error {
 	}
 }
 
-// waitForPendingSnapshots waits for snapshots that are still being written, because they may use the previous key. No
-// such snapshot can be missed, since a snapshot's directory is created before its key is chosen.
+// waitForPendingSnapshots waits for snapshots that are still being written, because they may use the previous key. It
+// cannot miss any, because a snapshot's directory is created before its key is chosen.
 func (r *resealer) waitForPendingSnapshots(ctx context.Context) error {
 	entries, err := os.ReadDir(r.snapshots.dir)
 	for _, entry := range entries {

@@ -62,8 +62,8 @@ func waitUntil(t *testing.T, what string, cond func() bool) {
 	}
 }
 
-// filesSealedWith returns the files in dir that contain data sealed with the given key. It searches for message and
-// stream headers, even in free pages.
+// filesSealedWith returns the files in dir that contain data sealed with the given key. It scans the raw bytes for
+// encryption headers, so it also finds data in bbolt's free pages.
 func filesSealedWith(t *testing.T, dir, key string) (paths []string) {
 	t.Helper()
 	id, _ := hex.DecodeString(key)
@@ -220,7 +220,8 @@ func TestReseal_waitsForSnapshotStartedWithOldKey(t *testing.T) {
 	}
 }
 
-// The node stops while the data on its disk is sealed with two keys. It then restarts with the first key active again.
+// The node stops in the middle of a reseal, with data on disk under both the old and the new key. It then restarts with
+// the old key active.
 func TestReseal_requiresFreeSpaceAndResumesAfterRestart(t *testing.T) {
 	bench := newResealFixture(t)
 	var free atomic.Uint64

@@ -75,8 +75,8 @@ func snapshotBox(keyring *seal.Keyring, id seal.Identity) *seal.Box {
 	return keyring.Box("raft-snapshot", id.Region, id.Cluster)
 }
 
-// labelLine returns the first line of a snapshot file. Within one store, the line depends only on the index and term,
-// so its length is known without reading the file.
+// labelLine returns the first line of a snapshot file. For a given store, the line depends only on the index and term,
+// so callers can compute its length without reading the file.
 func (s *sealedSnapshots) labelLine(index, term uint64) []byte {
 	return label{Region: s.id.Region, Cluster: s.id.Cluster, Index: index, Term: term}.encode(labelSnapshot)
 }
@@ -172,9 +172,9 @@ func (s *sealedSnapshots) unseal(meta *raft.SnapshotMeta, file io.Reader) (plain
 	return plain, size, err
 }
 
-// readNewest calls the restore function with the newest snapshot. It returns the snapshot's metadata, or nil if there
-// is no snapshot. It fails unless the snapshot can be read to the end. Without this check, Raft would silently fall
-// back to an older snapshot and miss the log entries between the two.
+// readNewest passes the newest snapshot to the given function and returns the snapshot's metadata, or nil if there is
+// no snapshot. It returns an error if the snapshot cannot be read in full. Raft, in contrast, would silently fall back
+// to an older snapshot and miss the log entries in between.
 func (s *sealedSnapshots) readNewest(restore func(io.Reader) error) (*raft.SnapshotMeta, error) {
 	metas, err := s.List()
 	if err != nil {
@@ -237,7 +237,7 @@ type sealedSink struct {
 	inner  raft.SnapshotSink
 	stream io.WriteCloser
 	start  time.Time
-	mark   int64 // logByteCounter count when the snapshot started
+	mark   int64 // value of logByteCounter.total when the snapshot started
 
 	file          *os.File // the inner sink's file, opened separately for fsync
 	plain, sealed int64
@@ -249,8 +249,8 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
-// snapshotSyncBytes is how many bytes of a snapshot are written between fsyncs. With a single fsync at the end, the
-// log's fsyncs would have to wait for the whole snapshot, which would delay all writes.
+// snapshotSyncBytes is the number of snapshot bytes written between fsyncs. A single large fsync at the end would hold
+// up the log's fsyncs, and therefore delay all writes.
 const snapshotSyncBytes = 4 << 20
 
 func (ss *sealedSink) writeSealed(p []byte) (int, error) {
@@ -318,8 +318,8 @@ func (ss *sealedSink) Cancel() error {
 	return errors.Join(ss.file.Close(), ss.inner.Cancel())
 }
 
-// These sizes describe the stream format written by seal.Box.NewWriter. Each time a snapshot is written, the result of
-// plainSize is checked against the actual sizes.
+// These sizes describe the stream format written by seal.Box.NewWriter. To detect a format change, plainSize is checked
+// against the actual sizes whenever a snapshot is written.
 const (
 	sealedChunk  = 64 << 10
 	sealedTag    = 16

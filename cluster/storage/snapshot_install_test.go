@@ -52,8 +52,8 @@ func (f *concatFSM) content() []byte {
 	return slices.Clone(f.state)
 }
 
-// countRestoresWithoutProgress returns the number of snapshots restored so far, or 0 if an entry has been applied since the
-// last restore.
+// countRestoresWithoutProgress returns the total number of snapshots restored. It returns 0 if the state machine has
+// made progress by applying an entry since the last restore.
 func (f *concatFSM) countRestoresWithoutProgress() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -210,8 +210,8 @@ func readNewestSnapshot(t *testing.T, s *Storage) (*raft.SnapshotMeta, []byte) {
 	return readSnapshot(t, s.Snapshots, metas[0].ID)
 }
 
-// If a follower's uncommitted entries conflict with the leader's snapshot, the follower installs that snapshot in an
-// endless loop. The repair at startup ends the loop.
+// If a follower's uncommitted entries conflict with the leader's snapshot, the follower reinstalls that snapshot
+// forever. Repairing the log at startup must break this loop.
 func TestRepair_endsSnapshotInstallLoop(t *testing.T) {
 	leader := startLeader(t, newFixture(t))
 	bench := newFixture(t)
@@ -230,8 +230,7 @@ func TestRepair_endsSnapshotInstallLoop(t *testing.T) {
 	follower = startRaft(t, bench, "b", 10240)
 	leader.addAsNonvoter(t, follower)
 	waitForEqualStates(t, leader, follower)
-	// The follower restores its own snapshot at startup. If the leader resends its snapshot, the follower restores that
-	// one too.
+	// Expect at most two restores: the follower's own snapshot at startup, and possibly one more from the leader.
 	if got := follower.machine.restoreCount(); got > 2 {
 		t.Errorf("%d restores after the repair", got)
 	}

@@ -359,8 +359,8 @@ type failingSink struct{ raft.SnapshotSink }
 
 func (failingSink) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
 
-// A file system may lose the entries of a directory that was not synced. Losing a snapshot this way would lose its data
-// for good, because the log is compacted as soon as the snapshot exists.
+// A crash can lose the files in a directory that was not synced. For a snapshot, that would mean permanent data loss,
+// because the log is compacted as soon as the snapshot exists.
 func TestSnapshot_isDiscardedIfDirectorySyncFails(t *testing.T) {
 	s := newFixture(t).open(t)
 	defer closeStorage(t, s)

@@ -41,7 +41,7 @@ func startSpaceMonitor(config Config, bolt *logFile, metrics *metrics) *spaceMon
 	}
 	s.measure()
 	s.done.Go(func() { s.run(ctx) })
-	// Export the freelist gauges; see telemetry.RaftSink.
+	// Export bbolt's free page metrics; see telemetry.RaftSink.
 	s.done.Go(func() { bolt.ExportMetrics(ctx, s.settings.SpaceCheckInterval) })
 	return s
 }
@@ -108,8 +108,8 @@ func (s Settings) MinFreeBytes(total uint64) uint64 {
 }
 
 // checkFreeSpace returns an error if writing the given number of bytes would leave the disk nearly full. It is called
-// before resealing, which all nodes do at the same time. Running low on space at that point would stop writes in the
-// whole region.
+// before resealing. Because all nodes reseal at the same time, running low on space would stop writes in the whole
+// region.
 func (s Settings) checkFreeSpace(dir string, size int64) error {
 	free, total, err := s.DiskSpace(dir)
 	if need := s.MinFreeBytes(total) + uint64(max(size, 0)); err == nil && free < need {

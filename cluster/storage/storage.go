@@ -29,9 +29,9 @@ const (
 	retainedSnapshots = 2
 )
 
-// Storage holds a node's persistent Raft state: its snapshots, and the log and vote in raft.db. Entries and snapshots
-// are sealed with the region's keyring and bound to the region and cluster. The term and vote are not secret and are
-// stored in plaintext. A watchdog times each call to raft.db, and a monitor tracks free disk space.
+// Storage holds a node's persistent Raft state: the snapshots, the log and the vote. Entries and snapshots are sealed
+// with the region's keyring and bound to the region and cluster. The term and vote are not secret and are stored in
+// plaintext. A watchdog times each call to raft.db, and a monitor tracks free disk space.
 type Storage struct {
 	Logs      raft.LogStore
 	Stable    raft.StableStore
@@ -48,7 +48,7 @@ type Storage struct {
 
 // Settings holds the parameters that tests can override, and the faults that tests can inject.
 type Settings struct {
-	slow        time.Duration // calls that take longer are counted and logged
+	slow        time.Duration // threshold above which a call is counted and logged as slow
 	tick        time.Duration // how often the watchdog checks running calls
 	lockTimeout time.Duration // how long to wait for another process to release the directory
 
@@ -57,7 +57,8 @@ type Settings struct {
 	compactFree  int64
 	compactRatio int64
 
-	// Writes are rejected when free space is below both minFree bytes and minFreePercent of the disk.
+	// Writes are rejected when the free space falls below both minFree bytes and minFreePercent percent of the disk
+	// size.
 	minFree        uint64
 	minFreePercent uint64
 
@@ -66,9 +67,9 @@ type Settings struct {
 	Faults             Faults // nil if no faults are injected
 }
 
-// Faults lets a test delay, hang or fail a disk operation while the watchdog is timing it. The Call method may run the
-// operation or skip it, and its result becomes the result of the operation. The operation is identified by one of the
-// Op constants, such as OpStoreLogs.
+// Faults lets a test delay, block or fail a disk operation while the watchdog is timing it. Call receives one of the Op
+// constants, such as OpStoreLogs, and a function that performs the operation. It may run or skip that function, and its
+// return value is used as the operation's result.
 type Faults interface {
 	Call(op string, call func() error) error
 }
@@ -106,11 +107,11 @@ type Config struct {
 	Stall   time.Duration
 
 	// OnFailure is called when a write to the log or the stable store has failed and may have partly reached the disk.
-	// The node must then disconnect from its peers and exit. OnFailure runs on the writing goroutine. Until it returns,
-	// the failed write stays blocked and no other write starts.
+	// The node must then disconnect from its peers and exit. OnFailure runs on the writing goroutine, so all writes are
+	// blocked until it returns.
 	//
-	// OnFailure is not called if a log write fails because the disk is full and Raft can safely continue. Such a write
-	// only returns an error.
+	// If a log write fails because the disk is full and Raft can safely continue, the error is returned to Raft and
+	// OnFailure is not called.
 	OnFailure func(op string, err error)
 
 	Logger   *slog.Logger // must not block on the disk
@@ -155,8 +156,8 @@ func Open(config Config) (*Storage, error) {
 	return s, nil
 }
 
-// openStores opens the snapshots and the log, checks that the newest snapshot belongs to this cluster, and repairs the log to
-// match it.
+// openStores opens the snapshots and the log. It checks that the newest snapshot belongs to this cluster, and repairs the log
+// to match that snapshot.
 func (s *Storage) openStores(config Config) (*sealedSnapshots, error) {
 	snapshots, err := openSnapshots(config, s.tally, s.metrics)
 	if err != nil {
@@ -241,9 +242,9 @@ func (s *Storage) NextIndexAndTerm() (index, term uint64, err error) {
 	return max(index, last) + 1, max(term, current) + 1, nil
 }
 
-// LogBytesSinceSnapshot returns the number of encrypted bytes appended to the log since the newest snapshot was started. If there
-// has been no snapshot since startup, it counts from startup. Entries covered by a snapshot are not counted, even if
-// Raft keeps them for slow followers.
+// LogBytesSinceSnapshot returns the number of encrypted bytes appended to the log since the start of the newest snapshot, or since
+// startup if no snapshot has been taken since then. Entries covered by a snapshot are not counted, even if Raft keeps
+// them for slow followers.
 func (s *Storage) LogBytesSinceSnapshot() int64 { return s.tally.sinceSnapshot() }
 
 // Collectors returns the Prometheus collectors for the caller to register.

@@ -23,7 +23,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// marker represents personal data. It must never appear in plaintext in any file.
+// marker is a sample of personal data. It must never appear in plaintext in any file.
 const marker = "maria.rossi@example.com"
 
 var testIdentity = seal.Identity{Region: "eu", Cluster: "6f1c2a9e-5b52-4c1e-9f0e-3a1d2c4b5a69", Node: "eu-1"}
@@ -341,7 +341,7 @@ func TestOpen_failsIfLogFileIsLocked(t *testing.T) {
 	closeStorage(t, bench.open(t))
 }
 
-// The previous process may take a moment to exit.
+// Open must wait for the lock, because the previous process may take a moment to exit.
 func TestOpen_waitsForDirectoryLock(t *testing.T) {
 	bench := newFixture(t)
 	first := bench.open(t)

@@ -128,8 +128,8 @@ func (w *watchdog) run() {
 	}
 }
 
-// subtractPause subtracts a pause of the whole process from the elapsed time of each running call, because the disk did
-// not cause that delay.
+// subtractPause deducts the time that the whole process was paused from each running call, so that the pause is not
+// mistaken for a slow disk.
 func (w *watchdog) subtractPause(pause time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

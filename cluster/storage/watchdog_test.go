@@ -229,8 +229,8 @@ func TestCheckHealth_reportsLowSpace(t *testing.T) {
 	}
 }
 
-// This test measures the real disk twice: first with a threshold that no disk can meet, and then with a threshold that
-// every disk meets.
+// This test checks the real disk twice: first with an impossibly high free space threshold, and then with one that any
+// disk meets.
 func TestCheckHealth_measuresRealDisk(t *testing.T) {
 	bench := newFixture(t)
 	bench.settings.DiskSpace = diskSpace

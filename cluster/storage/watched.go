@@ -17,10 +17,9 @@ type watchedStore struct {
 	onFailure func(op string, err error)
 
 	// writing is a semaphore that is held during a write. If the write fails, the semaphore stays held while the node
-	// shuts down. A mutex would not work, because a goroutine that is blocked on a mutex stops the fake clock in
-	// simulation tests.
+	// shuts down. It is not a mutex, because blocking on a mutex would stop the fake clock in simulation tests.
 	writing     chan struct{}
-	afterDelete bool // the last change to the log was a deletion; guarded by writing
+	afterDelete bool // whether the last change to the log was a deletion; guarded by the writing semaphore
 }
 
 func newWatchedStore(logs raft.LogStore, stable raft.StableStore, watchdog *watchdog, config Config) *watchedStore {
@@ -42,10 +41,9 @@ func (s *watchedStore) runTimed(op string, call func() error) error {
 
 // write runs a call that modifies the disk.
 //
-// An error does not mean that the disk is unchanged. To commit a transaction, bbolt writes a final page and then syncs
-// it. If only the sync fails, the transaction is still committed. After any error, however, Raft assumes that nothing
-// was written, and would store different entries at the same indexes. The node therefore exits before Raft sees such an
-// error, and no other write starts in the meantime.
+// A failed write may still have changed the disk: if only bbolt's final sync fails, the transaction is committed
+// anyway. Raft, however, assumes that nothing was written, and would store different entries at the same indexes. To
+// prevent this, the node exits before Raft sees such an error, and no other write starts in the meantime.
 func (s *watchedStore) write(op string, call func() error) error {
 	s.writing <- struct{}{}
 	defer func() { <-s.writing }()
@@ -59,17 +57,17 @@ func (s *watchedStore) write(op string, call func() error) error {
 	return err
 }
 
-// isRecoverable reports whether Raft can safely continue after a write error. This is the case if the disk is full and
-// nothing was written, with two exceptions:
-//   - If a term or vote cannot be stored, Raft panics.
-//   - If the new entries replace deleted ones, Raft still counts the deleted entries as part of its log.
+// isRecoverable reports whether Raft can safely continue after a write error. It can if the disk is full and nothing
+// was written, except in two cases:
+//   - The write stores a term or vote, because Raft then panics.
+//   - The write replaces deleted entries, because Raft still considers them part of its log.
 func (s *watchedStore) isRecoverable(op string, err error) bool {
 	return isDiskFull(err) && (op == OpDeleteRange || op == OpStoreLogs && !s.afterDelete)
 }
 
 // isDiskFull reports whether a write system call failed because the disk is full. In that case nothing was committed,
-// because bbolt writes the data pages before the page that commits them. A failed sync gives no such guarantee. Its
-// error is not an fs.PathError, so isDiskFull returns false for it.
+// because bbolt writes the data pages before the page that commits them. It returns false for a failed sync, which may
+// have committed the data and does not return an fs.PathError.
 func isDiskFull(err error) bool {
 	pathErr, ok := errors.AsType[*fs.PathError](err)
 	return ok && pathErr.Op == "write" && (errors.Is(pathErr, syscall.ENOSPC) || errors.Is(pathErr, syscall.EDQUOT))

@@ -50,8 +50,8 @@ type valuesSchema struct {
 	Items                *valuesSchema
 }
 
-// The schema must list all configuration keys and no others. Users could not set a key that is missing from the schema.
-// An extra key would pass validation, but prevent the nodes from starting.
+// The chart's schema must match the configuration keys exactly. If a key were missing, users could not set it. An extra
+// key would pass validation but prevent the nodes from starting.
 func TestChart_schemaMatchesConfigKeys(t *testing.T) {
 	var values valuesSchema
 	if err := json.Unmarshal([]byte(readDeployFile(t, "chart/values.schema.json")), &values); err != nil {

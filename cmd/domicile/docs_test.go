@@ -98,8 +98,8 @@ func TestDocs_commandsAreValid(t *testing.T) {
 	}
 }
 
-// The simulator must support every dialect that the manual mentions, and the index must list at least one dialect for
-// each identity provider.
+// The simulator must support every SCIM dialect that the manual mentions, and the manual's index must list at least one
+// dialect for each identity provider.
 func TestDocs_dialectsAreSupported(t *testing.T) {
 	inText := regexp.MustCompile("domicile simulate ([a-z0-9][a-z0-9-]*)")
 	inIndex := regexp.MustCompile("`([a-z0-9-]+)`")

@@ -81,8 +81,8 @@ func listValidCertificates(dir string, authorities *seal.Authorities) (names []s
 	return names
 }
 
-// addCA adds a new CA to ca.pem and replaces ca.key. The old key is not needed, so this also works if that key
-// was lost. It is safe to run again after an interruption.
+// addCA adds a new CA to ca.pem and replaces ca.key. It works even if the old key was lost, and is safe to rerun after
+// an interruption.
 func addCA(ctx context.Context, dir string, current []byte) (string, error) {
 	certificate, key, err := seal.RenewAuthority(current, time.Now())
 	if err != nil {

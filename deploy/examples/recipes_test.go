@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// These constants limit the size of a recipe's code and of its page in the manual. Imports, comments and empty lines do
-// not count as lines of code.
+// These constants limit the length of each recipe (a short integration example in the manual) and of its code. Imports,
+// comments and empty lines do not count as code.
 const (
 	maxCodeLines = 25
 	maxColumns   = 140

@@ -28,14 +28,14 @@ type DeleteRole struct{ ID directory.RoleID }
 func (*DeleteRole) Kind() Kind             { return KindDeleteRole }
 func (r *DeleteRole) fields(f wire.Fields) { wire.Text(f, &r.ID) }
 
-// PutTeam manually creates or renames a team.
+// PutTeam creates or renames a manually managed team.
 type PutTeam struct {
 	ID            directory.TeamID
 	ExpectVersion uint64 // 0 if the team must not exist yet
 	directory.TeamFields
 	NameKey string
-	// ShareName allows the team to have the same name as another team. This is needed to restore a team whose group was
-	// deleted. Such a team has the group's name, which an unrelated team may also use.
+	// ShareName allows the team to have the same name as another team. It is needed to restore a team whose group was
+	// deleted: the restored team is named after the group, and another team may already have that name.
 	ShareName bool
 }
 
@@ -88,7 +88,7 @@ func grantFields(f wire.Fields, g *Grant) {
 type PutAccess struct {
 	ExpectVersion uint64 // 0 if no settings have been saved yet
 	Settings      directory.AccessSettings
-	Convert       []directory.ResourceID // users to hand over to the identity provider as part of this command
+	Convert       []directory.ResourceID // users that the identity provider will manage from now on
 }
 
 func (*PutAccess) Kind() Kind { return KindPutAccess }

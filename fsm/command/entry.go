@@ -48,8 +48,8 @@ func (e *Entry) Encode() []byte {
 	return w.Bytes()
 }
 
-// DecodedEntry is an entry with decoded commands. Each command owns its memory, so a record that outlives the entry
-// does not keep the other commands alive.
+// DecodedEntry is an entry whose commands have been decoded. The commands share no memory, so keeping data from one
+// command does not prevent the others from being garbage collected.
 type DecodedEntry struct {
 	Region   string
 	Cluster  string

@@ -77,7 +77,7 @@ func TestCommand_golden(t *testing.T) {
 	}
 }
 
-// skippedKind is the only gap in the numbering of released kinds.
+// skippedKind is the only unused number in the range of released command kinds.
 const skippedKind = 69
 
 func TestKinds_haveUniqueNamesAndConsecutiveNumbers(t *testing.T) {

@@ -24,7 +24,7 @@ func (cmd *Import) fields(f wire.Fields) {
 		}
 		wire.Uint(f, &kind)
 		if f.IsReading() && kind != KindImport && int(kind) < len(table) && table[kind].payload != nil {
-			f.Detach() // so that one user's record does not keep the whole import in memory
+			f.Detach() // copy the data, so that one user's record does not keep the whole import in memory
 			*step = table[kind].payload()
 		}
 		if *step != nil {
@@ -57,7 +57,7 @@ type PutLink struct {
 	Connection directory.ConnectionID
 	Subject    string
 	User       directory.ResourceID
-	Unverified bool // see directory.Link
+	Unverified bool // whether the user was imported with an unverified email address
 }
 
 func (*PutLink) Kind() Kind { return KindPutLink }

@@ -14,8 +14,8 @@ import (
 	"domicile/fsm/command"
 )
 
-// Each sample must require exactly the level that introduced it. If a sample required a lower level, nodes that run an
-// older release would receive it and halt.
+// Each sample command must require exactly the level that introduced it. If it required a lower level, it could reach
+// nodes that run an older release, and they would halt.
 func TestCommand_EncodeWithLevel(t *testing.T) {
 	for _, p := range allSamples() {
 		want := uint64(command.Level2)
@@ -47,9 +47,9 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 	}
 }
 
-// releasedLevels lists the last command kind of each released level, and the functions that encode the fields added in
-// those levels. Golden files and replay tests keep released levels from changing, so new kinds and fields must be added
-// to an unreleased level.
+// releasedLevels lists the last command kind of each released level. It also lists the functions that encode fields
+// added in those levels. Released levels must not change, as golden files and replay tests enforce, so add new kinds
+// and fields to an unreleased level.
 var releasedLevels = struct {
 	lastKind map[uint64]command.Kind
 	appends  []string
@@ -105,8 +105,8 @@ func TestLevels_releasedLevelsDoNotChange(t *testing.T) {
 	}
 }
 
-// findCallsToLater returns a sorted list of all calls to the Later method. Each entry names the calling function and the
-// level.
+// findCallsToLater returns a sorted list of all calls to the method named Later, which introduces the fields added in a
+// later level. Each entry names the calling function and the level.
 func findCallsToLater(t *testing.T) []string {
 	var found []string
 	for _, dir := range []string{".", "../record", "../state"} {
@@ -137,7 +137,8 @@ func findCallsToLater(t *testing.T) []string {
 	return found
 }
 
-// levelOfLaterCall returns the name of the level if n is a call to the Later method. Otherwise it returns "".
+// levelOfLaterCall returns the name of the level that n passes to the method named Later. It returns "" if n is not
+// such a call.
 func levelOfLaterCall(n ast.Node) string {
 	call, ok := n.(*ast.CallExpr)
 	if !ok {

@@ -26,7 +26,7 @@ func writeNote(w *wire.Writer, n *directory.SyncNote) {
 	w.Nested(func(w *wire.Writer) { noteFields(wire.ForWriter(w), n) })
 }
 
-// readNote reads a note that was written by writeNote. The note owns its memory.
+// readNote reads a note that was written by writeNote. The result shares no memory with the input.
 func readNote(r *wire.Reader) (*directory.SyncNote, error) {
 	body := r.Text()
 	if body == "" {

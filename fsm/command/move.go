@@ -22,7 +22,7 @@ func (m *StepMove) fields(f wire.Fields) {
 	wire.Text(f, &m.Slug)
 }
 
-// NoteArchive records in the audit logs that an archive of the organization is being exported.
+// NoteArchive records in the audit logs that the organization is being exported to an archive.
 type NoteArchive struct {
 	Destination directory.Cluster
 	Copy        bool // whether the archive is for a test copy
@@ -46,20 +46,20 @@ func (p *StagePart) fields(f wire.Fields) {
 	wire.Text(f, &p.Content)
 }
 
-// DropParts cancels an incoming move. It discards the organization's staged archive parts, and invalidates any final
-// archives that were created for the move.
+// DropParts cancels an incoming move. It discards the organization's staged archive parts and invalidates any final
+// archive that was already created for the move.
 type DropParts struct{}
 
 func (*DropParts) Kind() Kind         { return KindDropParts }
 func (*DropParts) fields(wire.Fields) {}
 
 // Arrive atomically creates the organization from its staged archive parts. The ledger checks only that the
-// organization is compatible with the region. The proposer must first use a dry run to verify that the organization's
+// organization is compatible with the region. The caller must first use a dry run to verify that the organization's
 // records are consistent (see state.View.CheckOrganization).
 type Arrive struct {
 	Reason  directory.ArrivalKind
 	From    directory.Cluster
-	Frozen  uint64 // see directory.Move
+	Frozen  uint64 // seq at which the source cluster stopped accepting writes for the organization
 	Slug    string // empty to keep the archive's slug
 	Parts   []directory.PartID
 	Secrets []directory.ResealedSecret

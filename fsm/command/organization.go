@@ -6,14 +6,15 @@ import (
 	"domicile/fsm/wire"
 )
 
-// RaiseLevel enables the behavior of a newer release once every node supports it. The level never decreases.
+// RaiseLevel raises the ledger's level, which enables the features of a newer release. It is proposed once every node
+// supports the new level. The level never decreases.
 type RaiseLevel struct{ Level uint64 }
 
 func (*RaiseLevel) Kind() Kind             { return KindRaiseLevel }
 func (r *RaiseLevel) fields(f wire.Fields) { wire.Uint(f, &r.Level) }
 
-// OrganizationFields holds the configurable fields of an organization. The SCIM state can change only as
-// directory.ProvisioningState.CanTransitionTo allows.
+// OrganizationFields holds the configurable fields of an organization. Changes to the SCIM state must be allowed by
+// directory.ProvisioningState.CanTransitionTo.
 type OrganizationFields directory.OrganizationFields
 
 func (o *OrganizationFields) fields(f wire.Fields) {
@@ -65,7 +66,7 @@ func (u *UpdateOrganization) fields(f wire.Fields) {
 // sessions.
 type DeleteOrganization struct {
 	Copy   string // name of the file that holds a copy of the organization, if any
-	Frozen uint64 // seq of the freeze that was in effect when the copy was saved; the freeze must still be active
+	Frozen uint64 // seq of the FreezeOrganization command that preceded the copy; the organization must still be frozen
 }
 
 func (*DeleteOrganization) Kind() Kind { return KindDeleteOrganization }
@@ -76,8 +77,8 @@ func (d *DeleteOrganization) fields(f wire.Fields) {
 	})
 }
 
-// FreezeOrganization blocks writes to the organization for directory.FreezeTTL. The result's version identifies the
-// freeze.
+// FreezeOrganization blocks writes to the organization for the duration of directory.FreezeTTL. Pass the resulting
+// Result.Version to DeleteOrganization as its Frozen field.
 type FreezeOrganization struct{}
 
 func (*FreezeOrganization) Kind() Kind         { return KindFreezeOrganization }
@@ -88,7 +89,7 @@ func (*FreezeOrganization) fields(wire.Fields) {}
 type StepProvisioning struct {
 	From directory.ProvisioningState // must match the current state
 	To   directory.ProvisioningState
-	Note string // the operator's comment; if set, the request was sent back by the operator rather than withdrawn
+	Note string // the operator's comment; empty if an owner withdraws the request
 }
 
 func (*StepProvisioning) Kind() Kind { return KindStepProvisioning }
@@ -98,9 +99,9 @@ func (p *StepProvisioning) fields(f wire.Fields) {
 	wire.Text(f, &p.Note)
 }
 
-// MoveRoot changes the root user's email address, and keeps the root user's credentials. The new address must have been
-// confirmed by email. If RevertSeq is set, the command instead reverts an earlier change (see
-// directory.RootEmailChange) and deletes the credentials. In both cases, the root user's sessions end.
+// MoveRoot changes the root user's email address and keeps the credentials. The new email address must already be
+// confirmed. If RevertSeq is set, the command instead reverts an earlier change (see directory.RootEmailChange) and
+// deletes the credentials. In both cases, the root user's sessions end.
 type MoveRoot struct {
 	From string // the current email address
 	To   string // case-folded; must not be a user name or a break-glass address

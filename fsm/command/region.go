@@ -8,8 +8,7 @@ import (
 // MaxNodes is the maximum number of names in a NoteNodes command.
 const MaxNodes = 256
 
-// NoteNodes records the names of newly joined nodes that the ledger does not know yet. The leader proposes this
-// command.
+// NoteNodes records the names of nodes that have recently joined the cluster. The leader proposes this command.
 type NoteNodes struct{ Names []string }
 
 // RemoveNode bans a node. No node can join under that name until AllowNode lifts the ban.
@@ -18,8 +17,8 @@ type RemoveNode struct{ Name string }
 // AllowNode allows a removed node to join again.
 type AllowNode struct{ Name string }
 
-// KeepNode records in the audit log that an operator chose to keep the named node's data and discard the data on all
-// other nodes.
+// KeepNode records in the audit log that an operator resolved a data mismatch between nodes by keeping the named node's
+// data.
 type KeepNode struct{ Name string }
 
 // EndQuiet confirms that a restored region is the production region. The region then leaves quiet mode and resumes
@@ -110,8 +109,8 @@ func (m *AckMessages) fields(f wire.Fields) {
 	})
 }
 
-// Reseal replaces sealed secrets with re-encrypted ones, either for an organization or for the region. It skips any
-// secret that changed after the proposer read it.
+// Reseal replaces the secrets of an organization or of the region with re-encrypted copies. It skips any secret that
+// has changed since the caller read it.
 type Reseal struct{ Secrets []directory.ResealedSecret }
 
 func (*Reseal) Kind() Kind             { return KindReseal }

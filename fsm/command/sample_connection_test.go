@@ -6,8 +6,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// connectionSamples are the level 2 samples for connections, connection requests, domains, applications and signing
-// keys. They form a valid scenario when they are applied in order to a level 2 ledger.
+// connectionSamples are the level 2 sample commands for connections, connection requests, domains, applications and
+// signing keys. They all succeed if they are applied in order to a level 2 ledger.
 var connectionSamples = []command.Payload{
 	&command.CreateOrganization{OrganizationFields: secondAcme},
 	&command.PutApplication{

@@ -27,7 +27,7 @@ var level4Samples = []command.Payload{
 		},
 	}},
 	&command.DeleteTeam{ID: "team-2"},
-	// The replay tests in package fsm create this loss when they delete the group.
+	// Loss 15 is recorded when the replay tests in package fsm delete the group.
 	&command.RestoreLoss{Loss: 15, Users: []directory.ResourceID{"user-1"}},
 	&command.EndRestored{Loss: 15, Users: []directory.ResourceID{"user-1"}},
 	&command.PutRole{ID: "unused", RoleFields: directory.RoleFields{Name: "Unused"}},

@@ -6,8 +6,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// sessionSamples are the level 2 samples for sessions, local sign-in and outbox messages. To form a valid scenario,
-// they must follow the level 1 samples that create the organization, its connection and its user.
+// sessionSamples are the level 2 sample commands for sessions, local sign-in and outbox messages. They must be applied
+// after the level 1 samples that create the organization, its connection and its user.
 var sessionSamples = []command.Payload{
 	&command.RaiseLevel{Level: 2},
 	&command.PutConnection{

@@ -10,7 +10,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// level1Samples are the level 1 samples, all of which have been released. The golden replay in package fsm applies
+// level1Samples are the sample commands for level 1, which has been released. TestReplay_golden in package fsm applies
 // them in this order.
 var level1Samples = []command.Payload{
 	&command.RaiseLevel{Level: 1},

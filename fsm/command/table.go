@@ -45,10 +45,10 @@ func newPayload[T any, P interface {
 var table = [...]kindInfo{
 	KindRaiseLevel:         {"raise_level", wire.Level1, neverRevokes, newPayload[RaiseLevel]},
 	KindCreateOrganization: {"create_organization", wire.Level1, neverRevokes, newPayload[CreateOrganization]},
-	// may pause SCIM, change the plan or restrict sign-in
+	// Revokes access because it can pause SCIM, change the plan or restrict sign-in.
 	KindUpdateOrganization: {"update_organization", wire.Level1, alwaysRevokes, newPayload[UpdateOrganization]},
 	KindDeleteOrganization: {"delete_organization", wire.Level1, alwaysRevokes, newPayload[DeleteOrganization]},
-	// may replace existing tokens
+	// Revokes access because a new token can replace existing ones.
 	KindCreateToken:      {"create_token", wire.Level1, alwaysRevokes, newPayload[CreateToken]},
 	KindRevokeToken:      {"revoke_token", wire.Level1, alwaysRevokes, newPayload[RevokeToken]},
 	KindPutConnection:    {"put_connection", wire.Level1, alwaysRevokes, newPayload[PutConnection]},
@@ -61,7 +61,7 @@ var table = [...]kindInfo{
 	KindDeleteGroup:      {"delete_group", wire.Level1, alwaysRevokes, newPayload[DeleteGroup]},
 	KindOpenSession:      {"open_session", wire.Level1, neverRevokes, newPayload[OpenSession]},
 	KindCloseSession:     {"close_session", wire.Level1, alwaysRevokes, newPayload[CloseSession]},
-	// may remove features from plans
+	// Revokes access because it can remove features from plans.
 	KindPutSettings:          {"put_settings", wire.Level1, alwaysRevokes, newPayload[PutSettings]},
 	KindCreateSCIMClient:     {"create_client", wire.Level1, neverRevokes, newPayload[CreateSCIMClient]},
 	KindDeleteSCIMClient:     {"delete_client", wire.Level1, alwaysRevokes, newPayload[DeleteSCIMClient]},
@@ -76,7 +76,7 @@ var table = [...]kindInfo{
 	KindConvertUsers:         {"convert_users", wire.Level1, alwaysRevokes, newPayload[ConvertUsers]},
 	KindRenameUsers:          {"rename_users", wire.Level1, neverRevokes, newPayload[RenameUsers]},
 	KindPutConnectionRequest: {"put_request", wire.Level2, neverRevokes, newPayload[PutConnectionRequest]},
-	// may disable a connection or replace its settings
+	// Revokes access because it can disable a connection or replace its settings.
 	KindStepConnectionRequest:   {"step_request", wire.Level2, alwaysRevokes, newPayload[StepConnectionRequest]},
 	KindDeleteConnectionRequest: {"delete_request", wire.Level2, neverRevokes, newPayload[DeleteConnectionRequest]},
 	KindPutDomain:               {"put_domain", wire.Level2, neverRevokes, newPayload[PutDomain]},
@@ -87,7 +87,7 @@ var table = [...]kindInfo{
 	KindCountAttempt:            {"count_attempt", wire.Level2, neverRevokes, newPayload[CountAttempt]},
 	KindPutPasskey:              {"put_passkey", wire.Level2, neverRevokes, newPayload[PutPasskey]},
 	KindDeletePasskey:           {"delete_passkey", wire.Level2, alwaysRevokes, newPayload[DeletePasskey]},
-	// invalidates the old codes
+	// Revokes access because it invalidates the old recovery codes.
 	KindPutRecovery:       {"put_recovery", wire.Level2, alwaysRevokes, newPayload[PutRecovery]},
 	KindOpenLocalSession:  {"open_local_session", wire.Level2, neverRevokes, newPayload[OpenLocalSession]},
 	KindDeleteLink:        {"delete_link", wire.Level2, alwaysRevokes, newPayload[DeleteLink]},
@@ -107,13 +107,13 @@ var table = [...]kindInfo{
 	KindDeleteRole:        {"delete_role", wire.Level4, neverRevokes, newPayload[DeleteRole]},
 	KindPutTeam:           {"put_team", wire.Level4, neverRevokes, newPayload[PutTeam]},
 	KindDeleteTeam:        {"delete_team", wire.Level4, alwaysRevokes, newPayload[DeleteTeam]},
-	// an override may lower a role
+	// Revokes access because a manual override can lower a user's role.
 	KindChangeGrants:   {"change_grants", wire.Level4, alwaysRevokes, newPayload[ChangeGrants]},
 	KindPutAccess:      {"put_access", wire.Level4, alwaysRevokes, newPayload[PutAccess]},
 	KindRestoreLoss:    {"restore_loss", wire.Level4, neverRevokes, newPayload[RestoreLoss]},
 	KindEndRestored:    {"end_restored", wire.Level4, alwaysRevokes, newPayload[EndRestored]},
 	KindSendInvitation: {"send_invitation", wire.Level4, neverRevokes, newPayload[SendInvitation]},
-	// applications may still trust the old phone number
+	// Counts as a revocation because applications must stop trusting the old phone number.
 	KindPutPhone:         {"put_phone", wire.Level4, alwaysRevokes, newPayload[PutPhone]},
 	KindConfirmPhone:     {"confirm_phone", wire.Level4, neverRevokes, newPayload[ConfirmPhone]},
 	KindMoveRoot:         {"move_root", wire.Level4, alwaysRevokes, newPayload[MoveRoot]}, // ends the root user's sessions
@@ -122,13 +122,13 @@ var table = [...]kindInfo{
 	KindOpenKey:          {"open_key", wire.Level5, neverRevokes, newPayload[OpenKey]},
 	KindDeleteKey:        {"delete_key", wire.Level5, alwaysRevokes, newPayload[DeleteKey]},
 	KindNoteBackup:       {"note_backup", wire.Level5, neverRevokes, newPayload[NoteBackup]},
-	// the old email address can no longer be used to sign in
+	// Revokes access because the old email address can no longer be used to sign in.
 	KindMoveUser:      {"move_user", wire.Level5, alwaysRevokes, newPayload[MoveUser]},
 	KindPutWebhook:    {"put_webhook", wire.Level5, neverRevokes, newPayload[PutWebhook]},
 	KindDeleteWebhook: {"delete_webhook", wire.Level5, neverRevokes, newPayload[DeleteWebhook]},
 	KindAckWebhook:    {"ack_webhook", wire.Level5, neverRevokes, newPayload[AckWebhook]},
 	KindNoteNodes:     {"note_nodes", wire.Level6, neverRevokes, newPayload[NoteNodes]},
-	// the node's certificate is no longer accepted
+	// Revokes access because the node's certificate is no longer accepted.
 	KindRemoveNode:  {"remove_node", wire.Level6, alwaysRevokes, newPayload[RemoveNode]},
 	KindAllowNode:   {"allow_node", wire.Level6, neverRevokes, newPayload[AllowNode]},
 	KindEndQuiet:    {"end_quiet", wire.Level6, neverRevokes, newPayload[EndQuiet]},
@@ -136,12 +136,12 @@ var table = [...]kindInfo{
 	KindNoteArchive: {"note_archive", wire.Level7, neverRevokes, newPayload[NoteArchive]},
 	KindStagePart:   {"stage_part", wire.Level7, neverRevokes, newPayload[StagePart]},
 	KindDropParts:   {"drop_parts", wire.Level7, neverRevokes, newPayload[DropParts]},
-	// revokes any keys left over from when the organization was last hosted in this cluster
+	// If the organization was hosted in this cluster before, this command revokes its old API keys.
 	KindArrive: {"arrive", wire.Level7, alwaysRevokes, newPayload[Arrive]},
 	KindReseal: {"reseal", wire.Level7, neverRevokes, newPayload[Reseal]},
-	// applications may still trust the old reference ID
+	// Counts as a revocation because applications must stop trusting the old reference ID.
 	KindPutReferences: {"put_references", wire.Level8, alwaysRevokes, newPayload[PutReferences]},
-	// only the ledger validates refresh tokens, so a lagging node cannot accept a revoked one
+	// Only the ledger validates refresh tokens, so a lagging node cannot accept a revoked one.
 	KindRotateRefresh: {"rotate_refresh", wire.Level8, neverRevokes, newPayload[RotateRefresh]},
 	KindPutBrand:      {"put_brand", wire.Level8, neverRevokes, newPayload[PutBrand]},
 

@@ -36,8 +36,8 @@ type DeleteWebhook struct{ ID directory.WebhookID }
 func (*DeleteWebhook) Kind() Kind             { return KindDeleteWebhook }
 func (w *DeleteWebhook) fields(f wire.Fields) { wire.Text(f, &w.ID) }
 
-// AckWebhook records a webhook's delivery progress. It is a no-op if the webhook's cursor no longer matches the Before
-// field, for example because a caller has moved the cursor.
+// AckWebhook records a webhook's delivery progress. It is a no-op if the webhook's cursor no longer equals the Before
+// field, for example because an API request moved the cursor in the meantime.
 type AckWebhook struct {
 	ID       directory.WebhookID
 	Before   directory.EventPosition // the cursor before these deliveries

@@ -20,10 +20,10 @@ type Results struct {
 	rows  []Result
 	first int              // total number of rows removed from the head
 	index map[[16]byte]int // maps each request ID to its position, counting removed rows; used only by the writer
-	peak  int              // highest row count since the index map was allocated (maps never shrink); used only by the writer
+	peak  int              // most rows held since the index was allocated; tracked by the writer because maps never shrink
 }
 
-// Freeze returns a read-only copy for a view. The rows of the copy do not change when the writer appends.
+// Freeze returns a read-only copy of r for use in a view. Results that are added later do not appear in the copy.
 func (r *Results) Freeze() Results {
 	return Results{rows: r.rows[:len(r.rows):len(r.rows)], first: r.first}
 }

@@ -45,7 +45,7 @@ type Reason struct {
 type Membership struct {
 	Group    *Group
 	Since    uint32 // Unix time in seconds; 0 if unknown
-	Restored uint64 // if an owner restored the membership after a loss, the seq of that loss; 0 if the membership comes from the IdP
+	Restored uint64 // seq of the loss from which an owner restored the membership, or 0 if it comes from the IdP
 }
 
 // Facts gives Derive read access to an organization's data.
@@ -62,7 +62,7 @@ func Derive(rules *Rules, facts Facts, user *User, now Time) Access {
 	return new(Deriver).Derive(rules, facts, user, now)
 }
 
-// Deriver computes access for one user after another, reusing memory between calls.
+// Deriver computes access for many users in sequence, reusing memory between calls.
 type Deriver struct{ builder accessBuilder }
 
 // Derive is like the package-level Derive, but its result is valid only until the next call.
@@ -125,8 +125,8 @@ func (a *accessBuilder) addTeam(id TeamID, name string, reason Reason) {
 	a.Teams = append(a.Teams, TeamAccess{ID: id, Name: name, Role: reason.Role, Reasons: a.reasonBuf[n : n+1 : n+1]})
 }
 
-// addStoredTeam adds a membership in a stored team. If the team was created automatically for a group, it takes the
-// group's name.
+// addStoredTeam adds a membership in a team that is stored in the ledger. If the team was created automatically for a
+// group, the group's name is used as the team name.
 func (a *accessBuilder) addStoredTeam(id TeamID, reason Reason) {
 	team, ok := a.facts.StoredTeam(id)
 	if !ok {

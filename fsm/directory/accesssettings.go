@@ -38,7 +38,7 @@ func ParseAccessMode(name string) (AccessMode, error) {
 // preserved while the other mode is active. The zero value is auto mode without a filter.
 type AccessSettings struct {
 	Mode         AccessMode
-	Waiting      bool // groups are synced, but they grant no access until the first connection is activated
+	Waiting      bool // if true, groups are synced but grant no access until the first connection is activated
 	OwnerByGroup bool // groups can be mapped to the owner role
 	Auto         AccessRules
 	Manual       AccessRules
@@ -76,7 +76,7 @@ const (
 	MaxGroupMappings  = 10_000 // applies separately to role mappings and to team mappings
 	MaxFilterNames    = 5000
 	MaxFilterPatterns = 50 // filter entries that contain the wildcard *
-	MaxAccessVersions = 20 // previous versions that can be restored
+	MaxAccessVersions = 20 // number of previous versions kept for restoring
 )
 
 // ActiveRules returns the group mappings of the active mode.
@@ -101,7 +101,7 @@ func (s *AccessSettings) ReferencesGroup(group ResourceID) bool {
 	return references(&s.Auto) || references(&s.Manual)
 }
 
-// Equivalent reports whether s and other configure the same behavior. It ignores Actor, Modified and Version.
+// Equivalent reports whether the two settings have the same effect. It ignores the Actor, Modified and Version fields.
 func (s *AccessSettings) Equivalent(other *AccessSettings) bool {
 	return s.Mode == other.Mode && s.Waiting == other.Waiting && s.OwnerByGroup == other.OwnerByGroup &&
 		s.Guard.WithDefaults() == other.Guard.WithDefaults() && s.Auto.equivalent(&other.Auto) &&

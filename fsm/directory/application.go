@@ -15,7 +15,7 @@ type Application struct {
 // api.ApplicationFields.
 type ApplicationFields struct {
 	Name           string
-	RedirectURIs   []string // see IsRegisteredURI
+	RedirectURIs   []string // allowed redirect_uri values; see IsRegisteredURI for how they are matched
 	LogoutURIs     []string // post_logout_redirect_uris (OpenID Connect RP-Initiated Logout §3), matched like RedirectURIs
 	BackChannelURI string   // optional URL that is notified when a session ends (Back-Channel Logout §2.2)
 	InitiateURI    string   // optional URL that starts a sign-in to the application (initiate_login_uri, OpenID Connect Core §4)
@@ -45,7 +45,7 @@ func (a *Application) IsPublic() bool { return a.SecretHash == Hash{} }
 // IsRotating reports whether the previous secret is still valid alongside the current one.
 func (a *Application) IsRotating() bool { return a.PreviousHash != Hash{} }
 
-// SigningKeyUse returns the kind of signing key that signs the application's tokens.
+// SigningKeyUse returns the kind of key that is used to sign the application's tokens.
 func (a *Application) SigningKeyUse() KeyUse {
 	if a.Algorithm == AlgorithmRSA {
 		return KeyIDTokenRSA

@@ -76,8 +76,8 @@ func ContainsAttribute(list []string, name string) bool {
 	})
 }
 
-// AttributesOverlap reports whether the list and the given item cover any of the same attributes. The item is one entry
-// of another attribute list.
+// AttributesOverlap reports whether the list and the item have any attribute in common. The item is an attribute name
+// or the CustomAttributes wildcard.
 func AttributesOverlap(list []string, item string) bool {
 	return ContainsAttribute(list, item) ||
 		slices.ContainsFunc(list, func(listed string) bool { return ContainsAttribute([]string{item}, listed) })
@@ -137,8 +137,8 @@ func (u *User) AllAttributes() iter.Seq2[string, string] {
 	}
 }
 
-// extractLanguageTag returns the first language in a JSON string such as "de_DE" or "da, en;q=0.8", as a quoted BCP 47 tag. It
-// returns "" if the string contains no language.
+// extractLanguageTag extracts the first language from a JSON string such as "de_DE" or "da, en;q=0.8", and returns it as a
+// quoted BCP 47 tag. It returns "" if the string contains no language.
 func extractLanguageTag(value string) string {
 	tag := strings.TrimLeft(value, `" `)
 	if end := strings.IndexAny(tag, `",;. \`); end >= 0 {

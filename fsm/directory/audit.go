@@ -36,9 +36,9 @@ const (
 // Erased is the placeholder that replaces the email address of an erased person.
 const Erased = "[erased]"
 
-// PersonalIdentifiers returns an identifier for each person whose data appears in the row. The result includes all
-// email addresses in the row. If the row records changes to a user, the result also includes that user's ID. The row
-// must be redacted when any of these people is erased.
+// PersonalIdentifiers returns an identifier for each person whose data appears in the row. These are all email
+// addresses in the row and, if the row records changes to a user, that user's ID. Erasing any of these people requires
+// redacting the row.
 func (r *AuditRow) PersonalIdentifiers() (identifiers []string) {
 	add := func(identifier string) {
 		if !slices.Contains(identifiers, identifier) {
@@ -72,9 +72,9 @@ func (r *AuditRow) erasableFields() []*string {
 	return fields
 }
 
-// Redact returns a copy of the row without one person's data. The person argument must be one of the row's
-// PersonalIdentifiers. If it is a user ID, the old and new values are cleared. If it is an email address, that address
-// is replaced with Erased.
+// Redact returns a copy of the row without one person's data. The person is identified by one of the values that
+// PersonalIdentifiers returns. For a user ID, Redact clears the old and new values. For an email address, it replaces
+// each occurrence with Erased.
 func (r *AuditRow) Redact(person string) *AuditRow {
 	next := *r
 	next.Changes = slices.Clone(r.Changes)
@@ -109,10 +109,10 @@ const ActorSetupLink = "set-up link"
 
 // Limits on the audit logs in memory.
 const (
-	MaxAuditRows   = 10_000 // applies separately to rows about users and to all other rows
+	MaxAuditRows   = 10_000 // limit for rows about users; all other rows have a separate limit of the same size
 	MaxAuditDetail = 500    // bytes
 
-	MaxRegionAudit       = 20_000 // limit for the region's log; applies separately to rows about organizations and to all other rows
+	MaxRegionAudit       = 20_000 // limit for rows about organizations in the region's log; all other rows have a separate limit of the same size
 	RegionAuditRetention = 365 * day
 
 	maxAuditSubject = 320

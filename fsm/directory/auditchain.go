@@ -15,7 +15,7 @@ type AuditChain uint8
 // Audit chains.
 const (
 	ChainOther AuditChain = iota
-	ChainBulk             // high-volume rows: user rows in an organization's log, organization rows in the region's log
+	ChainBulk             // high-volume rows, about users (in an organization's log) or organizations (in the region's log)
 	ChainFinal            // in the region's log, the last row of each moved or deleted organization
 	NumAuditChains
 )
@@ -33,14 +33,14 @@ func (r *AuditRow) Chain() AuditChain {
 
 // AuditLink links a row to the previous row in its chain.
 type AuditLink struct {
-	Number   uint64 // position in the chain, starting at 1; 0 if the row predates chains
+	Number   uint64 // position in the chain, starting at 1; 0 if the row was written before hash chains were introduced
 	Previous Hash
 	Values   []AuditValue // one entry per erasable string: Subject, Detail, and the old and new values of each change
 }
 
-// AuditValue represents an erasable string in a row's hash. The Bytes field initially holds the string's salt. When the
-// string is erased, the salt is replaced by the salted digest. Without the salt, the string cannot be guessed from the
-// digest.
+// AuditValue holds what is needed to hash one string of an audit row, even after the string is erased. Initially, Bytes
+// is the string's salt. Erasing the string replaces the salt with the salted digest. Without the salt, the string
+// cannot be guessed from the digest.
 type AuditValue struct {
 	Erased bool
 	Bytes  [20]byte
@@ -110,8 +110,9 @@ func (r *AuditRow) preserveHash(before *AuditRow) {
 	}
 }
 
-// EqualIgnoringErasures reports whether the two rows have the same content, apart from the values that were erased from r.
-// Comparing hashes is not enough, because the hash does not cover the text that remains in a field after an erasure.
+// EqualIgnoringErasures reports whether the two rows have the same content, apart from the values that were erased from
+// r. Comparing hashes is not enough: once part of a field is erased, the hash no longer protects the rest of that
+// field.
 func (r *AuditRow) EqualIgnoringErasures(before *AuditRow) bool {
 	return r.At == before.At && r.Actor == before.Actor && r.Event == before.Event && r.Organization == before.Organization &&
 		slices.EqualFunc(r.Changes, before.Changes, func(a, b AuditChange) bool { return a.Field == b.Field }) &&

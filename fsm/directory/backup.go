@@ -8,7 +8,7 @@ type Backup struct {
 	Size  uint64 // bytes
 }
 
-// MaxBackupAge is how long a region can go without a backup before a warning is raised.
+// MaxBackupAge is the maximum time that a region can go without a backup before it reports a warning.
 const MaxBackupAge = day
 
 // IsOverdue reports whether the backup is older than MaxBackupAge.

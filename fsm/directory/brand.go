@@ -13,7 +13,7 @@ type Brand struct {
 type BrandFields struct {
 	Name    string
 	Color   string // hex color, such as "#1f6153"
-	Support string // where users can get support
+	Support string // URL where users can get help
 	Logo    string // contents of the image file
 }
 

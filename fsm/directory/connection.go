@@ -19,8 +19,9 @@ const (
 	AuthBasic AuthMethod = "client_secret_basic"
 	// AuthPost is client_secret_post.
 	AuthPost AuthMethod = "client_secret_post"
-	// AuthPrivateKey is private_key_jwt (RFC 7523 §2.2). It uses one of the region's signing keys. The identity
-	// provider either fetches the public key or uses a certificate that an owner uploaded.
+	// AuthPrivateKey is private_key_jwt (RFC 7523 §2.2). The client authenticates with one of the region's signing
+	// keys. To verify the signature, the identity provider either fetches the public key or uses a certificate that an
+	// owner uploaded.
 	AuthPrivateKey AuthMethod = "private_key_jwt"
 )
 
@@ -42,7 +43,7 @@ type ConnectionSettings struct {
 	AuthMethod     AuthMethod
 	Scopes         []string // in addition to openid, profile and email
 	ResponseMode   ResponseMode
-	Prompt         string   // "", "login", "consent" or "select_account"; sent as is, unless idp.Provider.NoPromptLogin applies
+	Prompt         string   // OIDC prompt parameter: "", "login", "consent" or "select_account"; see also idp.Provider.NoPromptLogin
 	MaxAge         int64    // maximum number of seconds since the user authenticated at the IdP; 0 if not requested
 	ACRValues      []string // the IdP must return one of these values; empty if not requested
 	SharedRedirect bool     // the IdP redirects to /signin-oidc instead of the connection's own redirect URI
@@ -54,9 +55,9 @@ type ConnectionSettings struct {
 	Name          string // display name of the connection; defaults to the name of the IdP
 }
 
-// UsesSharedRedirectWithoutIssuer reports whether the identity provider uses the shared redirect URI and is not required to
-// identify itself in its responses. Such a provider must be trusted, because nothing else protects against mix-up
-// attacks (RFC 9700 §4.4).
+// UsesSharedRedirectWithoutIssuer reports whether the identity provider uses the shared redirect URI and is not
+// required to identify itself in its responses. Such a connection has no protection against mix-up attacks (RFC 9700
+// §4.4), so the identity provider must be trusted.
 func (s *ConnectionSettings) UsesSharedRedirectWithoutIssuer() bool {
 	return s.SharedRedirect && !s.NamesIssuer
 }
@@ -77,10 +78,10 @@ type Connection struct {
 
 	SecretExpires  Time        // expiry time of ClientSecret or of the uploaded certificate; entered by an owner, 0 if unknown
 	PreviousSecret seal.Sealed // fallback during a rotation, used if the IdP rejects ClientSecret; sealed like ClientSecret
-	Reminded       uint8       // number of reminders sent for SecretExpires
+	Reminded       uint8       // number of reminders sent that the secret is about to expire
 
 	Algorithm        string // signing algorithm of ID and logout tokens; empty until the first successful sign-in
-	AlgorithmOffered string // algorithm of the most recent token that was valid but did not match the Algorithm field, if any
+	AlgorithmOffered string // a different algorithm that the IdP most recently used for an otherwise valid token, if any
 }
 
 // TrustFingerprint returns a hash of the settings that must not change during a sign-in. These are the trusted issuer
@@ -104,9 +105,9 @@ func (c *Connection) HasSameClient(next *Connection) bool {
 	return c.Issuer == next.Issuer && c.ClientID == next.ClientID
 }
 
-// HasSameCredentialType reports whether the two connections have the same client and the same type of credential: a client
-// secret or one of the region's signing keys. If they do not, updating the connection discards the existing secret and
-// its expiry time.
+// HasSameCredentialType reports whether the two connections have the same client and the same type of credential
+// (client secret or signing key). If they do not, updating the connection discards the existing secret and its expiry
+// time.
 func (c *Connection) HasSameCredentialType(next *Connection) bool {
 	return c.HasSameClient(next) && c.AuthMethod.NeedsSecret() == next.AuthMethod.NeedsSecret()
 }
@@ -120,7 +121,7 @@ func (c *Connection) UsesCertificate() bool {
 // secretReminders lists when owners are reminded that a client secret will expire, in days before the expiry.
 var secretReminders = [...]Time{30, 14, 7, 1}
 
-// DueReminderCount returns the number of client secret expiry reminders that should have been sent by the given time.
+// DueReminderCount returns how many reminders about the expiring client secret should have been sent by the given time.
 func (c *Connection) DueReminderCount(now Time) uint8 {
 	if c.SecretExpires == 0 {
 		return 0
@@ -247,8 +248,8 @@ func (s *ConnectionSettings) Validate() error {
 	return ValidateText("name", s.Name)
 }
 
-// Link maps an identity at an identity provider (connection, issuer and subject) to a user. An existing link is never
-// moved to another user because of a matching email address or name.
+// Link maps an identity at an identity provider (connection, issuer and subject) to a user. Once created, a link stays
+// with its user, even if the identity's email address or name later matches another user.
 type Link struct {
 	Connection ConnectionID
 	Issuer     string

@@ -70,15 +70,15 @@ func TestConnectionSettings_Validate(t *testing.T) {
 var inFingerprint = map[string]bool{
 	"ID": true, "Organization": true, "Created": true, // these change if the connection is replaced
 	"Issuer": true, "ClientID": true, // the trusted IdP and client; the ledger also ends sessions if these change
-	"NamesIssuer": true, "SharedRedirect": true, // where responses arrive, and how they identify their sender
+	"NamesIssuer": true, "SharedRedirect": true, // these determine where IdP responses arrive and how the sender is identified
 	"MaxAge": true, "ACRValues": true, // requested when a sign-in starts, and verified when it completes
 
-	// client authentication
+	// Client authentication settings are not part of the fingerprint.
 	"ClientSecret": false, "PreviousSecret": false, "SecretExpires": false, "Reminded": false, "AuthMethod": false,
 	"Scopes": false, "Prompt": false, "ResponseMode": false, // requested but not verified
-	// the current value is used when the sign-in completes
+	// These settings are read when the sign-in completes, so the latest values always apply.
 	"Enabled": false, "JustInTime": false, "Domains": false, "Authoritative": false, "Name": false,
-	"Algorithm": false, "AlgorithmOffered": false, // the current value is used when the token arrives
+	"Algorithm": false, "AlgorithmOffered": false, // read when the token arrives, so the latest values always apply
 	"Modified": false, "Version": false,
 }
 

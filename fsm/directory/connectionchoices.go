@@ -6,8 +6,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// ConnectionRequestChoices holds the settings that an owner requests. For settings that the owner did not change, it
-// holds the values that were current when the request was saved.
+// ConnectionRequestChoices holds the settings in a connection request. Settings that the owner did not change have the
+// values that were current when the request was saved.
 type ConnectionRequestChoices struct {
 	Issuer        string
 	ClientID      string
@@ -34,8 +34,8 @@ type PhonePolicy struct {
 // 0.5, which always specified every setting.
 type UnchangedChoices uint32
 
-// tracksUnchanged is a bit that is set in all requests created after release 0.5. Older requests always specified every
-// setting.
+// tracksUnchanged is set in every request created after release 0.5. It distinguishes these requests from older ones,
+// which always specified every setting.
 const tracksUnchanged UnchangedChoices = 1
 
 // choiceOps holds the functions that compare and copy one setting of a connection request.
@@ -120,7 +120,8 @@ func (c *ConnectionRequestChoices) MarkUnchanged(current *ConnectionRequestChoic
 	}
 }
 
-// MergeWith returns a copy of c in which the unchanged settings have their current values.
+// MergeWith returns a copy of c in which the settings that the request does not change are replaced with their current
+// values.
 //
 // In a request from release 0.5, the owner may have left the break-glass list or phone policy empty by accident. Such
 // empty values are therefore treated as unchanged.

@@ -7,8 +7,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// On activation, settings that the request does not change keep their current values, and all other settings get the
-// requested values.
+// Activating a connection request applies only the settings that the request changes. All other settings keep their
+// current values.
 func TestConnectionRequestChoices_mergeKeepsUnchangedSettings(t *testing.T) {
 	current := directory.ConnectionRequestChoices{
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
@@ -65,8 +65,8 @@ func mutateChoiceField(t *testing.T, c *directory.ConnectionRequestChoices, inde
 	}
 }
 
-// A request from release 0.5 could not omit settings, so all of its values apply. The exception is empty organization
-// settings, because the owner may have left them empty by accident.
+// A request from release 0.5 could not omit settings, so all of its values are applied. Empty organization settings are
+// ignored, however, because the owner may have left them empty by accident.
 func TestConnectionRequestChoices_mergesLegacyRequest(t *testing.T) {
 	current := directory.ConnectionRequestChoices{
 		ConnectionSettings: directory.ConnectionSettings{Prompt: "login", JustInTime: true},

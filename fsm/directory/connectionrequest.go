@@ -54,8 +54,8 @@ const (
 	StepEnable   ConnectionRequestStep = "enable"   // reactivate a disabled request
 )
 
-// connectionRequestSteps lists, for each step, the states in which the step is allowed and the resulting state. The
-// calling service checks permissions.
+// connectionRequestSteps maps each step to the states in which it is allowed and the state that it leads to.
+// Permissions are checked by the caller.
 var connectionRequestSteps = map[ConnectionRequestStep]struct {
 	from []ConnectionRequestState
 	to   ConnectionRequestState

@@ -2,14 +2,14 @@ package directory
 
 import "fmt"
 
-// Credentials holds the passkeys, recovery codes and enrollment links of a local account. A local account can sign in
-// without an identity provider. The root user, break-glass accounts and invited users are all local accounts. The
-// account's access is determined at sign-in, from the current AccountKind of its email address. An empty record is
-// equivalent to no record.
+// Credentials holds the passkeys, recovery codes and enrollment links of a local account, which is an account that can
+// sign in without an identity provider. The root user, break-glass accounts and invited users are all local accounts.
+// Credentials grant no access by themselves: access depends on the email address's AccountKind at sign-in. An empty
+// record is equivalent to no record.
 type Credentials struct {
 	Organization OrganizationID
 	Email        string     // case-folded; unique within the organization
-	User         ResourceID // invited user who owns the credentials; if empty, the owner is whoever currently has the email address
+	User         ResourceID // invited user that the credentials belong to; if empty, they belong to whoever has the email address
 	Handle       string     // random WebAuthn user handle, unique in the region
 	Passkeys     []Passkey
 	Recovery     []Hash // hashes of unused recovery codes
@@ -63,8 +63,8 @@ type Passkey struct {
 	LastUsed  Time // 0 if never used
 }
 
-// Limits on credentials. MaxCredentials applies per organization. An email address counts toward it as soon as an
-// enrollment link is sent to that address.
+// Limits on credentials. MaxCredentials is a per-organization limit, and includes email addresses that have only been
+// sent an enrollment link.
 const (
 	MaxCredentials       = 100_000
 	MaxPasskeys          = 10
@@ -72,7 +72,7 @@ const (
 	MaxPasskeyID         = 1023 // bytes, WebAuthn §4
 	MaxPasskeyKey        = 1024 // bytes
 	MaxPasskeyName       = 100
-	MaxEnrollmentLinks   = 3 // several can be valid at once, because a user may open any of several emails
+	MaxEnrollmentLinks   = 3 // per account; more than one, because the user may open an earlier email
 	MaxEnrollmentLinkTTL = 7 * day
 )
 

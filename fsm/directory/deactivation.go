@@ -2,7 +2,7 @@ package directory
 
 import "strings"
 
-// NotDeactivated is the prefix of SyncRow.Detail when a request to deactivate or delete an active user has failed.
+// NotDeactivated is the prefix of SyncRow.Detail for a failed request to deactivate or delete an active user.
 const NotDeactivated = "the user was not deactivated: "
 
 // IsFailedDeactivation reports whether the row records a failed request to deactivate or delete an active user.

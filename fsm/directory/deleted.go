@@ -7,7 +7,7 @@ const (
 )
 
 // DeletedUser is a deleted user that can still be restored. The user is invisible to SCIM, cannot sign in, and has no
-// sessions, links or memberships. The deleted user's names can be reused, but the ID and number stay reserved.
+// sessions, links or memberships. Another user can take the user name, but the ID and Number stay reserved.
 type DeletedUser struct {
 	Organization OrganizationID
 	User         *User
@@ -21,9 +21,9 @@ type DeletedUser struct {
 // Expired reports whether it is too late to restore the user at the given time.
 func (d *DeletedUser) Expired(now Time) bool { return d.Expires != 0 && now >= d.Expires }
 
-// FormerGroup is a group that the identity provider deleted. If the provider later creates a group with the same
-// externalId, the new group replaces the old one. The new group inherits the teams, mappings and restored memberships.
-// It also inherits the manual grants in the old group's team.
+// FormerGroup is a group that the identity provider deleted. If the identity provider later creates a group with the
+// same externalId, the new group replaces the old one. It inherits the old group's teams, mappings and restored
+// memberships, as well as the manual grants for the old group's team.
 type FormerGroup struct {
 	Group     Group // the deleted group, without its SCIM document
 	Deleted   Time
@@ -49,8 +49,9 @@ type Freeze struct {
 // FreezeTTL is how long a freeze lasts.
 const FreezeTTL Time = 60_000_000
 
-// Tombstone prevents revoked access from coming back when an organization is restored from an older backup or archive.
-// It contains no personal data, only numbers, hashes and settings.
+// Tombstone records when an organization was deleted or moved, and who had access at deletion. This prevents a restore
+// from an older backup or archive from bringing back revoked access. A tombstone contains only numbers, hashes and
+// settings, and no personal data.
 type Tombstone struct {
 	Organization OrganizationID
 	Arrived      Time // when the organization moved to this cluster; earlier erasures are known only to the source cluster
@@ -65,10 +66,10 @@ type Tombstone struct {
 
 	// The remaining fields were added in level 10.
 	Copy     string // name of the file that holds a copy of the organization; empty if no copy was saved
-	Frozen   uint64 // the copy includes all commands up to at least this seq
-	Detailed bool   // if true, Safeguards is set, and Credentials also covers connections, webhooks, domains and users
+	Frozen   uint64 // seq at which writes were blocked; the copy includes every command up to this point
+	Detailed bool   // whether Safeguards is set and Credentials includes hashes for connections, webhooks, domains and users
 	Safeguards
-	Original bool // the organization was not a test copy
+	Original bool // whether this was a real organization rather than a test copy
 }
 
 // Safeguards are the settings that restrict access to an organization and its data.

@@ -16,18 +16,19 @@ import (
 // unpacked JSON follows instead.
 type Document struct{ packed string }
 
-// Codes use control characters and bytes that are invalid in UTF-8, because such bytes never occur in packable JSON.
-// Fragments at the start of the list have one-byte codes. The rest have two-byte codes.
+// The codes that replace fragments consist of control characters and bytes that are invalid in UTF-8, because such
+// bytes never occur in packable JSON. The first fragments in the list have one-byte codes, and the rest have two-byte
+// codes.
 const (
 	lastControl = 0x1f
 	firstHigh   = 0xf5
 	twoBytes    = 0xff
 )
 
-// fragments lists the strings that are replaced by codes. Each fragment starts with a quote, because appendPacked looks
-// for fragments only at quotes. No fragment ends in the middle of a name.
+// fragments lists the strings that are replaced by codes. Each fragment starts with a quotation mark, because
+// appendPacked looks for fragments only there. No fragment ends in the middle of a name.
 //
-// Each string attribute has two consecutive fragments. The first is just the attribute's name. The second also includes
+// Each string attribute has two consecutive fragments, such as `"title":"` and `","title":"`. The second one includes
 // the end of the preceding string value.
 var fragments = func() (list []string) {
 	addStrings := func(names string) {
@@ -72,7 +73,8 @@ var fragmentByCode = func() (table [256]string) {
 	return table
 }()
 
-// fragmentBuckets holds the indexes of the fragments, grouped by hashToBucket, with the longest fragment first.
+// fragmentBuckets is a hash table of fragment indexes, keyed by hashToBucket. Within a bucket, longer fragments come
+// first.
 var fragmentBuckets = func() (table [256][]int) {
 	for i, fragment := range fragments {
 		bucket := &table[hashToBucket(fragment)]
@@ -85,13 +87,13 @@ var fragmentBuckets = func() (table [256][]int) {
 	return table
 }()
 
-// hashToBucket hashes the bytes after the opening quote. text must be at least six bytes long.
+// hashToBucket hashes a few of the bytes that follow the opening quote. The text must be at least six bytes long.
 func hashToBucket(text string) byte { return text[1] ^ text[3]<<1 ^ text[4]<<2 ^ text[5]<<3 }
 
 func isCode(c byte) bool { return c <= lastControl || c >= firstHigh }
 
-// bytesBeforeCode returns the number of bytes before the first code in a little-endian word, or 8 if the word has no
-// code.
+// bytesBeforeCode treats word as eight little-endian bytes and returns the index of the first byte that is a fragment
+// code. It returns 8 if there is none.
 func bytesBeforeCode(word uint64) int {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	control := (word - ones*(lastControl+1)) &^ word
@@ -144,13 +146,14 @@ func appendPackedWithLength(out []byte, text string) []byte {
 	return appendPacked(binary.AppendUvarint(out, uint64(len(text))), text)
 }
 
-// SetDocument packs a SCIM document into u.Attributes. It also copies all of the user's strings, so that they do not
-// keep the buffer of a command or snapshot frame alive. Strings that occur in the packed document share its memory.
+// SetDocument packs a SCIM document into u.Attributes. It also copies all of the user's strings, so that the buffer
+// they were decoded from can be garbage collected. To save memory, a string that occurs in the packed document points
+// into that document.
 func (u *User) SetDocument(document string) {
 	var buf [2048]byte
 	out := appendPackedWithLength(buf[:0], document)
 	end := len(out)
-	all := string(append(out, u.ID...)) // documents do not contain the ID
+	all := string(append(out, u.ID...)) // append the ID, which is not part of the document
 	u.Attributes = Document{all[:end]}
 	u.Emails = slices.Clone(u.Emails)
 	for text := range u.yieldStringFields {
@@ -237,8 +240,8 @@ func (d Document) Append(out []byte) []byte {
 	return out
 }
 
-// LookupString returns the value of a top-level string attribute without unpacking the document. The certain result is
-// false if the lookup would require unpacking.
+// LookupString returns the value of a top-level string attribute without unpacking the document. The last result is
+// false if the value cannot be determined without unpacking.
 //
 // The document's attributes must be in the order that the SCIM service uses: all strings come before all objects,
 // except for the "name" object.
@@ -283,8 +286,7 @@ var codesByName = func() map[string][2]byte {
 	return table
 }()
 
-// mayOpenObject reports, for each byte value in a packed document, whether the byte may start an object other than
-// "name".
+// mayOpenObject marks the bytes in a packed document that can start a JSON object other than "name".
 var mayOpenObject = func() (table [256]bool) {
 	for c, fragment := range fragmentByCode {
 		table[c] = strings.Contains(fragment, "{") && !strings.HasPrefix(fragment, `"name":`)

@@ -1,8 +1,10 @@
 package directory
 
 // Domain is an organization's claim to an email domain. The claim is verified with a DNS TXT record, and the domain is
-// then listed in Organization.Domains. Sign-ins from a verified domain are routed to the organization. If an identity's
-// email address is in a verified domain, the identity can be linked to the user with that address, but only once.
+// then listed in Organization.Domains.
+//
+// Users who sign in with an email address in a verified domain are routed to the organization. Such an email address
+// can also be used, once, to link an identity to the matching user.
 type Domain struct {
 	Organization OrganizationID
 	Name         string // lower case, ASCII form

@@ -63,7 +63,7 @@ func (r *SyncRow) SearchKeys() []string {
 	var keys []string
 	if r.Resource != "Group" {
 		keys = append(keys, SearchKey(string(r.ID)))
-		if !r.Changed { // Rows for successful writes are looked up by user ID, so the name needs no search key.
+		if !r.Changed { // rows for successful writes are looked up by user ID, so they need no key for the name
 			keys = append(keys, SearchKey(r.Name))
 		}
 	}
@@ -132,8 +132,8 @@ func (r *SyncRow) Anonymize() {
 	}
 }
 
-// WithoutValues returns a copy of the error with all quoted values and email addresses removed. The copy's Detail uses
-// the wording that the ledger stores (see StoredDetail).
+// WithoutValues returns a copy of the error with all quoted values and email addresses removed. The copy's Detail is
+// based on e.StoredDetail, the version of the message that the ledger stores.
 func (e *Error) WithoutValues() *Error {
 	next, stored := *e, e.StoredDetail()
 	next.Detail = stored

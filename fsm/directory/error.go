@@ -81,8 +81,8 @@ func Unavailable(retry time.Duration, cause error, format string, args ...any) *
 	return e
 }
 
-// Message returns e.Detail in translatable form. Any format argument that names the invalid field is converted to a
-// message.Field. The argument can match either all of e.Field or its last component.
+// Message returns e.Detail in translatable form. A format argument that equals e.Field, or the last component of
+// e.Field, is converted to a message.Field.
 func (e *Error) Message() message.Message {
 	if e.Format == "" {
 		return message.FromText(e.Detail)

@@ -84,9 +84,9 @@ func (k EventKind) OutlivesOrganization() bool {
 	return k == EventPlaceholder || k == OrganizationDeleted || k == OrganizationMoved
 }
 
-// EventPosition is the position of an event. It is valid in both the region's feed and the organization's feed. After
-// the region is restored from a backup, new events can reuse a Seq and Ordinal. The At field distinguishes them from
-// the old events.
+// EventPosition is the position of an event in both the region's feed and the organization's feed. Seq and Ordinal
+// values can repeat after the region is restored from a backup, so the At field is needed to tell new events from old
+// ones.
 type EventPosition struct {
 	Seq     uint64
 	Ordinal uint32
@@ -157,6 +157,5 @@ const (
 	defaultEventMegabytes = 8
 )
 
-// MaxFullFeeds limits the total size of all events in a cluster. It is expressed as a multiple of the per-organization
-// size limit.
+// MaxFullFeeds limits the total size of all events in a cluster to this many times the size limit for one organization.
 const MaxFullFeeds = 128

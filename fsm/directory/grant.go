@@ -14,7 +14,7 @@ type Grant struct {
 	Role     RoleID
 	Expires  Time // 0 means never
 
-	Converted bool // the grant replaces access from a group, after a loss or after the user was detached from the IdP
+	Converted bool // whether the grant replaces group-based access that was lost or that ended when the user was detached from the IdP
 	Created   Time
 	Actor     string // who created the grant
 	Loss      uint64 // if the grant restores lost access, the seq of that loss
@@ -43,12 +43,12 @@ const (
 	MaxGrantsBatch = 1000 // per command
 )
 
-// CompareGrants orders grants by user and then by scope. It returns 0 if one grant would replace the other. In each
-// team, a user has at most one membership and one override. In the organization, a user has at most one ranked role,
-// and can hold each custom role only once.
+// CompareGrants orders grants by user and then by scope (team or organization). It returns 0 if one grant would replace
+// the other. In each team, a user has at most one membership and one override. In the organization, a user has at most
+// one built-in role, and can hold each custom role only once.
 //
-// A converted grant never replaces a regular grant. A user therefore keeps all regular grants when group-based access
-// resumes. A Grant with only its User field set sorts first among that user's grants.
+// A grant with Converted set never replaces a regular grant, so the user still has all regular grants when group-based
+// access resumes. A Grant with only its User field set sorts first among that user's grants.
 func CompareGrants(a, b *Grant) int {
 	switch {
 	case a.User != b.User:

@@ -13,7 +13,7 @@ type Rules struct {
 	byTeam    map[TeamID][]GroupTeam     // team mappings by team; used only in Manual mode
 	names     map[string]bool            // filter entries that have no wildcard; used only in Auto mode
 	patterns  []string
-	converted bool // see IncludingConvertedUsers
+	converted bool // whether groups also apply to users who were detached from the IdP
 }
 
 // NewRules compiles an organization's access settings.

@@ -2,8 +2,8 @@ package directory
 
 import "time"
 
-// IDs are opaque strings that the services generate with seal.NewID (a random UUID of 36 lowercase characters). Nothing
-// is derived from their content. They are compared exactly and never reused.
+// IDs are opaque strings that the services generate with seal.NewID. Each is a random UUID of 36 lowercase characters.
+// IDs are never parsed or reused, and comparisons are case-sensitive.
 type (
 	// OrganizationID identifies a customer organization. It is unique in its region.
 	OrganizationID string

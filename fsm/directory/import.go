@@ -10,11 +10,11 @@ type ImportRecord struct {
 	Organization OrganizationID
 	ID           ResourceID
 	Group        bool
-	// SCIMID is the ID that the identity provider uses for the resource. If SCIMID is empty, the provider uses the ID
-	// field.
+	// SCIMID is the ID by which the identity provider knows the resource. If it is empty, the identity provider uses
+	// the ID field.
 	//
-	// The two can differ because the ID field must be unique in the region. The service that the resource was imported
-	// from may have given the same ID to a user and a group, or to users in different organizations.
+	// The original ID cannot always be kept in the ID field, which must be unique in the region. The previous service
+	// may have given the same ID to a user and a group, or to users in different organizations.
 	SCIMID string
 	// AwaitsProvisioning means that the identity provider does not manage the user yet. The provider takes over when it
 	// creates a user with the same email address.
@@ -51,8 +51,8 @@ var reservedPathRoots = []string{
 	"oauth", "oidc", "organizations", "region", "revoke", "signin-oidc", "static",
 }
 
-// ValidateSCIMPath checks that path is "/" or an absolute path without a trailing slash. A path under one of the
-// reserved roots must contain a "scim" or "scim2" segment, so that it cannot collide with the service's own paths.
+// ValidateSCIMPath checks that path is "/" or an absolute path without a trailing slash. A path that starts with one of
+// reservedPathRoots must contain a "scim" or "scim2" segment, so that it cannot collide with the server's own paths.
 func ValidateSCIMPath(path string) error {
 	if path == "/" {
 		return nil

@@ -8,8 +8,8 @@ import (
 	"domicile/internal/idp"
 )
 
-// Host names for Microsoft Entra ID. Version 1.0 issuers have a separate host. Authorities and endpoints use the same
-// host in all versions.
+// Host names for Microsoft Entra ID. Version 1.0 issuer URLs have their own host. All other Entra ID URLs use the same
+// host in every version.
 const (
 	entraHost   = "login.microsoftonline.com"
 	entraV1Host = "sts.windows.net"
@@ -17,8 +17,9 @@ const (
 	entraConsumers = "9188040d-6c67-4c5b-b112-36a304b66dad"
 )
 
-// CheckAuthority rejects multi-tenant authorities, because they would let an account from any tenant impersonate a
-// user. The error has kind KindInvalid and field "issuer", and explains what to use instead.
+// CheckAuthority checks the identity provider URL (the authority) that an owner entered. It rejects multi-tenant URLs,
+// because they would let an account from any tenant impersonate a user. The error has kind KindInvalid and field
+// "issuer", and explains which URL to use instead.
 func CheckAuthority(authority string) error {
 	u, err := url.Parse(authority)
 	if err != nil {
@@ -109,8 +110,8 @@ func isGUID(s string) bool {
 // IsEntraV1 reports whether issuer is a version 1.0 issuer of Microsoft Entra ID.
 func IsEntraV1(issuer string) bool { return strings.HasPrefix(issuer, "https://"+entraV1Host+"/") }
 
-// DiscoveryURL returns the URL of an issuer's discovery document (OpenID Connect Discovery §4). For version 1.0
-// issuers, Entra ID serves the document from the tenant's authority.
+// DiscoveryURL returns the URL of an issuer's discovery document (OpenID Connect Discovery §4). For an Entra ID version
+// 1.0 issuer, the document is served from the tenant's authority URL instead of the issuer URL.
 func DiscoveryURL(issuer string) string {
 	base := strings.TrimSuffix(issuer, "/")
 	if tenant, ok := strings.CutPrefix(base, "https://"+entraV1Host+"/"); ok && isGUID(tenant) {

@@ -77,8 +77,8 @@ func TestDiscoveryURL(t *testing.T) {
 	}
 }
 
-// FuzzResolveIssuer checks that ResolveIssuer accepts an issuer only if it matches the authority or is on one of
-// Microsoft's hosts.
+// FuzzResolveIssuer checks that ResolveIssuer accepts an issuer only if it matches the configured URL or is hosted by
+// Microsoft.
 func FuzzResolveIssuer(f *testing.F) {
 	f.Add("https://login.microsoftonline.com/"+tenant, "https://sts.windows.net/"+tenant+"/")
 	f.Add("https://login.microsoftonline.com/acme.example/v2.0", "https://login.microsoftonline.com/"+tenant+"/v2.0")

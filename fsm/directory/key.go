@@ -34,8 +34,8 @@ const (
 	ActorUserPrefix = "user:"
 )
 
-// Key lets a caller use the API or the console without being a user in the directory. The ledger stores only a hash of
-// the secret.
+// Key is a credential that gives access to the API or the console without a user account. The ledger stores only a hash
+// of the secret.
 type Key struct {
 	ID           KeyID
 	Organization OrganizationID // empty for a region-level key
@@ -65,8 +65,8 @@ type KeyFields struct {
 	// create another. The list starts with a user or the operator, and ends with the key's direct creator. It is empty
 	// below level 10.
 	Creators []string
-	// SeparateOwners means that the key has owners:write only if that permission was granted explicitly. It is false
-	// for keys created before level 10. For those keys, people:write implies owners:write.
+	// SeparateOwners means that the owners:write permission must be granted explicitly. It is false for keys created
+	// before level 10, for which people:write implies owners:write.
 	SeparateOwners bool
 }
 

@@ -9,8 +9,8 @@ type KnownNode struct {
 	Actor   string // who removed it
 }
 
-// MaxKnownNodes is the maximum number of node names that a region tracks. Beyond this limit, the region forgets the
-// node that was removed first, because its certificate has probably expired.
+// MaxKnownNodes is the maximum number of node names that a region tracks. At the limit, the region forgets the node
+// that was removed longest ago, because its certificate has probably expired.
 const MaxKnownNodes = 10_000
 
 // MaxNodeName is the maximum length of a node name in bytes. Certificates have the same limit.

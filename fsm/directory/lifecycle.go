@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// MaxConvert is the maximum number of users that one command can convert.
+// MaxConvert is the maximum number of users in one ConvertUsers command.
 const MaxConvert = 3000
 
 // UserRename describes a planned change that replaces a user name with the user's email address.

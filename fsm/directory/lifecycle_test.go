@@ -65,7 +65,7 @@ func FuzzReplaceUserName(f *testing.F) {
 			t.Fatalf("%s is no longer valid JSON: %s: %v", document, got, err)
 		}
 		if strings.Count(document, `"userName"`) > 1 {
-			return // with duplicate keys, the decoder uses the last one
+			return // skip documents with duplicate keys, because the decoder keeps only the last one
 		}
 		var written string
 		if err := json.Unmarshal(after["userName"], &written); err != nil || written != name {

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Loss is a series of access revocations that the identity provider or another single actor made in a short time. The
-// details are stored separately: a LossFact records which user lost what, and a LossStep records the cause.
+// Loss is a series of access revocations made in a short time by one actor, such as the identity provider. The details
+// are stored separately: a LossFact records which user lost what, and a LossStep records the cause.
 type Loss struct {
 	Seq   uint64 // seq of the first command
 	Begun Time
@@ -16,7 +16,7 @@ type Loss struct {
 
 	People      int  // number of distinct users affected
 	Memberships int  // number of group memberships lost
-	Notified    bool // the loss exceeded the Guard threshold, and the owner and operator were notified
+	Notified    bool // whether the owner and operator were notified because the loss exceeded the alert thresholds (see Guard)
 	Partial     bool // some LossFact records were dropped because the organization reached its limit
 
 	Restored   int    // number of restored group memberships; these are stored separately from the IdP's data
@@ -33,8 +33,8 @@ type LossFact struct {
 	Step  uint32 // number of the LossStep; 0 if it was not recorded
 }
 
-// Special values of LossFact.Group, used when something other than a group membership was lost. Real group numbers lie
-// between these values.
+// Special values of LossFact.Group, used when something other than a group membership was lost. They cannot collide
+// with real group numbers.
 const (
 	LostActiveStatus Number = 0         // the user was deactivated
 	LostAccess       Number = 1<<32 - 2 // the user lost the team or role that the LossStep names
@@ -70,8 +70,8 @@ type LossStep struct {
 	Role     RoleID
 }
 
-// IsCoveredBy reports whether the given access includes the team or role that this step revoked, at the same or a
-// higher rank.
+// IsCoveredBy reports whether the given access makes up for what this step revoked. That is the case if it includes the
+// same team or organization role, at the same or a higher rank.
 func (s *LossStep) IsCoveredBy(a Access) bool {
 	if s.Team == "" {
 		return slices.Contains(a.Roles, s.Role) || s.Role.Rank() > 0 && a.Role.Rank() >= s.Role.Rank()
@@ -178,9 +178,10 @@ func (l *Loss) IsClosed(now Time) bool { return now >= l.Begun+maxLossDuration }
 // that was already restored.
 func (l *Loss) Expired(now Time) bool { return now >= l.Begun+LossRetention }
 
-// LossThresholds holds the thresholds for detecting a mass revocation. The owner and the operator are notified if too many users
-// lose access within Window. The count must exceed both the People threshold and the Percent threshold, which is
-// relative to the number of users that the identity provider manages. Zero fields take their values from DefaultGuard.
+// LossThresholds holds the thresholds for detecting a mass revocation. The owner and the operator are notified if the number of
+// users who lose access within Window exceeds both thresholds. The People field is an absolute number. The Percent
+// field is a percentage of the users that the identity provider manages. Zero fields take their values from
+// DefaultGuard.
 type LossThresholds struct {
 	People  int
 	Percent int // 100 disables notifications

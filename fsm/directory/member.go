@@ -4,7 +4,7 @@ import "time"
 
 // Member is one node of a region's cluster.
 type Member struct {
-	ID      string `json:"id"`      // identifies one instance of the node's data directory
+	ID      string `json:"id"`      // changes if the node starts with a new data directory
 	Node    string `json:"node"`    // name in the node's certificate
 	Address string `json:"address"` // host:port
 	Voter   bool   `json:"voter"`
@@ -39,8 +39,8 @@ const (
 	// DivergenceExcluded means that a majority of the voters have different data than this node. The node serves no
 	// requests.
 	DivergenceExcluded   Divergence = "excluded"
-	DivergenceDisputed   Divergence = "disputed"   // the nodes' running checksums differ and no majority agrees; writes are stopped
-	DivergenceMismatched Divergence = "mismatched" // the nodes' full states differ and no majority agrees; the region keeps serving requests
+	DivergenceDisputed   Divergence = "disputed"   // running checksums differ between nodes, with no majority; writes are blocked
+	DivergenceMismatched Divergence = "mismatched" // a full comparison of the nodes' data found differences, with no majority; requests are still served
 )
 
 // The states of a Member.

@@ -64,16 +64,17 @@ const (
 	DetailAlgorithmOffered = "algorithm_offered"
 )
 
-// DetailReturned is used in a MessageDirectorySync when the operator did not approve the request.
+// DetailReturned is the Detail of a MessageDirectorySync when the operator sent the request back instead of approving
+// it.
 const DetailReturned = "returned"
 
-// DetailArrived is used in a MessageMove when the organization has arrived. The destination cluster sends this message.
+// DetailArrived is the Detail of a MessageMove when the move is complete. The destination cluster sends this message.
 const DetailArrived = "arrived"
 
-// DetailGone is used in a MessageWebhook when the receiver responded with 410 Gone.
+// DetailGone is the Detail of a MessageWebhook when the receiver responded with 410 Gone.
 const DetailGone = "gone"
 
-// DetailResumed is used in a MessageSuspended when the suspension was lifted.
+// DetailResumed is the Detail of a MessageSuspended when the suspension was lifted.
 const DetailResumed = "resumed"
 
 // Message is an outbox message, which is an email or a call to an application. The leader delivers it at least once and

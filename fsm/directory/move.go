@@ -21,7 +21,7 @@ const (
 	MoveNone      MoveState = 0
 	MoveRequested MoveState = 1
 	MoveConsented MoveState = 2 // archives can be created
-	MoveFrozen    MoveState = 3 // writes are rejected, so the next archive is final
+	MoveFrozen    MoveState = 3 // writes are rejected, so any archive created now is the final one
 	MoveLeft      MoveState = 4
 	MoveArrived   MoveState = 5
 )
@@ -96,8 +96,7 @@ type ArchivePart struct {
 	Expires      Time
 }
 
-// Limits on archives. A node applies an archive in a single step, so the archive's size determines how long other
-// writes must wait.
+// Limits on archives. A node imports an archive in a single step, so a larger archive blocks other writes for longer.
 const (
 	MaxArchiveBytes        = 512 << 20
 	MaxPendingArchiveBytes = 2 * MaxArchiveBytes // total size of all pending parts in a cluster

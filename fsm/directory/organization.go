@@ -29,16 +29,16 @@ type Organization struct {
 	ID OrganizationID
 	OrganizationFields
 	RootMoves []RootEmailChange
-	SCIMSince Time   // when the SCIM state last changed; 0 if the change happened before this field was added
-	SCIMNote  string // the operator's note on the last change of the SCIM state
+	SCIMSince Time   // when the SCIM state last changed; 0 if the change predates this field
+	SCIMNote  string // the operator's note about the most recent SCIM state change
 
 	Created  Time
 	Modified Time
 	Version  uint64
 }
 
-// OrganizationFields holds the configurable fields of an organization. Audit rows list the fields in this order, and
-// use the names in the audit tags. Released names and their order must not change.
+// OrganizationFields holds the configurable fields of an organization. The audit log lists the fields in this order,
+// under the names given in their audit tags. Once released, the names and the order must not change.
 type OrganizationFields struct {
 	Slug      string      `audit:"slug"`       // unique in the region, see ValidateSlug
 	Name      string      `audit:"name"`       // display name
@@ -47,15 +47,15 @@ type OrganizationFields struct {
 	Profile   SCIMProfile `audit:"scim_profile"`
 
 	SCIM       ProvisioningState `audit:"scim"`
-	SCIMPaused bool              `audit:"scim_paused"` // the IdP is told to retry later; provisioned data is not affected
+	SCIMPaused bool              `audit:"scim_paused"` // if true, the IdP is told to retry later; provisioned data is not affected
 	// Principal is the name under which the SCIM connection appears in the audit and sync logs. If it is empty,
 	// DefaultPrincipal is used.
 	Principal    string       `audit:"scim_principal"`
 	DeletePolicy DeletePolicy `audit:"delete_policy"` // what happens when the IdP deletes a user
-	SingleToken  bool         `audit:"single_token"`  // creating a bearer token immediately revokes all others
-	Plan         string       `audit:"plan"`          // see Settings.EffectivePlan; empty for the region's default plan
+	SingleToken  bool         `audit:"single_token"`  // if true, creating a bearer token immediately revokes all others
+	Plan         string       `audit:"plan"`          // plan name, or empty for the region's default plan; see Settings.EffectivePlan
 
-	// Suspended means that only owners can sign in, and they can use only the console. SCIM keeps running, so that
+	// Suspended blocks sign-in for everyone except owners, who can use only the console. SCIM keeps running, so that
 	// users who leave during the suspension do not regain access when it is lifted.
 	Suspended bool `audit:"suspended"`
 
@@ -78,7 +78,8 @@ type RootEmailChange struct {
 const (
 	// RootEmailRevertPeriod is how long the holder of the root user's previous email address can revert a change.
 	RootEmailRevertPeriod = 7 * day
-	// MaxRootEmailChanges is the maximum number of changes within RootEmailRevertPeriod.
+	// MaxRootEmailChanges limits how many times the root user can change their email address within
+	// RootEmailRevertPeriod.
 	MaxRootEmailChanges = 3
 )
 
@@ -118,7 +119,8 @@ func (p SignInPolicy) Validate() error {
 	return nil
 }
 
-// MaxDomains is the maximum number of domains per organization. The same limit applies to domain claims.
+// MaxDomains is the maximum number of domains per organization. The same limit applies separately to the domains that
+// an organization has claimed for verification.
 const MaxDomains = 100
 
 const (
@@ -127,7 +129,7 @@ const (
 	maxPrincipalLength = 100
 )
 
-// Validate validates the organization's configurable fields.
+// Validate checks the organization's configurable fields.
 func (o *Organization) Validate() error {
 	if err := ValidateSlug(o.Slug); err != nil {
 		return err
@@ -174,7 +176,8 @@ func (o *Organization) IsEmailVerified(u *User) bool {
 	return !u.EmailUnverified && slices.Contains(o.Domains, domain)
 }
 
-// AccountKind returns the kind of account for a case-folded email address. It does not detect invited users.
+// AccountKind reports whether a case-folded email address is the root user's or a break-glass address. It returns
+// AccountNone for any other email address, including an invited user's.
 func (o *Organization) AccountKind(address string) AccountKind {
 	switch {
 	case address == "":
@@ -203,7 +206,7 @@ func (o *Organization) validateProvisioning() error {
 	return nil
 }
 
-// reservedSlugs lists the slugs that are unavailable because other pages use the same path under /login.
+// reservedSlugs lists the slugs that organizations cannot use because they collide with other paths under /login.
 var reservedSlugs = []string{"start", "local", "emergency", "setup", "initiate"}
 
 // ValidateSlug checks that slug is a DNS label (1 to 63 characters from a–z, 0–9 and inner hyphens) and is not

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// FormatPair formats a position as two numbers in the form "a.b". For example, a row's ID consists of its seq and its
-// ordinal.
+// FormatPair joins two numbers in the form "a.b". It is used for positions such as log row IDs, which consist of a seq
+// and an ordinal.
 func FormatPair(a uint64, b uint32) string { return fmt.Sprintf("%d.%d", a, b) }
 
 // ParsePair is the inverse of FormatPair. It accepts only the exact strings that FormatPair produces.

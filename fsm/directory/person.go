@@ -13,7 +13,8 @@ type Person struct {
 	Email       string
 }
 
-// Document returns p as a canonical SCIM document for User.Attributes, so that SCIM can take over the user later.
+// Document returns p as a canonical SCIM document, to be stored in User.Attributes. This allows the user to be managed
+// through SCIM later.
 func (p Person) Document() string {
 	type email struct {
 		Value   string `json:"value"`

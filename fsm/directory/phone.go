@@ -26,11 +26,11 @@ func (p Phone) WithConfirmed(number string) *Phone {
 	return &p
 }
 
-// PhoneNumber is a user's effective phone number, derived from the user's own input and the identity provider's data.
-// All numbers are either empty or in the format that ParsePhone returns.
+// PhoneNumber holds a user's effective phone number, which is either the number that the user entered or the number
+// from the identity provider. Each number is empty or in the format that ParsePhone returns.
 type PhoneNumber struct {
 	Number    string // the effective number
-	Confirmed bool   // Number was confirmed with a code
+	Confirmed bool   // whether Number was confirmed with a code
 	Own       string // number that the user entered
 	Provided  string // number from the identity provider
 	PhonePolicy
@@ -45,8 +45,8 @@ func (p PhonePolicy) ForUser(user *User) PhonePolicy {
 	return p
 }
 
-// PhoneNumberOf returns a user's effective phone number. The user's own number is used if the policy allows changes. If
-// the policy requires confirmation, that number must also be confirmed.
+// PhoneNumberOf returns a user's effective phone number. It uses the number that the user entered if the policy allows
+// changes and any required confirmation is complete. Otherwise it uses the identity provider's number.
 func PhoneNumberOf(user *User, phone *Phone, policy PhonePolicy) PhoneNumber {
 	n := PhoneNumber{Own: phone.Own, Provided: phoneFromDocument(user.Attributes.Text()), PhonePolicy: policy.ForUser(user)}
 	confirmed := slices.Contains(phone.Confirmed, n.Own)
@@ -89,10 +89,11 @@ func ParsePhone(input string) (string, error) {
 	}
 	text := strings.TrimSpace(input)
 	if scheme, rest, found := strings.Cut(text, ":"); found && strings.EqualFold(scheme, "tel") {
-		text = rest // an RFC 3966 URI, as SCIM recommends
+		text = rest // strip the "tel:" scheme of an RFC 3966 URI, the format that SCIM recommends
 	}
 	if text = phoneSeparators.Replace(strings.Replace(text, "(0)", "", 1)); text == "" {
-		// the zero in "+44 (0)20" is only for domestic calls
+		// Nothing is left after removing the separators and any "(0)". That zero, as in "+44 (0)20", is dialed only in
+		// domestic calls.
 		return "", Errorf(KindInvalid, "number", "a phone number is required; include the country code, as in +1 555 010 0199")
 	}
 	digits, international := strings.CutPrefix(text, "+")
@@ -117,7 +118,8 @@ func ParsePhone(input string) (string, error) {
 	return "+" + digits, nil
 }
 
-// IsValidPhoneNumber reports whether number is in the format that ParsePhone returns. The ledger also calls it.
+// IsValidPhoneNumber reports whether number is in the format that ParsePhone returns. The ledger uses it to validate
+// commands.
 func IsValidPhoneNumber(number string) bool {
 	digits, international := strings.CutPrefix(number, "+")
 	return international && len(digits) >= minPhoneDigits && len(digits) <= maxPhoneDigits && digits[0] != '0' &&

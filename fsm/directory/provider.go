@@ -62,9 +62,9 @@ func (p *Provider) CachedCopy(document ProviderDocument) *ProviderCopy {
 	}
 }
 
-// touchInterval returns how often, at most, the fetch time of an unchanged document is updated. The interval is long
-// enough to avoid duplicate writes when several nodes fetch at about the same time. It is short enough to record every
-// run of the leader's refresh job, which runs every 15 minutes or every hour.
+// touchInterval returns the minimum time between updates to an unchanged document's fetch time. The interval is long
+// enough to avoid duplicate writes when several nodes fetch the document at about the same time. It is short enough to
+// record each of the leader's scheduled refreshes, which happen every 15 minutes or every hour.
 func (d ProviderDocument) touchInterval() Time {
 	if d == ProviderKeys {
 		return hour / 6
@@ -72,8 +72,8 @@ func (d ProviderDocument) touchInterval() Time {
 	return hour
 }
 
-// ShouldTouch reports whether the fetch time of a cached copy should be updated. Call it when a fetch returns an
-// unchanged document, and pass the time of that fetch.
+// ShouldTouch reports whether a cached copy's fetch time should be updated to the given time. Call it after a fetch
+// that returns an unchanged document.
 func (d ProviderDocument) ShouldTouch(cached *ProviderCopy, at Time) bool {
 	interval := d.touchInterval()
 	if cached.TTL > 0 {

@@ -72,8 +72,8 @@ const (
 	SCIMBlockedByPause
 )
 
-// SCIMBlockReasonFor returns the reason why the organization's SCIM requests are rejected. Permanent reasons take precedence
-// over a pause.
+// SCIMBlockReasonFor returns the reason why the organization's SCIM requests are rejected, or SCIMNotBlocked. A pause
+// is temporary, so it is reported only if no other reason applies.
 func (s *Settings) SCIMBlockReasonFor(o *Organization) SCIMBlockReason {
 	switch {
 	case o.SCIM != SCIMActive:
@@ -90,9 +90,9 @@ func (s *Settings) SCIMBlockReasonFor(o *Organization) SCIMBlockReason {
 type DeletePolicy uint8
 
 const (
-	// PolicyDelete keeps a deleted user for a limited time, during which an owner can restore the user.
+	// PolicyDelete keeps a deleted user's record for a limited time, so that an owner can restore it.
 	PolicyDelete DeletePolicy = 0
-	// PolicyDeactivate keeps a deleted user until an owner erases the user.
+	// PolicyDeactivate keeps a deleted user's record until an owner erases it.
 	PolicyDeactivate DeletePolicy = 1
 )
 

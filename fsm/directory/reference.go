@@ -6,7 +6,7 @@ import "strings"
 // renumbered.
 type ReferenceKind uint8
 
-// Kinds of references. There is no kind for organizations, because their reference ID is stored in their own record.
+// Kinds of references. Organizations need no kind, because each organization record stores its own reference ID.
 const (
 	ReferenceUser ReferenceKind = 1
 	ReferenceTeam ReferenceKind = 2
@@ -35,7 +35,7 @@ const (
 	MaxReferencesBatch = 1000
 )
 
-// ValidateReferenceID validates a reference ID. An empty ID is valid and means that none is set.
+// ValidateReferenceID checks that a reference ID is well formed. An empty ID is valid and means that none is set.
 func ValidateReferenceID(id string) error {
 	if len(id) > MaxReferenceID || strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r == 0x7f }) {
 		return Errorf(KindInvalid, "reference_id",

@@ -6,8 +6,8 @@ const (
 	// RefreshGrace is how long a refresh token can be reused after its first use. A retry within this period gets the
 	// same response, in case the first response was lost.
 	RefreshGrace = Time(60_000_000)
-	// MaxRefreshChains is the maximum number of chains per application in a session. An application may need several
-	// chains, for example one per browser tab. The least recently used chain is dropped first.
+	// MaxRefreshChains is the maximum number of refresh token chains per application in a session. An application may
+	// need several chains, such as one per browser tab. At the limit, the least recently used chain is dropped.
 	MaxRefreshChains = 20
 	// maxRefreshUses is the number of recently used tokens that a chain remembers. Older tokens cannot be reused, even
 	// within RefreshGrace.
@@ -56,8 +56,8 @@ func (s Session) WithoutChain(id uint64) *Session {
 	return &s
 }
 
-// WithChain returns a copy of the session in which the given chain is the most recently used one. It drops the chains
-// of applications that are no longer in s.Applications.
+// WithChain returns a copy of the session with the given chain stored as the most recently used. It drops any chain
+// whose application is no longer in s.Applications.
 func (s Session) WithChain(chain RefreshChain) *Session {
 	chains, siblings := []RefreshChain{chain}, 1
 	for _, other := range s.Chains {

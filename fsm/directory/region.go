@@ -5,13 +5,13 @@ import (
 	"strings"
 )
 
-// Region describes a hosting region for the sign-in page and for error messages. The list of regions is static, and no
-// region ever calls another.
+// Region holds the details of a hosting region that appear on the sign-in page and in error messages. The list of
+// regions is static, and no region ever calls another.
 type Region struct {
 	ID       string // such as "us" or "eu"; also used in tokens, certificates and data directories
 	Name     string // display name, such as "United States"
 	URL      string // base URL for IdPs and API clients, without a trailing slash, such as https://us.example.com
-	LoginURL string // public URL of the sign-in page: https://us.example.com/login
+	LoginURL string // public URL of the sign-in page, such as https://us.example.com/login
 }
 
 // URL paths that appear in the configuration of identity providers and applications.
@@ -88,8 +88,8 @@ func (r *Region) endpointURI(path string, id ConnectionID) string {
 // ClientKeysURI returns the URL of the region's public keys for private_key_jwt.
 func (r *Region) ClientKeysURI() string { return r.URL + "/.well-known/client-keys.json" }
 
-// ClientCertificateURI returns the URL of the region's private_key_jwt certificate. The certificate is needed by
-// identity providers that do not accept a key set.
+// ClientCertificateURI returns the URL of the region's private_key_jwt certificate, for identity providers that do not
+// accept a key set.
 func (r *Region) ClientCertificateURI() string {
 	return r.URL + "/.well-known/client-certificate.pem"
 }

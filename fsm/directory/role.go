@@ -2,11 +2,11 @@ package directory
 
 import "slices"
 
-// RoleID identifies a role. It is either one of the three ranked roles that every organization has, or a custom role
-// that the operator added. Teams use only RoleMember and RoleAdministrator.
+// RoleID identifies a role. A role is either one of the three ranked roles (member, administrator and owner) or a
+// custom role that the operator added. Teams use only RoleMember and RoleAdministrator.
 type RoleID string
 
-// The ranked roles. If a user is assigned several of them, the highest one applies.
+// The built-in roles, which are ranked. If a user is assigned several of them, the highest one applies.
 const (
 	RoleMember        RoleID = "member"
 	RoleAdministrator RoleID = "administrator" // manages users, teams and mappings; as a team role, manages only that team
@@ -21,8 +21,8 @@ func (r RoleID) Rank() int {
 // IsTeamRole reports whether the role can be held in a team.
 func (r RoleID) IsTeamRole() bool { return r == RoleMember || r == RoleAdministrator }
 
-// customID returns r for a custom role, and "" for a ranked role. All ranked roles map to the same value, because a
-// user can be granted only one of them.
+// customID returns r if it is a custom role, or "" if it is a built-in role. The built-in roles share one value because
+// a user can have a grant for only one of them at a time.
 func (r RoleID) customID() RoleID {
 	if r.Rank() > 0 {
 		return ""
@@ -37,8 +37,8 @@ func higherRole(a, b RoleID) RoleID {
 	return a
 }
 
-// Role is a custom role that the operator added. Only applications interpret custom roles. Users hold them in addition
-// to their ranked role.
+// Role is a custom role that the operator added. Custom roles have meaning only to applications. Users hold them in
+// addition to their built-in role.
 type Role struct {
 	ID RoleID
 	RoleFields
@@ -56,7 +56,7 @@ type RoleFields struct {
 // MaxRoles is the maximum number of custom roles in a region.
 const MaxRoles = 200
 
-// Validate validates the role's ID and configurable fields.
+// Validate checks the role's ID and configurable fields.
 func (r *Role) Validate() error {
 	switch {
 	case r.ID.Rank() > 0:

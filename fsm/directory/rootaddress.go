@@ -5,8 +5,8 @@ import "strings"
 // RootAddressReserved is the error message for an attempt to give the root user's email address to another user.
 const RootAddressReserved = "this email address belongs to the root user. Before another user can have it, the root user must change it at /account/keys, or the operator must run 'domicile org update --root-email'"
 
-// IsRootAddressConflict reports whether the row records a request that failed with RootAddressReserved. It recognizes
-// both the current message and the version of it that the ledger stores.
+// IsRootAddressConflict reports whether the row records a request that failed with the RootAddressReserved message. It
+// matches both the current wording and the older wording that the ledger stores.
 func (r *SyncRow) IsRootAddressConflict() bool {
 	return strings.Contains(r.Detail, RootAddressReserved) ||
 		strings.Contains(r.Detail, storedFormats().stored[RootAddressReserved])

@@ -22,7 +22,7 @@ type Schema struct {
 	Version  uint64
 }
 
-// Validate validates the schema's fields, but not the content of its document.
+// Validate checks the schema's fields, but not the content of its document.
 func (s *Schema) Validate() error {
 	if !IsURN(s.URN) {
 		return Errorf(KindInvalid, "id", "id must be a URN of at most %d characters", maxURNLength)
@@ -43,8 +43,8 @@ func (s *Schema) Validate() error {
 func IsExtensible(resource string) bool { return resource == "User" || resource == "Group" }
 
 // IsURN reports whether text has a URN prefix (RFC 8141 §2) and needs no escaping in JSON. Only visible ASCII
-// characters other than quotes and backslashes are allowed. The ledger depends on this rule, so the rule must not
-// change.
+// characters other than quotes and backslashes are allowed. This rule must not change, because the ledger depends on
+// it.
 func IsURN(text string) bool {
 	if len(text) > maxURNLength {
 		return false

@@ -19,8 +19,8 @@ func ValidateSchemaChange(old, next string) *Error {
 	return nil
 }
 
-// findIncompatibleAttribute compares two versions of a schema object, and returns the first attribute that was removed
-// or whose facets changed. The list argument is the name of the JSON array that holds the attributes.
+// findIncompatibleAttribute compares two versions of a schema object and returns the first attribute that was removed
+// or changed in one of the schemaFacets. It reads the attributes from the JSON array with the given name.
 func findIncompatibleAttribute(old, next, list string) (name string, found bool) {
 	nextByName := make(map[string]string)
 	for attribute := range jsonObjects(jsonValueAt(next, []string{list})) {
@@ -43,7 +43,8 @@ func findIncompatibleAttribute(old, next, list string) (name string, found bool)
 	return "", false
 }
 
-// jsonObjects returns an iterator over the objects in a JSON array that has no white space between its tokens.
+// jsonObjects returns an iterator over the objects in a JSON array. The array must have no white space between its
+// tokens.
 func jsonObjects(array string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		rest, ok := strings.CutPrefix(strings.TrimSuffix(array, "]"), "[")

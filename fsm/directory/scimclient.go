@@ -26,7 +26,7 @@ type SCIMClient struct {
 	Version      uint64
 }
 
-// Validate validates the client's name and redirect URIs.
+// Validate checks the client's name and redirect URIs.
 func (scimclient *SCIMClient) Validate() error {
 	if scimclient.Name == "" || len(scimclient.Name) > maxNameLength {
 		return Errorf(KindInvalid, "name", "%s must be 1 to %d characters long", "name", maxNameLength)
@@ -34,8 +34,8 @@ func (scimclient *SCIMClient) Validate() error {
 	return validateRedirectURIs("redirect_uris", scimclient.RedirectURIs, validateRedirectURI)
 }
 
-// validateRedirectURIs checks that there are at most MaxRedirectURIs URIs and no duplicates. It also calls the validate
-// function on each URI.
+// validateRedirectURIs checks a list of redirect URIs. The list must have at most MaxRedirectURIs entries and no
+// duplicates, and each entry must pass the given validation function.
 func validateRedirectURIs(field string, uris []string, validate func(field, uri string) error) error {
 	if len(uris) > MaxRedirectURIs {
 		return Errorf(KindTooLarge, field, "at most %d URIs are allowed", MaxRedirectURIs)

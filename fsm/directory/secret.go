@@ -6,7 +6,7 @@ import "domicile/internal/seal"
 // to the region.
 type SecretRow struct{ ID, Field string }
 
-// SecretRow returns the location of a connection's client secret. Connection requests use the same location as their
+// SecretRow returns the location of a connection's client secret. A connection request shares this location with its
 // connection.
 func (id ConnectionID) SecretRow() SecretRow { return SecretRow{string(id), "client_secret"} }
 

@@ -37,7 +37,7 @@ type Session struct {
 	Email        string          // for SessionBreakGlass, the email address that was used to sign in
 	Idle         Time            // idle timeout; 0 means none
 	Seen         Time            // when the session was last used; 0 if unused since sign-in; may be out of date, because it is updated in batches
-	Subject      string          // for SessionSSO, the IdP's subject, used to match its logout requests
+	Subject      string          // the user's subject (sub) at the IdP, used to match logout requests; set only for SessionSSO
 	ProviderSID  string          // the IdP's session ID (OpenID Connect Back-Channel Logout §2.1)
 	Methods      []string        // authentication methods (the amr claim, RFC 8176)
 	Context      string          // authentication context class (the acr claim)
@@ -57,8 +57,8 @@ const (
 	MaxSessionIdle         = 30 * day
 )
 
-// EndsAt returns when the session ends if it is not used again. That is the earlier of Expires and the end of the idle
-// timeout.
+// EndsAt returns the time at which the session will end if it is not used again: either at Expires or when the idle
+// timeout elapses, whichever comes first.
 func (s *Session) EndsAt() Time {
 	if s.Idle > 0 {
 		return min(s.Expires, max(s.Seen, s.Created)+s.Idle)
@@ -82,8 +82,8 @@ func (s Session) Truncate() Session {
 	return s
 }
 
-// ShouldTouch reports whether the session's last-used time should be updated. The time is updated at most once per
-// interval, so the idle timeout is only as precise as that interval.
+// ShouldTouch reports whether the session's last-used time should be updated. Updates are rate-limited, so the idle
+// timeout is approximate.
 func (s *Session) ShouldTouch(now Time) bool {
 	const minute = Time(60_000_000)
 	interval := minute

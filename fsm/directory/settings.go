@@ -19,7 +19,7 @@ type SettingsFields struct {
 	Plans             []Plan            // if empty, every organization can use all features
 	DefaultPlan       string            // applies to organizations without a plan; must be empty or one of Plans
 	NewSCIM           ProvisioningState // default SCIM state of new organizations
-	SCIMWithoutSignIn bool              // SCIM can be approved and activated before sign-in is active
+	SCIMWithoutSignIn bool              // whether SCIM can be approved and activated before sign-in is active
 	// RequestRate limits the SCIM requests per second for each organization on each node. Zero selects the default, and
 	// a negative value disables the limit.
 	RequestRate    int
@@ -94,8 +94,8 @@ func (s *Settings) EventLimits() (retention Time, size int) {
 	return Time(cmp.Or(s.EventDays, defaultEventDays)) * day, cmp.Or(s.EventMegabytes, defaultEventMegabytes) << 20
 }
 
-// EffectivePlan returns the features of the named plan. An empty name selects the default plan. If the plan does not exist or
-// there is no default, no features are allowed. However, if the region has no plans at all, every feature is allowed.
+// EffectivePlan returns the features of the named plan, or of the default plan if the name is empty. If that plan does
+// not exist, no features are allowed. If the region defines no plans at all, every feature is allowed.
 func (s *Settings) EffectivePlan(plan string) Plan {
 	if plan == "" {
 		plan = s.DefaultPlan

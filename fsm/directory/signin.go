@@ -44,10 +44,10 @@ type SignIn struct {
 	More      int    // number of similar refusals that were merged into this row during a burst
 
 	Connection ConnectionID // set for SignInProvider
-	User       ResourceID   // for a refusal, the user that the identity matched, if any
+	User       ResourceID   // user who signed in; for a refusal, the matching user, if any
 	Session    SessionID    // session that was opened
-	Email      string       // email address of the root user or break-glass account; for a refused unknown user, the submitted email address
-	Linked     bool         // this sign-in linked the identity to the user
+	Email      string       // email address of the root user or break-glass account, or the email address that an unknown user tried to sign in with
+	Linked     bool         // whether this sign-in linked the IdP account to the user
 	Agent      string       // browser family, such as "Firefox on Linux"
 	Address    string       // IP address of the browser
 	Measures   string       // diagnostics about an unexpected response from the IdP, such as "status=429 bytes=0"
@@ -59,10 +59,10 @@ const (
 	BaseSignInLimit   = 5000    // initial limit; it grows by one for every user or group that is created
 	HardSignInLimit   = 100_000 // upper bound, regardless of the number of users
 	MaxRefusals       = 5000
-	LegacyMaxRefusals = 1000 // refusal limit before level 6, when successful sign-ins were limited to BaseSignInLimit
+	LegacyMaxRefusals = 1000 // limit on refusals before level 6; at those levels, successful sign-ins were capped at BaseSignInLimit
 	SignInRetention   = 365 * day
 	MaxRefusalBatch   = 100 // refusals per command
-	MaxRefusalAge     = day // maximum age of a refusal when it is recorded
+	MaxRefusalAge     = day // a refusal's timestamp is clamped to at most this long before it is recorded
 )
 
 // IsRefusal reports whether the row records a refused sign-in.
@@ -71,8 +71,8 @@ func (s *SignIn) IsRefusal() bool { return s.Reason != "" }
 // generalReasons maps newer, more specific reason codes to the original codes that API clients already know.
 var generalReasons = map[string]string{"newcomer_domain": "newcomer_email", "newcomer_reserved": "newcomer_email"}
 
-// GeneralReason returns the more general reason code that generalReasons lists for the row. If none is listed, it
-// returns the row's own code.
+// GeneralReason returns the general form of the row's reason code (see generalReasons), or the code itself if it has no
+// general form.
 func (s *SignIn) GeneralReason() string { return cmp.Or(generalReasons[s.Reason], s.Reason) }
 
 // Truncate returns a copy of the row with its strings shortened to their maximum length. The strings are cloned, so

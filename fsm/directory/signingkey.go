@@ -49,13 +49,13 @@ func (u KeyUse) Algorithm() string {
 	return AlgorithmEC
 }
 
-// SigningKey is one of the region's signing keys. A key is published as soon as it is created. It is first used an hour
-// later, so that cached key sets include it by then. It stays published for a day after the next key takes over. For
-// keys with a certificate, see CertificateKeys.
+// SigningKey is one of the region's signing keys. A key is published as soon as it is created, but is not used for an
+// hour, so that verifiers have time to refresh their cached key sets. It remains published for a day after it is
+// replaced. For keys with a certificate, see CertificateKeys.
 type SigningKey struct {
 	ID      string // key ID (kid)
 	Use     KeyUse
-	Private seal.Sealed // PKCS #8 PEM; sealed for the key ID and the field "signing_key", without an organization
+	Private seal.Sealed // private key in PKCS #8 PEM format, sealed with a region-wide context (see SigningKeyRow)
 	Public  string      // JWK as canonical JSON; includes x5c and x5t#S256 if the key has a certificate
 	Created Time
 }
@@ -65,7 +65,8 @@ const (
 	CertificateLifetime = 2 * 365 * day
 	// MaxSigningKeys is the maximum number of keys per KeyUse. The oldest key is dropped first.
 	MaxSigningKeys = 4
-	// MaxSigningKeyText is the maximum size in bytes of each of these SigningKey fields: ID, Private and Public.
+	// MaxSigningKeyText is the size limit, in bytes, for a SigningKey's ID, Private and Public fields. It applies to
+	// each field separately.
 	MaxSigningKeyText = 4096
 
 	keyRotationInterval = 30 * day
@@ -110,10 +111,10 @@ func CertificateKeys(keys []*SigningKey, now Time) []*SigningKey {
 	return certified
 }
 
-// CertificateKeysFor is like CertificateKeys, but starts with the key that the connection most likely uses. The region
-// does not know which certificate was uploaded to the identity provider, so it has to guess. By default, it picks the
-// certificate that was current when the connection was created. It picks the newer certificate if the owner entered an
-// expiry date well past the older certificate's expiry.
+// CertificateKeysFor is like CertificateKeys, but puts the connection's most likely key first. This is a guess, because
+// the region does not know which certificate was uploaded to the identity provider. It assumes the certificate that was
+// current when the connection was created. If the owner entered an expiry date long after that certificate expires, it
+// assumes the newer one instead.
 func CertificateKeysFor(c *Connection, keys []*SigningKey, now Time) []*SigningKey {
 	certified := CertificateKeys(keys, now)
 	if len(certified) < 2 {

@@ -1,6 +1,6 @@
 package directory
 
-// Limits on staged changes. A change expires after StagedTTL passes without a new part.
+// Limits on staged changes. A staged change expires if no part is added to it for StagedTTL.
 const (
 	MaxStagedChanges = 16        // per organization
 	MaxStagedNumbers = 1_000_000 // total number of members across an organization's staged changes

@@ -11,7 +11,7 @@ import (
 const (
 	MaxSyncIdle         = 2000      // rows for requests that changed nothing
 	MaxSyncFailures     = 5000      // rows for failed requests
-	BaseSyncChangeLimit = 10_000    // initial limit on rows for successful changes; it grows by one for every user or group that is created
+	BaseSyncChangeLimit = 10_000    // initial limit on rows for successful changes; the limit grows by one for each user or group created
 	HardSyncChangeLimit = 1_000_000 // upper bound on rows for successful changes, regardless of the number of users
 	MaxSyncRows         = 1000      // limit on all rows combined; used only before level 6
 	MaxSyncText         = 256 << 10 // total bytes of Document and Operations in all rows
@@ -101,12 +101,12 @@ type SyncRow struct {
 	Resource string // "User", "Group" or empty
 	ID       ResourceID
 	Name     string // userName or displayName
-	Status   int    // HTTP status of the response; 0 for writes that the ledger itself recorded
+	Status   int    // HTTP status of the response; 0 if the row was written by the ledger itself
 	Changed  bool   // false for a write that changed nothing
 	Detail   string // error message, at most 500 bytes
 	ScimType string // SCIM error type (RFC 7644 §3.12)
 	SyncNote
-	// Document is the stored resource. For a failed request, it is the redacted request body instead.
+	// Document is the resource as it was stored or, for a failed request, the redacted request body.
 	Document string
 }
 
@@ -168,7 +168,8 @@ func truncateList(list []string, n int) []string {
 	return list
 }
 
-// Clone returns a deep copy of the row. The copy does not keep the buffers of the original strings alive.
+// Clone returns a deep copy of the row. The strings are copied too, so that the original buffers can be garbage
+// collected.
 func (r SyncRow) Clone() SyncRow {
 	for _, text := range []*string{
 		&r.Actor, &r.Resource, (*string)(&r.ID), &r.Name, &r.Detail, &r.ScimType, &r.Request, &r.Client, &r.Operations,
@@ -239,7 +240,7 @@ func (c *SyncCommonFields) Equal(d *SyncCommonFields) bool {
 		slices.Equal(c.Ignored, d.Ignored)
 }
 
-// Clone returns a deep copy of c. The copy does not keep the buffers of the original strings alive.
+// Clone returns a deep copy of c. The strings are copied too, so that the original buffers can be garbage collected.
 func (c SyncCommonFields) Clone() *SyncCommonFields {
 	for _, text := range []*string{&c.Actor, &c.Resource, &c.ScimType, &c.Client} {
 		*text = strings.Clone(*text)

@@ -29,7 +29,7 @@ type TeamFields struct {
 // MaxTeams is the maximum number of stored teams per organization.
 const MaxTeams = 10_000
 
-// Validate validates the team's name.
+// Validate checks the team's name.
 func (t *Team) Validate() error {
 	if strings.TrimSpace(t.Name) == "" || len(t.Name) > maxNameLength {
 		return Errorf(KindInvalid, "name", "%s must be 1 to %d characters long", "name", maxNameLength)
@@ -37,8 +37,9 @@ func (t *Team) Validate() error {
 	return nil
 }
 
-// AutomaticTeamID returns the ID of a group's automatic team. The ID depends only on the organization ID and the group
-// ID. It is therefore the same on every node, and does not change if the group is renamed or the mode is switched.
+// AutomaticTeamID returns the ID of the team that is automatically created for a group. The result depends only on the
+// organization ID and the group ID. It is therefore the same on every node, and is unaffected by renaming the group or
+// switching the group mapping mode.
 func AutomaticTeamID(org OrganizationID, group ResourceID) TeamID {
 	sum := sha256.Sum256([]byte("automatic team\x00" + string(org) + "\x00" + string(group)))
 	return TeamID(hex.EncodeToString(sum[:16]))

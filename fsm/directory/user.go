@@ -73,7 +73,8 @@ func (u *User) MatchesSearch(term string) bool {
 		slices.ContainsFunc(u.Emails, func(email string) bool { return ContainsSpelling(email, term) })
 }
 
-// Group is a SCIM group in an organization. Its members are stored separately, as pairs of numbers.
+// Group is a SCIM group in an organization. Its memberships are stored separately, as pairs of group and member
+// numbers.
 type Group struct {
 	ID             ResourceID
 	Number         Number
@@ -98,8 +99,8 @@ func (g *Group) Origin() ResourceID {
 	return g.ID
 }
 
-// HasDifferentExternalID reports whether g.ExternalID and externalID are both set and differ. If so, they belong to
-// different groups at the identity provider, even if those groups have the same name.
+// HasDifferentExternalID reports whether g.ExternalID and externalID are both set and differ. In that case the IDs
+// refer to different groups at the identity provider, even if the groups have the same name.
 func (g *Group) HasDifferentExternalID(externalID string) bool {
 	return g.ExternalID != "" && externalID != "" && g.ExternalID != externalID
 }

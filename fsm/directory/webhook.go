@@ -15,8 +15,8 @@ type Webhook struct {
 	ID           WebhookID
 	Organization OrganizationID // organization whose events are sent; empty for the whole region
 	WebhookFields
-	Secret   seal.Sealed // sealed for the organization, the webhook ID and the field "webhook_secret"
-	Previous seal.Sealed // previous secret, which also signs events during a rotation; sealed like Secret
+	Secret   seal.Sealed // signing secret, sealed for this organization and webhook (see WebhookID.SecretRow)
+	Previous seal.Sealed // previous signing secret, sealed like Secret; during a rotation, events are signed with both
 	Actor    string
 	Created  Time
 	Modified Time
@@ -28,16 +28,16 @@ type Webhook struct {
 type WebhookFields struct {
 	Name       string
 	URL        string
-	Types      []string // event types or prefixes such as "user."; if empty, all events except log events
+	Types      []string // event types to send, or prefixes such as "user."; if empty, all events except log events are sent
 	Paused     bool
 	Attributes []string // user attributes that the webhook receives
 }
 
 // WebhookProgress holds the delivery state of a webhook. Changing it does not change the webhook's version.
 type WebhookProgress struct {
-	Cursor     EventPosition // position of the last event that was delivered or abandoned
+	Cursor     EventPosition // position of the last event that was delivered or skipped
 	Failing    Time          // when delivery of the next event started failing; 0 if it is not failing
-	Notified   bool          // a notification about the failure was sent
+	Notified   bool          // whether a notification about the failure was sent
 	Deliveries []Delivery    // most recent attempts, oldest first
 	Gone       Time          // when the webhook was paused because the receiver returned 410 Gone; 0 otherwise
 	Resume     Time          // earliest time of the next attempt, as requested by the receiver
@@ -48,8 +48,8 @@ type Delivery struct {
 	Event          EventPosition
 	Type           string
 	At             Time
-	Status         int    // HTTP status; 0 if there was no response
-	DurationMillis int    // duration in milliseconds
+	Status         int // HTTP status; 0 if there was no response
+	DurationMillis int
 	Problem        string // why there was no response
 }
 
@@ -90,7 +90,7 @@ func (w *Webhook) SubscribesTo(eventType string) bool {
 	})
 }
 
-// Validate validates the webhook's configurable fields.
+// Validate checks the webhook's configurable fields.
 func (w *Webhook) Validate() error {
 	switch {
 	case w.Name == "" || len(w.Name) > maxNameLength:
@@ -116,7 +116,7 @@ func (d *Delivery) IsGone() bool { return d.Status == statusGone }
 
 const statusGone = 410
 
-// WithAttempts returns a copy of p with the given cursor and failure time. The attempts are appended to the copy's
+// WithAttempts returns a copy of p with the given cursor and failure time, and with the given attempts appended to
 // Deliveries.
 func (p WebhookProgress) WithAttempts(cursor EventPosition, failing Time, attempts []Delivery) WebhookProgress {
 	if failing == 0 {

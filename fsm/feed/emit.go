@@ -67,13 +67,12 @@ func EmitExpired(s *state.State) {
 	}
 }
 
-// maxArrivalSize is the size limit for EmitArrival. A larger organization does not get individual events. The size is
-// the total number of users, groups and memberships.
+// maxArrivalSize is the size of the largest organization for which EmitArrival writes individual events. Size is
+// measured as the total number of users, groups and memberships.
 const maxArrivalSize = 10_000
 
-// EmitArrival writes the events for an organization that was loaded from an archive. If the organization is so large
-// that its events would not fit in the feed, EmitArrival marks a gap instead. The gap makes readers fetch a new
-// snapshot.
+// EmitArrival writes the events for an organization that was loaded from an archive. If there would be too many events
+// for the feed, it records a gap in the feed instead, which tells readers to fetch a new snapshot.
 func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 	e := emitter{organization: o}
 	if o.Size() <= maxArrivalSize {
@@ -84,7 +83,7 @@ func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 		e.ordinal++
 		e.emitOrganization(nil)
 	}
-	for _, row := range e.rows { // set the cause last; otherwise, existing users would be reported as restored
+	for _, row := range e.rows { // set the cause only now, or existing users would have been reported as restored
 		row.Seq = cause.Seq
 		row.At = cause.At
 		row.Actor = cause.Actor
@@ -384,7 +383,8 @@ func (e *emitter) emitMemberRows(kind directory.EventKind, members []state.Membe
 	}
 }
 
-// newMembershipEventRow returns a membership event row for the group, which may have been deleted.
+// newMembershipEventRow returns a row for a membership event in the given group. It works even if the group has been
+// deleted.
 func (e *emitter) newMembershipEventRow(kind directory.EventKind, n directory.Number) *directory.EventRow {
 	group, ok := e.organization.GroupByNumber(n)
 	if !ok {
@@ -400,7 +400,7 @@ type accessChange struct {
 	role   directory.RoleID
 	roles  []directory.RoleID
 	person directory.Number
-	joined []directory.Number // users whose access changed because they joined a group; if set, the person field is unused
+	joined []directory.Number // users who got this change by joining a group; if set, it is used instead of the person field
 }
 
 // compare orders changes so that identical changes for different users are adjacent.

@@ -19,7 +19,7 @@ import (
 const (
 	// RetryAfter is the retry delay that an unavailable ledger reports in its errors.
 	RetryAfter = 3 * time.Second
-	// lifetime is the time from a command's timestamp to its deadline.
+	// lifetime is the interval between a command's timestamp and its deadline.
 	lifetime = 10 * time.Second
 )
 
@@ -30,7 +30,7 @@ var (
 )
 
 // Ledger is a single-node region without a Raft log. It implements command.Proposer and state.Viewer, and is safe for
-// concurrent use. Hooks can propose commands themselves.
+// concurrent use. Its SetBeforeApplyHook and SetAfterApplyHook hooks may call Propose.
 type Ledger struct {
 	// Clock is the leader's clock. Services share it through its Now method.
 	Clock
@@ -51,7 +51,7 @@ type injectedFaults struct {
 	before, after func(command.Command) error
 }
 
-// New returns an empty ledger at the given level. The test fails if the ledger halts.
+// New returns an empty ledger at the given level. If the state machine halts because of a fatal error, the test fails.
 func New(t testing.TB, identity state.Identity, level uint64) *Ledger {
 	t.Helper()
 	l := &Ledger{t: t, identity: identity, FSM: fsm.New(identity, func(err error) { t.Errorf("the ledger halted: %v", err) })}
@@ -145,8 +145,8 @@ func (l *Ledger) apply(c command.Command) (command.Result, error) {
 	return applied.Results[0], applied.Results[0].Err()
 }
 
-// View implements state.Viewer. Every applied command counts as confirmed. If the requested seq has not been applied
-// yet, View waits for it.
+// View implements state.Viewer. There is no replication, so every view is a confirmed view. If the requested seq has
+// not been applied yet, View waits for it.
 func (l *Ledger) View(ctx context.Context, f state.Freshness) (*state.View, error) {
 	l.mu.Lock()
 	cut := l.faults.unavailable

@@ -86,7 +86,7 @@ func Domain(f wire.Fields, domain *directory.Domain) {
 	wire.Int(f, &domain.Verified)
 	wire.Int(f, &domain.Checked)
 	wire.Int(f, &domain.Missing)
-	wire.Uint(f, &domain.Misses) // never negative
+	wire.Uint(f, &domain.Misses) // the count is never negative, so it is encoded as unsigned
 	wire.Uint(f, &domain.Version)
 }
 

@@ -82,8 +82,8 @@ func (o *Organization) StoredTeamsStartingAt(key string) iter.Seq[*directory.Tea
 // StoredTeamCount returns the number of stored teams.
 func (o *Organization) StoredTeamCount() int { return teams.Count(o) }
 
-// GroupByAutoTeamID returns the group whose automatic team has the given ID, even if auto mode is not active. The result may
-// be a deleted group that has restored members.
+// GroupByAutoTeamID returns the group whose automatic team has the given ID, even if automatic teams are turned off. It
+// may return a deleted group if an owner has restored that group's memberships.
 func (o *Organization) GroupByAutoTeamID(id directory.TeamID) (*directory.Group, bool) {
 	row, ok := o.access.groups.Get(teamRow{team: id})
 	if !ok {
@@ -112,8 +112,8 @@ func (o *Organization) ResetAccess(settings *directory.AccessSettings) {
 	o.access.history = nil
 }
 
-// UpgradeAccess switches the organization to the behavior of level 4. From that level on, groups apply only to users
-// that the identity provider still manages. See directory.Rules.IncludingConvertedUsers.
+// UpgradeAccess switches the organization to the access rules of level 4. Starting at that level, groups grant access
+// only to users who are still managed by the identity provider. See directory.Rules.IncludingConvertedUsers.
 func (o *Organization) UpgradeAccess() {
 	o.access.rules = directory.NewRules(o.access.rules.Settings())
 }
@@ -137,9 +137,8 @@ func (o *Organization) removeTeam(team *directory.Team) {
 	teams.Delete(o, team)
 }
 
-// DeleteTeamIfUnused deletes the stored record of a group's automatic team. It keeps the record if the team has manually added
-// members, or if a manual-mode mapping refers to the team. Role overrides are not deleted, because they still apply to
-// the group's members.
+// DeleteTeamIfUnused deletes the stored record of a group's automatic team, unless the team has manually added members
+// or a group mapping refers to it. Role overrides are kept, because they still apply to the group's members.
 func (o *Organization) DeleteTeamIfUnused(id directory.TeamID) {
 	team, stored := o.StoredTeam(id)
 	group, ok := o.GroupByAutoTeamID(id)

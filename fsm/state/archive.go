@@ -18,15 +18,15 @@ type ArchiveScope uint8
 
 // Archive scopes.
 const (
-	WithRecords  ArchiveScope = 1 << iota // all data that has no scope of its own, such as connections, webhooks and logs
+	WithRecords  ArchiveScope = 1 << iota // all data not covered by another scope, such as connections, webhooks and logs
 	WithTokens                            // tokens, which are tied to their region
 	WithPasskeys                          // passkeys, which are tied to one host name
 
 	FullScope = WithRecords | WithTokens | WithPasskeys
 )
 
-// frameScopes maps each snapshot frame type to its scope. Unlisted frames belong to WithRecords, so by default a new
-// table is included in moves and omitted from test copies.
+// frameScopes maps each type of snapshot frame to its archive scope. Unlisted types belong to WithRecords. By default,
+// a new table is therefore included when an organization moves, but omitted from test copies.
 var frameScopes = map[byte]ArchiveScope{
 	frameOrganization: 0, frameUser: 0, frameGroup: 0, frameTeam: 0, frameGrant: 0, frameAccess: 0,
 	frameToken: WithTokens, frameSCIMClient: WithTokens, frameKey: WithTokens,
@@ -63,8 +63,8 @@ type ArrivingOrganization struct {
 	archiveState *State
 }
 
-// maxArchiveSeq is the highest seq that an archive may have. It prevents an archive from exhausting the ledger's
-// sequence numbers. Much larger values could not be represented exactly as JSON numbers.
+// maxArchiveSeq is the highest seq that an archive may have. The limit prevents an archive from exhausting the ledger's
+// sequence numbers, which must stay small enough to be represented exactly in JSON.
 const maxArchiveSeq = 1 << 52
 
 // ReadArchive reads an archive that was written by WriteArchive, possibly in another cluster. It returns an error if the
@@ -92,7 +92,7 @@ func (s *State) HasConflict(a *ArrivingOrganization) bool {
 	return false
 }
 
-// yieldTables yields each table and the store that holds the arriving organization's records in that table.
+// yieldTables iterates over the tables. With each table, it yields the store that holds the arriving organization's records.
 func (a *ArrivingOrganization) yieldTables(yield func(anyTable, store) bool) {
 	for t := range tablesIn(organizationParts) {
 		if !yield(t, a.Organization) {
@@ -106,8 +106,9 @@ func (a *ArrivingOrganization) yieldTables(yield func(anyTable, store) bool) {
 	}
 }
 
-// AddArrivingOrganization adds an arriving organization to the ledger. The organization keeps its versions and log positions, so AddArrivingOrganization
-// advances the ledger's seq past them if necessary. It returns the current command's seq after this adjustment.
+// AddArrivingOrganization adds an organization that was read from an archive to the ledger. The organization keeps its versions and
+// log positions, so the ledger's seq may have to jump ahead to exceed them. AddArrivingOrganization returns the resulting seq of the
+// current command.
 func (s *State) AddArrivingOrganization(a *ArrivingOrganization) (seq uint64) {
 	o, id := a.Organization, a.record.ID
 	s.seq = max(s.seq, a.archiveState.seq+1)

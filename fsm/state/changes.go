@@ -13,8 +13,8 @@ import (
 // recorded for an organization that has a nil *Changes.
 type Changes struct {
 	People   map[directory.Number]*Person
-	Groups   map[directory.Number]*directory.Group // nil if the group did not exist
-	Members  map[MembershipKey]bool                // whether the membership existed
+	Groups   map[directory.Number]*directory.Group // previous group records; a value is nil if the group is new
+	Members  map[MembershipKey]bool                // whether each membership existed before the command
 	Joined   JoinedMembers
 	Teams    map[directory.TeamID]TeamInfo
 	Sessions []*directory.Session // sessions that ended
@@ -23,7 +23,7 @@ type Changes struct {
 	Connections      map[directory.ConnectionID]*directory.Connection
 	Erased           []*directory.User
 	ErasedReferences map[directory.ResourceID]string // reference IDs of the erased users
-	Republished      []*directory.User               // users whose visible data changed even though their records did not
+	Republished      []*directory.User               // users whose records are unchanged, but whose data as seen by applications has changed
 
 	RecordChanged bool                    // whether the organization's own record was written
 	Record        *directory.Organization // the previous record; nil if the organization is new
@@ -31,8 +31,8 @@ type Changes struct {
 	deriveBuffer directory.Deriver
 }
 
-// JoinedMembers lists users who were added to a group. It is used only for a group whose sole effect is membership in the
-// group's own team. There may be many such users, so their access is not derived individually.
+// JoinedMembers lists users who were added to a group. It is an optimization for groups that grant nothing but membership in
+// their own team. All of these users gain the same access, so it does not have to be derived for each one.
 type JoinedMembers struct {
 	Group   directory.Number
 	Members []directory.Number // in ascending order
@@ -93,8 +93,8 @@ func (c *Changes) reset() {
 	}
 }
 
-// storeIfAbsent stores the result of before() in the map, unless the key already exists. The map therefore keeps the value
-// from before the first change.
+// storeIfAbsent calls the given function and stores its result in the map, unless the key is already present. The map
+// therefore keeps the value as it was before the first change.
 func storeIfAbsent[K comparable, V any](m *map[K]V, key K, before func() V) {
 	if _, known := (*m)[key]; known {
 		return
@@ -112,8 +112,8 @@ func (c *Changes) isEmpty() bool {
 
 var noPerson = new(Person) // must not be modified
 
-// CurrentPerson returns a user's current record and access as applications see them. The result includes expired grants
-// that have not been swept yet. Otherwise, the sweep would not be detected as a change.
+// CurrentPerson returns a user's current record and access as applications see them. Expired grants count until they
+// are actually deleted, so that their deletion is detected as a change.
 func (c *Changes) CurrentPerson(o *Organization, n directory.Number) *Person {
 	user, ok := o.UserByNumber(n)
 	if !ok {
@@ -213,8 +213,8 @@ func (o *Organization) saveMembershipForFeed(group, member directory.Number) {
 	}
 }
 
-// canRecordAsJoined reports whether a new membership can be recorded in Changes.Joined. Doing so is cheaper than
-// calling saveMembershipForFeed.
+// canRecordAsJoined reports whether a new membership can be recorded in Changes.Joined, which is cheaper than calling
+// saveMembershipForFeed.
 func (o *Organization) canRecordAsJoined(group, member directory.Number) bool {
 	if o.changes == nil {
 		return true

@@ -52,7 +52,7 @@ func countIf[T any](seq iter.Seq[T], match func(T) bool) int {
 
 type checker struct {
 	err              error
-	regionWideCounts map[any]int // expected size of each region-wide index; a hash index is keyed by its table
+	regionWideCounts map[any]int // expected size of each region-wide index; the map key is the index or, for a hash index, its table
 }
 
 func (c *checker) assert(ok bool, format string, args ...any) {
@@ -65,7 +65,7 @@ func (c *checker) assertCount(label string, got, want int) {
 	c.assert(got == want, "%s: count is %d, but a scan found %d", label, got, want)
 }
 
-// assertIndexed checks that looking up the record in the index t returns that same record.
+// assertIndexed checks that looking up a record in the given index returns that same record.
 func assertIndexed[P any](c *checker, label any, t tree.Of[P], record P) {
 	found, ok := t.Get(record)
 	c.assert(ok && any(found) == any(record), "index %v has a missing or stale record", label)

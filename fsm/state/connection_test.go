@@ -140,7 +140,7 @@ func TestConnectionQueries_returnStoredRecords(t *testing.T) {
 	}
 }
 
-// For each domain, this test checks which connection is selected and which connections are authoritative. The
+// Each case checks which connection is selected for a domain and which connections are authoritative for it. The
 // organization owns the domains a.example through d.example.
 func TestConnectionForDomain(t *testing.T) {
 	s := New(testIdentity)

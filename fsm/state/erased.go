@@ -98,8 +98,8 @@ func (t *tables) IsErasedIdentity(org directory.OrganizationID, referenceID, sci
 // IsNameErasedSince reports whether a name belonged to a user who was erased at or after the given time. The name is a
 // case-folded user name or email address. The result is false if the name is in use again.
 //
-// Nodes write failures and refusals in batches, so a log row about a user can reach the ledger after that user was
-// erased. Use this method to detect such rows.
+// Use this method to detect log rows that arrive after their user was erased. This can happen because nodes log failed
+// requests and refused sign-ins in batches.
 func (t *tables) IsNameErasedSince(o *Organization, name string, since directory.Time) bool {
 	return t.isErasedSince(o.record.ID, erasedName, name, since) && o.earliestEmailUse(name) == notShared
 }
@@ -126,9 +126,9 @@ func (t *tables) erasuresOf(org directory.OrganizationID) iter.Seq[*directory.Er
 	return tree.TakeWhile(rows, func(e *directory.ErasedUser) bool { return e.Organization == org })
 }
 
-// DropErasures deletes an organization's erasure records. It is called when the organization leaves the cluster, and
-// when it arrives from another cluster with its own records in the archive. A test copy has the same IDs as the
-// original organization, so the two must not share erasure records.
+// DropErasures deletes an organization's erasure records. It is called when the organization leaves the cluster. It is
+// also called when the organization arrives from another cluster, because the archive contains its own erasure records.
+// A test copy has the same IDs as the original organization, so the two must not share erasure records.
 func (s *State) DropErasures(org directory.OrganizationID) {
 	if s.hasErasures(org) {
 		erasedUsers.deleteAll(s, s.erasuresOf(org))
@@ -153,9 +153,9 @@ func (s *State) DropErasuresOfExistingUsers(o *Organization) {
 	}
 }
 
-// ScrubErasedUsersFromLogs scrubs the logs of an organization that was loaded from a backup. It removes the data of every
-// person who was erased after the backup was made, and uses the given newer view to identify them. The logs can mention
-// a person who is not a user in the backup, for example in a refused sign-in or a failed request.
+// ScrubErasedUsersFromLogs removes personal data from the logs of an organization that was loaded from a backup. It
+// uses the given view of the current ledger to find everyone who was erased after the backup was made. This includes
+// people who are not users in the backup, because a refused sign-in or a failed request can still mention them.
 func (o *Organization) ScrubErasedUsersFromLogs(now *View) {
 	if !now.hasErasures(o.record.ID) {
 		return

@@ -8,21 +8,21 @@ import (
 	"domicile/fsm/wire"
 )
 
-// erasure describes the erasure of one person. It is passed to each part of the state that is stored in a snapshot. The
+// erasure describes the erasure of one person. It is passed to every part of the state that snapshots include. Each
 // part must either remove the person's data or declare why it has nothing to remove.
 type erasure struct {
 	state        *State
 	organization *Organization
 	user         *directory.User
-	names        []personName // values that may identify the person in records that have no user ID
+	names        []personName // values used to recognize the person in records that have no user ID
 }
 
 // personName is a current or former value that identifies a person.
 type personName struct {
 	value         string
-	isLogin       bool           // the value is a user name or an email address
-	isDisplayName bool           // the value is only a display name, which need not be unique
-	sharedSince   directory.Time // from this time on, the value may also refer to another user
+	isLogin       bool           // whether the value is a user name or an email address
+	isDisplayName bool           // whether the value is only a display name, which need not be unique
+	sharedSince   directory.Time // time from which the value may also refer to another user, or notShared
 }
 
 // notShared is the value of sharedSince if no other user has the name.
@@ -99,13 +99,13 @@ func (e *erasure) addName(name personName, successor *directory.User) {
 	name.sharedSince = o.earliestEmailUse(key)
 	for other := range o.UsersByExternalID(text) {
 		name.sharedSince = min(name.sharedSince, other.Created)
-		break // Users are listed oldest first.
+		break // only the oldest user matters, and it is listed first
 	}
 	e.names = append(e.names, name)
 }
 
-// earliestEmailUse returns the earliest time at which an existing user could have had the given email address or user
-// name, which must be case-folded. If no user has it, the result is notShared.
+// earliestEmailUse returns the earliest time at which any existing user could have started using the given case-folded
+// email address or user name. It returns notShared if no existing user has it.
 func (o *Organization) earliestEmailUse(address string) directory.Time {
 	if o.record.AccountKind(address) != directory.AccountNone {
 		return 0
@@ -115,14 +115,14 @@ func (o *Organization) earliestEmailUse(address string) directory.Time {
 		since = holder.Created
 	}
 	for holder := range o.UsersByEmail(address) {
-		return min(since, holder.Created) // Users are listed oldest first.
+		return min(since, holder.Created) // only the oldest user matters, and it is listed first
 	}
 	return since
 }
 
-// refersToPerson reports whether a name in a record refers to the erased person. The at argument is when the record was
-// written. The subject argument is the user that the record is about, if any. If the subject is a different user, that
-// user's own current and former names never match.
+// refersToPerson reports whether a name in a record refers to the erased person. The caller passes the time at which
+// the record was written and the ID of the user that the record is about, if any. In a record about another user, that
+// user's current and former names never match.
 func (e *erasure) refersToPerson(name personName, at directory.Time, subject directory.ResourceID) bool {
 	if other, ok := e.findOtherUser(subject); ok {
 		return name.sharedSince == notShared && !e.organization.userHasName(other, name.value)

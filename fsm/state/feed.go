@@ -129,7 +129,7 @@ func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 // addEvent adds a row to the region's feed and the organization's feed. If the organization was deleted, o must be nil.
 func (s *State) addEvent(o *Organization, row *directory.EventRow) {
 	tree.Set(&s.events.rows, row)
-	if o == nil || row.Kind.OutlivesOrganization() { // the organization's own feed omits these rows, even if the organization exists here again
+	if o == nil || row.Kind.OutlivesOrganization() { // An organization's feed never has rows that outlive it, even if it is recreated.
 		return
 	}
 	tree.Set(&o.events.rows, row)
@@ -204,7 +204,7 @@ func (s *State) trimRegionEvents() {
 	}
 	var oldest []*directory.EventRow
 	for row := range s.events.rows.All() {
-		if excess <= 0 || len(oldest) == 64*trimInterval { // if the size limit was lowered, spread the work over several calls
+		if excess <= 0 || len(oldest) == 64*trimInterval { // Cap the work per call, in case the size limit was lowered.
 			break
 		}
 		if row.Organization != "" && !row.Kind.OutlivesOrganization() {

@@ -5,8 +5,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Fork returns a writable copy of the view. The copy omits the results that are stored for deduplicating requests.
-// Writes to the copy do not affect the view or its other forks. The view can be read and forked concurrently.
+// Fork returns a writable copy of the view, without the stored results that deduplicate retried requests. Writes to the
+// copy do not affect the view or its other forks. The view can be read and forked concurrently.
 func (v *View) Fork() *State {
 	s := &State{tables: v.tables, touched: make(map[directory.OrganizationID]*Organization)}
 	s.results = dedup.Results{}
@@ -22,8 +22,8 @@ func (v *View) ForkOrganization(org *Organization) (*State, *Organization) {
 	return s, o
 }
 
-// RollBack discards everything that was written since the given view was published. That view must be the most recently
-// published one.
+// RollBack discards everything that was written since the given view was published. The caller must pass the most
+// recently published view.
 func (s *State) RollBack(to *View) {
 	results := s.results
 	*s = *to.Fork()

@@ -11,11 +11,11 @@ import (
 // Identity providers sometimes delete and recreate groups, so the ledger remembers deleted groups. A deleted group is
 // in one of three states:
 //
-//   - Waiting: a new group with the same externalId takes over the deleted group's team and mappings.
+//   - Waiting: if a new group is created with the same externalId, it inherits the deleted group's team and mappings.
 //   - Waiting with restored members: like Waiting, but the deleted group still grants access to those members and does
 //     not expire.
-//   - Replaced: a new group has taken over (see Successor). The record is used only to find the new group when access
-//     from an old loss is restored.
+//   - Replaced: a new group has taken over (see Successor). The record is kept only so that access restored from an old
+//     loss goes to the new group.
 
 var (
 	formerGroups = declareTable(table[*directory.FormerGroup]{
@@ -107,9 +107,9 @@ func (o *Organization) dropFormerGroup(former *directory.FormerGroup) {
 	}
 }
 
-// SaveFormerGroupTeamsForFeed saves the current state of the teams that belong to deleted groups. It must be called before
-// the group mappings change. A deleted group still has a team if it has restored members. Without this call, the feed
-// would have no event when such a team appears or disappears.
+// SaveFormerGroupTeamsForFeed records the current state of deleted groups' teams, so that the feed gets an event if one of
+// those teams appears or disappears. A deleted group still has a team if it has restored members. Call this method
+// before changing the group mappings.
 func (o *Organization) SaveFormerGroupTeamsForFeed() {
 	for former := range formerGroups.indexTree(o, formerByName).All() {
 		o.saveTeamForFeed(former.Group.Team)

@@ -32,8 +32,8 @@ func (o *Organization) formerNamesOf(user directory.ResourceID) iter.Seq[*direct
 	return formerNamesInTable(formerNames, o, user)
 }
 
-// RecordFormerNames compares a user's old record with the current one. It stores each user name, email address and
-// external ID that the user no longer has.
+// RecordFormerNames stores each user name, email address and external ID that is in a user's old record but not in the
+// current one.
 func (s *State) RecordFormerNames(o *Organization, old *directory.User) {
 	if s.level < wire.Level10 {
 		return

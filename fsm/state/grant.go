@@ -64,8 +64,8 @@ func (o *Organization) Grant(key *directory.Grant) (*directory.Grant, bool) {
 	return grants.get(o, key)
 }
 
-// IsInTeam reports whether a user is in a team for any reason other than an override. It ignores whether the user is
-// deactivated.
+// IsInTeam reports whether a user is in a team. A role override alone does not count as membership. Deactivated users
+// are treated as active.
 func (o *Organization) IsInTeam(user *directory.User, team directory.TeamID, now directory.Time) bool {
 	active := *user
 	active.Active = true

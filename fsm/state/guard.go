@@ -5,8 +5,9 @@ import (
 	"domicile/fsm/tree"
 )
 
-// This file counts the users who lost access within a sliding window, for directory.LossThresholds. The count includes all
-// losses in the window, so that a mass removal is detected even if it is split across two losses.
+// This file counts the users who lost access within a sliding time window. directory.LossThresholds uses the count to detect
+// mass removals. The count covers all losses in the window, so a removal is detected even if it is split across two
+// losses.
 
 type lossGuard struct {
 	recent       tree.Of[recentLoss] // ordered by user

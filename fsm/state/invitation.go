@@ -45,8 +45,9 @@ func (s *State) DropInvitation(o *Organization, user directory.ResourceID) {
 	Invitations.Delete(o, &directory.Invitation{User: user})
 }
 
-// RemoveInvitedUser erases an invited user who never signed in. The person did not request the erasure, so an import may
-// still add the person later. If another user is about to replace the invited user, pass that user as the successor.
+// RemoveInvitedUser erases an invited user who never signed in. Unlike an erasure that the person requested, this does
+// not prevent a later import from adding the person. If another user is about to replace the invited user, pass that
+// user as the successor.
 func (s *State) RemoveInvitedUser(o *Organization, user, successor *directory.User) {
 	s.DeleteUser(o, user)
 	s.DeleteStaleCredentials(o, user.UserNameKey)

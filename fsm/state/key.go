@@ -73,8 +73,8 @@ func (t *tables) CreatorsOf(key *directory.Key) []string {
 	return slices.Concat(key.Creators, chain)
 }
 
-// KeyFieldsForRestore returns the fields needed to recreate a key in a ledger at the given level. The key must come from this
-// view. The fields include the key's original creators, so that the caller who restores the key does not become its
+// KeyFieldsForRestore returns the fields needed to recreate a key in a ledger at the given level. The key must come
+// from this view. The fields preserve the key's original creators, so that restoring a key does not make the caller its
 // creator.
 func (t *tables) KeyFieldsForRestore(key *directory.Key, level uint64) directory.KeyFields {
 	fields := key.KeyFields

@@ -64,8 +64,8 @@ func (o *Organization) Loss(seq uint64) (*directory.Loss, bool) {
 	return o.losses.all.Get(&directory.Loss{Seq: seq})
 }
 
-// OngoingLoss returns the ongoing loss, if any, that a new revocation belongs to. The arguments are the time and the actor
-// of the revocation.
+// OngoingLoss returns the loss to which a revocation by the given actor at the given time should be added. It returns
+// false if no such loss is still open.
 func (o *Organization) OngoingLoss(now directory.Time, actor string) (*directory.Loss, bool) {
 	for loss := range o.Losses() {
 		if loss.IsContinuedBy(now, actor) {
@@ -140,9 +140,9 @@ func (o *Organization) AddLossFact(loss *directory.Loss, fact directory.LossFact
 	}
 }
 
-// SweepLosses drops expired facts. If there are too many facts or steps, it also drops the oldest facts. The limit
-// argument caps the number of facts dropped per call. An expired loss is deleted once it has no facts left, unless
-// restored access still refers to it.
+// SweepLosses drops expired facts. If there are too many facts or steps, it also drops the oldest facts. Each call
+// drops no more facts than the given limit. An expired loss is deleted once it has no facts left, unless restored
+// access still refers to it.
 func (o *Organization) SweepLosses(limit int, now directory.Time) {
 	for range limit {
 		oldest, ok := o.losses.facts.Min()

@@ -11,7 +11,7 @@ import (
 // This file defines the snapshot format of losses. Each loss has its own frame. Each organization also has one frame
 // for its restored memberships and recent losses.
 
-// lossFrame is a loss with its facts, in order.
+// lossFrame is the snapshot form of a loss and its sorted facts.
 type lossFrame struct {
 	directory.Loss
 	users, groups []directory.Number

@@ -100,9 +100,8 @@ func (o *Organization) CountMembersUpTo(group directory.Number, limit int) int {
 	return n
 }
 
-// AddMember adds a member to a group and reports whether the membership is new. The since argument is the start of the
-// membership in Unix seconds. If the member has a restored membership in the group, AddMember removes it, because it is
-// now redundant.
+// AddMember adds a member to a group and reports whether the membership is new. The start time is in Unix seconds. If
+// the member also has a restored membership in the group, that membership becomes redundant and is removed.
 func (o *Organization) AddMember(group, member directory.Number, since uint32) bool {
 	joins := o.canRecordAsJoined(group, member)
 	if !joins && !o.IsMember(group, member) {

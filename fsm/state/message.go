@@ -57,8 +57,8 @@ func (t *tables) Messages() iter.Seq[*directory.Message] { return messages.all(t
 // MessageCount returns the number of undelivered outbox messages.
 func (t *tables) MessageCount() int { return messages.Count(t) }
 
-// AddMessage appends a message to the outbox, with the current seq and time. If the outbox is full, it drops the oldest
-// message.
+// AddMessage stamps a message with the current seq and time and appends it to the outbox. If the outbox is full, the
+// oldest message is dropped.
 func (s *State) AddMessage(message directory.Message) {
 	message.Seq = s.seq
 	message.Ordinal = 0
@@ -84,8 +84,8 @@ func (s *State) dropOrganizationMessages(id directory.OrganizationID) {
 	messages.deleteFunc(s, func(m *directory.Message) bool { return m.Organization == id && m.Kind != directory.MessageLogout })
 }
 
-// sweepMessages deletes expired messages. It keeps the messages of the latest command, so that no message position is
-// reused.
+// sweepMessages deletes expired messages. It keeps the messages that the current command added, so that their IDs are
+// not reused.
 func (s *State) sweepMessages() {
 	for range maxSweep {
 		message, ok := messages.first(s)

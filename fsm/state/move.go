@@ -10,7 +10,8 @@ import (
 	"domicile/fsm/tree"
 )
 
-// These tables refer to organizations that may not be in this cluster, so their organization function is nil.
+// The records in these tables can refer to organizations outside this cluster, so the tables leave the "organization"
+// field nil.
 var (
 	// Moves holds the latest move of each organization.
 	Moves = declareTable(table[*directory.Move]{
@@ -57,8 +58,8 @@ func (t *tables) FrozenOrganizationCount() int {
 }
 
 // LatestOutboundMove returns the latest move of an organization that has left this cluster. The name can be an
-// organization ID, a slug, a domain or a connection ID. It returns false if an organization in this cluster has that
-// ID, slug or domain.
+// organization ID, a slug, a domain or a connection ID. The result is false if an organization in this cluster now has
+// that ID, slug or domain.
 func (t *tables) LatestOutboundMove(name string) (last *directory.Move, found bool) {
 	_, id := t.Organization(directory.OrganizationID(name))
 	_, slug := t.OrganizationBySlug(name)

@@ -26,13 +26,13 @@ type Organization struct {
 	memberGroups       tree.Of[memberGroup] // ordered by (member, group)
 
 	sets           recordSets  // the organization's records, one set per table
-	parentSets     *recordSets // the region's sets, which hold the region-wide indexes; used only for writing
+	parentSets     *recordSets // the region's record sets; used only to update the region-wide indexes
 	schemasVersion uint64      // seq of the last command that wrote or deleted a schema
 
 	audit  auditLog
 	sync   syncLog
 	access accessState
-	names  tree.SearchIndex    // searchable names of users, by number
+	names  tree.SearchIndex    // search index of user names, keyed by user number
 	sorted tree.Of[sortedName] // users in name order
 	losses lossHistory
 	feed   feed
@@ -233,8 +233,8 @@ func (o *Organization) FilterExisting(numbers []directory.Number) []directory.Nu
 	return existing
 }
 
-// FilterProvisioned filters a list of user numbers. It keeps only active users who get access from the identity
-// provider's groups. The input must be sorted in ascending order.
+// FilterProvisioned returns the numbers that belong to active users who get their access from the identity provider's
+// groups. The input must be sorted in ascending order.
 func (o *Organization) FilterProvisioned(numbers []directory.Number) (provisioned []directory.Number) {
 	for source := directory.SourceSCIM; source <= directory.SourceJIT; source++ {
 		if o.access.rules.GroupsApplyTo(&directory.User{Source: source}) {

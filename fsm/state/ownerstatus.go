@@ -32,7 +32,7 @@ func (o *Organization) OwnerStatus(id directory.ResourceID, now directory.Time) 
 	return s
 }
 
-// restoredUserFacts extends an organization with the memberships that a deleted user would regain if restored.
+// restoredUserFacts wraps an organization and adds the group memberships that a deleted user would regain if restored.
 type restoredUserFacts struct {
 	*Organization
 	groups []directory.Number

@@ -81,7 +81,7 @@ func groupFields(f wire.Fields, g *groupFrame) {
 	}
 }
 
-// groupFrame is a group with its members, in order.
+// groupFrame is the snapshot form of a group and its sorted members.
 type groupFrame struct {
 	directory.Group
 	members []directory.Number

@@ -86,8 +86,7 @@ func (o *Organization) TrimReferences() {
 	}
 }
 
-// eraseReference deletes the reference ID of an erased user. The ID still appears in the events for the current
-// command.
+// eraseReference deletes the reference ID of an erased user. The current command's events still include the ID.
 func eraseReference(t *table[*directory.Reference], e *erasure) {
 	o := e.organization
 	if old, had := t.Delete(o, &directory.Reference{Kind: directory.ReferenceUser, ID: string(e.user.ID)}); had &&

@@ -20,8 +20,8 @@ func (t *tables) LatestBackup() *directory.Backup { return t.backup }
 func (s *State) PutLatestBackup(backup *directory.Backup) { s.backup = backup }
 
 // BootstrappedAt returns the time when the ledger was bootstrapped, or 0 if that was before level 9. The time never
-// changes, even across a restore. It therefore distinguishes two ledgers with the same cluster ID. For example, nodes
-// that have lost their data may bootstrap a new, empty ledger with the old ID.
+// changes, even across a restore, so it distinguishes two ledgers that share a cluster ID. That can happen when nodes
+// lose their data and bootstrap a new, empty ledger.
 func (t *tables) BootstrappedAt() directory.Time { return t.founded }
 
 // SetBootstrappedAt records when the ledger was bootstrapped.
@@ -31,8 +31,8 @@ func (s *State) SetBootstrappedAt(at directory.Time) { s.founded = at }
 // stays in quiet mode and sends nothing until an operator confirms that it is the live region.
 func (t *tables) QuietSince() directory.Time { return t.quiet }
 
-// WithQuietSince returns a copy of the view that has been in quiet mode since the given time. If the time is 0, the copy is
-// not in quiet mode. Backups and digests use WithQuietSince(0), so that a fully restored region has the same digest as the
+// WithQuietSince returns a copy of the view with the start of quiet mode set to the given time. A time of 0 turns quiet
+// mode off. Backups and digests use WithQuietSince(0), so that a fully restored region has the same digest as the
 // original.
 func (v *View) WithQuietSince(since directory.Time) *View {
 	clone := *v
@@ -71,8 +71,8 @@ func (t *tables) IsNodeRemoved(name string) bool {
 	return known && node.Removed != 0
 }
 
-// PutKnownNode adds or replaces a node record. If there are too many records, it deletes the one with the oldest
-// removal time.
+// PutKnownNode adds or replaces a node record. If there are too many records, it deletes the record of the node that
+// was removed earliest.
 func (s *State) PutKnownNode(node *directory.KnownNode) {
 	knownNodes.Put(s, node)
 	if knownNodes.Count(s) <= directory.MaxKnownNodes {

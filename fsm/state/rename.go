@@ -30,7 +30,8 @@ func (o *Organization) PlanRenames() (renames []directory.UserRename, collisions
 	return renames, collisions
 }
 
-// findUnrenamedUser returns the user who has the given name and would not be renamed, or nil.
+// findUnrenamedUser returns the user with the given name. It returns nil if there is no such user or if that user would
+// be renamed.
 func (o *Organization) findUnrenamedUser(name string) *directory.User {
 	holder, ok := o.UserByName(name)
 	if !ok {

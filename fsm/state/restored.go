@@ -69,10 +69,10 @@ func (o *Organization) HasRestoredMembers(group directory.Number) bool {
 
 // TargetGroupForRestore returns the group in which a lost membership can be restored. It returns false in these cases:
 //
-//   - The user is a member again.
+//   - The user has rejoined the group.
 //   - The membership has already been restored.
 //   - The group is no longer known.
-//   - The mappings now refer to a different group instead.
+//   - A different group has taken its place in the group mappings.
 func (o *Organization) TargetGroupForRestore(fact directory.LossFact) (directory.Number, bool) {
 	group, known := o.ResolveGroup(fact.Group)
 	if !fact.IsMembership() || !known || o.IsMember(group.Number, fact.User) {
@@ -83,8 +83,7 @@ func (o *Organization) TargetGroupForRestore(fact directory.LossFact) (directory
 	return group.Number, !has && (!taken || holder.Number == group.Number)
 }
 
-// RestoreMembership restores a group membership from a loss. The since argument is the start of the membership in Unix
-// seconds.
+// RestoreMembership restores a group membership from a loss. The membership's start time is in Unix seconds.
 func (o *Organization) RestoreMembership(loss uint64, user, group directory.Number, since uint32) {
 	o.addRestoredMembership(restoredMembership{user, group, loss, since})
 	o.setHasRestoredMembers(group, true)
@@ -114,8 +113,8 @@ func (o *Organization) RemoveRestoredMembership(user, group directory.Number) bo
 	return true
 }
 
-// RemoveMembershipsRestoredFrom removes the user's memberships that were restored from the given loss. Pass 0 to match any
-// loss. It reports whether any membership was removed.
+// RemoveMembershipsRestoredFrom removes the user's memberships that were restored from the given loss. A loss of 0
+// selects all losses. It reports whether any membership was removed.
 func (o *Organization) RemoveMembershipsRestoredFrom(loss uint64, user directory.Number) (removed bool) {
 	rows := tree.TakeWhile(tree.From(o.losses.restored, restoredMembership{user: user}), func(row restoredMembership) bool {
 		return row.user == user
@@ -152,8 +151,8 @@ func (o *Organization) updateRestoredGrantCounts(grant *directory.Grant, delta i
 // HasRestoredGrants reports whether any grant was restored from a loss.
 func (o *Organization) HasRestoredGrants() bool { return o.losses.restoredGrants > 0 }
 
-// DropRestoredGrants removes the user's grants that were restored from the given loss. Pass 0 to match any loss. A
-// grant is removed only if the match function returns true for it. The result reports whether any grant was removed.
+// DropRestoredGrants removes the user's grants that were restored from the given loss and satisfy the match function. A
+// loss of 0 selects all losses. It reports whether any grant was removed.
 func (s *State) DropRestoredGrants(
 	o *Organization, loss uint64, user directory.Number, match func(*directory.Grant) bool,
 ) (removed bool) {

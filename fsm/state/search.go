@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/tree"
 )
 
-// searchableText returns the searchable text for a user: all spellings of the user's case-folded names and email addresses.
+// searchableText joins all spellings of a user's case-folded names and email addresses into one string for searching.
 // It omits values that are substrings of earlier ones. The text is never written to the log or to snapshots, because
 // nodes with different Unicode tables may fold it differently.
 func searchableText(user *directory.User) string {
@@ -67,8 +67,8 @@ func (o *Organization) CandidateUsersForQuery(source directory.Source, query str
 	}
 }
 
-// IsInAnyGroup reports whether a user or group is a member of any group. It is called on every read, so it performs only
-// a single lookup.
+// IsInAnyGroup reports whether a user or group is a member of any group. It is called on every read and costs only one
+// lookup.
 func (o *Organization) IsInAnyGroup(member directory.Number) bool {
 	row, ok := o.memberGroups.FirstAtOrAfter(memberGroup{member: member})
 	return ok && row.member == member

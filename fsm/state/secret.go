@@ -22,8 +22,8 @@ func (t *tables) Secrets(owner directory.OrganizationID) (all []directory.Secret
 	return slices.DeleteFunc(all, func(s directory.Secret) bool { return len(*s.Sealed) == 0 })
 }
 
-// SecretOwners returns the IDs under which secrets can be stored. The result includes "" for the region, the ID of
-// every organization, and the IDs of moved organizations that still have a webhook in this cluster.
+// SecretOwners returns the organization IDs under which secrets can be stored. The result includes every organization
+// in this cluster, every moved organization that still has a webhook here, and "" for the region itself.
 func (t *tables) SecretOwners() []directory.OrganizationID {
 	all := []directory.OrganizationID{""}
 	for o := range t.Organizations() {

@@ -14,7 +14,7 @@ import (
 // consistent, but do not validate changes. The FSM must do that first.
 type State struct {
 	tables
-	// organizations that were copied for writing since the last Publish
+	// touched holds the organizations that have been copied for writing since the last Publish.
 	touched        map[directory.OrganizationID]*Organization
 	pendingChanges map[directory.OrganizationID]*Changes // changes since the last AddEvents
 	deleted        []*directory.Organization             // organizations deleted since the last TakeDeletedOrganizations
@@ -162,7 +162,7 @@ func (o *Organization) NextNumber() directory.Number {
 	return n
 }
 
-// PutUser adds or replaces a user. The old argument is the record to replace, or nil for a new user.
+// PutUser adds or replaces a user. Pass the record being replaced as old, or nil if the user is new.
 func (o *Organization) PutUser(old, user *directory.User) {
 	if old != nil {
 		o.unindexUser(old, user)
@@ -254,8 +254,8 @@ func (s *State) DeleteUser(o *Organization, user *directory.User) {
 	o.users.Delete(user)
 }
 
-// PutGroup adds or replaces a group, and sets group.Team. The old argument is the record to replace, or nil for a new
-// group.
+// PutGroup adds or replaces a group, and sets group.Team. Pass the record being replaced as old, or nil if the group is
+// new.
 func (o *Organization) PutGroup(old, group *directory.Group) {
 	if old != nil && old.DisplayNameKey != group.DisplayNameKey {
 		tree.Delete(&o.groupsByName, old)

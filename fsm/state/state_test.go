@@ -287,7 +287,7 @@ func TestRestore_rejectsInvalidSnapshots(t *testing.T) {
 }
 
 // FuzzRestore checks that malformed snapshots never cause a panic. If the restored state is consistent, it must also
-// survive another snapshot and restore.
+// survive a snapshot round trip.
 func FuzzRestore(f *testing.F) {
 	s, _ := newSampleState(f)
 	data := takeSnapshot(f, s)
@@ -336,7 +336,7 @@ func TestStoredResult(t *testing.T) {
 			t.Fatalf("at time 300, request %d: remembered = %v, result = %q", i, ok, row.Result)
 		}
 	}
-	s.BeginEntry(50_000) // removes at most 32,768 results at a time
+	s.BeginEntry(50_000) // each call removes at most 32,768 expired results
 	if _, ok := s.StoredResult(id(33_067)); ok {
 		t.Error("request 33067 is still remembered")
 	}

@@ -7,10 +7,9 @@ import (
 	"domicile/fsm/tree"
 )
 
-// syncIndex indexes the rows of a sync log by the values that they mention. Only erasures need the index, so it is
-// updated only when an erasure runs. It therefore does not slow down writes, and uses no memory until an organization's
-// first erasure. The index is not stored in snapshots. The result of an erasure does not depend on how many rows were
-// already indexed.
+// syncIndex finds the sync log rows that mention a value. Only erasures use the index, so it is updated lazily when an
+// erasure runs. As a result, it does not slow down writes and uses no memory until an organization's first erasure. The
+// index is not stored in snapshots. An erasure has the same result no matter how many rows were already indexed.
 type syncIndex struct {
 	mentions tree.Of[syncMention]
 	seq      uint64 // Rows before (seq, ordinal) have been indexed.
@@ -91,9 +90,8 @@ func (l *syncLog) namesOf(user directory.ResourceID) (names []string) {
 	return slices.Compact(names)
 }
 
-// eraseFromSyncLog anonymizes the rows about an erased person. If a row only mentions the person, the request stored in
-// that row is removed. The function needs the person's SCIM ID, so the sync log must come before Imports in
-// organizationParts.
+// eraseFromSyncLog anonymizes the rows about an erased person. Rows that merely mention the person lose their stored
+// request. It needs the person's SCIM ID, so the sync log must come before Imports in organizationParts.
 func eraseFromSyncLog(e *erasure) {
 	if !e.isFullErasure() {
 		return
@@ -113,8 +111,8 @@ func eraseFromSyncLog(e *erasure) {
 			case subject != "" || row.Resource == "Group":
 				row.RedactMention(key)
 			case (name.isDisplayName || name.value == id) && row.Name != "" && directory.SearchKey(row.Name) != key:
-				// The request is about another user, such as one who has the same display name or whose manager is the
-				// erased person.
+				// The request is about another user, for example one who shares the erased person's display name or
+				// reports to that person.
 				row.RedactMention(key)
 			default: // The request is not tied to a user, as with a failed POST or a search.
 				row.Anonymize()
@@ -172,7 +170,7 @@ func (t *tables) RedactErasedUsers(o *Organization, row *directory.SyncRow) {
 	}
 	for _, key := range row.SearchKeys() {
 		switch {
-		case isErased(directory.ResourceID(key)): // The ID may be kept, but the request may also contain the person's name.
+		case isErased(directory.ResourceID(key)): // The ID itself is harmless, but the request may also contain the person's name.
 			row.DropRequest()
 		case row.Changed || !t.IsNameErasedSince(o, key, row.At):
 		case row.Resource == "Group" || o.IsIDInUse(row.ID) && directory.SearchKey(row.Name) != key:

@@ -13,8 +13,8 @@ import (
 // table declares a kind of record, including its indexes and its expiry. Generic code uses the declaration to write,
 // delete, check, sweep, snapshot and erase records, and to delete organizations.
 //
-// A region table keeps all of its records in the region's store. An organization table keeps each organization's
-// records in that organization's store, but may also have region-wide indexes.
+// A region table stores all of its records in the region. An organization table stores each record in its organization,
+// but may also have region-wide indexes.
 //
 // P is a pointer to the record type, so that the compiler generates the code once instead of once per record type.
 type table[P any] struct {
@@ -35,8 +35,8 @@ type table[P any] struct {
 
 	outlivesOrganization bool // whether records are kept after their organization is deleted
 
-	// Every table must set exactly one of these fields. onErase receives the table as an argument, because a
-	// declaration cannot refer to its own variable.
+	// Every table must set exactly one of onErase and nothingToErase. The table is passed to onErase because a
+	// variable's initializer cannot refer to the variable itself.
 	onErase        func(t *table[P], e *erasure) // removes the data of an erased person
 	nothingToErase string                        // explains why the table has no personal data to remove
 
@@ -93,7 +93,7 @@ type recordSet[P any] struct {
 	rows    tree.Of[P]
 	indexes []tree.Of[P] // one tree for each entry in table.indexes, in the same order
 	hashes  tree.Of[hashRow]
-	written uint64 // result of tree.PublishCount at the time this copy was created
+	written uint64 // value of tree.PublishCount when this copy was created
 }
 
 // hashRow is an entry in a hash index. It stores the hash next to the record, so that a lookup needs only the hash.
@@ -145,8 +145,8 @@ func (t *table[P]) readOnlySet(r *recordSets) *recordSet[P] {
 // writableSet returns the table's record set in r for writing. If a published view may share the set, the set is copied
 // first.
 //
-// The result is valid only until the next call. A dry run in another goroutine may publish a view at any time, and the
-// next call would then replace the set with a copy.
+// Do not use the result after calling writableSet again. A dry run in another goroutine can publish a view at any time,
+// in which case the next call replaces the set with a copy.
 func (t *table[P]) writableSet(r *recordSets) *recordSet[P] {
 	s, ok := r[t.frame].(*recordSet[P])
 	switch now := tree.PublishCount(); {
@@ -183,8 +183,8 @@ func (t *table[P]) Put(st writableStore, record P) {
 	}
 }
 
-// Delete removes a record, returns it, and reports whether it existed. Only the primary key fields of the key argument
-// need to be set.
+// Delete removes the record that has the same primary key as the given one. It returns the removed record and reports
+// whether it existed. Only the primary key fields need to be set.
 func (t *table[P]) Delete(st writableStore, key P) (old P, had bool) {
 	if old, had = t.get(st, key); had {
 		tree.Delete(&t.writableSet(st.ownSets()).rows, key)
@@ -263,7 +263,7 @@ func (t *table[P]) deleteFunc(st writableStore, match func(P) bool) {
 
 func (t *table[P]) get(st store, key P) (P, bool) { return t.readOnlySet(st.ownSets()).rows.Get(key) }
 
-// first and last return the first and last record in primary key order.
+// first returns the record with the smallest primary key. The last method returns the record with the largest.
 func (t *table[P]) first(st store) (P, bool) { return t.readOnlySet(st.ownSets()).rows.Min() }
 func (t *table[P]) last(st store) (P, bool)  { return t.readOnlySet(st.ownSets()).rows.Max() }
 
@@ -289,7 +289,7 @@ func (t *table[P]) indexTree(st store, idx *index[P]) tree.Of[P] {
 	return t.readOnlySet(st.ownSets()).indexes[idx.position]
 }
 
-// firstExpired returns the record that expires first, and reports whether it has expired by now.
+// firstExpired returns the record with the earliest expiry and reports whether it has expired at the given time.
 func (t *table[P]) firstExpired(region *tables, now directory.Time) (P, bool) {
 	first, ok := t.indexTree(region, t.byExpiry).Min()
 	return first, ok && now >= t.expiry(first)
@@ -298,9 +298,9 @@ func (t *table[P]) firstExpired(region *tables, now directory.Time) (P, bool) {
 // maxSweep is the maximum number of expired records that one log entry removes from a table.
 const maxSweep = 256
 
-// sweepExpired removes expired records from a table, in order of expiry. If an expire function is given, sweep calls it with
-// each record and its organization, and that function must delete the record. Otherwise, sweep deletes the records
-// itself.
+// sweepExpired removes expired records from a table, in order of expiry. If the expire callback is not nil, sweep passes it
+// each record and the record's organization, and the callback must delete the record. Otherwise, sweep deletes the
+// records itself.
 func sweepExpired[P any](s *State, t *table[P], expire func(o *Organization, record P)) {
 	for range maxSweep {
 		record, ok := t.firstExpired(&s.tables, s.at)

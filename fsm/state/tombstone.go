@@ -21,8 +21,8 @@ var tombstones = declareTable(table[*directory.Tombstone]{
 	nothingToErase: "It contains only numbers and hashes.",
 })
 
-// Tombstone returns a copy of an organization's tombstone. A time field is 0 if the corresponding event has not
-// occurred.
+// Tombstone returns a copy of an organization's tombstone, which records events such as its deletion or its arrival
+// from another cluster. The time of an event that has not occurred is 0.
 func (t *tables) Tombstone(id directory.OrganizationID) *directory.Tombstone {
 	blank := &directory.Tombstone{Organization: id}
 	if stored, ok := tombstones.get(t, blank); ok {
@@ -37,8 +37,8 @@ func (s *State) RecordArrival(id directory.OrganizationID) {
 	tombstones.Put(s, &directory.Tombstone{Organization: id, Arrived: s.at})
 }
 
-// RecordAbandonedMove records that a move to this cluster was abandoned. This marks any final archives from that move as
-// outdated.
+// RecordAbandonedMove records that a move to this cluster was abandoned. Any final archive that was created for that move is
+// then considered outdated.
 func (s *State) RecordAbandonedMove(id directory.OrganizationID) {
 	t := s.Tombstone(id)
 	t.Discarded = s.at
@@ -80,8 +80,9 @@ func (o *Organization) UserFingerprint(u *directory.User) directory.Hash {
 	return o.fingerprint(append([]string{"user", string(u.ID), strconv.Itoa(int(u.Source)), u.UserNameKey}, u.Emails...)...)
 }
 
-// addTombstoneDetails adds the organization's safeguards and fingerprints to a tombstone. If the organization is later
-// restored from a backup instead of a saved copy, these details show which parts of the backup are outdated.
+// addTombstoneDetails adds the organization's security settings and fingerprints to a tombstone. If the organization is
+// later restored from a backup rather than from the copy saved at deletion, these details show which parts of the
+// backup are outdated.
 func (s *State) addTombstoneDetails(t *directory.Tombstone, o *Organization) {
 	org := o.record
 	t.Original = !o.IsTestCopy()
@@ -108,8 +109,8 @@ func (s *State) addTombstoneDetails(t *directory.Tombstone, o *Organization) {
 	}
 }
 
-// PutTombstone is called before an organization is deleted. It records which users and credentials have access to the
-// organization, and the name of the saved copy, if there is one.
+// PutTombstone stores a tombstone for an organization that is about to be deleted. The tombstone records which users
+// and credentials have access, and the name of the organization's saved copy, if any.
 func (s *State) PutTombstone(o *Organization, copyName string, frozen uint64) {
 	t := &directory.Tombstone{
 		Organization: o.record.ID,

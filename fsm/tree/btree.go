@@ -13,7 +13,7 @@ import (
 type bTree[T any] struct {
 	items               *btree.BTreeG[T] // not embedded, because the compiler would generate a wrapper for each of its methods
 	setHint, deleteHint btree.PathHint
-	published           uint64 // value of the publications counter when this copy was created
+	published           uint64 // value of PublishCount when this copy was created
 }
 
 // degree is half the maximum number of items in a node. Smaller nodes make writes cheaper, because the first write
@@ -25,8 +25,8 @@ func New[T any](less func(a, b T) bool) Of[T] {
 	return &bTree[T]{items: btree.NewBTreeGOptions(less, btree.Options{Degree: degree, NoLocks: true})}
 }
 
-// copyMu ensures that only one tree is copied at a time, because copying modifies a marker in the original tree.
-// Readers do not use that marker, so they need no lock.
+// copyMu serializes tree copies, because copying a tree writes to an internal field of the original. Readers do not use
+// that field, so they need no lock.
 var copyMu sync.Mutex
 
 func (t *bTree[T]) copyIfPublished() Of[T] {

@@ -71,8 +71,8 @@ func (s *SearchIndex) Fill(lines iter.Seq2[directory.Number, string]) {
 	}
 }
 
-// Candidates iterates over the numbers of the lines that may match the query, starting after line n. It searches whole
-// blocks, so the result includes all matches and some false positives.
+// Candidates iterates over the numbers of the lines that may match the query, starting after line n. It yields every
+// line in a matching block, so the result includes all matches and some false positives.
 func (s *SearchIndex) Candidates(query string, n directory.Number) iter.Seq[directory.Number] {
 	return func(yield func(directory.Number) bool) {
 		for block := range From(s.blocks, textBlock{number: (n + 1) / linesPerBlock}) {

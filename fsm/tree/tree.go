@@ -11,9 +11,9 @@ import (
 // their nodes. After Publish, writing to one copy leaves the other unchanged. A set is safe for concurrent reads as
 // long as no goroutine writes to it.
 //
-// The compiler regenerates all methods of a generic type in every package that can reach the type. Here, that would be
-// every package that uses a state.View. To keep the build fast, tree.Of is therefore an interface, and Set, Delete,
-// From and Fill are functions rather than methods.
+// The compiler regenerates all methods of a generic type in every package that can reach the type, which here means
+// every package that uses a state.View. To keep the build fast, tree.Of is an interface, and Set, Delete, From and Fill
+// are functions rather than methods.
 type Of[T any] interface {
 	Len() int
 	Get(key T) (T, bool)

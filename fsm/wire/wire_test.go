@@ -172,8 +172,8 @@ func FuzzWire(f *testing.F) {
 	})
 }
 
-// reencodeFields reads fields from r and writes them to a new Writer. It returns each field's encoding and the Writer,
-// or nil for both if the input is malformed. The plan argument lists the field types.
+// reencodeFields reads fields of the planned types from r and writes them to a new Writer. It returns each field's
+// encoding and the Writer, or nil for both if the input is malformed.
 func reencodeFields(plan []byte, r *wire.Reader) ([]string, *wire.Writer) {
 	w := wire.NewWriter(nil)
 	fields := []string{}

@@ -107,7 +107,7 @@ func TestLimiter_limitsNumberOfBuckets(t *testing.T) {
 	}
 }
 
-// A rejection is delayed only as long as the client stays connected. At most maxDelayed rejections are delayed at a
+// The delay before a rejection ends early if the client disconnects. At most maxDelayed rejections are delayed at a
 // time.
 func TestLimiter_delaysRejections(t *testing.T) {
 	l, _ := newTestLimiter()
@@ -130,7 +130,7 @@ func TestLimiter_delaysRejections(t *testing.T) {
 	cancel()
 	wg.Wait()
 	l.delayed.Add(maxDelayed)
-	if l.Admit(t.Context(), "acme", 1) == 0 { // returns immediately
+	if l.Admit(t.Context(), "acme", 1) == 0 { // too many rejections are already delayed, so this call returns immediately
 		t.Error("a request over the limit was allowed")
 	}
 	if n := l.delayed.Load(); n != maxDelayed {

@@ -35,12 +35,12 @@ var Outgoing = &Throttle{"outgoing", 2 * time.Second, 30}
 
 // NetworkKeys returns two rate limit keys for a client IP address: a network key and a site key.
 //
-// For IPv4, the network key is the address itself. For IPv6, the network key is the /64 prefix, which is the usual
-// allocation for one customer. The site key is the /48 prefix, because some customers control all 65,536 networks in a
-// /48.
+// For IPv4, the network key is the address itself and the site key is empty. For IPv6, the network key is the /64
+// prefix, which is the usual allocation for one customer. The site key is the /48 prefix, because some customers
+// control all 65,536 networks in a /48.
 //
-// For a loopback address, both keys are empty. The address may belong to an untrusted local proxy, in which case all
-// clients would share one limit.
+// For a loopback address, both keys are empty. The request may come from a local proxy that is not configured as
+// trusted, and limiting that address would make all clients share one limit.
 func NetworkKeys(ip string) (network, site string) {
 	address, err := netip.ParseAddr(ip)
 	switch address = address.Unmap().WithZone(""); {
@@ -58,7 +58,7 @@ func NetworkKeys(ip string) (network, site string) {
 	return prefix(64), prefix(48)
 }
 
-// siteLimitFactor multiplies the per-network rate limit to get the limit for an IPv6 site (a /48 prefix).
+// siteLimitFactor is the ratio of the rate limit for an IPv6 site (a /48 prefix) to the limit for a single network.
 const siteLimitFactor = 16
 
 // applyThrottle calls the check function (take or peek) for the client's network and then for its site. It returns how
@@ -91,8 +91,8 @@ func (l *Limiter) Charge(ip string, t *Throttle) time.Duration {
 	return wait
 }
 
-// Peek is like Charge, but does not count the request. Use it if a request is charged only after its outcome is known.
-// A result of zero or less means no wait.
+// Peek is like Charge, but does not count the request. Use it when the decision to count a request depends on its
+// outcome. A result of zero or less means no wait.
 func (l *Limiter) Peek(ip string, t *Throttle) time.Duration {
 	if l == nil {
 		return 0

@@ -17,8 +17,8 @@ import (
 	"domicile/text"
 )
 
-// Invoke parses the request path and calls run, passing it a function that decodes the input. After a long-running
-// operation, Invoke checks that the caller is still authorized.
+// Invoke parses the request's path parameters and calls the run callback, passing it a function that decodes the input.
+// After a long-running operation, Invoke checks that the caller is still authorized.
 func (r *Route) Invoke(
 	c *gin.Context, run func(ctx context.Context, call api.Call, read func(in any) error) (out any, err error),
 ) (any, error) {
@@ -33,7 +33,8 @@ func (r *Route) Invoke(
 	return out, err
 }
 
-// DecodeInput decodes the operation's input from the request body or the query string. The destination, in, must be a pointer.
+// DecodeInput decodes the operation's input from the request body or the query string. The destination must be a
+// pointer.
 func (r *Route) DecodeInput(c *gin.Context, in any) error {
 	switch {
 	case r.Request != nil:
@@ -87,7 +88,7 @@ func queryParameters(t reflect.Type) []Parameter {
 	return all
 }
 
-// readQuery validates the query parameters against the schema and decodes them. The destination, in, must be a pointer.
+// readQuery validates the query parameters against the schema and decodes them. The destination must be a pointer.
 func (s *Schema) readQuery(c *gin.Context, in any) error {
 	values, errs := s.parseQueryValues(c)
 	text, err := json.Marshal(values)

@@ -84,8 +84,8 @@ func RejectUnknownParameters(r *Route, all []*Route, run Handler) Handler {
 }
 
 // suggestRoute returns a hint for a client that put a path parameter in the query string. For example, for
-// /sessions?user=ID it suggests /users/{user}/sessions. The suggested route has the same method and the same last path
-// segment as r. The result is "" if there is no such route.
+// /sessions?user=ID it suggests /users/{user}/sessions. It looks for a route with the same method and last path segment
+// as r, and returns "" if there is none.
 func (r *Route) suggestRoute(all []*Route, name string) string {
 	end := r.Path[strings.LastIndexByte(r.Path, '/'):]
 	for _, other := range all {

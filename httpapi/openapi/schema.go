@@ -20,11 +20,11 @@ import (
 // Schema is the subset of JSON Schema 2020-12 that the API needs. It is used both in the OpenAPI document and to
 // validate request bodies. An object accepts only the fields in Properties, unless Open is set.
 type Schema struct {
-	nullable    bool               // for query parameters: an empty value counts as present
-	seconds     bool               // for integers: a duration string is also accepted
-	Text        string             `json:"-"` // for strings: the kind of text, which selects a parser from package text
+	nullable    bool               // if true, an empty query parameter is kept instead of being treated as missing
+	seconds     bool               // if true, an integer field also accepts a duration string
+	Text        string             `json:"-"` // selects the parser from package text that validates a string
 	Name        string             `json:"-"` // component name; empty for an inline schema
-	Open        bool               `json:"-"` // for objects: unknown fields are allowed, and are validated elsewhere
+	Open        bool               `json:"-"` // if true, an object accepts unknown fields, which are validated elsewhere
 	Type        Types              `json:"type,omitempty"`
 	Description string             `json:"description,omitempty"`
 	Format      string             `json:"format,omitempty"`
@@ -117,7 +117,7 @@ type validator struct {
 	errs []error
 
 	body       []byte
-	normalized []byte // a copy of body[:copied] in which the values are normalized
+	normalized []byte // the part of the body that has been copied so far, with normalized values
 	copied     int64
 }
 
@@ -189,8 +189,8 @@ func (checker *validator) validateValue(s *Schema, field string) error {
 	return nil
 }
 
-// replaceValue replaces the JSON value that was just read. The offset, after, must lie between the previous token and
-// the start of that value.
+// replaceValue replaces the JSON value that was just read. The search for the start of that value begins at the given
+// offset, which must lie between the previous token and the value.
 func (checker *validator) replaceValue(after int64, value any) {
 	start := after + int64(bytes.IndexAny(checker.body[after:], `"[`)) // skip white space and the preceding comma or colon
 	checker.normalized = append(append(checker.normalized, checker.body[checker.copied:start]...), mustMarshal(value)...)

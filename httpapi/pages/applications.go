@@ -24,8 +24,8 @@ var applicationPages = []Page{
 	},
 }
 
-// applicationList is the data for the applications page. The embedded ApplicationFields is always empty, and only
-// supplies initial values for the new application form.
+// applicationList is the data for the applications page. The embedded ApplicationFields is always empty. It only
+// supplies the initial values of the form that creates an application.
 type applicationList struct {
 	api.Applications
 	api.ApplicationFields

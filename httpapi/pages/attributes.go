@@ -27,7 +27,7 @@ type attributesPage struct {
 type attributeRow struct {
 	api.Attribute
 	Schema, ShortName string // the two parts of a custom attribute's name
-	WithheldAsCustom  bool   // true if withheld by the "all custom attributes" setting, in which case it cannot be released individually
+	WithheldAsCustom  bool   // true if all custom attributes are withheld, so this one cannot be disclosed individually
 }
 
 func showAttributes(req *Request) (any, error) {
@@ -45,8 +45,8 @@ func showAttributes(req *Request) (any, error) {
 	return page, err
 }
 
-// setAttributeWithheldAction returns an action that withholds or releases one of the organization's attributes. Other attributes are
-// not affected.
+// setAttributeWithheldAction returns an action that starts or stops withholding one of the organization's attributes.
+// Other attributes are not affected.
 func setAttributeWithheldAction(add bool, attributeMessage, customMessage string) Action {
 	return func(req *Request) (Result, error) {
 		all, err := runOp(req, api.Do.ListAttributes, api.None{})

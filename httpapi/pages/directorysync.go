@@ -42,7 +42,7 @@ type directorySyncData struct {
 	api.Organization
 	Tokens   []api.ScimToken
 	Clients  []api.ScimClient
-	LastUsed *time.Time    // last use of any token; nil if the identity provider has not connected yet
+	LastUsed *time.Time    // time at which any SCIM token was last used; nil if the identity provider has not connected yet
 	Provider *idp.Provider // the identity provider used for sign-in; nil if there is none yet
 	Guides   []idp.Provider
 }
@@ -92,8 +92,8 @@ type createdCredentials struct {
 	RevokedCount int // number of older tokens that were revoked
 }
 
-// Value is a labeled value, such as a URL for the user to copy. Name is the label. It is either a translatable string
-// or the identity provider's own term.
+// Value is a piece of text with a label, such as a URL for the user to copy. Name holds the label, which is either a
+// translatable string or the identity provider's own term.
 type Value struct{ Name, Text string }
 
 func createSCIMToken(req *Request) (Result, error) {

@@ -78,8 +78,8 @@ func revokeKeyAction(revoke api.Operation[api.KeyRevocation, api.None], cascade 
 // permissionSubject is a kind of resource for which an API key can have read or write permission.
 type permissionSubject struct{ ID, Title string }
 
-// permissionSubjects lists the resource kinds for API key permissions. The kinds that are limited to region-wide API
-// keys come last.
+// permissionSubjects lists the kinds of resources that API key permissions apply to. Those available only to
+// region-wide API keys come last.
 var permissionSubjects = []permissionSubject{
 	{"organizations", "The organization"}, {"sign-in", "Single sign-on"}, {"domains", "Domains"},
 	{"directory-sync", "Directory sync"},

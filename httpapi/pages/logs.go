@@ -110,8 +110,8 @@ type syncLogRow struct {
 	By actorView
 }
 
-// lookupSender returns the actor that sent a request. If the log entry has a custom name for the identity provider,
-// that name is used.
+// lookupSender returns the actor that sent a request. If the sender is an identity provider, and the log entry records
+// a custom name for it, lookupSender uses that name.
 func (req *Request) lookupSender(row *api.SyncRow, cache map[string]actorView) actorView {
 	if directory.IsProviderActor(row.Actor) && row.Principal != directory.DefaultPrincipal {
 		return actorView{Name: row.Principal}
@@ -190,8 +190,8 @@ func indentJSON(document json.RawMessage) string {
 	return text.String()
 }
 
-// curlCommand returns a curl command that repeats a logged request, or "" if the log does not have enough information.
-// For example, the entry for a successful PATCH holds the resulting resource instead of the request body.
+// curlCommand returns a curl command that repeats a logged request. It returns "" if the log entry lacks the necessary
+// data. For example, the entry for a successful PATCH does not include the request body, only the updated resource.
 func curlCommand(row api.SyncRow, base string) string {
 	hasBody := row.Method == http.MethodPost || row.Method == http.MethodPut ||
 		row.Method == http.MethodPatch && row.Outcome == "failed"

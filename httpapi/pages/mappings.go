@@ -37,16 +37,16 @@ type mappingForm struct {
 	Version          uint64            // version of the active mappings
 	Slug             string            // organization slug, for the example commands
 	IsOwner          bool              // whether the caller may map groups to the owner role and set the default role
-	TeamMappings     mappingTable      // used in manual mode
+	TeamMappings     mappingTable      // group-to-team mappings, which apply only in manual mode
 	RoleMappings     []mappingTable    // one table for auto mode and one for manual mode
 	Groups           choices           // groups to choose from, truncated to fit the page
 	Teams            choices           // teams to choose from, truncated to fit the page
-	Names            map[string]string // group and team names by ID; the ID stands in for the name of a deleted group or team
+	Names            map[string]string // group and team names by ID; deleted groups and teams use their ID as the name
 	Matching         groupNameSample   // groups that match the filter; only the first maxChoices groups are tested
 	NonMatching      groupNameSample   // groups that do not match the filter
 	PreviousVersions []previousMappings
 	DeletedGroups    map[string]bool // IDs of deleted groups
-	RecreatedGroups  []string        // names of deleted groups that have been recreated under the same name
+	RecreatedGroups  []string        // names of groups that were deleted and then created again
 }
 
 // mappingTable is a table of mappings from groups to teams or to roles.
@@ -61,8 +61,8 @@ type mappingTable struct {
 	IsOwner     bool   // the caller may change the default role
 }
 
-// mappingRow is a row in a mappingTable. It holds a mapping, or is empty for the user to fill in. If GroupName or
-// TeamName is empty, the corresponding Group or Team field holds the text that the user typed.
+// mappingRow is a row in a mappingTable. It either holds a mapping or is left blank for the user to fill in. If
+// GroupName is empty, Group holds the text that the user typed. The same applies to TeamName and Team.
 type mappingRow struct {
 	Group, GroupName, Team, TeamName, Role string
 	GroupDeleted                           bool // the group was deleted
@@ -206,7 +206,8 @@ func (f *mappingForm) loadChoices(req *Request) error {
 		page.PageToken = found.NextPageToken
 	}
 	if f.Teams.Total = len(f.Teams.Shown); page.PageToken != "" {
-		// The list is truncated, so use the total number of teams, although it also includes teams created from groups.
+		// Not all teams were loaded, so use the overall total. It may be too high, because it includes teams created
+		// from groups.
 		f.Teams.Total = teams
 	}
 	useUniqueNamesAsValues(f.Groups.Shown)
@@ -335,7 +336,7 @@ func readDraft(req *Request) (in mappingDraft, conflict, err error) {
 	switch {
 	case req.Form.Has("draft"):
 		if json.Unmarshal([]byte(req.Form.Get("draft")), &in) != nil {
-			// the content is validated when the mappings are previewed or applied
+			// Only the encoding is checked here. The mappings are validated when they are previewed or applied.
 			return in, nil, directory.Errorf(directory.KindInvalid, "draft", "the group mappings draft is malformed")
 		}
 	case req.Form.Has("mode"):

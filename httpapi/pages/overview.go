@@ -50,7 +50,7 @@ type Health struct {
 	Title         string
 	URL           string
 	LastSuccess   *time.Time // time of the last success; nil if there has been none
-	LastFailure   *time.Time // time of an unresolved failure within the last day; nil if there is none
+	LastFailure   *time.Time // time of an unresolved failure in the last 24 hours, or nil if there is none
 	FailureReason string     // reason for the failure, in the user's language
 }
 
@@ -142,8 +142,8 @@ func (o *overviewData) checkConnection(req *Request, c *connectionDetails) {
 	}
 }
 
-// checkConnectionRequests adds a warning for each connection request that has been reviewed and is now waiting on the
-// organization.
+// checkConnectionRequests adds a warning for each connection request that has been reviewed and now requires action
+// from the organization.
 func (o *overviewData) checkConnectionRequests(req *Request) error {
 	requests, err := loadPendingRequests(req)
 	for _, r := range requests {
@@ -203,8 +203,8 @@ func hasOwnerLockoutRisk(req *Request, organization api.Organization) (bool, err
 	}), err
 }
 
-// checkSignInHealth adds the sign-in status, including the time of the last sign-in. A connection counts as failing if
-// its last sign-in was refused because of a problem that an administrator must fix.
+// checkSignInHealth adds the sign-in status, including the time of the last sign-in. A connection is reported as
+// failing if its last sign-in was refused for a reason that only an administrator can fix.
 func (o *overviewData) checkSignInHealth(req *Request, connections []connectionDetails) error {
 	health := Health{Title: "Sign-ins", URL: req.URL("/sign-ins")}
 	succeeded, err := runOp(req, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: 200}})

@@ -48,12 +48,12 @@ type Action func(*Request) (Result, error)
 // Result is the outcome of an Action.
 type Result struct {
 	Text         string // English success message, which is also the translation key
-	Args         []any  // format arguments for Text; an APIMessage is translated too
+	Args         []any  // format arguments for Text; arguments of type APIMessage are translated
 	Redirect     string // path of the next page, in the same format as Page.Path; empty to stay on the same page
 	UndoPath     string // path of the page that undoes the action, if any
 	ConflictPath string // if the form conflicts with an existing resource, the path of that resource's page
-	Data         any    // if set, the File template is rendered with this data and there is no redirect
-	File         string // template for Data
+	Data         any    // if set, the data to render with the File template instead of redirecting
+	File         string // name of the template that renders Data
 	// Created is true if the action created the resource in Data. In that case, resubmitting the form must not create a
 	// duplicate.
 	Created    bool
@@ -63,8 +63,7 @@ type Result struct {
 // APIMessage is an English message from the API, which is translated before it is shown.
 type APIMessage string
 
-// TestSignInSetup is the environment for a test sign-in. It consists of a temporary ledger in which the connection
-// under test is active.
+// TestSignInSetup holds what a test sign-in needs: a temporary ledger in which the connection under test is active.
 type TestSignInSetup struct {
 	Ledger     *connection.Sandbox
 	TargetID   string // ID of the connection request or connection under test
@@ -113,8 +112,8 @@ func (req *Request) APIEndpoint(page *Page, regionURL string) string {
 	return method + " " + regionURL + path
 }
 
-// NewCall returns an api.Call with the request's caller and organization. It takes up to two IDs: the first identifies
-// a resource, and the second a nested resource.
+// NewCall returns an api.Call with the request's caller and organization. It takes up to two IDs: a resource ID,
+// optionally followed by the ID of a nested resource.
 func (req *Request) NewCall(ids ...string) api.Call {
 	call := api.Call{Caller: req.Caller, Organization: req.Organization.ID}
 	for i, id := range []*string{&call.ID, &call.ChildID} {
@@ -130,8 +129,8 @@ func runOp[In, Out any](req *Request, o api.Operation[In, Out], in In, ids ...st
 	return api.Run(req, req.Console, o, req.NewCall(ids...), in)
 }
 
-// runForm is like runOp, but decodes the input from form or query values, which must use the API's field names. If the
-// operation takes a patch and the caller passes req.Form itself, only the edited fields are sent.
+// runForm is like runOp, but decodes the input from form or query values, which must use the API's field names. If it
+// is called with req.Form and the operation takes a patch, it sends only the fields that the user edited.
 func runForm[In, Out any](req *Request, o api.Operation[In, Out], values url.Values, ids ...string) (out Out, err error) {
 	_, isPatch := any(*new(In)).(interface{ ZeroValue() any })
 	if isPatch && reflect.ValueOf(values).Pointer() == reflect.ValueOf(req.Form).Pointer() {
@@ -169,7 +168,7 @@ func (req *Request) collectResourceIDs(fields []string) []string {
 	return ids
 }
 
-// filterEditedFields returns a copy of the form values without the fields that the user did not edit.
+// filterEditedFields returns a copy of the form values that contains only the fields that the user edited.
 func (req *Request) filterEditedFields(values url.Values) url.Values {
 	edited := maps.Clone(values)
 	for _, field := range req.Untouched {
@@ -226,7 +225,7 @@ func newActorView(actor string) actorView {
 // noMenu is the Group of pages that do not appear in the menu.
 const noMenu = "-"
 
-// HomeURL returns the URL of the first menu page that the caller may open, or "/" if there is none.
+// HomeURL returns the URL of the first page in the menu that the caller may open, or "/" if there is none.
 func HomeURL(all []Page, caller api.Caller, slug string) string {
 	for i := range all {
 		if all[i].Group != noMenu && all[i].Requires.Allows(caller) {

@@ -21,7 +21,7 @@ func TestParserErrors_areTranslated(t *testing.T) {
 		if f, isMethod := call.Fun.(*ast.SelectorExpr); !ok || !isMethod || f.Sel.Name != "Errorf" {
 			return true
 		}
-		if found++; format[0] != '%' { // the message is prefixed with the field name
+		if found++; format[0] != '%' { // the message will be shown after the field name
 			format = "%s " + format
 		}
 		for _, l := range ui.New().Languages()[1:] {

@@ -136,8 +136,8 @@ var handOverPrompt = confirmPrompt{
 	Text: "The selected people will sign in through your identity provider instead of using a passkey or an emailed code. Anyone who has no account there will lose access. You will be able to change their names, email addresses and groups only in your identity provider. You can undo this.",
 }
 
-// convertUsersAction returns an action that changes whether the selected users are managed by the identity provider or
-// manually.
+// convertUsersAction returns an action that switches the selected users between manual management and management by the
+// identity provider.
 func convertUsersAction(to string) Action {
 	return func(req *Request) (Result, error) {
 		converted, err := runOp(req, api.Do.ConvertUsers, api.UserConversion{IDs: req.Form["ids"], To: to})
@@ -195,7 +195,8 @@ type personData struct {
 	IsOwner     bool                // whether the caller is an owner or the operator
 }
 
-// IsProvisioned reports whether only the identity provider can change the user.
+// IsProvisioned reports whether the user is provisioned through SCIM, and can therefore be changed only by the identity
+// provider.
 func (p personData) IsProvisioned() bool { return p.Source == "scim" }
 
 // PrimaryEmail returns the user's primary email address, or "" if there is none.

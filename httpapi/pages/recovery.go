@@ -24,7 +24,7 @@ type recoveryData struct {
 	Plan    *api.Recovered // nil until a backup is selected
 	Parts   []string       // distinct parts of the organization that the plan affects
 
-	Steps, OptionalSteps []api.RecoveryStep // the plan's steps; those in OptionalSteps are optional and run only if selected
+	Steps, OptionalSteps []api.RecoveryStep // the plan's mandatory steps, and those that run only if selected
 	OmittedSteps         int                // number of steps that are not shown
 }
 
@@ -63,8 +63,8 @@ const (
 	// maxStepsShown limits the number of steps in each table. Each table has its own limit, so that optional steps
 	// cannot crowd out mandatory ones.
 	maxStepsShown = 1000
-	// maxUndoChoices limits the number of optional steps in the undo link, so that the link fits in a cookie. The user
-	// can select the remaining steps when previewing the undo.
+	// maxUndoChoices limits how many optional steps are preselected by the link that undoes a restore, because the link
+	// must fit in a cookie. The user can select the remaining steps on the preview page.
 	maxUndoChoices = 20
 )
 

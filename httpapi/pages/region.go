@@ -46,7 +46,8 @@ type regionData struct {
 	Quiet          api.Quiet
 }
 
-// HasDivergence reports whether any node has the given divergence status.
+// HasDivergence reports whether any node has the given divergence status. That status tells whether a node's data
+// differs from the other nodes' data.
 func (r regionData) HasDivergence(divergence string) bool {
 	return slices.ContainsFunc(r.Nodes, func(n nodeRow) bool { return n.Divergence == divergence })
 }

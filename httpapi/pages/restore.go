@@ -24,8 +24,7 @@ var restorePages = []Page{
 	},
 }
 
-// restoreData is the template data for the restore page. The page lists deleted users and losses, which are changes
-// that removed access.
+// restoreData is the template data for the restore page, which lists deleted users and losses of access.
 type restoreData struct {
 	People     []deletedUserRow
 	NextPeople string
@@ -40,8 +39,8 @@ type deletedUserRow struct {
 	By actorView
 }
 
-// showRestorePage lists deleted users and losses. The two lists are paginated separately. The page token for the second
-// list is in the query parameter "losses".
+// showRestorePage lists deleted users and losses of access. The two lists are paginated separately. The "losses" query
+// parameter holds the page token for the second list.
 func showRestorePage(req *Request) (any, error) {
 	deleted, err := runForm(req, api.Do.ListDeletedUsers, req.Query)
 	if err != nil {
@@ -107,7 +106,7 @@ func restoreAllUsers(req *Request) (Result, error) {
 	return restoreLoss(req)
 }
 
-// restoreLossStep restores the access that was lost in a single step of a loss.
+// restoreLossStep restores the access that was removed by one of the changes in a loss record.
 func restoreLossStep(req *Request) (Result, error) {
 	var in api.LossRestoration
 	for name, field := range map[string]**time.Time{"since": &in.Since, "until": &in.Until} {

@@ -124,11 +124,11 @@ func reviewMappings(req *Request) (Result, error) {
 	return Result{Data: data, File: "review"}, err
 }
 
-// applyMappings applies a draft. If any users would lose access, the caller must confirm by typing the number of those
-// users.
+// applyMappings applies a draft. If any users would lose access, the caller must confirm by typing the number of
+// affected users.
 //
-// To avoid running another preview, it reads from the review form how many users gain and lose access. These counts are
-// still accurate as long as PutAccess accepts the review's digest.
+// The numbers of users who gain and lose access come from the review form, which avoids running a second preview.
+// PutAccess checks the preview's digest, so it fails if those numbers are out of date.
 func applyMappings(req *Request) (Result, error) {
 	in, conflict, err := readDraft(req)
 	if conflict != nil || err != nil {

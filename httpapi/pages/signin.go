@@ -76,7 +76,7 @@ type singleSignOnData struct {
 // sign in and repair single sign-on even if the identity provider is failing.
 type breakGlassAddress struct {
 	Email            string
-	CredentialsKnown bool // whether HasCredentials is valid; false if the caller may not list credentials
+	CredentialsKnown bool // false if the caller may not list credentials, in which case HasCredentials is meaningless
 	HasCredentials   bool // the account has a passkey or recovery codes
 }
 
@@ -107,7 +107,7 @@ type connectionDetails struct {
 	api.Connection
 	Provider              *idp.Provider
 	LastSignIn            *time.Time // time of the last sign-in; nil if none is found or the caller may not read the log
-	UnverifiedDomains     []string   // unverified domains, which are not routed to the connection
+	UnverifiedDomains     []string   // the connection's unverified domains, whose users are not sent to it to sign in
 	AnyHasExplicitDomains bool       // whether any enabled connection lists its domains explicitly
 	OverriddenBy          string     // name of the connection that takes precedence over this one, if any; see findOverridingConnectionName
 	PendingRequestID      string     // ID of the pending request to change the connection, if any
@@ -345,9 +345,9 @@ func initialConnectionForm(existing any, organization api.Organization) url.Valu
 	return values
 }
 
-// mergeConnectionForm applies the user's edits to the initial values of a connection form. Unedited fields are kept,
-// because the admin service works out which fields differ from the active connection. The client secret's previous
-// expiry date is not carried over, because it applies only to the existing secret.
+// mergeConnectionForm applies the user's edits to the initial values of a connection form. The result includes unedited
+// fields, because the admin service determines what has changed. It omits the old expiry date of the client secret,
+// because that date would be wrong for a new secret.
 func mergeConnectionForm(req *Request, initial url.Values) url.Values {
 	values, touched := maps.Clone(initial), req.filterEditedFields(req.Form)
 	values.Del("client_secret_expires_at")

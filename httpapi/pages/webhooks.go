@@ -11,8 +11,8 @@ var (
 	regionWebhookPages = newWebhookPages(api.Do.Region.EventOperations, api.Do.Region.WebhookOperations, "", "")
 )
 
-// newWebhookPages returns the event and webhook pages for an organization or for the region. The logs argument names
-// the menu group for the event page, and settings names the group for the webhook page.
+// newWebhookPages returns the event page and the webhook pages for an organization or for the region. The last two
+// arguments are the menu groups of the event page and the webhook page, respectively.
 func newWebhookPages(feed api.EventOperations, do api.WebhookOperations, logs, settings string) []Page {
 	return []Page{
 		{
@@ -50,8 +50,7 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations, logs, s
 // maxEventsShown is the number of recent events that the page shows.
 const maxEventsShown = 100
 
-// eventRow is an event and the user that it affects. On the region's event page, the OrganizationName field holds the organization's
-// name.
+// eventRow is an event and the user that it affects. OrganizationName is set only on the region's event page.
 type eventRow struct {
 	api.Event
 	Subject          actorView
@@ -131,7 +130,7 @@ func webhookSecretAction[In any](op api.Operation[In, api.CreatedWebhook]) Actio
 	}
 }
 
-// resumeWebhookAction returns an action that resumes a webhook after its receiver has stopped it.
+// resumeWebhookAction returns an action that resumes a webhook that was paused at the receiver's request.
 func resumeWebhookAction(update api.Operation[api.Patch[api.WebhookFields], api.Webhook]) Action {
 	return func(req *Request) (Result, error) {
 		patch, err := api.NewPatch[api.WebhookFields](map[string]bool{"paused": false})

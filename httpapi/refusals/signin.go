@@ -14,9 +14,8 @@ type Page struct {
 	Message ui.Message
 }
 
-// SignInPage returns the page for a refused sign-in through an identity provider. Reasons of the same class generally
-// share a page, so that the page does not reveal whether a user exists. The page contains no text from external
-// sources.
+// SignInPage returns the page for a refused sign-in through an identity provider. Related refusal reasons usually share
+// one page, so that the page does not reveal whether a user exists. The page contains no text from external sources.
 func SignInPage(refusal *oidc.Refusal) Page {
 	switch {
 	case refusal.Reason == oidc.ReasonSuspended:

@@ -32,7 +32,8 @@ type AccessFields struct {
 	Guard        Guard        `json:"guard"`
 }
 
-// Guard holds the thresholds for the alert that is sent when the identity provider removes access from many users.
+// Guard holds the thresholds for the access loss alert, which is sent when the identity provider removes access from
+// many users.
 type Guard struct {
 	_ struct{} `is:"partial" doc:"Thresholds for the access loss alert. If the number of users who lose a group membership or their account within the time window exceeds both thresholds, the owners and the operator are notified by email. The changes are still applied, and the lost access can be restored."`
 
@@ -89,7 +90,7 @@ type TakeOver struct {
 	Groups []string `json:"groups" is:"items=1000 length=200 text=name" doc:"The IDs or former names of the deleted groups, as they appear in the mappings. If empty, the request applies to every deleted group whose name matches exactly one existing group."`
 }
 
-// Conversion lists the users to hand over to the identity provider when new group mappings are applied.
+// Conversion lists the invited users whom the identity provider will manage once the new group mappings are applied.
 type Conversion struct {
 	Convert []string `json:"convert" is:"items=3000 length=128 text=word" doc:"The IDs of invited users that the identity provider should manage after this change. Typically, these are the users that the preview lists as collisions."`
 }
@@ -131,7 +132,7 @@ type AccessPreview struct {
 	Lose     int      `json:"lose" doc:"The number of users who would lose a team or role."`
 	Warnings []string `json:"warnings"`
 
-	WarningMessages []message.Message `json:"-"` // Warnings in translatable form
+	WarningMessages []message.Message `json:"-"` // the same warnings as in Warnings, in a form that can be translated
 
 	Collisions []Collision `json:"collisions" doc:"Users that the identity provider could not create because they had already been invited. When you apply the mappings, you can let the identity provider manage these users."`
 
@@ -141,7 +142,8 @@ type AccessPreview struct {
 	NextPage
 }
 
-// Collision is a manually added user who prevented the identity provider from creating the same user.
+// Collision describes a manually added user whom the identity provider tried to create, but could not because the user
+// already exists.
 type Collision struct {
 	ID        string    `json:"id"`
 	UserName  string    `json:"user_name"`
@@ -165,7 +167,7 @@ type RoleChange struct {
 	Lose int    `json:"lose"`
 }
 
-// PersonChange is a user's access before and after a change.
+// PersonChange describes a user's access before and after a change.
 type PersonChange struct {
 	ID       string     `json:"id"`
 	UserName string     `json:"user_name"`

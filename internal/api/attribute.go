@@ -19,7 +19,7 @@ type Attribute struct {
 	Recipients []Recipient `json:"recipients" doc:"The applications, API keys and webhooks that request the attribute."`
 }
 
-// Recipient is an application, API key or webhook that requests an attribute.
+// Recipient is an application, API key or webhook that is configured to receive an attribute.
 type Recipient struct {
 	Kind string `json:"kind" is:"enum=application|key|webhook"`
 	Name string `json:"name"`

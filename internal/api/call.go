@@ -18,8 +18,8 @@ const (
 )
 
 // AtLeast reports whether the authority meets or exceeds the required one. Owner ranks above both BreakGlass and
-// Administrator, but neither of those two includes the other. Only Operator applies outside the caller's own
-// organization.
+// Administrator, but neither of those two includes the other. Every authority except Operator is limited to the
+// caller's own organization.
 func (a Authority) AtLeast(required Authority) bool {
 	if a == BreakGlass || required == BreakGlass {
 		return a == required || a >= Owner
@@ -31,7 +31,7 @@ func (a Authority) AtLeast(required Authority) bool {
 // If a caller is restricted to a list of permissions, that list must also cover Scope.
 type Permission struct {
 	MinAuthority Authority // higher authorities are also allowed
-	Scope        string    // a subject (kind of resource) and an action (read, set-up or write), such as "people:read"
+	Scope        string    // a kind of resource and an action (read, set-up or write), such as "people:read"
 }
 
 // Caller is the user or API key that runs an operation.
@@ -39,14 +39,14 @@ type Caller struct {
 	Actor        string // the caller's identifier in the ledger
 	Authority    Authority
 	Name         string // display name for console pages
-	User         string // ID of the signed-in user; empty for the operator, break-glass sessions, API keys and guests
+	User         string // ID of the signed-in user; empty for the operator, break-glass sessions, API keys and setup links
 	Organization string // the caller's own organization; empty if the caller is not tied to one
 
 	Permissions   []string // permissions of an API key or setup link; if empty, the caller is limited only by Authority
 	Organizations []string // organizations that a region-wide API key is limited to; empty means all
 	Attributes    []string // user attributes that an API key or webhook receives
-	ViaSetupLink  bool     // true if the caller uses a setup link and has no account
-	ReturnURL     string   // where a guest is sent after finishing the setup; may be empty
+	ViaSetupLink  bool     // true if the caller has no account and was authenticated by a setup link
+	ReturnURL     string   // optional URL to redirect to when the user of a setup link has finished
 }
 
 // Can reports whether the caller has both the authority and the scope that perm requires. It does not check the
@@ -64,7 +64,8 @@ func (c *Caller) CanAccess(organization string) bool {
 	return c.Organization != "" && c.Organization == organization
 }
 
-// impliedBy maps a permission to the permissions on other subjects that imply it.
+// impliedBy maps a permission to other permissions that also grant it. For example, "people:write" also grants
+// "sessions:write".
 var impliedBy = map[string][]string{
 	"sessions:write": {"people:write"},
 	"owners:write":   {"teams:write", "region:write"},
@@ -74,8 +75,8 @@ var impliedBy = map[string][]string{
 	"nodes:write":    {"region:write"},
 }
 
-// HasScope reports whether the caller's permissions include the given scope. For any subject, "write" implies "set-up",
-// and "set-up" implies "read". Some permissions also grant access to another subject; see impliedBy.
+// HasScope reports whether the caller's permissions include the given scope. For each kind of resource, "write" implies
+// "set-up", and "set-up" implies "read". Some permissions also cover other kinds of resources; see impliedBy.
 func (c *Caller) HasScope(scope string) bool {
 	has := func(scope string) bool { return slices.Contains(c.Permissions, scope) }
 	subject, action, _ := strings.Cut(scope, ":")

@@ -96,7 +96,7 @@ type NewSecret struct {
 	ReplaceNewest bool       `json:"replace_newest" flag:"replace-newest" usage:"during a rotation, replace the newest secret and keep the previous one" doc:"Whether to replace the newest secret during a rotation and keep the previous one. Use this if you entered the wrong secret."`
 }
 
-// AlgorithmChoice is the signing algorithm to pin for a connection.
+// AlgorithmChoice is a request to restrict a connection to one signing algorithm.
 type AlgorithmChoice struct {
 	Algorithm string `json:"algorithm" is:"required length=16 text=word" doc:"The algorithm to pin. To accept the offered algorithm, pass the connection's algorithm_offered. To decline it, pass the connection's current algorithm. Pass an empty string to pin whichever algorithm the next sign-in uses."`
 }
@@ -132,5 +132,5 @@ type Warning struct {
 	Code   string `json:"code" label:"-" doc:"A machine-readable code."`
 	Detail string `json:"detail" doc:"A human-readable description."`
 
-	Message message.Message `json:"-"` // Detail in translatable form
+	Message message.Message `json:"-"` // the same text as Detail, in a form that can be translated
 }

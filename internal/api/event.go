@@ -75,7 +75,7 @@ type EventLog struct {
 	Address string `json:"address,omitempty" doc:"The IP address of the browser."`
 }
 
-// EventConnection is a connection to an identity provider.
+// EventConnection describes the identity provider connection that an event refers to.
 type EventConnection struct {
 	ID      string `json:"id"`
 	Issuer  string `json:"issuer"`

@@ -1,7 +1,7 @@
 package api
 
-// EventSource identifies the origin of an event feed. A client's copy of the data stays valid as long as all of these
-// fields are unchanged.
+// EventSource identifies the origin of an event feed. If any of these fields changes, a client's copy of the data is no
+// longer valid.
 type EventSource struct {
 	Region       string   `json:"region"`
 	Cluster      string   `json:"cluster"`

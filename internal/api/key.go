@@ -26,7 +26,7 @@ type NewKey struct {
 	Attributes  []string   `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"user attribute that the key can read, such as department" doc:"The user attributes that the key can read. An organization can withhold any of these attributes."`
 }
 
-// NewRegionKey is a request to create an API key that acts as the operator.
+// NewRegionKey is a request to create a region-wide API key, which has the operator's authority.
 type NewRegionKey struct {
 	NewKey
 	Organizations []string `json:"organizations" is:"items=100 length=128 text=word" flag:"organization" usage:"organization that the key can access (default: all)" doc:"The IDs or slugs of the organizations that the key can access. If set, the key cannot access anything else in the region. If empty, the key can access all organizations."`
@@ -76,7 +76,8 @@ type KeyDescendant struct {
 	Expires      time.Time `json:"expires_at"`
 }
 
-// KeyDescendants lists the descendants of an API key. Each descendant appears after the key that created it.
+// KeyDescendants lists the API keys and setup links that were created with an API key, directly or indirectly. Each
+// entry appears after the key that created it.
 type KeyDescendants struct {
 	Descendants []KeyDescendant `json:"descendants"`
 }

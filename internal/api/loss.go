@@ -10,8 +10,8 @@ type LossOperations struct {
 	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Remove the access that was granted by restoring a loss"`
 }
 
-// Loss records the access that was removed by one series of changes. The changes all come from the same source: the
-// identity provider or a single user.
+// Loss records the access that users lost through a series of changes. All changes in the series were made by the same
+// actor: either the identity provider or a single user.
 type Loss struct {
 	ID            string    `json:"id"`
 	Started       time.Time `json:"begun_at" label:"begun"`
@@ -49,7 +49,7 @@ type LossWithPeople struct {
 	NextPage
 }
 
-// LossStep is one step of a loss. It groups changes that have the same cause and are less than ten seconds apart.
+// LossStep is a group of changes within a Loss. The changes have the same cause and are less than ten seconds apart.
 type LossStep struct {
 	At      time.Time `json:"at"`
 	Last    time.Time `json:"last_at"`
@@ -90,7 +90,7 @@ type LostGroup struct {
 	State       string `json:"now" is:"enum=lost|restored|returned" doc:"The current state of the membership. \"lost\" means that the user is not in the group. \"restored\" means that an owner restored the membership. \"returned\" means that the identity provider added the user again."`
 }
 
-// LossRestoration selects the parts of a loss to restore. Only access that matches all filters is restored.
+// LossRestoration selects which lost access to restore. Only access that matches all filters is restored.
 type LossRestoration struct {
 	Users  []string   `json:"users" is:"items=1000 length=128 text=word" doc:"The IDs of the users to restore access for. If empty, all affected users are included."`
 	Groups []string   `json:"groups" is:"items=100 length=200 text=name" doc:"Only restore access that was lost through these groups. Specify each group by its ID, its current name or a former name."`
@@ -98,13 +98,13 @@ type LossRestoration struct {
 	Until  *time.Time `json:"until" doc:"Only restore access that was lost at or before this time."`
 }
 
-// LossRestored is the result of restoring a loss.
+// LossRestored is the result of restoring lost access.
 type LossRestored struct {
 	Loss
 	Skipped int `json:"left_out" label:"left out" doc:"The number of users who were skipped because they are deactivated or deleted."`
 }
 
-// RestorationEnd is a request to remove restored access, optionally for only one user.
+// RestorationEnd is a request to revoke access that was restored after a loss. It can be limited to one user.
 type RestorationEnd struct {
 	User string `json:"user" is:"length=128 text=word" doc:"Only remove this user's restored access. If omitted, restored access is removed for all users."`
 }

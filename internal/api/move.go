@@ -66,8 +66,8 @@ type ArchiveOrder struct {
 	CopyFor *Destination `json:"copy_for,omitempty" doc:"The test region to create a test copy for, if any. A test copy excludes secrets, webhooks, logs, and users' names and email addresses."`
 }
 
-// Envelope holds either a receipt or one line of an archive. Only the source and destination clusters can read or
-// modify its contents.
+// Envelope is an encrypted message that is exchanged during a move. It holds one line of an archive, or the receipt for
+// an imported archive. Only the source and destination clusters can read or modify its contents.
 type Envelope struct {
 	_            struct{} `is:"open" doc:"An encrypted archive part, index or receipt. Pass it to the other cluster unchanged."`
 	Format       int      `json:"domicile_archive" is:"required" doc:"The version of the archive format."`
@@ -98,7 +98,7 @@ type Import struct {
 	Slug  string   `json:"slug,omitempty" is:"length=63 text=slug" doc:"A new slug for the organization. Set this field if the current slug is already taken in this cluster."`
 }
 
-// Arrival is the result of an import.
+// Arrival is the result of importing an organization's archive into the destination cluster.
 type Arrival struct {
 	Outcome string     `json:"outcome" is:"enum=checked|moved|copied" doc:"The result of the import. \"checked\" means that the archive passed validation but was not imported, because it is not the final archive."`
 	ID      string     `json:"id"`

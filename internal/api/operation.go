@@ -82,7 +82,7 @@ func Specs() []Spec { return specs }
 
 // Operation is an API operation. In is the type of its request body or query, and Out is the type of its response.
 //
-// Operation declares no methods, to keep builds fast. Every package that uses Do would otherwise compile each method
+// To keep builds fast, Operation declares no methods. If it did, every package that uses Do would compile each method
 // once per operation.
 type Operation[In, Out any] struct {
 	Spec
@@ -234,8 +234,8 @@ type Method[In, Out any] = func(context.Context, Call, In) (Out, error)
 type Handler struct {
 	Spec
 	method any // a Method with the operation's In and Out types
-	// Run executes the operation for code that does not know its request and response types. The read callback receives
-	// a pointer to an empty request and must fill it in. Run returns a pointer to the response.
+	// Run executes the operation without requiring the caller to know its request and response types. It passes a
+	// pointer to an empty request to the read callback, which must fill it in. Run returns a pointer to the response.
 	Run func(ctx context.Context, call Call, read func(in any) error) (out any, err error)
 }
 

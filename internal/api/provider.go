@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// Provider is the information that the region stores about an identity provider.
+// Provider holds the information that the region stores about an identity provider.
 type Provider struct {
 	_ struct{} `doc:"The information that the region stores about an identity provider."`
 

@@ -36,7 +36,7 @@ type Recovery struct {
 	WithoutUndo bool `json:"without_undo" flag:"without-undo" usage:"do not take a backup first (the restore cannot be undone)" doc:"Whether to skip the backup that is normally taken first. Use this when continuing an earlier request."`
 }
 
-// Recovered is the result of a recovery or of its preview.
+// Recovered is the result of restoring an organization from a backup, or of previewing that restore.
 type Recovered struct {
 	Backup    Backup         `json:"backup"`
 	Applied   int            `json:"done" doc:"The number of steps that were applied, or would be applied in a preview."`
@@ -51,7 +51,8 @@ type Recovered struct {
 	Doubts     []string `json:"doubts,omitempty" doc:"Warnings about data that may have changed since the backup. Set only if the organization was deleted without a copy being saved."`
 }
 
-// RecoveryStep describes one item that a recovery could restore. Not every step is applied.
+// RecoveryStep describes one item that can be restored from a backup. Its Outcome field tells whether the item was
+// actually restored.
 type RecoveryStep struct {
 	Part    string `json:"part"`
 	ID      string `json:"id"`

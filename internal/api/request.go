@@ -76,7 +76,7 @@ type ConnectionRequest struct {
 	Refused   bool       `json:"client_refused,omitempty" label:"-" doc:"Set after activation if the identity provider does not recognize the client or rejects its secret."`
 }
 
-// ConnectionRequestOwner is the organization that made a request.
+// ConnectionRequestOwner is the organization that made a connection request.
 type ConnectionRequestOwner struct {
 	Slug string `json:"slug"`
 	Name string `json:"name" label:"-"`
@@ -142,7 +142,7 @@ type Reviews struct {
 	NextPage
 }
 
-// ProvisioningReview is the input for approving a request to enable SCIM, or for sending that request back.
+// ProvisioningReview is the input for approving a request to enable SCIM, or for returning it to the owner unapproved.
 type ProvisioningReview struct {
 	Note string `json:"note" is:"length=2000 text=prose" flag:"note" usage:"note to the owner; required when returning a request" doc:"A note that is emailed to the owner. Required when returning a request."`
 }

@@ -66,7 +66,7 @@ type Called struct {
 	Last    time.Time `json:"last_at"`
 }
 
-// RegionAdmin is an API key that acts as the operator.
+// RegionAdmin is a region-wide API key, which has the operator's authority.
 type RegionAdmin struct {
 	ID            string     `json:"id"`
 	Name          string     `json:"name"`

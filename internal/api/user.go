@@ -153,8 +153,8 @@ type Renaming struct {
 	To   string `json:"to"`
 }
 
-// RenamingCollision describes a user who cannot be renamed, because another user already has the new name or would get
-// it first.
+// RenamingCollision describes a user who cannot be renamed, because another user already has the new name or is about
+// to receive it.
 type RenamingCollision struct {
 	ID      string `json:"id"`
 	Address string `json:"address"`

@@ -59,7 +59,7 @@ type Webhooks struct {
 	Webhooks []Webhook `json:"webhooks"`
 }
 
-// WebhookReplay is a request to move a webhook to another position in the event feed.
+// WebhookReplay is a request to resume a webhook's deliveries from a different position in the event feed.
 type WebhookReplay struct {
 	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"resume delivery after this event; use \"oldest\" to resend all retained events" doc:"Resume delivery after the event with this ID. The event can be before or after the webhook's current cursor. Use \"oldest\" to resend all retained events."`
 	Skip  bool   `json:"skip" flag:"skip" usage:"skip the event that cannot be delivered" doc:"Whether to skip the event that currently cannot be delivered. Use this instead of the after parameter."`

@@ -41,8 +41,8 @@ func Count[T any](rows iter.Seq[T]) (n int) {
 	return n
 }
 
-// ChooseMatcher picks the predicate that a search should use. If any row matches exactly, it returns the exact
-// predicate. Otherwise it returns the similar predicate.
+// ChooseMatcher returns the predicate that a search should use, preferring exact matches. It returns the first
+// predicate if any row satisfies it, and the second otherwise.
 func ChooseMatcher[T any](rows iter.Seq[T], exact, similar func(T) bool) func(T) bool {
 	for row := range rows {
 		if exact(row) {

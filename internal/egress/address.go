@@ -22,7 +22,7 @@ func forbiddenRanges() []netip.Prefix {
 	return mustParsePrefixes(
 		"0.0.0.0/8",          // "this network" (RFC 6890)
 		"169.254.0.0/16",     // link-local, cloud metadata
-		"100.100.100.200/32", // cloud metadata inside CGNAT space
+		"100.100.100.200/32", // cloud metadata service, inside the carrier-grade NAT range
 		"192.0.0.0/24",       // IETF protocol assignments, cloud metadata
 		"192.0.2.0/24",       // documentation
 		"192.88.99.0/24",     // 6to4 relays
@@ -31,7 +31,7 @@ func forbiddenRanges() []netip.Prefix {
 		"203.0.113.0/24",     // documentation
 		"224.0.0.0/4",        // multicast
 		"240.0.0.0/4",        // reserved, broadcast
-		"fd00:ec2::/32",      // cloud metadata inside ULA space
+		"fd00:ec2::/32",      // cloud metadata service, inside the range of unique local addresses
 		"2001::/23",          // IETF protocol assignments, Teredo, ORCHID
 		"2001:db8::/32",      // documentation
 		"2002::/16",          // 6to4
@@ -45,8 +45,8 @@ func privateRanges() []netip.Prefix {
 		"10.0.0.0/8",
 		"172.16.0.0/12",
 		"192.168.0.0/16",
-		"100.64.0.0/10", // CGNAT
-		"fc00::/7",      // ULA
+		"100.64.0.0/10", // carrier-grade NAT
+		"fc00::/7",      // unique local addresses
 	)
 }
 

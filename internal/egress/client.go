@@ -36,14 +36,14 @@ const (
 type Config struct {
 	Kind Kind // category under which connections are counted
 
-	AllowPrivate  []netip.Prefix  // private ranges to allow (RFC 1918, CGNAT, ULA); listing any other range has no effect
+	AllowPrivate  []netip.Prefix  // private IP ranges to allow (RFC 1918, carrier-grade NAT, IPv6 unique local); other ranges are ignored
 	AllowLoopback bool            // allow loopback on any port; for development and tests
 	AllowHTTP     bool            // allow HTTP and port 80; for development and tests
 	AllowPorts    []uint16        // allowed ports in addition to 443
 	Ports         func() []uint16 // like AllowPorts, but called for each connection; may be nil
 	RootCAs       *x509.CertPool  // nil for the system roots
 
-	ConnectTimeout time.Duration // timeout for the DNS lookup and TCP connect combined; the TLS handshake gets the same time again; default 5s
+	ConnectTimeout time.Duration // timeout for the DNS lookup and TCP connect combined, and separately for the TLS handshake; default 5s
 	HeaderTimeout  time.Duration // timeout for receiving the response headers; default 10s
 	TotalTimeout   time.Duration // timeout for the whole request, including the body; default 15s
 	MaxBody        int64         // maximum response size in bytes; default 768 KiB
@@ -51,7 +51,7 @@ type Config struct {
 	UserAgent string // default "Domicile"
 
 	Resolver      *net.Resolver              // for tests; nil for the default resolver
-	BeforeConnect func(netip.AddrPort) error // for tests; called after the address check; may be nil
+	BeforeConnect func(netip.AddrPort) error // optional test hook, called after the IP address has been checked
 }
 
 // Client makes outbound requests. It blocks requests to IP addresses that are not allowed. A Client is safe for
@@ -81,7 +81,8 @@ func New(cfg Config) *Client {
 		TLSHandshakeTimeout:    cfg.ConnectTimeout,
 		ResponseHeaderTimeout:  cfg.HeaderTimeout,
 		MaxResponseHeaderBytes: maxHeaderBytes,
-		// There is no per-host connection limit, because tenants share hosts. Callers apply per-tenant limits.
+		// There is no per-host connection limit, because many organizations can use the same host. Callers apply their
+		// own limits per organization.
 		ForceAttemptHTTP2:   true,
 		HTTP2:               &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingAfter},
 		MaxIdleConns:        idleConnections,
@@ -96,11 +97,11 @@ func New(cfg Config) *Client {
 	return c
 }
 
-// HTTPClient returns the guarded http.Client, for libraries that require one. That client does not follow redirects. Its
-// errors are of type *url.Error and wrap an *Error.
+// HTTPClient returns an http.Client with the same restrictions as c, for libraries that require one. The client does
+// not follow redirects. Its errors are of type *url.Error and wrap an *Error.
 func (c *Client) HTTPClient() *http.Client { return c.http }
 
-// Dial opens a TCP connection if the address is allowed.
+// Dial opens a TCP connection if the destination's IP address and port are allowed.
 func (c *Client) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	conn, err := c.dial(ctx, network, address)
 	if err != nil {

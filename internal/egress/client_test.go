@@ -102,7 +102,7 @@ func TestAttack38_rejectsUnsafeURLsAndResponses(t *testing.T) {
 			tt.cfg.Resolver = resolver
 			c := newTestClient(t, tt.cfg)
 			var v any
-			// Only URLs that this test serves are fetched. The others are validated without a request.
+			// Validate the URL without sending a request. This test fetches only URLs that it serves itself.
 			err := c.ValidateURL(t.Context(), tt.url)
 			if strings.Contains(tt.url, port) || err == nil {
 				err = c.GetJSON(t.Context(), tt.url, 0, &v)
@@ -262,8 +262,8 @@ func TestClient_ignoresProxyFromEnvironment(t *testing.T) {
 	}
 }
 
-// Tenants share hosts, so sixty requests to one host must be able to run concurrently. With HTTP/2, they share one
-// connection.
+// Many organizations can use the same host, so the client must be able to send sixty concurrent requests to one host.
+// With HTTP/2, the requests share one connection.
 func TestClient_sendsConcurrentRequestsToOneHost(t *testing.T) {
 	const numRequests = 60
 	for name, http2 := range map[string]bool{"HTTP/1.1": false, "HTTP/2.0": true} {

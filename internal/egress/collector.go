@@ -11,8 +11,8 @@ import (
 )
 
 // Collector is a telemetry collector configured by the operator. The OpenTelemetry exporters use their own HTTP client,
-// which supports the certificates set in the OTEL_EXPORTER_OTLP_* variables. Callers must therefore install
-// Collector.Proxy as the exporter's proxy function, and export with a context from WithCounting.
+// which supports the certificates set in the OTEL_EXPORTER_OTLP_* variables. To restrict and count that client's
+// connections, set Collector.Proxy as the exporter's proxy function, and export with a context from WithCounting.
 type Collector struct {
 	url   *url.URL
 	proxy func(*url.URL) (*url.URL, error)
@@ -29,8 +29,8 @@ func (c Collector) WithCounting(ctx context.Context) context.Context {
 	return WithCounting(ctx, ToTelemetry, c.url.Host)
 }
 
-// Proxy is meant to be used as http.Transport.Proxy, so it runs before each request. It rejects redirects to other
-// hosts, because the residency report lists only the collector as an allowed destination.
+// Proxy is a function for http.Transport.Proxy, which is called before each request. It rejects redirects to other
+// hosts, because the data residency report lists only the collector as an allowed destination.
 func (c Collector) Proxy(req *http.Request) (*url.URL, error) {
 	if !strings.EqualFold(req.URL.Hostname(), c.url.Hostname()) {
 		return nil, fmt.Errorf("%w: %s redirects to a different host (%s)", ErrRefusedURL, c.url.Host, req.URL.Host)

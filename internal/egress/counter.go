@@ -35,21 +35,21 @@ var DefaultCounter = NewCounter()
 // with this context, whether or not it succeeds.
 func WithCounting(ctx context.Context, kind Kind, host string) context.Context {
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{ConnectDone: func(_, address string, err error) {
-		if !errors.Is(err, ErrRefusedAddress) { // no packet is sent to a rejected address
+		if !errors.Is(err, ErrRefusedAddress) { // do not count blocked IP addresses, because nothing was sent to them
 			DefaultCounter.record(kind, host, address)
 		}
 	}})
 }
 
-// Dial opens a connection and counts it. Dial does not check the address, so use it only for addresses that the
+// Dial opens a connection and counts it. It does not restrict the destination, so use it only for hosts that the
 // operator configured.
 func Dial(ctx context.Context, kind Kind, network, address string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(WithCounting(ctx, kind, address), network, address)
 }
 
-// These constants limit the number of rows in a Counter, because tenants can choose any host and a host's IP addresses
-// can change. Once there are maxAddresses rows, all new addresses for a host share one row. Once there are maxHosts
-// rows, new hosts share a row as well.
+// These constants limit the number of rows in a Counter, because organizations can choose any host and a host's IP
+// addresses can change. Once the Counter has maxAddresses rows, it counts all of a host's new IP addresses in a single
+// row. Once it has maxHosts rows, it also combines new hosts.
 const (
 	maxAddresses  = 30_000
 	maxHosts      = 40_000

@@ -20,14 +20,14 @@ const (
 
 // DNSConfig configures a Resolver.
 type DNSConfig struct {
-	// Servers lists the recursive resolvers as host:port. If it is empty, the system's name servers together act as a
-	// single resolver.
+	// Servers lists the recursive resolvers as host:port. If it is empty, the system's name servers are used, and
+	// produce only one Answer between them.
 	Servers []string
 	Timeout time.Duration // timeout for one lookup across all servers; default 5s
 }
 
-// Resolver looks up TXT records. It is safe for concurrent use. Its servers' IP addresses are not restricted, because
-// the operator chooses them, not a tenant.
+// Resolver looks up TXT records. It is safe for concurrent use. It can query DNS servers at any IP address, because
+// only the operator can choose the servers.
 type Resolver struct {
 	timeout time.Duration
 	servers []*net.Resolver
@@ -60,8 +60,8 @@ func NewResolver(cfg DNSConfig) (*Resolver, error) {
 
 // Answer is one server's response to a TXT query.
 type Answer struct {
-	Records []string // one entry per record, with its strings joined (RFC 7208 §3.3); limited by maxRecords and maxRecordBytes
-	Err     error    // set if there was no usable response; safe to show to tenants
+	Records []string // TXT records, each joined into one string (RFC 7208 §3.3); limited by maxRecords and maxRecordBytes
+	Err     error    // set if there was no usable response; safe to show to customers
 }
 
 // LookupTXT queries all servers concurrently for the TXT records of an absolute name. The answers are in the same order

@@ -15,9 +15,9 @@ const (
 	endpointMaxBody = 64 << 10
 )
 
-// NewEndpointClient returns a client that can reach only the scheme, host and port of the given URL. The client reads only
-// small responses. Use it for the hosting platform's own services, whose addresses the guarded client rejects. The URL
-// must come from the operator, never from a tenant.
+// NewEndpointClient returns a client that can reach only the scheme, host and port of the given URL. The client reads
+// only small responses. Use it for the hosting platform's internal services, which a Client would refuse to connect to.
+// The URL must come from the operator, never from a customer.
 func NewEndpointClient(kind Kind, endpoint *url.URL) *http.Client {
 	return &http.Client{
 		Timeout:       endpointTimeout,

@@ -9,8 +9,8 @@ import (
 	"net"
 )
 
-// These errors are the reasons why a request can fail. Their messages are safe to show to tenants, because they reveal
-// nothing about networks, addresses or other hosts.
+// These errors are the reasons why a request can fail. Their messages are safe to show to customers, because they
+// reveal nothing about networks, IP addresses or other hosts.
 var (
 	ErrRefusedAddress = errors.New("network address is not allowed")
 	ErrRefusedURL     = errors.New("URL is not allowed")

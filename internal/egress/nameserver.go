@@ -46,8 +46,8 @@ func SystemResolver() *net.Resolver {
 // /etc/hosts, search lists and truncated responses.
 func (n *nameservers) resolver() *net.Resolver { return &net.Resolver{PreferGo: true, Dial: n.dial} }
 
-// dial returns a connection on which the Go resolver sends one query. The address argument is the server that the Go
-// resolver would otherwise use.
+// dial returns a connection on which the Go resolver sends one query. The given address, which the Go resolver chose,
+// is used only if the list of servers is empty.
 func (n *nameservers) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	servers := n.orderedServers()
 	if len(servers) == 0 {

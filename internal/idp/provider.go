@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Provider is an entry in providers.json. Menus and fields are named as in the identity provider's own user interface.
-// Notes are English strings that are translated for display.
+// Provider is an entry in providers.json. The names of menus and fields match the identity provider's own user
+// interface. Notes are English strings that are translated for display.
 type Provider struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
@@ -21,16 +21,16 @@ type Provider struct {
 	// the externalId attribute. The sub claim is not enough, because some identity providers use a different subject
 	// for each application.
 	Immutable string `json:"immutable"`
-	// Authoritative means that email addresses count as verified unless the identity provider marks them as unverified.
-	// They can be trusted because they come from the organization's own tenant.
+	// Authoritative is true if email addresses count as verified unless the identity provider marks them as unverified.
+	// This is safe because the addresses come from the organization's own directory.
 	Authoritative bool `json:"authoritative"`
 	// VerifiedClaim is the claim to check if the identity provider does not send email_verified. It may be empty.
 	VerifiedClaim string `json:"verified_claim"`
 	// DomainClaim is the claim that holds the organization's domain. It is only set for identity providers that use the
 	// same issuer for all accounts.
 	DomainClaim string `json:"domain_claim"`
-	// Certificate means that private_key_jwt requires an uploaded certificate, because the identity provider does not
-	// fetch keys.
+	// Certificate is true if the identity provider cannot fetch our public keys, so that private_key_jwt authentication
+	// requires uploading a certificate.
 	Certificate bool `json:"certificate"`
 	// NoPromptLogin means that the identity provider does not support prompt=login (OpenID Connect Core §3.1.2.1).
 	// Sending the parameter anyway could leave the user on the identity provider's error page, with no redirect back.
@@ -55,7 +55,7 @@ type SignInGuide struct {
 	Notes        []string     `json:"notes"`
 }
 
-// GuideField describes a field in the identity provider's settings, and which Domicile URL to enter in that field.
+// GuideField tells an administrator which Domicile URL to enter in one field of the identity provider's settings.
 type GuideField struct {
 	Field string `json:"field"`
 	Value string `json:"value"` // JSON name of the api.ConnectionSetup field that holds the URL
@@ -76,7 +76,7 @@ type Failure string
 const (
 	FailureUnknown       Failure = ""
 	FailureNotAssigned   Failure = "not_assigned"   // the user is not assigned to the application
-	FailureAccount       Failure = "account"        // the account is blocked, or an organization policy excludes it
+	FailureAccount       Failure = "account"        // the account is blocked, or is denied access by the organization's policy
 	FailureConsent       Failure = "consent"        // the organization has not consented to the application
 	FailureSecretExpired Failure = "secret_expired" // the client secret has expired
 	FailureSecretWrong   Failure = "secret_wrong"   // the client secret is incorrect

@@ -14,7 +14,7 @@ type pattern struct {
 	format   string
 	literals []string
 	verbs    []byte
-	length   int // total length of the literals, plus the quotation marks that %q adds
+	length   int // length of the format's literal text, including the quotation marks that %q adds
 }
 
 // NewCatalog returns a catalog of formats. Their verbs must be %d, %q, %s or %v, without flags.
@@ -56,7 +56,7 @@ func matchPattern(text string, literals []string, verbs []byte) ([]any, bool) {
 	if !ok || len(verbs) == 0 {
 		return nil, ok && text == ""
 	}
-	if len(verbs) == 1 { // the last argument can end in only one place
+	if len(verbs) == 1 { // the last argument extends up to the trailing literal, so no backtracking is needed
 		if text, ok = strings.CutSuffix(text, literals[1]); !ok || text == "" {
 			return nil, false
 		}

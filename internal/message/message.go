@@ -7,13 +7,15 @@ import (
 	"strings"
 )
 
-// Message is a fmt format with its arguments. The format is the key of the message in the translation files.
+// Message is a fmt format string with its arguments. The format string is also the message's key in the translation
+// files.
 type Message struct {
 	Format string
 	Args   []any
 }
 
-// Field is an argument that holds the name of an API field. Pages show the field's label instead.
+// Field is a message argument that holds the name of an API field. Console pages replace the name with the field's
+// label.
 type Field string
 
 // New returns a message. It converts the arguments to the types that Catalog.Parse returns: int for %d, and string for

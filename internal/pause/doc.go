@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// For sleeps for d. If ctx is done first, it returns the context's error.
+// For pauses for the duration d. If ctx is done first, it returns the context's error.
 func For(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):

@@ -29,11 +29,11 @@ var (
 	ErrExpired          = errors.New("certificate has expired or is not yet valid")
 )
 
-// Authorities is the content of a CA file, which holds one cluster's CAs and their revocation lists. The file is
-// trusted as a whole, so a revocation applies no matter which CA signed it. Revocations never expire.
+// Authorities is the content of a CA file, which holds one cluster's CAs and their revocation lists. Everything in the
+// file is trusted, so a revocation applies no matter which CA signed it. Revocations never expire.
 type Authorities struct {
 	Identity     Identity
-	certificates []*x509.Certificate // the first CA signs new certificates
+	certificates []*x509.Certificate // CA certificates; the first one signs new node certificates
 	revocations  []*x509.RevocationList
 }
 

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// caFileWithRevocations returns a version of the region's CA file that revokes the given certificates.
+// caFileWithRevocations returns a copy of the region's CA file in which the given certificates are revoked.
 func (r region) caFileWithRevocations(t testing.TB, certificates ...[]byte) []byte {
 	t.Helper()
 	a, err := ParseAuthorities(r.cert)

@@ -38,8 +38,9 @@ const (
 // header holds the format, key ID and salt. The encryption key for a message or stream is derived from these values.
 type header [headerSize]byte
 
-// Box encrypts and authenticates data with AES-256-GCM for one purpose and identity. Another Box can decrypt the data
-// only if it has the same purpose and identity, and its keyring contains the key.
+// Box encrypts and authenticates data with AES-256-GCM. Each Box is bound to a purpose, such as "cookie", and an
+// identity, typically the cluster and region. Another Box can decrypt the data only if it has the same purpose and
+// identity, and its keyring contains the key.
 //
 // A Box is safe for concurrent use. Reuse a Box instead of creating one per message, because each Box generates a
 // random salt and caches derived keys. After Keyring.Replace, a Box uses the new keys automatically.
@@ -50,8 +51,8 @@ type Box struct {
 	derived atomic.Pointer[boxKeys]
 }
 
-// boxKeys holds all keys that a Box has derived from one set of root keys. When the root keys change, the whole value
-// is replaced, so that a removed key does not stay in the cache.
+// boxKeys holds all keys that a Box has derived from one set of root keys. When the root keys change, the Box starts
+// over with a new boxKeys, so that a removed key does not stay in the cache.
 type boxKeys struct {
 	from    *rootKeys
 	keys    map[keyID][]byte
@@ -61,7 +62,7 @@ type boxKeys struct {
 	openers map[header]cipher.AEAD // cached ciphers that have successfully decrypted a message; guarded by mu
 }
 
-// sealer is the cipher for one salt, with a count of its uses.
+// sealer holds the cipher that was derived from one salt, and counts how many messages it has encrypted.
 type sealer struct {
 	header header
 	aead   cipher.AEAD
@@ -190,7 +191,7 @@ func (k *boxKeys) newSealerWithSalt(format byte, salt []byte) *sealer {
 	copy(s.header[1+len(k.from.active):], salt)
 	aead, err := k.deriveCipher(k.from.active, s.header)
 	if err != nil {
-		panic(err) // the active key is always in the ring
+		panic(err) // the active key is always in the keyring
 	}
 	s.aead = aead
 	return s

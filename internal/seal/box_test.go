@@ -133,8 +133,8 @@ func FuzzBoxOpen(f *testing.F) {
 	f.Add([]byte{boxFormat})
 	f.Add(make([]byte, Overhead))
 	f.Fuzz(func(t *testing.T, sealed []byte) {
-		// Each process generates new keys, so only the first seed input can be valid. Any other input that decrypts
-		// successfully is a forgery.
+		// Each process generates new keys, so only the valid message that was added to the corpus above should decrypt.
+		// Any other input that decrypts is a forgery.
 		got, err := box.Open(nil, sealed, nil)
 		if err == nil && string(got) != "cookie" {
 			t.Fatalf("opened a forgery: %q", got)
@@ -199,7 +199,7 @@ func TestBox_SealDeterministic(t *testing.T) {
 	if !bytes.Equal(sealed, other.SealDeterministic(nil, []byte("ab"), []byte("c"))) {
 		t.Error("two boxes sealed the same input differently")
 	}
-	const headerLen = 1 + 4 + 32 // the header determines the key, and the nonce is constant
+	const headerLen = 1 + 4 + 32 // the nonce is constant, so different messages need different headers to get different keys
 	for name, variant := range map[string][]byte{
 		"plaintext": one.SealDeterministic(nil, []byte("ax"), []byte("c")),
 		"aad":       one.SealDeterministic(nil, []byte("ab"), []byte("x")),

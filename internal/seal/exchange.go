@@ -21,9 +21,9 @@ func (k *Keyring) PublicKey(id Identity) string {
 // SharedBox returns a Box that this cluster shares with one other cluster. An intermediary that relays the messages
 // cannot read them.
 //
-// The "own" argument is this cluster's public key, and may predate a key rotation. If that key matches no root key,
-// SharedBox returns ErrUnknownKey. The "other" argument is the other cluster's public key. If that key is invalid,
-// SharedBox returns ErrPublicKey.
+// It takes this cluster's public key, which may predate a key rotation, followed by the other cluster's public key. It
+// returns ErrUnknownKey if this cluster's key does not match any root key, and ErrPublicKey if the other cluster's key
+// is invalid.
 func (k *Keyring) SharedBox(id Identity, own, other string) (*Box, error) {
 	raw, decodeErr := base64.RawURLEncoding.Strict().DecodeString(other)
 	public, err := ecdh.X25519().NewPublicKey(raw)

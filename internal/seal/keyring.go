@@ -45,7 +45,7 @@ func (id keyID) String() string { return hex.EncodeToString(id[:]) }
 //
 // A Keyring is safe for concurrent use. Only Replace modifies it.
 type Keyring struct {
-	roots *atomic.Pointer[rootKeys] // shared with every Box of the ring
+	roots *atomic.Pointer[rootKeys] // shared with every Box created from this keyring
 	rows  *Box                      // encrypts stored Secrets; see Seal
 }
 
@@ -64,9 +64,8 @@ type keyringFile struct {
 // GenerateKeyring returns a keyring with one random key.
 func GenerateKeyring() *Keyring { return addActiveKey(map[keyID][keySize]byte{}) }
 
-// Replace switches k to the keys in the given keyring. Every Box created from k uses the new keys from its next call
-// on, but a stream in progress keeps its key. The caller must ensure that the new keyring has every key that is still
-// needed.
+// Replace switches k to the keys in the given keyring. Existing Boxes start using the new keys immediately, but a
+// stream in progress keeps its key. The caller must ensure that the new keyring has every key that is still needed.
 func (k *Keyring) Replace(next *Keyring) { k.roots.Store(next.roots.Load()) }
 
 // Clone returns a keyring with the current keys of k. Later calls to k.Replace do not affect the clone.

@@ -66,10 +66,10 @@ func (p *PeerCredentials) NotAfter() time.Time { return p.cachedFiles().pair.Lea
 // until a file changes.
 func (p *PeerCredentials) Certificate() *x509.Certificate { return p.cachedFiles().pair.Leaf }
 
-// CheckTrusted checks the node's own certificate against the CA file on disk, and returns an error if the certificate
-// is not trusted. This is how a node detects that it was revoked, because Refresh never loads a CA file that revokes
-// the node's own certificate. If the CA file cannot be read or belongs to another cluster, the last valid CA file is
-// used.
+// CheckTrusted returns an error if the CA file on disk does not trust the node's own certificate. A node calls it to
+// find out whether its certificate was revoked. The cached CAs would not show this, because Refresh never loads a CA
+// file that revokes the node's own certificate. If the CA file cannot be read or belongs to another cluster,
+// CheckTrusted uses the last valid one.
 func (p *PeerCredentials) CheckTrusted() error {
 	files := p.loadLatestFiles()
 	authorities, err := LoadAuthorities(p.caFile)
@@ -91,12 +91,12 @@ func (p *PeerCredentials) ServerConfig() *tls.Config {
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 			return &p.loadLatestFiles().pair, nil
 		},
-		ClientAuth: tls.RequireAnyClientCert, // VerifyConnection does the checking, with better error messages
+		ClientAuth: tls.RequireAnyClientCert, // VerifyConnection verifies the certificate instead, with better error messages
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			_, err := p.loadLatestFiles().verify(cs, x509.ExtKeyUsageClientAuth)
 			return err
 		},
-		SessionTicketsDisabled: true, // every connection is checked against the current files
+		SessionTicketsDisabled: true, // ensures that every connection is verified against the current CA file
 	}
 }
 
@@ -169,7 +169,8 @@ func (p *PeerCredentials) reloadFiles() (*peerFiles, error) {
 	return fresh, nil
 }
 
-// readFiles returns the current content of the files. If they have not changed, it returns the old value.
+// readFiles reads and parses the certificate, key and CA files. If they have not changed, it returns the previous
+// result, which the caller passes in.
 func (p *PeerCredentials) readFiles(old *peerFiles) (*peerFiles, error) {
 	certPEM, err := textfile.Read(p.certFile)
 	if err != nil {

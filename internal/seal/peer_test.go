@@ -138,7 +138,7 @@ func TestPeerCredentials_rejectsOtherClusters(t *testing.T) {
 				t.Error("the foreign node's connection was accepted")
 			}
 
-			// Our node connects to the node from the other cluster, which again skips verification.
+			// Our node connects to a node of the other cluster, and that node does not verify our certificate.
 			insecureServer := outsider.ServerConfig()
 			insecureServer.VerifyConnection = nil
 			_, _, serverErr, clientErr = handshake(t, insecureServer, server.ClientConfig(""))
@@ -150,7 +150,7 @@ func TestPeerCredentials_rejectsOtherClusters(t *testing.T) {
 	}
 }
 
-// An attacker can put any identity in a certificate, but only the region's CA can sign it.
+// An attacker can put any identity in a certificate, but cannot get the certificate signed by the region's CA.
 func TestPeerCredentials_rejectsForgedIdentity(t *testing.T) {
 	us := newRegion(t, "us")
 	server := newPeer(t, t.TempDir(), us, "n1")

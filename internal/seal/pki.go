@@ -57,13 +57,12 @@ func RenewAuthority(oldPEM []byte, now time.Time) (certPEM []byte, keyPEM Secret
 	return newAuthority(old.Identity, now)
 }
 
-// IssueNodeCertificate creates a certificate and private key for a node. The certificate is signed by the given CA and inherits
-// its region and cluster. It can be used for both server and client authentication. It is backdated by five minutes. It
-// expires after the given validity period, or when the CA expires if that is earlier.
+// IssueNodeCertificate creates a certificate and private key for a node. The certificate is signed by the given CA and
+// inherits its region and cluster. It can be used for both server and client authentication. It is backdated by five
+// minutes. It expires after the given validity period, or when the CA expires if that is earlier.
 //
-// The node name must consist of lowercase letters, digits, hyphens and dots. The hosts argument lists the node's DNS
-// names and IP addresses for ordinary TLS clients. Peers do not need these hosts, because they verify the identity
-// instead.
+// The node name must consist of lowercase letters, digits, hyphens and dots. The given DNS names and IP addresses are
+// included only for ordinary TLS clients. Other nodes verify the identity in the certificate instead.
 func IssueNodeCertificate(
 	caCertPEM []byte, caKeyPEM Secret, node string, hosts []string, now time.Time, validity time.Duration,
 ) (certPEM []byte, keyPEM Secret, err error) {

@@ -33,8 +33,8 @@ func NewSecret(s string) Secret {
 	return Secret{text: &s}
 }
 
-// Reveal returns the value of the secret, or "" for the zero Secret. Call it only at the point where the value is
-// sealed or leaves the process.
+// Reveal returns the value of the secret, or "" for the zero Secret. Call it only when the value is about to be
+// encrypted or sent out of the process.
 func (s Secret) Reveal() string {
 	if s.text == nil {
 		return ""
@@ -79,7 +79,7 @@ func (s *Secret) UnmarshalText(text []byte) error {
 }
 
 // ReadSecretFile reads a single-line secret, such as a password, from a file. Leading and trailing spaces are
-// preserved. It rejects a file that is empty, too large, or accessible to users other than its owner and group. Errors
+// preserved. The file must not be empty or too large, and must be accessible only to its owner and group. Errors
 // include the path but never the content.
 func ReadSecretFile(path string) (Secret, error) {
 	return readSecret(path, func(text []byte) (string, error) {

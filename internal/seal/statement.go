@@ -12,19 +12,20 @@ import (
 	"time"
 )
 
-// ErrChanged is returned if the signature of a statement does not match its text.
+// ErrChanged is returned if a Statement's signature does not match its text.
 var ErrChanged = errors.New("the file was changed after it was signed")
 
-// signature is the last line of a statement, encoded as JSON. Appending the signature to the text keeps the statement
-// in a single readable file.
+// signature is the last line of a signed Statement, encoded as JSON. It is appended to the text so that both fit in one
+// human-readable file.
 type signature struct {
 	At          time.Time `json:"signed_at"`
 	Certificate []byte    `json:"certificate"`
 	Signature   []byte    `json:"signature"`
 }
 
-// bytesToSign returns the bytes to sign. The node's key is also used for TLS, so the bytes start with a prefix that never
-// occurs in a TLS message. This keeps the two kinds of signature distinct.
+// bytesToSign returns the input to the signature algorithm. The node's key is also used for TLS, so the input starts
+// with a prefix that never occurs in a TLS message. This prevents a signature made for one purpose from being accepted
+// for the other.
 func (s *signature) bytesToSign(text []byte) []byte {
 	return fmt.Appendf(nil, "domicile statement 1\n%s\n%x\n", s.At.Format(time.RFC3339Nano), sha256.Sum256(text))
 }

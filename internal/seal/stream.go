@@ -99,7 +99,7 @@ func (c *chunkCipher) nextNonce(last bool) []byte {
 type streamWriter struct {
 	w io.Writer
 	chunkCipher
-	plain  []byte // current chunk; a full chunk stays here until we know whether more data follows
+	plain  []byte // current chunk, which is held back until we know whether it is the last one
 	sealed []byte // scratch buffer
 	err    error  // sticky error
 }
@@ -167,8 +167,8 @@ func (s *streamReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// decryptNextChunk decrypts the next chunk. It peeks one byte ahead to detect the end of the input. A chunk at the end of the input
-// must be marked as the last chunk.
+// decryptNextChunk decrypts the next chunk. It peeks one byte ahead to detect the end of the input. If the input ends
+// there, the chunk must have been sealed as the last one.
 func (s *streamReader) decryptNextChunk() {
 	peeked, err := s.r.Peek(chunkSize + tagSize + 1)
 	if err != nil && !errors.Is(err, io.EOF) {

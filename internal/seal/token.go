@@ -11,8 +11,8 @@ import (
 const (
 	base62 = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 
-	tokenChars    = 43 // 62^43 > 2^256
-	checksumChars = 6  // 62^6 > 2^32
+	tokenChars    = 43 // enough base62 characters for 256 bits
+	checksumChars = 6  // enough base62 characters for a CRC-32
 
 	// tokenScheme is the prefix of all Domicile tokens. It lets secret scanners recognize them.
 	tokenScheme = "dom_"

@@ -51,7 +51,7 @@ func TestChecksum_golden(t *testing.T) {
 func TestRandomBase62_isUniform(t *testing.T) {
 	text := randomBase62(62 * 200)
 	for _, char := range base62 {
-		// Each character is expected 200 times. The tolerance of 100 is seven standard deviations.
+		// Each character should occur about 200 times. The tolerance of 100 is seven standard deviations.
 		if n := strings.Count(text, string(char)); n < 100 || n > 300 {
 			t.Errorf("character %c occurred %d times, want about 200", char, n)
 		}

@@ -39,8 +39,8 @@ type Event struct {
 
 type eventKey struct{}
 
-// NewEvent creates the event for a request. route must be the route pattern, such as "/scim/v2/Users/:id", never the
-// actual path.
+// NewEvent creates the event for a request. Pass the route pattern, such as "/scim/v2/Users/:id", never the actual
+// path.
 func NewEvent(method, route string) *Event {
 	return &Event{method: method, route: route}
 }
@@ -77,7 +77,7 @@ func (e *Event) SetStatus(status int) {
 	}
 }
 
-// SetError records the kind of error. kind must be a code from a fixed list, never an error message.
+// SetError records the kind of error. Pass a code from a fixed list, never an error message.
 func (e *Event) SetError(kind string) {
 	if e != nil {
 		e.errorKind = kind
@@ -95,7 +95,7 @@ func (e *Event) SetSeq(seq uint64) {
 	}
 }
 
-// SetForwarded records that a write was forwarded to the leader over the peer link.
+// SetForwarded records that this node forwarded a write to the leader.
 func (e *Event) SetForwarded() {
 	if e != nil {
 		e.forwarded.Store(true)
@@ -143,8 +143,8 @@ func NewEventLog(logger *slog.Logger, cfg EventLogConfig) *EventLog {
 	return &EventLog{log: logger, threshold: samplingThreshold(cfg.Sample), slow: cfg.Slow}
 }
 
-// LogEvent logs the event. Call it once, at the end of the request. Sampling is based on the trace ID. If logs and traces
-// use the same sample rate, every sampled trace therefore has a log line.
+// LogEvent logs the event. Call it once, at the end of the request. Sampling is based on the trace ID, so if logs and
+// traces use the same sample rate, every sampled trace has a log line.
 func (l *EventLog) LogEvent(ctx context.Context, e *Event, latency time.Duration) {
 	if e == nil || !l.shouldLog(ctx, e, latency) || !l.log.Enabled(ctx, slog.LevelInfo) {
 		return

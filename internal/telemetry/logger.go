@@ -50,7 +50,7 @@ func formatDurations(attrs []slog.Attr) (changed bool) {
 // of their values.
 type lineHandler struct {
 	slog.Handler
-	usedKeys []string // keys in the current group, or at the top level if no group is open
+	usedKeys []string // keys already used in the current group, or at the top level if no group is open
 }
 
 func (h lineHandler) Handle(ctx context.Context, r slog.Record) error {

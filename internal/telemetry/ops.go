@@ -26,14 +26,14 @@ type Check struct {
 // OpsConfig configures the private listener. The listener has no authentication, so bind it to loopback or to a network
 // that only operators and their tools can reach.
 type OpsConfig struct {
-	Addr     string // such as "127.0.0.1:9464"; tests use port 0
+	Addr     string // listen address, such as "127.0.0.1:9464"; tests use port 0
 	Registry *prometheus.Registry
-	Live     []Check        // /healthz; a failure means that the node should be restarted
-	Ready    []Check        // /readyz; a failure means that the node should get no requests
-	Warnings []Check        // reported by /readyz, but do not affect readiness
-	Status   func() any     // /status, as JSON; 404 if nil
-	Digest   func() any     // /digest, as JSON; may be slow; 404 if nil
-	Level    *slog.LevelVar // /debug/loglevel; 404 if nil
+	Live     []Check        // checks for /healthz; if one fails, the node should be restarted
+	Ready    []Check        // checks for /readyz; if one fails, the node should not receive requests
+	Warnings []Check        // checks that /readyz reports, but that do not affect readiness
+	Status   func() any     // returns the JSON body for /status; if nil, the endpoint responds with 404
+	Digest   func() any     // like Status, but for /digest; may be slow
+	Level    *slog.LevelVar // log level that /debug/loglevel controls; if nil, the endpoint responds with 404
 }
 
 // OpsServer serves /metrics, /healthz, /readyz, /status, /digest, /debug/pprof and
@@ -109,8 +109,8 @@ func (o *OpsServer) newHandler() http.Handler {
 	return mux
 }
 
-// writeChecks writes one line per check and responds with 503 if any check failed. For warnings, it writes a line only
-// if the probe returns an error.
+// writeChecks writes one line per check and responds with 503 if any check failed. Checks that are only warnings are
+// listed only if they fail.
 func writeChecks(w http.ResponseWriter, checks, warnings []Check) {
 	status := http.StatusOK
 	var lines strings.Builder

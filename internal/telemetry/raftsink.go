@@ -9,9 +9,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// RaftSink exports a fixed set of metrics from the Raft libraries, without labels. hashicorp/raft reports to
-// hashicorp/go-metrics, and raft-boltdb reports to armon/go-metrics. Both support only a process-wide sink, so all
-// nodes in one process share it.
+// RaftSink exports a fixed set of metrics from the Raft libraries, without labels. There are two metrics libraries:
+// hashicorp/raft uses hashicorp/go-metrics, and raft-boltdb uses armon/go-metrics. Both support only a global sink, so
+// all nodes in one process share the same RaftSink.
 type RaftSink struct {
 	gauges   map[string]gauge
 	counters map[string]prometheus.Counter
@@ -28,8 +28,8 @@ type sample struct {
 	unit float64
 }
 
-// raftMetric maps a library metric to a Prometheus metric. The library's value is multiplied by the unit field to
-// convert it to the Prometheus base unit.
+// raftMetric maps a metric of a Raft library to a Prometheus metric. Its unit field is the factor that converts the
+// library's values to the Prometheus base unit.
 type raftMetric struct {
 	library string
 	name    string
@@ -146,8 +146,8 @@ func NewRaftSink(reg prometheus.Registerer) *RaftSink {
 	return s
 }
 
-// Install makes s the process-wide sink for both metrics libraries. Only the cmd package may call it, and does so once
-// before any node starts.
+// Install makes s the global sink for both metrics libraries. It must be called only by the cmd package, once, before
+// any node starts.
 func (s *RaftSink) Install() error {
 	// Avoid DefaultConfig, which adds the host name to keys and starts a goroutine for runtime metrics. Timers are in
 	// milliseconds.

@@ -34,8 +34,8 @@ type Settings struct {
 // precedence. If getenv is nil, the environment is ignored.
 //
 // As the OpenTelemetry specification requires, an empty variable is treated as unset, and an invalid one is ignored
-// with a warning. Resolve departs from the specification by having no default collector. The SDK reads additional
-// variables itself, but none of them selects a destination.
+// with a warning. Unlike in the specification, there is no default collector. The SDK reads additional variables
+// itself, but none of them selects a destination.
 func ResolveSettings(file FileSettings, getenv func(string) string) Settings {
 	env := &environment{getenv: getenv}
 	if env.getEnum("OTEL_SDK_DISABLED", "true", "false") == "true" {
@@ -100,7 +100,7 @@ func (e *environment) resolveCollectorURL(signal, file string) string {
 	if !e.isOTLPEnabled("OTEL_" + upper + "_EXPORTER") {
 		return ""
 	}
-	// If the signal-specific URL is invalid, do not fall back to the URL that all signals share.
+	// Use the general endpoint only if the signal's own endpoint is unset, not if it is invalid.
 	name, path := "OTEL_EXPORTER_OTLP_"+upper+"_ENDPOINT", ""
 	if e.get(name) == "" {
 		name, path = "OTEL_EXPORTER_OTLP_ENDPOINT", "v1/"+signal
@@ -153,7 +153,7 @@ func (e *environment) resourceAttribute(key string) (value string) {
 type sampler struct {
 	ratio       float64
 	parentBased bool
-	off         bool // export no spans, not even failed ones
+	off         bool // if true, no spans are exported, even for failed operations
 }
 
 var samplers = map[string]sampler{

@@ -16,8 +16,8 @@ import (
 // errors.
 const maxUnsampledAttributes = 32
 
-// The provider and tracer types make the sampling decision before calling the SDK. Otherwise the SDK would allocate a
-// full span for every operation, because any span might have to be exported later.
+// The provider and tracer types make the sampling decision before calling the SDK. Any span may fail and need to be
+// exported, so leaving the decision to the SDK would mean allocating a full span for every operation.
 type provider struct {
 	embedded.TracerProvider
 	tracing *Tracing

@@ -48,7 +48,7 @@ const (
 	attemptTimeout    = 10 * time.Second // timeout of a single attempt
 	initialRetryDelay = time.Second      // delay before the first retry
 	maxRetryDelay     = 10 * time.Second // maximum delay between retries
-	maxRetryTime      = time.Minute      // time from the first attempt to the last
+	maxRetryTime      = time.Minute      // maximum time between the first attempt and the last
 	maxQueuedSpans    = 8192
 
 	// exportTimeout is long enough for all attempts to finish. Jitter can lengthen a retry delay by up to 50%.

@@ -41,7 +41,7 @@ type BufferedWriter struct {
 	closed  bool   // guarded by mu
 
 	flushMu sync.Mutex
-	spare   []byte // guarded by flushMu
+	spare   []byte // second buffer, swapped with pending on each flush; guarded by flushMu
 	err     error  // first sink error; guarded by flushMu
 }
 

@@ -14,7 +14,7 @@ import (
 type fakeSink struct {
 	mu   sync.Mutex
 	buf  bytes.Buffer
-	gate chan struct{} // if non-nil, Write blocks until it is closed
+	gate chan struct{} // if non-nil, Write blocks until this channel is closed
 	err  error
 }
 

@@ -50,8 +50,7 @@ func read(path string, checkMode func(fs.FileMode) error) ([]byte, error) {
 	return ReadFrom(file, path)
 }
 
-// ReadFrom reads and decodes text from a stream, such as standard input. The name argument identifies the stream in
-// errors.
+// ReadFrom reads and decodes text from a stream, such as standard input. Errors refer to the stream by the given name.
 func ReadFrom(in io.Reader, name string) ([]byte, error) {
 	raw, err := io.ReadAll(io.LimitReader(in, MaxSize+1))
 	if err != nil {

@@ -11,9 +11,8 @@ import (
 	"unicode/utf16"
 )
 
-// encodeUTF16 encodes s as UTF-16 with a byte-order mark. Some editors call this format "Unicode". The low and high
-// arguments select the byte order. Each code unit is shifted right by low bits to get its first byte, and by high bits
-// to get its second.
+// encodeUTF16 encodes s as UTF-16 with a byte-order mark. Some editors call this format "Unicode". The last two
+// arguments are bit shifts that select the byte order: pass 0, 8 for little-endian and 8, 0 for big-endian.
 func encodeUTF16(s string, low, high int) []byte {
 	var raw []byte
 	for _, unit := range utf16.Encode([]rune("\uFEFF" + s)) {

@@ -24,7 +24,7 @@ type Session struct {
 
 // Phone is the user's phone number.
 type Phone struct {
-	Number        string // number that applications receive
+	Number        string // phone number that is sent to applications
 	Confirmed     bool
 	EnteredNumber string // number that the user entered
 	MayChange     bool

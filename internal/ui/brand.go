@@ -17,7 +17,7 @@ type Brand struct {
 	Color           string // button color, such as "#1f6153"
 	ButtonTextColor string // color of the text on buttons
 	Support         string // support URL, if any
-	LogoURL         string // logo URL; if it is empty, Domicile's logo is shown unless FromOrganization is true
+	LogoURL         string // logo URL; if empty, a region shows Domicile's logo and an organization shows none
 	IconURL         string // favicon URL; empty for the default
 	StyleSheetURL   string // URL of the style sheet with the brand's colors; empty for the default colors
 
@@ -85,7 +85,8 @@ func (b *Brand) ForOrganization(id, name string, c BrandSettings) *Brand {
 	return own
 }
 
-// withSettings returns a copy of b with the settings applied. The root argument is the URL prefix for any new assets.
+// withSettings returns a copy of b with the settings applied. The URLs of any new assets start with the given root
+// path.
 func (b Brand) withSettings(c BrandSettings, root string) (*Brand, error) {
 	b.assets = newAssets(root)
 	if utf8.RuneCountInString(c.Name) > maxBrandName || strings.TrimSpace(c.Name) != c.Name ||

@@ -32,7 +32,7 @@ func parseColor(text string) (color, bool) {
 
 // buildBrandStyleSheet returns the style sheet for a brand color. For sufficient contrast, links are darkened in light mode
 // and lightened in dark mode. Buttons use the color unchanged, unless it has too little contrast in dark mode. The CSS
-// classes "in-light" and "in-dark" are for previews.
+// classes "in-light" and "in-dark" force one of the modes, so that a preview can show both.
 func buildBrandStyleSheet(c color) []byte {
 	light := c.mixToReachContrast(black, lightBackground, minTextContrast)
 	dark := c.mixToReachContrast(white, darkBackground, targetContrast)
@@ -78,7 +78,7 @@ func (c color) String() string {
 	return fmt.Sprintf("#%02x%02x%02x", int(math.Round(c[0]*255)), int(math.Round(c[1]*255)), int(math.Round(c[2]*255)))
 }
 
-// mix blends c with another color. The share argument is the proportion of the other color, from 0 to 1.
+// mix blends c with another color in the given proportion. A proportion of 0 yields c, and 1 yields the other color.
 func (c color) mix(other color, share float64) color {
 	for i := range c {
 		c[i] = math.Round((c[i]+(other[i]-c[i])*share)*255) / 255 // round to 8 bits, as in the CSS output

@@ -16,7 +16,7 @@ type Console struct {
 	Organization   string                 // organization name; empty on region pages
 	Suspended      bool                   // the organization is suspended
 	UserName       string                 // name of the signed-in user
-	ViaSetupLink   bool                   // the caller uses a setup link and has no account
+	ViaSetupLink   bool                   // the caller has no account and was authenticated by a setup link
 	Operator       bool                   // the caller can also open the region's pages
 	IsForbidden    func(path string) bool // reports whether a page is forbidden; if nil, all pages are allowed
 	Menu           []Menu
@@ -25,7 +25,7 @@ type Console struct {
 	Errors         []FormError                       // validation errors, if the form was rejected
 	ConflictURL    string                            // link to the conflicting resource, if any
 	Submitted      url.Values                        // submitted values, if the form is being redisplayed
-	SealSecret     func(field, secret string) string // seals a submitted secret, so that a rejected form can retain it
+	SealSecret     func(field, secret string) string // encrypts a submitted secret, so that it can be kept in the form if the form is redisplayed
 	APICall        string                            // equivalent API call, such as "GET /api/v1/…"
 	Data           any                               // template data, defined in package httpapi/pages
 	Content        template.HTML                     // set by Render
@@ -53,7 +53,7 @@ func (c Console) HasErrors() bool { return len(c.Errors) > 0 }
 // value with the user's input.
 func (Console) Value(_, initial string) string { return initial }
 
-// buildFieldArgs builds the argument for the "field" template. The name argument is the field's name in the API. The options
+// buildFieldArgs builds the argument for the "field" template. The field must have the same name as in the API. The options
 // are key-value pairs, with the keys "type", "begins" (the initial value), "hint", "example" and "required".
 func buildFieldArgs(page Console, name, label string, options ...any) map[string]any {
 	args := map[string]any{"name": name, "label": label, "type": "text", "begins": ""}
@@ -77,7 +77,7 @@ func lastDayOfPeriod(timestamp string) string {
 // formatBytes formats a number of bytes with at most three significant digits.
 func formatBytes(n uint64) string {
 	size, unit := float64(n), 0
-	for ; size >= 999.5 && unit < len(sizeUnits)-1; unit++ { // 999.5 would be formatted as 1e+03
+	for ; size >= 999.5 && unit < len(sizeUnits)-1; unit++ { // with three significant digits, 999.5 would be printed as 1e+03
 		size /= 1000
 	}
 	return fmt.Sprintf("%.3g %s", size, sizeUnits[unit])

@@ -12,8 +12,8 @@ import (
 )
 
 // Form is a console form that posts back to its own page. It is parsed from the rendered HTML. Templates contain only
-// plain HTML forms. The behavior that all forms share is added here and in formerror.go, so that no template can omit
-// it.
+// plain HTML forms. Behavior that all forms need is added after rendering, here and in formerror.go, so that no
+// template can omit it.
 //
 // A form's hidden fields identify the resource, and its other fields hold the resource's values.
 type Form struct {
@@ -26,7 +26,7 @@ type Form struct {
 // Names of hidden fields that forms use internally. They are not part of any API operation.
 const (
 	fieldDigests = "_was"  // digests of the field values at the time the form was rendered
-	FieldKept    = "_kept" // retains a secret from a rejected form, as the field name and the result of Console.Keep, separated by a space
+	FieldKept    = "_kept" // preserves a secret when a form is redisplayed; holds the field name, a space, and the result of Console.SealSecret
 )
 
 // control is an input, select or textarea element.
@@ -34,13 +34,13 @@ type control struct {
 	name    string
 	kind    string // "select", "textarea", or the type attribute of an <input>
 	start   int    // index of the start tag in Form.parts
-	end     int    // index of the part after which an error message can be inserted
+	end     int    // index in Form.parts; an error message for this control goes after that part
 	options []int  // indexes of the <option> elements, if the control is a <select>
 	details []int  // indexes of the enclosing <details> elements
 	label   string // text of the enclosing label
 }
 
-// value returns the value of a control as rendered, and reports whether a browser would submit it.
+// value returns the value that a control has in the rendered HTML, and reports whether a browser would submit it.
 func (f *Form) value(c *control) (string, bool) {
 	tag := &f.parts[c.start]
 	switch c.kind {
@@ -180,9 +180,9 @@ func hashValues(values []string) string {
 	return base64.RawURLEncoding.EncodeToString(sum.Sum(nil)[:6])
 }
 
-// Merge compares the submitted values with the current state of the form. If the user did not change a field, Merge
-// replaces the submitted value with the current value and lists the field as untouched. If both the user and someone
-// else changed a field, and their values differ, Merge lists the field as a conflict.
+// Merge compares the submitted values with the current state of the form, and returns the untouched fields and the
+// conflicting ones. A field is untouched if the user did not change it. Its submitted value is then replaced with the
+// current value. A field conflicts if the user and someone else changed it to different values.
 func (f *Form) Merge(submitted url.Values) (untouched, conflicts []string) {
 	digests, err := url.ParseQuery(submitted.Get(fieldDigests))
 	if err != nil || f.hasDynamicRows() {
@@ -284,9 +284,9 @@ func (f *Form) parseControls() {
 	f.extractHiddenFields()
 }
 
-// extractHiddenFields moves the hidden fields that identify the resource from f.controls to f.hidden. A hidden field
-// that has the same name as a visible field stays in f.controls, because it holds the value of an unchecked checkbox or
-// a read-only table cell.
+// extractHiddenFields moves the hidden fields that identify the resource from f.controls to f.hidden. It skips any
+// hidden field that shares its name with a visible field. Such a field holds the value of an unchecked checkbox or a
+// read-only table cell.
 func (f *Form) extractHiddenFields() {
 	visible := f.Fields()
 	f.controls = slices.DeleteFunc(f.controls, func(c *control) bool {

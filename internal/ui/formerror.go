@@ -93,7 +93,7 @@ func (f *Form) selectOption(c *control, value string) {
 	}
 }
 
-// setTextarea replaces the content of a textarea. It adds a leading newline, because browsers drop the first one.
+// setTextarea replaces the content of a textarea. It prepends a newline, because browsers strip one leading newline.
 func (f *Form) setTextarea(c *control, text string) {
 	text = "\n" + html.EscapeString(text)
 	if next := &f.parts[c.start+1]; next.kind == html.TextToken {
@@ -145,9 +145,9 @@ func (f *Form) showErrors(errs []FormError, added map[int]string) {
 
 var listIndex = regexp.MustCompile(`\[(\d+)\]`)
 
-// findControl returns the visible control for the field that an error refers to, or nil if there is none. If the error
-// refers to a list item, findControl prefers that item's own control. If it refers to an object or a table, findControl
-// prefers the control whose value is quoted in the error, and falls back to the first control.
+// findControl returns the visible control for the field that an error refers to, or nil if there is none. For an error
+// in a list item, it prefers that item's control. For an error in an object or a table, it picks the control whose
+// value the error quotes, or else the first control.
 func (f *Form) findControl(formErr *FormError) *control {
 	if formErr.Field == "" {
 		return nil

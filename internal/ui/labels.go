@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// labels maps API names to display names. The first group covers the fields of a connection request, which appear in
-// the owner's form and the operator's review. The other groups cover names that appear in the audit log and in error
-// messages.
+// labels maps API names to display names. The first block of entries covers the fields of a connection request, which
+// appear in the owner's form and the operator's review. The other blocks cover names that appear in the audit log and
+// in error messages.
 var labels = map[string]string{
 	"issuer":                   "Issuer",
 	"client_id":                "Client ID",

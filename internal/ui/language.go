@@ -31,7 +31,7 @@ type Language struct {
 	Name    string // native name of the language
 	tag     language.Tag
 	texts   map[string]pluralForms  // keyed by the English string
-	catalog func() *message.Catalog // translated message formats from api.json
+	catalog func() *message.Catalog // returns a catalog of the API messages that have a translation in api.json
 	printer *textmessage.Printer    // formats numbers for the language
 }
 
@@ -156,8 +156,8 @@ func (l *Language) pluralCategory(values []any) string {
 // Languages returns all languages, with English first.
 func (p *Pages) Languages() []*Language { return p.languages }
 
-// LanguageFor returns the language whose code the user has chosen. If there is no such language, it returns the best
-// match for the given Accept-Language header (RFC 9110 §12.5.4).
+// LanguageFor returns the language that the user has chosen, given its code. If there is no such language, it returns
+// the best match for the Accept-Language header (RFC 9110 §12.5.4).
 func (p *Pages) LanguageFor(chosen, accept string) *Language {
 	for _, l := range p.languages {
 		if l.Code == chosen {

@@ -10,7 +10,7 @@ import (
 // methods.
 type LocalSignIn struct {
 	Frame
-	Action       string // base URL for the forms, which append /passkey, /recovery or /mail
+	Action       string // base URL for the forms, which post to the subpaths /passkey, /recovery and /mail
 	BreakGlass   bool   // true for root users and break-glass accounts, which use recovery codes instead of emailed codes
 	Options      string // JSON options for the WebAuthn API; empty if passkeys are unavailable
 	Email        string // email address that the user entered, if any
@@ -20,8 +20,8 @@ type LocalSignIn struct {
 	Notice       string // optional message above the forms
 }
 
-// EmailCodePrompt is the page that asks for an emailed code. A code is sent only if the input in the previous step was
-// valid, but the page may be shown either way.
+// EmailCodePrompt is the page that asks for an emailed code. It may be shown even if the user's earlier input was
+// invalid and no code was sent.
 type EmailCodePrompt struct {
 	Frame
 	Action           string // URL that the form is submitted to
@@ -35,10 +35,10 @@ type EmailCodePrompt struct {
 // codes.
 type Enrollment struct {
 	Frame
-	Action           string // base URL for the forms, which append /passkey or /codes
+	Action           string // base URL for the forms, which post to the subpaths /passkey and /codes
 	Organization     string
 	Email            string
-	Options          string // see LocalSignIn.Options
+	Options          string // JSON options for the WebAuthn API; empty if passkeys are unavailable
 	Passkeys         int    // number of existing passkeys
 	CanCreateCodes   bool   // recovery codes can be created
 	AllowsEmailCodes bool   // an emailed code is enough to sign in
@@ -73,12 +73,12 @@ type ManageCredentials struct {
 	Frame
 	Email        string
 	Passkeys     []Passkey
-	Action       string // base URL for the forms, which append /passkey, /remove, /codes or /address
-	Options      string // see LocalSignIn.Options; also empty if RecentSignIn is false
+	Action       string // base URL for the forms, which post to the subpaths /passkey, /remove, /codes and /address
+	Options      string // JSON options for the WebAuthn API; empty if passkeys are unavailable or RecentSignIn is false
 	IsRoot       bool   // the user is a root user and can change their email address
 	CanHaveCodes bool   // the user can have recovery codes
 	CodesLeft    int    // number of unused recovery codes
-	RecentSignIn bool   // the sign-in is recent enough to make changes
+	RecentSignIn bool   // the user signed in recently enough to be allowed to make changes
 	ReauthURL    string // URL to sign in again
 	Notice       string
 }

@@ -27,8 +27,8 @@ func newUnsupportedSVGError(name string) error {
 	return newBrandError("logo", "logo contains %q, which is not supported; save it as a plain SVG or a PNG", name)
 }
 
-// svgElements lists the allowed elements of the SVG namespace. The elements on the last two lines exist only in draft
-// specifications, but Inkscape uses them.
+// svgElements lists the allowed elements of the SVG namespace. The last two lines of the list hold elements that
+// Inkscape uses, although they exist only in draft specifications.
 var svgElements = strings.Fields(`
 	svg g defs symbol use switch a view title desc metadata style color-profile
 	path rect circle ellipse line polyline polygon image text tspan textPath tref
@@ -67,14 +67,14 @@ var entityDeclaration = regexp.MustCompile(`<!ENTITY\s+(\w+)\s+"([^"&<]{0,200})"
 // svgDocument is an XML document that is being read.
 type svgDocument struct {
 	*xml.Decoder
-	err error // problem found outside the root element
+	err error // validation error in the content outside the root element
 }
 
 // openSVG reads an XML document up to the start of its root element.
 func openSVG(file string) (xml.StartElement, *svgDocument, error) {
 	document := &svgDocument{Decoder: xml.NewDecoder(strings.NewReader(file))}
 	document.Entity = make(map[string]string)
-	document.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) { // any charset can be read as Latin-1, because only ASCII matters for the checks
+	document.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) { // treat every charset as Latin-1, because the checks look only at ASCII characters
 		return charmap.ISO8859_1.NewDecoder().Reader(in), nil
 	}
 	root, err := document.nextElement()

@@ -9,7 +9,8 @@ import (
 	"golang.org/x/net/html"
 )
 
-// part is a piece of HTML. It is either one of the tags passed to splitAtTags, or the markup between two such tags.
+// part is a piece of HTML that splitAtTags returns. It is either a tag at which the page was split, or the markup
+// between two such tags.
 type part struct {
 	raw  []byte
 	kind html.TokenType // html.TextToken for the markup between tags

@@ -53,7 +53,7 @@ type Asset struct {
 type Pages struct {
 	languages []*Language
 	matcher   language.Matcher
-	byFile    map[*Language]func() map[string]*template.Template // built when the language is first used
+	byFile    map[*Language]func() map[string]*template.Template // for each language, a function that returns the templates by file name, parsing them on first use
 	assets    assets
 }
 

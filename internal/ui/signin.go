@@ -20,7 +20,7 @@ func (f Frame) EffectiveBrand() *Brand { return cmp.Or(f.Brand, Domicile) }
 
 // Region is an entry in the region picker.
 type Region struct {
-	ID      string // submitted with the form that forwards the email address to this region
+	ID      string // region ID, sent in the form that passes the user's email address to this region
 	Name    string // display name, such as "European Union"
 	URL     string // URL of the same page in that region; unused for the current region
 	Current bool
@@ -31,7 +31,7 @@ type SignIn struct {
 	Frame
 	Regions      []Region
 	Remembered   bool   // this browser has signed in here before
-	Organization string // set if the user followed an organization's sign-in link, so no email address is needed
+	Organization string // organization name if the user followed its sign-in link; the page then does not ask for an email address
 	Slug         string // the organization's slug
 	GenericURL   string // URL of the generic sign-in page, which asks for an email address
 	Email        string // initial value supplied by an application, if any
@@ -82,16 +82,16 @@ type Message struct {
 	Tone             Tone
 	Heading          string
 	Text             string
-	Values           []any  // arguments, if Text is a format
+	Values           []any  // format arguments for Text, if any
 	Advice           string // suggested next step, if any
 	Reference        string // reference code to give to an administrator, if any
 	Action           string // button label; empty for no button
 	RetryConnection  string // if set, the button retries the sign-in with this connection ID instead of opening Link
 	PostURL          string // if set, the button posts an empty form to this path
 	SwitchConnection string // if set, the page offers to switch accounts using this connection ID
-	ForceLogin       bool   // force reauthentication, because the identity provider ignored the request to choose an account
+	ForceLogin       bool   // force reauthentication when switching accounts, because the identity provider did not show its account chooser
 	ReturnTo         string // URL to open after signing in, if any
-	Link             string // path on this origin, or the URL of an application
+	Link             string // target of the button: a local path or an application's URL
 	BackURL          string // path back to the application that requested the sign-in, if any
 	// Submitted holds the values of a rejected form. If it is set, the page shows a button that resubmits the values to the
 	// same URL, and Link opens in a new tab.

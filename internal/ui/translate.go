@@ -31,7 +31,7 @@ func (l *Language) Translate(m message.Message) string {
 			args[i] = l.Translate(arg)
 		case message.Field:
 			args[i], hasField = l.labelOrName(string(arg)), true
-			if !translated { // Translations have their own quotation marks.
+			if !translated { // a translated format would already include the quotation marks
 				args[i] = "“" + l.labelOrName(string(arg)) + "”"
 			}
 		case string:

@@ -15,9 +15,9 @@ type AuthorizeResult struct {
 	// Location is the application's redirect URI with the authorization response. It is empty if the user must sign in
 	// first.
 	Location string
-	// Request is the encrypted authorization request. It is set if the user must sign in. The caller stores the value
-	// and passes it to Resume after the sign-in, no matter how long the sign-in took. Use InspectRequest to read the
-	// sign-in requirements.
+	// Request is the encrypted authorization request. It is set if the user must sign in. The caller stores it and
+	// passes it to Resume after the sign-in, however long that takes. Use InspectRequest to read the sign-in
+	// requirements.
 	Request string
 	// Target is where the sign-in should start.
 	Target SignInTarget
@@ -29,7 +29,7 @@ type AuthorizeResult struct {
 type AuthRequirements struct {
 	ForceLogin bool  // the user must reauthenticate
 	Select     bool  // the user must select an account
-	MaxAge     int64 // maximum authentication age in seconds; 0 means no limit
+	MaxAge     int64 // maximum number of seconds since the user authenticated; 0 means no limit
 }
 
 // authCode is the content of an authorization code (RFC 6749 §4.1.2). It is encrypted and bound to its application.
@@ -43,9 +43,9 @@ type authCode struct {
 	Expires   directory.Time `json:"exp"`
 }
 
-// Authorize handles a browser's authorization request. The session argument is the value of the session cookie. Any
-// error is either a KindUnavailable error or an *authserver.Error. If an *authserver.Error may be sent to the
-// application, its Redirect field is set.
+// Authorize handles a browser's authorization request, given the value of its session cookie. It fails with either a
+// KindUnavailable error or an *authserver.Error. The Redirect field of an *authserver.Error is set if the error may be
+// sent to the application.
 func (s *Service) Authorize(ctx context.Context, session string, values url.Values) (AuthorizeResult, error) {
 	result, err := s.processAuthorization(ctx, session, values)
 	s.countAuthorization("authorize", result, err)
@@ -98,7 +98,7 @@ var ErrRequest = authserver.NewError(authserver.CodeInvalidRequest, "this sign-i
 
 // ResumeAuthorization continues a pending authorization request after the user has signed in. If the request is older than
 // RequestLifetime, the application has probably discarded it. In that case, the user is sent to the application's
-// initiate_login_uri, if one is registered. Any error is either ErrRequest or one of the errors that Authorize returns.
+// initiate_login_uri, if one is registered. Resume fails with ErrRequest or with the same errors as Authorize.
 func (s *Service) ResumeAuthorization(ctx context.Context, session, sealed string) (AuthorizeResult, error) {
 	result, err := s.resumeAuthorization(ctx, session, sealed)
 	s.countAuthorization("resume", result, err)
@@ -125,9 +125,9 @@ func (s *Service) resumeAuthorization(ctx context.Context, session, sealed strin
 	return result, nil
 }
 
-// CancelAuthorization cancels a pending authorization request because the user cannot or does not want to sign in. It always
-// returns an error. Normally this is an access_denied error that redirects to the application. Abandon can also fail
-// with the same errors as Resume.
+// CancelAuthorization cancels a pending authorization request because the user cannot or does not want to sign in. It
+// always returns an error. Normally this is an access_denied error that redirects to the application, but it can also
+// be any error that Resume returns.
 func (s *Service) CancelAuthorization(ctx context.Context, sealed string) error {
 	r, err := s.loadRequest(ctx, sealed)
 	if err == nil {
@@ -254,8 +254,8 @@ func (s *Service) sealRequest(r *request) (string, error) {
 	return sealed, nil
 }
 
-// maxPendingSize is the maximum size of an encrypted request. The limit leaves room for the name of the cookie or the
-// rest of the URL that carries the request.
+// maxPendingSize is the maximum size of an encrypted request. The request is sent in a cookie or a URL, so the limit
+// leaves room for the cookie's name or the rest of the URL.
 const maxPendingSize = maxSealed - 300
 
 // issueCode creates an authorization code and returns the redirect URL that delivers it.

@@ -132,7 +132,7 @@ func addOtherUser(h *harness) directory.ResourceID {
 	return "tom"
 }
 
-// If there is no session, the browser stores the request. The request resumes after the user signs in.
+// If there is no session, the authorization request is stored in the browser and resumed after the user signs in.
 func TestAuthorize_resumesAfterSignIn(t *testing.T) {
 	h := newHarness(t)
 	long := strings.Repeat("s", 2000)
@@ -147,7 +147,7 @@ func TestAuthorize_resumesAfterSignIn(t *testing.T) {
 	if err != nil || resumed.Location != "" {
 		t.Errorf("resume without a session: %+v, %v", resumed, err)
 	}
-	done, err := h.newNode(h.ring).ResumeAuthorization(t.Context(), h.signIn(rosa, time.Time{}), next.Request) // on another node
+	done, err := h.newNode(h.ring).ResumeAuthorization(t.Context(), h.signIn(rosa, time.Time{}), next.Request) // resume on another node
 	if err != nil || parseQuery(t, done.Location).Get("state") != long || parseQuery(t, done.Location).Get("code") == "" {
 		t.Errorf("%+v, %v", done, err)
 	}
@@ -202,7 +202,7 @@ func TestAuthorize_promptNoneNeverShowsPage(t *testing.T) {
 	wantOAuthError(t, err, authserver.CodeLoginRequired, true)
 }
 
-// Both prompt=login and max_age require a recent authentication, and this requirement is passed on to the sign-in. A
+// Both prompt=login and max_age require a recent authentication, and the sign-in is started with that requirement. A
 // new session is rejected if the IdP did not reauthenticate the user. With prompt=login, the session is also rejected
 // if its authentication time is unknown.
 func TestAuthorize_enforcesReauthentication(t *testing.T) {
@@ -271,8 +271,8 @@ func TestAuthorize_forcesLoginWhenAuthTimeIsUnknown(t *testing.T) {
 	h.mustAuthorize(root, "max_age", "600")
 }
 
-// With prompt=select_account, a new sign-in is required, but reauthentication is not. With prompt=consent, nothing
-// changes.
+// With prompt=select_account, a new sign-in is required, but reauthentication is not. The value prompt=consent has no
+// effect.
 func TestAuthorize_selectAccountRequiresNewSession(t *testing.T) {
 	h := newHarness(t)
 	old := h.signIn(rosa, h.Now().Add(-time.Hour))

@@ -56,7 +56,7 @@ type Claims struct {
 	Zone        json.RawMessage      `json:"zoneinfo,omitempty"`
 	// Attributes contains only the attributes that are configured for the application.
 	Attributes directory.Attributes `json:"attributes,omitempty"`
-	// true if attributes were omitted; the UserInfo endpoint returns all of them
+	// AttributesTruncated is true if some attributes were omitted. The UserInfo endpoint returns all of them.
 	AttributesTruncated bool   `json:"attributes_truncated,omitempty"`
 	Email               string `json:"email,omitempty"`
 	// true if the email address is in one of the organization's domains
@@ -66,10 +66,11 @@ type Claims struct {
 	PhoneVerified  *bool              `json:"phone_number_verified,omitempty"`
 	Organization   organizationInfo   `json:"organization"`
 	Role           directory.RoleID   `json:"organization_role"`
-	Roles          []directory.RoleID `json:"organization_roles,omitempty"` // additional region-defined roles
+	Roles          []directory.RoleID `json:"organization_roles,omitempty"` // the user's additional roles, which are defined by the region
 	Teams          []teamClaim        `json:"teams"`
 	TeamsTruncated bool               `json:"teams_truncated,omitempty"` // the user has more teams than are listed
-	// endpoint that returns the remaining teams; requires the access token
+	// TeamsURL is set if the list of teams is truncated. The application can fetch a longer list from it with the
+	// access token.
 	TeamsURL      string              `json:"teams_endpoint,omitempty"`
 	Session       directory.SessionID `json:"sid"`
 	AuthTime      int64               `json:"auth_time"` // Unix seconds, like all timestamps here
@@ -183,8 +184,8 @@ func organizationClaim(principal Principal) organizationInfo {
 	return c
 }
 
-// buildTeamClaims returns a user's teams, sorted by name. If the number of teams exceeds the limit, it keeps the teams that
-// are mapped from the oldest groups.
+// buildTeamClaims returns a user's teams, sorted by name. If there are too many, it keeps the teams that are mapped from the
+// oldest groups.
 func buildTeamClaims(access *directory.Access, limit int) []teamClaim {
 	teams := make([]teamClaim, min(limit, len(access.Teams)))
 	for i := range teams {

@@ -77,7 +77,7 @@ func (s *Service) VerifySession(ctx context.Context, session string) (identity I
 		verified = strconv.FormatBool(phone.Confirmed)
 	}
 	email := principal.User.Email()
-	if principal.User.EmailUnverified { // the email address may not belong to this user, and no header can mark it as unverified
+	if principal.User.EmailUnverified { // the email address might be someone else's, and no header can mark it as unverified
 		email = ""
 	}
 	return Identity{

@@ -10,7 +10,7 @@ import (
 	"domicile/oidc/apps"
 )
 
-// Verify returns the user's identity as values that are safe to use in headers.
+// VerifySession returns the user's identity as values that are safe to use in headers.
 func TestVerifySession(t *testing.T) {
 	h := newHarness(t)
 	h.addGroup("g1", "Engineering, \r\n evil", rosa)

@@ -100,7 +100,8 @@ func (h *harness) touchSession(session *directory.Session) {
 	}
 }
 
-// Now returns the ledger's time. It resolves the ambiguity between Ledger.Now and the Service's Now field.
+// Now returns the ledger's time. Without this method, h.Now would be ambiguous, because the embedded Ledger and Service
+// both define Now.
 func (h *harness) Now() time.Time { return h.Ledger.Now() }
 
 func (h *harness) addUser(id directory.ResourceID, emails ...string) {
@@ -188,8 +189,8 @@ func (h *harness) addSigningKeyFor(use directory.KeyUse) string {
 	return id
 }
 
-// signIn opens a session and returns its cookie. The time argument is the auth_time that the IdP reported, or zero if
-// there is none.
+// signIn opens a session with the given auth_time and returns its cookie. A zero time means that the IdP reported no
+// auth_time.
 func (h *harness) signIn(id directory.ResourceID, authed time.Time) string {
 	h.t.Helper()
 	cookie := seal.NewID()

@@ -25,8 +25,8 @@ func (l laggingViewer) View(ctx context.Context, f state.Freshness) (*state.View
 	return l.harness.View(ctx, f)
 }
 
-// A lagging node may not learn about an existing session until after the authorization request arrives. Even so, the
-// session must not count as new.
+// A session that was opened before the authorization request does not count as new, even if a lagging node learns about
+// the session only later.
 func TestAuthorize_enforcesPromptOnLaggingNode(t *testing.T) {
 	h := newHarness(t)
 	lagging := laggingViewer{h, h.FSM.View()}

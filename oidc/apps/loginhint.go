@@ -16,7 +16,7 @@ import (
 // expectedUser is the part of an authorization request that describes which user the application expects.
 type expectedUser struct {
 	Hint         string                   `json:"hint,omitempty"` // value of the login_hint parameter
-	Organization directory.OrganizationID `json:"org,omitempty"`  // only users of this organization satisfy the request
+	Organization directory.OrganizationID `json:"org,omitempty"`  // if set, the user must belong to this organization
 	// Domain selects the connection. It is set if the request identified the organization by domain.
 	Domain              string `json:"domain,omitempty"`
 	UnknownOrganization bool   `json:"unknown,omitempty"` // the requested organization is not in this region
@@ -27,7 +27,7 @@ type expectedUser struct {
 type SignInTarget struct {
 	Connection          directory.ConnectionID // redirect directly to this connection's identity provider
 	Organization        string                 // show the sign-in page of the organization with this slug
-	Local               bool                   // show the organization's page for users without an identity provider
+	Local               bool                   // show the organization's sign-in page for users who have no identity provider
 	UnknownOrganization bool                   // show a notice that the organization is not in this region
 	Hint                string                 // login hint for the expected user, if any
 }
@@ -37,7 +37,7 @@ type SignInTarget struct {
 type AccountChoice struct {
 	Application     string // application name
 	Organization    string // name of the requested organization, if it differs from the session's
-	ContinueRequest string // encrypted request that continues as the current user; empty if that option is not allowed
+	ContinueRequest string // encrypted request for continuing as the current user; empty if that is not allowed
 }
 
 // parseExpectedUser parses the login_hint and organization parameters. It may fail with KindUnavailable.

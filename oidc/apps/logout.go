@@ -58,10 +58,10 @@ func (r *postLogoutRedirect) location() string {
 	return withQuery(r.Redirect, query)
 }
 
-// Logout validates a browser's logout request (OpenID Connect RP-Initiated Logout §2). The session argument is the
-// value of the session cookie. Depending on the result, the caller either ends the browser's session, or prompts the
-// user and then calls ConfirmLogout. Any error is either a KindUnavailable error or an *authserver.Error with an empty
-// Redirect field.
+// Logout validates a browser's logout request (OpenID Connect RP-Initiated Logout §2), given the value of its session
+// cookie. Depending on the result, the caller either ends the browser's session, or prompts the user and then calls
+// ConfirmLogout. Logout fails with either a KindUnavailable error or an *authserver.Error whose Redirect field is
+// empty.
 func (s *Service) Logout(ctx context.Context, session string, values url.Values) (res LogoutResult, err error) {
 	defer s.countRequest("logout", &err)
 	if authErr := authserver.RejectDuplicates(values); authErr != nil {

@@ -15,9 +15,9 @@ import (
 // PathReferenceID is the endpoint at which an application registers its own ID for a user.
 const PathReferenceID = directory.PathIssuer + "/reference-id"
 
-// SetReferenceID sets the reference ID of the user that an access token belongs to. It does not replace an existing
-// reference ID. The client secret is required because users can see their own tokens. Without the secret, a user could
-// claim another user's record in the application.
+// SetReferenceID sets the reference ID of the user identified by an access token. It does not replace an existing
+// reference ID. The client secret is required because users can see their own tokens, and could otherwise claim another
+// user's record in the application.
 //
 // SetReferenceID fails with either a KindUnavailable error or an *authserver.Error whose Redirect field is empty.
 func (s *Service) SetReferenceID(ctx context.Context, r authserver.Request) (err error) {

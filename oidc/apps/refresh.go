@@ -27,8 +27,8 @@ func (s *Service) sealRefreshToken(a *directory.Application, t refreshToken) (se
 }
 
 // handleRefreshGrant handles the refresh_token grant (RFC 6749 §6, OpenID Connect Core §12). A public client's refresh token is
-// rotated. A confidential client keeps the same token, because the token is useless without the client secret. Its
-// refreshes therefore need no ledger write.
+// rotated. A confidential client's token is useless without the client secret, so it is not rotated and nothing is
+// written to the ledger.
 func (s *Service) handleRefreshGrant(
 	ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request,
 ) (Tokens, error) {

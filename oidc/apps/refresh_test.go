@@ -102,8 +102,8 @@ func TestRefresh_confidentialClientKeepsToken(t *testing.T) {
 }
 
 // A public client gets a new refresh token with each refresh. Reusing a token within a minute returns the same
-// response, even from another node. Reusing it later revokes its refresh chain, which consists of all tokens that
-// descend from the same authorization code. Other chains are unaffected.
+// response, even from another node. Reusing it later revokes its whole chain, that is, every token derived from the
+// same authorization code. Other chains are unaffected.
 func TestRefresh_rotatesPublicClientToken(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, h.Now())
@@ -216,7 +216,7 @@ func TestRefresh_failsAfterSessionEnds(t *testing.T) {
 			next := h.mustRefresh(spa, used).Refresh
 			end(h, cookie)
 			h.wantRefreshRejected(t, billing, confidential)
-			h.wantRefreshRejected(t, spa, used) // even within the one-minute grace period
+			h.wantRefreshRejected(t, spa, used) // rejected even within the one-minute grace period
 			h.wantRefreshRejected(t, spa, next)
 		})
 	}
@@ -281,8 +281,8 @@ func TestRefresh_rejectsInvalidRequests(t *testing.T) {
 	wantOAuthError(t, err, authserver.CodeInvalidClient, false)
 }
 
-// The application's settings determine whether a refresh token is issued. The scopes in the response show whether one
-// was issued. A refresh may request fewer scopes without affecting later refreshes.
+// A refresh token is issued only if the application's settings allow it, and the scopes in the response reflect this. A
+// refresh may request fewer scopes without affecting later refreshes.
 func TestRefresh_followsSettingsAndRequestedScopes(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, h.Now())
@@ -306,7 +306,7 @@ func TestRefresh_followsSettingsAndRequestedScopes(t *testing.T) {
 	}
 }
 
-// When a session reaches its limit of refresh chains, the least recently used chain is evicted.
+// When a session has too many chains of refresh tokens, the least recently used chain is evicted.
 func TestRefresh_evictsLeastRecentlyUsedChain(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, h.Now())

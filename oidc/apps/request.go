@@ -41,13 +41,13 @@ type request struct {
 	ForceLogin    bool                    `json:"again,omitempty"`  // prompt=login or its equivalent, max_age=0
 	SelectAccount bool                    `json:"choose,omitempty"` // prompt=select_account
 	MaxAge        int64                   `json:"age,omitempty"`    // max_age in seconds; 0 means no limit
-	// Subject is the sub claim of the id_token_hint. If it is set, only this user satisfies the request.
+	// Subject is the sub claim of the id_token_hint. If it is set, the signed-in user must match it.
 	Subject  directory.ResourceID `json:"sub,omitempty"`
 	Received directory.Time       `json:"iat"` // when the request was first received
-	Seq      uint64               `json:"seq"` // ledger sequence number when the request was received; sessions opened after that count as new
+	Seq      uint64               `json:"seq"` // the ledger's seq when the request arrived; a session with a higher seq counts as new
 	// Expires is the time after which the application may have discarded the request.
 	Expires    directory.Time `json:"exp"`
-	SwitchUser bool           `json:"switch,omitempty"` // the browser is signed in at the IdP as a different user
+	SwitchUser bool           `json:"switch,omitempty"` // true if the browser is signed in to the IdP as a user other than the expected one
 	resumed    bool           // whether the browser has returned from a sign-in or an intermediate page
 	expectedUser
 }
@@ -65,8 +65,8 @@ func validateClientRedirect(view *state.View, id directory.ApplicationID, redire
 	return nil
 }
 
-// parseRequest parses the remaining parameters of an authorization request. The caller should send any error to the
-// application's redirect URI.
+// parseRequest parses an authorization request whose client and redirect URI have already been validated. The caller
+// should send any error to the redirect URI.
 func (s *Service) parseRequest(view *state.View, values url.Values) (*request, *authserver.Error) {
 	r := &request{
 		Application: directory.ApplicationID(values.Get("client_id")), Redirect: values.Get("redirect_uri"),

@@ -33,7 +33,7 @@ type Principal struct {
 	Session      *directory.Session
 }
 
-// denialReason returns why the session is restricted to the console, or "" if it can be used with applications.
+// denialReason returns the reason why the session cannot be used with applications, or "" if it can.
 func (p *Principal) denialReason() string {
 	switch {
 	case p.Session.Kind == directory.SessionBreakGlass:
@@ -51,7 +51,7 @@ type Deps struct {
 	Keyring  *seal.Keyring
 	Identity state.Identity   // region and cluster that all encrypted values are bound to
 	Region   directory.Region // Region.URL determines the issuer; browser-facing endpoints use the origin of Region.LoginURL
-	HTTP     *http.Client     // client from package egress for calling applications; must not follow redirects
+	HTTP     *http.Client     // sends requests to applications; comes from package egress and must not follow redirects
 	// Resolve returns the principal for a session cookie. Any error is a *directory.Error. It has KindUnauthenticated
 	// if the cookie is invalid, or KindUnavailable if this node cannot check the cookie.
 	Resolve  func(ctx context.Context, cookie string) (Principal, error)
@@ -98,8 +98,8 @@ func New(deps Deps) *Service {
 
 func (s *Service) now() directory.Time { return directory.Time(s.Now().UnixMicro()) }
 
-// IsUpgrading reports whether v0.2 nodes may still be serving the region. Those nodes look for a pending authorization
-// request only in a cookie.
+// IsUpgrading reports whether the region may still have nodes running v0.2. Those nodes can read a pending
+// authorization request only from a cookie.
 func (s *Service) IsUpgrading(ctx context.Context) bool {
 	view, err := s.Viewer.View(ctx, state.Local())
 	return err == nil && view.Level() < command.Level3

@@ -370,7 +370,7 @@ func TestToken_serverFailureDoesNotConsumeCode(t *testing.T) {
 	}
 }
 
-// Each time an access token is used, its session must still be active.
+// An access token is accepted only while its session is active.
 func TestUserInfo(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})

@@ -74,8 +74,8 @@ func (a *account) usesRecoveryCodes() bool {
 	return a.kind == directory.AccountRoot || a.kind == directory.AccountBreakGlass
 }
 
-// actor returns the actor that identifies the account in the ledger. It never contains the email address. A break-glass
-// account is identified by its session.
+// actor returns the name under which the ledger records the account's actions. The name never contains the email
+// address. For a break-glass account, it contains the session ID.
 func (a *account) actor(session directory.SessionID) string {
 	if a.kind == directory.AccountBreakGlass {
 		return "break-glass:" + string(session)

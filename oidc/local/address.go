@@ -17,8 +17,8 @@ import (
 // compromised mailbox or a mistyped address is not enough for someone else to take over the account. The previous
 // address receives an email with a link that undoes the change.
 
-// RequestEmailChange sends a confirmation code to the root user's new email address. Any error is a *Refusal. Its
-// class is ClassAddress if the address cannot be used at this time.
+// RequestEmailChange sends a confirmation code to the root user's new email address. Any error is a *Refusal. The
+// refusal has ClassAddress if the new address cannot currently be used.
 func (s *Service) RequestEmailChange(ctx context.Context, p Caller, input string) (Cookie, error) {
 	cookie, refusal := s.requestEmailChange(ctx, p, input)
 	return cookie, s.logRefusal(ctx, "ask for an address", refusal)
@@ -66,8 +66,8 @@ func (s *Service) requestEmailChange(ctx context.Context, p Caller, input string
 	return cookie, nil
 }
 
-// requireRecentRootSignIn returns the root user's account. It fails unless the request comes from the root user, who must have
-// signed in recently.
+// requireRecentRootSignIn returns the root user's account. It fails unless the caller is the root user and has signed
+// in recently.
 func (s *Service) requireRecentRootSignIn(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
 	owner, refusal := s.requireRecentSignIn(ctx, p)
 	if refusal == nil && owner.account.kind != directory.AccountRoot {
@@ -76,7 +76,7 @@ func (s *Service) requireRecentRootSignIn(ctx context.Context, p Caller) (creden
 	return owner, refusal
 }
 
-// EmailChange is the result of a confirmed change of the root user's email address.
+// EmailChange is the result of changing the root user's email address.
 type EmailChange struct {
 	Email       string // the root user's new email address
 	ClearCookie string // name of a cookie to delete
@@ -155,9 +155,9 @@ type undoLink struct {
 	Seq          uint64                   `json:"seq"`
 }
 
-// SendEmailChangeNotice sends a notice to the root user's previous email address, with a link to undo the address
-// change. The seq argument identifies the change. Any error is a *directory.Error. It has KindNotFound if the change
-// can no longer be undone, or KindUnavailable after a temporary failure.
+// SendEmailChangeNotice sends a notice to the root user's previous email address, with a link to undo the change that
+// has the given sequence number. Any error is a *directory.Error. It has KindNotFound if the change can no longer be
+// undone, or KindUnavailable after a temporary failure.
 func (s *Service) SendEmailChangeNotice(ctx context.Context, org directory.OrganizationID, seq uint64) error {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -197,7 +197,7 @@ func (s *Service) findEmailChange(org *directory.Organization, seq uint64) (dire
 	return directory.RootEmailChange{}, false
 }
 
-// UndoableChange describes a change to the root user's email address. The change can still be undone.
+// UndoableChange describes a reversible change to the root user's email address.
 type UndoableChange struct {
 	Organization string // organization name
 	Previous     string // the email address that would be restored

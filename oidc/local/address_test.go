@@ -33,7 +33,7 @@ func (h *harness) signInAsRoot() (Caller, *localtest.Authenticator) {
 	return h.signIn(key), key
 }
 
-// undoableEmailChangeSeqs returns the seq of each email address change that can be undone.
+// undoableEmailChangeSeqs returns the sequence numbers of the email address changes that can still be undone.
 func (h *harness) undoableEmailChangeSeqs() []uint64 {
 	o, _ := h.FSM.View().Organization(acme)
 	var seqs []uint64
@@ -139,7 +139,7 @@ func TestEmailChange_limitsEmailsAndAttempts(t *testing.T) {
 	root, _ := h.signInAsRoot()
 	var cookie Cookie
 	var err error
-	for i := range maxEmailsPerNetwork { // the limit is shared by all email addresses
+	for i := range maxEmailsPerNetwork { // one limit covers all recipients
 		if cookie, err = h.RequestEmailChange(t.Context(), root, string(rune('a'+i))+"@elsewhere.example"); err != nil {
 			t.Fatal(err)
 		}
@@ -207,7 +207,7 @@ func TestUndoEmailChange(t *testing.T) {
 		token, _, _ = strings.Cut(token, "\n")
 		return token
 	}
-	token, second := link(), link() // an email may be sent twice
+	token, second := link(), link() // the notice may be delivered twice
 	for name, bad := range map[string]string{
 		"none": "", "cut": token[:20], "too long": strings.Repeat("x", 1<<20),
 		"an enrollment link": h.requestEnrollmentToken(sharedAddress),

@@ -40,8 +40,8 @@ type challenge struct {
 	Format  int    `json:"v"`
 	ID      string `json:"id"` // shared by all steps of a sign-in; the ledger accepts each ID only once
 	Expires int64  `json:"exp"`
-	// Decoy marks a fake challenge, which is issued if, for example, the email address is unknown or the first step
-	// failed. A decoy looks like a real challenge, but no code is sent and no code is accepted.
+	// Decoy marks a fake challenge, such as one issued for an unknown email address or after a failed first step. A
+	// decoy looks like a real challenge, but no code is sent and no code is accepted.
 	Decoy             bool   `json:"void"`
 	WebAuthnChallenge string `json:"signed"` // the value that the authenticator must sign
 	UserHandle        string `json:"handle"` // WebAuthn user handle for a new passkey

@@ -42,16 +42,15 @@ func (s *Service) checkRecoveryCode(ctx context.Context, req RecoveryRequest) (C
 	if acct, ok := findAccountByRecoveryCode(view, hash, email); ok {
 		return s.issueCode(ctx, &c, &acct, &req.Browser, "")
 	}
-	// The recovery code matches no account. Use the email domain to decide which organization's sign-in log gets the
-	// entry.
+	// The recovery code matches no account. Log the failure in the organization that owns the email domain.
 	if o, ok := findOrganization(view, "", email); ok {
 		s.recordFailure(ctx, o.Record().ID, email, &Refusal{Reason: ReasonRecoveryWrong}, &req.Browser)
 	}
 	return s.issueDecoyCode(ctx, &c, "", email)
 }
 
-// findAccountByRecoveryCode returns the account with the given email address, if the hash matches one of the account's
-// unused recovery codes.
+// findAccountByRecoveryCode returns the account that has the given email address and an unused recovery code with the
+// given hash.
 func findAccountByRecoveryCode(view *state.View, hash directory.Hash, email string) (account, bool) {
 	credentials, ok := view.CredentialsByRecoveryCode(hash)
 	if !ok || credentials.Email != email {
@@ -136,8 +135,8 @@ func findInvitingOrganization(view *state.View, email string, now directory.Time
 		case o.HasSignedInSinceLastChange(user):
 			rank = 4
 		case acct.invitation == nil:
-			// Rank this organization below those where the user has signed in. An import, a conversion or an email
-			// address change can add a user to an organization without the user's consent.
+			// Rank this organization below those where the user has signed in, because the user may have been added
+			// without their consent. That can happen through an import, a user conversion or a change of email address.
 			rank = 3
 		default:
 			rank = 2
@@ -158,7 +157,7 @@ func findOrganization(view *state.View, slug, email string) (*state.Organization
 	return view.OrganizationByDomain(directory.EmailDomain(email))
 }
 
-// issueCode adds a one-time code to the challenge and emails it. If the recipient has reached the limit on emails,
+// issueCode adds a one-time code to the challenge and emails it. If too many emails have been sent to the recipient,
 // issueCode sends nothing and turns the challenge into a decoy.
 func (s *Service) issueCode(
 	ctx context.Context, c *challenge, acct *account, browser *Browser, network string,
@@ -252,8 +251,8 @@ func (s *Service) redeemCode(ctx context.Context, c *challenge, browser *Browser
 	return s.openSessionWithCode(ctx, view, c, browser)
 }
 
-// openSessionWithCode opens the session after the challenge's code has been verified. The required steps depend on the
-// account's current kind, which may have changed since the challenge was created.
+// openSessionWithCode opens the session after the challenge's code has been verified. Which factors are required
+// depends on the kind of account, which may have changed since the challenge was created.
 func (s *Service) openSessionWithCode(
 	ctx context.Context, view *state.View, c *challenge, browser *Browser,
 ) (*SignedIn, *Refusal) {

@@ -79,7 +79,7 @@ func TestRecoveryCode_concurrentUseSucceedsOnce(t *testing.T) {
 		emailed[i] = h.takeCode(rootAddress)
 	}
 	_, err := h.SignInWithCode(t.Context(), newBrowser(cookies[0]), emailed[1])
-	h.wantRefusal(err, ReasonCodeWrong) // another browser's code
+	h.wantRefusal(err, ReasonCodeWrong) // the code was issued to another browser
 	if _, err := h.SignInWithCode(t.Context(), newBrowser(cookies[1]), emailed[1]); err != nil {
 		t.Fatal(err)
 	}
@@ -137,7 +137,7 @@ func TestFirstStep_failureLooksLikeSuccess(t *testing.T) {
 		if emails := h.takeEmails(); len(emails) != 0 {
 			t.Errorf("%s: unexpected emails: %v", name, emails)
 		}
-		// A decoy challenge rejects even its own code.
+		// A decoy challenge rejects every code, including the one stored in it.
 		c, refusal := h.openChallenge(purposeCode, new(newBrowser(cookie)))
 		if refusal != nil || !c.Decoy {
 			t.Fatalf("%s: challenge %+v, %v", name, c, refusal)
@@ -255,8 +255,8 @@ func TestEmailCode_prefersAcceptedInvitationToNewerOne(t *testing.T) {
 	}
 }
 
-// An organization can create a user with any email address without sending an invitation. This must not divert that
-// person's sign-ins to the organization.
+// An organization can create a user with any email address without sending an invitation. The owner of that address
+// must not end up signing in to that organization as a result.
 func TestEmailCode_ignoresAccountCreatedWithoutConsent(t *testing.T) {
 	fields := command.UserFields{
 		Active: true, UserName: guestAddress, UserNameKey: guestAddress, Emails: []string{guestAddress}, Attributes: "{}",
@@ -285,8 +285,8 @@ func TestEmailCode_ignoresAccountCreatedWithoutConsent(t *testing.T) {
 	}
 }
 
-// If an email address becomes the root user's after a code was sent to it, the code alone is no longer enough to sign
-// in.
+// If an email address is assigned to the root user after a code was sent to it, the code alone is no longer enough to
+// sign in.
 func TestEmailCode_isRejectedAfterPromotionToRoot(t *testing.T) {
 	h := newHarness(t)
 	cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: "acme"})

@@ -13,7 +13,7 @@ import (
 // maxSignInAge is how recently a user must have signed in to change passkeys and recovery codes.
 const maxSignInAge = 15 * time.Minute
 
-// Caller is a signed-in user. The records are shared and must not be modified.
+// Caller is a signed-in user. The records it points to are shared and must not be modified.
 type Caller struct {
 	User         *directory.User
 	Organization *directory.Organization
@@ -162,8 +162,8 @@ func (s *Service) isRecentSignIn(session *directory.Session) bool {
 	return s.now() < session.Created+directory.Time(maxSignInAge.Microseconds())
 }
 
-// localSignInEmail returns the email address that the caller used for a local sign-in. It returns "" for any other kind
-// of session. That includes a break-glass session, which acts as the root user but cannot manage the root user's
+// localSignInEmail returns the email address that the caller used for a local sign-in, or "" for any other kind of
+// session. It also returns "" for a break-glass session, which acts as the root user but cannot manage the root user's
 // credentials.
 func localSignInEmail(p Caller) string {
 	if p.Session.Kind != directory.SessionLocal {

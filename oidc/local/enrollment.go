@@ -37,8 +37,8 @@ type link struct {
 // hash returns the value that the ledger stores for the link.
 func (l *link) hash() directory.Hash { return seal.HashToken("set-up link " + l.ID) }
 
-// OrganizationForToken returns the organization that a token belongs to. The token comes from an enrollment link or an undo
-// link, and may have expired. The result is "" if this region did not issue the token.
+// OrganizationForToken returns the organization that the token of an enrollment link or undo link belongs to, even if
+// the token has expired. It returns "" if this region did not issue the token.
 func (s *Service) OrganizationForToken(token string) directory.OrganizationID {
 	var l link // also decodes an undoLink, which stores the organization in the same JSON field
 	if s.box.OpenJSON(token, maxLinkBytes, []byte(enrollmentLinkLabel), &l) != nil &&
@@ -61,11 +61,10 @@ func (s *Service) Operations() []api.Handler {
 	return []api.Handler{api.Bind(api.Do.MailSetup, s.MailSetup)}
 }
 
-// MailSetup emails an enrollment link to the owner of an account in an organization. The link lets the user set up
-// passkeys and recovery codes. An invited user who must use the identity provider receives the organization's sign-in
-// link instead.
+// MailSetup emails an enrollment link for an account in an organization. The link lets the user set up passkeys and
+// recovery codes. An invited user who must use the identity provider receives the organization's sign-in link instead.
 //
-// MailSetup returns ErrTooManyEmails if the recipient has reached the limit on emails. Any other error is a
+// MailSetup returns ErrTooManyEmails if too many emails have been sent to the recipient. Any other error is a
 // *directory.Error with one of these kinds:
 //   - KindNotFound if the organization does not exist
 //   - KindInvalid if the email address cannot be used to sign in locally
@@ -197,8 +196,8 @@ type EnrollResult struct {
 	Email       string        // the account's email address
 	Passkey     string        // name of the new passkey; empty if none was registered
 	Recovery    []seal.Secret // new recovery codes, if any; they can be displayed only once
-	RecoveryURL string        // page that accepts the recovery codes
-	NextToken   string        // token of the enrollment link for the next step
+	RecoveryURL string        // URL of the page on which to enter a recovery code
+	NextToken   string        // new enrollment token, for the next step
 	ClearCookie string        // name of a cookie to delete
 }
 

@@ -30,7 +30,7 @@ func TestEnrollment_linkWorksOnce(t *testing.T) {
 	_, err = h.BeginEnrollment(t.Context(), token)
 	h.wantRefusal(err, ReasonLink)
 
-	// Continue with the next link and add a passkey, which leaves the recovery codes unchanged.
+	// Add a passkey with the new enrollment token. The recovery codes must not change.
 	page, err = h.BeginEnrollment(t.Context(), result.NextToken)
 	if err != nil {
 		t.Fatal(err)
@@ -49,7 +49,7 @@ func TestEnrollment_linkWorksOnce(t *testing.T) {
 	h.wantRefusal(err, ReasonLink)
 }
 
-// An invalid link never becomes valid again, even if the credentials that it created are deleted or another user takes
+// An invalid link never becomes valid again, even if the credentials enrolled with it are deleted or another user takes
 // over the email address.
 func TestEnrollment_invalidLinksStayInvalid(t *testing.T) {
 	h := newHarness(t)

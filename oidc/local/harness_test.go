@@ -229,7 +229,7 @@ func (h *harness) sessionForSignIn(result *SignedIn) *directory.Session {
 	return session
 }
 
-// wantRefusal checks that err is a *Refusal with the given reason and a reference.
+// wantRefusal checks that err is a *Refusal with the given reason and a reference code.
 func (h *harness) wantRefusal(err error, want Reason) {
 	h.Helper()
 	refusal, ok := err.(*Refusal)

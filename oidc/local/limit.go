@@ -23,9 +23,10 @@ const (
 // allowEmail counts an email against the limits for the given key and reports whether the email may be sent. An
 // unauthenticated user who reaches a limit sees no error, and gets the same response as for an unknown email address.
 //
-// Two measures make it hard for an attacker to exhaust another user's limit. First, each network may use only part of
-// the limit. Second, emails that follow a successful first step are counted separately from emails that anyone can
-// request. Otherwise, an attacker could block a two-step sign-in during an emergency just by requesting codes.
+// Two measures make it hard for an attacker to exhaust another user's limit. First, each client network may use only
+// part of the limit. Second, emails that are sent after a valid passkey or recovery code are counted separately from
+// emails that anyone can request. Otherwise, an attacker could block a two-step sign-in during an emergency just by
+// requesting codes.
 func (s *Service) allowEmail(ctx context.Context, network string, key ...string) (bool, *Refusal) {
 	return s.countAttempt(ctx, false, s.deps.Now().Add(emailWindow),
 		attemptCounter{maxEmailsPerNetwork, append([]string{"mail", network}, key...)},
@@ -59,8 +60,8 @@ func (c *attemptCounter) key() directory.Hash {
 	return seal.HashToken("local attempts\x00" + strings.Join(c.parts, "\x00"))
 }
 
-// countAttempt increments the counters in the ledger and reports whether the attempt is within their limits. For a
-// decoy, which is used for unknown email addresses, the ledger stores nothing.
+// countAttempt increments the counters in the ledger and reports whether the attempt is within their limits. If decoy
+// is true, as it is for an unknown email address, the ledger stores nothing.
 func (s *Service) countAttempt(ctx context.Context, decoy bool, until time.Time, counters ...attemptCounter) (bool, *Refusal) {
 	cmd := &command.CountAttempt{Expires: directory.Time(until.UnixMicro()), Void: decoy}
 	for _, c := range counters {

@@ -154,8 +154,8 @@ func (s *Service) completePasskeyStep(
 	return FirstStepResult{SignedIn: result}, refusal
 }
 
-// verifyAssertion verifies that the challenge was signed with one of the region's passkeys (WebAuthn §7.2). If the
-// passkey is known, verifyAssertion returns the owner's credentials even when verification fails.
+// verifyAssertion verifies that the challenge was signed with a passkey registered in this region (WebAuthn §7.2). If
+// the passkey is known, verifyAssertion returns its owner's credentials even when verification fails.
 func (s *Service) verifyAssertion(
 	view *state.View, c *challenge, response []byte,
 ) (*directory.Credentials, *webauthn.Credential, *Refusal) {

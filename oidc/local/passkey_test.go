@@ -58,8 +58,8 @@ func TestPasskey_signsInInvitedUser(t *testing.T) {
 	}
 }
 
-// A break-glass account must enter an emailed code after using the passkey. It then gets a short session as the root
-// user.
+// A break-glass account requires an emailed code after the passkey. The resulting session is short-lived and acts as
+// the root user.
 func TestPasskey_breakGlassRequiresEmailedCode(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	h.updateAcme(func(f *command.OrganizationFields) {
@@ -90,7 +90,7 @@ func TestPasskey_breakGlassRequiresEmailedCode(t *testing.T) {
 	if !slices.Contains(messages, directory.MessageBreakGlass) || !slices.Contains(messages, directory.MessageCredentials) {
 		t.Errorf("outbox has %v, want break-glass and credentials notifications", messages)
 	}
-	// The assertion and the code cannot open a second session.
+	// The same passkey assertion and code cannot be reused to open a second session.
 	if _, err := h.SignInWithCode(t.Context(), newBrowser(step.Code), code); err == nil {
 		t.Error("the code worked twice")
 	} else {
@@ -115,7 +115,7 @@ func TestPasskey_refusesInvalidAssertions(t *testing.T) {
 	check(browser, response, ReasonReplayed)
 	check(newBrowser(), response, ReasonChallengeMissing)
 	other, _ := h.signChallenge(key)
-	check(other, response, ReasonPasskey) // another browser's challenge
+	check(other, response, ReasonPasskey) // the challenge was issued to another browser
 	renamed := other
 	renamed.Cookies[0].Name = "__Host-domicile_code"
 	_, err := h.SignInWithCode(t.Context(), renamed, "12345678")
@@ -172,7 +172,7 @@ func TestPasskey_detectsClonedAuthenticator(t *testing.T) {
 	h.wantRefusal(err, ReasonPasskeyCloned)
 }
 
-// The required steps depend on the kind of account at sign-in, not on its kind when the passkey was registered.
+// The required steps depend on what kind of account it is at sign-in, not when the passkey was registered.
 func TestPasskey_checksAccountKindAtSignIn(t *testing.T) {
 	h := newHarness(t)
 	guest := newAuthenticator()

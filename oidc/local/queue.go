@@ -15,7 +15,7 @@ import (
 // sign-ins that require a code are refused, because the code could not be sent.
 const maxQueuedEmails = 256
 
-// Minimum and maximum delay before retrying an email after a temporary failure of the mail server.
+// Minimum and maximum delays before an email is retried after a temporary mail server failure.
 const (
 	minRetryDelay = 2 * time.Second
 	maxRetryDelay = 30 * time.Second
@@ -60,7 +60,8 @@ func (s *Service) canSendEmail() bool {
 	return s.deps.Mail != nil && len(s.queue.slots) < cap(s.queue.slots)
 }
 
-// refuseEmail logs and counts an email that cannot be sent now. It returns the refusal to show to the user.
+// refuseEmail records in the log and the metrics that an email cannot be sent now. It returns the refusal to show to
+// the user.
 func (s *Service) refuseEmail(ctx context.Context) *Refusal {
 	s.deps.Metrics.emails.WithLabelValues(emailDropped).Inc()
 	s.deps.Logger.WarnContext(ctx, "cannot send sign-in email because no mail server is configured or the queue is full",

@@ -8,8 +8,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// Reason is the exact cause of a refusal. It is used in logs and metric labels, and is never displayed to the user who
-// is signing in.
+// Reason is the exact cause of a refusal. It is used in logs and metric labels, and is never shown to the user.
 type Reason string
 
 // Reasons for a refusal.
@@ -19,7 +18,8 @@ const (
 	ReasonChallengeInvalid Reason = "challenge_invalid"
 	ReasonChallengeExpired Reason = "challenge_expired"
 	ReasonReplayed         Reason = "replayed"
-	// There were too many attempts for one challenge. The user is told that the code is wrong, and can start over.
+	// ReasonTooManyAttempts means that too many codes were entered for one challenge. The user is told that the code is
+	// wrong, and can start over.
 	ReasonTooManyAttempts  Reason = "too_many_tries"
 	ReasonCodeWrong        Reason = "code_wrong"
 	ReasonPasskey          Reason = "passkey_refused"
@@ -29,7 +29,7 @@ const (
 	ReasonSuspended        Reason = "suspended"
 	ReasonLink             Reason = "setup_link" // the enrollment link is expired, used or from another region
 	ReasonNotFresh         Reason = "not_fresh"
-	ReasonNotLocal         Reason = "not_local"        // the session has no local credentials, as with break-glass and identity provider sessions
+	ReasonNotLocal         Reason = "not_local"        // a break-glass or single sign-on session, which has no passkeys or recovery codes to manage
 	ReasonTooManyPasskeys  Reason = "full"             // the account has the maximum number of passkeys
 	ReasonEmailUnavailable Reason = "mail_unavailable" // no mail server is configured, or the queue is full
 	ReasonAddressTaken     Reason = "address_taken"    // another account in the organization uses the email address
@@ -41,7 +41,7 @@ const (
 	ReasonInternal         Reason = "internal"
 )
 
-// Class groups reasons by the message that the user sees.
+// Class is a group of refusal reasons for which the user sees the same message.
 type Class uint8
 
 const (
@@ -68,7 +68,7 @@ const (
 	ClassEmail
 	// ClassAddress indicates that the requested email address cannot be used for the root user at this time.
 	ClassAddress
-	// ClassUndoLink indicates that the link to undo a change of the root user's email address is no longer valid.
+	// ClassUndoLink indicates that the link for undoing an email address change is no longer valid.
 	ClassUndoLink
 	// ClassUnavailable indicates a temporary failure of this region.
 	ClassUnavailable
@@ -108,11 +108,11 @@ func (r Reason) Class() Class { return classes[r] }
 // Refusal is the error for a refused request. Its message contains no personal data and no external input.
 type Refusal struct {
 	Reason    Reason
-	Reference string // eight letters and digits that the user can quote to find the log entry
+	Reference string // eight-character code that the user can give to support to locate the log entry
 	Err       error  // underlying error, for errors.Is; never displayed or logged
 }
 
-// Error returns the reason and the reference.
+// Error returns the reason and the reference code.
 func (r *Refusal) Error() string {
 	return "refused: " + string(r.Reason) + " (" + r.Reference + ")"
 }
@@ -120,7 +120,7 @@ func (r *Refusal) Error() string {
 // Unwrap returns the cause.
 func (r *Refusal) Unwrap() error { return r.Err }
 
-// refuse returns a Refusal with a new reference.
+// refuse returns a Refusal with a new reference code.
 func refuse(reason Reason, cause error) *Refusal {
 	return &Refusal{Reason: reason, Reference: strings.ToUpper(seal.NewID()[:8]), Err: cause}
 }

@@ -27,7 +27,7 @@ type Deps struct {
 	Viewer        state.Viewer
 	Keyring       *seal.Keyring
 	Identity      state.Identity   // identifies the region and cluster that sealed values are bound to
-	Region        directory.Region // the origin of LoginURL is the WebAuthn origin
+	Region        directory.Region // Region.LoginURL determines the WebAuthn origin
 	SessionPrefix string           // prefix of this region's session tokens
 
 	// Mail sends an email, which may take minutes. KindInvalid and KindForbidden errors are permanent. Other errors are
@@ -39,7 +39,7 @@ type Deps struct {
 	// only in logs and metrics.
 	Record func(organization directory.OrganizationID, row directory.SignIn)
 
-	Language *ui.Language // language of emails that were not requested from a browser; defaults to English
+	Language *ui.Language // language for emails when no browser language is known; defaults to English
 
 	Now     func() time.Time // defaults to time.Now
 	Logger  *slog.Logger     // if nil, nothing is logged

@@ -24,7 +24,7 @@ type authProof struct {
 	recovery  directory.Hash
 	passkey   string
 	signCount uint32
-	methods   []string // amr (RFC 8176)
+	methods   []string // authentication methods for the amr claim (RFC 8176)
 }
 
 // The amr values for each kind of sign-in. A passkey is reported as proof of possession ("pop"), because we cannot tell

@@ -12,8 +12,7 @@ import (
 
 const codeLifetime = 60 * time.Second
 
-// grant holds the data associated with an authorization code. After the code is redeemed, the same data is associated
-// with the access token.
+// grant holds the data for an authorization code, and later for the access token issued for that code.
 type grant struct {
 	client      string
 	redirectURI string

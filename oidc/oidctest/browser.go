@@ -31,7 +31,7 @@ type Browser struct {
 
 // NewBrowser returns a browser with no cookies. If transport is nil, http.DefaultTransport is used.
 func NewBrowser(transport http.RoundTripper) *Browser {
-	jar, _ := cookiejar.New(nil) // never fails without a public suffix list
+	jar, _ := cookiejar.New(nil) // cannot fail with nil options
 	return &Browser{client: &http.Client{
 		Transport:     transport,
 		Jar:           secureLoopbackJar{jar},

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// claim is a member of a token payload. Payloads are slices rather than maps, because some faults require duplicate
-// names.
+// claim is one name-value pair in a token payload. Payloads are slices rather than maps, because some faults require
+// duplicate names.
 type claim struct {
 	name  string
 	value any
@@ -35,7 +35,7 @@ func (c *claims) remove(name string) {
 	*c = slices.DeleteFunc(*c, func(m claim) bool { return m.name == name })
 }
 
-// MarshalJSON writes the members in order, duplicates included.
+// MarshalJSON writes the claims in order, including duplicates.
 func (c claims) MarshalJSON() ([]byte, error) {
 	var b bytes.Buffer
 	b.WriteByte('{')
@@ -133,7 +133,7 @@ func (c claims) stringValue(name string) string {
 	return ""
 }
 
-// applyClaimFaults applies the scripted payload faults to c.
+// applyClaimFaults injects the configured payload faults into c.
 func (p *Provider) applyClaimFaults(c *claims, client string) {
 	for _, f := range claimFaults() {
 		if p.shouldInject(f.fault) {

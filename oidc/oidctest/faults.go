@@ -8,8 +8,8 @@ type Fault string
 // Faults in the payload of the ID token.
 const (
 	IssWrong            Fault = "iss_wrong" // iss is Faults.Foreign
-	IssSlash            Fault = "iss_slash" // trailing slash added or removed
-	IssCase             Fault = "iss_case"  // uppercase scheme
+	IssSlash            Fault = "iss_slash" // iss has a trailing slash added or removed
+	IssCase             Fault = "iss_case"  // the scheme in iss is uppercase
 	AudOther            Fault = "aud_other"
 	AudMissing          Fault = "aud_missing"
 	AudArray            Fault = "aud_array" // aud lists the client and another client; azp is absent
@@ -17,27 +17,27 @@ const (
 	NonceMissing        Fault = "nonce_missing"
 	NonceOther          Fault = "nonce_other"
 	IatMissing          Fault = "iat_missing"
-	IatFuture           Fault = "iat_future" // 1 hour in the future
-	IatOld              Fault = "iat_old"    // 48 hours in the past
+	IatFuture           Fault = "iat_future" // iat is 1 hour in the future
+	IatOld              Fault = "iat_old"    // iat is 48 hours in the past
 	ExpMissing          Fault = "exp_missing"
-	ExpPast             Fault = "exp_past"   // 1 hour in the past
-	NbfFuture           Fault = "nbf_future" // 1 hour in the future
+	ExpPast             Fault = "exp_past"   // exp is 1 hour in the past
+	NbfFuture           Fault = "nbf_future" // nbf is 1 hour in the future
 	SubMissing          Fault = "sub_missing"
 	SubEmpty            Fault = "sub_empty"
-	SubLong             Fault = "sub_long" // 300 bytes
+	SubLong             Fault = "sub_long" // sub is 300 bytes long
 	SubNumber           Fault = "sub_number"
 	SubOther            Fault = "sub_other" // a different but well-formed subject
 	AtHashWrong         Fault = "at_hash_wrong"
 	CHashWrong          Fault = "c_hash_wrong"
 	EventsClaim         Fault = "events_claim"       // adds an events claim, so that the token looks like a logout token
 	DuplicateClaims     Fault = "duplicate_claims"   // a second sub claim with a different value
-	CaseFoldedClaims    Fault = "case_folded_claims" // SUB, ISS and ſub in addition to the real claims
+	CaseFoldedClaims    Fault = "case_folded_claims" // adds "SUB", "ISS" and "ſub", which match real claim names under Unicode case folding
 	EmailVerifiedString Fault = "email_verified_string"
 	EmailVerifiedFalse  Fault = "email_verified_false"
-	BigToken            Fault = "big_token"  // padded by 256 KiB
+	BigToken            Fault = "big_token"  // the token has 256 KiB of padding
 	ThinToken           Fault = "thin_token" // email and profile claims are available only from UserInfo
 	AuthTimeMissing     Fault = "auth_time_missing"
-	AuthTimeOld         Fault = "auth_time_old" // 48 hours in the past
+	AuthTimeOld         Fault = "auth_time_old" // auth_time is 48 hours in the past
 )
 
 // Faults in the header, the signature or the serialization of the ID token.
@@ -66,7 +66,7 @@ const (
 	ResponseStateOther   Fault = "response_state_other"
 	ResponseDuplicate    Fault = "response_duplicate" // code and state each appear twice
 	ResponseError        Fault = "response_error"     // access_denied, with HTML in its description
-	IssNotSupported      Fault = "iss_not_supported"  // iss is neither advertised nor sent; stays active even if listed in Faults.Once
+	IssNotSupported      Fault = "iss_not_supported"  // the iss parameter is neither advertised nor sent; this fault persists even if listed in Faults.Once
 )
 
 // Faults in the token endpoint.
@@ -109,7 +109,7 @@ const (
 	KeysFail             Fault = "keys_fail" // responds with status 500
 	KeysHang             Fault = "keys_hang"
 	KeysHuge             Fault = "keys_huge"    // 64 MiB response
-	KeysUnknown          Fault = "keys_unknown" // adds an unknown kty and a malformed key
+	KeysUnknown          Fault = "keys_unknown" // adds a key of an unknown type and a malformed key
 	KeysDecoys           Fault = "keys_decoys"  // adds three valid but unused keys
 	KeysNoKid            Fault = "keys_no_kid"
 )
@@ -138,7 +138,7 @@ type Faults struct {
 	Foreign string // URL for faults such as IssWrong and DiscoveryForeign; defaults to https://foreign.example
 }
 
-// SetFaults replaces the current fault script. Script(Faults{}) restores correct behavior.
+// SetFaults replaces the faults to inject. SetFaults(Faults{}) restores correct behavior.
 func (p *Provider) SetFaults(f Faults) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

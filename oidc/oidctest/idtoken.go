@@ -85,7 +85,7 @@ type signOptions struct {
 	key         keyName
 	alg         jose.SignatureAlgorithm // if empty, the key's algorithm is used
 	typ         string
-	kid         string // if empty, the key's ID is used; noKid omits the header
+	kid         string // if empty, the key's ID is used; if noKid, the kid header is omitted
 	secret      []byte // if set, sign with this HMAC secret instead of the key
 	unpublished bool   // sign with a key that is not published
 	crit        bool

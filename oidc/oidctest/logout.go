@@ -16,7 +16,7 @@ const logoutEvent = "http://schemas.openid.net/event/backchannel-logout"
 
 // Additional faults in logout tokens. ID token payload faults also apply to logout tokens and revocation tokens.
 const (
-	LogoutWrongAlg  Fault = "logout_wrong_alg"  // signed with a published key whose algorithm is not used for ID tokens
+	LogoutWrongAlg  Fault = "logout_wrong_alg"  // signed with a published key, but not with the algorithm used for ID tokens
 	LogoutEventText Fault = "logout_event_text" // the event is a string instead of an object
 )
 

@@ -120,8 +120,8 @@ func (p *Provider) redeemCode(code, client string, form url.Values) (grant, bool
 const assertionType = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"
 
 // authenticateClient authenticates the client of a token request (RFC 6749 section 2.3, RFC 7523). The request must use
-// exactly one of client_secret_basic, client_secret_post and private_key_jwt. A client with no secret and no keys does
-// not authenticate.
+// exactly one of client_secret_basic, client_secret_post and private_key_jwt. A client with no secret and no keys needs
+// no credentials.
 func (p *Provider) authenticateClient(r *http.Request) (Client, bool) {
 	form := r.PostForm
 	id, secret, basic := r.BasicAuth()

@@ -19,7 +19,7 @@ const maxProviders = 4096
 type Deps struct {
 	Proposer command.Proposer
 	Viewer   state.Viewer
-	HTTP     *http.Client // client from package egress; must not follow redirects
+	HTTP     *http.Client // must come from package egress and must not follow redirects
 	Now      func() time.Time
 	Logger   *slog.Logger
 	Metrics  *Metrics

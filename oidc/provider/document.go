@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	retryInterval = 30 * time.Second // minimum wait after a failed or forced fetch, as long as a usable copy is cached
+	retryInterval = 30 * time.Second // minimum time between attempts after a failed or forced fetch, if a usable copy is cached
 	failureTTL    = 5 * time.Second  // how long a failure is cached if there is no usable copy
-	renewTimeout  = 3 * time.Second  // fetch timeout if there is a cached copy to fall back on; allows for one retransmitted packet
+	renewTimeout  = 3 * time.Second  // fetch timeout when a cached copy is available; long enough for one packet retransmission
 )
 
 // source holds the functions that fetch and parse a document, and the functions that share it with other nodes through
@@ -60,8 +60,8 @@ func newDocument[T any](now func() time.Time, defaultTTL, maxAge time.Duration, 
 	return &document[T]{source: src, now: now, defaultTTL: defaultTTL, maxAge: maxAge, fetchLock: make(chan struct{}, 1)}
 }
 
-// get returns a fresh copy, or a stale one if the identity provider is unreachable. The ledger's copy takes precedence
-// if it is newer, so that all nodes notice when a key is withdrawn.
+// get returns a fresh copy of the document, or a stale one if the identity provider is unreachable. The ledger's copy
+// takes precedence if it is newer, so that all nodes notice when a key is withdrawn.
 func (d *document[T]) get(ctx context.Context) (T, error) {
 	d.syncFromLedger(ctx)
 	cached, usable := d.peek()
@@ -71,16 +71,16 @@ func (d *document[T]) get(ctx context.Context) (T, error) {
 	return d.renew(ctx, cached.fetched, d.isFresh)
 }
 
-// tryFetchNewer tries to fetch a newer copy. Callers use it when the current copy lacks something they need. It contacts the
-// identity provider at most once every 30 seconds, regardless of the number of callers. In between, it returns the
-// current copy.
+// tryFetchNewer tries to fetch a newer copy of the document. Callers use it when the cached copy lacks something they need.
+// It contacts the identity provider at most once every 30 seconds, regardless of the number of callers. Otherwise it
+// returns the cached copy.
 func (d *document[T]) tryFetchNewer(ctx context.Context) (T, error) {
 	cached, _ := d.peek()
 	return d.renew(ctx, cached.fetched, nil)
 }
 
-// syncFromLedger checks whether the ledger has a newer copy than this node. If so, it adopts and returns the newer
-// copy. Otherwise it returns false. It never contacts the identity provider.
+// syncFromLedger caches and returns the ledger's copy of the document if it is newer than this node's copy. Otherwise
+// it returns false. It never contacts the identity provider.
 func (d *document[T]) syncFromLedger(ctx context.Context) (T, bool) {
 	cached, _ := d.peek()
 	stored, ok := d.loadNewer(ctx, cached.fetched)
@@ -96,9 +96,8 @@ func (d *document[T]) syncFromLedger(ctx context.Context) (T, bool) {
 	return stored.value, true
 }
 
-// refresh fetches the document unless this node or the ledger has a recent copy. A copy with a cache lifetime counts as
-// recent if it will still be fresh after the given interval. Any other copy counts as recent until it reaches the given
-// age.
+// refresh fetches the document unless this node or the ledger has a recent copy. A copy is recent if it will not expire
+// within the given interval. A copy without a cache lifetime is recent if it is younger than the given age.
 //
 // Unlike the other methods, refresh returns an error whenever the fetch fails, even if an older copy is usable.
 func (d *document[T]) refresh(ctx context.Context, age, interval time.Duration) error {
@@ -152,12 +151,11 @@ func (d *document[T]) cachedFailure() error {
 	return nil
 }
 
-// renew acquires fetchLock and fetches the document. The knownAt argument is the time when the caller's copy was
-// fetched. The fetch is skipped if another caller has fetched a newer copy since then, or if the accept function
-// returns true for the ledger's copy.
+// renew acquires fetchLock and fetches the document. It skips the fetch if another caller has fetched a copy since
+// knownAt, or if the accept function approves the ledger's copy.
 //
-// A nil accept function means that the caller has already rejected the available copies, so renew forces a fetch.
-// Forced fetches happen at most once per retryInterval.
+// If accept is nil, the caller has already rejected the available copies, so renew forces a fetch. Forced fetches
+// happen at most once per retryInterval.
 func (d *document[T]) renew(ctx context.Context, knownAt time.Time, accept func(rawDocument) bool) (T, error) {
 	var zero T
 	select {

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// fakeSource simulates an identity provider that can go down or change its document. The field named stored simulates
-// the ledger's copy.
+// fakeSource simulates an identity provider that can go down or change its document. It also simulates the ledger's
+// copy of the document.
 type fakeSource struct {
 	now     time.Time
 	value   int
@@ -40,8 +40,7 @@ func (s *fakeSource) newCache() *document[int] {
 	})
 }
 
-// checkGet calls the given function, and checks both its result and the number of fetches. If want is 0, an error is
-// expected.
+// checkGet calls the given function and checks its result and the number of fetches. If want is 0, it expects an error.
 func (s *fakeSource) checkGet(t *testing.T, name string, get func(context.Context) (int, error), want int, fetches int32) {
 	t.Helper()
 	before := s.fetches.Load()

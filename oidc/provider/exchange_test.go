@@ -134,8 +134,8 @@ func FuzzParseTokenResponse(f *testing.F) {
 	})
 }
 
-// The background refresh timeout must allow for one packet being lost while connecting and resent a second later. The
-// ledger write timeout must allow for a leader election.
+// The refresh timeout must be long enough for a lost packet to be resent, which takes one second while connecting. The
+// ledger write timeout must be long enough for a leader election.
 func TestTimeouts_allowForRetries(t *testing.T) {
 	if renewTimeout < 3*time.Second || storeTimeout < 10*time.Second {
 		t.Error("a timeout expires before the first retry of its operation")

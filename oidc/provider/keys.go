@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	maxKeys      = 100 // per key set
+	maxKeys      = 100 // maximum number of keys in a key set
 	maxKeysTried = 16  // maximum number of keys to try for a token without a key ID
 	minRSABits   = 2048
 )
@@ -113,9 +113,9 @@ func parseKey(raw json.RawMessage) (verificationKey, bool) {
 	return verificationKey{id: jwk.KeyID, alg: jwk.Algorithm, key: jwk.Key}, true
 }
 
-// stripCertificate removes the certificate fields from a JWK (RFC 7517 §4.6 to 4.9). The fields are not needed here,
-// and some identity providers send certificates that cannot be parsed. For example, a certificate may have a negative
-// serial number or use the wrong base64 alphabet.
+// stripCertificate removes the certificate fields from a JWK (RFC 7517 §4.6 to 4.9). They are not needed here, and some
+// identity providers send certificates that cannot be parsed, such as those with a negative serial number or the wrong
+// base64 alphabet.
 func stripCertificate(raw json.RawMessage) json.RawMessage {
 	var members map[string]json.RawMessage
 	if json.Unmarshal(raw, &members) != nil {
@@ -162,7 +162,7 @@ var errSignature = errors.New("the signature does not match any of the identity 
 // KeySet implements gooidc.KeySet for verifying a single token.
 type KeySet struct {
 	keys    *document[[]verificationKey]
-	alg, id string // from the token's header
+	alg, id string // the token's alg and kid headers
 	Payload []byte // set after successful verification
 	LoadErr error  // set if the keys could not be loaded
 }

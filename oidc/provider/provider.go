@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	metadataTTL    = 24 * time.Hour // metadataTTL and keysTTL apply unless the identity provider specifies a cache lifetime
+	metadataTTL    = 24 * time.Hour // default cache lifetime of a discovery document, if the identity provider specifies none
 	metadataMaxAge = 7 * 24 * time.Hour
-	// keysTTL exceeds the interval of the leader's refresh job, so other nodes do not need to fetch keys.
+	// keysTTL is the default cache lifetime of a key set. It exceeds the interval of the leader's refresh job, so other
+	// nodes do not need to fetch keys.
 	keysTTL    = 20 * time.Minute
 	keysMaxAge = 72 * time.Hour
 
@@ -62,7 +63,7 @@ type Provider struct {
 	meta     *document[*Metadata]
 	keys     *document[[]verificationKey]
 	slots    chan struct{}
-	skew     atomic.Int64 // seconds by which the issuer's clock is ahead of ours, as last measured; negative if it is behind
+	skew     atomic.Int64 // last measured offset of the issuer's clock, in seconds; positive if it is ahead of ours
 	lastUsed time.Time    // guarded by Client.mu
 }
 
@@ -95,8 +96,8 @@ func (p *Provider) EstimatedTime(now time.Time) time.Time {
 	return now.Add(time.Duration(p.skew.Load()) * time.Second)
 }
 
-// FetchNewerMetadata tries to fetch a newer discovery document. Callers use it when the current document lacks something
-// they need. It contacts the identity provider at most once every 30 seconds. In between, it returns the current
+// FetchNewerMetadata tries to fetch a newer discovery document. Callers use it when the cached document lacks something
+// they need. It contacts the identity provider at most once every 30 seconds, and otherwise returns the cached
 // document.
 func (p *Provider) FetchNewerMetadata(ctx context.Context) (*Metadata, error) {
 	return p.meta.tryFetchNewer(ctx)

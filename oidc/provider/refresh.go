@@ -17,9 +17,9 @@ const (
 	maxRefreshInterval = 17 * time.Minute // longest expected time until the next call to Refresh
 )
 
-// Refresh fetches the documents of every identity provider that has an enabled connection, a few providers at a time.
-// This keeps the ledger's copies current in case of an outage, and means that other nodes do not have to fetch them.
-// One node in the region calls Refresh every 15 minutes.
+// Refresh fetches the discovery document and key set of every identity provider that has an enabled connection, a few
+// providers at a time. This keeps the ledger's copies current in case of an outage, and saves other nodes from fetching
+// them. One node in the region calls Refresh every 15 minutes.
 //
 // Refresh skips documents that will still be fresh at the next call. It queues the fetched documents for Run to write
 // to the ledger. It returns an error if ctx is done or if any identity provider fails. The error reports how many

@@ -33,8 +33,8 @@ type Error struct {
 	Status      int    // HTTP status; 0 if there was no response
 	MediaType   string // empty if the Content-Type is missing or malformed
 	Bytes       int    // number of body bytes read
-	Code        string // error code from the token endpoint (RFC 6749 §5.2); Code and Description are untrusted input
-	Description string // error_description; only for matching known messages, never to be displayed or logged
+	Code        string // error code from the token endpoint (RFC 6749 §5.2); untrusted input
+	Description string // untrusted error_description; compare it with known messages, but never display or log it
 	Cause       error
 }
 

@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	storeQueueSize       = 64               // a document that does not fit in the queue is not stored until it is fetched again
-	storeTimeout         = 10 * time.Second // timeout for storing one document; equals the longest time that a command waits for a new leader
-	storeAttempts        = 3                // a write is retried if another node wrote the document concurrently
-	maxLoggedConnections = 10               // per log line
+	storeQueueSize       = 64               // if the queue is full, a document is dropped until its next fetch
+	storeTimeout         = 10 * time.Second // timeout for storing one document; long enough to wait for a leader election
+	storeAttempts        = 3                // maximum number of attempts when a write conflicts with another node's
+	maxLoggedConnections = 10               // maximum number of connection IDs in one log line
 
 	actor = "oidc" // recorded as the actor in this package's ledger commands
 )

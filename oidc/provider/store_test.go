@@ -22,7 +22,7 @@ func newLedger(t *testing.T) *fsmtest.Ledger {
 	return ledger
 }
 
-// newClient returns a Client that acts as one node of the given ledger.
+// newClient returns a Client that simulates one node. It stores its documents in the given ledger.
 func newClient(ledger *fsmtest.Ledger) *Client {
 	return New(Deps{
 		Proposer: ledger, Viewer: ledger, Now: ledger.Now, Logger: slog.New(slog.DiscardHandler),
@@ -65,8 +65,8 @@ func TestLedgerStore_limitsQueue(t *testing.T) {
 	}
 }
 
-// If two nodes write a document concurrently, the newer version is stored. The endpoints that moved between the two
-// versions are recorded too.
+// If two nodes write a document concurrently, the newer version is stored. Any endpoints that differ in host between
+// the two versions are recorded as moved.
 func TestLedgerStore_keepsNewerDocument(t *testing.T) {
 	ledger := newLedger(t)
 	one, two := newClient(ledger).store, newClient(ledger).store

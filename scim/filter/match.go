@@ -10,7 +10,7 @@ import (
 )
 
 // Match reports whether a resource matches a filter. The object must contain the attributes that the filter uses (see
-// Attributes). In particular, the caller must add "id", "meta", "members" and "groups" if they are needed.
+// ReferencedAttributes). In particular, the caller must add "id", "meta", "members" and "groups" if they are needed.
 func Match(n Node, o schema.Object) bool { return n.match(o) }
 
 // MatchElement reports whether one element of a multi-valued attribute matches a value filter (the filter in brackets).

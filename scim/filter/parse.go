@@ -18,7 +18,7 @@ func Parse(rt *schema.ResourceType, text string, d schema.Dialect) (Node, []sche
 }
 
 // ParseRoot parses a filter for a query across resource types (RFC 7644 §3.4.2.1), and returns one Node for each type.
-// An attribute that only exists in other types is treated as having no value.
+// If a type lacks an attribute that another type has, the attribute is treated as having no value.
 func ParseRoot(types []*schema.ResourceType, text string, d schema.Dialect) ([]Node, []schema.QuirkUse, error) {
 	nodes := make([]Node, len(types))
 	var quirks schema.Quirks
@@ -388,8 +388,8 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 		}
 		normalized, isExact := schema.FormatTime(text, at)
 		if !isExact {
-			// Record the quirk, but ignore the result of Tolerate. All profiles accept a loose time format in filters,
-			// because a query changes nothing.
+			// Call Tolerate only to record the quirk. A nonstandard time format is always accepted in a filter, because
+			// a query changes nothing.
 			p.Tolerate(schema.LooseTime, p.fullName(ref))
 		}
 		c.setString(normalized)

@@ -84,7 +84,7 @@ func (s Sort) Key(o schema.Object) Key {
 	return s.keyForValue(v)
 }
 
-// MinimalObject returns the smallest resource that has the same sort key as o, for storing in a cursor.
+// MinimalObject returns an object that contains only the sort value of o, for storing in a cursor.
 func (s Sort) MinimalObject(o schema.Object) schema.Object {
 	if s.IsZero() {
 		return schema.Object{}

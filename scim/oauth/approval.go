@@ -11,7 +11,7 @@ import (
 )
 
 // approval is a single-use authorization for one client, issued by an owner or the operator. It does not contain the
-// client ID, but is bound to the client when it is sealed.
+// client ID. Instead, sealing binds it to the client.
 type approval struct {
 	ID      string         `json:"id"` // reused as the ID of the resulting refresh token, to link the token to this approval
 	Expires directory.Time `json:"exp"`
@@ -62,7 +62,7 @@ func (s *Service) IssueApprovalCode(ctx context.Context, call api.Call, _ api.No
 // replayHash returns the hash that the ledger stores to mark the approval as used.
 func (a approval) replayHash() directory.Hash { return sha256.Sum256([]byte("oauth approval " + a.ID)) }
 
-// replayExpiry returns the time after which no authorization code for the approval can still be valid.
+// replayExpiry returns the time by which all authorization codes for the approval will have expired.
 func (a approval) replayExpiry() directory.Time {
 	return a.Expires + directory.Time(CodeTTL.Microseconds())
 }

@@ -17,7 +17,7 @@ const (
 	maxState      = 4000
 )
 
-// forwardedParams lists the request parameters that the authorization page sends back along with the user's decision.
+// forwardedParams lists the request parameters that the authorization form submits along with the user's decision.
 var forwardedParams = []string{
 	"response_type", "client_id", "redirect_uri", "scope", "state", "code_challenge", "code_challenge_method",
 }
@@ -26,7 +26,7 @@ var forwardedParams = []string{
 const (
 	// FieldApproval holds the approval code that IssueApprovalCode issued.
 	FieldApproval = "approval"
-	// FieldDeny denies the request if it is present, regardless of its value.
+	// FieldDeny is present if the user denied the request. Its value is ignored.
 	FieldDeny = "deny"
 )
 
@@ -35,7 +35,7 @@ type ConsentRequest struct {
 	Organization string     // organization name
 	Client       string     // client name
 	Redirect     *url.URL   // where the response is sent; the page should show its host
-	Parameters   url.Values // to be sent back with the decision
+	Parameters   url.Values // request parameters that the form must submit with the user's decision
 
 	client           *directory.SCIMClient
 	explicitRedirect bool

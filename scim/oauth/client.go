@@ -32,7 +32,7 @@ func checkSCIMEnabled(view *state.View, org directory.OrganizationID) *authserve
 		return authserver.NewError(authserver.CodeUnauthorizedClient, "the organization no longer exists")
 	}
 	o := d.Record()
-	switch view.Settings().SCIMBlockReasonFor(o) { // a pause is not an error, because the tokens work again when SCIM resumes
+	switch view.Settings().SCIMBlockReasonFor(o) { // paused SCIM is not an error, because the tokens will work once it resumes
 	case directory.SCIMBlockedByState:
 		return authserver.NewError(authserver.CodeUnauthorizedClient,
 			"SCIM is not active for this organization (status: %s)", o.SCIM)

@@ -54,7 +54,8 @@ func (h *harness) newNode(ring *seal.Keyring) *oauth.Service {
 	})
 }
 
-// Now returns the ledger's time. It resolves the ambiguity between Service.Now and Ledger.Now.
+// Now returns the ledger's time. Without this method, h.Now would be ambiguous, because the embedded Service and Ledger
+// both define Now.
 func (h *harness) Now() time.Time { return h.Ledger.Now() }
 
 // putOrganization creates or updates an organization. SCIM is active unless the change function sets another state.

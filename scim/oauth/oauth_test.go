@@ -344,7 +344,7 @@ func TestAuthorizationCode_replayRevokesTokens(t *testing.T) {
 	}
 	_, err = h.IssueTokens(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	requireOAuthError(t, err, authserver.CodeInvalidGrant)
-	_, err = h.exchangeCode(code) // still rejected, although the refresh token has been revoked
+	_, err = h.exchangeCode(code) // the code is still rejected after its refresh token has been revoked
 	requireOAuthError(t, err, authserver.CodeInvalidGrant)
 	if _, err := h.CompleteAuthorization(t.Context(), authorizeParams(oauth.FieldApproval, approval)); !errors.Is(err, oauth.ErrApproval) {
 		t.Errorf("reusing an approval: got %v, want ErrApproval", err)

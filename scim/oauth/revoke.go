@@ -15,7 +15,7 @@ import (
 // Revoking a refresh token also revokes all of the client's access tokens, because the ledger does not record which
 // refresh token produced each of them. The client can request new access tokens.
 //
-// On failure, Revoke returns either an *authserver.Error with no Redirect or a KindUnavailable error.
+// Revoke fails with either a KindUnavailable error or an *authserver.Error whose Redirect field is empty.
 func (s *Service) Revoke(ctx context.Context, r authserver.Request) (err error) {
 	defer s.recordRequestOutcome("revoke", &err)
 	if err := authserver.RejectDuplicates(r.Form); err != nil {

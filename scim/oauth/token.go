@@ -43,8 +43,8 @@ var grantHandlers = map[string]func(r tokenRequest, ctx context.Context) (Tokens
 	grantRefresh: tokenRequest.exchangeRefreshToken,
 }
 
-// IssueTokens handles a token request (RFC 6749 §3.2). On failure, it returns either an *authserver.Error with no Redirect or
-// a KindUnavailable error.
+// IssueTokens handles a token request (RFC 6749 §3.2). It fails with either a KindUnavailable error or an
+// *authserver.Error whose Redirect field is empty.
 func (s *Service) IssueTokens(ctx context.Context, r authserver.Request) (tokens Tokens, err error) {
 	grantType := r.Form.Get("grant_type")
 	grant, known := grantHandlers[grantType]
@@ -80,7 +80,7 @@ func (r tokenRequest) exchangeClientCredentials(ctx context.Context) (Tokens, er
 	return Tokens{Access: access}, err
 }
 
-// exchangeRefreshToken issues an access token for a refresh token. The refresh token is not rotated (see the package
+// exchangeRefreshToken exchanges a refresh token for an access token. The refresh token is not rotated (see the package
 // comment).
 func (r tokenRequest) exchangeRefreshToken(ctx context.Context) (Tokens, error) {
 	hash := directory.Hash(seal.HashToken(r.form("refresh_token")))
@@ -115,7 +115,7 @@ func invalidRefreshTokenError() *authserver.Error {
 		"the refresh token is invalid, has been revoked, or was issued to another client")
 }
 
-// exchangeCode issues an access token and a refresh token for an authorization code.
+// exchangeCode exchanges an authorization code for an access token and a refresh token.
 func (r tokenRequest) exchangeCode(ctx context.Context) (Tokens, error) {
 	var c authorizationCode
 	if err := decryptForClient(r.codes, r.client, r.form("code"), &c); err != nil || r.now() >= c.Expires {

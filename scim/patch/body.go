@@ -8,8 +8,7 @@ import (
 )
 
 // ReadResource parses a POST or PUT body that was decoded by schema.DecodeJSON. It first passes the plain attributes to
-// schema.Read. Keys that are paths, such as name.givenName, are then applied as if they were the value of an "add"
-// operation with no path.
+// schema.Read. It then applies keys that are paths, such as name.givenName, in the same way as a PATCH "add" operation.
 func ReadResource(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Object, []schema.QuirkUse, error) {
 	paths := schema.Object{}
 	if body, ok := v.(schema.Object); ok {
@@ -38,9 +37,9 @@ func ReadResource(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Obje
 	return change.Attributes, change.Quirks, nil
 }
 
-// extractPaths finds the keys that are paths, such as name.givenName, and copies their entries to the paths argument.
-// It returns an object with the remaining entries. The body is not modified, because it may be read again. If the body
-// is nested under a schema URN, pass that schema as the "within" argument.
+// extractPaths copies the entries whose keys are attribute paths, such as name.givenName, from the body to the paths
+// object. It returns an object with the remaining entries. The body is not modified, because it may be read again. If
+// the body is nested under a schema URN, the caller must pass that schema.
 func extractPaths(rt *schema.ResourceType, within *schema.Schema, body, paths schema.Object) schema.Object {
 	rest, cloned := body, false
 	cloneOnce := func() {

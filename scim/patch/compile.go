@@ -53,7 +53,7 @@ func checkWritable(v verb, path filter.Path) error {
 
 // compileWithoutPath compiles an operation whose value is an object of attributes (RFC 7644 §3.5.2.1). The object's
 // keys may be paths. Unknown and readOnly attributes are ignored, because clients often send a whole resource as the
-// value. If the object is nested under a schema URN, pass that schema as the "within" argument.
+// value. If the object is nested under a schema URN, the caller must pass that schema.
 func (c *compiler) compileWithoutPath(v verb, within *schema.Schema, o schema.Object) error {
 	for _, key := range slices.Sorted(maps.Keys(o)) {
 		text, ref, known := c.reader.ResolveKey(c.rt, within, key)
@@ -107,14 +107,14 @@ func (c *compiler) compileSchemaOperation(v verb, urn string, value any) error {
 	return nil
 }
 
-// unassignErrorTypes maps each verb to the scimType that is returned for an attempt to clear an attribute that must
-// always have a value.
+// unassignErrorTypes holds the scimType to return, for each verb, when an operation would clear an attribute that must
+// have a value.
 var unassignErrorTypes = [...]string{add: schema.InvalidValue, replace: schema.InvalidValue, remove: schema.Mutability}
 
 // compileAttribute compiles an operation on one attribute and validates its value.
 func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 	if v == add && value == "" && !path.Attr.Linked {
-		v = remove // IdP templates clear an attribute by adding "". This never applies to group members.
+		v = remove // some IdPs clear an attribute by adding an empty string; this never applies to group members
 	}
 	s := step{verb: v, path: path, hasValue: isValueGiven(v, path, value), bare: isList(path) && isBareValue(value)}
 	if v == remove && s.hasValue {
@@ -155,8 +155,8 @@ func isList(path filter.Path) bool {
 	return path.Target().MultiValued && (path.Sub != nil || path.Filter == nil)
 }
 
-// isValueGiven reports whether the operation has a value. Null and "" do not count as values. An empty list does count
-// in a remove operation on a list, where it matches no elements.
+// isValueGiven reports whether the operation has a value. Null and "" do not count as values. When elements are removed
+// from a list, an empty list counts as a value that matches no elements.
 func isValueGiven(v verb, path filter.Path, value any) bool {
 	return !schema.IsUnassigned(value) || v == remove && isList(path) && value != nil && value != ""
 }

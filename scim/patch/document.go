@@ -55,7 +55,8 @@ type step struct {
 	path filter.Path
 	// hasValue is true if the operation specifies a value to add, set or remove.
 	hasValue bool
-	// bare is true if the client sent a single string or number in place of a list, without labels such as "type".
+	// bare is true if the client sent a single string or number instead of a list of objects with sub-attributes such
+	// as "type".
 	bare bool
 	// value is in canonical form, or nil if there is no value. In a complex value, a nil entry clears that
 	// sub-attribute.
@@ -110,7 +111,7 @@ type compiler struct {
 	rt     *schema.ResourceType
 	reader schema.Reader
 	steps  []step
-	// terms is the number of comparisons in member filters. It must not exceed maxMemberTerms.
+	// terms counts the comparisons in the document's member filters. The count must not exceed maxMemberTerms.
 	terms int
 }
 

@@ -41,8 +41,8 @@ func FuzzDocument(f *testing.F) {
 	})
 }
 
-// FuzzReadResource fuzzes bodies that use paths as keys. Each body must either be rejected with a SCIM error, or produce a
-// resource that could also have been sent without paths.
+// FuzzReadResource tests request bodies whose keys are attribute paths. Each body must either be rejected with a SCIM error, or
+// produce a resource that could also have been sent without paths.
 func FuzzReadResource(f *testing.F) {
 	for _, body := range scimtest.EmbeddedSeeds(f).Users {
 		f.Add([]byte(body))

@@ -26,7 +26,7 @@ type MembersChange struct {
 	Remove []string
 	// RemoveMatching is an optional filter on a member's value, type, display and $ref sub-attributes. In Delta mode,
 	// existing members that match the filter are also removed, unless they are listed in Add. The caller must resolve
-	// the filter to IDs, because only the caller knows the members.
+	// the filter to IDs, because this package does not know the group's members.
 	RemoveMatching filter.Node
 }
 
@@ -74,8 +74,8 @@ func (c *compiler) readMembers(name string, value any) ([]schema.Member, error) 
 	return schema.Members(schema.Object{"members": v}), nil
 }
 
-// compileMemberFilter compiles an operation on members[filter]. If the filter only tests IDs for equality, it is
-// converted to a list of IDs.
+// compileMemberFilter compiles an operation on members[filter]. A filter that consists only of "eq" comparisons on IDs
+// is converted to a list of IDs.
 func (c *compiler) compileMemberFilter(s step) error {
 	if s.verb == remove && s.hasValue { // a member must match both the filter and the value
 		s.path.Filter = filter.And{s.path.Filter, newMemberIDFilter(s.path.Attr, s.members)}
@@ -162,8 +162,8 @@ func (c *membersChangeBuilder) setPresence(m schema.Member, present bool) {
 	c.order = append(c.order, m.ID)
 }
 
-// removeMatching removes the members that were added by earlier steps and match the filter. Only the sub-attributes
-// given in the document are compared. The filter is also recorded, so that the caller can apply it to the group's
+// removeMatching removes any members that earlier steps added if they match the filter. Only the sub-attributes given
+// in the PATCH document are compared. The filter is also recorded, so that the caller can apply it to the group's
 // existing members.
 func (c *membersChangeBuilder) removeMatching(n filter.Node) {
 	for _, p := range c.state {

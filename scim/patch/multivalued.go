@@ -168,7 +168,7 @@ func replaceElement(v *valueList, i int, s step) {
 	v.set(i, merge(base, o))
 }
 
-// upsertQuirks maps each verb to the quirk that lets an operation create an element when none matches.
+// upsertQuirks holds, for each verb, the quirk that allows creating an element if the filter matches none.
 var upsertQuirks = [...]schema.Quirk{add: schema.UpsertOnAdd, replace: schema.UpsertOnReplace}
 
 // upsert creates an element that matches the step's filter. If that is not possible or not allowed, it returns a
@@ -197,8 +197,8 @@ func (e *editor) upsert(v *valueList, s step) error {
 	return nil
 }
 
-// elementFromFilter builds an element from the equality comparisons in a filter. ok is false if the filter contains
-// anything other than "eq" comparisons joined by "and".
+// elementFromFilter builds an element from the equality comparisons in a filter. It returns false if the filter
+// contains anything other than "eq" comparisons joined by "and".
 func elementFromFilter(n filter.Node) (o schema.Object, ok bool) {
 	switch n := n.(type) {
 	case filter.And:

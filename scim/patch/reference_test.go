@@ -52,7 +52,7 @@ var (
 // multiValuedAttributes lists the multi-valued attributes that the reference implementation supports.
 var multiValuedAttributes = []string{"emails", "addresses"}
 
-// apply performs one operation. The last argument indicates whether the operation has a value.
+// apply performs one operation, with or without a value.
 func (u referenceUser) apply(verb string, t target, value any, given bool) error {
 	if verb == "remove" && t.attr == "userName" {
 		return errMutability
@@ -100,7 +100,8 @@ func (u referenceUser) dropEmpty(name string) {
 	}
 }
 
-// removeLabelOnlyElements removes elements that contain only labels. It runs after the last operation of a document.
+// removeLabelOnlyElements removes elements that have only descriptive sub-attributes, such as "type". It runs after the last operation of
+// a document.
 func (u referenceUser) removeLabelOnlyElements() {
 	for _, name := range multiValuedAttributes {
 		list := slices.DeleteFunc(asList(u[name]), func(e any) bool { return hasOnlyLabels(e.(map[string]any)) })
@@ -194,8 +195,8 @@ func applyToMultiValuedAttribute(parent map[string]any, verb string, t target, v
 	return storeList(parent, t.attr, list, touched)
 }
 
-// matchesDescription reports whether an element matches all identifying sub-attributes in the description. The labels
-// "primary" and "display" are compared only if the description has no other sub-attributes.
+// matchesDescription reports whether an element matches all identifying sub-attributes of the given description. The
+// "primary" and "display" sub-attributes are compared only if the description has no others.
 func matchesDescription(description, element map[string]any) bool {
 	criteria := overlay(nil, description)
 	identifying := maps.Clone(criteria)

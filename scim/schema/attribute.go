@@ -89,8 +89,8 @@ type Attribute struct {
 
 	// Aliases are alternative names that are accepted in requests but never used in responses.
 	Aliases []string
-	// Linked marks a list of references to other resources ("members" and "groups"). Such a list is stored as
-	// relations, outside the resource's document.
+	// Linked marks a list of references to other resources ("members" and "groups"). The ledger stores such a list
+	// separately from the resource's document.
 	Linked bool
 
 	// AlwaysSet marks an attribute that has a value even if no client has set one. It can be changed but not removed.

@@ -32,8 +32,8 @@ func (a *Attribute) isCanonical(v any) bool {
 	return false
 }
 
-// trySetCanonical is the fast path for setting a single-valued attribute. It reports whether it set the attribute. The
-// name and value must already be canonical, and the attribute must not have been set under another spelling.
+// trySetCanonical is the fast path for setting a single-valued attribute. It succeeds only if the name and value are
+// already canonical and the attribute has not been set under another spelling. It reports whether it set the attribute.
 func (p *parser) trySetCanonical(o Object, in *Schema, key string, v any) bool {
 	in = cmp.Or(in, p.rt.Core)
 	a := findExact(in.Attributes, key)

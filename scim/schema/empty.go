@@ -22,8 +22,8 @@ func IsUnassigned(v any) bool {
 var labels = []string{"type", "primary", "display"}
 
 // IsEmpty reports whether a value or list element of the attribute is empty. A value is empty if it is unassigned, or
-// if it is an object whose sub-attributes are all unassigned. An element that has only labels is also empty, because
-// there is no value for the labels to describe.
+// if it is an object whose sub-attributes are all unassigned. An element that has only labels ("type", "primary" or
+// "display") is also empty, because it has no value for them to describe.
 func (a *Attribute) IsEmpty(v any) bool {
 	o, isObject := v.(Object)
 	if !isObject {
@@ -38,8 +38,8 @@ func (a *Attribute) IsEmpty(v any) bool {
 	return true
 }
 
-// canHaveLabels reports whether the attribute's elements can have labels. The attribute must be multi-valued, and must
-// have at least one sub-attribute that is not a label.
+// canHaveLabels reports whether the attribute's elements can have labels, such as "type" or "primary". The attribute
+// must be multi-valued, and must have at least one sub-attribute that is not a label.
 func (a *Attribute) canHaveLabels() bool {
 	return a.MultiValued &&
 		slices.ContainsFunc(a.SubAttributes, func(sub Attribute) bool { return !slices.Contains(labels, sub.Name) })

@@ -51,7 +51,7 @@ type writer struct {
 }
 
 func (w *writer) writeResource(rt *ResourceType, o Object) []byte {
-	w.out = make([]byte, 0, 1280) // large enough for most users
+	w.out = make([]byte, 0, 1280) // large enough for a typical User resource
 	urns, ok := o["schemas"].([]any)
 	if !ok || w.storedOnly {
 		urns = SchemasInUse(rt, o)

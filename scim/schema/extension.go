@@ -166,8 +166,8 @@ func isDefaultSubAttribute(name string) bool {
 // requires referenceTypes, and clients use the field to generate code.
 var defaultReferenceTypes = []string{"external"}
 
-// checkExtensionAttribute validates an attribute of a custom schema. The last two arguments give the number of
-// sub-attributes that it has, and whether it is itself a sub-attribute.
+// checkExtensionAttribute validates an attribute of a custom schema, given its number of sub-attributes and whether it
+// is itself a sub-attribute.
 func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) error {
 	isComplex := a.Type == TypeComplex
 	rules := []struct {

@@ -21,8 +21,8 @@ func Fold(s string) string {
 	return strings.ToLower(cases.Fold().String(norm.NFKC.String(s)))
 }
 
-// ContainsFolded reports whether Fold(text) contains the given substring. The substring must already be folded. Contains does
-// not allocate if the text is ASCII.
+// ContainsFolded reports whether Fold(text) contains the given substring, which must already be folded. It does not
+// allocate if the text is ASCII.
 func ContainsFolded(text, folded string) bool {
 	if plain, lower := classifyASCII(text); !plain || lower || folded == "" {
 		return strings.Contains(Fold(text), folded)

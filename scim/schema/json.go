@@ -229,8 +229,8 @@ func (r *jsonReader) readString() (string, error) {
 	return "", r.syntaxError("unterminated string")
 }
 
-// readEscapedString reads the rest of a string that contains an escape sequence. The start argument is the offset of
-// the string's first character.
+// readEscapedString reads the rest of a string that contains an escape sequence. The string's first character is at
+// offset start.
 func (r *jsonReader) readEscapedString(start int) (string, error) {
 	b := []byte(r.s[start:r.pos])
 	for r.pos < len(r.s) {

@@ -19,8 +19,8 @@ func (u QuirkUse) IsOmission() bool {
 // explain the request, not a complete log.
 const maxQuirkUses = 32
 
-// pathLimit is the maximum length of a recorded path. It is large enough for the fully qualified name of any attribute.
-// Such names must not be truncated, because the last part shows which attribute was ignored.
+// pathLimit is the maximum length of a recorded path. It fits the fully qualified name of any attribute, because
+// truncating a name would hide which attribute was ignored.
 const pathLimit = maxURN + 2*maxName + len(":.")
 
 // Quirks collects the quirks that one request used. The zero value is ready to use.
@@ -74,7 +74,7 @@ func (l *Lenience) Find(rt *ResourceType, name string) (Ref, bool) {
 }
 
 // ResolveKey resolves an object key to an attribute. The object is either a request body or the value of a PATCH
-// operation without a path. If the object is nested under a schema URN, pass that schema as the "within" argument.
+// operation that has no path. The schema argument is nil unless the object is nested under that schema's URN.
 //
 // The returned path is the key's full path from the root of the resource. Filters in brackets are not parsed.
 func (l *Lenience) ResolveKey(rt *ResourceType, within *Schema, key string) (path string, ref Ref, ok bool) {
@@ -100,8 +100,8 @@ func (l *Lenience) IgnoreUnknown(rt *ResourceType, path string) error {
 	return NewError(InvalidValue, path, "%s", rt.ExplainUnresolved(path))
 }
 
-// CheckMessageSchemas checks that a protocol message, such as a PATCH request, lists the given schema URN (RFC 7644
-// §3.1). The caller passes the value of the message's "schemas" attribute.
+// CheckMessageSchemas checks that v, the "schemas" attribute of a protocol message such as a PATCH request, lists the
+// given URN (RFC 7644 §3.1).
 func (l *Lenience) CheckMessageSchemas(v any, urn string) error {
 	list, ok := v.([]any)
 	if text, isText := v.(string); isText && l.Tolerate(SingleForList, "schemas") {

@@ -30,15 +30,15 @@ func IsPrimary(element any) bool {
 	return primary
 }
 
-// MaxValues limits the number of elements that are stored for a multi-valued attribute. MaxLinks limits the number of
-// members in one list.
+// MaxValues limits the number of elements that are stored for a multi-valued attribute. MaxLinks limits the length of a
+// list of group members.
 const (
 	MaxValues = 1000
 	MaxLinks  = 250_000
 )
 
 // ValueKey returns a key for detecting duplicate elements in a multi-valued attribute. Two elements are duplicates if
-// they have the same "value" and "type", compared according to caseExact. If the elements have no "value", or the
+// they have the same "value" and "type", ignoring case unless caseExact is set. If the elements have no "value", or the
 // attribute defines custom sub-attributes, then all sub-attributes must be equal.
 func ValueKey(a *Attribute, element any) string {
 	o, ok := element.(Object)
@@ -131,9 +131,9 @@ func PrimaryOrFirst(list []any) any {
 	return list[0]
 }
 
-// KeepLabels preserves labels when a client replaces a list with a single unlabeled value. It returns the new list,
-// with the labels copied from the old list's preferred element (see PrimaryOrFirst). A "display" label that only repeats the
-// old value is not copied.
+// KeepLabels preserves labels (descriptive sub-attributes such as "type") when a client replaces a list with a single
+// unlabeled value. It returns the new list, with the labels copied from the old list's primary or first element. A
+// "display" label that only repeats the old value is not copied.
 func KeepLabels(a *Attribute, old, bare []any) []any {
 	before, _ := PrimaryOrFirst(old).(Object)
 	if len(bare) != 1 || !a.canHaveLabels() {
@@ -153,8 +153,8 @@ func KeepLabels(a *Attribute, old, bare []any) []any {
 	return []any{after}
 }
 
-// KeepLabels applies the package-level KeepLabels function to the referenced attribute. It takes the resource before
-// and after an update, and modifies the updated resource in place.
+// KeepLabels calls the function of the same name for the attribute that r refers to. It copies labels from the old
+// version of a resource into the updated version, which it modifies in place.
 func (r Ref) KeepLabels(before, after Object) {
 	if r.Attr == nil || r.Sub != nil {
 		return

@@ -89,10 +89,11 @@ func splitSubAttribute(name string) (attr, sub string) {
 	return name, ""
 }
 
-// resolveName looks up an attribute name in the schema s, which is nil if the name had no URN. If s is nil or the core
-// schema, all extensions are searched too. If the name is ambiguous, the second result is another attribute that it
-// could refer to. The enterprise extension takes precedence over custom schemas, so that adding a custom schema does
-// not break names that worked before.
+// resolveName looks up an attribute name in the schema s. If s is the core schema, or is nil because the name had no
+// URN, the extensions are searched too. If the name is ambiguous, the second result is another matching attribute.
+//
+// The enterprise extension takes precedence over custom schemas, so that adding a custom schema does not break existing
+// names.
 func (rt *ResourceType) resolveName(s *Schema, name string) (ref, other Ref) {
 	if s != nil && s != rt.Core {
 		return Ref{URN: s.ID, Attr: s.Attribute(name)}, Ref{}
@@ -182,8 +183,8 @@ func leadingName(text string) string {
 	return text
 }
 
-// cutURN removes a leading URN and its separator from a name. The second result is false if a separator is wrong,
-// missing or repeated.
+// cutURN removes a leading URN and the separator after it from a name. The match ignores incorrect, missing or repeated
+// separators, but such a match is not reported as exact.
 func cutURN(name, urn string) (rest string, exact, ok bool) {
 	if n := len(urn); len(name) >= n && strings.EqualFold(name[:n], urn) {
 		rest = strings.TrimLeft(name[n:], ":.")

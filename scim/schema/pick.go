@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// DecodeAttributes decodes only the named top-level attributes of a stored resource into o. It produces the same values as Decode.
-// Pick skips the other attributes without decoding them, and stops once it has found all the names.
+// DecodeAttributes decodes only the named top-level attributes of a stored resource into o. It produces the same values
+// as Decode, but skips the other attributes and stops once it has found all the names.
 //
 // The stored resource must have been produced by Encode, and the names must not include "schemas".
 func DecodeAttributes(stored string, names []string, o Object) error {

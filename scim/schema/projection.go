@@ -9,7 +9,7 @@ import (
 // (RFC 7644 §3.9). The zero value selects all attributes that are returned by default.
 type Projection struct {
 	rt *ResourceType
-	// If the request has an "attributes" parameter, this field is true. The response then contains only the named
+	// This field is true if the request has an "attributes" parameter. The response then contains only the named
 	// attributes and those that are always returned.
 	only  bool
 	named []selection
@@ -172,8 +172,8 @@ func (p Projection) projectExtension(s *Schema, ext Object) Object {
 	return out
 }
 
-// projectAttribute returns the selected part of the value v, or nil if nothing is selected. The last argument indicates
-// whether the projection lists the attribute's entire schema.
+// projectAttribute returns the selected part of the value v, or nil if nothing is selected. The caller sets whole to
+// true if the projection lists the attribute's entire schema.
 func (p Projection) projectAttribute(urn string, a *Attribute, v any, whole bool) any {
 	switch a.Returned {
 	case ReturnedNever:

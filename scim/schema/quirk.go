@@ -241,7 +241,8 @@ func ParseQuirk(name string) (quirk Quirk, ok bool) {
 // Name returns the quirk's name, as shown in metrics, the sync log and the documentation.
 func (quirk Quirk) Name() string { return quirkTable[quirk].Name }
 
-// Dialect is the set of quirks that a client may use. The zero Dialect tolerates nothing; use Interop or Strict.
+// Dialect is the set of quirks that a client may use. The zero value allows no quirks. Use Interop or Strict to create
+// a Dialect.
 type Dialect struct{ allowed uint32 }
 
 // Allows reports whether a quirk is part of the dialect.

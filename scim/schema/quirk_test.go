@@ -17,7 +17,7 @@ import (
 )
 
 // serviceQuirks lists the quirks that the SCIM service applies itself, because they depend on the contents of the
-// directory. They are tested by the scimtest conversations.
+// directory. They are tested by the scripts in package scimtest.
 var serviceQuirks = []schema.Quirk{schema.RestoreInactive, schema.KeepExternalID, schema.UnknownMember}
 
 // Every entry in the quirk table is complete. The conversations listed for a quirk must actually use that quirk.
@@ -75,8 +75,8 @@ func quirksUsedBy(c scimtest.Conversation) map[schema.Quirk]bool {
 	return used
 }
 
-// clientInput is a request body or filter, together with the function that parses it. That function returns the parsed
-// result as a string, and the quirks that were used.
+// clientInput pairs a request body or filter with a function that parses it. The function returns the result as a
+// string, along with the quirks used.
 type clientInput struct {
 	parse func(text string, d schema.Dialect) (string, []schema.QuirkUse, error)
 	text  string
@@ -132,8 +132,8 @@ func patchResource(
 	return fmt.Sprintf("%s %v", schema.Encode(rt, change.Attributes), change.Members), change.Quirks, nil
 }
 
-// Each quirk has an example input. With only that quirk allowed, the input is accepted and the quirk is recorded. With
-// only that quirk disallowed, the input is rejected or gives a different result.
+// Each quirk has an example input. If only that quirk is allowed, the input must be accepted and the quirk recorded. If
+// all other quirks are allowed instead, the input must be rejected or give a different result.
 func TestQuirks_allHaveAnEffect(t *testing.T) {
 	const (
 		userHead  = `{"schemas":["` + schema.UserURN + `"],"userName":"u"`

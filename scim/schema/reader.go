@@ -27,8 +27,8 @@ type Reader struct {
 }
 
 // ReadSelector reads a value that is used to match existing elements, such as the value of a PATCH remove operation.
-// Unlike ReadValue, it accepts elements that have only labels. It rejects an element whose sub-attributes are all
-// unknown or readOnly, because such an element cannot match anything.
+// Unlike ReadValue, it accepts elements that have only descriptive sub-attributes, such as "type". It rejects an
+// element whose sub-attributes are all unknown or readOnly, because such an element cannot match anything.
 func (r *Reader) ReadSelector(a *Attribute, path string, v any) (any, error) {
 	reader := Reader{Lenience: r.Lenience, selector: true}
 	value, err := reader.ReadValue(a, path, v)

@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// Input is an unusual or malicious test input. A server must either reject it or process it quickly and with little
-// memory. The Name field describes the input.
+// Input is an unusual or malicious test input, with a descriptive name. A server must either reject the input or
+// process it quickly and with little memory.
 type Input struct{ Name, Text string }
 
-// HostileFilters returns filters on users that a parser must reject. Examples are excessive nesting or length, too many
-// terms, and unbalanced quotes or brackets.
+// HostileFilters returns user filters that a parser must reject, such as those with excessive nesting or length, too
+// many terms, or unbalanced quotes or brackets.
 func HostileFilters() []Input {
 	return []Input{
 		{"10,000 terms", `title eq "a"` + strings.Repeat(` or title eq "a"`, 9_999)},

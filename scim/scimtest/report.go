@@ -29,7 +29,8 @@ type Result struct {
 	Failures []Failure
 	// Refusals lists the failures that were expected. See Report.MarkExpected.
 	Refusals []Failure
-	// Skipped is set if the conversation was skipped. It names the capability that the server lacks.
+	// Skipped names the missing server capability that caused the conversation to be skipped. It is empty if the
+	// conversation ran.
 	Skipped string
 }
 
@@ -57,8 +58,8 @@ func (r Report) Failures() []Failure {
 	return all
 }
 
-// MarkExpected marks failures as expected. If isExpected returns true for a failure, the failure is moved from Failures to
-// Refusals. For example, a strict server is expected to reject requests that depend on a quirk.
+// MarkExpected moves each failure for which isExpected returns true from Failures to Refusals. Use it, for example,
+// when a strict server is expected to reject requests that depend on a quirk.
 func (r Report) MarkExpected(isExpected func(Failure) bool) {
 	for i := range r {
 		var kept []Failure

@@ -155,7 +155,7 @@ type stepOutcome struct {
 	response Response
 }
 
-// runStep runs a step. If the step has parallel steps, it runs them concurrently.
+// runStep runs a step, or runs its parallel substeps concurrently if it has any.
 func (p *player) runStep(s Step) []stepOutcome {
 	if len(s.Parallel) == 0 {
 		return []stepOutcome{p.runSingleStep(s)}

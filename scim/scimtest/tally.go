@@ -9,8 +9,8 @@ import (
 	"text/tabwriter"
 )
 
-// ResultCounts summarizes the conversation results for one identity provider or one RFC section. A conversation that had only
-// expected failures is counted under Refused, not under Passed or Failed.
+// ResultCounts summarizes the conversation results for one identity provider or one RFC section. A conversation whose
+// failures were all expected counts as Refused, not as Passed or Failed.
 type ResultCounts struct {
 	Name    string
 	Passed  int
@@ -47,8 +47,7 @@ func (r Report) Tally() Tally {
 	return r.TallyBy(func(result Result) []string { return []string{result.IdP} })
 }
 
-// TallyBy groups the results and counts each group. For each result, the given function returns the names of the groups
-// to count it in.
+// TallyBy counts the results by group. The given function returns the names of the groups that a result belongs to.
 func (r Report) TallyBy(names func(Result) []string) Tally {
 	counts := make(map[string]*ResultCounts)
 	for _, result := range r {

@@ -177,7 +177,7 @@ func resourceValues(mapping []attribute, r resource) attrValues {
 	return v
 }
 
-// changedAttrs compares the new and old values and returns the mapped attributes that changed.
+// changedAttrs returns the mapped attributes whose old and new values differ.
 func changedAttrs(mapping []attribute, after, before attrValues) []attribute {
 	var attrs []attribute
 	for _, a := range mapping {

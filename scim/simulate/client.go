@@ -26,7 +26,7 @@ type httpBehavior struct {
 	headers           []parameter   // additional headers
 	spaceAsPlus       bool          // encode spaces in queries as "+"
 	timeout           time.Duration // timeout of each attempt
-	maxAttempts       int           // attempts per request; after that, the task is deferred to the next round
+	maxAttempts       int           // maximum attempts per request before the task is deferred to the next round
 	retryDelay        time.Duration // delay before the first retry; doubles with each retry
 	throttleDelay     time.Duration // delay after a 429 response without Retry-After; if 0, the normal backoff is used
 	ignoresRetryAfter bool
@@ -49,7 +49,7 @@ type response struct {
 	status int
 	body   []byte
 	// retried is true if an earlier attempt ended without a definitive response. That attempt may still have taken
-	// effect. For example, a retried DELETE can then return 404.
+	// effect, which is why a retried DELETE can return 404.
 	retried bool
 }
 
@@ -206,8 +206,8 @@ func (c *scimClient) setHeaders(req *http.Request) {
 	}
 }
 
-// readBody reads and decompresses a response body. net/http does not decompress it if the request sets Accept-Encoding
-// explicitly, as some IdPs do.
+// readBody reads and decompresses a response body. Some IdPs set Accept-Encoding explicitly, which turns off automatic
+// decompression in net/http.
 func readBody(resp *http.Response) ([]byte, error) {
 	var body io.Reader = resp.Body
 	if resp.Header.Get("Content-Encoding") == "gzip" {

@@ -115,8 +115,8 @@ func toEntraMembers(refs []memberRef) []entraMember {
 	return members
 }
 
-// updateEntraGroup changes the name and the members in separate requests. To remove members, it lists them in the value
-// of a Remove operation. The server must not treat that as removing all members.
+// updateEntraGroup changes the name and the members in separate requests. Members to remove are listed in the value of
+// a Remove operation, which the server must not mistake for a request to remove all members.
 func updateEntraGroup(c groupChange) []request {
 	var requests []request
 	if c.renamed {
@@ -142,8 +142,8 @@ func updateEntraCompliantGroup(c groupChange) []request {
 	return append(requests, removeMembersByFilter(&c, "remove", nil)...)
 }
 
-// removeMembersByFilter returns requests that remove members using filtered paths. Any operations in the last argument
-// are placed at the start of the first request, and are sent even if there are no members to remove.
+// removeMembersByFilter returns requests that remove members using filtered paths. The first request starts with the
+// given operations, which are sent even if there are no members to remove.
 func removeMembersByFilter(c *groupChange, op string, before []operation) []request {
 	var requests []request
 	for batch := range slices.Chunk(c.removed, c.batchSize) {

@@ -25,8 +25,8 @@ func newRejectionError(r *request, resp *response) error {
 	return &permanentError{KindRejected, r.String() + " returned status " + statusText(resp)}
 }
 
-// A task is attempted up to maxRounds times. Real IdPs retry in their next cycle, 40 minutes later. The simulator
-// retries after initialRoundDelay, and doubles the delay in each round.
+// A task is attempted up to maxRounds times. Real IdPs retry a failed task in their next cycle, 40 minutes later. The
+// simulator waits only initialRoundDelay, and doubles the delay in each round.
 const (
 	maxRounds         = 8
 	initialRoundDelay = 500 * time.Millisecond

@@ -5,8 +5,7 @@ import (
 	"net/http"
 )
 
-// probeStep is one request in an IdP's connection test. The function that builds the request receives the IDs of the
-// resources that earlier steps created.
+// probeStep is one request in an IdP's connection test. The request can refer to resources that earlier steps created.
 type probeStep struct {
 	request    func(ids map[string]string) request
 	wantStatus []int

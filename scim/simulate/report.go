@@ -11,7 +11,7 @@ import (
 const (
 	KindLost        = "lost"    // an acknowledged resource or membership is missing
 	KindDuplicate   = "doubled" // a resource or membership exists more than once
-	KindExtra       = "extra"   // a resource or membership exists that was deleted or never created
+	KindExtra       = "extra"   // a resource or membership exists although it was deleted or never created
 	KindMismatch    = "differs" // a value or membership differs from what was written
 	KindRejected    = "refused" // the server rejected a valid request with a permanent error
 	KindFailed      = "failed"  // a request still failed after all retries

@@ -90,8 +90,8 @@ func (p *plan) newPerson(key int) Person {
 	return person
 }
 
-// setName sets a person's name and derives the user name from it. The person's key makes the user name unique. Every
-// thirteenth user name contains a "+", in order to detect servers that decode a URL twice.
+// setName sets a person's name and derives a user name, which includes the person's key to make it unique. Every
+// thirteenth user name contains a "+", to detect servers that decode a URL twice.
 func (p *plan) setName(person *Person, given, family string) {
 	person.Given, person.Family = displayForm(given), displayForm(family)
 	separator := "."
@@ -196,8 +196,8 @@ func (p *plan) changePeople(r *Roster, d *rng, headcount int) {
 	}
 }
 
-// applyLifecycleChanges reactivates some suspended people. If the IdP deletes users, this function also deletes some
-// suspended people. Finally, it restores one previously deleted person.
+// applyLifecycleChanges reactivates some suspended people and, if the IdP deletes users, deletes some others. It also
+// restores one previously deleted person.
 func (p *plan) applyLifecycleChanges(r *Roster, d *rng) {
 	deleted := r.findPersonKeys(func(n *Person) bool { return n.Deleted })
 	suspended := r.findPersonKeys(func(n *Person) bool { return !n.Active && !n.Deleted })

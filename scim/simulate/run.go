@@ -30,8 +30,8 @@ type Config struct {
 	Progress    func(Progress)
 }
 
-// Progress reports how much of a phase is complete. The Config.Progress callback is called from several goroutines, but
-// never concurrently.
+// Progress reports how much of a phase is complete. It is passed to the Config.Progress callback, which may be called
+// from different goroutines but never concurrently.
 type Progress struct {
 	Phase       string
 	Done, Total int
@@ -49,7 +49,7 @@ type session struct {
 	people                 []knownUser // indexed by Person.Key
 	teams                  []knownTeam // indexed by Team.Key
 	batchSize              int         // members per group update request
-	connected, incremental bool        // connected is set after the connection test; incremental is set after the initial cycle
+	connected, incremental bool        // whether the connection test and the initial cycle, respectively, have finished
 }
 
 // knownUser is what the IdP knows about a user on the server. Only one task uses it at a time.

@@ -161,11 +161,11 @@ type createSpec struct {
 	key          string // the value to look up
 	request      request
 	listsAll     bool
-	maybeCreated *bool // true if an earlier attempt may have succeeded; points to a field of knownUser or knownTeam
+	maybeCreated *bool // points to the knownUser or knownTeam flag that is true if an earlier attempt may have succeeded
 }
 
 // findOrCreate creates a resource, or finds the existing one the way the IdP would. Some IdPs look up the resource
-// before they retry a failed create request. Others do so only after a 409 response.
+// before they retry a failed create request. Others look it up only after a 409 response.
 func (s *session) findOrCreate(ctx context.Context, c *createSpec) (r resource, created bool, err error) {
 	conflict := false
 	for range s.client.maxAttempts + 2 { // a 409 response and the subsequent lookup do not count as attempts

@@ -7,7 +7,7 @@ import (
 )
 
 // buildUserTasks returns a task for each user who must be created or updated. Managers can be set only after all users have
-// IDs, so they are set in a second pass, in which withManager is true.
+// IDs, so the caller makes a second pass with withManager set to true.
 func (s *session) buildUserTasks(withManager bool) []task {
 	var tasks []task
 	for key := range s.roster.People {
@@ -110,16 +110,16 @@ func (s *session) createUser(ctx context.Context, key int) error {
 	return nil
 }
 
-// reportMismatches compares the expected and actual values, and records a difference for each attribute that does not
-// match. The source parameter describes where the actual values were read.
+// reportMismatches records a difference for each attribute whose expected and actual values do not match. The source
+// string says where the actual values came from.
 func (s *session) reportMismatches(object, source string, want, got attrValues) {
 	for _, a := range changedAttrs(s.Dialect.users.mapping, want, got) {
 		s.findings.add(KindMismatch, object, a.path()+" is "+quote(got[a.path()])+" in "+source+", not "+quote(want[a.path()]))
 	}
 }
 
-// refreshUser reads a user, as the IdP does before an update, and stores the result as the known state. If the server
-// had confirmed the previous state, any mismatch is recorded as a difference.
+// refreshUser reads a user, as the IdP does before an update, and stores the result as the known state. It records a
+// difference if the result contradicts a state that the server has acknowledged.
 func (s *session) refreshUser(ctx context.Context, key int) (missing bool, err error) {
 	ub, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
 	var r resource

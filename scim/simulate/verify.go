@@ -10,8 +10,8 @@ import (
 
 const verifyPageSize = 100
 
-// verify reads all resources back and compares them with the expected state. It reads them in three ways: by listing
-// them, by listing them with cursor pagination (if the server supports it), and by ID.
+// verify reads all resources back and compares them with the expected state. It reads them in three ways: as a regular
+// list, with cursor pagination (if the server supports it), and individually by ID.
 func (s *session) verify(ctx context.Context) error {
 	var listed, listedGroups []resource
 	err := s.runRequiredPhase(ctx, "verify: lists", func(ctx context.Context) (err error) {

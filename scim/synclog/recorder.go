@@ -48,7 +48,7 @@ type Recorder struct {
 	newUses       int // number of newly active tokens that have not been reported yet
 	failures      map[directory.OrganizationID]*rowBuffer
 	buffered      int             // buffered rows across all organizations
-	loggedIgnored map[string]bool // records which sets of ignored attribute names were logged in this cycle
+	loggedIgnored map[string]bool // sets of ignored attribute names that were logged in the current one-minute cycle
 
 	flushMu sync.Mutex // serializes flushes and guards unsent
 	unsent  []command.Command
@@ -107,7 +107,8 @@ func (r *Recorder) RecordTokenUse(org directory.OrganizationID, token directory.
 	}
 }
 
-// FlushNewTokenUses asks Run to report newly active tokens immediately, instead of at the end of the cycle. It never blocks.
+// FlushNewTokenUses asks Run to report newly active tokens immediately, instead of at the end of the one-minute cycle.
+// It never blocks.
 func (r *Recorder) FlushNewTokenUses() {
 	if r == nil {
 		return
@@ -124,7 +125,7 @@ func (r *Recorder) FlushNewTokenUses() {
 // Rows that exceed the limits are counted but not stored.
 //
 // A row describes either a failure or the ignored parts of a request. Rows about ignored parts are deduplicated within
-// a cycle, because an identity provider may send the same unknown attributes for every user.
+// each one-minute cycle, because an identity provider may send the same unknown attributes for every user.
 func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 	if r == nil {
 		return
@@ -206,8 +207,8 @@ func (r *Recorder) Run(ctx context.Context) {
 	}
 }
 
-// Flush writes the buffered data, as at the end of a cycle. Like any write, it waits up to a few seconds for a leader,
-// or until ctx is done.
+// Flush writes the buffered rows and any token usage that is due. Like any write, it waits up to a few seconds for a
+// leader, or until ctx is done.
 func (r *Recorder) Flush(ctx context.Context) {
 	if r != nil {
 		r.flush(ctx, true)
@@ -290,9 +291,9 @@ func (r *Recorder) enqueueRows() {
 	}
 }
 
-// summarizeSuppressed appends the number of suppressed rows to the last buffered row's detail text. If the buffer is
-// empty, it does nothing until the next one-second window. It then adds the last suppressed row to the buffer and
-// appends the count to that row.
+// summarizeSuppressed appends the number of rows that exceeded the limit to the detail text of the last buffered row.
+// If the buffer is empty, the most recently suppressed row is buffered to carry the count, but only once a new
+// one-second window has begun.
 func (r *Recorder) summarizeSuppressed(f *rowBuffer, second int64) {
 	if f.suppressed == 0 {
 		return

@@ -47,8 +47,8 @@ func (r rowResult) String() string {
 	return fmt.Sprintf("ok    %d", r.passed)
 }
 
-// evaluate counts a row's passed and failed tests. A parent test is counted only if it failed and none of its subtests
-// did.
+// evaluate counts a row's passed and failed tests. A parent test is counted only if it failed although none of its
+// subtests failed.
 func (tr *testResults) evaluate(r row) rowResult {
 	var result rowResult
 	for _, ref := range r.tests {

@@ -1,7 +1,7 @@
 package main
 
-// plan is an OpenID Foundation test plan for relying parties. The plans that apply to Domicile cover the code flow,
-// discovery, form post and logout.
+// plan is an OpenID Foundation test plan for relying parties. Domicile uses the plans for the code flow, discovery,
+// form post and logout.
 type plan struct {
 	name    string
 	test    string // name of the test in package httpapi; it has one subtest per module

@@ -10,8 +10,8 @@ import (
 	"text/tabwriter"
 )
 
-// products holds the regions under test. The first region runs the -binary executable. The second, if there is one,
-// runs the -beside executable. The regions take turns running each benchmark, because the machine's speed changes from
+// products holds the regions under test: one for the executable named by the -binary flag, and optionally a second for
+// the one named by -beside. The regions take turns running each benchmark, because the machine's speed changes from
 // minute to minute.
 type products []*product
 
@@ -68,7 +68,8 @@ func (p *product) recordCost(row string, value float64) {
 	p.costs[i].rounds = append(p.costs[i].rounds, value)
 }
 
-// comparisonGoal allows each benchmark to cost up to 10% more than it does with the -beside binary.
+// comparisonGoal allows each benchmark to cost up to 10% more than it does with the reference binary (the -beside
+// flag).
 var comparisonGoal = goal{max: 1.1}
 
 // printComparison prints the cost of the first region relative to the second. It includes only rows that were measured in both

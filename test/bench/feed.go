@@ -144,7 +144,7 @@ func (f *feedBench) measureLongPolls(ctx context.Context, w io.Writer) error {
 		waiting.Go(func() {
 			c := &conn{address: f.nodeAddress(i)}
 			path := "/api/v1/organizations/" + f.org.ID + "/events?after=latest&wait=30"
-			// only the cost matters, so ignore the response
+			// Ignore the response; only the resource usage is measured.
 			_, _, _ = c.do(formatRequest(http.MethodGet, c.address, path, f.Operator, nil))
 		})
 	}

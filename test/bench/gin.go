@@ -14,8 +14,8 @@ import (
 	"domicile/internal/pause"
 )
 
-// ginBaseline is the argument that makes this program run as the gin baseline. That baseline is a separate process with
-// a single handler that returns 1 KB.
+// ginBaseline is the argument that makes this program run as a baseline server, with a single gin handler that returns
+// 1 KB.
 const ginBaseline = "yardstick-gin"
 
 func serveGin(address string) error {

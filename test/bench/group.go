@@ -13,9 +13,9 @@ import (
 // groupMeasurements holds one region's measurements for creating a group that contains all users.
 type groupMeasurements struct {
 	bystanders bystanders
-	idle       waitResult // longest response time for the neighboring organization before the first round
+	idle       waitResult // longest response time seen by another organization before the first round
 	seconds    []float64  // time to create the group in each round
-	waits      []float64  // longest response time for the neighboring organization in each round, in milliseconds
+	waits      []float64  // longest response time seen by another organization in each round, in milliseconds
 }
 
 // measureGroups creates the groups that later benchmarks need, and measures how long it takes to create the all-users

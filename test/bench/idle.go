@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// idleRow is the name of the report row that compares the CPU usage of three idle nodes with that of three idle etcd
-// members.
+// idleRow names the report row that compares the idle CPU usage of three Domicile nodes and three etcd members.
 const idleRow = "idle"
 
 const (

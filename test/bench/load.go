@@ -28,7 +28,7 @@ func runClients(clients []client, d time.Duration, cpu func() time.Duration) sam
 	return runPacedClients(clients, d, 0, cpu)
 }
 
-// runPacedClients is like run, but each client pauses after every operation.
+// runPacedClients is like runClients, but each client pauses after every operation.
 func runPacedClients(clients []client, d, pause time.Duration, cpu func() time.Duration) sample {
 	var stop atomic.Bool
 	var wg sync.WaitGroup

@@ -245,8 +245,7 @@ func (p *product) measureSingleCreate(ctx context.Context, d time.Duration) samp
 	}}, d, zeroCPUTime)
 }
 
-// fixedClientCount reports whether the named case always runs with the same number of clients. If so, it also returns
-// that number.
+// fixedClientCount returns the number of clients for the named case, and reports whether that number is fixed.
 func fixedClientCount(name string) (count int, fixed bool) {
 	if name == singleCreate {
 		return 1, true
@@ -267,8 +266,8 @@ type resultKey struct {
 	clients int
 }
 
-// runRounds runs the rounds. Each round runs every selected case with each client count. Client counts other than 64 are
-// used only in the first half of the rounds.
+// runRounds runs every selected case with each client count, once per round. The second half of the rounds uses only 64
+// clients.
 func runRounds(ctx context.Context, s settings, all products, cases []benchCase) {
 	for round := range s.rounds {
 		for _, n := range s.clients {

@@ -11,8 +11,8 @@ import (
 )
 
 // The noisy neighbor cases measure a small organization's latency while another organization sends as many requests as
-// it can. Reads and writes are measured separately, each with a few clients. The number of noisy clients is fixed, and
-// they retry immediately when they are rate limited.
+// it can. Reads and writes are measured separately, each with a few clients. The noisy organization has a fixed number
+// of clients, which retry immediately when rate limited.
 const (
 	noisyClients    = 64
 	neighborClients = 4
@@ -37,7 +37,8 @@ var neighborCases = []struct {
 	{"neighbour create, no limits", noisyClients, unlimited, (*product).newCreateUserClients},
 }
 
-// createNeighborOrganization creates a second, small organization. All other rows use the main organization.
+// createNeighborOrganization creates a second, small organization for the benchmarks that need a neighbor. All other benchmarks use
+// only the main organization.
 func (p *product) createNeighborOrganization(ctx context.Context) (quiet *product, err error) {
 	quiet = &product{Region: p.Region}
 	if quiet.org, err = p.NewOrganization(ctx, p.Nodes[0], "neighbour", "", "neighbour.example"); err != nil {
@@ -110,8 +111,7 @@ func (p *product) startBackgroundLoad(count int) (stop func()) {
 	}
 }
 
-// bystanders holds the clients of a neighboring organization, one for each node. The clients alternate between reads
-// and writes.
+// bystanders holds one client per node for a second organization. The clients alternate between reads and writes.
 type bystanders []client
 
 // waitResult holds the longest time that a bystander waited for a response.

@@ -82,9 +82,9 @@ func userDocument(name string) []byte {
 			`"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{"employeeNumber":"%[1]s","costCenter":"4130","organization":"Universal","division":"Theme Park","department":"Tour Operations"}}`, name)
 }
 
-// Users are created with Bulk requests, which cost a third as much as individual requests. The leader's queue must be
-// able to hold all in-flight batches at once. Many clients are needed, because some releases run the operations of a
-// Bulk request sequentially.
+// Users are created with Bulk requests, which cost a third as much as individual requests. Many clients send them in
+// parallel, because some releases process the operations of a Bulk request sequentially. All in-flight batches together
+// must fit in the leader's queue.
 const (
 	populateClients   = 60
 	populateBatchSize = 60
@@ -127,8 +127,7 @@ func (p *product) createUsers(count int) ([]string, error) {
 // second apart. They are safe because no part of the failed request was applied.
 const maxBulkRetries = 20
 
-// bulkCreate creates one user for each element of the slice, using a single Bulk request. It stores the new IDs in the
-// slice.
+// bulkCreate creates len(ids) users with a single Bulk request and fills ids with their IDs.
 func (p *product) bulkCreate(c *conn, ids []string, document func(n int) []byte) error {
 	body := []byte(`{"schemas":["urn:ietf:params:scim:api:messages:2.0:BulkRequest"],"Operations":[`)
 	for n := range ids {
@@ -261,7 +260,7 @@ func (p *product) newPatchClients(count int) []client {
 		c := &conn{address: p.nodeAddress(i)}
 		n := 0
 		clients[i] = func() error {
-			// deactivate, then reactivate, so that no request is a no-op
+			// Alternate between deactivating and reactivating, so that every request changes the user.
 			id, active := p.users[(i+n/2*count)%len(p.users)], n%2 == 1
 			body := fmt.Appendf(nil,
 				`{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","value":{"active":%t}}]}`, active)

@@ -35,7 +35,8 @@ type nopSnapshot struct{}
 func (nopSnapshot) Persist(sink raft.SnapshotSink) error { return sink.Close() }
 func (nopSnapshot) Release()                             {}
 
-// serveRaft runs a Raft node and an HTTP server that controls it. The "own" argument is the node's Raft address.
+// serveRaft runs a Raft node and an HTTP server that controls it. The caller passes the HTTP listen address, the data
+// directory, this node's Raft address, and the Raft addresses of all nodes.
 //
 // GET /run?callers=N&ms=M runs a measurement and returns the sample as JSON. It returns status 503 if the node is not
 // the leader.

@@ -20,7 +20,7 @@ import (
 // rows.
 const largePrefix = "large: "
 
-// Names of the large-directory rows that are measured by dedicated code and are not listed in largeRows.
+// Names of the large-directory benchmarks that have their own measuring code and so are not in largeRows.
 const (
 	largeGroup   = "a group of everybody"
 	largeWalk    = "everybody by cursor"
@@ -81,8 +81,8 @@ func measureLargeRegions(ctx context.Context, w io.Writer, s settings, dir strin
 	return nil
 }
 
-// populateLargeRegion adds users to a region until its directory reaches the large size. It then measures the region's memory
-// and disk use.
+// populateLargeRegion fills a region with the users of the large directory, and then measures the region's memory and
+// disk use.
 func populateLargeRegion(ctx context.Context, w io.Writer, p *product, s settings) error {
 	before, err := measureHeapSizes(ctx, p.Region)
 	if err != nil {
@@ -147,9 +147,8 @@ func restartGoal(users int) goal {
 // measureMemory prints how much heap memory a node uses per user. The caller passes each node's initial heap size,
 // measured before the users were added.
 func measureMemory(ctx context.Context, w io.Writer, p *product, before []float64, users int) error {
-	// Exclude memory that does not hold user data. Command results are kept for a few seconds and then evicted by later
-	// writes. The newest log entries are also cached in memory, so write small entries to push out the large Bulk
-	// entries.
+	// Exclude memory that does not hold user data. Wait for cached command results to expire, so that the next writes
+	// evict them. Those small writes also push the large Bulk entries out of the log cache.
 	time.Sleep(20 * time.Second)
 	if err := awaitSnapshots(ctx, p.Region); err != nil {
 		return err
@@ -199,8 +198,8 @@ const (
 	pollInterval   = 5 * time.Millisecond
 )
 
-// timeSingleStart measures how long a node takes to load its data when no other node is running on the machine. It then
-// kills the node.
+// timeSingleStart starts one node while no others are running, measures how long it takes to load its data, and then
+// kills it.
 func timeSingleStart(ctx context.Context, node *region.Node) (time.Duration, error) {
 	began := time.Now()
 	if err := node.Start(); err != nil {

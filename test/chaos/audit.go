@@ -195,9 +195,8 @@ func (tc *testCluster) compareDigests(ctx context.Context) error {
 
 // fetchDigests returns two maps: one from seq to digest, and one from digest to node name.
 //
-// It queries the nodes concurrently so that they are likely to be at the same seq. Sequential queries would not work,
-// because the region keeps writing while a webhook catches up. Computing one digest can take longer than the interval
-// between those writes.
+// It queries the nodes concurrently so that they are likely to be at the same seq. The region keeps writing while a
+// webhook catches up, so the seq could change between sequential queries.
 func (tc *testCluster) fetchDigests(ctx context.Context) (seqs map[uint64]string, digests map[string]string, err error) {
 	seqs, digests = map[uint64]string{}, map[string]string{}
 	var mu sync.Mutex

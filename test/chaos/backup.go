@@ -18,8 +18,8 @@ import (
 // The faults in this file make the backup location fail when a backup is due. Requests must not be affected. After the
 // fault ends, the region must create a valid backup without intervention.
 
-// makeBackupLocationHang makes the backup location hang, like a network mount whose server is down. It replaces the first file
-// that a node reads there with a named pipe, so that the read blocks.
+// makeBackupLocationHang makes the backup location hang, like a network mount whose server is down. It replaces the
+// marker file, which a node reads first, with a named pipe so that the read blocks.
 func makeBackupLocationHang(ctx context.Context, t *trial) error {
 	marker := filepath.Join(t.cluster.backupDir, "domicile-backups.json")
 	return t.withTinyBackupDisk(ctx, func() error { return syscall.Mkfifo(marker, 0o600) }, func() error {

@@ -17,8 +17,8 @@ import (
 	"domicile/test/region"
 )
 
-// claims holds the user claims that applications receive from every release that supports applications. Claims that
-// were added in later releases are ignored.
+// claims holds the user claims that are common to all releases with application support. Claims that were added later
+// are ignored.
 type claims struct {
 	Role  string `json:"organization_role"`
 	Teams []team `json:"teams"`

@@ -16,7 +16,7 @@ type outcome string
 
 const (
 	outcomeResponded   outcome = "answered"  // any status other than 503
-	outcomeUnavailable outcome = "refused"   // status 503; a write may have been applied even though the request timed out
+	outcomeUnavailable outcome = "refused"   // status 503; a write that timed out may still have been applied
 	outcomeLost        outcome = "lost"      // possibly sent, but no response arrived
 	outcomeUnreachable outcome = "unreached" // never sent
 )

@@ -204,8 +204,8 @@ func (tc *testCluster) findHealthProblem(ctx context.Context) string {
 		}
 		for _, member := range state.Members {
 			if !member.Voter {
-				// A node with a new disk becomes ready before it is a voter. Another fault at this point would break
-				// the quorum.
+				// A node with a new disk becomes ready before it becomes a voter. Wait for it to become one, or the
+				// next fault would break the quorum.
 				return member.Node + " is not a voter yet"
 			}
 		}

@@ -2,10 +2,10 @@
 // injects faults into one region, and fails if any of Domicile's guarantees is ever violated. It never skips a fault.
 // If a fault cannot be injected on this machine, the run fails and reports why.
 //
-// The command runs itself in new network, mount and PID namespaces, which requires root or user namespaces. Each node
-// gets its own network namespace with a single link to the test process, which routes between the nodes. A partition is
-// a routing rule that drops the packets from one node to another. This allows one-way partitions, and lets clients
-// reach a node that its peers cannot reach. Nothing is visible outside the run or remains after it ends.
+// The command re-executes itself in new network, mount and PID namespaces, which requires root or user namespaces. Each
+// node gets its own network namespace with a single link to the test process, which routes between the nodes. A
+// partition is a routing rule that drops the packets from one node to another. This allows one-way partitions, and lets
+// clients reach a node that its peers cannot reach. Nothing is visible outside the run or remains after it ends.
 //
 // The following guarantees are checked throughout the run and for every client:
 //   - An acknowledged write is applied exactly once, and deleted data does not reappear (audit.go).
@@ -24,9 +24,9 @@
 //     the mirror were killed (tables.go).
 //   - The other region is not affected at all.
 //
-// The report shows the measured gaps next to their goals. A gap is the longest time between two writes that healthy
-// nodes acknowledged, across all writers. Because machines differ, a gap fails the run only if it is far above its
-// goal. For the feed reader and the webhook receiver, the report shows the time from a change to its delivery instead.
+// A gap is the longest time between two writes that healthy nodes acknowledged, across all writers. The report shows
+// each measured gap next to its goal. Because machines differ, a gap fails the run only if it is far above its goal.
+// For the feed reader and the webhook receiver, the report shows the time from a change to its delivery instead.
 //
 // With -upgrade, the same clients run against a region while it is upgraded one node at a time (upgrade.go). The region
 // starts on a release listed in RELEASES and ends on the current binary. This mode uses no namespaces, and builds old
@@ -39,5 +39,5 @@
 //     data.
 //
 // All writers and half of the readers choose their node as a load balancer would, by checking /readyz. The other
-// readers stay on their node regardless of its state. To add a fault, add a row to the table in nemesis.go.
+// readers keep using one node even if it fails. To add a fault, add a row to the table in nemesis.go.
 package main

@@ -74,7 +74,7 @@ type row struct {
 	goal       goal
 	limit      time.Duration
 	trials     int
-	gaps       []time.Duration // each trial's longest gap between acknowledged writes, within the measured spans
+	gaps       []time.Duration // each trial's longest gap between acknowledged writes while measurement was active
 	overallGap time.Duration   // longest gap in any trial, including restarts
 	stats      *stats
 	err        error // set if the fault could not be injected or the region did not recover
@@ -110,8 +110,8 @@ func (r *row) worstGap() time.Duration {
 	return slices.Max(r.gaps)
 }
 
-// runNemeses runs every selected nemesis (kind of fault). It stops early if the region does not recover, because all
-// remaining nemeses would fail for the same reason.
+// runNemeses runs each selected nemesis, which injects one kind of fault. It stops early if the region does not
+// recover, because the remaining runs would fail for the same reason.
 func (h *harness) runNemeses(ctx context.Context) []row {
 	var rows []row
 	for _, n := range nemeses(h.kills) {

@@ -36,8 +36,8 @@ type mirror struct {
 	lags          []time.Duration
 }
 
-// A discrepancy is a possible violation. It is dismissed if the organization turns out to have been deleted or moved. A
-// deletion or move replaces the organization's unread events with a single event, which the mirror does not see until
+// A discrepancy is a possible violation. It is dismissed if the organization turns out to have been deleted or moved.
+// In that case, the feed replaces the organization's unread events with a single event, which the mirror sees only
 // later.
 type discrepancy struct {
 	organization string // if empty, matches any organization
@@ -71,8 +71,8 @@ func (m *mirror) run(ctx context.Context) {
 	}
 }
 
-// step reads and applies one page of events. At random, it also hangs, reads a snapshot, or simulates a crash before
-// the page is saved.
+// step reads and applies one page of events. It may also randomly hang, read a snapshot, or simulate a crash before the
+// page is saved.
 func (m *mirror) step(ctx context.Context) (pause time.Duration) {
 	page, ok := m.readPage(1)
 	if !ok {
@@ -278,7 +278,7 @@ type facts map[string]string
 
 func (r regionFacts) apply(e *api.Event) error {
 	if removesOrganization(e) {
-		// The organization may be unknown to the mirror, because this event replaces the organization's unread events.
+		// The mirror may never have seen this organization, because this event replaces all of its unread events.
 		delete(r, e.Organization)
 		return nil
 	}
@@ -315,8 +315,8 @@ func (f facts) apply(e *api.Event) error {
 	return nil
 }
 
-// isNextVersion reports whether a user's new state directly follows the old state, with no change skipped. It can
-// detect a skipped change only if the display name is a counter.
+// isNextVersion reports whether a user's new state directly follows the old state. It can detect a skipped change only
+// for users whose display name holds a version number.
 func isNextVersion(old, next string) bool {
 	before, _, _ := strings.Cut(old, " ")
 	after, _, _ := strings.Cut(next, " ")

@@ -95,7 +95,7 @@ func provisionDuringMove(ctx context.Context, o region.Organization, from, to *r
 			status, _, err := region.Call(ctx, from.Client, http.MethodPost, o.SCIMBaseURL(node)+"/Users", o.Token,
 				"application/scim+json", user)
 			if status != http.StatusCreated && status != http.StatusConflict {
-				// 409 Conflict is accepted above because it is the normal result of a retry after a lost response.
+				// 409 Conflict counts as success, because it is the normal result of a retry after a lost response.
 				return errors.Join(fmt.Errorf("create a user: status %d", status), err)
 			}
 			if slices.Contains(to.Nodes, node) {

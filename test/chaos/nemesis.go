@@ -165,7 +165,7 @@ type trial struct {
 	cluster   *testCluster
 	rng       *rand.Rand
 	spanStart time.Time // start of the span being measured, or zero if there is none
-	measured  []span    // the goal applies only to gaps in these spans; the limit applies to the whole trial
+	measured  []span    // periods in which gaps count toward the goal; the limit applies to the whole trial
 	ended     time.Time
 
 	startExtraCluster func(context.Context) (*testCluster, error)

@@ -149,7 +149,7 @@ func nsenterCommand(name string) []string {
 // direction identifies one-way traffic between the IP addresses of two nodes.
 type direction struct{ from, to string }
 
-// bothDirections returns the outbound and inbound directions between one node and the others.
+// bothDirections returns the directions that cover all traffic between one node and the others.
 func bothDirections(one string, others []string) []direction {
 	return append(outboundDirections(one, others), inboundDirections(one, others)...)
 }

@@ -48,8 +48,7 @@ func (tn *testNode) endFault() {
 	}
 }
 
-// faultSince returns the fault that affected the node at or after the given time. It returns faultNone if there was no
-// such fault.
+// faultSince returns the fault that has affected the node since the given time, or faultNone if there was none.
 func (tn *testNode) faultSince(began time.Time) faultKind {
 	if kind := faultKind(tn.fault.Load()); kind != faultNone {
 		return kind

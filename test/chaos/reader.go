@@ -129,7 +129,7 @@ func (r *reader) reportIfStale(subject string, seen any, err error) {
 	}
 }
 
-// get sends one GET request without retries. The second result reports whether the status is 200 or one of
+// get sends one GET request without retries. It also reports whether the response status is 200 or one of
 // otherStatuses.
 func (r *reader) get(ctx context.Context, kind, key, path string, otherStatuses ...int) (response, bool) {
 	node := r.home

@@ -23,7 +23,7 @@ import (
 	"domicile/internal/api"
 )
 
-// receiver is an application that receives an organization's webhooks. At random, it returns errors, hangs, or crashes
+// receiver is an application that receives an organization's webhooks. It randomly returns errors, hangs, or crashes
 // after accepting an event.
 type receiver struct {
 	cluster *testCluster
@@ -126,8 +126,8 @@ func (r *receiver) receive(d delivery) (receiverMode, time.Duration) {
 	return r.mode, r.modeEnd.Sub(d.at)
 }
 
-// audit compares the feed with the deliveries that arrived since the last audit. It collects the deliveries first and
-// then lets the mirror catch up. This ensures that the mirror has seen every delivered event.
+// audit compares the feed with the deliveries that arrived since the last audit. It collects the deliveries before it
+// lets the mirror catch up, so that the mirror has seen every delivered event.
 func (r *receiver) audit(ctx context.Context, m *mirror) {
 	r.mu.Lock()
 	arrived := r.arrived
@@ -194,11 +194,11 @@ func (c *deliveryChecker) expect(e *api.Event) {
 // minRetainedEvents is the minimum number of events that an organization's feed retains.
 const minRetainedEvents = 5000
 
-// skipToSnapshot handles a snapshot.needed event by dropping all pending events up to its position. A snapshot.needed
-// event is valid only if the feed was full when the event was sent.
+// skipToSnapshot handles a snapshot.needed event by dropping all pending events up to its position. Such an event is
+// valid only if the feed was full when it was sent.
 //
-// It is normal for only a few events to be skipped. A webhook that has fallen behind resumes at the oldest retained
-// event, which is the next to expire.
+// Skipping only a few events is normal, because a webhook that has fallen behind resumes at the oldest retained event,
+// which is about to expire.
 func (c *deliveryChecker) skipToSnapshot(got delivery) error {
 	lost, err := events.ParseCursor(got.id)
 	if err != nil {

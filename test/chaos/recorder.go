@@ -28,7 +28,7 @@ type ack struct {
 	faulted bool // the acknowledging node was faulted at the time
 }
 
-// stats summarizes the requests and violations that were recorded while one nemesis was running.
+// stats summarizes the requests and violations that were recorded for one kind of fault.
 type stats struct {
 	acks        []ack
 	reads       int
@@ -99,8 +99,8 @@ func (r *recorder) addViolationLocked(format string, args ...any) {
 	}
 }
 
-// record adds a request to the history and validates its outcome. For a read, the returned value is validated
-// separately by the corresponding register.
+// record adds a request to the history and validates its outcome. The value that a read returns is checked separately
+// by register.validateRead.
 func (r *recorder) record(o op) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -5,10 +5,10 @@ import (
 	"sync"
 )
 
-// register models a versioned value that has a single writer. Examples are a counter, a membership, and the existence
-// of a user. The writer writes the versions in order, one at a time, and retries each one until it is acknowledged.
-// Readers may read the value from any node. Because there is only one writer, the checks below are equivalent to
-// checking linearizability.
+// register models a versioned value with a single writer, such as a counter, a membership, or the existence of a user.
+// The writer writes the versions in order, one at a time, and retries each one until it is acknowledged. Readers may
+// read the value from any node. Because there is only one writer, the checks below are equivalent to checking
+// linearizability.
 type register struct {
 	mu        sync.Mutex
 	attempted int64 // newest version that may have been applied
@@ -38,14 +38,14 @@ func (r *register) minReadableVersion() int64 {
 	return max(r.acked, r.seen)
 }
 
-// validateRead validates a read that has just finished. The floor argument is the value that r.floor returned when the read
-// started. The matches function reports whether the read's result corresponds to a given version.
+// validateRead checks a read that has just finished. The caller passes the value that minReadableVersion returned when
+// the read started, and a function that reports whether the read's result matches a given version.
 func (r *register) validateRead(floor int64, matches func(version int64) bool) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for version := floor; version <= r.attempted; version++ {
 		if matches(version) {
-			r.seen = max(r.seen, version) // if several versions match, use the oldest so that the floor is never too high
+			r.seen = max(r.seen, version) // if several versions match, record the oldest so that valid later reads are not rejected
 			return nil
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// printProgress prints the result of a nemesis that has just finished, with examples of any violations.
+// printProgress prints the result for one kind of fault as soon as its trials finish, with examples of any violations.
 func printProgress(r *row) {
 	fmt.Printf("%-20s %2d trials, median %s, worst %s, whole %s: %s\n", r.name, r.trials,
 		formatMillis(r.medianGap()), formatMillis(r.worstGap()), formatMillis(r.overallGap), formatVerdict(r))
@@ -43,7 +43,7 @@ func printReport(out io.Writer, rows []row, elapsed time.Duration) (failed int) 
 			fmt.Fprintf(out, "FAIL %s: %s\n", rows[i].name, reason)
 		}
 		if i == len(rows)-1 {
-			for _, example := range rows[i].stats.examples { // printProgress already printed the examples for the nemesis rows
+			for _, example := range rows[i].stats.examples { // printProgress already printed the examples for the fault rows
 				fmt.Fprintln(out, "   ", example)
 			}
 		}

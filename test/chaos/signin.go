@@ -109,7 +109,7 @@ func (f *signInFixture) configure(_ int, c *config.Config) {
 //   - Ada is provisioned through SCIM.
 //   - Carl is provisioned and then converted to an invited user.
 //   - Ivy is invited.
-//   - The root user is created at its first sign-in.
+//   - The root user is created on first sign-in.
 func (f *signInFixture) setUp(ctx context.Context, r *region.Region, o region.Organization) error {
 	f.region, f.organization = r, o
 	ada, carl, ivy := f.users[0], f.users[1], f.users[2]

@@ -95,8 +95,8 @@ func (m *postgresMirror) close() error {
 	return errors.Join(err, m.database.Close())
 }
 
-// killDatabase kills the mirror's database, and kills the leader while the database is down. It then kills the mirror.
-// Finally, it kills the database again, to verify that the new mirror process can reconnect on its own.
+// killDatabase kills the mirror's database, then the leader (while the database is down), and then the mirror. Finally,
+// it kills the database again to verify that the new mirror process can reconnect on its own.
 func killDatabase(ctx context.Context, t *trial) error {
 	m := t.cluster.tables
 	pause := func() error { return sleep(ctx, time.Duration(500+t.rng.IntN(1000))*time.Millisecond) }
@@ -106,8 +106,8 @@ func killDatabase(ctx context.Context, t *trial) error {
 	return errors.Join(m.kill(), m.start(), pause(), m.database.Kill(), m.database.Start(ctx))
 }
 
-// audit waits until the tables reflect all events. It then compares the tables with the in-memory mirror, and returns
-// the number of rows. A separate check compares the in-memory mirror with every node. The writers must be paused.
+// audit waits until the tables reflect all events, compares them with the in-memory mirror, and returns the number of
+// rows. The in-memory mirror is checked against every node elsewhere. The writers must be paused.
 func (m *postgresMirror) audit(ctx context.Context) (rows int) {
 	found, err := m.readFacts(ctx)
 	if err != nil {

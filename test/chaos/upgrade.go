@@ -90,8 +90,8 @@ const (
 	upgradeThink                   = 5 * time.Millisecond
 )
 
-// runUpgradeTest upgrades a region from an old release to the current binary while clients write and read. The clients check
-// that the responses are correct. They ignore latency, because each release's own chaos test covers that.
+// runUpgradeTest upgrades a region from an old release to the current binary while clients write and read. The clients
+// check only that the responses are correct, because the regular chaos test already covers latency.
 func runUpgradeTest(ctx context.Context, s settings, from release, dir string) error {
 	fmt.Printf("%s → current\n", from.version)
 	old, err := buildRelease(ctx, from, dir)
@@ -184,7 +184,7 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 		clients.audit(ctx)
 		return ctx.Err()
 	}
-	earlyStatus := http.StatusNoContent // expected status for a level 6 feature, which is used because level 7 adds no new requests
+	earlyStatus := http.StatusNoContent // expected status of a level 6 request mid-upgrade; level 7 has no new requests to test
 	if level < command.Level6 {
 		earlyStatus = http.StatusServiceUnavailable
 	}

@@ -127,9 +127,8 @@ func (w *writer) run(ctx context.Context) {
 // step performs one random write. Half of the writes increment a counter, a quarter toggle a membership, and a quarter
 // create or delete a user.
 //
-// A write that revokes access waits for unresponsive nodes. That delay must not count as a gap in the region's
-// availability. For this reason, half of the writers do nothing but increment counters, an operation that never revokes
-// access.
+// A write that revokes access waits for unresponsive nodes, and that delay must not be mistaken for an outage. Half of
+// the writers therefore only increment counters, which never revokes access.
 func (w *writer) step(ctx context.Context) {
 	switch roll := w.rng.IntN(100); {
 	case roll < 50 || w.countersOnly:
@@ -228,14 +227,14 @@ func (w *writer) deleteUser(ctx context.Context) {
 	})
 }
 
-// A write is an idempotent request that is retried until it is acknowledged.
+// A writeRequest is an idempotent request that is retried until it is acknowledged.
 type writeRequest struct {
 	kind, key    string
 	version      int64 // version to write, or 0 if the request is a lookup made as part of a write
 	register     *register
 	method, path string
 	body         []byte
-	retryStatus  int // extra status that counts as success on a retry, because an earlier attempt may have been applied; 0 if none
+	retryStatus  int // status that counts as success on a retry, because it shows that an earlier attempt took effect; 0 if none
 }
 
 func (w *writer) sendAndAck(ctx context.Context, wr writeRequest) {

@@ -13,13 +13,12 @@ import (
 	"domicile/test/region"
 )
 
-// These scripts cover procedures for which the manual lists no commands. The manual either describes the procedures
-// only in prose or advises against them.
+// These scripts cover procedures that the manual either advises against or describes without giving commands.
 const (
 	stopRegion = "helm " + upgrade + "replicas=0 --wait\nkubectl wait --for=delete --timeout=2m pod/us-{0,1,2}\n"
 
-	// stopAfterRestore saves the restore's Helm revision number in $restore, and then stops the region. The restore is
-	// the previous revision, because the current revision started the region.
+	// stopAfterRestore sets $restore to the Helm revision that performed the restore, and then stops the region. That
+	// is the second-to-last revision, because a later one started the region.
 	stopAfterRestore  = "restore=$(($(helm get all us --template '{{.Release.Version}}') - 1))\n" + stopRegion
 	rollBackToRestore = "helm rollback us $restore --wait --wait-for-jobs"
 
@@ -32,8 +31,8 @@ const (
 		helm ` + upgrade + `restore.file=/mnt/backups/missing --wait --wait-for-jobs`
 )
 
-// createBackupClaim creates the shared volume claim that values/backups.yaml refers to. The claim gets the same labels
-// as the nodes' claims, to verify that the commands in the manual do not delete it by mistake.
+// createBackupClaim creates the shared volume claim that values/backups.yaml refers to. It uses the same labels as the
+// nodes' claims, so that the test fails if a command in the manual deletes the backup claim by mistake.
 func (s *scenario) createBackupClaim(ctx context.Context) error {
 	var node volumeClaim
 	if err := s.kube.get(ctx, core+"/"+claims+"/data-us-0", &node); err != nil {
@@ -82,8 +81,8 @@ func (s *scenario) checkMemoryLimit(ctx context.Context) error {
 	return s.checkOpsResponse(ctx, "us-0", "/metrics", "go_gc_gomemlimit_bytes 4.096e+09")
 }
 
-// checkOpenShiftValues checks that applying the OpenShift values to an existing Helm release removes its user and group
-// IDs.
+// checkOpenShiftValues checks that applying the OpenShift values to an existing Helm release removes the configured
+// user and group IDs.
 func (s *scenario) checkOpenShiftValues(ctx context.Context) error {
 	return s.runScript(ctx, `helm upgrade us deploy/chart --reuse-values -f test/chart/values/openshift.yaml --dry-run=server |
 		grep -F 'securityContext: {"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile"'`)

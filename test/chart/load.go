@@ -40,7 +40,8 @@ func (l *loadGenerator) createOrganizationAndToken(ctx context.Context, operator
 	return err
 }
 
-// runDuring calls the given function while generating load. It returns an error if the function or any request fails.
+// runDuring calls the given function while generating load. It returns an error if the function fails or if any request
+// fails.
 func (l *loadGenerator) runDuring(ctx context.Context, scim region.API, do func() error) error {
 	loadCtx, cancel := context.WithCancel(ctx)
 	var group errgroup.Group

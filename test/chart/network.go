@@ -38,8 +38,8 @@ func addPodNetwork(ctx context.Context, n int) (file, address string, err error)
 	return fmt.Sprint("/run/netns/pod", n), fmt.Sprintf("198.18.%d.2", n), nil
 }
 
-// forwardPort listens on an IP address and port, and proxies each connection to a target. The given function selects the
-// target. Like kube-proxy, forward never tries a second target.
+// forwardPort listens on an IP address and port, and proxies each connection to the target that the given function
+// selects. Like kube-proxy, it never tries a second target.
 func forwardPort(ctx context.Context, ip string, port int, target func() string) error {
 	if err := runProgram(ctx, "ip", "addr", "replace", ip+"/32", "dev", "lo"); err != nil {
 		return err

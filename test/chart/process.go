@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// podProcess runs one pod. The test fails in any situation in which a real kubelet would restart or kill the pod.
+// podProcess runs one pod. The test fails whenever a real kubelet would restart or kill the pod.
 type podProcess struct {
 	pod
 	*machine

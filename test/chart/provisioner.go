@@ -27,7 +27,7 @@ func (m *machine) provisionVolume(ctx context.Context, name string) (disk string
 	}
 	err = os.MkdirAll(disk, 0o700)
 	if slices.Contains(c.Spec.AccessModes, "ReadWriteMany") {
-		// Nodes reject a backup location on their root file system.
+		// Mount a tmpfs, because nodes reject a backup location on their root file system.
 		err = errors.Join(err, syscall.Mount("tmpfs", disk, "tmpfs", 0, "mode=700"))
 	}
 	err = errors.Join(err, m.kube.post(ctx, volumes, object{"metadata": object{"name": volume}, "spec": object{

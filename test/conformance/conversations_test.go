@@ -112,8 +112,7 @@ func tallyTotal(r scimtest.Report) scimtest.Tally {
 	return r.TallyBy(func(scimtest.Result) []string { return []string{"all"} })
 }
 
-// checkAllRejected checks that the steps listed in strictRejections were rejected under the strict profile. Steps that
-// were not replayed are ignored.
+// checkAllRejected checks that the strict profile rejected every step in strictRejections that was replayed.
 func checkAllRejected(t *testing.T, strict scimtest.Report) {
 	t.Helper()
 	rejected := make(map[[2]string]bool)

@@ -89,7 +89,7 @@ const (
 )
 
 // sectionsOf returns the RFC sections that a conversation covers. For an external conversation that is not in the
-// table, it returns the name of the identity provider instead. That way, the per-section report still includes every
+// table, it returns the identity provider's name instead, so that the per-section report still includes every
 // conversation.
 func sectionsOf(id string) []string {
 	if known, ok := sections[id]; ok {

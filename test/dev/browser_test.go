@@ -54,8 +54,8 @@ func launchChromium(
 	}, nil
 }
 
-// newBrowser opens a browser with no cookies or history. If extra options are given, the browser runs in a separate
-// process. Otherwise it is a new context of the shared Chromium.
+// newBrowser opens a browser with no cookies or history. It uses a new context in the shared Chromium process, or
+// starts a separate process if extra options are given.
 func newBrowser(t *testing.T, extra ...chromedp.ExecAllocatorOption) context.Context {
 	t.Helper()
 	var browser context.Context
@@ -147,8 +147,8 @@ func emulateColorScheme(name string) chromedp.Action[chromedp.Void] {
 	})
 }
 
-// takeScreenshots captures the page in each display mode. The images are saved in the directory named by the SCREENSHOTS
-// environment variable. If the variable is not set, screenshot does nothing.
+// takeScreenshots captures the page in each display mode and saves the images in the directory named by the SCREENSHOTS
+// environment variable. It does nothing if the variable is not set.
 func takeScreenshots(t *testing.T, browser context.Context, name string) {
 	t.Helper()
 	dir := os.Getenv("SCREENSHOTS")

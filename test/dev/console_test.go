@@ -17,8 +17,8 @@ import (
 	"domicile/test/region"
 )
 
-// submitForm fills in a form and clicks the button for the given action. The fields are pairs of a CSS selector and a
-// value.
+// submitForm fills in a form and clicks the button for the given action. The remaining arguments alternate between CSS
+// selectors and the values to enter.
 func submitForm(t *testing.T, browser context.Context, action string, fields ...string) {
 	t.Helper()
 	button := fmt.Sprintf(`button[name="do"][value=%q]:not(.default)`, action)
@@ -207,7 +207,7 @@ func provisionGroup(
 	if !withJavaScript {
 		runStep(t, owner, "reload", chromedp.Reload())
 	}
-	// with JavaScript, the page updates without a reload
+	// With JavaScript, the page updates without a reload.
 	awaitText(t, owner, console+"/directory-sync", "Your identity provider is connected")
 	return organization
 }

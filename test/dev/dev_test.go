@@ -45,8 +45,8 @@ func TestManifest_listsRegionsNodesAndOrganizations(t *testing.T) {
 	}
 }
 
-// The demo users belong to groups that are mapped to teams, and one group is mapped to a role. `domicile dev` prints an
-// example "explain" command. The output of that command must show both mappings.
+// The demo users belong to groups that are mapped to teams, and one group is mapped to a role. Both kinds of mapping
+// must appear in the output of the example "explain" command that `domicile dev` prints.
 func TestDemo_mapsGroupsToTeams(t *testing.T) {
 	_, command, found := strings.Cut(devEnv.out.String(), "bin/domicile explain ")
 	if !found {

@@ -168,7 +168,7 @@ func checkMenuPages(t *testing.T, browser context.Context, role, home string, mi
 	if role != "guest" && role != "operator" {
 		pages = append(pages, home+"/", home+"/account")
 	}
-	// skip links to applications
+	// Skip links to applications.
 	pages = slices.DeleteFunc(pages, func(page string) bool { return !strings.HasPrefix(page, home+"/") })
 	if len(pages) < minPages {
 		t.Errorf("%s has only the pages %v", role, pages)

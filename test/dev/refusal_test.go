@@ -52,8 +52,8 @@ func TestBrowser_explainsIdentityProviderError(t *testing.T) {
 	}
 }
 
-// The sign-in cookie expires while the user is at the identity provider, so the callback matches no transaction. A new
-// sign-in then starts automatically. It succeeds because the user now has a session at the identity provider.
+// The sign-in cookie expires while the user is at the identity provider, so the callback matches no pending sign-in. A
+// new sign-in then starts automatically. It succeeds because the user now has a session at the identity provider.
 func TestBrowser_restartsExpiredSignIn(t *testing.T) {
 	us := devEnv.Regions[0]
 	browser := newBrowser(t)
@@ -86,7 +86,7 @@ func TestBrowser_handlesReplayedCallback(t *testing.T) {
 	runStep(t, browser, "replay the first callback", chromedp.Navigate(seen[0]))
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 
-	// A different browser has to authenticate.
+	// A different browser must still sign in.
 	other := newBrowser(t)
 	runStep(t, other, "open the callback in another browser", chromedp.Navigate(seen[0]))
 	awaitText(t, other, devEnv.IdP.Issuer, "Demo identity provider")

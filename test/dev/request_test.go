@@ -26,9 +26,9 @@ func runCLI(t *testing.T, result any, args ...string) {
 	}
 }
 
-// This test follows the steps in the README, from requesting a connection to signing in. It uses the demo's spare OIDC
-// client and its DNS server. The browser starts at the API host, which redirects to the sign-in host. The browser later
-// returns from the identity provider with a form POST, which carries no cookies.
+// This test follows the steps in the README, from requesting a connection to signing in. It uses the demo's DNS server
+// and spare OIDC client. The browser is first redirected from the API host to the sign-in host. It later returns from
+// the identity provider with a form POST, which carries no cookies.
 func TestBrowser_connectionRequestEnablesSignIn(t *testing.T) {
 	us, spare := devEnv.Regions[0], devEnv.IdP.Spare
 	var request struct {

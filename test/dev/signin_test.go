@@ -33,8 +33,8 @@ func TestBrowser_regionSwitchKeepsEmail(t *testing.T) {
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 	takeScreenshots(t, browser, "home")
 
-	// The organization's sign-in link does not ask for an email address, and the browser already has a session at the
-	// identity provider.
+	// Sign in without entering anything. The organization's sign-in link needs no email address, and the browser
+	// already has a session at the identity provider.
 	link := us.LoginURL + "/" + us.Organizations[0].Slug
 	runStep(t, browser, "open the organization's link", chromedp.Navigate(link))
 	awaitText(t, browser, link, "Sign in to Acme")

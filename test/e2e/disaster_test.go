@@ -95,8 +95,8 @@ func (r bucketRegion) restart() {
 
 const backupVerifiedMetric = `domicile_backup_proven_timestamp_seconds\S* 1\.\d+e\+09`
 
-// A region is restored from its bucket as the manual describes. The last node cannot see the backups, because its S3
-// access key is invalid. Without the other nodes, it would bootstrap a new region.
+// A region is restored from its bucket as the manual describes. The third node has an invalid S3 access key, so it
+// cannot see the backups. On its own, that node would bootstrap a new region.
 func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 	t.Parallel()
 	r := startBucketRegion(t, func(n int, c *config.Config) {

@@ -53,7 +53,7 @@ func rewriteLog(t *testing.T, r *region.Region, node *region.Node, old, replacem
 	t.Fatalf("the log of %s does not contain %q", node.Name, old)
 }
 
-// The data on all three nodes has diverged. The operator follows the manual, keeping one node and replacing the others.
+// All three nodes hold different data. The operator follows the manual, keeping one node and replacing the others.
 func TestDivergence_canBeRepairedAsDocumented(t *testing.T) {
 	t.Parallel()
 	ctx, r := t.Context(), startRegion(t, nil)

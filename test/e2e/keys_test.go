@@ -85,7 +85,7 @@ func waitForLog(t *testing.T, node *region.Node, text string) {
 	eventually(t, node.Name+" logs "+text, func() bool { return countInLog(node, text) > 0 })
 }
 
-// This test follows the steps in docs/operations.md without stopping any node.
+// This test rotates the certificate authority as docs/operations.md describes, without stopping any node.
 func TestRotateAuthority_checksRunningNodes(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, startRegion(t, withSeparateKeyFiles(t)))
@@ -164,7 +164,8 @@ func TestRevokedNode_reportsRevocation(t *testing.T) {
 	mustSucceed(t, r.AwaitReady(t.Context()))
 }
 
-// This test follows the steps in docs/operations.md, including the mistakes that an operator can make along the way.
+// This test rotates the keyring as docs/operations.md describes, and also covers mistakes that an operator can make
+// along the way.
 func TestRotateKeyring_needsNoRestart(t *testing.T) {
 	t.Parallel()
 	ada := newIdPUser("ada", "Ada")

@@ -117,8 +117,8 @@ func (f *fixture) setActive(t *testing.T, node *region.Node, id string, active b
 	}
 }
 
-// signIn starts a sign-in at one node and sends the callback to another. The cookies of the returned browser are valid
-// for every node, because all nodes are on 127.0.0.1.
+// signIn starts a sign-in at one node and sends the callback to another. The returned browser's cookies are valid for
+// every node, because all nodes are on 127.0.0.1.
 func (f *fixture) signIn(t *testing.T, start, finish *region.Node, p oidctest.User) (*oidctest.Browser, *http.Response) {
 	t.Helper()
 	browser := oidctest.NewBrowser(rerouteTransport{from: hostOf(f.Nodes[0]), to: hostOf(finish), pathPrefix: "/signin-oidc/"})

@@ -116,13 +116,13 @@ func (p *partition) awaitSessionStatus(t *testing.T, node *region.Node, cookies 
 // A probe is an authenticated request that is sent to the isolated node.
 type probe struct {
 	name, method, path string
-	local              bool // the node may respond from its local state until the cutoff
+	local              bool // the node may respond from its local state until the cutoff time has elapsed
 	cookies            []*http.Cookie
 	token, body        string
 }
 
-// newProbes returns requests for each kind of service that authenticates users or machines. Some requests use a session or
-// token that was created after the partition began, and is therefore unknown to the isolated node.
+// newProbes returns requests for each kind of service that requires authentication. Some use a session or token that
+// the isolated node does not know, because it was created after the partition began.
 func (p *partition) newProbes(leaverID string, fresh []*http.Cookie, newToken string) []probe {
 	scim := strings.TrimPrefix(p.org.SCIMBaseURL(p.isolated), p.isolated.URL)
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","path":"active","value":true}]}`
@@ -149,8 +149,8 @@ func (p *partition) newProbes(leaverID string, fresh []*http.Cookie, newToken st
 	}
 }
 
-// repeatProbe sends a probe repeatedly until the cutoff has passed. A request that cannot be served from local state is
-// slow, because the node tries to reach the others.
+// repeatProbe sends a probe repeatedly until the cutoff time has elapsed. A request that cannot be served from local
+// state is slow, because the isolated node first tries to reach its peers.
 func (p *partition) repeatProbe(t *testing.T, q probe, since time.Time) {
 	late, enough := 0, 1
 	if q.local {

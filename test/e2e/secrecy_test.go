@@ -27,7 +27,7 @@ func TestAttack57_nodesLeakNoSecretsOrPersonalData(t *testing.T) {
 				SMTP: inbox.address, TLS: "none", From: "Region <no-reply@region.example>",
 				Operators: []string{"operator-canary@region.example"},
 			}
-			// passkeys require a domain name
+			// Use localhost, because passkeys require a domain name.
 			c.Regions[0].LoginURL = strings.Replace(c.Regions[0].LoginURL, "127.0.0.1", "localhost", 1)
 		}
 	})

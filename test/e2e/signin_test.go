@@ -90,8 +90,8 @@ func (f *fixture) listSignIns(t *testing.T, node *region.Node, query string) []m
 	return resp.Rows
 }
 
-// An attempt to sign in to a break-glass account with an invalid recovery code is logged, along with the email address
-// that was entered. Attempts with email addresses that do not belong to a break-glass account are not logged.
+// If someone enters an invalid recovery code for a break-glass account, the attempt is logged with the email address
+// that was entered. Attempts with any other email address are not logged.
 func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
@@ -114,7 +114,8 @@ func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 		}
 		resp.Body.Close()
 		if resp.StatusCode != http.StatusServiceUnavailable {
-			// Every email address gets a 503, because the region has no mail server for the second sign-in step.
+			// The expected status is 503 for every email address, because the region has no mail server for the second
+			// sign-in step.
 			t.Fatalf("%s: status %d", email, resp.StatusCode)
 		}
 	}

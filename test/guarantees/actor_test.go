@@ -53,8 +53,8 @@ func (sc *stepContext) findOrCreateCredential(name string, create func(*stepCont
 	return nil
 }
 
-// newSubstep returns a stepContext for a setup request that the current step needs. The new context has its own actor
-// and its own record of the caller's intent.
+// newSubstep returns a stepContext for a setup request that the current step needs. The request's actor and declared
+// intent are separate from those of the step.
 func (sc *stepContext) newSubstep() *stepContext {
 	return &stepContext{world: sc.world, organization: sc.organization, rng: sc.rng}
 }

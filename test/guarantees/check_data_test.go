@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// exports lists the operations that return logs and events. An organization's export consists of their results plus the
-// resource lists in the organization's latest observation.
+// exports lists the operations that return logs and events. Together with the resources in the latest observation,
+// their results make up an organization's export.
 var exports = []api.Spec{
 	do.ListAudit.Spec, do.SaveAudit.Spec, do.ExportAudit.Spec, do.ListSyncLog.Spec, do.SaveSyncLog.Spec,
 	do.ListSignIns.Spec, do.SaveSignIns.Spec,
@@ -47,7 +47,7 @@ func (t *transition) checkErasure() {
 		}
 	}
 	for _, user := range t.before.allUsers() {
-		// A user who disappeared because the organization was deleted does not count as erased. Another backup may
+		// A user who was lost when the organization was deleted does not count as erased, because another backup may
 		// still restore that user.
 		if !exists[user.id()] && !t.deletedWithoutCopy {
 			t.erased[user.id()] = true
@@ -91,8 +91,8 @@ func (o *organization) isDisclosed(name string) bool {
 	return name == "title" && !slices.Contains(withheld, name)
 }
 
-// checkWithheldAttributes checks that no withheld attribute was sent to a recipient. Attributes can be recognized in the received
-// data, because each value starts with the attribute's name.
+// checkWithheldAttributes checks that no withheld attribute was sent to a recipient. Each test value starts with its
+// attribute's name, which makes it easy to find in the received data.
 func (w *world) checkWithheldAttributes(o *organization, recipient string, received []byte) {
 	for name, prefix := range map[string]string{"title": "title.", schemaURN + ":a0": "a0."} {
 		if !bytes.Contains(received, []byte(prefix+o.markerPrefix())) {

@@ -35,8 +35,8 @@ func (t *transition) checkRevocations() {
 	for _, connection := range t.after.resources["connection"] {
 		if !connection.getBool("enabled") {
 			if t.deletedWithoutCopy {
-				// No copy of the organization was saved before it was deleted, so only the secret from the backup
-				// exists. That secret is not used until the connection is enabled.
+				// The organization was deleted without saving a copy, so only the secret from the backup exists. That
+				// secret is not used until the connection is enabled.
 				t.forgetSecrets(connection.id())
 			}
 			t.revoked[connection.id()] = t.revoked[connection.id()] ||
@@ -88,7 +88,8 @@ func (t *transition) checkRevokedSecrets() {
 	}
 }
 
-// recordNewSecret records a new secret of a webhook or connection. Earlier secrets may stay valid until retire is called.
+// recordNewSecret records a new secret of a webhook or connection. Earlier secrets may stay valid until
+// retireOldSecrets is called.
 func (m *model) recordNewSecret(id, secret string) { m.secrets[id] = append(m.secrets[id], secret) }
 
 // retireOldSecrets records that only the newest secret of a webhook or connection is valid.

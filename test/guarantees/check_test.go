@@ -22,15 +22,16 @@ const (
 // model records the history of an organization.
 type model struct {
 	names map[string]string // resource names by ID, for traces
-	// removedEmails maps user IDs to email addresses for the users that the identity provider deactivated or deleted.
+	// removedEmails holds the email address of each user that the identity provider deactivated or deleted, keyed by
+	// user ID.
 	removedEmails  map[string]string
 	inactiveOwners map[string]bool            // IDs of owners who are deactivated or deleted
 	revoked        map[string]bool            // IDs of revoked credentials and disabled connections
 	secrets        map[string][]string        // valid secrets of each webhook and connection, newest last
 	retired        map[string]string          // maps each retired secret to the ID of its webhook or connection
-	markerHolders  map[string]map[string]bool // maps each person's marker string to the IDs of all users whose data ever contained it
+	markerHolders  map[string]map[string]bool // for each string that marks a person's test data, the IDs of all users who ever had it
 	erased         map[string]bool            // IDs of erased users
-	erasedMarkers  []string                   // markers of erased people
+	erasedMarkers  []string                   // strings that marked the test data of people who have been erased
 }
 
 func newModel() model {
@@ -147,8 +148,8 @@ func (t *transition) checkRemovedUsers() {
 			t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s", mustEncodeJSON(successors))
 		}
 		if t.deletedWithoutCopy && t.after.find("user", id) == nil && t.after.find("deleted user", id) == nil {
-			// The user was both created and removed after the backup was taken. No copy of the organization was saved
-			// before it was deleted, so the region has no record of this user.
+			// The region has no record of this user, who was created and removed after the backup was taken. The
+			// organization was then deleted without saving a copy.
 			delete(t.removedEmails, id)
 		}
 	}

@@ -1,8 +1,9 @@
 // Package guarantees tests the access guarantees of ARCHITECTURE.md with random sequences of operations.
 //
 // Each run has two regions in one process, with real services, real ledgers and a fake clock. The test sends HTTP
-// requests as identity providers, operators and users, and with setup links and API keys. After every request, it reads
-// all organizations through the API and compares them with its own model. The checks never call the code under test.
+// requests as identity providers, operators, users, and holders of setup links and API keys. After every request, it
+// reads all organizations through the API and compares them with its own model. The checks never call the code under
+// test.
 //
 // Each step has a kind and a seed, and chooses its actor and arguments from the current state. Any subset of a sequence
 // is therefore also valid, so a failing sequence can be shortened.

@@ -68,7 +68,7 @@ func generateSteps(seed uint64) []step {
 type violation struct {
 	guarantee string
 	operation string
-	rule      string // identical for all violations with the same cause
+	rule      string // identifies the cause, so that repeated violations can be recognized
 	detail    string
 }
 
@@ -104,7 +104,7 @@ func run(t *testing.T, level uint64, steps []step) (r result) {
 	return r
 }
 
-// minimizeSteps minimizes a failing sequence. It removes steps as long as the sequence still reproduces the same violation.
+// minimizeSteps shortens a failing sequence by removing steps for as long as the same violation still occurs.
 func minimizeSteps(t *testing.T, steps []step, failed result) result {
 	steps = steps[:failed.steps]
 	for size := len(steps) / 2; size > 0; size /= 2 {
@@ -219,8 +219,8 @@ func (totals *tally) uncoveredOperations() (operations []string) {
 	return operations
 }
 
-// otherOperations lists operations that are not in the API's table but must also succeed at least once. If they never
-// succeeded, the checks for them would pass without testing anything.
+// otherOperations lists operations that are not in the API's table but must also succeed at least once. Otherwise their
+// checks would pass without testing anything.
 var otherOperations = []string{
 	"sign-in", "move", "test copy", "erasure in a copy", "SCIM POST Users", "SCIM PUT Users", "SCIM PATCH Users",
 	"SCIM DELETE Users",

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 )
 
-// object is a JSON object. The test does not decode responses into the product's types, so that it also sees any fields
-// that are added later.
+// object is a JSON object. The test uses it instead of the product's types so that it also sees fields that are added
+// later.
 type object map[string]any
 
 func (o object) getString(name string) string {

@@ -6,8 +6,8 @@ import (
 	"net/url"
 )
 
-// A mirror is an application that keeps a copy of a region by reading its event feed. It reads only occasionally, so it
-// is often behind.
+// A mirror is an application that keeps a copy of a region's data by reading the event feed. It reads only
+// occasionally, so it is often behind.
 type mirror struct {
 	keyID  string // ID of the mirror's API key; empty if the key has been revoked
 	key    actor

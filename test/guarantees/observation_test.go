@@ -147,8 +147,8 @@ func (o *observation) find(kind, id string) object {
 
 var expiryField = regexp.MustCompile(`"expires_at":"([^"]+)"`)
 
-// newExpiryPredicate returns a predicate that reports whether a resource has expired by the given time. The predicate is also
-// true if only part of the resource has expired, such as an invitation or a role.
+// newExpiryPredicate returns a predicate that reports whether a resource, or a part of it such as an invitation or a role, has
+// expired by the given time.
 func (o *observation) newExpiryPredicate(now time.Time) func(object) bool {
 	return func(resource object) bool {
 		return slices.ContainsFunc(expiryField.FindAllStringSubmatch(mustEncodeJSON(resource)+string(o.access[resource.id()]),

@@ -69,7 +69,7 @@ type action struct {
 	target    *organization
 	actor     *actor
 	response  response
-	// chosen lists what the caller explicitly asked for: the IDs and email addresses to give access to, and the
+	// chosen lists what the caller explicitly asked for: the users to give access to (by ID or email address) and the
 	// settings to relax.
 	chosen []string
 	// removed is the ID of a user whom the identity provider deactivated or deleted.
@@ -166,7 +166,7 @@ func (sc *stepContext) doWithQuery(row api.Spec, query string, body any, ids ...
 
 // sendAndCheck calls the send function, records the action in the trace, and checks the guarantees.
 func (sc *stepContext) sendAndCheck(operation, description string, body any, send func() response) response {
-	sc.advanceClock(11 * time.Second) // Advance past the deadline of earlier commands, so that the ledger drops their results.
+	sc.advanceClock(11 * time.Second) // Let earlier commands expire, so that the ledger drops their cached results.
 	a := sc.next
 	sc.next = action{}
 	sc.operation = operation

@@ -22,7 +22,8 @@ func (sc *stepContext) pickManualTeam() object {
 	return sc.pickResource("team", fieldIs("source", "hand"))
 }
 
-// pickFromList returns a random element of a list that is not part of an observation.
+// pickFromList fetches a list from the API and returns a random element. Use it for lists that observations do not
+// include.
 func (sc *stepContext) pickFromList(path, field string) object {
 	return pick(sc, sc.send(sc.region, operator, http.MethodGet, path, nil).decodeJSON().getObjects(field)...)
 }

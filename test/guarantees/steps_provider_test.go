@@ -78,8 +78,8 @@ func (sc *stepContext) pickProvisionedUser() object {
 	return sc.pickResource("user", fieldIs("source", "scim"))
 }
 
-// personOf returns the person who has the user's email address. There may be no such person, for example if the user
-// belongs to another organization. In that case, it returns a random person from this organization.
+// personOf returns the person who has the user's email address. If there is none, for example because the user belongs
+// to another organization, it returns a random person from this organization.
 func (sc *stepContext) personOf(user object) *person {
 	for _, p := range sc.people {
 		if email := primaryEmail(user); email == p.email() || email == p.otherEmail() {

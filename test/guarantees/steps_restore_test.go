@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/command"
 )
 
-// randomRestoreRequest returns a request to restore from a random backup. The request sometimes selects a restore step that
-// would be skipped by default. The second result lists the IDs of any such steps.
+// randomRestoreRequest returns a request to restore from a random backup. The request sometimes opts in to a restore
+// step that is skipped by default. The IDs of any such steps are returned too.
 func (sc *stepContext) randomRestoreRequest() (request object, also []string) {
 	request = object{"backup": pick(sc, sc.backups...), "exactly": !sc.deleted && sc.randomBool(20)}
 	if sc.randomBool(35) {
@@ -20,7 +20,7 @@ func (sc *stepContext) randomRestoreRequest() (request object, also []string) {
 				held = append(held, step.id())
 			}
 		}
-		// The preview sorts steps by ID, and IDs differ between runs, so sort by name.
+		// Sort by name for reproducibility. The preview sorts steps by ID, and IDs differ between runs.
 		slices.SortStableFunc(held, func(a, b string) int { return strings.Compare(sc.replaceIDsWithNames(a), sc.replaceIDsWithNames(b)) })
 		if len(held) > 0 {
 			also = []string{pick(sc, held...)}
@@ -61,7 +61,7 @@ func (sc *stepContext) previewAndRestore(request object, also []string) object {
 func isDerivedChange(c change) bool {
 	return slices.Contains([]string{"session", "link", "group", "team", "deleted user"}, c.kind) ||
 		c.kind == "user" && slices.Contains([]string{"role", "roles", "teams"}, c.field) ||
-		// Mappings include the names of groups and teams.
+		// Group mappings contain the names of groups and teams, so they change when those are renamed.
 		c.kind == "client" && c.field == "tokens" || c.kind == "rules" && (c.field == "auto" || c.field == "manual")
 }
 
@@ -130,9 +130,9 @@ func (sc *stepContext) restoreAndUndo() {
 	}
 }
 
-// idsWithTemporaryAccess returns the IDs of users and teams with temporary access, which substitutes for a group membership. A
-// user has temporary access if the user's lost access was restored. The same is true of a user who was converted to or
-// from SCIM and belonged to a team that has since been deleted.
+// idsWithTemporaryAccess returns the IDs of users who have temporary access in place of a group membership, and the IDs
+// of their teams. There are two cases: the user's lost access was restored, or the user was converted to or from SCIM
+// while in a team that has since been deleted.
 func (sc *stepContext) idsWithTemporaryAccess(before *observation) map[string]bool {
 	ids := map[string]bool{}
 	for _, user := range before.resources["user"] {

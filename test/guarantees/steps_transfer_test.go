@@ -109,7 +109,7 @@ func (sc *stepContext) importPerson() {
 	if want["outcome"] != got["outcome"] || mustEncodeJSON(want["notes"]) != mustEncodeJSON(got["notes"]) {
 		sc.fail(previews, "the import differs from its dry run", "%s, then %s", mustEncodeJSON(want), mustEncodeJSON(got))
 	}
-	// Skip invited users, because they can be imported again once their invitation expires.
+	// Do not record invited users, because they can be imported again once their invitation expires.
 	if got["outcome"] != "refused" && sc.now.find("user", got.id())["invitation"] == nil {
 		sc.imported = append(sc.imported, row)
 	}

@@ -29,7 +29,7 @@ type world struct {
 	provider      *oidctest.Provider
 	receiver      *httptest.Server // webhook receiver
 	loopback      http.Transport
-	clientDomains map[string]string // maps each client ID to the email domain of the users who can sign in through that client
+	clientDomains map[string]string // email domain of the users who can sign in through each client, by client ID
 	regions       []*region
 	organizations []*organization
 
@@ -80,8 +80,8 @@ func (p *person) email() string { return p.marker() + "@" + p.domain }
 
 func (p *person) otherEmail() string { return p.marker() + ".new@" + p.domain }
 
-// referenceID returns the person's reference ID. The ID contains no marker, because the user.erased event still
-// includes it. All organizations use the same reference IDs.
+// referenceID returns the person's reference ID. It omits the person's unique marker string, because the ID still
+// appears in the user.erased event. All organizations use the same reference IDs.
 func (p *person) referenceID() string { return fmt.Sprint("ref-", p.name, p.generation) }
 
 func (o *organization) domains() []string {
@@ -184,7 +184,7 @@ func (w *world) newOrganization(slug string) *organization {
 		"phone": object{"may_change": true},
 	}).decodeJSON().id()
 	admin := func(row api.Spec, body any, ids ...string) object {
-		w.advanceClock(time.Second) // Observations sort resources by creation time.
+		w.advanceClock(time.Second) // Give each resource a distinct creation time, because observations sort by it.
 		return w.doAsOperator(o.region, row, body, append([]string{o.id}, ids...)...).decodeJSON()
 	}
 	for _, domain := range o.domains() {

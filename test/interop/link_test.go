@@ -11,8 +11,8 @@ import (
 	"domicile/test/example"
 )
 
-// The link.sql script links each user to exactly one row, even under concurrent requests. It handles failures as the
-// manual describes.
+// The link.sql script links each user to exactly one row in the application's users table, even under concurrent
+// requests. It handles failures as the manual describes.
 func TestLinkSQL_linksEachUserToOneRow(t *testing.T) {
 	database := example.StartDatabase(t)
 	userOf := func(issuer, subject, customer, email string) string {

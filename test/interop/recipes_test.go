@@ -41,9 +41,11 @@ func (r recipe) queryFirstColumn(t *testing.T, statement string) []int64 {
 	return ids
 }
 
-// TestRecipes runs the applications from docs/recipes against `domicile dev`. In the applications' databases, Acme is
-// customer 1. In the users table, row 1 is Ada, and row 2 is Alan with an outdated email address. Row 3 has an email
-// address outside Acme's domains.
+// TestRecipes runs the applications from docs/recipes against `domicile dev`. In each application's database, Acme is
+// customer 1, and the users table has these rows:
+//   - Row 1 is Ada.
+//   - Row 2 is Alan, with an outdated email address.
+//   - Row 3 has an email address outside Acme's domains.
 func TestRecipes(t *testing.T) {
 	d := newDevInstance(t)
 	d.runCLI(t, "org", "update", "acme", "--reference-id", "1")
@@ -75,7 +77,7 @@ func TestRecipes(t *testing.T) {
 		return u
 	}
 
-	// The rows are not linked yet, so an impostor could try to claim them now.
+	// The rows in the users table are not linked to anyone yet, so this is when an impostor could claim them.
 	createLookalikeOrganization(t, d)
 	each("a user of the other region cannot claim a row", func(t *testing.T, r recipe) {
 		d.newUser("ada").openAndClick(t, r.eu, "Sign in").requireText(t, "User 100: ada@acme.example", "Organization: Impostors")
@@ -122,7 +124,7 @@ func TestRecipes(t *testing.T) {
 		end.requireText(t, "Sign-in did not succeed.")
 	})
 	each("a restart of the database", func(t *testing.T, r recipe) {
-		ada.browse(t, r.us).requireText(t, "User 1:") // leaves an idle connection
+		ada.browse(t, r.us).requireText(t, "User 1:") // leaves an idle database connection in the pool
 		requireNoError(t, r.database.Kill())
 		requireNoError(t, r.database.Start(t.Context()))
 		for until := time.Now().Add(5 * time.Second); ada.browse(t, r.us).status != http.StatusOK && time.Now().Before(until); {
@@ -196,8 +198,8 @@ func TestRecipes(t *testing.T) {
 	each("sessions resume when the region is back", func(t *testing.T, r recipe) { ada.browse(t, r.us).requireText(t, "User 1:") })
 }
 
-// createLookalikeOrganization creates an organization for another customer in the "eu" region. The organization uses Acme's domain.
-// One of its users has Ada's email address, marked as verified. Another has the reference ID of Alan's row.
+// createLookalikeOrganization creates another customer's organization in the "eu" region, using Acme's domain. One of its users has
+// Ada's email address, marked as verified. Another has a reference ID that points to Alan's row in the users table.
 func createLookalikeOrganization(t *testing.T, d *devInstance) {
 	t.Helper()
 	var users []oidctest.User

@@ -73,7 +73,7 @@ func (tn *tenant) provisionUser(t *testing.T, login string) string {
 	return provisionUser(t, tn.ProvisioningAPI(us.Nodes[1]), login, login+"@acme.example")
 }
 
-// provisionUser creates a user with a user name at acme.example, and returns the user ID.
+// provisionUser creates a user whose user name ends in @acme.example, and returns the user ID.
 func provisionUser(t *testing.T, scim region.API, login, email string) string {
 	t.Helper()
 	var created struct {

@@ -84,7 +84,7 @@ func (s *Server) command(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// URL returns the connection URL for a user and a database. The user may have the form "name:password".
+// URL returns the connection URL for a user and a database. To include a password, pass the user as "name:password".
 func (s *Server) URL(user, database string) string {
 	return "postgres://" + user + "@/" + database + "?port=5432&sslmode=disable&host=" + url.QueryEscape(s.dir)
 }

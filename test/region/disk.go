@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// InjectDiskErrors injects I/O errors into the node, so that every second fdatasync call in each thread fails. Because bbolt
-// syncs twice per transaction, the transaction usually reaches the disk even though the node sees an error. InjectDiskErrors
-// requires strace. The strace process exits when the node does.
+// InjectDiskErrors makes every other fdatasync call in each of the node's threads fail. Because bbolt syncs twice per
+// transaction, the transaction usually reaches the disk even though the node sees an error. The errors are injected by
+// strace, which must be installed and which exits when the node does.
 func (n *Node) InjectDiskErrors() error {
 	cmd := exec.Command("strace", "-f", "-p", strconv.Itoa(n.PID()), "-o", "/dev/null", "-e", "trace=fdatasync",
 		"-e", "inject=fdatasync:error=EIO:when=2+2")

@@ -96,7 +96,7 @@ func (n *Node) Start() error {
 	// gracefully.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if _, err := cmd.StdinPipe(); err != nil {
-		// The stdin pipe stays open until the parent process exits. When it closes, the node exits too.
+		// The stdin pipe closes when the parent process exits, which makes the node exit too.
 		return err
 	}
 	if err := cmd.Start(); err != nil {
@@ -166,8 +166,8 @@ func (n *Node) Stop() error {
 	return exit
 }
 
-// Wait waits for the process to exit. The first result is the error with which the process exited. The second is
-// non-nil if the process is still running after the timeout.
+// Wait waits for the process to exit and returns its exit error as the first result. If the process is still running
+// after the timeout, err is non-nil.
 func (n *Node) Wait(timeout time.Duration) (exit, err error) {
 	n.mu.Lock()
 	done := n.done

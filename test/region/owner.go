@@ -109,8 +109,8 @@ func (r *Region) startProvider() (*oidctest.Provider, http.RoundTripper, error) 
 }
 
 // exposedTransport routes requests for an identity provider's public URL (see Options.Expose) to its loopback address.
-// It also removes the Secure attribute from cookies. Otherwise a browser would drop the cookies from nodes that serve
-// plain HTTP.
+// It also removes the Secure attribute from cookies, because browsers drop secure cookies that nodes send over plain
+// HTTP.
 type exposedTransport struct{ issuer, address string }
 
 func (t exposedTransport) RoundTrip(request *http.Request) (*http.Response, error) {

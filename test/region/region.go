@@ -27,8 +27,8 @@ import (
 type Options struct {
 	Binary string // the domicile binary
 	Dir    string // directory for keys, configuration, data and logs
-	ID     string // "us" when empty
-	Size   int    // number of nodes; 3 when zero
+	ID     string // region ID; defaults to "us"
+	Size   int    // number of nodes; defaults to 3
 
 	// Configure, if not nil, modifies the configuration of node n before it is written. Nodes are numbered from 0.
 	Configure func(n int, c *config.Config)
@@ -256,8 +256,7 @@ func (r *Region) AwaitLevel(ctx context.Context, want uint64) error {
 	}
 }
 
-// AwaitStateComparison waits until every node has compared its full state with that of all other nodes, and has found no
-// difference.
+// AwaitStateComparison waits until every node has confirmed that its full state matches that of every other node.
 func (r *Region) AwaitStateComparison(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()

@@ -50,8 +50,8 @@ func openRelays(nodes []*Node) (*relays, error) {
 	return r, nil
 }
 
-// listenOnUnassignedPort listens on a port that is not assigned to any of the nodes. The nodes' ports are free until
-// the nodes start, so the system could otherwise pick one of them.
+// listenOnUnassignedPort listens on a port that is not assigned to any node. The check is needed because the nodes have
+// not bound their ports yet, so the system may pick one of them.
 func listenOnUnassignedPort(nodes []*Node) (net.Listener, error) {
 	for {
 		listener, err := net.Listen("tcp4", "127.0.0.1:0")

@@ -7,7 +7,7 @@
 // failure: connections that break during a request, a node that is down while it restarts, and elections while its own
 // node stays up.
 //
-// The leader is killed when the write load is highest. The first kill happens after a third of the users are
-// provisioned, and the second after a third of the groups have their members. The second kill is postponed by one cycle
-// if the dialect has no groups, or if the groups are written before the node from the first kill has restarted.
+// The leader is killed when the write load is highest: first after a third of the users are provisioned, and again
+// after a third of the groups have their members. The second kill moves to the next sync cycle if the dialect has no
+// groups, or if the first killed node is still restarting when the groups are written.
 package main

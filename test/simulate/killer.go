@@ -11,13 +11,13 @@ import (
 	"domicile/test/region"
 )
 
-// A kill records the result of killing the leader once.
+// A leaderKill records the result of killing the leader once.
 type leaderKill struct {
 	node, phase string
 	gap         time.Duration // time until a new leader was elected
 }
 
-// A killer kills leaders during a simulation.
+// A leaderKiller kills the region's leader during a simulation.
 type leaderKiller struct {
 	region  *region.Region
 	planned int

@@ -99,7 +99,7 @@ func TestSimulate_succeedsForEveryDialect(t *testing.T) {
 	}
 }
 
-// The network loses responses to requests that the server has already processed. It also returns throttling and gateway
+// The network loses responses to requests that the server has already processed, and injects rate limit and gateway
 // errors. The identity provider recovers in its usual way, and nothing is lost or duplicated.
 func TestSimulate_survivesUnreliableNetwork(t *testing.T) {
 	r := startRegion(t)

@@ -20,7 +20,7 @@ import (
 type exchange struct {
 	request *http.Request
 	body    []byte
-	forward func(method, path string) reply // sends a request to the server; an empty method forwards the original request
+	forward func(method, path string) reply // sends a request to the server, or the original request if method is ""
 }
 
 // A reply is an HTTP response. If status is 0, the proxy aborts the connection.

@@ -3,8 +3,8 @@ package texttest
 // Rejected is the expected result for invalid input.
 const Rejected = "(refused)"
 
-// Spellings maps each kind to example inputs and their expected results. If an input contains several values, the
-// results are separated by " | ". Fields that expect a single value reject such input.
+// Spellings maps each kind of text to example inputs and their expected results. If an input contains several values,
+// the results are separated by " | ", and single-value fields must reject that input.
 var Spellings = map[string]map[string]string{
 	"domain": {
 		`"hopper.example, b.example"`: "hopper.example | b.example",

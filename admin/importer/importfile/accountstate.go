@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// These lists contain the words that databases and localized spreadsheets use for true and false, and the account
-// states that common services use. All entries are normalized with normalizeKeyword.
+// These lists hold the words for true and false in databases and localized spreadsheets, and the names of account
+// states in common services. All entries are normalized with normalizeKeyword.
 var (
 	yesWords = strings.Fields("true t yes y 1 wahr ja vrai oui verdadero sí waar vero verdadeiro sim sant sand prawda")
 	noWords  = strings.Fields("false f no n 0 falsch nein faux non falso onwaar nee não falskt falsk nej fałsz")
@@ -167,8 +167,8 @@ func newRestrictionMatcher(header string) func(cell string) bool {
 	return func(cell string) bool { return slices.Contains(inactiveWords, normalizeKeyword(cell)) }
 }
 
-// suggestField returns the state field that best fits an unmapped column. The choice matters, because the wrong field
-// can invert the meaning of the column's values.
+// suggestField returns the entry of stateFields that best fits an unmapped column. The wrong field could invert the
+// meaning of the column's values.
 func suggestField(header string) string {
 	switch header = normalizeHeader(header); {
 	case denyHeader.MatchString(header) && !negatedHeader.MatchString(header):

@@ -127,8 +127,8 @@ func (p *Plan) checkMappedColumns() error {
 	return nil
 }
 
-// checkHeader returns an error if the table lacks the columns that identify its rows. It adds a finding for the columns
-// that are ignored.
+// checkHeader returns an error if the table lacks the columns that identify its rows. It also adds a finding that lists
+// the ignored columns.
 func (p *Plan) checkHeader(t *table) error {
 	for _, cell := range t.header {
 		p.headers[normalizeHeader(cell)] = normalizeHeader(cell) != ""
@@ -195,8 +195,9 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 		}
 	}
 	var errs []error
-	// Auth0 escapes every string with a leading apostrophe, but a name such as 't Hooft also starts with one. So a
-	// column with only one distinct value counts as escaped only if the email or ID column is escaped too.
+	// Auth0 escapes every string with a leading apostrophe, but some names, such as "'t Hooft", really start with one.
+	// A column with a single distinct value is therefore treated as escaped only if the email or ID column is escaped
+	// too.
 	escaped := func(i int) bool { return columns[i].first != "" && !columns[i].hasUnescaped }
 	allEscaped := slices.ContainsFunc(slices.Concat(t.columns["email"], t.columns["id"]), escaped)
 	for i, c := range columns {

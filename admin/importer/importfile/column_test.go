@@ -166,7 +166,7 @@ func TestParseList_acceptsArrays(t *testing.T) {
 	})
 }
 
-// FuzzParseList checks that names are parsed correctly after PostgreSQL quoting, and that no cell yields an empty name.
+// FuzzParseList checks that a name survives a round trip through a PostgreSQL array, and that no cell yields an empty name.
 func FuzzParseList(f *testing.F) {
 	for _, seed := range []string{`a"b`, `{a,\`, "NULL", `["a",null]`} {
 		f.Add(seed)

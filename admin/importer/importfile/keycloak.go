@@ -132,8 +132,8 @@ type realmImport struct {
 	memberships map[string][]orgMembership                     // keyed by username
 	accounts    map[*Organization]map[string]api.ImportAccount // the inner map is keyed by identity provider alias; each account's Subject is empty
 	groups      map[string]realmGroup                          // keyed by group path; each group's Name is its team name
-	// A realm group is attributed to an organization if at least one of the group's members belongs only to that
-	// organization.
+	// attributed records which realm groups belong to each organization. A group belongs to an organization if at least
+	// one group member is in that organization and no other.
 	attributed map[orgGroup]bool
 	brokered   map[string]bool // aliases of identity providers other than social providers
 }
@@ -326,7 +326,7 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 		unverified = new(true)
 	}
 	if prof.email == "" {
-		if prof.email, _ = text.ParseEmail(user.Username); prof.email != "" { // Keycloak never verifies a username.
+		if prof.email, _ = text.ParseEmail(user.Username); prof.email != "" { // Keycloak does not verify an email address that is used as a username.
 			unverified = new(true)
 		}
 	}

@@ -32,7 +32,7 @@ type realmProviderLink struct {
 	OrganizationLinks     []realmProviderLink
 }
 
-// providerOwner is the organization in which an imported identity provider becomes a connection.
+// providerOwner is the organization that an identity provider is imported into.
 type providerOwner struct {
 	target *Organization      // nil if the provider belongs to no organization
 	org    *realmOrganization // zero value for the organization given by --organization
@@ -63,9 +63,8 @@ func (org *realmOrganization) requiresManualMembership(p *realmProvider) bool {
 	})
 }
 
-// domainsRoutedTo returns the organization's domains that are routed to the identity provider. If there are none, it falls
-// back to the organization's domains that appear in the provider's hostedDomain setting. That setting is used by Google
-// providers.
+// domainsRoutedTo returns the organization's domains that are routed to the identity provider. If there are none, it
+// falls back to those listed in hostedDomain, a setting of Google providers.
 func (org *realmOrganization) domainsRoutedTo(p *realmProvider) []string {
 	var routed, hosted []string
 	for _, domain := range org.Domains {

@@ -7,7 +7,7 @@ import (
 	"domicile/internal/api"
 )
 
-// Part is one import request and the rows that it was built from. A team or person may appear in several parts.
+// Part holds one import request and its source rows. A team or person may appear in several parts.
 type Part struct {
 	api.ImportPart
 	SourceTeams  []*Team
@@ -19,8 +19,7 @@ type Part struct {
 	bytes     int
 }
 
-// These constants limit the size of a part. They are well below the API's limits, because a part may exceed them by one
-// row.
+// These constants limit the size of a part. A part may overshoot by one row, so they are well below the API's limits.
 const (
 	maxPartPeople     = 500
 	maxPartSteps      = 1500 // total number of rows and memberships
@@ -81,8 +80,8 @@ func (o *Organization) newPart() *Part {
 	return &Part{ImportPart: api.ImportPart{Organization: o.ImportOrganization}, org: o, teamIndex: make(map[int]int)}
 }
 
-// addTeam adds the organization's i'th team to the part, unless the part already has it. It returns the team's index in
-// the part.
+// addTeam adds the organization's team at index i to the part, if it is not already there. It returns the team's index
+// in the part.
 func (p *Part) addTeam(i int) int {
 	index, ok := p.teamIndex[i]
 	if !ok {

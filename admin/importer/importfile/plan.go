@@ -15,7 +15,7 @@ import (
 	"domicile/internal/textfile"
 )
 
-// File is the name and content of a file.
+// File is an input file that has been read into memory.
 type File struct {
 	Name    string
 	Content []byte
@@ -27,8 +27,8 @@ type Options struct {
 	CreateOrganizations bool              // create organizations that appear in table rows but do not exist
 	Columns             map[string]string // maps fields to custom headers; an empty header skips the field
 	Realm               string            // realm to import if the export has several
-	// SCIMReferences indicates that the IDs in SCIM lists come from the SaaS application, so they are imported as
-	// reference IDs.
+	// SCIMReferences specifies that the IDs in SCIM lists come from the operator's own application, and should also be
+	// imported as reference IDs.
 	SCIMReferences bool
 	// SCIM describes the SCIM endpoint. Its path is the default for all organizations. Its token applies only to
 	// Options.Organization.
@@ -37,7 +37,7 @@ type Options struct {
 	LDAPUsers   bool // import the users that Keycloak copied from LDAP or another user store
 
 	skipped      []string        // normalized headers to skip; see SetColumn
-	extraColumns []columnMapping // additional columns for state fields that are already in Columns
+	extraColumns []columnMapping // further columns for the stateFields that Columns already maps
 }
 
 // Plan is the parsed content of the import files.
@@ -187,15 +187,16 @@ func (p *Plan) defaultOrganization() (*Organization, error) {
 	return p.findOrAddOrganization("--organization", api.ImportOrganization{KnownAs: p.options.Organization}), nil
 }
 
-// isKnownAs reports whether the given name is consistent with the organization's name in earlier rows.
+// isKnownAs reports whether the given name matches the organization's name in earlier rows. If either name is empty, it
+// returns true.
 func (o *Organization) isKnownAs(name string) bool {
 	name = directory.Fold(name)
 	return name == "" || o.KnownAs == "" || name == directory.Fold(o.KnownAs) ||
 		o.New != nil && name == directory.Fold(o.New.Name)
 }
 
-// checkOrganizationConsistent rejects a row if earlier rows show that its organization name and organization ID refer to
-// different organizations.
+// checkOrganizationConsistent rejects a row whose organization name and ID belong to different organizations in earlier
+// rows.
 func (p *Plan) checkOrganizationConsistent(named api.ImportOrganization) error {
 	byID, byName := p.known["id "+named.ReferenceID], p.known["name "+directory.Fold(named.KnownAs)]
 	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.isKnownAs(named.KnownAs) &&
@@ -310,7 +311,7 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 	case match == nil:
 		match, o.People = next, append(o.People, next)
 	case next.name != "" && (match.name == "" || match.SCIMID == "" && next.SCIMID != ""):
-		// the identity provider's data takes precedence
+		// The identity provider's data takes precedence.
 		match.Source = next.Source
 		match.Resource = next.Resource
 		match.name = next.name
@@ -363,8 +364,8 @@ func (p *Person) deactivate() {
 
 func (p *Person) isUnverified() bool { return p.EmailUnverified != nil && *p.EmailUnverified }
 
-// rejectUnverifiedDuplicates removes each person whose unverified email address is also used by another person. The
-// person whose address is verified takes precedence, regardless of row order.
+// rejectUnverifiedDuplicates removes each person whose email address is unverified and shared with another person. A
+// verified email address takes precedence, regardless of row order.
 func (p *Plan) rejectUnverifiedDuplicates(o *Organization) {
 	holders := make(map[string]*Person)
 	for _, person := range o.People {

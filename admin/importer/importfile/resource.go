@@ -29,8 +29,8 @@ type profile struct {
 
 type object = map[string]any
 
-// toPerson converts the profile to a Person with a SCIM User resource. If the profile has neither a username nor an
-// email address, the result has no resource and refers to an existing user.
+// toPerson converts the profile to a Person with a SCIM User resource. A profile without a username or email address
+// can only refer to an existing user, so its Person has no resource.
 func (prof *profile) toPerson(source Source, ids api.ImportPerson) *Person {
 	userName := cmp.Or(prof.userName, prof.email)
 	p := &Person{Source: source, ImportPerson: ids, name: directory.Fold(userName), inactive: prof.inactive}

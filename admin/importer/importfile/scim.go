@@ -19,7 +19,7 @@ import (
 type scimLists struct {
 	users, groups []*scimResource
 	unreadable    []Finding
-	totals        map[bool]int // totalResults of the group lists (key true) and user lists (key false); mixed lists are ignored
+	totals        map[bool]int // totalResults of groups (true) and users (false); ignores lists that contain both
 }
 
 // scimResource is a SCIM user or group. Only its identifying attributes and its links to other resources are parsed.
@@ -212,8 +212,8 @@ func (l *scimLists) checkComplete(kind string, resources []*scimResource, total 
 	return nil
 }
 
-// addMembers reads memberships from both groups and users, because a service may include them in only one of the two.
-// Members that are missing from the lists are kept, because an earlier import may have created them.
+// addMembers reads memberships from both groups and users, because a service may list them on only one side. It keeps
+// members that are missing from the lists, because an earlier import may have created them.
 func (l *scimLists) addMembers(o *Organization) {
 	group := func(where string, id scimID) int {
 		index, _ := o.addTeam(newTeam(where, "", api.ImportTeam{SCIMID: string(id)})) // a team with only an ID cannot conflict

@@ -201,8 +201,8 @@ func newCSVReader(content []byte, separator rune) *csv.Reader {
 	return r
 }
 
-// readTable reads a CSV file. It detects the separator and the header row by choosing the combination that yields the
-// most recognized columns. It then reads the rows below the header.
+// readTable reads the rows of a CSV file. To find the separator and the header row, it tries each combination and picks
+// the one with the most recognized columns.
 func (p *Plan) readTable(name string, content []byte) error {
 	separators := ",;\t|"
 	if match := separatorLine.FindSubmatch(content); match != nil {

@@ -87,6 +87,6 @@ func (c *client) uploadArchive(cmd *cobra.Command, archive io.Reader) (api.Envel
 	return index, err
 }
 
-// maxConcurrentUploads limits how many archive parts are uploaded in parallel. It is small because other organizations'
-// writes queue behind the uploads.
+// maxConcurrentUploads limits how many archive parts are uploaded in parallel. It is kept low because uploads delay the
+// writes of other organizations.
 const maxConcurrentUploads = 4

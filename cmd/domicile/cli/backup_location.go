@@ -41,7 +41,7 @@ func openBackupLocation(ctx context.Context, file string) (backupLocation, error
 	return backupLocation{store, keyring}, err
 }
 
-// find returns the backup that matches the selector. It prints a warning if the backup might belong to the wrong
+// find returns the backup that matches the selector. It prints a warning if the backup may not be from the intended
 // region.
 func (l backupLocation) find(cmd *cobra.Command, selector string) (backup.Backup, *backup.Discontinuity, error) {
 	stop := showWaiting(cmd.ErrOrStderr(), l.store.Location)
@@ -63,7 +63,8 @@ func (l backupLocation) read(cmd *cobra.Command, name string, f func(*backupRead
 	return f(r)
 }
 
-// backupReader reads a backup from the backup location. It can only seek to the start, which restarts the download.
+// backupReader reads a backup from the backup location. It supports seeking only to the start, which restarts the
+// download.
 type backupReader struct {
 	open   func() (io.ReadCloser, error)
 	body   io.ReadCloser

@@ -80,8 +80,8 @@ func (n *stoppedNode) writeBackup(name string, changes int) {
 	}))
 }
 
-// assertResult runs a command with the node's configuration. It checks the exit status, and matches the combined output and
-// error message against pattern.
+// assertResult runs a command with the node's configuration. It checks the exit status, and that the output followed by
+// the error message matches the given pattern.
 func (n *stoppedNode) assertResult(code int, pattern string, args ...string) {
 	n.t.Helper()
 	out, errMsg, got := (&shell{t: n.t}).runRaw("", append(args, "--config", n.path("domicile.yaml"))...)
@@ -147,7 +147,7 @@ func withBackups(dir string, open func(io.Reader) (io.Reader, error)) func(*serv
 func TestOrgRestore_failsFastIfBackupLocationFails(t *testing.T) {
 	s := newShell(t, withBackups(filepath.Join(t.TempDir(), "missing"), nil))
 	s.run("org", "create", "acme")
-	// The first retry would come after this deadline.
+	// The timeout is shorter than the retry delay, so the test fails if a command retries.
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Second)
 	defer cancel()
 	for _, args := range [][]string{

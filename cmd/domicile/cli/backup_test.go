@@ -8,8 +8,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// The test region has no cluster, so its backups are unencrypted and always fail verification. This test only checks
-// how the output file is handled. Real backups are tested in test/e2e.
+// This test checks only how the output file is handled, because the test region's backups are unencrypted and always
+// fail verification. Real backups are tested in test/e2e.
 func TestBackupCreate_writesFileOnlyOnSuccess(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")

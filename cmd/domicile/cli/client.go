@@ -294,7 +294,7 @@ func (c *client) openStream(ctx context.Context, path string) (io.ReadCloser, er
 	return c.download(ctx, http.MethodGet, path, nil)
 }
 
-// download is like open, but accepts any HTTP method and a request body.
+// download is like openStream, but accepts any HTTP method and a request body.
 func (c *client) download(ctx context.Context, method, path string, in any) (body io.ReadCloser, err error) {
 	err = c.withRetry(ctx, func() error {
 		body, err = c.downloadOnce(ctx, method, path, in)
@@ -328,9 +328,9 @@ func (c *client) downloadOnce(ctx context.Context, method, path string, in any) 
 	return nil, parseErrorResponse(resp, body)
 }
 
-// forEachPage fetches a list page by page, using the largest page size that the region allows. For each page, it decodes
-// the given field into *items and calls the visit function. It stops if that function returns false. forEachPage is
-// deliberately not generic, so that it is compiled only once.
+// forEachPage fetches all pages of a list, using the largest page size that the region allows. It decodes the given
+// field of each page into *items and calls visit, stopping early if visit returns false. forEachPage is deliberately
+// not generic, so that it is compiled only once.
 func (c *client) forEachPage(ctx context.Context, path, field string, query url.Values, items any, visit func() bool) error {
 	query = maps.Clone(query)
 	if query == nil {

@@ -20,8 +20,8 @@ var destructiveVerbs = []string{
 	"delete", "drop-previous-secret", "end", "erase", "finish", "keep", "remove", "rename", "revoke", "take-role", "unfreeze",
 }
 
-// confirmationOptional lists the destructive commands that did not ask for confirmation in their first release. Scripts
-// can still run these commands without --yes.
+// confirmationOptional lists the destructive commands that were first released without a confirmation prompt. For
+// backward compatibility, scripts can still run them without --yes.
 var confirmationOptional = []string{
 	"app delete", "connection delete", "connection drop-previous-secret", "credentials delete", "domain delete", "link delete",
 	"member remove", "request delete", "schema delete", "scim-client delete", "session end", "token revoke",

@@ -156,8 +156,8 @@ func newConnectionRequestStepCommand(
 	}
 }
 
-// newConnectionRequestReviewCommand returns the command for a review step. The operator must specify which version of
-// the request was reviewed.
+// newConnectionRequestReviewCommand returns a command that records the operator's decision on a connection request. The
+// operator must specify which version of the request was reviewed.
 func newConnectionRequestReviewCommand[In any](
 	res resource[api.ConnectionRequest], verb string, o api.Operation[In, api.ConnectionRequest], short string,
 ) *cobra.Command {

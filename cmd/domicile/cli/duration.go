@@ -36,8 +36,8 @@ func (d *durationValue) String() string {
 // Type implements pflag.Value.
 func (d *durationValue) Type() string { return "duration" }
 
-// expiryValue is a flag value for a time in the future. It accepts a duration from now, a timestamp, or a date. A date
-// means the end of that day.
+// expiryValue is a flag value for a time in the future. It accepts a duration relative to now, a timestamp, or a date,
+// which stands for the end of that day.
 type expiryValue struct {
 	time.Time
 	raw string

@@ -167,7 +167,7 @@ func (e *exporter) run(ctx context.Context) (err error) {
 		if file.Name == "" {
 			continue
 		}
-		// Describe the file with the operation's summary, minus its leading verb.
+		// Use the operation's summary, without its leading verb, as the file's description.
 		_, file.Contents, _ = strings.Cut(strings.Replace(o.Summary, "an organization", "the organization", 1), " ")
 		if path := operationPath(e.path, o, ""); strings.HasPrefix(o.ID, "list") {
 			err = e.writeList(ctx, file, o, listPages[orderedObject](ctx, e.client, path, listFieldName(o.Out), nil))
@@ -216,7 +216,7 @@ func (e *exporter) writeJSON(name string, value any) error {
 	return printJSON(w, value)
 }
 
-// writeList streams the rows of a list to a file. Each row is first completed with any details that the list omits.
+// writeList streams the rows of a list to a file, adding any details that the list response omits.
 func (e *exporter) writeList(ctx context.Context, file exportedFile, o api.Spec, all iter.Seq2[[]orderedObject, error]) error {
 	out, err := e.dir.create(file.Name)
 	if err != nil {
@@ -254,7 +254,7 @@ func (e *exporter) writeList(ctx context.Context, file exportedFile, o api.Spec,
 	return w.Flush()
 }
 
-// addDetails completes a row with the details that the list operation omits, and returns the result.
+// addDetails returns the row with the details that the list response omits.
 func (e *exporter) addDetails(ctx context.Context, list api.Spec, row orderedObject) (orderedObject, error) {
 	id := row.getString("id")
 	_, needsDetails := detailOperations[list.ID]
@@ -324,8 +324,8 @@ func (e *exporter) writeRow(ctx context.Context, w *bufio.Writer, list api.Spec,
 	return err
 }
 
-// getSCIM sends a SCIM GET request through the dry-run endpoint, which needs no SCIM token. It gets the same response
-// as the identity provider would.
+// getSCIM sends a SCIM GET request through the dry-run endpoint, so that no SCIM token is needed. The response is the
+// same one that the identity provider would receive.
 func (c *client) getSCIM(ctx context.Context, organization, path string, out any) error {
 	var resp api.ScimRehearsal
 	req := api.ScimTrial{Method: http.MethodGet, Path: path}

@@ -22,7 +22,7 @@ import (
 	"domicile/internal/api"
 )
 
-// newShellWithCustomer returns a shell whose region has one organization, along with that organization's secrets. The
+// newShellWithCustomer returns a shell for a region with one organization, and that organization's secrets. The
 // organization has resources of every kind, and more users than fit on one page.
 func newShellWithCustomer(t *testing.T, changes ...func(*services.Parts)) (s *shell, secrets []string) {
 	s = newShell(t, changes...)

@@ -60,7 +60,8 @@ func newUserExportCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// personalData is all data that a region stores about a person. Some fields are empty if the user has been deleted.
+// personalData holds everything that a region stores about a person. Some fields are empty if the user has been
+// deleted.
 type personalData struct {
 	exportOrigin
 	User api.UserWithGroups `json:"user"`
@@ -148,7 +149,7 @@ func (c *client) fetchPersonalData(ctx context.Context, organization, id string)
 				return err
 			}
 			return runConcurrently(ctx, len(data.SyncLog), func(ctx context.Context, i int) error {
-				// Fetch each entry individually to get its document.
+				// Fetch each entry separately, because the list omits the Document field.
 				row := &data.SyncLog[i]
 				return ignoreNotFound(c.call(ctx, http.MethodGet,
 					operationPath(organization, do.GetSyncRow.Spec, row.ID), nil, row))
@@ -166,9 +167,9 @@ func (c *client) fetchPersonalData(ctx context.Context, organization, id string)
 	return data, nil
 }
 
-// fetchUserLogRows returns the log rows about a user, newest first. It searches by user ID. Because some rows have no
-// user ID, it also searches by user name and email address. Those searches can match similar names, so a row is kept
-// only if the inspect function confirms the match.
+// fetchUserLogRows returns the log rows about a user, newest first. It searches by user ID, and also by user name and
+// email address because some rows have no user ID. A search by name can match other users, so the inspect callback must
+// confirm each match.
 func fetchUserLogRows[T any](
 	ctx context.Context, c *client, path, field string, user *api.UserWithGroups,
 	inspect func(*T) (id string, at time.Time, matches bool),

@@ -21,7 +21,7 @@ func TestUserExport_writesPersonalData(t *testing.T) {
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	scim := s.newSCIMRequester("acme")
 	ids := make(map[string]string)
-	for _, name := range []string{"ann", "joann"} { // one email address contains the other
+	for _, name := range []string{"ann", "joann"} { // Ann's email address is a substring of Joann's
 		ids[name] = scim(http.MethodPost, "/Users",
 			`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+
 				`@acme.example","displayName":"Ann \"Zoë\" O'Neil/Lee",`+

@@ -15,7 +15,8 @@ import (
 	"domicile/internal/api"
 )
 
-// fieldLabel returns a field's label tag. If there is no such tag, it derives a label from the field's JSON name.
+// fieldLabel returns the value of a field's "label" struct tag. If there is no such tag, it derives a label from the
+// field's JSON name.
 func fieldLabel(f *api.Field) string {
 	name := f.Path[strings.LastIndex(f.Path, ".")+1:]
 	return cmp.Or(f.Tag.Get("label"), strings.ReplaceAll(strings.TrimSuffix(name, "_at"), "_", " "))

@@ -13,9 +13,8 @@ import (
 	"domicile/internal/newfile"
 )
 
-// writeOutput calls the write function with the file at path, or with standard output if path is "-". It returns a
-// writer for the command's messages. That writer is standard error if the data goes to standard output, and standard
-// output otherwise.
+// writeOutput lets the given function write to the file at path, or to standard output if path is "-". It returns the
+// writer to use for status messages: standard error if the data went to standard output, and standard output otherwise.
 func writeOutput(cmd *cobra.Command, path string, write func(io.Writer) error) (messages io.Writer, err error) {
 	if path == "-" || isSameFile(path, cmd.OutOrStdout()) {
 		return cmd.ErrOrStderr(), write(cmd.OutOrStdout())
@@ -38,10 +37,10 @@ func isSameFile(path string, stream any) bool {
 	return err == nil && os.SameFile(pathInfo, streamInfo)
 }
 
-// WriteFile calls write to produce a file that only its owner can read. It writes to a temporary file and renames it,
-// so path never holds a partial file, and an existing file is preserved if write fails. Pipes, devices and other
-// special files are written to directly, never replaced. If path is a symbolic link, its target is replaced and the
-// link is kept.
+// WriteFile creates a file that only its owner can read, and calls the given function to fill it. The data goes to a
+// temporary file that is then renamed, so a failure leaves no partial file and preserves any existing one. Pipes,
+// devices and other special files are written directly instead. If path is a symbolic link, the link is kept and its
+// target is replaced.
 func WriteFile(ctx context.Context, path string, write func(io.Writer) error) error {
 	info, err := os.Stat(path)
 	switch {
@@ -80,8 +79,8 @@ func WriteBytes(ctx context.Context, path string, content []byte) error {
 	})
 }
 
-// writeSpecialFile writes to an existing special file. Opening a pipe blocks until the pipe has a reader. Canceling ctx
-// ends that wait.
+// writeSpecialFile writes to an existing special file, such as a pipe or device. For a pipe, it blocks until there is a
+// reader or ctx is canceled.
 func writeSpecialFile(ctx context.Context, path string, write func(io.Writer) error) error {
 	type openResult struct {
 		file *os.File

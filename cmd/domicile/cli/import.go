@@ -108,7 +108,8 @@ func (f *importFlags) parse(files int) (err error) {
 	return nil
 }
 
-// maxImportFileSize is the maximum size of an import file in bytes. A realm with 100,000 users takes about 150 MiB.
+// maxImportFileSize is the maximum size of an import file in bytes. For comparison, a Keycloak export of 100,000 users
+// is about 150 MiB.
 const maxImportFileSize = 1 << 30
 
 // readImportFiles reads the files at the given paths. If a path is a directory, its .json and .csv files are read.

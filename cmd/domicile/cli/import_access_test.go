@@ -20,8 +20,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// realmFixture is a fixture with the organization acme and an identity provider. The identity provider has accounts for
-// Ann and for a stranger.
+// realmFixture holds the organization acme and an identity provider with two accounts: one for Ann and one for an
+// unrelated user.
 type realmFixture struct {
 	*shell
 	provider *oidctest.Provider

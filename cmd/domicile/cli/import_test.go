@@ -185,8 +185,8 @@ func TestImport_resumesAfterFailure(t *testing.T) {
 	}
 }
 
-// A concurrent request claims one of the email addresses after the import has prepared its commands, but before it
-// applies them.
+// A concurrent invitation takes one of the email addresses after the import has prepared its commands, but before they
+// are applied.
 func TestImport_handlesConcurrentInvite(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
@@ -304,7 +304,8 @@ func TestImport_importsKeycloakRealm(t *testing.T) {
 		t.Fatalf("Ann is not signed in: %d at %v", page.StatusCode, trail)
 	}
 
-	// Later, the identity provider provisions the users. It takes over its own users, but not the guests.
+	// Later, the identity provider provisions the users over SCIM. It can take over the imported users who sign in
+	// through it, but not the guest users.
 	var token api.CreatedScimToken
 	s.runJSON(&token, "token", "create", "acme")
 	idp := identityProvider{s, token.SCIMBase, string(token.Token)}
@@ -417,7 +418,7 @@ func TestImport_takesOverSCIMEndpoint(t *testing.T) {
 	}
 }
 
-// continueProvisioning sends the SCIM requests that an identity provider would send if it were unaware of the import.
+// continueProvisioning sends SCIM requests like an identity provider that does not know about the import.
 func continueProvisioning(t *testing.T, idp identityProvider) {
 	t.Helper()
 	want := func(got []string, want ...string) {
@@ -464,7 +465,7 @@ func TestImport_revokedTokenStaysRevoked(t *testing.T) {
 	s.run("token", "revoke", "acme", string(token.ID), "--yes")
 	s.runImport(1, append(args, "acme")...).assertFinding(t, "--organization", "has been revoked")
 	idp.call(401, "GET", "/Users", "")
-	s.runImport(0, append(args, "beta")...) // allowed, because the first import may have put the token in the wrong organization
+	s.runImport(0, append(args, "beta")...) // another organization may import the revoked token, in case the first import was a mistake
 }
 
 func TestImport_extendsExistingUsersWithoutOverwriting(t *testing.T) {

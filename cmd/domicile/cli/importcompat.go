@@ -22,8 +22,8 @@ func isUnsupportedFieldError(err error) bool {
 	return ok && apiErr.Status == http.StatusBadRequest && newImportField.MatchString(apiErr.Field)
 }
 
-// postWithoutUnsupportedFields sends one part of the import, omitting the fields that v0.13 does not support. If omitting them would
-// grant more access than intended, the row is rejected instead.
+// postWithoutUnsupportedFields sends one part of the import without the fields that v0.13 does not support. It rejects any row
+// that would grant more access than intended without those fields.
 func (r *importRun) postWithoutUnsupportedFields(part api.ImportPart) (api.ImportOutcomes, error) {
 	if part.Organization.IgnoreNames {
 		part.Organization.IgnoreNames = false
@@ -35,8 +35,8 @@ func (r *importRun) postWithoutUnsupportedFields(part api.ImportPart) (api.Impor
 	part.People = nil
 	for _, person := range people {
 		if upgradeRequiredReason(person) == "" {
-			// A region with a v0.13 node cannot contain unverified email addresses, so there is no need to mark any as
-			// verified.
+			// It is safe to drop EmailUnverified, because a region with a v0.13 node has no unverified email addresses
+			// to update.
 			person.EmailUnverified, person.KeepAttributes = nil, false
 			part.People = append(part.People, person)
 		}
@@ -64,9 +64,9 @@ func upgradeRequiredReason(person api.ImportPerson) string {
 	return ""
 }
 
-// checkNameOnlyMatch returns a reason to reject the given organization, or "" if there is none. The organization is
-// rejected if the region would match it to an existing one by name alone, or if the caller lacks permission to check
-// for such a match.
+// checkNameOnlyMatch returns a reason to reject the organization, or "" if there is none. The organization is rejected if
+// the import would match it to an existing organization only by name, or if the caller lacks the permission to check
+// this.
 func (r *importRun) checkNameOnlyMatch(org api.ImportOrganization) (reason string, err error) {
 	out, err := r.post(api.ImportPart{DryRun: true, Organization: org})
 	if err != nil || out.Organization.Outcome == api.ImportCreated || out.Organization.Outcome == api.ImportRefused {

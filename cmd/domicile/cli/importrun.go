@@ -60,8 +60,8 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 	return errors.Join(r.printReport(t), cmp.Or(runErr, r.rejectionError()))
 }
 
-// send sends one part of the import. A part without teams or users contains exactly one row. If the API rejects such a
-// part as invalid, send reports that row as rejected and returns no error.
+// send sends one part of the import. If the API rejects a single-row part (one without teams or users) as invalid, send
+// reports the row as rejected instead of returning an error.
 func (r *importRun) send(part api.ImportPart) (out api.ImportOutcomes, err error) {
 	part.DryRun = r.DryRun
 	if out, err = r.post(part); isUnsupportedFieldError(err) {
@@ -239,8 +239,8 @@ func (r *importRun) printReport(t *target) error {
 	return err
 }
 
-// findingsTable returns a table of the findings, with rejected rows first. If many rows have the same cause, it lists
-// only the first few and counts the rest.
+// findingsTable returns a table of what was not imported and why, with rejected rows first. If many rows have the same
+// cause, it lists only the first few and counts the rest.
 func (r *importReport) findingsTable() table {
 	tbl := table{headers: []string{"WHERE", "WHAT", "OUTCOME", "WHY"}}
 	for _, kind := range []struct {

@@ -34,8 +34,8 @@ func newKeyRevokeCommand(res resource[api.KeyDescendant]) *cobra.Command {
 	o := api.Do.RevokeKey.Spec
 	return newOperationCommand("revoke", o, "Revoke an API key, or sign out a browser",
 		func(cmd *cobra.Command, args []string, in any) error {
-			// Revoke the API key even if its descendants cannot be listed, because nodes running an earlier release do
-			// not support that operation.
+			// List the keys and links that this API key created. A failure must not block the revocation, because older
+			// releases do not support this operation.
 			created, listErr := callOperation(res.target, cmd, api.Do.ListKeyDescendants, args, nil)
 			if err := res.target.send(cmd, o, args, in, nil); err != nil {
 				return err

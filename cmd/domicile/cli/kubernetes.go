@@ -29,8 +29,8 @@ func addServiceAccountFlag(cmd *cobra.Command, account *string) {
 		"`directory` that contains the pod's token, ca.crt and namespace files")
 }
 
-// newKubernetesClient returns a client that uses the service account in accountDir. If the process is not running in a
-// pod, it returns a usage error whose message is notInPod.
+// newKubernetesClient returns a client that uses the service account in accountDir. Outside a pod, it returns a usage
+// error with the given message.
 func newKubernetesClient(accountDir, notInPod string) (*kubernetesClient, error) {
 	host := os.Getenv("KUBERNETES_SERVICE_HOST")
 	port := os.Getenv("KUBERNETES_SERVICE_PORT")

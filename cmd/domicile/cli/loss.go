@@ -111,9 +111,8 @@ func newLossRestoreCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// parseTimeFlag parses the value of --since or --until, which is either a date or a time as printed in tables. For
-// --since, it returns the start of that day or second. For --until, it returns the end. It returns nil if the value is
-// empty.
+// parseTimeFlag parses the value of --since or --until, which is a date or a time in the format that tables use. It
+// returns the start of that day or second for --since, and its end for --until. It returns nil if the value is empty.
 func parseTimeFlag(flag, value string, normalize func(string) (string, error)) (*time.Time, error) {
 	normalized, err := normalize(value)
 	if err != nil {
@@ -124,7 +123,7 @@ func parseTimeFlag(flag, value string, normalize func(string) (string, error)) (
 		return nil, nil
 	}
 	if _, err := text.ParseDate(value); flag == "until" && err == nil {
-		at = at.Add(-time.Microsecond) // normalize turned the date into the start of the next day
+		at = at.Add(-time.Microsecond) // the date was normalized to the start of the next day
 	} else if flag == "until" && at.Nanosecond() == 0 {
 		at = at.Add(time.Second - time.Microsecond) // include the whole second, because tables omit fractions
 	}

@@ -216,9 +216,9 @@ func newMappingUndoCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// previewMappings returns the effect that the given mappings would have: all counts, and the first page of affected
-// users. If convert is true, the first preview finds the users to convert. Their IDs are then added to the mappings,
-// and the preview is repeated.
+// previewMappings returns the effect that the given mappings would have, with total counts and the first page of
+// affected users. With --convert, it runs two previews: the first finds the existing users that the identity provider
+// would take over, and the second includes their conversion.
 func (t *target) previewMappings(
 	cmd *cobra.Command, organization string, mappings map[string]any, convert bool,
 ) (api.AccessPreview, error) {

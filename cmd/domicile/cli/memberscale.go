@@ -17,8 +17,8 @@ import (
 	"domicile/internal/pause"
 )
 
-// Limits on the number of replicas. The chart uses the first three nodes as seeds, and a region has at most seven
-// voters.
+// Limits on the number of replicas. The Helm chart uses the first three nodes to bootstrap the region, and a region has
+// at most seven voters.
 const (
 	minReplicas = 3
 	maxReplicas = 7
@@ -96,7 +96,7 @@ func (s *scaler) runOnce(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case from == s.to: // do not contact the region, which may be down until this upgrade repairs it
+	case from == s.to: // nothing to scale; the region may be down until this upgrade repairs it, so do not contact it
 		return nil
 	case s.to == 0:
 		return s.set.saveSize(ctx, from)
@@ -122,9 +122,9 @@ func (s *scaler) runOnce(ctx context.Context) error {
 
 const membersPath = api.Base + "/members"
 
-// transferLeadership transfers leadership to a remaining node if the leader is about to be removed. Otherwise the new
-// leader might be another node that is due for removal, which would force a second election. During that election,
-// requests to the first removed node would fail.
+// transferLeadership moves leadership to a node that will remain, if the leader is about to be removed. Otherwise
+// another node that is due for removal might win the election. That would force a second election, during which
+// requests to the former leader would fail.
 func (s *scaler) transferLeadership(ctx context.Context, members []api.Member) error {
 	leader := slices.IndexFunc(members, func(m api.Member) bool { return m.Leader })
 	if leader < 0 {
@@ -150,9 +150,9 @@ func (s *scaler) nodesToRemove() (nodes []string) {
 	return nodes
 }
 
-// removeNodes removes the nodes that will have no pod after scaling. Nodes are selected by ordinal alone, never because
-// they are unreachable. If one removal is rejected, removeNodes continues with the other nodes. Removing a dead node
-// may allow the rejected removal to succeed on the next attempt.
+// removeNodes removes the nodes that will have no pod after scaling. It selects nodes only by pod ordinal, regardless
+// of whether they are reachable. It continues after a rejected removal, because removing a dead node may let that
+// removal succeed on the next attempt.
 func (s *scaler) removeNodes(ctx context.Context, members []api.Member) (errs error) {
 	for _, node := range s.nodesToRemove() {
 		if !slices.ContainsFunc(members, func(m api.Member) bool { return m.Node == node }) {
@@ -168,7 +168,7 @@ func (s *scaler) removeNodes(ctx context.Context, members []api.Member) (errs er
 }
 
 // allowRejoin lets removed nodes rejoin if scaling will recreate their pods. It deletes each node's old volume first,
-// because the list of removed nodes is the only record that the volume is stale.
+// because once the node is off the removed list, nothing marks that volume as stale.
 func (s *scaler) allowRejoin(ctx context.Context, from int, removed []api.RemovedMember) error {
 	for ordinal := from; ordinal < s.to; ordinal++ {
 		node := s.set.nodeName(ordinal)

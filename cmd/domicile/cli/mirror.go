@@ -22,8 +22,8 @@ import (
 	"domicile/text"
 )
 
-// mirrorFlags holds the flags that locate a mirror's tables: the file that contains the database URL, and the schema
-// name.
+// mirrorFlags holds the flags that select the PostgreSQL database for "domicile mirror": a file with the database URL,
+// and a schema name.
 type mirrorFlags struct{ file, name string }
 
 func (s *mirrorFlags) openDatabase() (*mirror.Database, error) {

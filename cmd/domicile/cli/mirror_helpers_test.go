@@ -120,8 +120,8 @@ func (f *mirrorFixture) assertTablesMatchRegion() {
 	f.mustQuery("DROP SCHEMA fresh CASCADE")
 }
 
-// startMirror runs a mirror in the background. The returned function stops the mirror and returns its error. The
-// returned channel is closed when the mirror exits.
+// startMirror runs a mirror in the background. It returns a function that stops the mirror and reports its error, and a
+// channel that is closed when the mirror exits.
 func (f *mirrorFixture) startMirror(address string) (stop func() error, ended <-chan struct{}) {
 	ctx, cancel := context.WithCancel(f.t.Context())
 	done := make(chan struct{})
@@ -156,7 +156,7 @@ func (f *mirrorFixture) withCluster(cluster *shell) *mirrorFixture {
 	return &other
 }
 
-// createUsers creates SCIM users in acme, using their names as IDs.
+// createUsers creates SCIM users in the acme organization. Each user's ID is the same as their name.
 func (f *mirrorFixture) createUsers(names ...string) (ids []directory.ResourceID) {
 	for _, name := range names {
 		ids = append(ids, directory.ResourceID(name))

@@ -14,8 +14,8 @@ import (
 	"domicile/internal/textfile"
 )
 
-// newMoveCommand returns the commands for the individual steps of a move. They are intended for owners, and for moves
-// where no single machine can reach both clusters.
+// newMoveCommand returns the commands that move an organization step by step. They are used by owners, and when no
+// single machine can reach both clusters.
 func newMoveCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	res := resource[api.MoveStatus]{target: t, table: newMoveStatusTable}

@@ -24,8 +24,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// newOtherCluster returns a shell for a second cluster, in the region with the given index (0 or 1). The cluster
-// defines the custom role that newShellWithCustomer uses.
+// newOtherCluster returns a shell for a second cluster, in test region 0 or 1. It defines the same custom role as
+// newShellWithCustomer.
 func newOtherCluster(t *testing.T, region int, changes ...func(*services.Parts)) *shell {
 	var ledger *fsmtest.Ledger
 	s := newShell(t, func(p *services.Parts) {
@@ -42,7 +42,7 @@ func newOtherCluster(t *testing.T, region int, changes ...func(*services.Parts))
 	return s
 }
 
-// consentToMove uses an owner's API key to consent to moving acme. It returns the organization ID.
+// consentToMove gives consent to move the acme organization, using an owner's API key. It returns the organization ID.
 func (s *shell) consentToMove(region string) string {
 	var acme api.Organization
 	s.runJSON(&acme, "org", "get", "acme")
@@ -123,7 +123,7 @@ func TestOrgMove_resumesAndPreservesData(t *testing.T) {
 		two.tokenFile)
 	id := one.consentToMove("us")
 	before := one.exportFiles("index", "audit", "move", "roles") // omit the files that depend on the region
-	var left atomic.Int32                                        // number of requests left before one fails
+	var left atomic.Int32                                        // number of requests until the next injected failure
 	failNth := func(w http.ResponseWriter, _ *http.Request) bool {
 		fails := left.Add(-1) == 0
 		if fails {

@@ -62,8 +62,8 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 
 // mergeRestoreResults adds the result of one restore request to the running total.
 //
-// Every response repeats the steps that cannot be applied, so earlier copies of those steps are dropped. There is one
-// exception: if a deleted organization cannot reclaim one of its names, that step is reported only once, so it is kept.
+// Steps that cannot be applied appear in every response, so their earlier duplicates are dropped. The exception is a
+// failure to reclaim a name for a deleted organization, which is reported only once and must be kept.
 func mergeRestoreResults(total, result api.Recovered) api.Recovered {
 	earlier := slices.DeleteFunc(total.Steps, func(s api.RecoveryStep) bool {
 		return s.Outcome != "done" && (s.Part != "settings" || s.Change != "returns")
@@ -72,7 +72,7 @@ func mergeRestoreResults(total, result api.Recovered) api.Recovered {
 	for _, step := range earlier {
 		seen[step.ID] = true
 	}
-	// Drop the steps for --also IDs that an earlier request already handled.
+	// Drop the steps for IDs given with --also if an earlier request has already handled them.
 	later := slices.DeleteFunc(result.Steps, func(s api.RecoveryStep) bool { return s.Part == "" && seen[s.ID] })
 	result.Steps = append(earlier, later...)
 	result.Applied = total.Applied + result.Applied
@@ -166,8 +166,8 @@ func checkRestoreComplete(r *api.Recovered) error {
 	return fmt.Errorf("could not apply %d of the steps; see above for details", rejected)
 }
 
-// newRestoreStepsTable returns a table with one row for each field that a step changes. doneLabel is the outcome shown for
-// steps that were applied, or that would be applied in a preview.
+// newRestoreStepsTable returns a table with one row for each field that a restore step changes. Steps that were applied
+// (or would be, in a preview) show doneLabel as their outcome.
 func newRestoreStepsTable(r *api.Recovered, doneLabel string) table {
 	tbl := table{
 		headers:   []string{"PART", "CHANGE", "NAME", "ID", "OUTCOME", "FIELD", "CURRENT", "NEW"},

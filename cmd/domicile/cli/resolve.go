@@ -20,9 +20,9 @@ func argPlaceholder(kind string) string {
 	}[kind], strings.ToUpper(kind)+"-ID")
 }
 
-// resolvePath returns an API client and the URL path of an operation. args holds a name or ID for each path parameter.
-// Some operations have both an organization variant and a region variant. Omitting the organization selects the region
-// variant.
+// resolvePath returns an API client and the URL path of an operation. The args slice holds a name or ID for each path
+// parameter. If an operation exists for both organizations and the region, omitting the organization selects the
+// region.
 func (t *target) resolvePath(cmd *cobra.Command, o api.Spec, args []string) (c *client, path string, err error) {
 	subpath, inOrganization := strings.CutPrefix(o.Path, api.OrganizationsPath+"/:id")
 	subpath = strings.TrimPrefix(subpath, api.Base)
@@ -51,8 +51,8 @@ func (t *target) resolvePath(cmd *cobra.Command, o api.Spec, args []string) (c *
 	return c, path, err
 }
 
-// resolveID resolves the argument for a path parameter to an ID. Users and teams can be specified by name, and are
-// looked up in the list at listPath. Other arguments are already IDs.
+// resolveID converts a command-line argument to the ID for a path parameter. User and team names are looked up at
+// listPath. All other arguments are already IDs.
 func (c *client) resolveID(ctx context.Context, o api.Spec, organization, listPath, kind, name string) (string, error) {
 	name, _ = text.ParseName(name)
 	switch {

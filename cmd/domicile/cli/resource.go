@@ -24,8 +24,8 @@ type resource[T any] struct {
 }
 
 // newOperationCommand returns the command for an API operation. The command's arguments are the operation's path
-// parameters, and its flags come from the struct tags of the request type. The run function receives the arguments and
-// the flag values. If short is empty, the operation's summary is used as the help text.
+// parameters, and its flags come from the struct tags of the request type. Both are passed to the run callback. The
+// short help text defaults to the operation's summary.
 func newOperationCommand(
 	verb string, o api.Spec, short string, run func(cmd *cobra.Command, args []string, in any) error,
 ) *cobra.Command {

@@ -75,7 +75,7 @@ func newRestoreCommand() *cobra.Command {
 }
 
 func restoreFromFile(cmd *cobra.Command, cfg config.Config, path string) (backupReport, error) {
-	if backup.IsCopy(path) { // A region restored from this copy would lack all other organizations, keys and settings.
+	if backup.IsCopy(path) { // This file holds a single organization, so it cannot restore a whole region.
 		return backupReport{}, fmt.Errorf("%s is a copy of one deleted organization, not a backup of the region; use 'domicile org restore' instead", path)
 	}
 	f, err := os.Open(path)

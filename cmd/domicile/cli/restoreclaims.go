@@ -14,7 +14,7 @@ import (
 )
 
 // claimGuard blocks a restore on Kubernetes while stopped nodes still have their volumes. The Helm chart has a similar
-// check, but a rollback skips it, because Helm then recreates the Job without rendering the chart.
+// check, but that check does not run on a rollback, because Helm recreates the Job without rendering the chart.
 type claimGuard struct {
 	claims  []string
 	account string

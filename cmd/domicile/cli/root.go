@@ -51,7 +51,7 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 	root.SilenceErrors = true
 	root.Version = version
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
-		msg, _, _ := strings.Cut(err.Error(), ": strconv.") // Go's function names mean nothing to users
+		msg, _, _ := strings.Cut(err.Error(), ": strconv.") // strip the strconv details, which mean nothing to users
 		return usageError{errors.New(msg)}
 	})
 	return root

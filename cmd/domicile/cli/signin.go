@@ -73,8 +73,8 @@ func newSessionEndCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// endSession ends one session. It first treats the name as a session ID. If there is no such session, it looks for a
-// user with that name, who must have exactly one session.
+// endSession ends the session with the given ID. If there is no such session, it treats the ID as a user name and ends
+// that user's session, provided that the user has exactly one.
 func (t *target) endSession(cmd *cobra.Command, organization, name string) error {
 	_, err := callOperation(t, cmd, api.Do.EndSession, []string{organization, name}, nil)
 	if errorStatus(err) == http.StatusNotFound {
@@ -103,8 +103,8 @@ func (t *target) endSession(cmd *cobra.Command, organization, name string) error
 	return t.PrintResult(cmd.OutOrStdout(), "Session %s has ended.", name)
 }
 
-// listUserSessions returns the sessions of the named user. If there is no such user, it treats the name as an email
-// address and returns the sessions for that address. This fallback finds the root user and break-glass accounts.
+// listUserSessions returns the sessions of the named user. If there is no such user, it searches by email address
+// instead, which finds the sessions of the root user and break-glass accounts.
 func (c *client) listUserSessions(ctx context.Context, path, name string) ([]api.PersonSession, error) {
 	query := make(url.Values)
 	id, err := c.resolveUser(ctx, path, name, currentUsers)

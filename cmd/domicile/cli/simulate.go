@@ -222,8 +222,8 @@ func formatShortDuration(d time.Duration) string {
 	return d.Round(unit).String()
 }
 
-// printOverallResult prints the differences and the overall result below the table. It prints nothing if the output format is
-// JSON, because the JSON report already contains both.
+// printOverallResult prints the overall result of the simulation, and each case in which the server did not behave as
+// expected. It prints nothing for JSON output, which already contains both.
 func (f *simulateFlags) printOverallResult(w io.Writer, r *simulate.Report) error {
 	if f.output.IsJSON() {
 		return nil

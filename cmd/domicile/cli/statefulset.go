@@ -40,15 +40,15 @@ func (s *statefulSet) fetchReplicaCount(ctx context.Context) (int, error) {
 	return set.Spec.Replicas, err
 }
 
-// sizeAnnotation records the number of nodes, so that it is known even while the region is stopped. The annotation is
-// stored on the first node's volume claim, so it lasts as long as the data does.
+// sizeAnnotation records the number of nodes, so that it is known even while the region is stopped. It is stored on the
+// first node's volume claim, and therefore has the same lifetime as the data.
 type sizeAnnotation struct {
 	Metadata struct {
 		Annotations struct {
 			Nodes int `json:"domicile/nodes,string"`
-			// Policy prevents Helm from deleting the claim. When a Helm revision restores a backup, its manifest
-			// includes the claim. If a rollback to that revision fails, Helm assumes that it owns the claim, even if
-			// the StatefulSet has since created a new one.
+			// Policy prevents Helm from deleting the volume claim. Helm would otherwise treat the claim as its own
+			// after a failed rollback to a revision that restored a backup. Such a revision lists the claim in its
+			// manifest, even though the StatefulSet may have recreated the claim since.
 			Policy string `json:"helm.sh/resource-policy"`
 		} `json:"annotations"`
 	} `json:"metadata"`
@@ -69,8 +69,8 @@ func (s *statefulSet) loadSize(ctx context.Context) (int, error) {
 	return claim.Metadata.Annotations.Nodes, err
 }
 
-// deleteVolume deletes a node's volume claim. Kubernetes keeps the claim until the old pod has stopped, and
-// deleteVolume returns an error as long as the claim exists.
+// deleteVolume deletes a node's volume claim. It returns an error while the claim still exists, which is the case until
+// the old pod has stopped.
 func (s *statefulSet) deleteVolume(ctx context.Context, ordinal int) error {
 	found, err := s.call(ctx, http.MethodDelete, s.dataClaimPath(ordinal), nil, new(struct{}))
 	if err == nil && found {

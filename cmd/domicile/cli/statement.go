@@ -110,8 +110,8 @@ func newVerifyCommand(short string, run func(cmd *cobra.Command, ca, file string
 	return cmd
 }
 
-// readSignedFile reads a file that a node has signed, and verifies it against the given CA file. caFlag is the name of
-// the flag that specified the CA file, for use in error messages.
+// readSignedFile reads a file that a node has signed, and verifies it against the given CA file. Error messages refer
+// to the CA file by the flag name caFlag.
 func readSignedFile(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statement, err error) {
 	authorities, err := seal.LoadAuthorities(ca)
 	if err != nil {
@@ -143,8 +143,8 @@ func readSignedFile(cmd *cobra.Command, caFlag, ca, file string) (s seal.Stateme
 	return s, fmt.Errorf("%s: %w", file, err)
 }
 
-// describeFirstChange uses the hash chains to find the first place where an audit log export was modified. It returns a
-// description to append to an error message, or "" if data is not an audit log export.
+// describeFirstChange returns text for an error message that says where an audit log export was first modified,
+// according to its hash chains. It returns "" if the data is not an audit log export.
 func describeFirstChange(data []byte) string {
 	switch _, err := auditfile.Verify(data); {
 	case errors.Is(err, auditfile.ErrNotAnExport):

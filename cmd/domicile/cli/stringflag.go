@@ -72,7 +72,7 @@ func (v *stringsValue) normalize(s string) ([]string, error) {
 
 // String implements pflag.Value.
 func (v *stringsValue) String() string {
-	if v.values == nil { // pflag calls this on a zero value
+	if v.values == nil { // pflag calls String on a zero stringsValue
 		return ""
 	}
 	return strings.Join(*v.values, ",")

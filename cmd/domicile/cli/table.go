@@ -12,8 +12,9 @@ import (
 	"domicile/internal/api"
 )
 
-// newListTable formats a list as a table. The columns argument is a comma-separated list. Each entry is a header, followed
-// by the JSON path of a field of T. If an entry has no path, its cells come from the computed map.
+// newListTable formats a list as a table. Columns are specified as a comma-separated list of headers, each followed by
+// the JSON path of a field of T, as in "NAME name, ID id". A column without a path is filled by the function that is
+// registered for its header.
 func newListTable[T any](rows []T, columns string, computed map[string]func(*T) string, emptyText string) table {
 	compute := func(column string, row int) string { return computed[column](&rows[row]) }
 	return newSliceTable(reflect.ValueOf(rows), columns, compute, emptyText)

@@ -20,8 +20,8 @@ func forEachFlag(cmd *cobra.Command, visit func(command string, f *pflag.Flag)) 
 	}
 }
 
-// Every flag for a typed API string field must normalize valid input. Invalid input is passed on unchanged, so that the
-// API can reject it with a reason.
+// Flags must normalize valid input in the same way as the API fields that they set. Invalid input is passed on
+// unchanged, so that the API can explain why it is invalid.
 func TestFlags_normalizeTextInput(t *testing.T) {
 	flags, choices, times := 0, 0, 0
 	forEachFlag(New("test"), func(command string, f *pflag.Flag) {

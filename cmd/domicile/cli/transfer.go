@@ -38,8 +38,8 @@ func newOrgCopyCommand(t *target) *cobra.Command {
 	})
 }
 
-// newTransferCommand adds the flags for the destination cluster to cmd. It also sets cmd.RunE to a function that
-// connects to both clusters and then calls run.
+// newTransferCommand turns cmd into a command that works with two clusters. It adds the flags for the destination
+// cluster, and sets cmd.RunE to connect to both clusters and then call the given function.
 func newTransferCommand(t *target, run func(*orgTransfer, context.Context) error, cmd *cobra.Command) *cobra.Command {
 	o, dst := &orgTransfer{target: t, cmd: cmd}, new(target)
 	cmd.Flags().StringVar(&dst.url, "to-url", "", "URL of the destination cluster")

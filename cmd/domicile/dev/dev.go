@@ -59,7 +59,7 @@ type installation struct {
 	Options
 	layouts   []regionLayout
 	regions   []*region.Region
-	stopFuncs []func() // stop calls these in reverse order
+	stopFuncs []func() // called in reverse order on shutdown
 	failed    chan error
 	dns       *dnstest.Server
 

@@ -14,7 +14,7 @@ import (
 // regionLayout holds the name and the ports of a region.
 type regionLayout struct {
 	id, name string
-	base     int // first of the region's 100 ports; the load balancer listens on it, and the nodes use the ports after it
+	base     int // first of the region's 100 ports, used by the load balancer; the nodes use the following ports
 }
 
 func (rl regionLayout) balancerAddr() string { return region.LoopbackAddress(rl.base) }

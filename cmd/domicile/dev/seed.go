@@ -34,7 +34,8 @@ var demos = map[string]demoOrganization{
 	}},
 }
 
-// spare holds demo accounts in an unverified domain. Use them with spareClient to try out a connection request.
+// spare holds demo accounts that belong to no organization. Their domain is unverified. Use them with spareClient to
+// try out a connection request.
 var spare = demoOrganization{domain: "hopper.example", people: []person{{"grace", "Grace Brewster", nil}}}
 
 const spareClient = "spare"

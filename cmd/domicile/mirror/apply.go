@@ -12,13 +12,14 @@ import (
 var (
 	putOrganization, putPerson, putTeam = organizations.upsertRowSQL(), people.upsertRowSQL(), teams.upsertRowSQL()
 
-	// Old events about an erased user contain no user record, so the user's row may be missing. In that case, these
-	// statements insert nothing.
+	// A user's row may be missing, because erasing a user also removes their record from old events. In that case,
+	// these statements insert nothing.
 	fromPerson    = " FROM domicile.people WHERE organization_id = $1 AND NOT deleted AND id = "
 	putMembership = memberships.upsertSQL("SELECT organization_id, $2::text, id, $4::text" + fromPerson + "$3")
 	putRoles      = roles.upsertSQL("SELECT organization_id, id, unnest($3::text[])" + fromPerson + "$2")
 
-	// A DO block takes no arguments, so transaction-local settings hold the IDs of the rows to delete.
+	// A PostgreSQL DO block takes no arguments, so the IDs of the rows to delete are passed in transaction-local
+	// settings.
 	setDeleteTarget   = "SELECT set_config('mirror.organization', $1, true), set_config('mirror.id', $2, true)"
 	matchOrganization = "organization_id = current_setting('mirror.organization')"
 	matchID           = "id = current_setting('mirror.id')"

@@ -13,7 +13,7 @@ import (
 	"domicile/internal/pause"
 )
 
-// Feed is the event feed of a region. The organization parameters are IDs; an empty string selects all organizations.
+// Feed is the event feed of a region. Its methods take an organization ID, or "" for all organizations.
 type Feed interface {
 	// FindOrganization returns the ID of the organization with the given name.
 	FindOrganization(ctx context.Context, name string) (string, error)
@@ -50,10 +50,10 @@ type Mirror struct {
 
 	source           api.EventSource
 	state            State
-	syncedAttributes []string  // the source's attributes as of the last sync; nil before the first sync
+	syncedAttributes []string  // user attributes that the feed included at the last sync; nil before the first sync
 	failingSince     time.Time // zero if the last attempt succeeded
 	following        bool      // whether the feed has responded since the last failure
-	missedPosition   string    // position from which the feed cannot resume
+	missedPosition   string    // the position that the feed rejected with ErrMissed
 }
 
 const (
@@ -92,8 +92,8 @@ func (m *Mirror) Run(ctx context.Context) error {
 	}
 }
 
-// follow calls step repeatedly until an error occurs. It identifies the source first, because a different cluster may
-// be serving the same URL after a failure.
+// follow calls step repeatedly until an error occurs. It first resolves the source again, because the URL may point to
+// a different cluster after an outage.
 func (m *Mirror) follow(ctx context.Context) error {
 	if err := m.resolveSource(ctx); err != nil {
 		return err
@@ -203,8 +203,8 @@ func (m *Mirror) poll(ctx context.Context) (caughtUp bool, err error) {
 // maxChangeEvents limits how many events of a single change are applied in one transaction.
 const maxChangeEvents = 200_000
 
-// readEvents returns the next events. It never splits the events of one change, which all have the same timestamp. This
-// ensures that a user who switches teams always appears in exactly one of the two teams.
+// readEvents returns the next batch of events. Events from the same change share a timestamp, and are kept in one batch
+// up to maxChangeEvents. As a result, a user who switches teams always appears in exactly one of the two teams.
 func (m *Mirror) readEvents(ctx context.Context, wait time.Duration) (api.Events, error) {
 	all := api.Events{Next: m.state.Position}
 	for {

@@ -43,7 +43,7 @@ func sanitizeValue(value any) any {
 	switch value := value.(type) {
 	case string:
 		return sanitize(value)
-	case json.Number: // unlike JSON, PostgreSQL limits the size of numbers
+	case json.Number: // PostgreSQL rejects very large numbers, so store them as strings
 		if _, exponent, _ := strings.Cut(strings.ToLower(string(value)), "e"); len(value) > 1000 ||
 			len(strings.TrimLeft(exponent, "+-")) > 3 {
 			return string(value)

@@ -13,9 +13,9 @@ type table struct {
 	name   string
 	key    []string
 	values []string
-	row    func(*api.Event) []any // returns an event's key and value columns; nil for tables in which one event produces several rows
-	// If softDelete is set and a foreign key blocks the deletion of a row, the row is cleared instead. The last value
-	// column of such a table must be "deleted".
+	row    func(*api.Event) []any // returns the column values for an event; nil if an event can produce several rows
+	// softDelete marks a row as deleted and clears its values if a foreign key prevents its removal. The table's last
+	// value column must be "deleted".
 	softDelete bool
 }
 

@@ -100,8 +100,8 @@ func TestResidency_listsTheSourceOfRoleCredentials(t *testing.T) {
 	}
 }
 
-// The backup path in the systemd unit has a "-" prefix, so that the unit also starts on machines where the directory
-// does not exist.
+// In the systemd unit, the backup path has a "-" prefix so that the service starts even if the directory does not
+// exist.
 func TestDeploy_systemdUnitCanWriteToBackupPath(t *testing.T) {
 	manual := string(readFile(t, "../../../docs/backup.md"))
 	example := regexp.MustCompile(`(?m)^  to: (/\S+)`).FindStringSubmatch(manual)
@@ -112,8 +112,8 @@ func TestDeploy_systemdUnitCanWriteToBackupPath(t *testing.T) {
 	}
 }
 
-// NFS compares numeric user IDs, but the installation package lets each machine choose its own ID for the service
-// account. The manual must therefore explain how to set a fixed ID.
+// NFS identifies users by numeric ID, but the service account may get a different ID on each machine. The manual must
+// therefore explain how to set a fixed ID.
 func TestDeploy_docsExplainFixedUserIDForNFS(t *testing.T) {
 	user := regexp.MustCompile(`(?m)^u (\w+) - `).FindSubmatch(readFile(t, "../../../deploy/package/domicile.sysusers"))
 	advice := regexp.MustCompile("(?m)^.*NFS.*`useradd .*--uid \\d+ .* (\\w+)`").FindSubmatch(readFile(t,

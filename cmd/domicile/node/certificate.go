@@ -14,10 +14,10 @@ import (
 const certificateWarningPeriod = 14 * 24 * time.Hour
 
 // describeCertificateProblem describes a problem with the public certificate, or returns "" if there is none. The description
-// includes a number of days, so it changes daily.
+// counts days, so it changes daily.
 //
-// An expired certificate does not stop the node. Otherwise all nodes would stop at once, even those that still work
-// because their proxy does not verify the certificate.
+// An expired certificate does not stop the node, because all nodes would then stop at once. A node can also keep
+// working behind a proxy that does not verify the certificate.
 func (l *liveSettings) describeCertificateProblem(now time.Time) string {
 	pair := l.certificate.Load()
 	if pair == nil {

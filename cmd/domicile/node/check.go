@@ -72,8 +72,8 @@ type allowList struct {
 	networks []netip.Prefix
 }
 
-// checkAllowLists returns a message for each network in allow_private that cannot be unblocked. For compatibility with
-// earlier releases, such an entry does not prevent a node from starting.
+// checkAllowLists returns a message for each allow_private entry that has no effect because its network is always
+// blocked. For compatibility with earlier releases, Serve still starts with such an entry.
 func checkAllowLists(cfg config.Config) []string {
 	return findBlockedNetworks(cfg, allowList{"idp.allow_private", cfg.IdP.AllowPrivate}, allowList{
 		"applications.allow_private", cfg.Applications.AllowPrivate,
@@ -81,9 +81,9 @@ func checkAllowLists(cfg config.Config) []string {
 		allowList{"phone.allow_private", cfg.Phone.AllowPrivate})
 }
 
-// checkServiceAllowLists is like checkAllowLists, but for the backup and mail OAuth settings. Check reports these
-// problems only as warnings, because earlier releases accepted blocked networks here. Check runs before every start, so
-// an error would keep existing nodes from starting.
+// checkServiceAllowLists is like checkAllowLists, but for the backup and mail OAuth settings. These problems are only
+// warnings, because earlier releases accepted blocked networks here. An error would keep existing nodes from starting,
+// since Check runs before every start.
 func checkServiceAllowLists(cfg config.Config) []string {
 	return findBlockedNetworks(cfg, allowList{"backup.s3.allow_private", cfg.Backup.S3.AllowPrivate}, allowList{
 		"mail.oauth.allow_private", cfg.Mail.OAuth.AllowPrivate,
@@ -161,8 +161,8 @@ func (n *node) collectWarnings(now time.Time) []string {
 	if err := checkCAKeyAbsent(n.cfg); err != nil {
 		found = append(found, err.Error())
 	}
-	// This is only a warning, because the node can still join. A region that has shrunk keeps its original
-	// bootstrap_expect.
+	// This is only a warning, because the node can still join. For example, bootstrap_expect keeps its original value
+	// after nodes are removed.
 	if listed, wanted := len(peerAddresses(n.cfg.Peer)), n.cfg.Peer.BootstrapExpect; listed < wanted && !hasData(n.cfg) {
 		found = append(found,
 			fmt.Sprintf("this node can join a region but cannot create one, because peer.bootstrap_expect is %d and only %d nodes are listed in peer.seeds and peer.advertise", wanted, listed))

@@ -149,8 +149,8 @@ func TestDeploy_rulesAndDashboardUseExistingMetrics(t *testing.T) {
 			checkQuery(t, panel.Title, target.Expr, known)
 		}
 	}
-	// The Prometheus Operator renames a metric's label if it clashes with a label that the Prometheus Operator adds
-	// itself. The chart and the dashboard undo the renaming only for the "endpoint" label.
+	// The Prometheus Operator adds its own labels, and renames any metric label that clashes with them. The chart and
+	// the dashboard undo this only for the "endpoint" label.
 	for name, labels := range known {
 		for _, reserved := range []string{
 			"cluster", "domicile_cluster", "namespace", "service", "pod", "container", "job", "instance", "region",

@@ -13,8 +13,8 @@ import (
 	"domicile/internal/textfile"
 )
 
-// keyringCommandTimeout leaves enough time for the command to retry its call to a key service. Each attempt can take a
-// minute.
+// keyringCommandTimeout gives keyring_command enough time to retry a call to a key management service. Each attempt can
+// take a minute.
 const keyringCommandTimeout = 4 * time.Minute
 
 // loadKeyring reads the keyring from keyring_file, or from the output of keyring_command.

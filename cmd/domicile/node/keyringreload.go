@@ -29,8 +29,8 @@ type keyringReloader struct {
 
 func newKeyringReloader() *keyringReloader { return &keyringReloader{requests: make(chan struct{}, 1)} }
 
-// requestReload triggers a reload and returns immediately. A key service may take minutes to respond, and reloading the other
-// settings must not wait for it.
+// requestReload triggers a keyring reload and returns immediately. A key management service may take minutes to
+// respond, which must not delay the reload of other settings.
 func (r *keyringReloader) requestReload() {
 	select {
 	case r.requests <- struct{}{}:
@@ -44,9 +44,9 @@ func (r *keyringReloader) lastError() string {
 	return msg
 }
 
-// watchKeyring reloads the keyring until ctx is canceled. If the keyring comes from a file, the file is polled. If it
-// comes from a command, the command runs only on request, because each run may cost money or need a fresh credential.
-// The command is retried only if it returned a new keyring that the region is not ready for yet.
+// watchKeyring reloads the keyring until ctx is canceled. A keyring file is polled. A keyring command runs only on
+// request, because each run may cost money or need a fresh credential. The command is retried only if the region was
+// not yet ready for the keyring that it returned.
 func (n *node) watchKeyring(ctx context.Context) {
 	reloads, fromFile := n.keys.reloads, len(n.cfg.KeyringCommand) == 0
 	interval, retrying := keyringInterval, false
@@ -105,7 +105,8 @@ func (n *node) replaceKeyring(ctx context.Context, next *seal.Keyring) error {
 	dropped := slices.DeleteFunc(ring.IDs(), func(id string) bool { return slices.Contains(nextIDs, id) })
 	activates := next.ActiveID() != ring.ActiveID()
 	if activates || len(dropped) > 0 {
-		// "pki rotate-keyring --status" uses the same report, so the node and the command always agree.
+		// Use the same residency report as "pki rotate-keyring --status", so that the node and that command always
+		// agree.
 		operator := api.Call{Caller: api.Caller{Authority: api.Operator}}
 		region, err := api.Run(ctx, n.services.Console, api.Do.GetResidency, operator, api.None{})
 		if err != nil {
@@ -120,8 +121,8 @@ func (n *node) replaceKeyring(ctx context.Context, next *seal.Keyring) error {
 		}
 	}
 	ring.Replace(next)
-	// Re-encrypt the saved call counts now. They are normally written only every few minutes, and the old key might be
-	// removed before the next write.
+	// Save the outbound call counts now, so that they are encrypted with the new key. The old key might be removed
+	// before the next periodic save, which can be minutes away.
 	if err := n.saveEgressCounts(); err != nil {
 		n.logger.Warn("failed to save outbound call counts", "error", err)
 	}

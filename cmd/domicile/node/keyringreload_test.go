@@ -55,7 +55,8 @@ func TestKeyringReload_rejectsKeyringThatWouldLockNodeOut(t *testing.T) {
 		}
 	}
 
-	// No signal is needed. A node without peers can add and activate a key in one step.
+	// Restore the original keyring, and then rotate it without a SIGHUP. A node without peers can add and activate a
+	// key in one step.
 	writeFile(t, tn.path("keyring.json"), original.Encode())
 	hangUp()
 	waitForLog(t, log, "loaded the keyring")

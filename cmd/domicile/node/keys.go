@@ -73,7 +73,8 @@ func loadKeys(ctx context.Context, cfg config.Config) (keys, error) {
 	return k, errors.Join(k.live.loadOperatorToken(cfg), k.live.loadCertificate(cfg), k.live.loadBrand(cfg))
 }
 
-// minOperatorToken is the minimum length of an operator token. It is low because existing regions have short tokens.
+// minOperatorToken is the minimum length of an operator token. It is kept low for compatibility with existing short
+// tokens.
 const minOperatorToken = 4
 
 func (l *liveSettings) loadOperatorToken(cfg config.Config) error {

@@ -83,7 +83,7 @@ func newBackupLocation(cfg config.Config, secret seal.Secret) (backup.Location, 
 	})
 }
 
-// bucketRole returns the role that is used to access the bucket, or nil if static keys are used.
+// bucketRole returns the source of temporary credentials for the bucket, or nil if static keys are used.
 func bucketRole(s3 config.S3) *backup.Role {
 	if s3.Role == "" {
 		return nil

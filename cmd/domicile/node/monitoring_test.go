@@ -91,7 +91,7 @@ func TestRules_neverAggregateAcrossClusters(t *testing.T) {
 	grouping := regexp.MustCompile(`\bby \([^)]*\)`)
 	for _, rule := range readRules(t) {
 		if strings.HasSuffix(rule.Record, "node") {
-			continue // These rules map nodes to clusters.
+			continue // Skip the rules that only record which cluster each node belongs to.
 		}
 		for _, by := range grouping.FindAllString(rule.Expr, -1) {
 			if !strings.Contains(by, "instance") &&

@@ -27,7 +27,7 @@ import (
 	"domicile/internal/telemetry"
 )
 
-// node holds all components that are built from a configuration. Its lifecycle is assemble, open, run.
+// node holds all components that are built from a configuration. A node is first assembled, then opened, and then run.
 type node struct {
 	*observability
 	services  *services.Services
@@ -235,8 +235,8 @@ func listen(cfg config.Config, tlsConfig *tls.Config) (net.Listener, error) {
 //   - stop the cluster node
 //   - stop the operations listener last, so that the shutdown can be monitored
 //
-// Buffered log entries are flushed at both the start and the end of the shutdown. At the start, the other nodes are
-// still up, even if the whole region is stopping.
+// Buffered log entries are flushed at both the start and the end of the shutdown. The first flush can reach the other
+// nodes even if the whole region is shutting down.
 func (n *node) run(ctx context.Context) error {
 	opsContext, stopOps := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopOps()

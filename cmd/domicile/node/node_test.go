@@ -40,7 +40,7 @@ const operatorToken = "made-up-operator-token"
 type testNode struct {
 	t      *testing.T
 	dir    string
-	public string // listen addresses
+	public string // listen address of the public listener
 	ops    string
 	peer   string
 }
@@ -271,8 +271,8 @@ func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 	}
 }
 
-// A region that has shrunk keeps its original bootstrap_expect. A node with a new disk must still be able to rejoin
-// such a region.
+// After nodes are removed, bootstrap_expect keeps its original value. A node with a new disk must still be able to
+// rejoin the region.
 func TestCheck_warnsAboutTooFewSeeds(t *testing.T) {
 	tn := newTestNode(t)
 	tn.replaceInFile("domicile.yaml", "seeds: ["+tn.peer+"], bootstrap_expect: 1",
@@ -305,7 +305,7 @@ func TestCheck_succeedsWhileNodeIsRunning(t *testing.T) {
 	}
 }
 
-// Check reads the log of a stopped node, and fails if the keyring cannot decrypt it.
+// Check reads a stopped node's Raft log, and fails if the keyring cannot decrypt it.
 func TestCheck_rejectsKeyringThatCannotDecryptData(t *testing.T) {
 	tn := newTestNode(t)
 	t.Run("run once", func(t *testing.T) {

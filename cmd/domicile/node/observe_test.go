@@ -36,8 +36,8 @@ func newCollector(t *testing.T) *collector {
 
 func (c *collector) host() string { return c.Listener.Addr().String() }
 
-// runAndExport runs a node with additional configuration until the node has produced logs, metrics and traces. It
-// returns the collectors that the residency report lists as allowed.
+// runAndExport runs a node with extra configuration until it has produced logs, metrics and traces. It returns the
+// allowed collectors from the node's residency report.
 func runAndExport(t *testing.T, configuration string, header http.Header) (allowed string) {
 	t.Run("node", func(t *testing.T) {
 		tn := newTestNode(t)

@@ -27,7 +27,7 @@ type settings map[string]string
 const (
 	levelKey   = "log.level"
 	logoKey    = "brand.logo"
-	keyringKey = "keyring_file" // watchKeyring tracks the file's contents
+	keyringKey = "keyring_file" // changes to the file's contents are detected by watchKeyring
 )
 
 func newSettings(cfg config.Config) settings {
@@ -109,7 +109,7 @@ func (n *node) reload(file string) {
 	var errs []error
 	fresh, err := config.Load(file)
 	if err != nil {
-		// Fall back to the last valid configuration and continue, because the files that it refers to may have changed.
+		// Continue with the last valid configuration, because the files that it refers to may still need reloading.
 		errs, fresh = append(errs, err), n.latest
 	}
 	n.latest = fresh

@@ -88,8 +88,7 @@ func hostOf(address string) string {
 	return ""
 }
 
-// describeVolume returns a description of a directory's path and file system. The mounts argument holds the contents of
-// /proc/mounts.
+// describeVolume describes a directory by its path, device and file system type, given the contents of /proc/mounts.
 func describeVolume(dir, mounts string) string {
 	if abs, err := filepath.Abs(dir); err == nil {
 		dir = abs

@@ -21,8 +21,8 @@ type Mode int
 // Values of Mode.
 const (
 	Normal   Mode = iota
-	Failing       // SERVFAIL
-	Refusing      // REFUSED
+	Failing       // responds with SERVFAIL
+	Refusing      // responds with REFUSED
 	Silent        // never responds
 	Garbled       // responds with an invalid DNS message
 )

@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-// AllowLoopbackOnly returns a hook for egress.Config.BeforeConnect that allows only loopback connections. The hook reports
-// the given public IP addresses as unreachable. If the guard lets any other address through, the hook fails the test.
+// AllowLoopbackOnly returns a hook for egress.Config.BeforeConnect that allows only loopback connections. Connections
+// to the given public IP addresses fail with ECONNREFUSED. An attempt to connect to any other IP address also fails the
+// test, because the client should have blocked it.
 func AllowLoopbackOnly(t testing.TB, public ...string) func(netip.AddrPort) error {
 	return func(target netip.AddrPort) error {
 		if target.Addr().Unmap().IsLoopback() {

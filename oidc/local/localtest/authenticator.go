@@ -126,7 +126,7 @@ func (a *Authenticator) clientData(ceremony, challenge string) []byte {
 // coseKey returns the public key in COSE format (RFC 9053 §7.1): key type EC2, algorithm ES256, curve P-256, and the
 // coordinates.
 func (p *passkey) coseKey() ([]byte, error) {
-	point, err := p.key.PublicKey.Bytes() // 0x04, x, y
+	point, err := p.key.PublicKey.Bytes() // uncompressed point: 0x04, then x, then y
 	if err != nil {
 		return nil, err
 	}

@@ -112,7 +112,7 @@ type Region struct {
 type Peer struct {
 	Listen    string   `yaml:"listen"`    // defaults to "0.0.0.0:7946"
 	Advertise string   `yaml:"advertise"` // host:port that the other nodes dial; required
-	Seeds     []string `yaml:"seeds"`     // host:port of some nodes of the region; may include this node
+	Seeds     []string `yaml:"seeds"`     // host:port of nodes to contact when joining; may include this node
 	// BootstrapExpect is the number of nodes that together create a new region. If it is 0, the node can only join an
 	// existing region.
 	BootstrapExpect int    `yaml:"bootstrap_expect"`
@@ -154,8 +154,8 @@ type Applications struct {
 	AllowPorts   []uint16       `yaml:"allow_ports"`   // ports that are allowed in addition to 443
 }
 
-// Mail configures emails to operators and owners, such as the notification that directory sync has failed. It must be
-// the same on every node, because the leader sends notifications and every node sends sign-in codes.
+// Mail configures outgoing email, such as the notification that directory sync has failed. It must be the same on every
+// node, because any node may send email.
 type Mail struct {
 	SMTP         string    `yaml:"smtp"`          // host:port of the mail server; if empty, no email is sent
 	TLS          string    `yaml:"tls"`           // starttls (default), implicit or none
@@ -236,8 +236,8 @@ type Traces struct {
 	// fraction of successful requests to sample, 0 to 1 (default 0.01); errors are always sampled
 	Sample *float64 `yaml:"sample"`
 	File   string   `yaml:"file"` // optional file to which spans are appended as JSON lines, for development
-	// TrustForwarded makes the node continue traces that trusted proxies forward with their requests. If it is set, the
-	// proxies must replace any traceparent header that their clients send.
+	// TrustForwarded makes the node accept traceparent headers from trusted proxies. If it is set, the proxies must
+	// replace any traceparent header that their clients send.
 	TrustForwarded bool `yaml:"trust_forwarded,omitempty"`
 }
 

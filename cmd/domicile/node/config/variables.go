@@ -33,7 +33,7 @@ func (c *Config) expandVariables() error {
 }
 
 func replaceStrings(v reflect.Value, r *strings.Replacer) {
-	if !v.CanSet() { // unexported fields, such as those of netip.Prefix
+	if !v.CanSet() { // skip unexported fields, such as those of netip.Prefix
 		return
 	}
 	switch v.Kind() {

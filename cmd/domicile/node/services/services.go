@@ -73,7 +73,7 @@ type Parts struct {
 	Registry *prometheus.Registry
 	Tracing  *telemetry.Tracing
 
-	TrustForwardedTraces bool // see httpapi.Deps
+	TrustForwardedTraces bool // whether to accept traceparent headers from trusted proxies; see httpapi.Deps
 }
 
 // Services holds the services of one node. The caller must run the Recorder and SignIn services.
@@ -218,8 +218,8 @@ func (s *Services) newHTTPDeps(
 	}
 }
 
-// newSessionResolver returns a function that looks up the signed-in user. The region's OpenID provider calls that
-// function when it serves applications.
+// newSessionResolver returns a function that looks up the signed-in user by session cookie. The region's OpenID
+// provider uses it to sign users in to applications.
 func newSessionResolver(signIn *oidc.Service) func(context.Context, string) (apps.Principal, error) {
 	return func(ctx context.Context, cookie string) (apps.Principal, error) {
 		who, err := signIn.ResolveSession(ctx, cookie)

@@ -20,7 +20,8 @@ import (
 // OperatorToken is the operator token that the test services accept.
 const OperatorToken = "dom_us_operator"
 
-// Regions returns two regions. Parts uses the first, and the second is an alternative that users can choose.
+// Regions returns two test regions. The services run in the first one. The second is offered to users as an
+// alternative.
 func Regions() []directory.Region {
 	return []directory.Region{
 		{ID: "us", Name: "United States", URL: "https://us.example.com", LoginURL: "https://us.example.com/login"},
