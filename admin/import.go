@@ -212,7 +212,7 @@ func (s *Service) importSCIMEndpoint(ctx context.Context, call api.Call, in *api
 	switch directory.KindOf(err) {
 	case directory.KindReplayed:
 		return directory.Errorf(directory.KindConflict, "token_sha256",
-			"this token was revoked after an earlier import. Retry the import without it, then run 'domicile token create' and give the new token to the identity provider")
+			"this token was revoked after an earlier import. Retry the import without the token. Then run 'domicile token create' and enter the new token at the identity provider")
 	case directory.KindConflict:
 		return directory.Errorf(directory.KindConflict, "token_sha256",
 			"another organization already uses this token; each organization needs its own token")

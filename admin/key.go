@@ -90,7 +90,7 @@ func (s *Service) mintKey(
 	if byKey && key.Expires > creator.Expires {
 		if expires != nil {
 			return nil, "", directory.Errorf(directory.KindInvalid, "expires_at",
-				"expires_at must not be later than the calling API key's expiration time")
+				"expires_at must not be later than the expiration time of the API key used for this request")
 		}
 		key.Expires = creator.Expires
 	}

@@ -67,7 +67,7 @@ func (s *Service) revokeDescendants(ctx context.Context, call api.Call) error {
 			return firstErr
 		}
 	}
-	return directory.Unavailable(time.Second, nil, "keys are still being created; retry the request")
+	return directory.Unavailable(time.Second, nil, "more keys were created while the revocation was in progress; retry the request")
 }
 
 // listKeyDescendants returns the keys and links that a key created, directly or indirectly. The error is KindNotFound

@@ -246,7 +246,7 @@ func (s *Service) updateOrganization(
 		if org.SignIn.RequireSSO && !wasRequired && call.Authority != api.Operator && o.HasEnabledConnection() &&
 			connection.LastSignInTime(o) == 0 {
 			return directory.Errorf(directory.KindConflict, "sign_in.require_sso",
-				"at least one user must sign in through the identity provider first, so that this change does not lock everyone out")
+				"to avoid locking everyone out, at least one user must sign in through the identity provider before you require single sign-on")
 		}
 		result, err := s.Propose(ctx, call, &command.UpdateOrganization{
 			ExpectVersion: org.Version, OrganizationFields: command.OrganizationFields(org.OrganizationFields),

@@ -60,7 +60,7 @@ func (s *Service) tryPutSettings(
 	}
 	old := view.Settings()
 	if version != 0 && version != old.Version {
-		return api.Settings{}, directory.Errorf(directory.KindStale, "", "the settings have changed; the current version is %d, not %d",
+		return api.Settings{}, directory.Errorf(directory.KindStale, "", "the settings have changed; the current version is %d (expected %d)",
 			old.Version, version)
 	}
 	next, err := patchSettings(old, in)

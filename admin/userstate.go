@@ -25,7 +25,7 @@ func (s *Service) checkCanSetActive(o *state.Organization, call api.Call, u *dir
 	for other := range o.UsersByEmail(u.Email()) {
 		if !other.Active && isManagedByIdP(o, other.Source) {
 			return directory.Errorf(directory.KindConflict, "active",
-				"this email address also belongs to %s, who was deactivated by the identity provider; reactivate that user there",
+				"this email address also belongs to the deactivated user %s; reactivate that user at the identity provider",
 				other.UserName)
 		}
 	}

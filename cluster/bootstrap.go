@@ -13,7 +13,7 @@ import (
 // objectionKind is the kind of error that a node without data returns from callHello to prevent bootstrapping.
 const objectionKind = directory.KindConflict
 
-var errNotChecked = errors.New("the node is still checking whether the region can be bootstrapped")
+var errNotChecked = errors.New("the node is still checking whether it is safe to bootstrap the region")
 
 // A BootstrapCheck lets a node without data block the creation of a new cluster. The error that it returns to do so is
 // called an objection.

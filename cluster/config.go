@@ -115,7 +115,7 @@ func (c Config) withDefaults() (Config, error) {
 	case c.Keyring == nil:
 		return c, errors.New("keyring is required")
 	case c.BootstrapExpect < 0:
-		return c, fmt.Errorf("the expected number of bootstrap nodes must not be negative (got %d)", c.BootstrapExpect)
+		return c, fmt.Errorf("the number of bootstrap nodes must not be negative (got %d)", c.BootstrapExpect)
 	}
 	for _, address := range append([]string{c.Listen}, c.Seeds...) {
 		if _, _, err := net.SplitHostPort(address); err != nil {

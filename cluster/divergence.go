@@ -28,7 +28,7 @@ var disputedKey = []byte("DomicileDisputed")
 
 var (
 	errDiffers  = errors.New("this node's data differs from its leader's")
-	errDisputed = errors.New("writes are stopped because the region's nodes hold different data; an operator must choose which node's data to keep")
+	errDisputed = errors.New("writes are blocked because the region's nodes hold different data. An operator must choose which node's data to keep")
 	errExcluded = errors.New("this node is excluded because its data differs from the other nodes' data")
 )
 
@@ -138,7 +138,7 @@ func (n *Node) checkDivergence(ctx context.Context, s pollSubject) {
 			own.Index = n.findDivergenceIndex(ctx, own.Index, poll.DifferingVoters())
 		}
 		if n.setNoMajorityIndex(s, own.Index) {
-			n.logger.Error("nodes hold different data, and no version has a majority; start the voters that are down, or run 'domicile member keep'",
+			n.logger.Error("nodes hold different data, and there is no majority. Start any voters that are down, or run 'domicile member keep'",
 				"compared", subjectNames[s], "entry", own.Index, "differing", differing, "writes_stopped", s == subjectEntries)
 		}
 	case agreement.Confirmed:
@@ -187,7 +187,7 @@ func (n *Node) setNoMajorityIndex(s pollSubject, index uint64) bool {
 	}
 	if s == subjectEntries {
 		if err := n.storage.Stable.SetUint64(disputedKey, index); err != nil {
-			n.logger.Warn("failed to store the dispute state", "error", err)
+			n.logger.Warn("failed to record whether the nodes' data has diverged", "error", err)
 		}
 	}
 	return true

@@ -165,7 +165,7 @@ func (m *membership) bootstrapOrJoin(ctx context.Context) {
 		if err := m.tryBootstrapOrJoin(ctx); err != nil {
 			msg := "this node has not joined the cluster yet"
 			if member {
-				msg = "the other nodes do not know this node's new network address yet"
+				msg = "the other nodes have not learned this node's new network address yet"
 			}
 			m.logger.Log(ctx, level, msg, "reason", err)
 			level = slog.LevelDebug // Log only the first failure at info level.
@@ -192,7 +192,7 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 				return err
 			}
 		}
-		return errors.Join(errors.New("no reachable node reports a leader"), callErr)
+		return errors.Join(errors.New("none of the reachable nodes knows of a leader"), callErr)
 	}
 	objection = cmp.Or(check.run(ctx), objection)
 	if callErr != nil {

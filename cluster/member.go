@@ -112,10 +112,10 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 				return fmt.Errorf("node name %q is already used by the node at %s; give each node its own certificate",
 					peer.NodeName(joiner.ID), existing.Host)
 			}
-			m.logger.Info("a node restarted without its data; removing its previous incarnation", "member",
+			m.logger.Info("a node restarted without its data; removing its old cluster membership", "member",
 				peer.NodeName(joiner.ID))
 			if err := await(ctx, m.raft.RemoveServer(existing.ID, 0, 0)); err != nil {
-				return fmt.Errorf("cannot remove the node's previous incarnation: %w", err)
+				return fmt.Errorf("cannot remove the node's old cluster membership: %w", err)
 			}
 		}
 	}

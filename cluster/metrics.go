@@ -71,7 +71,7 @@ func (n *Node) gauges() []prometheus.Collector {
 	divergence := func(state directory.Divergence) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "domicile_cluster_divergence", ConstLabels: prometheus.Labels{"state": string(state)},
-			Help: "1 if this node's data differs from the data on other nodes. Either this node is excluded, or no version of the data is shared by a majority.",
+			Help: "1 if this node's data differs from that of other nodes, whether this node is excluded or there is no majority.",
 		}, func() float64 { return boolToFloat(n.divergence.state() == state) })
 	}
 	return []prometheus.Collector{
@@ -79,7 +79,7 @@ func (n *Node) gauges() []prometheus.Collector {
 		divergence(directory.DivergenceDisputed),
 		divergence(directory.DivergenceMismatched),
 		gauge("compared_timestamp_seconds",
-			"Time of the last comparison in which all serving nodes had identical state, or 0 if there has been none since this node started.", func() float64 {
+			"Time when all serving nodes were last found to have identical state, or 0 if this has not happened since startup.", func() float64 {
 				return float64(max(0, n.comparisons.status().lastMatch.Unix()))
 			}),
 		gauge("is_leader", "1 while this node is the leader.", func() float64 {
@@ -97,7 +97,7 @@ func (n *Node) gauges() []prometheus.Collector {
 		gauge("commit_index", "Index of the last log entry known to be committed.", func() float64 {
 			return float64(n.raft.CommitIndex())
 		}),
-		gauge("applied_index", "Index of the last command entry applied to the state.", func() float64 {
+		gauge("applied_index", "Index of the last applied log entry that contains commands.", func() float64 {
 			return float64(n.fsm.Index())
 		}),
 		gauge("seq", "Sequence number of the last command applied to the state.", func() float64 {
@@ -122,7 +122,7 @@ func (n *Node) gauges() []prometheus.Collector {
 			return float64(n.batcher.pending.Load())
 		}),
 		gauge("last_confirmed_seconds",
-			"Time since a leader last confirmed this node's state. A value above one year means that the state has never been confirmed.", func() float64 {
+			"Time since a leader last confirmed this node's state. Exceeds one year if the state has never been confirmed.", func() float64 {
 				return n.reads.age().Seconds()
 			}),
 		gauge("voters", "Number of voting nodes.", func() float64 { return float64(n.countServers(raft.Voter)) }),

@@ -115,7 +115,7 @@ func (s *peerSession) handleChecksum(ctx context.Context, r *wire.Reader, w *wir
 		own := s.node.latestCheckpoint(subjectState)
 		sum, known = own.Sum, own.Index == theirs.Index
 	default:
-		return fmt.Errorf("poll subject %d is not supported by this release", requested)
+		return fmt.Errorf("comparison type %d is not supported by this release", requested)
 	}
 	w.Bool(known && !s.node.divergence.isExcluded()) // An excluded node counts as down.
 	w.Fixed(sum[:])

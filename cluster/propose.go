@@ -68,7 +68,7 @@ func (n *Node) Propose(ctx context.Context, c command.Command) (command.Result, 
 	n.encodeRequest(r)
 	if len(r.encoded) > command.MaxCommandBytes {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
-			"the change is too large: %d bytes exceeds the limit of %d", len(r.encoded), command.MaxCommandBytes)
+			"the change is too large (%d bytes; the limit is %d)", len(r.encoded), command.MaxCommandBytes)
 	}
 	if err := n.awaitLevel(ctx, r.level); err != nil {
 		return command.Result{}, err

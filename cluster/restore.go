@@ -107,7 +107,7 @@ func (c Config) checkCanBeSoleFounder(ctx context.Context) error {
 		return errors.New("an advertise address is required")
 	}
 	if len(c.Seeds) > 0 && !slices.Contains(c.Seeds, c.Advertise) {
-		return fmt.Errorf("%s is not in the seed list, so the other nodes could bootstrap a separate, empty cluster. Run the restore on a seed node, or add this node to every node's seed list", c.Advertise)
+		return fmt.Errorf("%s is not in the seed list, so the other nodes might bootstrap a separate, empty cluster. Run the restore on a seed node, or add this node to every node's seed list", c.Advertise)
 	}
 	return c.checkSeedsHaveNoData(ctx)
 }
@@ -117,7 +117,7 @@ func (c Config) checkCanBeSoleFounder(ctx context.Context) error {
 func (c Config) checkSeedsHaveNoData(ctx context.Context) error {
 	listener, err := c.Bind(ctx, c.Listen)
 	if err != nil {
-		return fmt.Errorf("cannot listen on the peer address (the node must be stopped): %w", err)
+		return fmt.Errorf("cannot listen for peer connections (is the node still running?): %w", err)
 	}
 	self := peer.Address{ID: peer.NewServerID(c.Credentials.Identity().Node, seal.NewID()), Host: c.Advertise}
 	link := peer.NewLink(peer.Config{

@@ -86,7 +86,7 @@ func restoreData(
 // withOnlyCopyWarning wraps err with a warning not to empty the directory. Storage errors may advise emptying it, but
 // that is safe only while other nodes still have the data.
 func withOnlyCopyWarning(dir string, err error) error {
-	return fmt.Errorf("do not empty %s, which may be the only copy of the region's data: %w", dir, err)
+	return fmt.Errorf("do not empty %s because it may hold the only copy of the region's data: %w", dir, err)
 }
 
 func isSameFile(a, b string) bool {

@@ -214,7 +214,7 @@ func (n *Node) CheckReady() error {
 		return errNotCaughtUp
 	}
 	if level := n.fsm.View().Level(); level < command.MaxLevel && !n.readiness.levelSettled.Load() {
-		return fmt.Errorf("waiting for the level to be raised from %d to the highest level that all nodes support", level)
+		return fmt.Errorf("waiting for the level to rise from %d to the highest value that all nodes support", level)
 	}
 	return nil
 }

@@ -186,7 +186,7 @@ func (tx *txn) validateGrant(o *state.Organization, user *directory.User, grant 
 func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Result, *directory.Error) {
 	old := o.Rules().Settings()
 	if p.ExpectVersion != old.Version {
-		return command.Result{}, directory.Errorf(directory.KindStale, "", "the settings have changed; the current version is %d, not %d",
+		return command.Result{}, directory.Errorf(directory.KindStale, "", "the settings have changed; the current version is %d (expected %d)",
 			old.Version, p.ExpectVersion)
 	}
 	if refusal := asRefusal(p.Settings.Validate()); refusal != nil {

@@ -62,7 +62,7 @@ func putSigningKey(tx *txn, p *command.PutSigningKey) (command.Result, *director
 		newest = keys[len(keys)-1]
 	}
 	if p.Expect != newest.ID {
-		return command.Result{}, directory.Errorf(directory.KindStale, "", "the newest signing key is %q, not %q",
+		return command.Result{}, directory.Errorf(directory.KindStale, "", "the newest signing key is %q (expected %q)",
 			newest.ID, p.Expect)
 	}
 	for _, use := range directory.AllKeyUses() {

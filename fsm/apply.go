@@ -248,7 +248,7 @@ func checkVersion(expected, current uint64) *directory.Error {
 	if expected == 0 || expected == current {
 		return nil
 	}
-	return directory.Errorf(directory.KindStale, "", "the resource is at version %d, not %d", current, expected)
+	return directory.Errorf(directory.KindStale, "", "the resource is at version %d (expected %d)", current, expected)
 }
 
 // checkUpsertVersion is like checkVersion, but for a resource that may not exist yet. From level 3 on, an expected

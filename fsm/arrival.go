@@ -140,7 +140,7 @@ func (tx *txn) validateArrivingOrganization(a *state.ArrivingOrganization, kind 
 	}
 	if tx.state.HasConflict(a) {
 		return directory.Errorf(directory.KindConflict, "",
-			"another organization already uses the same identity provider client or the same credential")
+			"one of this organization's tokens, API keys, passkeys, SCIM clients or connections already belongs to another organization")
 	}
 	for _, role := range findRolesInUse(a.Organization) {
 		if !tx.state.HasRole(role) {

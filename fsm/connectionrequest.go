@@ -86,7 +86,7 @@ func prepareConnectionRequest(
 		return checkVersion(p.ExpectVersion, old.Version)
 	case !old.State.IsEditable():
 		return directory.Errorf(directory.KindConflict, "state",
-			"cannot edit a connection request whose state is %s; create a new request", old.State)
+			"cannot edit a connection request in the %s state; create a new request", old.State)
 	}
 	// Clone the strings so that the new record does not keep the old record's buffer alive.
 	next.Note, next.Reviewer = strings.Clone(old.Note), strings.Clone(old.Reviewer)

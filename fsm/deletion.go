@@ -43,7 +43,7 @@ func (tx *txn) checkNotDeleting(kind command.Kind) *directory.Error {
 func (tx *txn) checkFreezeNotExpired(d *command.DeleteOrganization) *directory.Error {
 	if freeze, ok := tx.state.ActiveFreeze(tx.organizationID); d.Copy != "" && (!ok || freeze.Seq != d.Frozen) {
 		return directory.Errorf(directory.KindStale, "",
-			"the saved copy may be out of date because the organization has resumed accepting writes")
+			"cannot delete the organization because it resumed accepting writes, so its saved copy may be out of date")
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ func createGroup(tx *txn, o *state.Organization, g *command.CreateGroup) (comman
 		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already used by another user or group", g.ID)
 	}
 	if _, replaced := o.GroupByOrigin(g.ID); replaced {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "another group has replaced group %s", g.ID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "group %s has been replaced by another group", g.ID)
 	}
 	if refusal := checkGroupNameAvailable(tx, o, &g.GroupFields, g.ID); refusal != nil {
 		return command.Result{}, refusal
@@ -41,7 +41,7 @@ func createGroup(tx *txn, o *state.Organization, g *command.CreateGroup) (comman
 
 func updateGroup(tx *txn, o *state.Organization, g *command.UpdateGroup) (command.Result, *directory.Error) {
 	if g.Mode > command.MembersReplace {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "members", "unknown members mode %d", g.Mode)
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "members", "unknown member update mode %d", g.Mode)
 	}
 	old, ok := o.Group(g.ID)
 	if !ok {

@@ -178,5 +178,5 @@ func renameCollisionError(collisions []directory.RenameCollision) *directory.Err
 	if more := len(collisions) - len(list); more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
-	return directory.Errorf(directory.KindConflict, "userName", "%d user names conflict with those of other users: %s", len(collisions), text)
+	return directory.Errorf(directory.KindConflict, "userName", "%d user names are already taken by other users: %s", len(collisions), text)
 }

@@ -181,5 +181,5 @@ func findLoss(o *state.Organization, seq uint64, users []directory.ResourceID) (
 }
 
 func lossNotFoundError(seq uint64) *directory.Error {
-	return directory.Errorf(directory.KindNotFound, "", "loss %d not found", seq)
+	return directory.Errorf(directory.KindNotFound, "", "loss record %d not found", seq)
 }

@@ -68,7 +68,7 @@ func (tx *txn) checkOwnersUnchanged(before, after *state.Organization) *director
 }
 
 func ownerProtectedError(id directory.ResourceID) *directory.Error {
-	return directory.Errorf(directory.KindForbidden, "", "only an owner can perform this action because user %s is an owner", id)
+	return directory.Errorf(directory.KindForbidden, "", "user %s is an owner, so only an owner can perform this action", id)
 }
 
 // findAffectedUsers returns the users whose record or access the command may have changed. The event feed already tracks

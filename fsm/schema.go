@@ -24,7 +24,7 @@ func putSchema(tx *txn, o *state.Organization, p *command.PutSchema) (command.Re
 	}
 	if old.Resource != p.Resource {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "resource",
-			"cannot change the resource type of a schema that already extends the %s resource", old.Resource)
+			"the schema already extends the %s resource; its resource type cannot be changed", old.Resource)
 	}
 	if exists && old.Document == p.Document {
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
@@ -67,7 +67,7 @@ func checkCanCreateSchema(o *state.Organization, p *command.PutSchema) *director
 	for other := range o.Schemas() {
 		if strings.EqualFold(other.URN, p.URN) {
 			return directory.Errorf(directory.KindConflict, "id",
-				"schema %s already exists; URNs must differ by more than case", other.URN)
+				"schema %s already exists (URNs are compared case-insensitively)", other.URN)
 		}
 	}
 	return nil

@@ -75,7 +75,7 @@ func authorizeLocalSignIn(
 		return kind, nil
 	}
 	if kind == directory.AccountNone || user.ID != cmd.User || !user.Active || o.IsInvitationExpired(user, tx.now) {
-		return 0, directory.Errorf(directory.KindForbidden, "email", "this email address is not allowed to sign in here")
+		return 0, directory.Errorf(directory.KindForbidden, "email", "this email address cannot be used to sign in to this organization")
 	}
 	if o.RequiresSSO(cmd.Email) {
 		return 0, directory.Errorf(directory.KindForbidden, "email",

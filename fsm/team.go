@@ -49,7 +49,7 @@ func putTeam(tx *txn, o *state.Organization, p *command.PutTeam) (command.Result
 func checkTeamNameAvailable(o *state.Organization, team *directory.Team) *directory.Error {
 	for other := range o.StoredTeamsByName(team.NameKey) {
 		if _, fromGroup := teamSourceGroup(o, other.ID); !fromGroup && other.ID != team.ID {
-			return directory.Errorf(directory.KindConflict, "name", "team %s is already named %q", other.ID, team.Name)
+			return directory.Errorf(directory.KindConflict, "name", "another team (%s) already has the name %q", other.ID, team.Name)
 		}
 	}
 	for group := range o.GroupsByName(team.NameKey) {
@@ -72,7 +72,7 @@ func deleteTeam(tx *txn, o *state.Organization, d *command.DeleteTeam) (command.
 	}
 	if o.Rules().Settings().MapsToTeam(d.ID) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "",
-			"groups are mapped to this team in manual mode; remove those mappings first")
+			"this team is used by group mappings for manual mode; remove those mappings first")
 	}
 	tx.audit("team.deleted", string(d.ID), team.Name)
 	tx.state.DeleteTeam(o, team)

@@ -127,7 +127,7 @@ func touchTokens(tx *txn, cmd *command.TouchTokens) (command.Result, *directory.
 	for i := range cmd.Uses {
 		if len(cmd.Uses[i].IP) > maxIP {
 			return command.Result{}, directory.Errorf(directory.KindInvalid, "ip",
-				"the URI or IP address must be at most %d characters", maxIP)
+				"the value must be at most %d characters", maxIP)
 		}
 	}
 	changed := false

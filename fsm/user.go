@@ -172,7 +172,7 @@ func changeUserEmail(tx *txn, o *state.Organization, u *command.MoveUser) (comma
 func (tx *txn) validateEmailChange(o *state.Organization, user *directory.User, f *command.UserFields) *directory.Error {
 	if user.Source == directory.SourceRoot || !user.Active {
 		return directory.Errorf(directory.KindConflict, "",
-			"cannot change the email address of the root user or a deactivated user here")
+			"this operation cannot change the email address of the root user or a deactivated user")
 	}
 	if len(f.Emails) != 1 || !looksLikeEmail(f.Emails[0]) {
 		return directory.Errorf(directory.KindInvalid, "email", "the email address is not valid")

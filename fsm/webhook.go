@@ -18,7 +18,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	}
 	if next.Organization == "" && next.SubscribesToLogs() && tx.state.Level() < command.Level7 {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "types",
-			"only an organization's own webhooks can receive its logs")
+			"only a webhook that belongs to an organization can receive log events")
 	}
 	o, ok := tx.state.Organization(next.Organization)
 	if !ok && next.Organization != "" {
@@ -29,7 +29,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	case !exists && p.ExpectVersion != 0:
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "webhook %q not found", p.ID)
 	case exists && old.Version != p.ExpectVersion:
-		return command.Result{}, directory.Errorf(directory.KindStale, "", "the resource is at version %d, not %d",
+		return command.Result{}, directory.Errorf(directory.KindStale, "", "the resource is at version %d (expected %d)",
 			old.Version, p.ExpectVersion)
 	case exists:
 		next.Actor = old.Actor

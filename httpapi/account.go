@@ -119,7 +119,7 @@ func (srv *server) runAccountAction(
 		return "The session has ended.", srv.SignIn.EndSession(ctx, principal, directory.SessionID(formValue("session")))
 	case "end-others":
 		_, err := srv.SignIn.EndOtherSessions(ctx, principal)
-		return "All other sessions have ended.", err
+		return "You were signed out of all other sessions.", err
 	}
 	if srv.Phone == nil {
 		return "", unknownActionError()

@@ -75,7 +75,7 @@ func TestAccount_managesSessionsAndPhoneNumber(t *testing.T) {
 			t.Errorf("%v: %d, want %d with %q\n%s", fields, resp.status, status, wantText, resp.body)
 		}
 	}
-	submit(http.StatusOK, "All other sessions have ended.", "do", "end-others")
+	submit(http.StatusOK, "You were signed out of all other sessions.", "do", "end-others")
 	env.testEnv.wantSignedIn(otherBrowser, false)
 	env.testEnv.wantSignedIn(b, true)
 	submit(http.StatusBadRequest, `role="status"`, "do", "phone", "number", "<b>")

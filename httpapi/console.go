@@ -367,5 +367,5 @@ func (srv *server) setLanguage(c *gin.Context) error {
 
 // unknownActionError returns the error for an unsupported form action.
 func unknownActionError() error {
-	return directory.Errorf(directory.KindInvalid, "", "this page does not support this action")
+	return directory.Errorf(directory.KindInvalid, "", "this page does not support the requested action")
 }

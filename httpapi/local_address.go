@@ -16,10 +16,10 @@ const pathAddress = "/account/address"
 // refusal reason.
 var emailChangeNotices = map[local.Reason]string{
 	local.ReasonForm:           "This email address is not supported. It must contain exactly one @ followed by a domain, and use only ASCII characters.",
-	local.ReasonAddressTaken:   "This email address already belongs to someone in your organization or is a break-glass address. The root account needs its own address.",
+	local.ReasonAddressTaken:   "This email address is already used by a person or a break-glass account in your organization. The root account needs its own email address.",
 	local.ReasonNoCredentials:  "Add a passkey first. Without one, you would not be able to sign in again.",
 	local.ReasonTooManyChanges: "The email address has already been changed three times this week. Try again later, or ask the service operator to change it.",
-	local.ReasonTooManyEmails:  "We have already sent five codes in the last 15 minutes. Check the spam folder of your new email address, or try again later.",
+	local.ReasonTooManyEmails:  "We have already sent five codes in the last 15 minutes. Check the spam folder for your new email address, or try again later.",
 }
 
 // requestEmailChange handles POST /account/keys/address, which starts a change of the root user's email address.

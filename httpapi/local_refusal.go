@@ -15,11 +15,11 @@ import (
 const (
 	noticeUnknownAddress      = "Single sign-on is not set up for this email address in this region. Check for typos, choose another region, or use your organization’s sign-in link."
 	noticeNotHere             = "The application requested an organization that is not in this region. Choose another region, or sign in with your email address."
-	noticeUnknownOrganization = "We could not identify an organization with this name that uses single sign-on in this region. Check the name, use your email address instead, or choose another region."
+	noticeUnknownOrganization = "We could not identify an organization by that name, or it does not use single sign-on in this region. Check the name, enter your email address instead, or choose another region."
 
 	pageRetrySeconds = "5" // how long the browser waits before it reloads a 503 page
 
-	noticeRecovery = "Enter an email address and a recovery code. A recovery code has 20 letters and digits in four groups."
+	noticeRecovery = "Enter your email address and a recovery code. The code consists of 20 letters and digits, in four groups."
 	noticeEmail    = "Enter a valid email address and organization."
 	noticeCode     = "This code is incorrect. Enter all eight digits from the most recent email. After five failed attempts, you must start over to get a new code."
 	noticePasskey  = "The passkey was not added. Try again, or use another passkey."

@@ -82,11 +82,11 @@ func (srv *server) renderUnavailable(c *gin.Context, autoRetry bool) error {
 	}
 	page := ui.Message{
 		Frame: srv.frame("Temporarily unavailable"), Tone: ui.ToneTrouble, Heading: "Temporarily unavailable",
-		Text: "The service is temporarily unavailable, usually for only a few seconds. You are still signed in.",
+		Text: "The service is temporarily unavailable. This usually lasts only a few seconds, and you are still signed in.",
 	}
 	page.Action, page.Link = "Try again", oidc.SanitizeReturnTo(c.Request.URL.EscapedPath())
 	if autoRetry {
-		page.Advice, page.Link = "This page retries automatically.", oidc.SanitizeReturnTo(c.Request.URL.RequestURI())
+		page.Advice, page.Link = "This page will reload automatically.", oidc.SanitizeReturnTo(c.Request.URL.RequestURI())
 	}
 	return srv.render(c, http.StatusServiceUnavailable, page)
 }
@@ -95,7 +95,7 @@ func (srv *server) renderUnavailable(c *gin.Context, autoRetry bool) error {
 func (srv *server) rejectCrossOriginForm(c *gin.Context) error {
 	return srv.render(c, http.StatusForbidden, ui.Message{
 		Frame: srv.frame("Not accepted"), Tone: ui.ToneTrouble, Heading: "This form was not accepted",
-		Text: "The form was not submitted from one of our pages.", Action: "Go to sign-in", Link: pathLogin,
+		Text: "For security reasons, forms that are submitted from other sites are rejected.", Action: "Go to sign-in", Link: pathLogin,
 	})
 }
 

@@ -65,7 +65,7 @@ func classifyMailFromError(err error) error {
 	if ok && reply.Code == codeTooLarge && (reply.EnhancedCode[0] <= 0 || slices.Contains(sizeCodes, reply.EnhancedCode)) {
 		return fmt.Errorf("%w because it is too large: the mail server responded with %s", ErrRejected, formatCodes(reply))
 	}
-	return newServerError("cannot set the sender", err)
+	return newServerError("cannot set the sender address", err)
 }
 
 // sizeCodes are the enhanced status codes for a message that is too large for the system or the mailbox (RFC 3463).

@@ -114,7 +114,7 @@ func (s *Sender) Send(ctx context.Context, m Message) error {
 	case s.slots <- struct{}{}:
 		defer func() { <-s.slots }()
 	case <-ctx.Done():
-		return fmt.Errorf("canceled while waiting for an available connection to the mail server: %w", ctx.Err())
+		return fmt.Errorf("canceled while waiting for a connection to the mail server: %w", ctx.Err())
 	}
 	f := &frame{s.config.Brand(ctx, string(m.Organization)), s.config.Region}
 	from := &mail.Address{Name: cmp.Or(s.from.Name, f.Name), Address: s.from.Address}
@@ -209,7 +209,7 @@ func (s *Sender) submit(client *smtp.Client, conn net.Conn, to string, message [
 		return classifyMailFromError(err)
 	}
 	if err := client.Rcpt(to, nil); err != nil {
-		return classifyError("cannot set the recipient", err)
+		return classifyError("cannot set the recipient address", err)
 	}
 	body, err := client.Data()
 	if err != nil {

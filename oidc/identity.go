@@ -132,7 +132,7 @@ func (s *Service) fetchUserinfo(ctx context.Context, id *identity) *Refusal {
 		return refuse(ReasonUserinfo, &tokenError{size: len(body), cause: err})
 	}
 	if subject, ok := claims.stringClaim("sub"); !ok || subject != id.subject {
-		return refuse(ReasonUserinfoSubject, errors.New("the UserInfo subject does not match the ID token"))
+		return refuse(ReasonUserinfoSubject, errors.New("the UserInfo subject does not match the ID token's subject"))
 	}
 	s.test.recordClaims(claims)
 	if len(id.usernames) == 0 {

@@ -58,7 +58,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		}),
 		recorded: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_signin_refusals_recorded_total",
-			Help: "Number of refused sign-ins submitted to organization sign-in logs, by outcome: written, folded (merged into a similar entry) or dropped.",
+			Help: "Number of refused sign-ins submitted for logging, by outcome: written, folded (merged into a similar log entry) or dropped.",
 		}, []string{"outcome"}),
 		touchesWritten:   touches.WithLabelValues("written"),
 		touchesDropped:   touches.WithLabelValues("dropped"),

@@ -205,7 +205,7 @@ func (s *Service) sendRefusalCommands(ctx context.Context) bool {
 				s.deps.Logger.WarnContext(ctx, "failed to record refused sign-ins; will retry", attributes...)
 				return false
 			}
-			s.deps.Logger.WarnContext(ctx, "dropped refused sign-ins that could not be recorded", attributes...)
+			s.deps.Logger.WarnContext(ctx, "dropped refused sign-ins from the sign-in log because they could not be written", attributes...)
 			outcome = recordDropped
 		}
 		s.refusals.unsent = s.refusals.unsent[1:]

@@ -151,7 +151,7 @@ func (e *Engine) movedError(move *directory.Move) error {
 		return &Error{
 			Status:     statusUnavailable,
 			RetryAfter: movedRetrySeconds,
-			Detail:     "this organization has moved to another cluster, but its URL is unchanged. Try again, and contact the service operator if the problem persists",
+			Detail:     "this organization has moved to another cluster with the same URL. Try again, and contact the service operator if the problem persists",
 		}
 	}
 	destination := to.Name
@@ -171,7 +171,7 @@ func (e *Engine) wrongRegionError(id string) error {
 	for _, region := range e.Regions {
 		if region.ID == id {
 			return unauthenticatedError(fmt.Sprintf(
-				"this token belongs to region %s (%s). Use the base URL that begins with %s, or create a new token if the organization has moved",
+				"this token belongs to region %s (%s), whose base URLs begin with %s. Use that region's base URL, or create a new token if the organization has moved",
 				region.ID, region.Name, region.SCIMBase("")))
 		}
 	}

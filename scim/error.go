@@ -88,7 +88,7 @@ var errorMappings = map[directory.Kind]errorMapping{
 }
 
 const (
-	busyDetail     = "the service is temporarily unavailable because it is busy, electing a new leader or moving the organization; try again"
+	busyDetail     = "the service is temporarily unavailable; try again. It may be busy, electing a new leader or moving the organization"
 	internalDetail = "an internal error occurred. Try again. If the problem persists, contact the service operator and include the time of the request"
 	challenge      = `Bearer realm="SCIM"`
 )

@@ -21,7 +21,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		}, []string{"resource", "operation", "outcome"}),
 		quirks: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_scim_courtesies_total",
-			Help: "Number of times a deviation from the SCIM RFCs was tolerated, by quirk name.",
+			Help: "Number of tolerated deviations from the SCIM RFCs, by quirk name.",
 		}, []string{"name"}),
 		conflicts: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_scim_write_conflicts_total",

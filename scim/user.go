@@ -158,7 +158,7 @@ func (r *request) resolveCreateConflict(
 		ID: existing.ID, ExpectVersion: existing.Version, UserFields: fields, Adopt: imported,
 	})
 	if kind := directory.KindOf(err); kind == directory.KindStale || kind == directory.KindNotFound {
-		return Response{}, directory.Unavailable(0, err, "the user was changed concurrently")
+		return Response{}, directory.Unavailable(0, err, "the user was modified by another request")
 	}
 	if err != nil {
 		return Response{}, explainConflict(v.Organization, Users, "userName", fields.UserName, err)

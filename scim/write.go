@@ -57,7 +57,7 @@ func (r *request) mutate(ctx context.Context, id string, c Conditions, m mutatio
 			defer lock.Unlock()
 		}
 		if tries == maxTries {
-			return Response{}, directory.Unavailable(0, err, "the write failed %d times because of concurrent writes", tries)
+			return Response{}, directory.Unavailable(0, err, "the write failed after %d attempts because of concurrent changes", tries)
 		}
 	}
 }

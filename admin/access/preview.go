@@ -134,7 +134,7 @@ func collectPreviewWarnings(o *state.Organization, next *directory.Rules, d *Dif
 	}
 	losesOwner := func(r RoleDifference) bool { return r.Role == directory.RoleOwner && r.Lose > 0 }
 	if d.Owners <= 1 && slices.ContainsFunc(d.Roles, losesOwner) {
-		warn("the number of owners after this change would be %d", d.Owners)
+		warn("after this change, the number of owners would be %d", d.Owners)
 	}
 	if last, ok := o.LastSyncTime(); ok && now-last < syncWindow {
 		warn("the identity provider is currently sending changes, so these numbers may change")

@@ -64,7 +64,7 @@ func (c *FakeCluster) KeepDataOf(_ context.Context, id, _ string) error {
 	case kept < 0:
 		return directory.Errorf(directory.KindNotFound, "", "cluster member %q not found", id)
 	case c.members[kept].Divergence == directory.DivergenceNone:
-		return directory.Errorf(directory.KindConflict, "", "no decision is needed")
+		return directory.Errorf(directory.KindConflict, "", "this node's data has not diverged")
 	}
 	c.members[kept].Divergence = directory.DivergenceNone
 	for i, member := range c.members {
@@ -110,7 +110,7 @@ func (c *FakeCluster) Remove(_ context.Context, id, _ string) error {
 		return directory.Errorf(directory.KindNotFound, "", "cluster member %q not found", id)
 	}
 	if len(c.members) == 1 {
-		return directory.Errorf(directory.KindConflict, "", "%s has the only vote", id)
+		return directory.Errorf(directory.KindConflict, "", "%s is the only voter", id)
 	}
 	c.members = slices.Delete(c.members, i, i+1)
 	return nil

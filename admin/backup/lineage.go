@@ -37,7 +37,7 @@ func ReadLineage(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 	}
 	if view.Level() == command.Level1 {
 		return Lineage{}, directory.Unavailable(time.Second, nil,
-			"backups cannot start until the ledger is upgraded from level 1; make sure that all nodes are running")
+			"backups require ledger level 2 or higher; make sure that all nodes are running so that the level can be raised")
 	}
 	l := Lineage{Seq: view.Seq()}
 	since := view.Timestamp()
@@ -65,7 +65,7 @@ type EarlierRegionError struct {
 }
 
 func (e *EarlierRegionError) Error() string {
-	return fmt.Sprintf("%s contains backups of an earlier region with the same cluster ID (the newest is %s). If no node has that region's data anymore, stop a node and run 'domicile restore --config FILE --from latest' (see docs/backup.md). To keep the backups but continue without their data, run 'domicile backup start-over --config FILE'", e.Location, e.Newest.Name)
+	return fmt.Sprintf("%s contains backups of an earlier region with the same cluster ID (the newest is %s). If that region's data is lost, stop a node and run 'domicile restore --config FILE --from latest' (see docs/backup.md). To keep the backups without restoring them, run 'domicile backup start-over --config FILE'", e.Location, e.Newest.Name)
 }
 
 // readHeader reads the header of the named backup.

@@ -53,7 +53,7 @@ func (s *Store) verifyProbeFile(ctx context.Context, name string) error {
 	defer file.Close()
 	content, err := io.ReadAll(io.LimitReader(file, int64(len(name))+1))
 	if err == nil && string(content) != name {
-		return errors.New("the data that was read does not match the data that was written")
+		return errors.New("the data read back does not match the data written")
 	}
 	return err
 }
@@ -79,5 +79,5 @@ func (s *Store) IsVersioned() bool {
 // These warnings are shown when IsOnDataVolume or IsVersioned returns true.
 const (
 	DataVolumeWarning = "backup.to is on the same volume as data_dir, so a disk failure would destroy both. Use a bucket or a file system that is shared by all nodes"
-	VersionsWarning   = "the bucket has versioning enabled, so deleted backups are retained, including the data of erased people. Add a lifecycle rule that expires noncurrent versions"
+	VersionsWarning   = "the bucket has versioning enabled, so it retains deleted backups, which may contain erased personal data. Add a lifecycle rule that expires noncurrent versions"
 )

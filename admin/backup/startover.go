@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-const keepFileContent = "Domicile never deletes the backup that this file is named after, and ignores that backup when bootstrapping an empty region.\n"
+const keepFileContent = "This file protects the backup with the same name. Domicile never deletes that backup, and ignores it when bootstrapping an empty region.\n"
 
 // StartOver writes a keep file, which prevents deletion, for each backup that has none, and returns those backups. It
 // first passes them to the confirm callback, and changes nothing if the callback returns an error. The progress

@@ -389,7 +389,7 @@ func (s *Service) addSecret(next *directory.Connection, secret seal.Secret, repl
 		next.ClientSecret = sealed
 	case rotating:
 		return directory.Errorf(directory.KindConflict, "",
-			"a secret rotation is already in progress. Drop the previous secret once sign-in works, or set replace_newest to overwrite the newest secret")
+			"a secret rotation is already in progress. Delete the previous secret once sign-in works, or set replace_newest to overwrite the newest secret")
 	default:
 		next.PreviousSecret, next.ClientSecret = next.ClientSecret, sealed
 	}

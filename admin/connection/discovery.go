@@ -154,7 +154,7 @@ func (m *discoveryDocument) collectWarnings(authority string, settings *director
 			Message: message.New("The identity provider reports its issuer as %s, so that value is stored instead.",
 				directory.Truncate(m.Issuer, maxIssuer))}},
 		{settings.SharedRedirect && !m.SendsIssuer, api.Warning{Code: "shared_redirect_without_iss",
-			Message: message.New("The shared redirect URI is selected, but the identity provider does not identify itself in its responses (RFC 9207). Unless the reviewer trusts this identity provider, register the connection's own redirect URI instead.")}},
+			Message: message.New("The identity provider does not identify itself in its responses (RFC 9207), so it can use the shared redirect URI only if the reviewer trusts it. Otherwise, register the connection's own redirect URI.")}},
 		{!slices.Contains(m.ChallengeMethods, "S256"), api.Warning{Code: "no_s256",
 			Message: message.New("The identity provider does not advertise support for PKCE with S256. The challenge is sent anyway; older identity providers ignore it.")}},
 		{!slices.ContainsFunc(m.SigningAlgorithms, isSupported), api.Warning{Code: "no_known_algorithm",

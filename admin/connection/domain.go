@@ -227,7 +227,7 @@ func (s *Service) deleteDomain(ctx context.Context, call api.Call, _ api.None) (
 	}
 	if claim.Domain == nil {
 		return api.None{}, directory.Errorf(directory.KindConflict, "",
-			"only the service operator can remove this domain, because the operator assigned it")
+			"this domain was assigned by the service operator, and only the operator can remove it")
 	}
 	_, err = s.Propose(ctx, call, &command.DeleteDomain{Name: call.ID})
 	return api.None{}, err

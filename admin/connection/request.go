@@ -188,7 +188,7 @@ func (s *Service) editConnectionRequest(
 			old, err := findConnectionRequest(o, call, body.Version)
 			if err == nil && !old.State.IsEditable() {
 				err = directory.Errorf(directory.KindConflict, "state",
-					"cannot edit a connection request whose state is %s; create a new request", old.State)
+					"cannot edit a connection request in the %s state; create a new request", old.State)
 			}
 			return old, err
 		})
@@ -499,7 +499,7 @@ func checkSharedCallbackTrust(s *directory.ConnectionSettings, trusted bool) err
 		return nil
 	}
 	return directory.Errorf(directory.KindConflict, "trust_shared_callback",
-		"trust_shared_callback is required because the connection uses the shared redirect URI and the identity provider does not identify itself (RFC 9207). Its responses cannot be distinguished from another provider's. Unless you trust this provider, register the connection's own redirect URI instead")
+		"trust_shared_callback is required to use the shared redirect URI because this identity provider does not identify itself in its responses (RFC 9207). Set it only if you trust the identity provider. Otherwise, register the connection's own redirect URI")
 }
 
 // checkStepAllowed checks the preconditions of a workflow step before it is proposed. The ledger's own errors would not
@@ -508,7 +508,7 @@ func checkStepAllowed(
 	view *state.View, o *state.Organization, request *directory.ConnectionRequest, step directory.ConnectionRequestStep,
 ) error {
 	if !request.State.AllowsStep(step) {
-		return directory.Errorf(directory.KindConflict, "state", "the connection request's state is %s, which does not allow the %q action",
+		return directory.Errorf(directory.KindConflict, "state", "a connection request in the %s state does not allow the %q action",
 			request.State, step)
 	}
 	if step == directory.StepSubmit || step == directory.StepApprove || step == directory.StepActivate {

@@ -20,7 +20,7 @@ func CheckAttributeList(call api.Call, list, before []string) error {
 	for _, name := range list {
 		if !directory.ContainsAttribute(before, name) && !CanReadAttribute(call, name) {
 			return directory.Errorf(directory.KindForbidden, "attributes",
-				"this API key lacks read access to the attribute %s and cannot grant it", name)
+				"this API key cannot grant access to the attribute %s because the key itself cannot read it", name)
 		}
 	}
 	return nil

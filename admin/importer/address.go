@@ -8,7 +8,7 @@ import (
 	"domicile/internal/collections"
 )
 
-const trustHint = "use --trust-emails if you trust the email addresses even though the source system never verifies them"
+const trustHint = "if you trust the source system's unverified email addresses, use --trust-emails"
 
 // findUserByNameOrEmail returns the existing user with the row's username or email address, or nil. It is the fallback when a
 // row's IDs do not match any user.
@@ -18,7 +18,7 @@ func (p *Part) findUserByNameOrEmail(r *personRow) (*directory.User, error) {
 		// A username that is not an email address identifies a user only within the identity provider.
 		provisioned := r.SCIMID != "" && (user.Source == directory.SourceSCIM || user.Email() == "")
 		if !provisioned && directory.EmailDomain(r.UserNameKey) == "" && !slices.Contains(user.Emails, r.email()) {
-			return nil, rejectf("a user with this user name already exists, but a name alone does not identify a user. If this row describes the same user, set their reference ID to the row's ID")
+			return nil, rejectf("a user with this user name already exists but may be a different person. If it is the same person, set the existing user's reference ID to this row's ID")
 		}
 		return user, nil
 	}
@@ -49,7 +49,7 @@ func (p *Part) checkEmailMatch(user *directory.User, r *personRow) error {
 	case r.isUnverified():
 		return rejectf("the email address is unverified and belongs to an existing user; " + trustHint)
 	case user.EmailUnverified && !p.needsHandover(user, r):
-		return rejectf("this email address was already imported as unverified for another user, who may be a different person. Erase that user or change their email address")
+		return rejectf("another user was already imported with this unverified email address and may be a different person. Erase that user or change their email address")
 	}
 	return nil
 }
@@ -74,7 +74,7 @@ func (p *Part) checkNotDeprovisioned(r *personRow) error {
 			continue
 		}
 		if p.deprovisioned[name] {
-			return rejectf("the identity provider deleted a user with this name or email address; provision the user again from there")
+			return rejectf("a user with this name or email address was deleted by the identity provider; provision the user again through the identity provider")
 		}
 		users := slices.Collect(o.UsersByEmail(name))
 		if user, ok := o.UserByName(name); ok {
@@ -85,7 +85,7 @@ func (p *Part) checkNotDeprovisioned(r *personRow) error {
 			// inactive and an active user with the same email address.
 			_, imported := o.ImportRecord(user.ID)
 			if user.Source == directory.SourceSCIM && !user.Active && (!imported || user.Modified != user.Created) {
-				return rejectf("this email address also belongs to %s, who was deactivated by the identity provider; reactivate that user there", user.UserName)
+				return rejectf("this email address also belongs to the deactivated user %s; reactivate that user at the identity provider", user.UserName)
 			}
 		}
 	}

@@ -15,7 +15,7 @@ func FindOrganization(view *state.View, in *api.ImportOrganization) (found *dire
 			return found, "reference_id", nil
 		}
 		if others := findMatchingOrganizations(view, in, true); len(others) > 0 {
-			return nil, "", rejectf("the ID belongs to organization %s, but %q refers to organization %s; correct one of them", found.Slug, in.KnownAs, others[0].Slug)
+			return nil, "", rejectf("the ID belongs to organization %s, but %q refers to organization %s; correct the ID or the name", found.Slug, in.KnownAs, others[0].Slug)
 		}
 		return found, "reference_id", nil
 	}

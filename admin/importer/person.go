@@ -111,7 +111,7 @@ func (p *Part) checkSameUser(user *directory.User, r *personRow) error {
 		}
 	}
 	if taken && other.ID != user.ID && !slices.Contains(user.Emails, r.UserNameKey) {
-		return rejectf("the ID belongs to %s, but the email address or user name belongs to another user", user.UserName)
+		return rejectf("the row's ID belongs to %s, but its email address or user name belongs to another user", user.UserName)
 	}
 	return nil
 }
@@ -161,7 +161,7 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 		// The user must sign in through an identity provider, even if that provider is not connected yet.
 		cmd.Source = directory.SourceJIT
 	case directory.EmailDomain(r.UserName) == "" || !slices.Equal(r.Emails, []string{r.UserNameKey}):
-		return nil, rejectf("the user could not sign in with this user name, which must match their only email address")
+		return nil, rejectf("the user would be unable to sign in; they must have exactly one email address, and their user name must match it")
 	}
 	err := p.apply(cmd)
 	user, _ := p.currentOrg().User(cmd.ID)
@@ -172,7 +172,7 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 func noteDifferences(user *directory.User, r *personRow, row *api.ImportOutcome) {
 	if r.ID != "" && r.ID != string(user.ID) {
 		addNote(row,
-			"applications will see a new sub claim because the ID is not a UUID, the ID is used by another organization, or the user already existed")
+			"applications will see a new sub claim for this user. The original ID is kept only for new users, and only if it is a UUID that no other organization uses")
 	}
 	switch {
 	case r.UserName == "" || user.Active == r.Active:

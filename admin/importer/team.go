@@ -69,7 +69,7 @@ func (p *Part) noteDuplicateName(id directory.TeamID, row *api.ImportOutcome) bo
 	duplicate := hasGroupTeam && manualTeam != ""
 	if duplicate {
 		addNote(row,
-			"two teams have this name, so users who are removed from the identity provider's group stay in the manually created team. Run 'domicile team delete %s %s', then import your table and the SCIM lists together", p.currentOrg().Record().Slug, manualTeam)
+			"two teams have this name. Users who are removed from the identity provider's group will remain in the manually created team. To fix this, run 'domicile team delete %s %s', then import your table and the SCIM lists together", p.currentOrg().Record().Slug, manualTeam)
 	}
 	return duplicate
 }
@@ -100,7 +100,7 @@ func (p *Part) findOrCreateTeam(in *api.ImportTeam, fields *command.GroupFields,
 		return teamIDsFromTeam(existing), nil
 	}
 	if fields.DisplayName == "" {
-		return teamIDs{}, rejectf("the team has no name, and no existing team has its ID")
+		return teamIDs{}, rejectf("the team name is missing, and no existing team has this ID")
 	}
 	for other := range access.IterateTeams(o, fields.DisplayNameKey) {
 		if other.Key != fields.DisplayNameKey {
@@ -132,7 +132,7 @@ func (p *Part) findOrCreateGroup(in *api.ImportTeam, fields *command.GroupFields
 	}
 	if !known {
 		if fields.DisplayName == "" {
-			return teamIDs{}, rejectf("the group has no name, and no existing group has its SCIM ID")
+			return teamIDs{}, rejectf("the group name is missing, and no existing group has this SCIM ID")
 		}
 		id, row.Outcome = directory.ResourceID(p.NewID()), api.ImportCreated
 		if err := p.apply(&command.CreateGroup{ID: id, Source: directory.SourceSCIM, GroupFields: *fields}); err != nil {
@@ -170,7 +170,7 @@ func (p *Part) addMember(group, member directory.ResourceID, row *api.ImportOutc
 	case o.IsMember(groupNumber, memberNumber):
 	case p.provisioning:
 		addNote(row,
-			"skipped a membership because the identity provider has started provisioning and now manages its groups' members")
+			"skipped a membership because the identity provider now manages group memberships through SCIM")
 	default:
 		p.applyOptional(&command.UpdateGroup{
 			ID: group, Mode: command.MembersDelta, Add: []directory.ResourceID{member},

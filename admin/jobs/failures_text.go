@@ -121,7 +121,7 @@ type advice struct {
 // adviceTable is searched in order, and the first match is used.
 var adviceTable = [...]advice{
 	{
-		409, "", "Another user or group in this organization has the same name. Check for duplicates in the identity provider. If the person was added by invitation, let the identity provider take over their account.",
+		409, "", "Another user or group in this organization has the same name. Check for duplicates in the identity provider. If the person was invited, convert their account so that the identity provider manages it.",
 	},
 	{400, "uniqueness", "Another resource has the same value. Check for duplicates in the identity provider."},
 	{400, "invalidValue", "Correct the value for the person or group in the identity provider, or fix the attribute mapping."},

@@ -147,7 +147,7 @@ func (c emailComposer) composeRegionEmails(m *directory.Message) (emails []mail.
 			Language: c.Language,
 			Subject:  c.Text("A region-wide webhook was stopped"),
 			Text: []string{
-				c.Text("The application responded with 410 Gone, so we no longer send it events."),
+				c.Text("The application responded with 410 Gone, so we stopped sending events to it."),
 				c.Text("If this is intended, delete the webhook. Otherwise, fix the application and restart the webhook. Delivery resumes where it left off."),
 			},
 			Facts: []mail.Fact{{Title: c.Text("When"), Text: c.FormatTime(fromLedgerTime(m.At))}},

@@ -144,11 +144,11 @@ var notices = [...]notice{
 		kind: directory.MessageSecret, to: ownerAudience, page: signInPage,
 		subject: "Renew the client secret for {organization} before {detail}",
 		summary: "The client secret or certificate that connects {organization} to {issuer} expires on {detail}. After that, no one will be able to sign in.",
-		advice:  "Create a new client secret at the identity provider and enter it in the console, or upload our latest certificate to the identity provider. The old secret or certificate keeps working in the meantime, so no one is locked out.",
+		advice:  "Create a new client secret at the identity provider and enter it in the console. If the connection uses a certificate, upload our latest certificate to the identity provider instead. The old one keeps working in the meantime.",
 	}, {
 		kind: directory.MessageConnection, detail: directory.DetailAlgorithmOffered, to: ownerAudience, page: signInPage,
 		subject: "{issuer} uses a new signing algorithm",
-		summary: "A sign-in to {organization} was refused because {issuer} used a new signing algorithm while still advertising the previous one.",
+		summary: "A sign-in to {organization} was refused because {issuer} used a new signing algorithm, although it still advertises the previous one.",
 		advice:  "Ask your identity provider’s administrator whether this change is intended. If it is, accept the new algorithm in the connection settings.",
 	}, {
 		kind: directory.MessageConnection, detail: directory.DetailAlgorithmChanged, to: ownerAudience, page: signInPage,
@@ -163,18 +163,18 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageLoss, to: ownerAndOperatorsAudience, page: lossPage,
 		subject: "Many people in {organization} have lost access",
-		summary: "So far, {detail} in {organization} have lost teams, roles, group memberships or their accounts.",
+		summary: "So far, {detail} in {organization} have lost their teams, roles, group memberships or accounts.",
 		advice:  "If this was a mistake, undo the change that caused it, either at the identity provider or in the group mappings. Owners can restore some or all of the lost access within 30 days.",
 	}, {
 		kind: directory.MessageWebhook, detail: directory.DetailGone, to: ownerAudience, page: webhookPage,
 		subject: "A webhook for {organization} was stopped",
-		summary: "The application responded with 410 Gone, so we no longer send it events about {organization}.",
+		summary: "The application responded with 410 Gone, so we stopped sending it events for {organization}.",
 		advice:  "If this is intended, delete the webhook. Otherwise, fix the application and restart the webhook. Delivery resumes where it left off.",
 	}, {
 		kind: directory.MessageWebhook, to: ownerAudience, page: webhookPage,
 		subject: "A webhook for {organization} is failing",
 		summary: "Delivery of an event has been failing for 15 minutes. Later events are on hold, except those that revoke a user’s access.",
-		advice:  "Check the responses and fix the application, or skip the event. We retry for two days.",
+		advice:  "Check the application’s responses and fix the problem, or skip the event. We keep retrying for two days.",
 	}, {
 		kind: directory.MessageSuspended, detail: directory.DetailResumed, to: ownerAudience, page: overviewPage,
 		subject: "{organization} is no longer suspended",
@@ -208,7 +208,7 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageBreakGlass, to: ownerAndBreakGlassAudience, page: peoplePage,
 		subject:   "Break-glass access to {organization} was used",
-		summary:   "{subject} signed in with break-glass access. The session lasts up to an hour and can be used only to change the sign-in settings.",
+		summary:   "{subject} signed in with break-glass access. The session lasts up to an hour and allows changes only to the sign-in settings.",
 		advice:    "If you did not expect this, end the session and replace that account’s passkeys and recovery codes.",
 		actorText: "You signed in with break-glass access. We notified the owner of {organization} and its other break-glass accounts. If this wasn’t you, contact the owner immediately.",
 	}, {
@@ -230,7 +230,7 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageDomain, detail: "lost", to: ownerAudience, page: domainsPage,
 		subject: "{organization} has lost the domain {subject}",
-		summary: "The DNS record has been missing for a week. People with an email address in this domain are no longer redirected to the identity provider for {organization}, and are no longer matched to their accounts by email address.",
+		summary: "The DNS record has been missing for a week. People with an email address in this domain are no longer redirected to the identity provider for {organization}. They are also no longer matched to their accounts by email address.",
 		advice:  "Restore the TXT record _domicile-challenge.{subject}, then verify the domain again.",
 	}, {
 		kind: directory.MessageCredentials, to: userAndOwnerAudience, page: peoplePage, listsChanges: true,
@@ -246,7 +246,7 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageRootEmailReverted, to: ownerAndOperatorsAudience,
 		subject: "Someone may have taken over the root account of {organization}",
-		summary: "The account’s email address was changed to {detail}, but someone at the previous address, {subject}, reported the change as unauthorized. We reset the email address to {subject} and deleted the account’s passkeys and recovery codes, so no one can sign in to the account.",
+		summary: "The account’s email address was changed to {detail}, but someone at {subject} reported the change as unauthorized. We reset the email address to {subject} and deleted the account’s passkeys and recovery codes. No one can currently sign in to the account.",
 		advice:  "The service operator should verify who owns {subject} and check the audit log for other changes. They can then run 'domicile credentials mail' to send a new enrollment link to that email address.",
 	},
 }

@@ -116,9 +116,9 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 		return conflictError("the organization already exists in this cluster as %s; if that is a test copy, delete it first", o.Record().Slug)
 	case x.Copy && tombstone.Arrived != 0 && created <= tombstone.Deleted:
 		// The test copy would overwrite the tombstone that is needed to restore the original.
-		return conflictError("this test copy was created before the original organization was deleted in this cluster; create a new copy")
+		return conflictError("this test copy is out of date because it was created before the original organization was deleted in this cluster; create a new copy")
 	case x.OfCopy && tombstone.Original && move.State != directory.MoveLeft:
-		return conflictError("the original organization was deleted in this cluster, and importing a test copy would prevent restoring it; use another cluster")
+		return conflictError("cannot import a test copy because the original organization was deleted in this cluster, and the copy would prevent restoring it; use another cluster")
 	case x.Copy:
 	case view.QuietSince() != 0:
 		return errQuiet

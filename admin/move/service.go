@@ -64,9 +64,9 @@ func (s *Service) parseDestination(d api.Destination) (directory.Cluster, error)
 	switch {
 	case keyErr != nil || d.Region == "" || d.Name == "" || d.Cluster == "" || hostOf(d.URL) == "" || hostOf(d.LoginURL) == "":
 		return c, directory.Errorf(directory.KindInvalid, "",
-			"invalid destination; pass the destination cluster's description without modifying it")
+			"invalid destination; pass the description exactly as the destination cluster returned it")
 	case d.Cluster == s.Identity.Cluster:
-		return c, conflictError("cannot move an organization to the cluster that it is already in")
+		return c, conflictError("the organization is already in the destination cluster")
 	}
 	return c, nil
 }

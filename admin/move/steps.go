@@ -93,7 +93,7 @@ func (s *Service) giveConsent(ctx context.Context, call api.Call, in api.MoveCon
 	}
 	if call.Authority != api.Owner || !strings.HasPrefix(origin, directory.ActorUserPrefix) {
 		return api.MoveStatus{}, directory.Errorf(directory.KindForbidden, "",
-			"consent must come from an organization owner or an API key created by an owner; the operator and the operator's API keys cannot give consent")
+			"only an organization owner or an API key created by an owner can consent to a move; the operator and the operator's API keys cannot")
 	}
 	return s.advanceMove(ctx, call, command.StepMove{To: directory.MoveConsented}, func(move *directory.Move) error {
 		if move.State > directory.MoveConsented || move.Other.Region.ID != in.Region {

@@ -293,7 +293,7 @@ func (r *recovery) takeUndoBackup(ctx context.Context, now *state.View) error {
 		saved, err := r.service.Backups.AddWithoutWaiting(ctx, r.service.Now(), r.service.Take)
 		if err != nil {
 			return directory.Errorf(directory.KindConflict, "without_undo",
-				"nothing was restored because the backup needed to undo this restore failed: %v", err)
+				"nothing was restored because the current state could not be backed up first: %v", err)
 		}
 		r.result.UndoBackup = saved.Name
 	}

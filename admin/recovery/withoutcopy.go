@@ -27,7 +27,7 @@ func checkBackupUsable(then orgView, t *directory.Tombstone) error {
 	beforeArrival := then.region.Timestamp() < t.Arrived || then.region.Timestamp() == t.Arrived && then.IsTestCopy()
 	if t.Deleted == 0 || then.region.Level() < command.Level7 || beforeArrival {
 		return directory.Errorf(directory.KindConflict, "backup",
-			"cannot restore a deleted organization from this backup because the record of users erased since then is incomplete; specify a newer backup")
+			"cannot restore the deleted organization from this backup because it may contain users who have since been erased; specify a newer backup")
 	}
 	return nil
 }
@@ -40,7 +40,7 @@ func applyTombstone(fork *state.State, o *state.Organization, t *directory.Tombs
 		d.unchanged[hash] = true
 	}
 	d.warnf("group memberships, user data, roles, teams and group mappings are restored from the backup and may be out of date. Check the roles, and start a full sync at the identity provider")
-	d.warnf("log entries written after the backup are lost, and pending invitations need a new link")
+	d.warnf("log entries written after the backup are lost, and pending invitations must be sent again")
 	root := o.Record().RootEmail
 	if fork.DropRevokedCredentials(o, t); root != o.Record().RootEmail {
 		d.warnf("the root user was replaced after the backup; set the new root user again")
@@ -103,10 +103,10 @@ func (d *draft) reconcileUsers() {
 		}
 	}
 	if added > 0 {
-		d.warnf("the restore omits users who were added after the backup (%d in total)", added)
+		d.warnf("users who were added after the backup are not restored (%d in total)", added)
 	}
 	if doubted > 0 {
-		d.warnf("some users (%d in total) are restored as deactivated because their email address may have changed or the identity provider may now manage them", doubted)
+		d.warnf("some users (%d in total) are restored as deactivated. Since the backup, their email addresses may have changed, or the identity provider may have started managing them", doubted)
 	}
 }
 
@@ -128,7 +128,7 @@ func (d *draft) endRestoredAccess(user *directory.User) {
 	ended := d.o.RemoveMembershipsRestoredFrom(0, user.Number)
 	if d.fork.DropRestoredGrants(d.o, 0, user.Number, func(*directory.Grant) bool { return true }) || ended {
 		d.fork.DropStaleOverrides(d.o, user.Number)
-		d.warnf("access that had been temporarily restored has ended")
+		d.warnf("users no longer have the temporary access that they were given after a loss of access")
 	}
 }
 
@@ -169,7 +169,7 @@ func (d *draft) reconcileSettings() {
 			return removed
 		})
 	} else {
-		d.warnf("settings and domains may have changed since the backup. As a precaution, attributes are withheld from applications, and single sign-on is required if the organization has a connection")
+		d.warnf("settings and domains may have changed since the backup. As a precaution, attributes are withheld from applications. If the organization has a connection, single sign-on is also required")
 		org.SignIn.RequireSSO = org.SignIn.RequireSSO || len(slices.Collect(d.o.Connections())) > 0
 		org.Withheld = withholdAll(org.Withheld, slices.Concat(d.now.Recipients(org.ID), d.fork.Recipients(org.ID)))
 	}

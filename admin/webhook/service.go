@@ -267,7 +267,7 @@ func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookRepla
 	return s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
 		if in.Skip == (in.After != "") {
 			return nil, directory.Errorf(directory.KindInvalid, "after",
-				"cannot both resume after an event and skip the rejected event; choose one")
+				"specify exactly one of \"after\" and \"skip\"")
 		}
 		if in.Skip && w.Failing == 0 {
 			return nil, directory.Errorf(directory.KindConflict, "skip", "there is no rejected event to skip")

@@ -250,7 +250,7 @@ func (c *Cluster) WaitIdle() {
 	c.t.Helper()
 	c.WaitReady()
 	for _, i := range c.Running() {
-		Eventually(c.t, c.nodes[i].name+" has the highest level and knows all members", func() bool {
+		Eventually(c.t, c.nodes[i].name+" is at the highest level and knows about all other nodes", func() bool {
 			view, err := c.Node(i).View(c.t.Context(), state.Local())
 			return err == nil && view.Level() == command.MaxLevel &&
 				len(slices.Collect(view.KnownNodes())) == len(c.Node(i).Members())

@@ -85,7 +85,7 @@ func isCertificateRejection(err error) bool {
 // newRejectionError returns an error that lists the possible reasons why a peer rejected this node's certificate. The
 // TLS alert does not include the reason.
 func newRejectionError(peer string) error {
-	return fmt.Errorf("%s rejected this node's certificate. The certificate is revoked, expired, or signed by a CA that is missing from the peer's ca.pem. To fix this, %s", peer, seal.RenewAdvice)
+	return fmt.Errorf("%s rejected this node's certificate as revoked, expired, or signed by an unknown CA. To fix this, %s", peer, seal.RenewAdvice)
 }
 
 // checkCredentials reloads this node's certificate, key and CA files, and logs an error if they cannot be used.

@@ -44,7 +44,7 @@ var (
 	errWrongNode = errors.New("the caller expected a different node at this address")
 	// errOldIncarnation is returned when a peer tries to reach a previous incarnation of this node. A node gets a new
 	// incarnation whenever its data directory is replaced.
-	errOldIncarnation = errors.New("the caller expected a previous incarnation of this node")
+	errOldIncarnation = errors.New("the caller used an outdated ID for this node")
 )
 
 // Conn is an accepted connection. From identifies the caller, based on its certificate and its hello message.

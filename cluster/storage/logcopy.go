@@ -115,7 +115,7 @@ func rewriteLog(ctx context.Context, file *logFile, config Config) error {
 		}
 		if time.Since(lastLogged) > progressInterval {
 			last, _ := c.from.LastIndex()
-			config.Logger.Info("resealing the log with the active key is still in progress", "entry", c.next, "last", last)
+			config.Logger.Info("still re-encrypting the log with the active key", "entry", c.next, "last", last)
 			lastLogged = time.Now()
 		}
 	}

@@ -138,7 +138,7 @@ func createNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 // contains a log or an interrupted restore.
 func checkNewDirectory(dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, restoringFile)); err == nil {
-		return errors.New("a restore of this directory was interrupted. The directory may hold the only copy of the region's data. Run 'domicile restore --from-data' to repeat the restore")
+		return errors.New("a restore was interrupted, and this directory may hold the only copy of the region's data. Run 'domicile restore --from-data' to repeat the restore")
 	}
 	if _, err := os.Stat(filepath.Join(dir, boltFile)); err == nil {
 		return fmt.Errorf("the directory contains a log (%s) from an unknown node. Restore %s from a copy, or empty the directory and let this node rejoin the cluster",

@@ -115,7 +115,7 @@ func (r *resealer) watchKeyring(ctx context.Context, stable raft.StableStore) {
 }
 
 func (r *resealer) logFailure(err error) {
-	r.config.Logger.Warn("cannot reseal the disk with the active key; older keys are still needed until a retry succeeds", "error", err)
+	r.config.Logger.Warn("cannot re-encrypt the stored data with the active key; keep the older keys until a retry succeeds", "error", err)
 }
 
 // reseal starts using the node's active key for new writes, and rewrites all data that is sealed with other keys.
@@ -124,7 +124,7 @@ func (r *resealer) reseal(ctx context.Context, stable raft.StableStore) error {
 	r.soleKey.Store("")
 	next := r.nodeRing.Clone()
 	if current := r.config.Keyring.ActiveID(); !slices.Contains(next.IDs(), current) {
-		return fmt.Errorf("the disk is sealed with key %s, which is missing from the keyring", current)
+		return fmt.Errorf("the stored data is encrypted with key %s, which is missing from the keyring", current)
 	}
 	if err := stable.Set([]byte(sealedWithKey), []byte(severalKeys)); err != nil {
 		return err
@@ -134,7 +134,7 @@ func (r *resealer) reseal(ctx context.Context, stable raft.StableStore) error {
 	r.config.Keyring.Replace(next)
 	r.log.mu.Unlock()
 
-	r.config.Logger.Info("sealing the log and the snapshots with the active key", "key", next.ActiveID())
+	r.config.Logger.Info("re-encrypting the log and snapshots with the active key", "key", next.ActiveID())
 	if err := r.resealSnapshots(ctx); err != nil {
 		return fmt.Errorf("reseal snapshots: %w", err)
 	}
@@ -144,7 +144,7 @@ func (r *resealer) reseal(ctx context.Context, stable raft.StableStore) error {
 	if err := r.recordSoleKey(stable, next.ActiveID()); err != nil {
 		return err
 	}
-	r.config.Logger.Info("sealed the log and the snapshots with the active key", "key", next.ActiveID(), "took",
+	r.config.Logger.Info("re-encrypted the log and snapshots with the active key", "key", next.ActiveID(), "took",
 		time.Since(start))
 	return nil
 }

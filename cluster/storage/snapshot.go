@@ -161,7 +161,7 @@ func (s *sealedSnapshots) unseal(meta *raft.SnapshotMeta, file io.Reader) (plain
 		return nil, 0, err
 	}
 	if !bytes.Equal(line, s.labelLine(meta.Index, meta.Term)) {
-		return nil, 0, fmt.Errorf("%w: the snapshot's label specifies entry %d in term %d, but meta.json specifies entry %d in term %d",
+		return nil, 0, fmt.Errorf("%w: the snapshot's header specifies entry %d in term %d, but meta.json specifies entry %d in term %d",
 			seal.ErrNotAuthentic, found.Index, found.Term, meta.Index, meta.Term)
 	}
 	size, ok := plainSize(meta.Size - int64(len(line)))
@@ -198,7 +198,7 @@ func (s *sealedSnapshots) readNewest(restore func(io.Reader) error) (*raft.Snaps
 	restoreErr := restore(plain)
 	_, err = io.Copy(io.Discard, plain)
 	if err := errors.Join(err, plain.Close()); err != nil {
-		return nil, fmt.Errorf("the newest snapshot cannot be used: cannot open snapshot %s: %w. %s", newest, err, advice)
+		return nil, fmt.Errorf("the newest snapshot (%s) cannot be opened: %w. %s", newest, err, advice)
 	}
 	if restoreErr != nil { // the file is intact, but its content was rejected
 		return nil, fmt.Errorf("the newest snapshot %s cannot be restored: %w", newest, restoreErr)

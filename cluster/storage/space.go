@@ -113,7 +113,7 @@ func (s Settings) MinFreeBytes(total uint64) uint64 {
 func (s Settings) checkFreeSpace(dir string, size int64) error {
 	free, total, err := s.DiskSpace(dir)
 	if need := s.MinFreeBytes(total) + uint64(max(size, 0)); err == nil && free < need {
-		return fmt.Errorf("resealing requires %d MiB of free space on the disk that holds %s. Free up space or expand the disk",
+		return fmt.Errorf("re-encryption requires %d MiB of free space on the disk that holds %s. Free up space or expand the disk",
 			need>>20+1, dir)
 	}
 	return nil // spaceMonitor logs measurement errors

@@ -64,7 +64,7 @@ func newPKINodeCommand(out *cli.Output) *cobra.Command {
 			return out.PrintResult(cmd.OutOrStdout(), "node %s: wrote %s.pem and %s.key to %s", node, node, node, dir)
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", ".", "directory to read ca.pem and ca.key from and write the new files to")
+	cmd.Flags().StringVar(&dir, "dir", ".", "directory that contains ca.pem and ca.key; the new files are written there")
 	cmd.Flags().StringVar(&node, "node", "", "node name, unique in the region, for example us-1")
 	cli.StringsVar(cmd.Flags(), &hosts, "host", "word",
 		"host name or IP address that other nodes use to reach this node (repeatable)")

@@ -60,7 +60,7 @@ type DecodedEntry struct {
 // DecodeEntry decodes an entry that was encoded by Entry.Encode.
 func DecodeEntry(data []byte) (DecodedEntry, error) {
 	if len(data) == 0 || data[0] != entryFormat {
-		return DecodedEntry{}, fmt.Errorf("%w: entry format is not %d", wire.ErrMalformed, entryFormat)
+		return DecodedEntry{}, fmt.Errorf("%w: unsupported entry format, expected %d", wire.ErrMalformed, entryFormat)
 	}
 	r := wire.NewReader(unsafe.String(unsafe.SliceData(data), len(data))[1:]) // safe because the result does not reference data
 	e := DecodedEntry{Region: strings.Clone(r.Text()), Cluster: strings.Clone(r.Text()), At: directory.Time(r.Int())}

@@ -137,7 +137,7 @@ func TestEntry_golden(t *testing.T) {
 }
 
 func TestResult_golden(t *testing.T) {
-	stale := directory.Errorf(directory.KindStale, "version", "the resource is at version %d, not %d", 2, 1)
+	stale := directory.Errorf(directory.KindStale, "version", "the resource is at version %d (expected %d)", 2, 1)
 	stale.RetryAfter = time.Second
 	results := map[string]command.Result{
 		"result":       {Seq: 300, Version: 299, Changed: true, Created: start, Modified: start + 1},

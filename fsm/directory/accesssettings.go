@@ -141,7 +141,7 @@ func (r *AccessRules) validate(mode string, ownerByGroup bool) error {
 	}
 	if max(len(r.Roles), len(r.Teams)) > MaxGroupMappings {
 		return Errorf(KindTooLarge, field("roles"),
-			"role mappings and team mappings are limited to %d each", MaxGroupMappings)
+			"there can be at most %d role mappings, and the same limit applies to team mappings", MaxGroupMappings)
 	}
 	for _, mapping := range r.Roles {
 		if mapping.Role == RoleOwner && !ownerByGroup {

@@ -113,7 +113,7 @@ func validateRedirectLimits(field string, uris ...string) error {
 	}
 	for _, uri := range uris {
 		if len(uri) > maxRedirectLength {
-			return Errorf(KindInvalid, field, "the URI or IP address must be at most %d characters", maxRedirectLength)
+			return Errorf(KindInvalid, field, "the value must be at most %d characters", maxRedirectLength)
 		}
 	}
 	return nil

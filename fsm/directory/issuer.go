@@ -27,7 +27,7 @@ func CheckAuthority(authority string) error {
 	}
 	if strings.ContainsAny(authority, "{}") || strings.Contains(strings.ToLower(authority), "%7b") {
 		return Errorf(KindInvalid, "issuer",
-			"an issuer with a tenant placeholder would accept accounts from any tenant. Use the URL that contains your own tenant ID")
+			"the issuer must not contain a placeholder, because it would accept accounts from any tenant. Use the URL with your own tenant ID")
 	}
 	if idp.ByIssuer(authority).ID != "entra" {
 		return nil

@@ -96,7 +96,7 @@ func (w *Webhook) Validate() error {
 	case w.Name == "" || len(w.Name) > maxNameLength:
 		return Errorf(KindInvalid, "name", "%s must be 1 to %d characters long", "name", maxNameLength)
 	case !strings.HasPrefix(w.URL, "https://") && !strings.HasPrefix(w.URL, "http://") || len(w.URL) > maxWebhookURL:
-		return Errorf(KindInvalid, "url", "the URL must start with https and be at most %d characters", maxWebhookURL)
+		return Errorf(KindInvalid, "url", "the URL must use https and be at most %d characters long", maxWebhookURL)
 	case len(w.Types) > maxWebhookTypes:
 		return Errorf(KindTooLarge, "types", "at most %d event types are allowed", maxWebhookTypes)
 	}

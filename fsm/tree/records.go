@@ -213,14 +213,14 @@ func CheckRecords[T any](r *Records[T]) error {
 		keys := r.keysOf(record)
 		counts[keys.Source]++
 		if row, ok := r.order.Get(orderRow[T]{source: keys.Source, number: keys.Number}); !ok || row.active != keys.Active {
-			return fmt.Errorf("order index: missing entry or stale active flag for %s", keys.ID)
+			return fmt.Errorf("the order index has a missing entry or a stale active flag for %s", keys.ID)
 		}
 		if found, ok := r.ByID(keys.ID); !ok || found != record {
-			return fmt.Errorf("ID index: missing or stale record for %s", keys.ID)
+			return fmt.Errorf("the ID index has a missing or stale record for %s", keys.ID)
 		}
 	}
 	if counts != r.counts || r.ids.Len() != r.order.Len() {
-		return fmt.Errorf("counts by source are %v, but a scan found %v; ID index has %d entries, order index has %d",
+		return fmt.Errorf("inconsistent record counts: %v stored, %v scanned, %d in the ID index, %d in the order index",
 			r.counts, counts, r.ids.Len(), r.order.Len())
 	}
 	return nil

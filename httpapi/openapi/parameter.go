@@ -28,7 +28,7 @@ func PathID(c *gin.Context, name string) (string, error) {
 // is not valid.
 func checkPathName(name string, valid bool) (string, error) {
 	if !valid {
-		return "", directory.Errorf(directory.KindNotFound, "", "no resource found with this name")
+		return "", directory.Errorf(directory.KindNotFound, "", "no resource with this name exists")
 	}
 	return name, nil
 }

@@ -312,7 +312,7 @@ func (checker *validator) validateStringList(s *Schema, field string) error {
 func (checker *validator) validateString(s *Schema, input, field string, multiple bool) []string {
 	if s.WriteOnly && new(api.Secret).UnmarshalText([]byte(input)) != nil {
 		checker.addError(field,
-			"%s contains a redacted value. Send the actual secret, or omit the field to keep the current secret",
+			"%s contains a redacted placeholder. Send the actual secret, or omit the field to keep the current one",
 			fieldLabel(field))
 		return nil
 	}

@@ -93,7 +93,7 @@ var unreachableFromForms = []string{
 	"a schema must be at most %d bytes",
 	"auth_method must be client_secret_basic, client_secret_post or private_key_jwt",
 	"delete_policy must be delete or deactivate",
-	"expires_at must not be later than the calling API key's expiration time",
+	"expires_at must not be later than the expiration time of the API key used for this request",
 	"ID %s is already used by another user or group",
 	"id must be %q to match the URL",
 	"id must be a URN of at most %d characters",

@@ -134,7 +134,7 @@ func (o *overviewData) checkConnection(req *Request, c *connectionDetails) {
 	}
 	if c.Refused {
 		o.Warnings = append(o.Warnings, Warning{
-			"%s rejects the new client secret. Enter the correct secret before the old one expires.", c.Name, pageURL,
+			"%s rejected the new client secret. Enter the correct secret before the old one expires.", c.Name, pageURL,
 		})
 	}
 	if c.Unused() {
@@ -253,7 +253,7 @@ func (o *overviewData) checkDirectorySync(req *Request) error {
 		sync.LastUsed != nil, req.URL("/directory-sync"),
 	})
 	if sync.SCIMPaused {
-		o.addWarning("Directory sync is paused. New people are not added, and people who leave are not removed.", req.URL("/directory-sync"))
+		o.addWarning("Directory sync is paused. People will not be added or removed until it is resumed.", req.URL("/directory-sync"))
 	}
 	if sync.SCIM != "active" {
 		return nil

@@ -133,7 +133,7 @@ func withOwnerConfirmation(action Action) Action {
 
 var handOverPrompt = confirmPrompt{
 	Title: "Hand over to the identity provider?", Button: "Hand over",
-	Text: "The selected people will sign in through your identity provider instead of using a passkey or an emailed code. Anyone who has no account there will lose access. You will be able to change their names, email addresses and groups only in your identity provider. You can undo this.",
+	Text: "The selected people will sign in through your identity provider instead of using a passkey or an emailed code. Anyone without an account there will lose access. Their names, email addresses and groups will be managed by your identity provider and cannot be edited here. You can undo this.",
 }
 
 // convertUsersAction returns an action that switches the selected users between manual management and management by the

@@ -33,7 +33,7 @@ var signInChecks = []struct {
 		"exchange_refused":      "Your identity provider refused to complete the sign-in. Check that the correct redirect URI is registered there.",
 		"client_secret_refused": "Your identity provider rejected the client secret. Enter the correct secret, or choose another authentication method.",
 		"client_secret_expired": "The client secret has expired. Create a new one at your identity provider, and enter it here.",
-		"code_spent":            "The connection has two client secrets, and your identity provider rejected the one that was tried first. Try again. Once sign-in works, remove the old secret.",
+		"code_spent":            "Your identity provider rejected one of the connection’s two client secrets. Try again, and remove the old secret once sign-in works.",
 		"no_signing_key":        "The region has no signing key yet. Try again in a minute.",
 	}},
 	{"The ID token is valid", map[string]string{
@@ -55,7 +55,7 @@ var signInChecks = []struct {
 		"newcomer_taken":    "Another person already has this user name or email address.",
 		"newcomer_email":    "Your identity provider did not confirm that the email address is verified.",
 		"newcomer_domain":   "The email address does not belong to any of this connection’s verified domains.",
-		"newcomer_reserved": "Break-glass accounts and the root user sign in with a code or passkey, not through the identity provider. If someone else needs the root user’s email address, the root user must switch to a different one first. The root user can do this at /account/keys or by contacting the operator.",
+		"newcomer_reserved": "This email address is reserved for a break-glass account or the root user. These accounts sign in with a code or passkey, not through the identity provider. To make the root user’s email address available to someone else, change it at /account/keys or ask the operator to change it.",
 		"userinfo":          "Your identity provider did not send the person’s email address. Configure the identity provider to include the address in the ID token.",
 		"userinfo_subject":  "Your identity provider sent data about two different people.",
 	}},
@@ -64,7 +64,7 @@ var signInChecks = []struct {
 		"passkey_refused": wrongPasskey, "passkey_unknown": wrongPasskey,
 		"passkey_cloned":    "The passkey may have been copied. Remove it.",
 		"not_allowed":       "This email address is not allowed to sign in without the identity provider.",
-		"setup_link":        "The setup link has expired or was already used.",
+		"setup_link":        "The enrollment link has expired or was already used.",
 		"mail_limited":      "Too many codes were sent to this email address.",
 		"mail_unavailable":  "The code could not be sent.",
 		"challenge_missing": tookTooLong, "challenge_invalid": tookTooLong, "challenge_expired": tookTooLong,
@@ -74,7 +74,7 @@ var signInChecks = []struct {
 const (
 	suspendedOrganization = "The service operator has suspended the organization."
 
-	tookTooLong  = "The sign-in took too long, or was started in another tab. You don’t need to do anything."
+	tookTooLong  = "The sign-in timed out or was started in another tab. No action is needed on your part."
 	notVerified  = "The response from your identity provider could not be verified. Check the token settings at your identity provider."
 	wrongCode    = "The code was incorrect."
 	wrongPasskey = "The passkey was not accepted."
@@ -87,7 +87,7 @@ func explainRefusal(reason string) string {
 			return explanation
 		}
 	}
-	return "An error occurred on our side. The service operator can use the reference to look up the error."
+	return "An internal error occurred. The service operator can look it up by its reference."
 }
 
 // isTransientRefusal reports whether a refusal can be resolved without an administrator. For example, the user may have

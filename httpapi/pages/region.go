@@ -118,7 +118,7 @@ func transferLeadership(req *Request) (Result, error) {
 
 var confirmRemoveNode = confirmPrompt{
 	Title: "Remove %s permanently?", Button: "Remove permanently",
-	Text: "If the node is restarting or can be repaired, do not remove it. It will rejoin automatically. A removed node cannot join again until you allow it.",
+	Text: "Do not remove a node that is restarting or can be repaired, because it will rejoin automatically. A removed node cannot rejoin until you allow it.",
 }
 
 var confirmEndQuiet = confirmPrompt{
@@ -138,7 +138,7 @@ func leaveQuietMode(req *Request) (Result, error) {
 
 func allowNodeToRejoin(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.AllowMember, api.None{}, req.Form.Get("id"))
-	return Result{Text: "%s can join again with an empty data directory.", Args: []any{req.Form.Get("id")}}, err
+	return Result{Text: "%s can now rejoin the region. It must start with an empty data directory.", Args: []any{req.Form.Get("id")}}, err
 }
 
 func removeNode(req *Request) (Result, error) {

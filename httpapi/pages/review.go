@@ -138,7 +138,7 @@ func applyMappings(req *Request) (Result, error) {
 	lose, _ := strconv.Atoi(req.Form.Get("lose"))
 	if lose > 0 && req.Form.Get("losing") != strconv.Itoa(lose) {
 		return Result{}, directory.Errorf(directory.KindInvalid, "losing",
-			"to confirm, enter %d, the number of people who will lose access", lose)
+			"enter %d to confirm the number of people who will lose access", lose)
 	}
 	before, err := runOp(req, api.Do.GetAccess, api.None{})
 	if err != nil {

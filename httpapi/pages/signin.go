@@ -24,7 +24,7 @@ var signInPages = []Page{
 				"connection"),
 			"mail-setup": sendEnrollmentLink,
 			"stop-requiring": buttonAction(api.Do.StopRequiringSSO, Result{
-				Text: "Invited people can once again sign in with an emailed code or a passkey.",
+				Text: "Invited users can once again sign in with an emailed code or a passkey.",
 			}),
 			"test": testConnection, "disable": confirmDisableConnection, "disable-now": disableConnection,
 			"enable": buttonAction(api.Do.EnableConnection, Result{Text: "The connection was re-enabled."}, "connection"),
@@ -267,7 +267,7 @@ func replaceSecret(req *Request) (Result, error) {
 	changed, err := runForm(req, api.Do.RotateSecret, req.Form, req.Form.Get("connection"))
 	if changed.Refused {
 		return Result{
-			Text: "Your identity provider rejected the new secret. The old one still works. Enter a different secret, or wait until your identity provider activates the new one.",
+			Text: "Your identity provider rejected the new secret, but the old one still works. Enter a different secret, or wait for the new one to become active.",
 		}, err
 	}
 	return Result{Text: "The new secret is now in use. The old one remains valid until you remove it."}, err
@@ -417,7 +417,7 @@ func editConnectionRequest(req *Request) (Result, error) {
 		return Result{}, err
 	}
 	_, err = runForm(req, api.Do.EditConnectionRequest, mergeConnectionForm(req, data.(connectionRequestData).InitialValues), req.ID)
-	return Result{Text: "Saved. The request is now back in draft."}, err
+	return Result{Text: "Saved. The request is now a draft again."}, err
 }
 
 func checkConnectionRequest(req *Request) (Result, error) {
@@ -456,7 +456,7 @@ func activateConnectionRequest(req *Request) (Result, error) {
 	switch {
 	case request.Refused:
 		return Result{
-			Text: "The connection is enabled, but your identity provider rejected the client ID or secret. Check both at your identity provider.",
+			Text: "The connection is enabled, but your identity provider rejected the client ID or secret. Check both values in your identity provider’s settings.",
 		}, err
 	case missing != "":
 		return Result{
@@ -464,7 +464,7 @@ func activateConnectionRequest(req *Request) (Result, error) {
 		}, err
 	case shadowedBy != "":
 		return Result{
-			Text: "The connection is enabled but not in use, because all your domains are assigned to %s. Choose the domains for this connection.", Args: []any{shadowedBy},
+			Text: "The connection is enabled, but no one is using it because all your domains are assigned to %s. Choose which domains should use this connection.", Args: []any{shadowedBy},
 		}, err
 	default:
 		return Result{Text: "Single sign-on is enabled. People now sign in through your identity provider."}, err

@@ -22,7 +22,7 @@ func LocalSignInPage(refusal *local.Refusal) Page {
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneNotice, Heading: "You were not signed in",
 			Text:   "Your sign-in method is invalid or no longer accepted.",
-			Advice: "Try another method. If you think this is a mistake, contact an owner of your organization with the reference below.",
+			Advice: "Try another method. If you think this is a mistake, contact an owner of your organization and give them the reference below.",
 			Action: "Start again",
 		}}
 	case local.ClassSuspended:
@@ -50,7 +50,7 @@ func LocalSignInPage(refusal *local.Refusal) Page {
 	case local.ClassEmail:
 		return Page{http.StatusServiceUnavailable, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "We cannot send a code right now",
-			Text:   "Our mail server is not responding. The problem is not with the details you entered.",
+			Text:   "Our mail server is not responding. There is nothing wrong with the details you entered.",
 			Advice: "Try again in a few minutes, or use a passkey if you have one.", Action: "Start again",
 		}}
 	case local.ClassUnavailable:

@@ -24,14 +24,14 @@ func SignInPage(refusal *oidc.Refusal) Page {
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneNotice, Heading: "Your plan does not include single sign-on",
 			Text:   "Your organization’s plan does not include sign-in through an identity provider.",
-			Advice: "Contact an owner of your organization with the reference below.",
+			Advice: "Contact an owner of your organization and give them the reference below.",
 			Action: "Back to sign-in",
 		}}
 	case refusal.Reason == oidc.ReasonProviderAccount:
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneNotice, Heading: "Your identity provider refused the sign-in",
 			Text:   "Your account at the identity provider may be blocked, or your organization’s policies may not allow this sign-in.",
-			Advice: "Contact your administrator with the reference below.",
+			Advice: "Contact your administrator and give them the reference below.",
 			Action: "Try again",
 		}}
 	case refusal.Reason == oidc.ReasonProviderConsent:
@@ -45,7 +45,7 @@ func SignInPage(refusal *oidc.Refusal) Page {
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "Your administrator must fix single sign-on",
 			Text:   "Your identity provider rejected our client secret. The secret was replaced or has expired.",
-			Advice: "Contact your administrator with the reference below.",
+			Advice: "Contact your administrator and give them the reference below.",
 			Action: "Try again",
 		}}
 	case refusal.Provider == "access_denied" && refusal.Reason == oidc.ReasonProviderRefused:
@@ -59,7 +59,7 @@ func SignInPage(refusal *oidc.Refusal) Page {
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "Your identity provider could not sign you in",
 			Text:   "Your identity provider responded with an error.",
-			Advice: "Try again in a moment. If the problem persists, contact your administrator with the reference below.",
+			Advice: "Try again in a moment. If the problem persists, contact your administrator and give them the reference below.",
 			Action: "Try again",
 		}}
 	case refusal.Reason == oidc.ReasonNoCookies:
@@ -68,7 +68,7 @@ func SignInPage(refusal *oidc.Refusal) Page {
 		return Page{http.StatusServiceUnavailable, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "Your identity provider is not responding",
 			Text:   "We could not reach your organization’s identity provider.",
-			Advice: "Try again in a moment. If the problem persists, contact your administrator with the reference below.",
+			Advice: "Try again in a moment. If the problem persists, contact your administrator and give them the reference below.",
 			Action: "Try again",
 		}}
 	}
@@ -130,7 +130,7 @@ func pageForClass(class oidc.Class) Page {
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "We could not verify your identity provider’s response",
 			Text:   "You were not signed in. Your administrator may need to check the connection settings.",
-			Advice: "Try again. If the problem persists, contact your administrator with the reference below.",
+			Advice: "Try again. If the problem persists, contact your administrator and give them the reference below.",
 			Action: "Try again",
 		}}
 	case oidc.ClassNotProvisioned:

@@ -11,20 +11,20 @@ type AccessOperations struct {
 	GetAccess          Operation[None, Access]                        `call:"GET /organizations/:id/access" may:"administrator teams:read" doc:"Get an organization's group mappings"`
 	PreviewAccess      Operation[AccessTrial, AccessPreview]          `call:"POST /organizations/:id/access/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access if the group mappings were changed" is:"large" more:"This is a dry run. The list of users is paginated, but the counts cover all users."`
 	PutAccess          Operation[AccessChange, Access]                `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"large refuses=409" more:"Requires the digest returned by the preview. If the changes would now have a different effect, the request is rejected and the error includes a new preview."`
-	TakeOverGroups     Operation[TakeOver, Access]                    `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign deleted groups' mappings to new groups with the same names" more:"Use this if the identity provider deleted a group and re-created it without its externalId."`
+	TakeOverGroups     Operation[TakeOver, Access]                    `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign the mappings of deleted groups to new groups with the same names" more:"Use this if the identity provider deleted a group and re-created it without its externalId."`
 	ListAccessVersions Operation[None, AccessVersions]                `call:"GET /organizations/:id/access/versions" may:"administrator teams:read" doc:"List the previous versions of the group mappings, newest first" is:"refuses=404" more:"To restore a version, preview and apply it like any other change."`
 	ListGroups         Operation[GroupQuery, Groups]                  `call:"GET /organizations/:id/groups" may:"administrator teams:read" doc:"List the groups from the identity provider, with their teams and roles"`
-	DeleteGroup        Operation[None, None]                          `call:"DELETE /organizations/:id/groups/:group" may:"administrator teams:write" doc:"Delete a leftover group that an identity provider created" is:"refuses=409" more:"Allowed only while SCIM provisioning is disabled."`
+	DeleteGroup        Operation[None, None]                          `call:"DELETE /organizations/:id/groups/:group" may:"administrator teams:write" doc:"Delete a group left over from SCIM provisioning" is:"refuses=409" more:"Allowed only while SCIM provisioning is disabled."`
 	GetUserAccess      Operation[None, UserAccess]                    `call:"GET /organizations/:id/users/:user/access" may:"administrator teams:read" doc:"Get a user's roles and teams, with the reason for each"`
 	ExplainUserAccess  Operation[ExplanationQuery, AccessExplanation] `call:"GET /organizations/:id/users/:user/access/explanation" may:"administrator teams:read" doc:"Explain why a user does or does not have a role or team"`
-	ListRolesToGive    Operation[None, Roles]                         `call:"GET /organizations/:id/roles" may:"administrator teams:read" doc:"List the assignable roles, excluding owner and administrator"`
-	GiveRole           Operation[RoleGiven, UserAccess]               `call:"PUT /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Manually assign an organization role to a user" more:"The role is owner, administrator, or a role defined in the region. A user can be assigned either owner or administrator, but not both."`
+	ListRolesToGive    Operation[None, Roles]                         `call:"GET /organizations/:id/roles" may:"administrator teams:read" doc:"List the roles that can be assigned, other than owner and administrator"`
+	GiveRole           Operation[RoleGiven, UserAccess]               `call:"PUT /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Manually assign an organization role to a user" more:"The role must be owner, administrator, or a custom role defined in the region. A user can be assigned either owner or administrator, but not both."`
 	TakeRole           Operation[None, None]                          `call:"DELETE /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Remove a manually assigned role from a user"`
 }
 
 // AccessFields defines how the identity provider's groups are mapped to teams and roles.
 type AccessFields struct {
-	Mode         string       `json:"mode" is:"enum=auto|manual" doc:"In auto mode, a team is created for each group that matches the filter. In manual mode, you map groups to teams that you create. The inactive mode's mappings are kept but have no effect."`
+	Mode         string       `json:"mode" is:"enum=auto|manual" doc:"How groups are mapped to teams. In auto mode, a team is created for each group that matches the filter. In manual mode, you map groups to teams that you create. If you switch modes, the previous mode's mappings are kept but have no effect."`
 	OnHold       bool         `json:"waiting" doc:"Whether the group mappings are on hold. If true, groups are synced but grant no access. This is useful when you first connect an identity provider."`
 	OwnerByGroup bool         `json:"owner_by_group" label:"owner by group" doc:"Whether groups can grant the owner role."`
 	Auto         AutoAccess   `json:"auto"`
@@ -35,7 +35,7 @@ type AccessFields struct {
 // Guard holds the thresholds for the access loss alert, which is sent when the identity provider removes access from
 // many users.
 type Guard struct {
-	_ struct{} `is:"partial" doc:"Thresholds for the access loss alert. If the number of users who lose a group membership or their account within the time window exceeds both thresholds, the owners and the operator are notified by email. The changes are still applied, and the lost access can be restored."`
+	_ struct{} `is:"partial" doc:"Thresholds for the alert that is sent when many users lose access. The owners and the operator are emailed if both thresholds are exceeded within the time window. A user counts toward the thresholds if they lose their account or a group membership. The alert does not block the changes, but the lost access can be restored."`
 
 	People  int   `json:"people" is:"min=0 max=500000" doc:"The threshold as a number of users. Set to 0 to use the default of 10."`
 	Percent int   `json:"percent" is:"min=0 max=100" doc:"The threshold as a percentage of the users that the identity provider manages. Set to 0 to use the default of 10, or to 100 to disable the alert."`
@@ -65,14 +65,14 @@ type ManualAccess struct {
 type GroupRole struct {
 	Group string `json:"group" is:"required length=200 text=name" doc:"The ID or name of the group."`
 	Name  string `json:"group_name,omitempty" is:"length=200 text=name" doc:"The name of the group. For a deleted group, this is its last known name. The request is rejected if the name and the ID refer to different groups."`
-	Role  string `json:"role" is:"required length=63 text=slug" doc:"The role to grant: administrator, owner, or a role defined in the region."`
+	Role  string `json:"role" is:"required length=63 text=slug" doc:"The role to grant: administrator, owner, or a custom role defined in the region."`
 	GroupState
 }
 
 // GroupState indicates whether a mapped group still exists. It is used only in responses.
 type GroupState struct {
 	GroupDeleted  bool   `json:"group_gone,omitempty" doc:"Whether the identity provider deleted the group, in which case the mapping has no effect. Ignored in requests."`
-	ReplacementID string `json:"group_now,omitempty" is:"length=128 text=exact" doc:"The ID of a group that can replace the deleted group in the mappings. Set only if exactly one existing group has the deleted group's name. Ignored in requests."`
+	ReplacementID string `json:"group_now,omitempty" is:"length=128 text=exact" doc:"The ID of a suggested replacement for the deleted group. Set only if exactly one existing group has the same name. Ignored in requests."`
 }
 
 // GroupTeam maps a group to a team.
@@ -87,18 +87,18 @@ type GroupTeam struct {
 
 // TakeOver is a request to transfer the mappings of deleted groups to new groups with the same names.
 type TakeOver struct {
-	Groups []string `json:"groups" is:"items=1000 length=200 text=name" doc:"The IDs or former names of the deleted groups, as they appear in the mappings. If empty, the request applies to every deleted group whose name matches exactly one existing group."`
+	Groups []string `json:"groups" is:"items=1000 length=200 text=name" doc:"The deleted groups whose mappings should be transferred, by ID or last known name. If empty, defaults to every deleted group whose name matches exactly one existing group."`
 }
 
 // Conversion lists the invited users whom the identity provider will manage once the new group mappings are applied.
 type Conversion struct {
-	Convert []string `json:"convert" is:"items=3000 length=128 text=word" doc:"The IDs of invited users that the identity provider should manage after this change. Typically, these are the users that the preview lists as collisions."`
+	Convert []string `json:"convert" is:"items=3000 length=128 text=word" doc:"The IDs of invited users that the identity provider should manage after this change. These usually come from the preview's collisions field."`
 }
 
 // AccessChange is a request to apply previewed group mappings.
 type AccessChange struct {
 	AccessFields
-	Confirm string `json:"confirm" is:"enum=administrator|owner" doc:"Confirms the new default role. If the change gives every user a role higher than member, an owner must set this field to that role."`
+	Confirm string `json:"confirm" is:"enum=administrator|owner" doc:"The new default role, repeated as confirmation. Required if the change raises the default role to administrator or owner. The caller must be allowed to change owners."`
 	Conversion
 	Version uint64 `json:"version" is:"max=9007199254740992" doc:"The version of the mappings that you last read. If it is not the current version, the request fails with 412. If omitted or 0, the mappings are replaced unconditionally."`
 	Preview string `json:"preview" is:"length=64 text=word" doc:"The digest of the preview that you reviewed. If the changes would now have a different effect, the request fails with 409 and the error includes a new preview."`
@@ -134,7 +134,7 @@ type AccessPreview struct {
 
 	WarningMessages []message.Message `json:"-"` // the same warnings as in Warnings, in a form that can be translated
 
-	Collisions []Collision `json:"collisions" doc:"Users that the identity provider could not create because they had already been invited. When you apply the mappings, you can let the identity provider manage these users."`
+	Collisions []Collision `json:"collisions" doc:"Users that the identity provider could not provision because they had already been invited. To let the identity provider manage them, list them in the convert field when you apply the mappings."`
 
 	Teams []TeamChange   `json:"teams" doc:"The teams that would be created or removed, or whose members would change. Only the first 1,000 are listed, sorted by name."`
 	Roles []RoleChange   `json:"roles"`
@@ -147,7 +147,7 @@ type AccessPreview struct {
 type Collision struct {
 	ID        string    `json:"id"`
 	UserName  string    `json:"user_name"`
-	At        time.Time `json:"at" doc:"When the identity provider's request was last rejected."`
+	At        time.Time `json:"at" doc:"When the identity provider last tried and failed to create this user."`
 	Converted bool      `json:"converted,omitempty" doc:"Whether the identity provider will manage the user after this change."`
 }
 
@@ -155,7 +155,7 @@ type Collision struct {
 type TeamChange struct {
 	ID     string `json:"id"`
 	Name   string `json:"name"`
-	Change string `json:"change,omitempty" is:"enum=new|gone" doc:"Set if the team would be created or removed."`
+	Change string `json:"change,omitempty" is:"enum=new|gone" doc:"Set to 'new' if the team would be created, or to 'gone' if it would be removed."`
 	Gain   int    `json:"gain"`
 	Lose   int    `json:"lose"`
 }
@@ -178,7 +178,7 @@ type PersonChange struct {
 // UserAccess lists a user's roles and teams, with the reasons for each.
 type UserAccess struct {
 	Role    string       `json:"role" doc:"The user's built-in role: owner, administrator or member. Empty if the user is deactivated."`
-	Roles   []string     `json:"roles" doc:"The user's additional roles, which are defined in the region."`
+	Roles   []string     `json:"roles" doc:"The user's custom roles, which are defined in the region."`
 	Reasons []Reason     `json:"why,omitempty" label:"-"`
 	Teams   []UserInTeam `json:"teams"`
 
@@ -187,12 +187,12 @@ type UserAccess struct {
 
 // ExplanationQuery selects the role or team to explain.
 type ExplanationQuery struct {
-	Target string `json:"of" is:"required text=name" doc:"A role ID, or the ID or name of a team. Roles are matched first."`
+	Target string `json:"of" is:"required text=name" doc:"The role (by ID) or team (by ID or name) to explain. If both a role and a team match, the role is used."`
 }
 
 // AccessExplanation explains why a user does or does not have a role or team membership.
 type AccessExplanation struct {
-	Outcome  string     `json:"outcome" is:"enum=has|unknown|filtered|deactivated|unmapped|waiting|not_provisioned|not_in_group" doc:"The result of the check. The first value that applies is returned. 'has' means that the user has the role or team. 'filtered' means that the user is in a group with the requested name, but the filter excludes the group, so it has no team. 'unknown' means that no such role or team exists. 'deactivated' means that the user is deactivated. 'unmapped' means that no group is mapped to the role or team. 'waiting' means that the group mappings are on hold. 'not_provisioned' means that groups do not apply to the user. 'not_in_group' means that the user is not in any of the mapped groups."`
+	Outcome  string     `json:"outcome" is:"enum=has|unknown|filtered|deactivated|unmapped|waiting|not_provisioned|not_in_group" doc:"The result of the check. If several values apply, the first one listed here is returned. 'has' means that the user has the role or is in the team. 'filtered' means that the user is in a group with the requested name, but the filter excludes that group. 'unknown' means that no such role or team exists. 'deactivated' means that the user is deactivated. 'unmapped' means that no group is mapped to the role or team. 'waiting' means that the group mappings are on hold. 'not_provisioned' means that the mappings do not apply because the user was not provisioned through SCIM. 'not_in_group' means that the user is not in any of the mapped groups."`
 	UserName string     `json:"user_name"`
 	Role     string     `json:"role,omitempty" doc:"The requested role."`
 	TeamName string     `json:"team_name,omitempty" doc:"The name of the requested team."`
@@ -204,7 +204,7 @@ type AccessExplanation struct {
 type GroupWithoutTeam struct {
 	UserGroup
 	Filter   string `json:"filter"`
-	Formerly string `json:"formerly,omitempty" doc:"The previous name of the group and its team. Set if the user lost the team membership when the group was renamed."`
+	Formerly string `json:"formerly,omitempty" doc:"The group's previous name. Set only if renaming the group removed the user from its team."`
 }
 
 // UserInTeam is a user's membership in a team.
@@ -221,9 +221,9 @@ type Reason struct {
 	Role     string     `json:"role"`
 	Group    *UserGroup `json:"group,omitempty"`
 	Restored bool       `json:"restored,omitempty" doc:"Whether the access was lost and then restored by an owner."`
-	Loss     string     `json:"loss_id,omitempty" doc:"The ID of the access loss from which the owner restored this access."`
+	Loss     string     `json:"loss_id,omitempty" doc:"The ID of the access loss record that was used to restore this access."`
 	Since    *time.Time `json:"since,omitempty" doc:"When the user joined the group or was assigned the role."`
 	Actor    string     `json:"actor,omitempty" doc:"Who added the user to the group or assigned the role."`
-	Request  string     `json:"request_id,omitempty" doc:"The ID of the identity provider request that made the change. Available only while the request is still in the sync log."`
+	Request  string     `json:"request_id,omitempty" doc:"The ID of the SCIM request that made the change. Available only while the request is still in the sync log."`
 	Expires  *time.Time `json:"expires_at,omitempty"`
 }

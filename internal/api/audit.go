@@ -4,7 +4,7 @@ import "time"
 
 // AuditOperations are the operations on audit logs.
 type AuditOperations struct {
-	ListAudit       Operation[AuditQuery, Audit]    `call:"GET /organizations/:id/audit" may:"owner logs:read" doc:"List an organization's audit log entries, newest first" is:"refuses=404" more:"The log keeps the 10,000 most recent user changes and the 10,000 most recent changes of other kinds. A user's personal data is removed when the user is erased."`
+	ListAudit       Operation[AuditQuery, Audit]    `call:"GET /organizations/:id/audit" may:"owner logs:read" doc:"List an organization's audit log entries, newest first" is:"refuses=404" more:"The log keeps the last 10,000 changes to users and the last 10,000 other changes. A user's personal data is removed when the user is erased."`
 	SaveAudit       Operation[AuditQuery, Download] `call:"GET /organizations/:id/audit.csv" may:"owner logs:read" doc:"Download an organization's audit log as CSV" is:"media=text/csv"`
 	ListRegionAudit Operation[AuditQuery, Audit]    `call:"GET /audit" may:"operator logs:read" doc:"List the region's audit log entries, newest first" more:"The log covers settings, nodes, keys, applications, roles, webhooks, backups, and the creation and deletion of organizations. Entries are kept for one year."`
 	SaveRegionAudit Operation[AuditQuery, Download] `call:"GET /audit.csv" may:"operator logs:read" doc:"Download the region's audit log as CSV" is:"media=text/csv"`
@@ -26,8 +26,8 @@ type AuditRow struct {
 	ActorName    string        `json:"actor_name,omitempty" doc:"The name of the actor, if it is still known."`
 	SubjectName  string        `json:"subject_name,omitempty" doc:"The name of the subject, if it is still known."`
 	Changes      []AuditChange `json:"changes" label:"-" doc:"The changed fields, with their old and new values."`
-	Organization string        `json:"organization,omitempty" doc:"The ID of the organization that was created or deleted. Set only in the region's log, where the subject field contains the organization's slug."`
-	Mentions     []Mention     `json:"mentions" label:"-" sheet:"-" doc:"The resources that the IDs in this entry refer to, if they are still known."`
+	Organization string        `json:"organization,omitempty" doc:"The ID of the organization that was created or deleted. Set only in the region's audit log. The organization's slug is in the subject field."`
+	Mentions     []Mention     `json:"mentions" label:"-" sheet:"-" doc:"The resources that this entry refers to by ID. Resources that can no longer be identified are omitted."`
 }
 
 // AuditChange holds the old and new values of a changed field.
@@ -57,7 +57,7 @@ type Mention struct {
 
 	ID   string `json:"id"`
 	Kind string `json:"kind" is:"enum=user|deleted_user|group|team|deleted_team|connection|connection_request|token|client|key|webhook|loss|application"`
-	Name string `json:"name" doc:"The name of the resource. For an unnamed connection, this is its issuer. For an access loss, it is empty."`
+	Name string `json:"name" doc:"The name of the resource. If a connection has no name, its issuer is used instead. Empty for access loss records."`
 }
 
 // Audit is a page of the audit log, newest first.

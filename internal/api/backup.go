@@ -6,8 +6,8 @@ import "time"
 type LastBackup struct {
 	_ struct{} `doc:"The most recent completed backup from any node."`
 
-	At      *time.Time `json:"at" label:"last backup" none:"never" doc:"When the backup started. It contains every write that was acknowledged before this time. Null if no backup has been taken."`
-	By      string     `json:"by,omitempty" doc:"Who took the backup: operator or an API key."`
+	At      *time.Time `json:"at" label:"last backup" none:"never" doc:"When the backup started, or null if no backup has been taken. The backup contains every write that was acknowledged before this time."`
+	By      string     `json:"by,omitempty" doc:"Who took the backup: the operator or an API key."`
 	Size    uint64     `json:"size,omitempty" doc:"The size of the backup in bytes."`
 	Seq     uint64     `json:"seq,omitempty" doc:"The sequence number of the last change in the backup."`
 	Overdue bool       `json:"late" doc:"Whether the backup is overdue, meaning that none has been taken for more than a day."`
@@ -18,7 +18,7 @@ type LastBackup struct {
 // BackupWarning describes a problem with scheduled backups on one node.
 type BackupWarning struct {
 	Node string `json:"node"`
-	Code string `json:"code" is:"enum=data_volume|unchecked|earlier_backups" doc:"The type of problem. 'data_volume' means that the backups are on the same volume as the node's data. 'unchecked' means that backups are not being taken because the leader cannot check the backup location. 'earlier_backups' means that backups are not being taken because the location contains an earlier region's backups."`
+	Code string `json:"code" is:"enum=data_volume|unchecked|earlier_backups" doc:"The type of problem. 'data_volume' means that the backups are on the same volume as the node's data. 'unchecked' means that backups are paused because the leader cannot check the backup location. 'earlier_backups' means that backups are paused because the location contains backups from a previous region."`
 }
 
 // BackupOnDataVolume is a BackupWarning code. The other codes are the values of backup.BlockReason.
@@ -26,7 +26,7 @@ const BackupOnDataVolume = "data_volume"
 
 // BackupProgress is one line of a streamed backup progress report.
 type BackupProgress struct {
-	_ struct{} `doc:"One line of a streamed backup progress report."`
+	_ struct{} `doc:"One line of the progress report that is streamed during a backup."`
 
 	Size   uint64  `json:"size" doc:"The number of bytes written so far."`
 	Backup *Backup `json:"backup,omitempty" doc:"The completed backup. Set in the last line if the backup was written and read back successfully."`

@@ -4,14 +4,14 @@ import "time"
 
 // Credentials holds the local sign-in methods for an email address. These methods work without an identity provider.
 type Credentials struct {
-	_ struct{} `doc:"The sign-in methods for an email address that work without an identity provider."`
+	_ struct{} `doc:"The credentials that an account can use to sign in without an identity provider."`
 
 	ID          string     `json:"id"`
 	Email       string     `json:"email" is:"length=254"`
 	AccountKind string     `json:"standing" is:"enum=root|break_glass|invited" doc:"The type of account that the email address belongs to. If the email address no longer belongs to such an account, its credentials are deleted."`
 	Passkeys    []Passkey  `json:"passkeys"`
 	Recovery    int        `json:"recovery_codes_left" doc:"The number of unused recovery codes."`
-	LinkExpires *time.Time `json:"setup_link_expires_at" doc:"When the most recent unused enrollment link expires or expired. Null if there is no such link."`
+	LinkExpires *time.Time `json:"setup_link_expires_at" doc:"The expiration time of the latest unused enrollment link, which may be in the past. Null if there is no such link."`
 	Created     time.Time  `json:"created_at"`
 	Modified    time.Time  `json:"updated_at"`
 }

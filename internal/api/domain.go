@@ -5,10 +5,10 @@ import "time"
 // DomainOperations are the operations on email domains.
 type DomainOperations struct {
 	ClaimDomain  Operation[NewDomain, Domain]  `call:"POST /organizations/:id/domains" may:"break-glass domains:set-up" doc:"Claim an email domain" is:"made refuses=409" more:"The response includes the TXT record to publish for verification. If the domain is already claimed by this organization, the claim is left unchanged."`
-	ListDomains  Operation[None, Domains]      `call:"GET /organizations/:id/domains" may:"break-glass domains:read" doc:"List an organization's domains and claims"`
-	GetDomain    Operation[None, Domain]       `call:"GET /organizations/:id/domains/:name" may:"break-glass domains:read" doc:"Get a domain or claim"`
+	ListDomains  Operation[None, Domains]      `call:"GET /organizations/:id/domains" may:"break-glass domains:read" doc:"List an organization's domains, including unverified ones"`
+	GetDomain    Operation[None, Domain]       `call:"GET /organizations/:id/domains/:name" may:"break-glass domains:read" doc:"Get a domain, whether or not it is verified"`
 	DeleteDomain Operation[None, None]         `call:"DELETE /organizations/:id/domains/:name" may:"break-glass domains:write" doc:"Remove a domain" is:"refuses=409"`
-	VerifyDomain Operation[None, Domain]       `call:"POST /organizations/:id/domains/:name/verify" may:"break-glass domains:set-up" doc:"Check a domain's TXT record now" is:"asks-others refuses=409|429" more:"Queries all of the region's DNS resolvers. A verified domain is rechecked every week. Its state changes to \"lost\" if the record is missing in three checks over seven days."`
+	VerifyDomain Operation[None, Domain]       `call:"POST /organizations/:id/domains/:name/verify" may:"break-glass domains:set-up" doc:"Check a domain's TXT record now" is:"asks-others refuses=409|429" more:"Queries all of the region's DNS resolvers. A verified domain is rechecked every week. After three failed checks over at least seven days, its state changes to \"lost\"."`
 	LookUpDomain Operation[None, DomainLookup] `call:"GET /domains/:name" may:"operator domains:read" doc:"Look up the organization and connection for an email domain" more:"Looking up an unknown domain does not return an error. Unverified claims are ignored, and subdomains are treated as separate domains. Only this region is searched."`
 }
 
@@ -43,7 +43,7 @@ type DomainRecord struct {
 type DomainLook struct {
 	_ struct{} `doc:"The result of the DNS check performed during this request."`
 
-	Outcome      string           `json:"outcome" is:"enum=found|missing|unclear" doc:"The result of the check. 'found' means that all responding resolvers returned the record. 'missing' means that no resolver returned it. 'unclear' means that the check is ignored because the resolvers disagreed or did not respond."`
+	Outcome      string           `json:"outcome" is:"enum=found|missing|unclear" doc:"The result of the check. 'found' means that every resolver that responded returned the record. 'missing' means that no resolver returned it. 'unclear' means that the resolvers disagreed or did not respond, so the result is ignored."`
 	Resolvers    []DomainSighting `json:"resolvers" label:"-"`
 	FoundAt      string           `json:"found_at,omitempty" label:"-" doc:"The DNS name at which the record was found, if it differs from the expected name."`
 	RelativeName string           `json:"enter,omitempty" label:"-" doc:"The record name to enter if your DNS provider appends the domain automatically. Set only when found_at is set."`
@@ -62,7 +62,7 @@ type DomainSighting struct {
 type DomainLookup struct {
 	Name         string `json:"name" is:"length=253"`
 	Known        bool   `json:"known" doc:"Whether the domain belongs to an organization in this region."`
-	SignsIn      bool   `json:"single_sign_on" label:"single sign-on" doc:"Whether the domain's users can sign in through an identity provider. This requires that the organization is not suspended, has an enabled connection, and is on a plan that includes single sign-on."`
+	SignsIn      bool   `json:"single_sign_on" label:"single sign-on" doc:"Whether the domain's users can sign in through an identity provider. True only if the organization is not suspended, has an enabled connection, and is on a plan that includes single sign-on."`
 	Organization string `json:"organization_id,omitempty"`
 	Slug         string `json:"organization_slug,omitempty"`
 	Connection   string `json:"connection_id,omitempty" doc:"The ID of the connection through which the domain's users sign in."`

@@ -5,7 +5,7 @@ type Group struct {
 	ID          string      `json:"id"`
 	DisplayName string      `json:"display_name"`
 	ExternalID  string      `json:"external_id,omitempty" label:"external id"`
-	SCIMID      string      `json:"scim_id,omitempty" label:"scim id" doc:"The ID that the identity provider uses for the group. Set only if the group was imported with such an ID."`
+	SCIMID      string      `json:"scim_id,omitempty" label:"scim id" doc:"The ID that the identity provider uses for the group. Set only if an import supplied it."`
 	Members     int         `json:"members" doc:"The number of direct members. Each nested group counts as one member."`
 	Nested      int         `json:"nested,omitempty" label:"of them groups" doc:"The number of members that are groups. Members of nested groups do not count as members of this group."`
 	Teams       []GroupTeam `json:"teams" doc:"The teams that the group is mapped to."`

@@ -19,17 +19,17 @@ type ImportPart struct {
 
 // ImportOrganization identifies the organization to import into.
 type ImportOrganization struct {
-	_ struct{} `doc:"The organization to import into. It is looked up by reference_id, and then by known_as. The import is rejected if the two fields identify different organizations."`
+	_ struct{} `doc:"The organization to import into. It is looked up first by reference_id and then by known_as. The import is rejected if the two fields identify different organizations."`
 
 	KnownAs     string                 `json:"known_as,omitempty" is:"length=200 text=name" doc:"The ID, slug, reference ID or name of the organization."`
 	IgnoreNames bool                   `json:"ignore_names,omitempty" doc:"Whether to ignore organization names when matching known_as. Names are less reliable than the other identifiers because owners can choose any name."`
-	ReferenceID string                 `json:"reference_id,omitempty" is:"length=128 text=exact" doc:"The organization's reference ID. If the organization does not have one yet, it is set to this value."`
+	ReferenceID string                 `json:"reference_id,omitempty" is:"length=128 text=exact" doc:"The organization's ID in your own database. It is saved if the organization does not have a reference ID yet."`
 	New         *ImportOrganizationNew `json:"new,omitempty"`
 }
 
 // ImportOrganizationNew holds the fields for creating the organization if it does not exist.
 type ImportOrganizationNew struct {
-	_ struct{} `doc:"The fields for creating the organization. Used only if the organization does not exist yet."`
+	_ struct{} `doc:"The details used to create the organization if it does not exist yet."`
 
 	Slug      string   `json:"slug" is:"required length=63 text=slug"`
 	Name      string   `json:"name" is:"required length=200 text=name"`
@@ -54,11 +54,11 @@ type ImportPerson struct {
 	Roles        []string        `json:"roles,omitempty" is:"items=20 text=name" doc:"The user's roles in the organization."`
 	In           []ImportPlace   `json:"in,omitempty" is:"items=1000" doc:"The user's team memberships."`
 	Accounts     []ImportAccount `json:"accounts,omitempty" is:"items=20"`
-	ProviderOnly bool            `json:"provider_only,omitempty" doc:"Whether a new user signs in only through the identity provider and therefore needs no email address. Requires at least one entry in the accounts field."`
+	ProviderOnly bool            `json:"provider_only,omitempty" doc:"Whether a new user signs in only through the identity provider. Such a user does not need an email address, but must have at least one entry in the accounts field."`
 
 	ProviderPending bool  `json:"provider_pending,omitempty" doc:"Like provider_only, but for a user whose identity provider is not connected yet."`
-	EmailUnverified *bool `json:"email_unverified,omitempty" doc:"Whether the email address is unverified in the source system. If true, it is treated as unverified and is not used to match existing users. If false, it is marked as verified, even if an earlier import added it as unverified. If omitted, a new user's email address is trusted."`
-	KeepAttributes  bool  `json:"keep_attributes,omitempty" doc:"Whether an existing user keeps their current attributes when they are assigned a scim_id. If true, the attributes in the resource field are ignored."`
+	EmailUnverified *bool `json:"email_unverified,omitempty" doc:"Whether the email address is unverified in the source system. If true, it is imported as unverified and is not used to match existing users. If false, it is marked as verified, even if an earlier import added it as unverified. If omitted, a new user's email address is trusted."`
+	KeepAttributes  bool  `json:"keep_attributes,omitempty" doc:"Whether to keep an existing user's attributes when the import assigns them a scim_id. If true, the attributes in the resource field are ignored."`
 }
 
 // ImportPlace is a membership in one of the imported teams.

@@ -4,9 +4,9 @@ import "time"
 
 // LossOperations are the operations for listing and restoring access that users have lost.
 type LossOperations struct {
-	ListLosses         Operation[Paging, Losses]                `call:"GET /organizations/:id/losses" may:"owner teams:read" doc:"List recorded access losses, newest first" more:"A loss is a record of access that users have lost. It covers group memberships and accounts that the identity provider removed or deactivated. It also covers teams and roles, regardless of who removed them. Changes are grouped into one loss if they are less than ten minutes apart and were all made by the identity provider or by the same user. A loss spans at most one hour and is kept for 30 days."`
+	ListLosses         Operation[Paging, Losses]                `call:"GET /organizations/:id/losses" may:"owner teams:read" doc:"List recorded access losses, newest first" more:"A loss is a record of access that users have lost. It covers group memberships and accounts that the identity provider removed or deactivated. It also covers teams and roles, regardless of who removed them. Changes that are less than ten minutes apart are grouped into one loss if they come from the same source, which is either the identity provider or a single user. A loss spans at most one hour and is kept for 30 days."`
 	GetLoss            Operation[Paging, LossWithPeople]        `call:"GET /organizations/:id/losses/:loss" may:"owner teams:read" doc:"Get the details of a loss, including who lost which access and why"`
-	RestoreLoss        Operation[LossRestoration, LossRestored] `call:"POST /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Restore all or part of the access that users lost" is:"refuses=409" more:"Restored group memberships are marked as restored and apply in addition to the identity provider's data. Each one lasts until the identity provider adds the user to the group again, or until you end the restoration. Teams and roles are restored as manual assignments, which last until a group grants the same access again. SCIM responses still reflect what the identity provider last sent. Deactivated users are not reactivated, and deleted users must be restored individually."`
+	RestoreLoss        Operation[LossRestoration, LossRestored] `call:"POST /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Restore all or part of the access that users lost" is:"refuses=409" more:"Restored group memberships are marked as restored and supplement the identity provider's data. Each lasts until the identity provider adds the user to the group again, or until you remove the restored access. Teams and roles are restored as manual assignments, which last until a group grants the same access again. SCIM responses still reflect what the identity provider last sent. Deactivated users are not reactivated, and deleted users must be restored individually."`
 	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Remove the access that was granted by restoring a loss"`
 }
 
@@ -16,12 +16,12 @@ type Loss struct {
 	ID            string    `json:"id"`
 	Started       time.Time `json:"begun_at" label:"begun"`
 	Last          time.Time `json:"last_at" label:"last"`
-	Actor         string    `json:"actor" label:"by" doc:"The actor that initiated the changes. This is either a user or the identity provider's token or client."`
+	Actor         string    `json:"actor" label:"by" doc:"Who made the changes: a user, or the token or client that the identity provider used."`
 	People        int       `json:"people" doc:"The number of users who lost access."`
 	Memberships   int       `json:"memberships" doc:"The number of group memberships that were lost."`
 	OverThreshold bool      `json:"much" doc:"Whether the loss exceeded the alert thresholds in the \"guard\" setting. If so, the owners and the operator were notified."`
 	Partial       bool      `json:"partial,omitempty" doc:"Whether the oldest details of the loss were discarded to save space."`
-	Restored      int       `json:"restored" doc:"The total number of restored group memberships, teams and roles. A group membership is counted only while its restoration is still in effect."`
+	Restored      int       `json:"restored" doc:"The total number of group memberships, teams and roles that were restored. Restored group memberships that are no longer in effect are not counted."`
 	RestoredBy    string    `json:"restored_by,omitempty" label:"restored by"`
 	Until         time.Time `json:"restorable_until" label:"restorable until"`
 	LossCause               // the cause that affected the most users
@@ -29,7 +29,7 @@ type Loss struct {
 
 // LossCause describes why access was lost.
 type LossCause struct {
-	Description string `json:"why,omitempty" doc:"A human-readable description of the cause. If a loss has several causes, its description is the one that affected the most users."`
+	Description string `json:"why,omitempty" doc:"A human-readable description of the cause. If a loss has several causes, this field describes the cause that affected the most users."`
 
 	Reason string `json:"-"` // format string for the Description field, used for translation
 	Values []any  `json:"-"`
@@ -44,7 +44,7 @@ type Losses struct {
 // LossWithPeople holds a loss and one page of the users it affected.
 type LossWithPeople struct {
 	Loss
-	Steps []LossStep   `json:"steps" label:"-" doc:"Up to 200 steps of the loss, oldest first."`
+	Steps []LossStep   `json:"steps" label:"-" doc:"Up to 200 steps that make up the loss, oldest first. A step is a series of changes with the same cause."`
 	Users []LossOfUser `json:"users" label:"-" doc:"A page of the affected users. Users who have since been erased are omitted."`
 	NextPage
 }
@@ -65,14 +65,14 @@ type LossOfUser struct {
 	ID       string      `json:"id"`
 	UserName string      `json:"user_name"`
 	State    string      `json:"state" is:"enum=active|deactivated|deleted" doc:"The current state of the user. Memberships can be restored only for active users."`
-	Account  string      `json:"account,omitempty" is:"enum=deactivated|deleted" doc:"Set if the account itself was deactivated or deleted."`
+	Account  string      `json:"account,omitempty" is:"enum=deactivated|deleted" doc:"What happened to the user's account. Set only if the account was deactivated or deleted."`
 	Groups   []LostGroup `json:"groups"`
 	Lost     []LostThing `json:"lost" doc:"Everything that the user lost, oldest first."`
 }
 
 // LostThing is an account, group membership, team membership or role that a user lost.
 type LostThing struct {
-	Kind    string     `json:"what" is:"enum=account|group|team|role" doc:"The type of access that was lost. The value \"group\" covers a group membership and the teams and roles that it granted. The values \"team\" and \"role\" are used only if no group membership was lost."`
+	Kind    string     `json:"what" is:"enum=account|group|team|role" doc:"The type of access that was lost. \"group\" means a group membership, including the teams and roles that it granted. \"team\" and \"role\" are used only if no group membership was lost."`
 	ID      string     `json:"id,omitempty" doc:"The ID of the group or team."`
 	Name    string     `json:"name,omitempty"`
 	Role    string     `json:"role,omitempty" doc:"The role in the team or organization."`
@@ -92,7 +92,7 @@ type LostGroup struct {
 
 // LossRestoration selects which lost access to restore. Only access that matches all filters is restored.
 type LossRestoration struct {
-	Users  []string   `json:"users" is:"items=1000 length=128 text=word" doc:"The IDs of the users to restore access for. If empty, all affected users are included."`
+	Users  []string   `json:"users" is:"items=1000 length=128 text=word" doc:"The IDs of the users whose access should be restored. If empty, all affected users are included."`
 	Groups []string   `json:"groups" is:"items=100 length=200 text=name" doc:"Only restore access that was lost through these groups. Specify each group by its ID, its current name or a former name."`
 	Since  *time.Time `json:"since" doc:"Only restore access that was lost at or after this time."`
 	Until  *time.Time `json:"until" doc:"Only restore access that was lost at or before this time."`

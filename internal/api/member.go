@@ -6,7 +6,7 @@ import "time"
 type Member struct {
 	_ struct{} `doc:"A node of the region."`
 
-	ID      string `json:"id" doc:"The ID of the node. It changes when the node starts with a new data directory."`
+	ID      string `json:"id" doc:"The ID of the node. The ID changes if the node starts with a new data directory."`
 	Node    string `json:"node" doc:"The name in the node's certificate."`
 	Address string `json:"address" doc:"The host and port that other nodes use to connect to this node."`
 	Voter   bool   `json:"voter" doc:"Whether the node is a Raft voter. False until the node has caught up."`
@@ -20,9 +20,9 @@ type Member struct {
 	DiskFree    uint64     `json:"disk_free,omitempty" label:"-" doc:"The free space on the node's data volume, in bytes."`
 	DiskSize    uint64     `json:"disk_size,omitempty" label:"-"`
 	DiskFull    bool       `json:"disk_full,omitempty" label:"-" doc:"Whether the node rejects writes because its disk is almost full."`
-	Issuer      string     `json:"issuer,omitempty" label:"-" doc:"The ID of the CA that signed the node's peer certificate. The ID is the first 16 hex digits of the CA's SHA-256 fingerprint. Omitted if unknown."`
+	Issuer      string     `json:"issuer,omitempty" label:"-" doc:"The ID of the CA that signed the node's peer certificate, which is the first 16 hex digits of the CA's SHA-256 fingerprint. Omitted if unknown."`
 
-	Divergence string `json:"divergence,omitempty" is:"enum=excluded|disputed|mismatched" doc:"Set if the node's data differs from the data on other nodes. \"excluded\" means that the node disagrees with the majority and serves no requests. \"disputed\" means that there is no majority and writes are stopped. \"mismatched\" means that there is no majority, but the region keeps serving requests."`
+	Divergence string `json:"divergence,omitempty" is:"enum=excluded|disputed|mismatched" doc:"Set if the node's data differs from that of other nodes. \"excluded\" means that the node disagrees with the majority and serves no requests. \"disputed\" means that no version of the data has a majority, and writes are blocked. \"mismatched\" means that no version has a majority, but the region keeps serving requests."`
 }
 
 // Members is a list of the region's nodes.
@@ -33,7 +33,7 @@ type Members struct {
 
 // RemovedMember is a node that an operator has removed.
 type RemovedMember struct {
-	_ struct{} `doc:"A node that an operator has removed. Its name cannot be used to join the region again until an operator allows it."`
+	_ struct{} `doc:"A node that an operator has removed. A node with the same name cannot join the region until an operator allows it."`
 
 	Node    string    `json:"node"`
 	Removed time.Time `json:"removed" doc:"When the node was removed."`

@@ -10,18 +10,18 @@ import (
 type MoveOperations struct {
 	GetMove       Operation[None, MoveStatus]        `call:"GET /organizations/:id/move" may:"owner organizations:read" doc:"Get the status of an organization's move" is:"after-move"`
 	RequestMove   Operation[Destination, MoveStatus] `call:"PUT /organizations/:id/move" may:"operator region:write" doc:"Ask an organization's owners to consent to a move" is:"refuses=409"`
-	ConsentToMove Operation[MoveConsent, MoveStatus] `call:"POST /organizations/:id/move/consent" may:"owner organizations:write" doc:"Consent to a move" is:"refuses=409" more:"Only an owner can consent, either directly or with an API key that an owner created. The operator cannot consent, and neither can API keys that the operator created."`
+	ConsentToMove Operation[MoveConsent, MoveStatus] `call:"POST /organizations/:id/move/consent" may:"owner organizations:write" doc:"Consent to a move" is:"refuses=409" more:"Only an owner, or an API key that an owner created, can consent. The operator and the operator's API keys cannot."`
 	CancelMove    Operation[None, None]              `call:"DELETE /organizations/:id/move" may:"owner organizations:write" doc:"Decline or cancel a move" is:"refuses=409" more:"A move cannot be canceled while the organization is frozen."`
 	FreezeMove    Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/freeze" may:"operator region:write" doc:"Block writes to an organization before creating its final archive" is:"refuses=409"`
 	UnfreezeMove  Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/unfreeze" may:"operator region:write" doc:"Allow writes to a frozen organization again" is:"refuses=409" more:"Before you unfreeze the organization, make sure that it has not been imported into the destination cluster. Also make sure that its final archive will not be imported later."`
-	CreateArchive Operation[ArchiveOrder, Download]  `call:"POST /organizations/:id/archive" may:"operator region:write" doc:"Download an organization's archive, encrypted for another cluster" is:"large media=application/jsonl refuses=409" more:"Each line of the response contains one envelope. The archive parts come first, followed by the index. If the index is missing, the archive is incomplete."`
-	FinishMove    Operation[Envelope, MoveStatus]    `call:"POST /organizations/:id/move/finish" may:"operator region:write" doc:"Delete a moved organization from this cluster by submitting the destination's receipt" is:"after-move refuses=409"`
+	CreateArchive Operation[ArchiveOrder, Download]  `call:"POST /organizations/:id/archive" may:"operator region:write" doc:"Download an organization's archive, encrypted for another cluster" is:"large media=application/jsonl refuses=409" more:"Each line of the response is a JSON object with encrypted content. The archive parts come first, followed by the index. If the index is missing, the archive is incomplete."`
+	FinishMove    Operation[Envelope, MoveStatus]    `call:"POST /organizations/:id/move/finish" may:"operator region:write" doc:"Delete a moved organization from this cluster, using the receipt from the destination cluster" is:"after-move refuses=409"`
 
 	GetDestination     Operation[None, Destination]  `call:"GET /destination" may:"operator region:read" doc:"Get the details that another cluster needs to move an organization here"`
 	AddArchivePart     Operation[Envelope, None]     `call:"POST /archive-parts" may:"operator region:write" doc:"Upload an archive part" is:"large refuses=409"`
 	ListArchiveParts   Operation[None, ArchiveParts] `call:"GET /archive-parts/:organization" may:"operator region:read" doc:"List the archive parts uploaded for an organization"`
 	DeleteArchiveParts Operation[None, None]         `call:"DELETE /archive-parts/:organization" may:"operator region:write" doc:"Discard the archive parts uploaded for an organization"`
-	ImportArchive      Operation[Import, Arrival]    `call:"POST /arrivals" may:"operator region:write" doc:"Create an organization from an uploaded archive" is:"large refuses=409" more:"If the archive was created before the organization was frozen, it is validated but not imported. Repeating a successful import returns a receipt again."`
+	ImportArchive      Operation[Import, Arrival]    `call:"POST /arrivals" may:"operator region:write" doc:"Create an organization from an uploaded archive" is:"large refuses=409" more:"An archive that was created before the organization was frozen is validated but not imported. If you repeat a successful import, the response includes a receipt again."`
 }
 
 // Destination describes a cluster that organizations can move to. It contains no secrets.
@@ -57,13 +57,13 @@ func (t MoveTask) IsAddress() bool { return strings.Contains(t.Value, "://") }
 
 // MoveConsent is an owner's consent to a move to a specific region.
 type MoveConsent struct {
-	Region string `json:"region" is:"required length=63 text=slug" flag:"to" usage:"ID of the region that the organization may move to" doc:"The ID of the region that the organization may move to."`
+	Region string `json:"region" is:"required length=63 text=slug" flag:"to" usage:"ID of the destination region" doc:"The ID of the destination region."`
 }
 
 // ArchiveOrder holds the options for creating an archive.
 type ArchiveOrder struct {
 	Have    []string     `json:"have,omitempty" is:"items=32768 length=22 text=exact" doc:"The IDs of the parts that the destination already has. These parts are omitted from the archive."`
-	CopyFor *Destination `json:"copy_for,omitempty" doc:"The test region to create a test copy for, if any. A test copy excludes secrets, webhooks, logs, and users' names and email addresses."`
+	CopyFor *Destination `json:"copy_for,omitempty" doc:"The test region that will receive the archive. Set this field to create a test copy, which excludes secrets, webhooks, logs, and users' names and email addresses."`
 }
 
 // Envelope is an encrypted message that is exchanged during a move. It holds one line of an archive, or the receipt for
@@ -73,7 +73,7 @@ type Envelope struct {
 	Format       int      `json:"domicile_archive" is:"required" doc:"The version of the archive format."`
 	Kind         string   `json:"kind" is:"length=32 text=exact" doc:"The type of content: part, index or receipt."`
 	Organization string   `json:"organization" is:"length=128 text=exact"`
-	For          string   `json:"for" is:"length=200 text=exact" doc:"The region and cluster that the envelope is intended for."`
+	For          string   `json:"for" is:"length=200 text=exact" doc:"The region and cluster that this content is addressed to."`
 	FromKey      string   `json:"from_key" is:"length=64 text=exact"`
 	ToKey        string   `json:"to_key" is:"length=64 text=exact"`
 	Part         string   `json:"part,omitempty" is:"length=22 text=exact" doc:"The ID of the part."`
@@ -100,7 +100,7 @@ type Import struct {
 
 // Arrival is the result of importing an organization's archive into the destination cluster.
 type Arrival struct {
-	Outcome string     `json:"outcome" is:"enum=checked|moved|copied" doc:"The result of the import. \"checked\" means that the archive passed validation but was not imported, because it is not the final archive."`
+	Outcome string     `json:"outcome" is:"enum=checked|moved|copied" doc:"The result of the import. \"checked\" means that the archive is valid but was not imported, because it was created before the organization was frozen."`
 	ID      string     `json:"id"`
 	Slug    string     `json:"slug"`
 	Users   int        `json:"users"`

@@ -20,7 +20,7 @@ type Session struct {
 	User         SessionUser         `json:"user"`
 	Organization SessionOrganization `json:"organization"`
 	Region       string              `json:"region"`
-	Kind         string              `json:"kind" is:"enum=sso|local|break_glass" doc:"How the user signed in. A \"break_glass\" session acts as the organization's root user but can access only the sign-in settings."`
+	Kind         string              `json:"kind" is:"enum=sso|local|break_glass" doc:"How the user signed in. \"break_glass\" means that the user is acting as the organization's root user but can access only the sign-in settings."`
 	Expires      time.Time           `json:"expires_at"`
 }
 
@@ -42,7 +42,7 @@ type SessionOrganization struct {
 // OwnSession is one of the signed-in user's sessions.
 type OwnSession struct {
 	ID       string     `json:"id"`
-	Kind     string     `json:"kind" is:"enum=sso|local|break_glass" doc:"How the user signed in. A \"break_glass\" session acts as the organization's root user but can access only the sign-in settings."`
+	Kind     string     `json:"kind" is:"enum=sso|local|break_glass" doc:"How the user signed in. \"break_glass\" means that the user is acting as the organization's root user but can access only the sign-in settings."`
 	Current  bool       `json:"current" doc:"Whether this is the session that made the request."`
 	Created  time.Time  `json:"created_at"`
 	LastSeen *time.Time `json:"last_seen_at" doc:"When the session was last used. The value can lag by up to a minute, or by up to a tenth of the idle timeout. Null if the session has not been used since it was created."`

@@ -4,7 +4,7 @@ import "time"
 
 // OwnPhone is the phone number of the signed-in user.
 type OwnPhone struct {
-	_ struct{} `doc:"The phone number of the signed-in user. Each number is either empty or in ITU-T E.164 format, such as +15550100199."`
+	_ struct{} `doc:"The signed-in user's phone number and its status. Numbers are either empty or in ITU-T E.164 format, such as +15550100199."`
 
 	Number        string `json:"number" doc:"The phone number that is currently in effect. Applications receive this number."`
 	Confirmed     bool   `json:"confirmed" doc:"Whether the user has confirmed the phone number with a code."`

@@ -23,7 +23,7 @@ type ProviderConnection struct {
 
 // Move records that an endpoint in the discovery document has moved to another host.
 type Move struct {
-	_ struct{} `doc:"A change to the host of an endpoint in the discovery document."`
+	_ struct{} `doc:"A record that an endpoint in the discovery document moved to another host."`
 
 	Endpoint string    `json:"endpoint" doc:"The name of the endpoint's field in the discovery document."`
 	From     string    `json:"from" doc:"The previous host."`

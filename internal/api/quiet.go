@@ -9,7 +9,7 @@ type Quiet struct {
 	Since    *time.Time `json:"since" label:"quiet since" none:"not quiet" doc:"When the region was restored. Null if the region is not in quiet mode."`
 	Emails   int        `json:"mails" doc:"The number of pending emails."`
 	Logouts  int        `json:"logouts" doc:"The number of pending logout notifications for applications."`
-	Webhooks int        `json:"webhooks" doc:"The number of webhooks for which delivery is on hold, whether or not they have pending events."`
+	Webhooks int        `json:"webhooks" doc:"The number of webhooks whose deliveries are on hold, including webhooks that have no pending events."`
 }
 
 // EndQuiet holds the options for ending quiet mode.

@@ -4,20 +4,20 @@ import "time"
 
 // RequestOperations are the operations on connection requests.
 type RequestOperations struct {
-	GetConnectionSetup        Operation[None, ConnectionSetup]                           `call:"GET /organizations/:id/connection-setup" may:"break-glass sign-in:read" doc:"Get the URLs for the next connection that you create" more:"Register these URLs with the identity provider before you call createConnectionRequest."`
+	GetConnectionSetup        Operation[None, ConnectionSetup]                           `call:"GET /organizations/:id/connection-setup" may:"break-glass sign-in:read" doc:"Get the redirect URI and other URLs for a new connection" more:"Register these URLs with the identity provider before you call createConnectionRequest."`
 	CreateConnectionRequest   Operation[Patch[NewConnectionRequest], ConnectionRequest]  `call:"POST /organizations/:id/connection-requests" may:"break-glass sign-in:set-up" doc:"Request a connection to an identity provider" is:"made asks-others refuses=403|409|429" more:"Creates a draft, which has no effect until it is submitted, approved by the operator, and activated. The identity provider's discovery document is fetched immediately. The response summarizes the document and lists the URLs to register with the identity provider."`
 	ListConnectionRequests    Operation[None, ConnectionRequests]                        `call:"GET /organizations/:id/connection-requests" may:"break-glass sign-in:read" doc:"List an organization's connection requests"`
 	GetConnectionRequest      Operation[None, ConnectionRequest]                         `call:"GET /organizations/:id/connection-requests/:request" may:"break-glass sign-in:read" doc:"Get a connection request and the changes that it would make"`
-	EditConnectionRequest     Operation[Patch[ConnectionRequestEdit], ConnectionRequest] `call:"PUT /organizations/:id/connection-requests/:request" may:"break-glass sign-in:set-up" doc:"Update a connection request" is:"asks-others refuses=403|409|412|429" more:"The connection request returns to the draft state. If you omit client_secret and do not change issuer or client_id, the existing secret is kept. Changing either field can invalidate the existing secret. In that case, the update fails with 400 unless you send a new secret."`
+	EditConnectionRequest     Operation[Patch[ConnectionRequestEdit], ConnectionRequest] `call:"PUT /organizations/:id/connection-requests/:request" may:"break-glass sign-in:set-up" doc:"Update a connection request" is:"asks-others refuses=403|409|412|429" more:"The connection request returns to the draft state. If you omit client_secret, the existing secret is kept. However, changing issuer or client_id can invalidate the existing secret. In that case, you must send a new secret, or the update fails with 400."`
 	DeleteConnectionRequest   Operation[None, None]                                      `call:"DELETE /organizations/:id/connection-requests/:request" may:"break-glass sign-in:write" doc:"Delete a connection request that is not active" is:"refuses=409"`
 	CheckConnectionRequest    Operation[None, Discovery]                                 `call:"GET /organizations/:id/connection-requests/:request/discovery" may:"break-glass sign-in:read" doc:"Fetch the identity provider's discovery document again" is:"asks-others refuses=400|429"`
 	SubmitConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/submit" may:"break-glass sign-in:set-up" doc:"Submit a connection request for review" is:"refuses=403|409|412" more:"The request must be in the draft or changes_requested state."`
 	WithdrawConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/withdraw" may:"break-glass sign-in:write" doc:"Withdraw a connection request and return it to the draft state" is:"refuses=403|409|412" more:"The request must be in the submitted, changes_requested or approved state."`
-	ReturnConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/return" may:"operator sign-in:write" doc:"Request changes by returning a connection request to its author" is:"refuses=403|409|412" more:"The request must be in the submitted state. Use the note to explain what must change. The note is sent by email."`
+	ReturnConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/return" may:"operator sign-in:write" doc:"Request changes to a connection request" is:"refuses=403|409|412" more:"Returns the request to its author. The request must be in the submitted state. Use the note to explain what must change. The note is sent by email."`
 	ApproveConnectionRequest  Operation[ConnectionRequestApproval, ConnectionRequest]    `call:"POST /organizations/:id/connection-requests/:request/approve" may:"operator sign-in:write" doc:"Approve a connection request" is:"refuses=403|409|412" more:"The request must be in the submitted state. Set the \"version\" field to the version that you reviewed. You can approve a request before its domains are verified, but a domain is not used for sign-in until it is verified."`
 	ActivateConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/activate" may:"break-glass sign-in:write" doc:"Activate an approved connection request" is:"refuses=403|409|412" more:"Applies the requested changes immediately. The changes can affect the connection as well as the organization's break-glass addresses and phone policy."`
-	DisableConnectionRequest  Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/disable" may:"operator sign-in:write" doc:"Disable a connection request's connection" is:"refuses=403|409|412" more:"The request must be in the active state. Disabling the connection ends all sessions that were created through it."`
-	EnableConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/enable" may:"operator sign-in:write" doc:"Enable the connection of a disabled connection request" is:"refuses=403|409|412" more:"The request must be in the disabled state."`
+	DisableConnectionRequest  Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/disable" may:"operator sign-in:write" doc:"Disable the connection associated with a request" is:"refuses=403|409|412" more:"The request must be in the active state. Disabling the connection ends all sessions that were created through it."`
+	EnableConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/enable" may:"operator sign-in:write" doc:"Enable the connection associated with a disabled request" is:"refuses=403|409|412" more:"The request must be in the disabled state."`
 	ReviewConnectionRequests  Operation[ConnectionRequestQuery, ConnectionRequests]      `call:"GET /connection-requests" may:"operator sign-in:read" doc:"List the connection requests of all organizations"`
 }
 
@@ -25,18 +25,18 @@ type RequestOperations struct {
 type RequestFields struct {
 	Registration
 	ClientSecret Secret      `json:"client_secret" is:"length=2048 writeonly text=credential" flag:"client-secret-file" usage:"file containing the client secret, or - for standard input; if omitted, the existing secret is kept" doc:"The client secret. Required when you create a connection or change issuer or client_id. Otherwise, omit it to keep the existing secret."`
-	Domains      []string    `json:"domains" is:"items=100 length=253 text=domain" flag:"domain" usage:"domain whose users sign in through this connection" doc:"The domains whose users sign in through this connection. The identity provider is authoritative for email addresses in these domains. New domains are claimed for the organization and take effect once they are verified. A domain can belong to only one enabled connection."`
-	BreakGlass   []string    `json:"break_glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"email address that can sign in if the identity provider fails; must be in one of the domains" doc:"The email addresses of the break-glass accounts, which can sign in if the identity provider fails. These accounts can access only the sign-in settings. Each email address must be in one of the organization's domains or their subdomains."`
+	Domains      []string    `json:"domains" is:"items=100 length=253 text=domain" flag:"domain" usage:"domain whose users sign in through this connection" doc:"The domains whose users sign in through this connection. The identity provider is trusted for email addresses in these domains. New domains are claimed for the organization, but are not used until they are verified. A domain can belong to only one enabled connection."`
+	BreakGlass   []string    `json:"break_glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"email address of a break-glass account, for use if the identity provider fails; must be in one of the organization's domains" doc:"The email addresses of the break-glass accounts, which can sign in if the identity provider fails. These accounts can access only the sign-in settings. Each email address must be in one of the organization's domains or their subdomains."`
 	Phone        PhonePolicy `json:"phone"`
 
-	FreeDomains bool `json:"free_domains" doc:"Whether to reject the request immediately if one of its domains belongs to another connection. By default, this check runs only at activation, because the domain may have become available by then."`
+	FreeDomains bool `json:"free_domains" doc:"Whether to reject the request immediately if one of its domains belongs to another connection. By default, domains are not checked until the request is activated."`
 
-	DirectorySync bool `json:"directory_sync" flag:"directory-sync" usage:"also request SCIM" doc:"Whether to also request SCIM. If true, approving the connection request also approves SCIM. An owner can activate SCIM once the connection is active."`
+	DirectorySync bool `json:"directory_sync" flag:"directory-sync" usage:"also request SCIM provisioning" doc:"Whether to also request SCIM provisioning. If true, approving the connection request also approves SCIM. An owner can activate SCIM once the connection is active."`
 }
 
 // NewConnectionRequest is the input for creating a draft connection request.
 type NewConnectionRequest struct {
-	_ struct{} `doc:"A new connection request. Only the fields that you set and that differ from the active settings are included. Activating the request leaves all other fields unchanged."`
+	_ struct{} `doc:"A new connection request. When activated, the request changes only the fields that you set to new values. All other fields are left unchanged."`
 
 	RequestFields
 	Connection string `json:"connection" is:"length=128 text=word" doc:"The ID of the connection to change. To request a new connection, omit this field and set issuer and client_id."`
@@ -44,7 +44,7 @@ type NewConnectionRequest struct {
 
 // ConnectionRequestEdit is the input for updating a connection request.
 type ConnectionRequestEdit struct {
-	_ struct{} `doc:"An update to a connection request. The update returns the request to the draft state. Fields that you omit, or that match the active settings, are left unchanged when the request is activated."`
+	_ struct{} `doc:"An update to a connection request. The update returns the request to the draft state. When activated, the request changes only the fields that you set to new values."`
 
 	RequestFields
 	Version uint64 `json:"version" is:"max=9007199254740992" doc:"The version that you last read. If it is not the current version, the request fails with 412. If omitted or 0, the version is not checked."`
@@ -67,13 +67,13 @@ type ConnectionRequest struct {
 	ConnectionSetup
 	Changes   []Change   `json:"changes" label:"-" doc:"The changes that would take effect if the request were activated."`
 	Note      string     `json:"note" doc:"The reviewer's most recent note."`
-	Author    string     `json:"author" doc:"The ID of the actor who last changed the request."`
-	Reviewer  string     `json:"reviewer" doc:"The ID of the actor who last reviewed the request."`
+	Author    string     `json:"author" doc:"The ID of the actor that last changed the request."`
+	Reviewer  string     `json:"reviewer" doc:"The ID of the actor that last reviewed the request."`
 	Created   time.Time  `json:"created_at"`
 	Modified  time.Time  `json:"updated_at"`
 	Version   uint64     `json:"version" doc:"The version of the request, which increases with every change."`
 	Discovery *Discovery `json:"discovery,omitempty" label:"-"`
-	Refused   bool       `json:"client_refused,omitempty" label:"-" doc:"Set after activation if the identity provider does not recognize the client or rejects its secret."`
+	Refused   bool       `json:"client_refused,omitempty" label:"-" doc:"Whether the identity provider rejected the client ID or secret. Set only after activation."`
 }
 
 // ConnectionRequestOwner is the organization that made a connection request.
@@ -86,13 +86,13 @@ type ConnectionRequestOwner struct {
 // ConnectionRequestDomain is a domain that the requested connection would serve.
 type ConnectionRequestDomain struct {
 	Name    string `json:"name"`
-	State   string `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"The state of the domain. A \"pending\" domain is claimed but not yet verified. A \"verified\" domain has been verified through DNS. A \"lost\" domain was verified, but its DNS record has been missing for too long. An \"accepted\" domain was added by the operator without verification. An \"unclaimed\" domain is listed in a connection request, but its claim has been removed."`
-	Belongs bool   `json:"belongs" label:"leads people here" doc:"Whether users in this domain are currently routed to the organization."`
+	State   string `json:"state" is:"enum=pending|verified|lost|accepted|unclaimed" doc:"The state of the domain. A \"pending\" domain is claimed but not yet verified. A \"verified\" domain has been verified through DNS. A \"lost\" domain was verified, but its DNS record has been missing for too long. An \"accepted\" domain was added by the operator without verification. An \"unclaimed\" domain is listed in a connection request, but the organization no longer claims it."`
+	Belongs bool   `json:"belongs" label:"leads people here" doc:"Whether users with an email address in this domain are currently directed to this organization when they sign in."`
 }
 
 // Change is a field that a connection request would change.
 type Change struct {
-	_ struct{} `doc:"A field that the request would change. Null means that the field has no value. Client secrets are never shown."`
+	_ struct{} `doc:"A field that the request would change. An unset value is shown as null. Client secrets are never shown."`
 
 	Field string `json:"field" is:"required"`
 	From  any    `json:"from" is:"required"`
@@ -114,12 +114,12 @@ type ConnectionRequestStep struct {
 // ConnectionRequestApproval is the input for approving a connection request.
 type ConnectionRequestApproval struct {
 	ConnectionRequestStep
-	TrustSharedCallback bool `json:"trust_shared_callback" flag:"trust-shared-callback" usage:"trust an identity provider that uses the shared redirect URI but does not identify itself in its responses (RFC 9207)" doc:"Whether to trust an identity provider that uses the shared redirect URI but does not identify itself in its responses (RFC 9207). If false, a connection to such an identity provider is rejected with 409. The decision is recorded in the audit log."`
+	TrustSharedCallback bool `json:"trust_shared_callback" flag:"trust-shared-callback" usage:"allow the shared redirect URI even if the identity provider does not identify itself in its responses (RFC 9207)" doc:"Whether to allow the shared redirect URI even if the identity provider does not identify itself in its responses (RFC 9207). If false, such a connection is rejected with 409. Your choice is recorded in the audit log."`
 }
 
 // ConnectionRequestQuery selects a page of connection requests across all organizations.
 type ConnectionRequestQuery struct {
-	State string `json:"state" is:"enum=draft|submitted|changes_requested|approved|active|disabled" flag:"state" usage:"when listing all organizations, only show requests in this state: draft, submitted, changes_requested, approved, active or disabled" doc:"Only return requests in this state."`
+	State string `json:"state" is:"enum=draft|submitted|changes_requested|approved|active|disabled" flag:"state" usage:"filter requests from all organizations by state: draft, submitted, changes_requested, approved, active or disabled" doc:"Only return requests in this state."`
 	Paging
 }
 
@@ -131,7 +131,7 @@ type Review struct {
 	Kind          string                 `json:"kind" is:"enum=connection|directory_sync"`
 	DirectorySync bool                   `json:"directory_sync" doc:"Whether SCIM is requested, either alone or with the connection."`
 	ID            string                 `json:"id" doc:"The ID of the connection request. Empty if only SCIM is requested."`
-	Issuer        string                 `json:"issuer" doc:"The issuer of the requested connection."`
+	Issuer        string                 `json:"issuer" doc:"The issuer URL of the identity provider for the requested connection."`
 	Version       uint64                 `json:"version,omitempty" doc:"The version of the connection request. Pass it when you approve or return the request."`
 	Since         *time.Time             `json:"since" doc:"When the request entered the review queue."`
 }

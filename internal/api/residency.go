@@ -21,7 +21,7 @@ type Residency struct {
 	Cluster        string        `json:"cluster"`
 	Organizations  int           `json:"organizations"`
 	Nodes          []NodeReport  `json:"nodes"`
-	Backups        []Backup      `json:"backups" doc:"The stored scheduled backups and the saved copies of deleted organizations."`
+	Backups        []Backup      `json:"backups" doc:"The scheduled backups that are currently stored, and the saved copies of deleted organizations."`
 	Keyring        Keyring       `json:"keyring"`
 	Administrators []RegionAdmin `json:"administrators" doc:"The region's API keys."`
 	Transfers      []Transfer    `json:"transfers" doc:"The backup downloads, archive downloads and organization moves that are recorded in the audit log."`
@@ -31,7 +31,7 @@ type Residency struct {
 type NodeReport struct {
 	Node    string `json:"node"`
 	Address string `json:"address"`
-	Problem string `json:"problem,omitempty" doc:"The reason that the node's details are missing from the report."`
+	Problem string `json:"problem,omitempty" doc:"The error that prevented the node's details from being included in the report."`
 
 	Version       string    `json:"version"`
 	Machine       string    `json:"machine" doc:"The host name of the node."`
@@ -40,19 +40,19 @@ type NodeReport struct {
 	Keys          []string  `json:"keys" doc:"The IDs of the keys in the node's keyring."`
 	KeyringError  string    `json:"keyring_error,omitempty" doc:"The error that prevented the node from loading the current keyring from the configured file or command."`
 	ActiveKey     string    `json:"active_key"`
-	Resealed      bool      `json:"resealed" doc:"Whether the node's log and snapshots can be decrypted with the active key alone."`
+	Resealed      bool      `json:"resealed" doc:"Whether the node needs only the active key to decrypt its log and snapshots."`
 	OperatorToken bool      `json:"operator_token" doc:"Whether the node accepts the operator token."`
 	Allowed       []Allowed `json:"allowed"`
 	Since         time.Time `json:"counts_since"`
 	Called        []Called  `json:"called"`
 
-	BackupWarnings []string `json:"backup_warnings,omitempty" doc:"The node's warning codes for scheduled backups. These are the same codes that getLastBackup returns."`
+	BackupWarnings []string `json:"backup_warnings,omitempty" doc:"Codes for the warnings that the node reports about scheduled backups. These are the same codes that getLastBackup returns."`
 }
 
 // Allowed lists the destinations that a node is configured to contact for one kind of outbound connection.
 type Allowed struct {
 	Kind string `json:"kind"`
-	Gets string `json:"gets" doc:"A description of the data that is sent to these destinations."`
+	Gets string `json:"gets" doc:"A description of the data that is sent over this kind of connection."`
 	To   string `json:"to" doc:"The allowed destinations. Empty if the node makes no connections of this kind."`
 }
 
@@ -82,13 +82,13 @@ type Transfer struct {
 	Actor   string    `json:"actor"`
 	Event   string    `json:"event"`
 	Subject string    `json:"subject"`
-	Cluster string    `json:"cluster" doc:"The other cluster and its region."`
+	Cluster string    `json:"cluster" doc:"The other cluster involved in the transfer, and its region."`
 }
 
 // Keyring reports which data still depends on each encryption key.
 type Keyring struct {
 	Keys    []SealingKey   `json:"keys"`
-	Unknown []string       `json:"unknown" doc:"The nodes and backups for which the required encryption keys could not be determined."`
+	Unknown []string       `json:"unknown" doc:"The nodes and backups whose key usage could not be determined."`
 	Errors  []KeyringError `json:"errors,omitempty" doc:"The nodes that could not load the current keyring from their configured file or command."`
 }
 
@@ -105,5 +105,5 @@ type SealingKey struct {
 	Active  []string `json:"active_on" doc:"The nodes that use this key to encrypt new data."`
 	Secrets int      `json:"secrets"`
 	Backups int      `json:"backups" doc:"The number of stored backups that depend on this key. Includes scheduled backups and copies of deleted organizations."`
-	Unused  bool     `json:"unused" doc:"Whether the key is unused, meaning that no data depends on it."`
+	Unused  bool     `json:"unused" doc:"Whether the key is no longer needed to decrypt any data."`
 }

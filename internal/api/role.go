@@ -19,7 +19,7 @@ type RoleFields struct {
 
 // NewRole is a request to add a custom role to the region.
 type NewRole struct {
-	ID string `json:"id" is:"required length=63 text=word" flag:"id" usage:"role ID that is sent to applications" doc:"The role ID that is sent to applications. It can contain lowercase letters, digits and hyphens, but cannot start or end with a hyphen. Cannot be changed later."`
+	ID string `json:"id" is:"required length=63 text=word" flag:"id" usage:"role ID to send to applications" doc:"The role ID that is sent to applications. It can contain lowercase letters, digits and hyphens, but cannot start or end with a hyphen. Cannot be changed later."`
 	RoleFields
 }
 

@@ -4,7 +4,7 @@ import "time"
 
 // SessionOperations are the operations on sessions and the sign-in log.
 type SessionOperations struct {
-	ListSignIns     Operation[SignInQuery, SignInLog]       `call:"GET /organizations/:id/sign-ins" may:"owner logs:read" doc:"List successful and refused sign-ins, newest first" is:"refuses=404" more:"Refused sign-ins appear after a few seconds. Entries are kept for one year. The log holds up to 5,000 refused sign-ins and 5,000 successful sign-ins. The limit for successful sign-ins increases by one for each user and each group. Erasing a user removes their entries."`
+	ListSignIns     Operation[SignInQuery, SignInLog]       `call:"GET /organizations/:id/sign-ins" may:"owner logs:read" doc:"List successful and refused sign-ins, newest first" is:"refuses=404" more:"Refused sign-ins appear after a few seconds. Entries are kept for one year. The log holds up to 5,000 refused sign-ins and 5,000 successful sign-ins, plus one more successful sign-in for each user and group in the organization. Erasing a user removes their entries."`
 	SaveSignIns     Operation[SignInQuery, Download]        `call:"GET /organizations/:id/sign-ins.csv" may:"owner logs:read" doc:"Download the sign-in log as CSV" is:"media=text/csv"`
 	PreviewSignIn   Operation[SignInTrial, SignInPreview]   `call:"POST /organizations/:id/sign-in-preview" may:"owner logs:read" doc:"Preview which users a change would sign out or lock out" is:"refuses=404|409" more:"This is a dry run and changes nothing."`
 	ListSessions    Operation[SessionQuery, PersonSessions] `call:"GET /organizations/:id/sessions" may:"owner people:read" doc:"List an organization's active sessions" is:"refuses=404"`
@@ -24,7 +24,7 @@ type PersonSession struct {
 	Connection string     `json:"connection,omitempty" doc:"The connection that the user signed in through. Set only for single sign-on sessions."`
 	Email      string     `json:"email,omitempty" doc:"The email address that was used to sign in. Set only for break-glass sessions."`
 	Methods    []string   `json:"methods" doc:"The authentication methods that were used (RFC 8176), if known."`
-	Agent      string     `json:"agent" doc:"The browser family."`
+	Agent      string     `json:"agent" doc:"The browser family, such as Firefox."`
 	Address    string     `json:"address" doc:"The IP address from which the session was created."`
 	Created    time.Time  `json:"created_at"`
 	LastSeen   *time.Time `json:"last_seen_at" none:"never" doc:"When the session was last used. Can lag by a few minutes. Null if the session has not been used since it was created."`

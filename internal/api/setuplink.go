@@ -5,7 +5,7 @@ import "time"
 // NewSetupLink is a request to create a setup link. With this link, an outside administrator can connect the
 // organization's identity provider without having an account.
 type NewSetupLink struct {
-	Steps     []string   `json:"steps" is:"required items=3 enum=sign-in|domains|directory-sync" flag:"step" usage:"step that the link allows: sign-in, domains or directory-sync" doc:"The setup steps that the link allows."`
+	Steps     []string   `json:"steps" is:"required items=3 enum=sign-in|domains|directory-sync" flag:"step" usage:"setup step that the link's recipient can complete: sign-in, domains or directory-sync" doc:"The setup steps that the link's recipient can complete."`
 	Name      string     `json:"name" is:"length=200 text=name" flag:"name" usage:"name of the link's recipient" doc:"The name of the link's recipient, shown in lists."`
 	ReturnURL string     `json:"return_url" is:"length=2048 text=uri" flag:"return-url" usage:"HTTPS URL to return to after setup, such as your own settings page" doc:"The HTTPS URL to return to after setup, such as your own settings page."`
 	Expires   *time.Time `json:"expires_at" flag:"expires-in" usage:"lifetime of the link, such as 7d (default 14d)" doc:"When the link expires. Defaults to 14 days from now."`

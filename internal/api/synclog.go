@@ -7,7 +7,7 @@ import (
 
 // SyncLogOperations are the operations for reading the sync log and for performing dry runs of SCIM requests.
 type SyncLogOperations struct {
-	ListSyncLog   Operation[SyncQuery, SyncLog]       `call:"GET /organizations/:id/sync-log" may:"owner logs:read" doc:"List the SCIM activity of an organization's identity provider, newest first" more:"Lists every write and every failure from the last 30 days. Successful reads are not logged. The log holds up to 10,000 changes, 5,000 failures and 2,000 requests that changed nothing. The limit for changes increases by one for each user and each group. When a limit is reached, the oldest entries from the busiest day are dropped first."`
+	ListSyncLog   Operation[SyncQuery, SyncLog]       `call:"GET /organizations/:id/sync-log" may:"owner logs:read" doc:"List the SCIM activity of an organization's identity provider, newest first" more:"Lists every write and every failure from the last 30 days. Successful reads are not logged. The log holds up to 10,000 changes, 5,000 failures and 2,000 requests that changed nothing. It holds one more change for each user and group in the organization. When a limit is reached, the oldest entries from the busiest day are dropped first."`
 	SaveSyncLog   Operation[SyncQuery, Download]      `call:"GET /organizations/:id/sync-log.csv" may:"owner logs:read" doc:"Download the sync log as CSV" is:"media=text/csv"`
 	GetSyncRow    Operation[None, SyncRow]            `call:"GET /organizations/:id/sync-log/:row" may:"owner logs:read" doc:"Get a sync log entry, including the stored resource or request body"`
 	ReplaySyncRow Operation[None, ScimRehearsal]      `call:"POST /organizations/:id/sync-log/:row/replay" may:"owner logs:read" doc:"Replay a request from the sync log as a dry run" more:"Fails with 400 if the entry is not a request, or if the request body is no longer stored."`
@@ -17,7 +17,7 @@ type SyncLogOperations struct {
 // SyncRow is an entry in the sync log. The log records the identity provider's write requests and failed requests. It
 // also records administrative actions, such as converting users.
 type SyncRow struct {
-	_ struct{} `doc:"A sync log entry. It records a write request or a failed request from the identity provider, or an administrative action such as converting users."`
+	_ struct{} `doc:"A sync log entry. It records a SCIM write, a failed SCIM request, or an administrative action such as restoring a user."`
 
 	ID         string          `json:"id"`
 	At         time.Time       `json:"at"`
@@ -36,7 +36,7 @@ type SyncRow struct {
 	Operations string          `json:"operations,omitempty" doc:"The operations of a PATCH request, as the server interpreted them."`
 	Changes    []string        `json:"changes"`
 	Quirks     []string        `json:"courtesies"`
-	Ignored    []string        `json:"left_out,omitempty" doc:"The attributes and members in the request that were ignored because they do not exist."`
+	Ignored    []string        `json:"left_out,omitempty" doc:"The attributes and group members that the request named but that do not exist. They were ignored."`
 	Document   json.RawMessage `json:"document,omitempty" sheet:"-" doc:"The resource as it was stored, or the redacted body of a failed request. Returned only when you get a single entry."`
 }
 
@@ -46,7 +46,7 @@ type SyncCounts struct {
 	Failures     uint64     `json:"failures" doc:"The total number of failures, including those that are no longer in the log."`
 	LastFailure  *time.Time `json:"last_failure_at"`
 	NotifiedAt   *time.Time `json:"notified_at" doc:"When the owners were last notified."`
-	MissingUntil *time.Time `json:"missing_until" doc:"The end of the period for which entries were dropped because the log was full. Null if no entries are missing."`
+	MissingUntil *time.Time `json:"missing_until" doc:"The time up to which the log is incomplete because it was full and entries were dropped. Null if no entries are missing."`
 }
 
 // SyncLog is a page of the sync log, newest first.

@@ -24,7 +24,7 @@ type ScimToken struct {
 	Hint     string     `json:"hint" label:"ends with" doc:"The last four characters of the token."`
 	Created  time.Time  `json:"created_at"`
 	Expires  *time.Time `json:"expires_at" none:"never" doc:"When the token expires. Null if it never expires."`
-	LastUsed *time.Time `json:"last_used_at" none:"never" doc:"When the token was last used. Can lag by up to a minute. Null if the token has never been used."`
+	LastUsed *time.Time `json:"last_used_at" none:"never" doc:"When the token was last used, or null if it has never been used. The value can be up to a minute out of date."`
 	LastIP   string     `json:"last_ip,omitempty" doc:"The IP address from which the token was last used."`
 }
 
@@ -33,7 +33,7 @@ type CreatedScimToken struct {
 	ScimToken
 	Token    Secret   `json:"token" doc:"The bearer token. It is returned only once."`
 	SCIMBase string   `json:"scim_base,omitempty" label:"scim base" none:"not available until SCIM is active" is:"format=uri" doc:"The SCIM base URL to configure in the identity provider. Set only while SCIM is active."`
-	Revoked  []string `json:"voided,omitempty" label:"voided" doc:"The IDs of the tokens that were revoked because the organization's scim_token_mode is \"single\"."`
+	Revoked  []string `json:"voided,omitempty" label:"voided" doc:"The IDs of the tokens that this token replaced. Older tokens are revoked if the organization's scim_token_mode is \"single\"."`
 }
 
 // ScimTokens is a list of SCIM tokens.

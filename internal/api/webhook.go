@@ -29,10 +29,10 @@ type Webhook struct {
 	ID string `json:"id"`
 	WebhookFields
 	Rotating     bool       `json:"rotating" doc:"Whether events are also signed with the previous secret."`
-	Cursor       string     `json:"cursor" doc:"The ID of the last event that was delivered or abandoned."`
-	FailingSince *time.Time `json:"failing_since" label:"failing since" none:"no" doc:"When delivery of the next event first failed. Null if delivery is not failing."`
-	GoneSince    *time.Time `json:"gone_since" label:"gone since" none:"no" doc:"When the webhook was paused because the receiver responded with 410 Gone. Null if the webhook is not paused for this reason. To resume delivery where it stopped, set paused to false."`
-	ResumeAt     *time.Time `json:"waits_until" label:"waits until" none:"no" doc:"When delivery will resume, if the receiver requested a delay with a Retry-After header. Null if there is no such delay."`
+	Cursor       string     `json:"cursor" doc:"The ID of the last event that was delivered or skipped."`
+	FailingSince *time.Time `json:"failing_since" label:"failing since" none:"no" doc:"The time of the first failed attempt to deliver the pending event. Null if delivery is not failing."`
+	GoneSince    *time.Time `json:"gone_since" label:"gone since" none:"no" doc:"The time at which a 410 Gone response from the receiver paused the webhook. Null unless the webhook is paused for this reason. To resume delivery where it stopped, set \"paused\" to false."`
+	ResumeAt     *time.Time `json:"waits_until" label:"waits until" none:"no" doc:"The time at which delivery will resume. Null unless the receiver requested a delay with a Retry-After header."`
 	Created      time.Time  `json:"created_at"`
 	Modified     time.Time  `json:"updated_at"`
 	Deliveries   []Delivery `json:"deliveries" label:"-" doc:"The most recent delivery attempts, newest first."`
@@ -45,7 +45,7 @@ type Delivery struct {
 	Time           time.Time `json:"time"`
 	Status         int       `json:"status" doc:"The HTTP status of the response, or 0 if there was no response."`
 	DurationMillis int       `json:"duration_ms"`
-	Problem        string    `json:"problem,omitempty" doc:"The reason why no response was received or, if the response was a redirect, the redirect URL."`
+	Problem        string    `json:"problem,omitempty" doc:"The reason why no response was received. If the response was a redirect, this field contains the redirect URL instead."`
 }
 
 // CreatedWebhook is a webhook with its new signing secret. No other response includes the secret.
@@ -62,5 +62,5 @@ type Webhooks struct {
 // WebhookReplay is a request to resume a webhook's deliveries from a different position in the event feed.
 type WebhookReplay struct {
 	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"resume delivery after this event; use \"oldest\" to resend all retained events" doc:"Resume delivery after the event with this ID. The event can be before or after the webhook's current cursor. Use \"oldest\" to resend all retained events."`
-	Skip  bool   `json:"skip" flag:"skip" usage:"skip the event that cannot be delivered" doc:"Whether to skip the event that currently cannot be delivered. Use this instead of the after parameter."`
+	Skip  bool   `json:"skip" flag:"skip" usage:"skip the event that is blocking delivery" doc:"Whether to skip the event that is blocking delivery. Cannot be combined with the \"after\" parameter."`
 }

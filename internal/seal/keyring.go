@@ -157,7 +157,7 @@ func ParseKeyring(raw []byte) (*Keyring, error) {
 		}
 		id := deriveKeyID([keySize]byte(key))
 		if id.String() != name {
-			return nil, fmt.Errorf("cannot parse keyring: key %q does not match its computed ID %q", name, id)
+			return nil, fmt.Errorf("cannot parse keyring: key is stored under ID %q, but its actual ID is %q", name, id)
 		}
 		keys[id] = [keySize]byte(key)
 	}

@@ -38,7 +38,7 @@ func newBuildInfoMetric() prometheus.Collector {
 func NewClusterInfoMetric(id string) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name:        "domicile_cluster_info",
-		Help:        "Always 1. The label is the ID of the node's cluster.",
+		Help:        "Always 1. The label identifies the node's cluster.",
 		ConstLabels: prometheus.Labels{"cluster_id": id},
 	}, func() float64 { return 1 })
 }

@@ -134,7 +134,7 @@ func (e *environment) isOTLPEnabled(name string) bool {
 		}
 	}
 	if list != "" && list != "none" {
-		e.warn("%s is treated as none because only the otlp exporter is supported", name)
+		e.warn("%s is treated as \"none\" because the only supported exporter is \"otlp\"", name)
 	}
 	return list == ""
 }

@@ -19,7 +19,7 @@ var expectations = []struct{ suffix, want string }{
 	{"after object key:value pair", "a comma or } after the previous value"},
 	{"after object key", "a colon after the key"},
 	{"after array element", "a comma or ] after the previous value"},
-	{"in string literal", `\n or \t instead of a line break or tab in a string`},
+	{"in string literal", `\n or \t in the string, not a literal line break or tab`},
 	{"in string escape code", `one of " \ / b f n r t u after a backslash`},
 	{`in \u hexadecimal character escape`, `four hexadecimal digits after \u`},
 }
@@ -110,7 +110,7 @@ func syntaxHint(text []byte) string {
 	case r == '/' || r == '#':
 		return "; JSON does not allow comments"
 	case r == '`':
-		return "; delete the ``` around the text"
+		return "; remove the Markdown code fence (```) around the text"
 	case r == '\'':
 		return "; JSON does not allow single quotes"
 	case unicode.In(r, unicode.Pi, unicode.Pf) || r == '„' || r == '‚':
@@ -151,7 +151,7 @@ func ExplainYAMLError(text []byte, err error) error {
 			return fmt.Errorf("%w; delete the ``` in line %d", err, lineNum)
 		}
 		if r := findSpaceLookalike(line); r != 0 {
-			return fmt.Errorf("%w; line %d has %s where YAML requires a space", err, lineNum, describeRune(r))
+			return fmt.Errorf("%w; line %d contains %s, but YAML requires an ordinary space", err, lineNum, describeRune(r))
 		}
 	}
 	return err

@@ -33,7 +33,7 @@ func ReadLogo(file string) (Logo, error) {
 	}
 	if size, format, err := image.DecodeConfig(strings.NewReader(file)); err == nil && (format == "png" || format == "jpeg") {
 		if max(size.Width, size.Height) > maxLogoSide {
-			return Logo{}, newBrandError("logo", "logo must be at most %d pixels wide and high", maxLogoSide)
+			return Logo{}, newBrandError("logo", "logo must not be wider or taller than %d pixels", maxLogoSide)
 		}
 		return Logo{Asset{"image/" + format, []byte(file)}, "logo." + format, size.Width, size.Height}, nil
 	}

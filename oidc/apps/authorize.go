@@ -87,7 +87,7 @@ func (s *Service) redirectErrorIfSilent(r *request, err error) error {
 	if r.Silent {
 		return s.withErrorRedirect(r,
 			authserver.NewError(authserver.CodeUnavailable,
-				"the service is temporarily unavailable, but existing sessions have not been ended; try again shortly"))
+				"the service is temporarily unavailable; try again shortly (existing sessions are not affected)"))
 	}
 	return err
 }
@@ -225,7 +225,7 @@ func (s *Service) reauthenticate(r *request, session *directory.Session, target 
 		r.ForceLogin, r.Seq = true, session.Seq
 	case r.isNewSession(session):
 		return AuthorizeResult{}, s.withErrorRedirect(r, authserver.NewError(authserver.CodeLoginRequired,
-			"the user did not reauthenticate, or signed in with a different account than the application requested"))
+			"the user either did not reauthenticate or did not sign in with the requested account"))
 	}
 	return s.requireSignIn(r, target)
 }

@@ -115,7 +115,7 @@ func (r *request) isExpectedUser(principal Principal) bool {
 func (s *Service) promptAccountChoice(r *request, view *state.View, principal Principal) (AuthorizeResult, error) {
 	if r.Silent {
 		return AuthorizeResult{}, s.withErrorRedirect(r, authserver.NewError(authserver.CodeLoginRequired,
-			"the signed-in user does not match login_hint or organization"))
+			"the signed-in user does not match the login_hint or organization parameter"))
 	}
 	choice := new(AccountChoice)
 	if application, ok := view.Application(r.Application); ok {

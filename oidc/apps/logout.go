@@ -120,7 +120,7 @@ func (s *Service) ConfirmLogout(ctx context.Context, session string, values url.
 	var target logoutTarget
 	if openJSON(s.logouts, values.Get(fieldSession), fieldSession, &target) != nil {
 		return LogoutResult{}, authserver.NewError(authserver.CodeInvalidRequest,
-			"the sign-out form is invalid; sign out again")
+			"the sign-out form is invalid; try signing out again")
 	}
 	res.OtherSession = target.OtherSession
 	other, err := s.findLiveSession(ctx, target.Session)

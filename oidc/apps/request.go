@@ -103,9 +103,9 @@ func (r *request) validateParams(values url.Values) *authserver.Error {
 	case values.Has("request_uri"):
 		return authserver.NewError(authserver.CodeNoRequestURI, "request_uri is not supported")
 	case values.Get("response_type") != "code":
-		return authserver.NewError(authserver.CodeUnsupportedResponse, "response_type must be code")
+		return authserver.NewError(authserver.CodeUnsupportedResponse, "response_type must be \"code\"")
 	case values.Has("response_mode") && values.Get("response_mode") != "query":
-		return authserver.NewError(authserver.CodeInvalidRequest, "response_mode must be query")
+		return authserver.NewError(authserver.CodeInvalidRequest, "response_mode must be \"query\"")
 	case len(r.Nonce) > maxNonce:
 		return authserver.NewError(authserver.CodeInvalidRequest, "nonce must be at most %d characters", maxNonce)
 	}
@@ -130,7 +130,7 @@ func (r *request) parseScopes(text string) *authserver.Error {
 		}
 	}
 	if !slices.Contains(r.Scopes, scopeOpenID) {
-		return authserver.NewError(authserver.CodeInvalidScope, "scope must contain openid")
+		return authserver.NewError(authserver.CodeInvalidScope, "scope must contain \"openid\"")
 	}
 	return nil
 }
@@ -149,7 +149,7 @@ func (r *request) parsePrompt(text string) *authserver.Error {
 			r.SelectAccount = true
 		case "consent":
 		default:
-			return authserver.NewError(authserver.CodeInvalidRequest, "prompt must be none, login or select_account")
+			return authserver.NewError(authserver.CodeInvalidRequest, "prompt must be \"none\", \"login\" or \"select_account\"")
 		}
 	}
 	if r.Silent && len(prompts) > 1 {

@@ -16,7 +16,7 @@ func (s *Service) buildSignInCodeEmail(acct *account, c *challenge, l *ui.Langua
 	name, code := acct.organization.Name, c.formatCode()
 	why := l.Text("You received this email because someone requested a sign-in code for your email address. If this wasn’t you, you can ignore this email. No one can sign in without the code.")
 	if acct.kind != directory.AccountInvited {
-		why = l.Text("You received this email because someone started to sign in with your passkey or recovery code. If this wasn’t you, contact an owner of %s immediately.", name)
+		why = l.Text("You received this email because someone tried to sign in with your passkey or recovery code. If this wasn’t you, contact an owner of %s immediately.", name)
 	}
 	return mail.Message{
 		ID: "signin-code." + seal.NewID(), To: acct.email, Organization: acct.organization.ID, Language: l, Name: acct.name,
@@ -78,7 +78,7 @@ func (s *Service) buildEnrollmentEmail(acct *account, link string) mail.Message 
 		Subject:         l.Text("Set up your sign-in method for %s", name),
 		Button:          mail.Button{Title: l.Text("Set up your sign-in method"), URL: link},
 		TextAfterButton: []string{l.Text("This link is only for you. It can be used once and expires in 24 hours.")},
-		Reason:          l.Text("You received this email because an owner of %s or the service operator entered your email address. If you weren’t expecting this email, contact them before you continue.", name),
+		Reason:          l.Text("You received this email because the service operator or an owner of %s entered your email address. If you weren’t expecting this email, contact them before you continue.", name),
 	}
 	switch {
 	case acct.kind == directory.AccountRoot:

@@ -356,7 +356,7 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 	c := Compare{Ref: ref, Op: op, Value: v}
 	if v == nil {
 		if op != Eq && op != Ne {
-			return nil, errors.New("null can be used only with eq or ne")
+			return nil, errors.New("null can be used only with the eq and ne operators")
 		}
 		return c, nil
 	}
@@ -369,7 +369,7 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 			c.Value = number
 		}
 		if _, ok := c.Value.(json.Number); !ok || op.IsSubstring() {
-			return nil, errors.New(ref.String() + " is numeric and can be compared only with a number, using eq, ne, gt, ge, lt or le")
+			return nil, errors.New(ref.String() + " is numeric; compare it with a number by using eq, ne, gt, ge, lt or le")
 		}
 		return c, nil
 	case schema.TypeBinary:

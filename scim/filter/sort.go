@@ -32,7 +32,7 @@ func ParseSort(rt *schema.ResourceType, sortBy, sortOrder string) (Sort, error) 
 	}
 	s := Sort{ref: ref, descending: strings.EqualFold(sortOrder, "descending")}
 	if !s.descending && sortOrder != "" && !strings.EqualFold(sortOrder, "ascending") {
-		return Sort{}, schema.NewError(schema.InvalidValue, "", "sortOrder must be ascending or descending, not %s",
+		return Sort{}, schema.NewError(schema.InvalidValue, "", "sortOrder must be \"ascending\" or \"descending\", not %s",
 			schema.Quote(sortOrder))
 	}
 	return s, nil

@@ -56,7 +56,7 @@ func (s *Service) Authorize(ctx context.Context, values url.Values) (q *ConsentR
 
 // ErrApproval means that an approval code was rejected. The user can enter another one.
 var ErrApproval = directory.Errorf(directory.KindForbidden, FieldApproval,
-	"this approval code is not valid because it belongs to another client, has already been used, or is more than %d minutes old",
+	"this approval code is not valid; it may belong to another client, have been used already, or be more than %d minutes old",
 	int(ApprovalTTL.Minutes()))
 
 // CompleteAuthorization completes an authorization request with the user's decision. It returns the URL that delivers the
@@ -146,7 +146,7 @@ func resolveRedirectURI(scimclient *directory.SCIMClient, uri string) (*url.URL,
 // validateResponseTypeAndPKCE validates the response_type and code challenge parameters.
 func validateResponseTypeAndPKCE(values url.Values) *authserver.Error {
 	if values.Get("response_type") != "code" {
-		return authserver.NewError(authserver.CodeUnsupportedResponse, "response_type must be code")
+		return authserver.NewError(authserver.CodeUnsupportedResponse, "response_type must be \"code\"")
 	}
 	challenge := values.Get("code_challenge")
 	method := values.Get("code_challenge_method")

@@ -15,7 +15,7 @@ func authenticateClient(view *state.View, r *authserver.Request) (*directory.SCI
 		return nil, err
 	case id == "" || secret == "":
 		return nil, authserver.NewError(authserver.CodeInvalidClient,
-			"send the client ID and secret with HTTP Basic authentication, or as client_id and client_secret")
+			"send the client ID and secret either with HTTP Basic authentication or in the client_id and client_secret parameters")
 	}
 	client, ok := view.SCIMClient(directory.SCIMClientID(id))
 	if !ok || !seal.EqualHash(client.SecretHash, seal.HashToken(secret)) {

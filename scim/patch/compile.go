@@ -42,7 +42,7 @@ func checkWritable(v verb, path filter.Path) error {
 			continue
 		}
 		if a.Mutability == schema.ReadOnly {
-			return schema.NewError(schema.Mutability, path.String(), "%s is readOnly and cannot be modified", path)
+			return schema.NewError(schema.Mutability, path.String(), "%s is read-only and cannot be modified", path)
 		}
 	}
 	if v == remove && path.Target().Required && path.Filter == nil {
@@ -192,7 +192,7 @@ func (c *compiler) readValue(s step, value any) (any, error) {
 func (c *compiler) compileSchemasAttribute(s step, value any) error {
 	if s.verb == remove || s.path.Filter != nil {
 		return schema.NewError(schema.Mutability, "schemas",
-			"the schemas attribute cannot be removed; replace it, or remove an extension by its URN")
+			"the schemas attribute cannot be removed. Replace it instead, or use an extension's URN as the path to remove that extension")
 	}
 	list, ok := value.([]any)
 	if !ok {
@@ -203,7 +203,7 @@ func (c *compiler) compileSchemasAttribute(s step, value any) error {
 		urn, _ := item.(string)
 		switch ref, ok := c.reader.Find(c.rt, urn); {
 		case !ok || ref.Attr != nil:
-			return schema.NewError(schema.InvalidValue, "schemas", "schemas contains %s, which is not a valid schema for %s",
+			return schema.NewError(schema.InvalidValue, "schemas", "the schemas attribute contains %s, which is not a valid schema for %s",
 				schema.Quote(urn), c.rt.Name)
 		case ref.URN == c.rt.Core.ID:
 			core = true
@@ -213,7 +213,7 @@ func (c *compiler) compileSchemasAttribute(s step, value any) error {
 	}
 	if s.verb == replace {
 		if !core {
-			return schema.NewError(schema.InvalidValue, "schemas", "schemas must contain %s", c.rt.Core.ID)
+			return schema.NewError(schema.InvalidValue, "schemas", "the schemas attribute must contain %s", c.rt.Core.ID)
 		}
 		c.steps = append(c.steps, s)
 	}

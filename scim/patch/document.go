@@ -81,7 +81,7 @@ func ParseDocument(rt *schema.ResourceType, body []byte, d schema.Dialect) (*Doc
 func ReadDocument(rt *schema.ResourceType, v any, d schema.Dialect) (*Document, error) {
 	body, ok := v.(schema.Object)
 	if !ok {
-		return nil, schema.NewError(schema.InvalidSyntax, "", "the body must be a JSON object with schemas and Operations")
+		return nil, schema.NewError(schema.InvalidSyntax, "", "the body must be a JSON object with the fields \"schemas\" and \"Operations\"")
 	}
 	c := newCompiler(rt, d)
 	operations, err := c.readEnvelope(body)
@@ -159,7 +159,7 @@ func (c *compiler) readEnvelope(body schema.Object) ([]any, error) {
 	for _, key := range extra {
 		if !c.tolerate(schema.ExtraMember, key) {
 			return nil, schema.NewError(schema.InvalidSyntax, "",
-				"unexpected field %s in the PATCH body; only schemas and Operations are allowed", schema.Quote(key))
+				"unexpected field %s in the PATCH body; only \"schemas\" and \"Operations\" are allowed", schema.Quote(key))
 		}
 	}
 	operations, ok := known["Operations"].([]any)
@@ -179,7 +179,7 @@ func (c *compiler) readEnvelope(body schema.Object) ([]any, error) {
 func (c *compiler) compileOperation(v any) error {
 	o, ok := v.(schema.Object)
 	if !ok {
-		return schema.NewError(schema.InvalidSyntax, "", "an operation must be an object with op, path and value")
+		return schema.NewError(schema.InvalidSyntax, "", "an operation must be an object with the fields \"op\", \"path\" and \"value\"")
 	}
 	known, extra, err := c.splitFields(o, "op", "path", "value")
 	if err != nil {
@@ -188,7 +188,7 @@ func (c *compiler) compileOperation(v any) error {
 	for _, key := range extra {
 		if !c.tolerate(schema.UnknownAttribute, key) {
 			return schema.NewError(schema.InvalidSyntax, "",
-				"unexpected field %s in an operation; only op, path and value are allowed", schema.Quote(key))
+				"unexpected field %s in an operation; only \"op\", \"path\" and \"value\" are allowed", schema.Quote(key))
 		}
 	}
 	verb, err := c.parseVerb(known["op"])
@@ -208,7 +208,7 @@ func (c *compiler) compileOperation(v any) error {
 	}
 	attributes, ok := value.(schema.Object)
 	if !ok {
-		return schema.NewError(schema.InvalidValue, "", "if the %s operation has no path, its value must be an object containing attributes", verb)
+		return schema.NewError(schema.InvalidValue, "", "the %s operation has no path, so its value must be an object containing attributes", verb)
 	}
 	return c.compileWithoutPath(verb, nil, attributes)
 }
@@ -224,7 +224,7 @@ func (c *compiler) parseVerb(v any) (verb, error) {
 		}
 	}
 	if !ok {
-		return 0, schema.NewError(schema.InvalidSyntax, "", "op is required and must be add, replace or remove")
+		return 0, schema.NewError(schema.InvalidSyntax, "", "op is required and must be \"add\", \"replace\" or \"remove\"")
 	}
-	return 0, schema.NewError(schema.InvalidSyntax, "", "op must be add, replace or remove, not %s", schema.Quote(text))
+	return 0, schema.NewError(schema.InvalidSyntax, "", "op must be \"add\", \"replace\" or \"remove\", not %s", schema.Quote(text))
 }

@@ -42,7 +42,7 @@ func ParseExtension(document []byte) (*Schema, error) {
 		return nil, f.err
 	case !isExtensionURN(s.ID):
 		return nil, schemaErrorf("id",
-			"must be a URN such as urn:example:scim:schemas:Badge:1.0:User. Use at most %d characters, and only letters, digits and the symbols \"-._~:\"", maxURN)
+			"must be a URN of at most %d characters, such as urn:example:scim:schemas:Badge:1.0:User. Only letters, digits and the symbols \"-._~:\" are allowed", maxURN)
 	case isStandardURN(s.ID):
 		return nil, schemaErrorf("id", "%s is reserved by the SCIM standard", s.ID)
 	case len(list) == 0:
@@ -182,13 +182,13 @@ func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) 
 		{sub && isComplex, "type", "a sub-attribute cannot be complex"},
 		{
 			a.Required, "required",
-			"must be false, because a required attribute would block provisioning from identity providers that do not support this schema",
+			"must be false so that identity providers that do not support this schema can still provision users",
 		},
-		{a.Uniqueness != UniqueNone, "uniqueness", "must be none; only userName and displayName can be unique"},
+		{a.Uniqueness != UniqueNone, "uniqueness", "must be \"none\"; only userName and displayName can be unique"},
 		{sub && a.Mutability == WriteOnly, "mutability", "a sub-attribute cannot be writeOnly"},
 		{
 			a.Mutability != WriteOnly && a.Returned == ReturnedNever, "returned",
-			"can be \"never\" only for writeOnly attributes, whose values are not stored",
+			"cannot be \"never\" unless the attribute is writeOnly",
 		},
 		{a.Mutability == WriteOnly && a.Returned != ReturnedNever, "returned", "must be \"never\" for a writeOnly attribute"},
 		{
@@ -275,7 +275,7 @@ func toCompactAttributes(list []Attribute) []compactAttribute {
 // change. Nothing else may be changed or removed. The error is an *Error that names the attribute.
 func CheckCompatible(old, next *Schema) error {
 	if old.ID != next.ID {
-		return NewError(Mutability, "id", "cannot change id from %s to %s; it must match exactly, including capitalization",
+		return NewError(Mutability, "id", "cannot change the schema ID from %s to %s; it must stay exactly the same, including capitalization",
 			old.ID, next.ID)
 	}
 	return checkCompatibleAttributes("", old.Attributes, next.Attributes)
@@ -322,7 +322,7 @@ func CheckConflict(s, other *Schema) error {
 		short, long := pair[0], pair[1]
 		for i := range short.Attributes {
 			if name := short.ID + ":" + short.Attributes[i].Name; strings.EqualFold(name, long.ID) {
-				return NewError(Uniqueness, "id", "%s is ambiguous because it refers both to a schema and to attribute %s of schema %s", long.ID,
+				return NewError(Uniqueness, "id", "%s is ambiguous because it is both a schema ID and the full name of attribute %s in schema %s", long.ID,
 					short.Attributes[i].Name, short.ID)
 			}
 		}

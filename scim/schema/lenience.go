@@ -108,7 +108,7 @@ func (l *Lenience) CheckMessageSchemas(v any, urn string) error {
 		list, ok = []any{text}, true
 	}
 	if !ok && v != nil {
-		return NewError(InvalidSyntax, "schemas", "schemas must be a list of URNs")
+		return NewError(InvalidSyntax, "schemas", "the schemas attribute must be a list of URNs")
 	}
 	for _, item := range list {
 		if text, _ := item.(string); strings.EqualFold(text, urn) {
@@ -116,7 +116,7 @@ func (l *Lenience) CheckMessageSchemas(v any, urn string) error {
 		}
 	}
 	if !l.Tolerate(MissingSchemas, "schemas") {
-		return NewError(InvalidSyntax, "schemas", `schemas must contain the URN for this request type: ["%s"]`, urn)
+		return NewError(InvalidSyntax, "schemas", `the schemas attribute must contain the URN for this request type: ["%s"]`, urn)
 	}
 	return nil
 }

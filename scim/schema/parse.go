@@ -50,7 +50,7 @@ func (p *parser) checkSchemas(body Object) error {
 	v, _ := lookupIgnoreCase(body, "schemas")
 	if v == nil {
 		if !p.Tolerate(MissingSchemas, "schemas") {
-			return NewError(InvalidSyntax, "schemas", `schemas is required; for a %s, set it to ["%s"]`, p.rt.Name,
+			return NewError(InvalidSyntax, "schemas", `the schemas attribute is required; for a %s, set it to ["%s"]`, p.rt.Name,
 				p.rt.Core.ID)
 		}
 		return nil
@@ -58,7 +58,7 @@ func (p *parser) checkSchemas(body Object) error {
 	list, ok := v.([]any)
 	if !ok {
 		if _, isText := v.(string); !isText || !p.Tolerate(SingleForList, "schemas") {
-			return NewError(InvalidSyntax, "schemas", "schemas must be a list of URNs, not %s", describeValue(v))
+			return NewError(InvalidSyntax, "schemas", "the schemas attribute must be a list of URNs, not %s", describeValue(v))
 		}
 		list = []any{v}
 	}
@@ -66,18 +66,18 @@ func (p *parser) checkSchemas(body Object) error {
 	for _, item := range list {
 		urn, ok := item.(string)
 		if !ok {
-			return NewError(InvalidSyntax, "schemas", "schemas must be a list of URNs, but contains %s", describeValue(item))
+			return NewError(InvalidSyntax, "schemas", "the schemas attribute must be a list of URNs, but contains %s", describeValue(item))
 		}
 		if strings.EqualFold(urn, p.rt.Core.ID) {
 			core = true
 		} else if p.rt.Extension(urn) == nil {
 			if foreign = p.Tolerate(ForeignSchemas, urn); !foreign {
-				return NewError(InvalidSyntax, "schemas", "%s has no schema %s", p.rt.Name, Quote(urn))
+				return NewError(InvalidSyntax, "schemas", "the %s resource type has no schema %s", p.rt.Name, Quote(urn))
 			}
 		}
 	}
 	if !core && !foreign && !p.Tolerate(ForeignSchemas, "schemas") {
-		return NewError(InvalidSyntax, "schemas", "schemas must contain %s", p.rt.Core.ID)
+		return NewError(InvalidSyntax, "schemas", "the schemas attribute must contain %s", p.rt.Core.ID)
 	}
 	return nil
 }
@@ -165,7 +165,7 @@ func CheckRawMembers(path string, raw any) error {
 		o, isObject := item.(Object)
 		if _, old := lookupIgnoreCase(o, "operation"); old {
 			return NewError(InvalidValue, path,
-				"%s uses the SCIM 1.1 field \"operation\", which is not supported. Switch to a SCIM 2.0 application and use PATCH operations to change members", path)
+				"%s uses the SCIM 1.1 field \"operation\", which is not supported. Use a SCIM 2.0 client, and change members with PATCH operations", path)
 		}
 		if id, _ := lookupIgnoreCase(o, "value"); isObject && IsUnassigned(id) && hasAnyValue(o) {
 			return NewError(InvalidValue, path, "every element of %s must have a \"value\" field that contains the member's ID", path)

@@ -81,7 +81,7 @@ func (r *Reader) ReadValue(a *Attribute, path string, v any) (any, error) {
 		case !a.IsEmpty(element) || r.selector:
 			out = append(out, element)
 		case !r.Tolerate(LabelsOnly, path):
-			return nil, NewError(InvalidValue, path, "%s has only descriptive fields, such as type or primary, and no value",
+			return nil, NewError(InvalidValue, path, "%s has no value; it contains only descriptive fields such as \"type\" or \"primary\"",
 				elementPath(path, i, len(list)))
 		}
 	}
@@ -211,7 +211,7 @@ func (r *Reader) readComplex(a *Attribute, path string, v any) (any, error) {
 	case len(out) > 0 || r.Partial:
 		return out, nil
 	case r.selector && hasAnyValue(o):
-		return nil, NewError(InvalidValue, path, "%s does not include a sub-attribute that identifies which value to match", path)
+		return nil, NewError(InvalidValue, path, "%s must include a sub-attribute that identifies the value to match", path)
 	}
 	return nil, nil
 }

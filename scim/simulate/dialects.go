@@ -82,7 +82,7 @@ func entraDialect() Dialect {
 	m.contentType, m.spaceAsPlus = mediaSCIM+charsetUTF8, true
 	return Dialect{
 		Name: "entra", Title: "Microsoft Entra ID with the default settings of a new application", Concurrency: 16,
-		Quirks:       "Capitalizes operation names and sends the string \"False\" for false. Uses filtered paths for values that do not exist yet. Sends no User-Agent. Sends one PATCH per membership change, and removes members by listing their values. Looks up each resource before creating or updating it.",
+		Quirks:       "Capitalizes operation names and sends the string \"False\" instead of a boolean. Uses filtered paths to set values that do not exist yet. Sends no User-Agent header. Sends one PATCH per membership change, and removes members by listing them in the operation's value. Looks up each resource before creating or updating it.",
 		httpBehavior: m, connectionTest: probeEntra,
 		users: userBehavior{
 			mapping: slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("work")},
@@ -114,7 +114,7 @@ func entraCompliantDialect() Dialect {
 	d := entraDialect()
 	d.Name = "entra-compliant"
 	d.Title = "Microsoft Entra ID with aadOptscim062020 in the tenant URL"
-	d.Quirks = "Uses lowercase operation names and JSON booleans. Sends each update without a path, as one object whose keys are dotted names and URNs. Removes members with a filtered path."
+	d.Quirks = "Uses lowercase operation names and JSON booleans. Sends each update as a single object, with no path. The object's keys are dotted names and URNs. Removes members with a filtered path."
 	d.users.update = patchEntraCompliantUser
 	d.groups.update = updateEntraCompliantGroup
 	return d
@@ -166,7 +166,7 @@ func decorateOktaUser(r resource) {
 func oktaWizardDialect() Dialect {
 	d := oktaDialect()
 	d.Name = "okta-wizard"
-	d.Title = "Okta, application from the integration wizard"
+	d.Title = "Okta with an application created in the integration wizard"
 	d.Quirks = "Makes every change, including deactivation, with a GET followed by a PUT. The PUT contains the entire user, or the entire group with all its members."
 	d.users.update, d.users.read = replaceUser, readsByID
 	d.groups.update, d.groups.readsFirst = replaceGroup, true
@@ -180,7 +180,7 @@ func oneLoginDialect() Dialect {
 	m.spaceAsPlus = true
 	return Dialect{
 		Name: "onelogin", Title: "OneLogin, SCIM v2 with a JSON template", Concurrency: 8,
-		Quirks:       "Uses a template that sends the string \"true\" for true, \"\" for missing values, a null id, and SCIM 1 schema URNs. Uses the application/json content type. Leaves a trailing \"?\" in PUT URLs. Lists all groups first.",
+		Quirks:       "Sends booleans as strings, missing values as empty strings, a null ID, and SCIM 1 schema URNs. Uses the application/json content type. Leaves a trailing \"?\" in PUT URLs. Starts by listing all groups.",
 		httpBehavior: m, connectionTest: probeOneLogin,
 		users: userBehavior{
 			mapping: slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(),
@@ -212,7 +212,7 @@ func decorateOneLoginUser(r resource) {
 func jumpCloudDialect() Dialect {
 	return Dialect{
 		Name: "jumpcloud", Title: "JumpCloud, custom SCIM", Concurrency: 8,
-		Quirks:       "Tests the connection by creating and deleting a user and a group. Sends one operation per attribute. Adds existing members again. Deactivates users before deleting them.",
+		Quirks:       "Tests the connection by creating and deleting a user and a group. Sends one operation per attribute. Adds members who are already in the group. Deactivates users before deleting them.",
 		httpBehavior: defaultHTTPBehavior("JumpCloud"), connectionTest: probeJumpCloud,
 		users: userBehavior{
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs()),
@@ -231,7 +231,7 @@ func jumpCloudDialect() Dialect {
 
 func googleDialect() Dialect {
 	return Dialect{
-		Name: "google", Title: "Google Workspace, catalog application", Concurrency: 4,
+		Name: "google", Title: "Google Workspace with a catalog application", Concurrency: 4,
 		Quirks:       "Provisions only users, not groups.",
 		httpBehavior: defaultHTTPBehavior("Google-Auto-Provisioning"), connectionTest: probeGoogle,
 		users: userBehavior{
@@ -295,7 +295,7 @@ func authentikDialect() Dialect {
 
 func auth0Dialect() Dialect {
 	return Dialect{
-		Name: "auth0", Title: "Auth0, outbound SCIM event stream", Concurrency: 8,
+		Name: "auth0", Title: "Auth0 with an outbound SCIM event stream", Concurrency: 8,
 		Quirks: "Times out after 1.5 seconds and retries once after 250 ms, ignoring Retry-After. If the retry fails, redelivers the event later. Finds users only by externalId. Does not provision groups. Sends Content-Type on requests without a body.",
 		httpBehavior: httpBehavior{
 			userAgent:         "node",

@@ -239,7 +239,7 @@ func (s *session) verifyUser(ctx context.Context, key int, wantGroups map[string
 	}
 	if !maps.Equal(gotGroups, wantGroups) {
 		s.findings.add(KindMismatch, p.UserName,
-			fmt.Sprintf("lists %d groups, which do not match the %d groups that the user belongs to",
+			fmt.Sprintf("has the wrong groups (%d listed, %d expected)",
 				len(gotGroups), len(wantGroups)))
 	}
 	return nil

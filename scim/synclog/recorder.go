@@ -385,11 +385,11 @@ func newRecorderMetrics(reg prometheus.Registerer) recorderMetrics {
 	m := recorderMetrics{
 		dropped: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_scim_recorder_dropped_total",
-			Help: "Number of token usage and failure records dropped because the buffer was full. The \"what\" label is either \"use\" or \"failure\".",
+			Help: "Number of records dropped because the buffer was full, by record type: \"use\" (token usage) or \"failure\".",
 		}, []string{"what"}),
 		flushes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_scim_recorder_flushes_total",
-			Help: "Number of commands that record token usage or failures. The \"what\" label is \"use\" or \"failure\". The \"outcome\" label is \"ok\", \"refused\" or \"failed\". Failed commands are retried.",
+			Help: "Number of commands that record token usage or failures, by record type (\"use\" or \"failure\") and outcome (\"ok\", \"refused\" or \"failed\"). Failed commands are retried.",
 		}, []string{"what", "outcome"}),
 	}
 	for _, what := range []string{labelUse, labelFailure} { // start at 0, so that alerts see the first increase

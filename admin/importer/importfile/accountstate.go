@@ -76,7 +76,7 @@ func (r *row) isFlagSet(field string) (bool, error) {
 	for cell := range r.values(field) {
 		set, ok := parseFlag(cell)
 		if !ok && !slices.Contains(inactiveWords, normalizeKeyword(cell)) {
-			return false, fmt.Errorf("%s must be true, false or a time, not %q", field, directory.Truncate(cell, 40))
+			return false, fmt.Errorf("%s must be true, false or a timestamp, not %q", field, directory.Truncate(cell, 40))
 		}
 		found = found || set || !ok
 	}
@@ -115,7 +115,7 @@ func (r *row) parseEmailUnverified(address string) (*bool, error) {
 	for cell := range r.values("email_verified") {
 		verified, ok := parseFlag(cell)
 		if !ok {
-			return nil, fmt.Errorf("email_verified must be true, false or a time, not %q", directory.Truncate(cell, 40))
+			return nil, fmt.Errorf("email_verified must be true, false or a timestamp, not %q", directory.Truncate(cell, 40))
 		}
 		unverified = unverified || !verified
 	}

@@ -204,7 +204,7 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 		t.escaped[i] = escaped(i) && (allEscaped || c.varied)
 		if c.firstRestriction != "" && c.first != "" {
 			errs = append(errs,
-				fmt.Errorf(`column %q looks like an account state (%s) but is not mapped to a field. Map it with --column "%s=%[1]s" (valid fields: %[4]s), or skip it with --column "%[1]s="`, t.header[i], c.firstRestriction, suggestField(t.header[i]), strings.Join(stateFields, ", ")))
+				fmt.Errorf(`column %q appears to contain an account status (%s) but is not mapped to a field. Map it with --column "%s=%[1]s" (valid fields: %[4]s), or skip it with --column "%[1]s="`, t.header[i], c.firstRestriction, suggestField(t.header[i]), strings.Join(stateFields, ", ")))
 		}
 	}
 	return errors.Join(errs...)

@@ -198,7 +198,7 @@ func (r *realmImport) addAll() {
 			r.addNote(source, "service accounts are not imported; create API keys instead")
 		case user.FederationLink != "" && !r.options.LDAPUsers:
 			r.addNote(source,
-				"users from LDAP or another user storage provider are not imported, because the provider could no longer revoke their access. Provision them through SCIM, or import with --ldap-users")
+				"users from LDAP or another user storage provider are not imported, because that provider would no longer control their access. Provision them through SCIM, or use --ldap-users to import them anyway")
 		case len(memberships) == 0:
 			r.reject(source, err)
 		default:
@@ -239,7 +239,7 @@ func (r *realmImport) noteOmissions() {
 	source := Source{r.file, r.Realm}
 	if !slices.ContainsFunc(r.Users, func(u *realmUser) bool { return u.ServiceAccountClientID == "" }) {
 		r.addNote(source,
-			"the export contains no users because Keycloak's admin console omits them; run 'kc.sh export' instead")
+			"the export contains no users because Keycloak's admin console does not export them; run 'kc.sh export' instead")
 	}
 	if n := len(r.FederatedUsers); n > 0 {
 		r.addNote(source,
@@ -362,7 +362,7 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 		}
 		if added {
 			r.addNote(source,
-				"the user gets a new sub claim in each additional organization, and the original sub becomes their reference ID")
+				"the user belongs to several organizations and gets a new sub claim in all but the first; the original sub claim becomes their reference ID")
 		}
 		added = true
 	}
@@ -401,7 +401,7 @@ func (r *realmImport) teamMemberships(source Source, user *realmUser, o *Organiz
 			r.addNote(source, fmt.Sprintf("skipped group %s, which is not in the export", path))
 		case !r.attributed[orgGroup{groupPath(path), o}]:
 			r.addNote(source,
-				fmt.Sprintf("skipped group %s in %s: the user is in several organizations, and the group may belong to another one", path, o.Description))
+				fmt.Sprintf("skipped group %s in %s because the user is in several organizations and the group may belong to a different one", path, o.Description))
 		default:
 			if membership, ok := r.addGroup(o, group); ok {
 				memberships = append(memberships, membership)

@@ -30,11 +30,11 @@ func (r *realm) describeNewUserRestriction(p *realmProvider) string {
 	flow := cmp.Or(p.FirstBrokerLoginFlowAlias, r.FirstBrokerLoginFlow, "first broker login")
 	switch creates, passes := r.simulateFlow(flow, make(map[string]bool)); {
 	case strings.EqualFold(p.setting("filteredByClaim"), "true"):
-		return "Keycloak required a claim that Domicile does not check (restrict access to the application at the identity provider instead)"
+		return "Domicile does not check a claim that Keycloak required (restrict access to the application at the identity provider instead)"
 	case p.PostBrokerLoginFlowAlias != "":
-		return fmt.Sprintf("Domicile does not run the flow %q that Keycloak ran after every sign-in (enforce the flow's conditions at the identity provider instead)", p.PostBrokerLoginFlowAlias)
+		return fmt.Sprintf("Domicile does not run Keycloak's post-login flow %q (enforce its conditions at the identity provider instead)", p.PostBrokerLoginFlowAlias)
 	case !creates || !passes:
-		return fmt.Sprintf("the flow %q may not admit every new user", flow)
+		return fmt.Sprintf("Keycloak's flow %q may reject some new users", flow)
 	}
 	return ""
 }

@@ -190,7 +190,7 @@ func (r *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 	case method == string(directory.AuthPrivateKey):
 		next.AuthMethod, next.ClientSecret = method, ""
 		r.addNote(source,
-			"Keycloak's private key is not imported. Run 'domicile connection get' and register the listed keys with the identity provider")
+			"Keycloak's private key is not imported. Run 'domicile connection get' to see Domicile's public keys, and register them with the identity provider")
 	case method == "client_secret_jwt":
 		r.addNote(source, "client_secret_jwt is not supported; configure the identity provider to accept client_secret_post")
 	}

@@ -220,7 +220,7 @@ func (p *Plan) readTable(name string, content []byte) error {
 		}
 	}
 	if maxColumns == 0 {
-		return errors.New("no header row found. The table needs a column such as email, team or organization; you can map one with a flag such as --column email=Contact")
+		return errors.New("no header row found; add a column named email, team or organization, or map an existing column with a flag such as --column email=Contact")
 	}
 	t := &table{file: name}
 	newRowReader := func() *csv.Reader {

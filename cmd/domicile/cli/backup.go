@@ -34,7 +34,7 @@ func newBackupCommand() *cobra.Command {
 var backupWarnings = map[string]string{
 	api.BackupOnDataVolume:              backup.DataVolumeWarning,
 	string(backup.ReasonUnchecked):      "backups have stopped because the leader cannot check the backup location. Run 'domicile backup probe' on the leader",
-	string(backup.ReasonEarlierBackups): "backups have stopped because the backup location contains backups from an earlier region. Run 'domicile restore' to restore that region, or 'domicile backup start-over' to continue without its data",
+	string(backup.ReasonEarlierBackups): "backups have stopped because the backup location holds an earlier region's backups. Run 'domicile restore' to restore that region, or 'domicile backup start-over' to continue without its data",
 }
 
 func backupWarningRows(last *api.LastBackup) (rows [][]string) {
@@ -48,7 +48,7 @@ func newBackupListCommand(t *target) *cobra.Command {
 	res := resource[api.Backup]{target: t, columns: "TAKEN taken_at, NAME name", emptyText: noBackups}
 	cmd := newListCommand(res, "list", api.Do.ListBackups, "List the region's scheduled backups, newest first")
 	cmd.Long = cmd.Short +
-		". With --config, the command reads the backup location directly,\nwhich works even if the region is down, and also shows what each backup contains."
+		". With --config, the command reads the backup location directly\nand also shows what each backup contains. This works even if the region is down."
 	file := cmd.Flags().String("config", "", configUsage)
 	listFromRegion := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -249,9 +249,9 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "start-over",
-		Short: "Allow an empty region to start despite existing backups, and keep those backups forever",
+		Short: "Allow a region to start empty, and keep its existing backups forever",
 		Args:  ValidateArgs(cobra.NoArgs),
-		Long:  "Empty nodes do not bootstrap a cluster while the backup location contains backups of that cluster. To recover the\ndata, run 'domicile restore'. Use this command only to continue WITHOUT that data.\n\nThis command marks each backup with a .keep file. Marked backups are never deleted and no longer block\nbootstrapping, so waiting nodes start within seconds. Later backups are not marked, and will block bootstrapping\nif all disks are lost again.",
+		Long:  "Empty nodes do not bootstrap a cluster while the backup location contains backups of that cluster. To recover the\ndata, run 'domicile restore'. Use this command only to continue WITHOUT that data.\n\nThis command marks each backup with a .keep file. Marked backups are never deleted and no longer block\nbootstrapping, so waiting nodes start within seconds. Future backups are not marked. If all disks are lost again,\nthose backups will block bootstrapping.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			l, err := openBackupLocation(cmd.Context(), file)
 			if err != nil {
@@ -274,7 +274,7 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 				return err
 			case len(kept) == 0:
 				return t.PrintResult(cmd.OutOrStdout(),
-					"%s contains no backups that prevent an empty region from starting; nothing was changed", l.store.Location)
+					"no backups in %s are blocking the region from starting; nothing was changed", l.store.Location)
 			}
 			return t.PrintResult(cmd.OutOrStdout(),
 				"all backups up to %s will be kept forever; an empty region can now start", kept[0].Name)

@@ -88,7 +88,7 @@ func (t *target) buildClient() (*client, error) {
 	}
 	credential, _ := text.ParseCredential(token.Reveal())
 	if strings.ContainsFunc(credential, unicode.IsSpace) {
-		return nil, fmt.Errorf("%s contains more than one word; it must contain only the token", file)
+		return nil, fmt.Errorf("%s must contain only the token, but has more than one word", file)
 	}
 	return newClient(strings.TrimSuffix(strings.TrimRight(address, "/"), "/api/v1"), seal.NewSecret(credential)), nil
 }

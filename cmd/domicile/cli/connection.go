@@ -32,7 +32,7 @@ func newConnectionCommand() *cobra.Command {
 		newShowCommand(res, "get", do.GetConnection,
 			"Show a connection and the URLs to register with the identity provider"), rotate,
 		newActionCommand(t, "drop-previous-secret", do.DropPreviousSecret,
-			"Delete a connection's previous client secret to finish a secret rotation", "Deleted the previous client secret."),
+			"Finish a secret rotation by deleting the previous client secret", "Deleted the previous client secret."),
 		newConnectionAlgorithmCommand(res),
 		newShowCommand(res, "enable", do.EnableConnection, ""),
 		newShowCommand(res, "disable", do.DisableConnection,
@@ -70,7 +70,7 @@ func newConnectionSetCommand(res resource[api.Connection]) *cobra.Command {
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.NewConnection]())
 	id := cmd.Flags().String("id", "",
-		"ID of the connection to replace (default: the connection with the same issuer and client ID, or else a new one)")
+		"ID of the connection to replace (default: match by issuer and client ID, or create a new connection)")
 	disabled := cmd.Flags().Bool("disabled", false, "save the connection, but do not allow sign-in through it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := fields.checkRequired(cmd); err != nil {
@@ -110,11 +110,11 @@ func (t *target) findConnectionID(cmd *cobra.Command, organization []string, bod
 func newConnectionAlgorithmCommand(res resource[api.Connection]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   usageLine("algorithm", api.Do.PinAlgorithm.Spec) + " (--accept ALGORITHM | --any)",
-		Short: "Accept the signing algorithm that the identity provider offers, or keep the current one",
+		Short: "Accept the identity provider's new signing algorithm, or keep the current one",
 		Args:  ValidateArgs(cobra.ExactArgs(2)),
 	}
-	accept := cmd.Flags().String("accept", "", "algorithm to accept: either the newly offered algorithm (such as ES256) or the current one")
-	anyAlgorithm := cmd.Flags().Bool("any", false, "unpin the current algorithm and pin whichever one is used at the next sign-in")
+	accept := cmd.Flags().String("accept", "", "algorithm to accept, such as ES256; must be the current one or the one the identity provider now offers")
+	anyAlgorithm := cmd.Flags().Bool("any", false, "accept any algorithm at the next sign-in, and require that algorithm from then on")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *anyAlgorithm == (*accept != "") {
 			return Usagef("specify exactly one of --accept and --any")

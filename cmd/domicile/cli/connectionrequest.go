@@ -51,7 +51,7 @@ func newConnectionRequestCreateCommand(res resource[api.ConnectionRequest]) *cob
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.RequestFields]())
 	connection := cmd.Flags().String("connection", "",
-		"ID of an existing connection to change; unspecified fields keep their values (omit to request a new connection)")
+		"ID of the connection to change, keeping its unspecified fields (default: request a new connection)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *connection == "" && fields.checkRequired(cmd) != nil {
 			return Usagef("specify either --connection or both --issuer and --client-id")

@@ -32,5 +32,5 @@ func newReviewCommand(t *target) *cobra.Command {
 		}},
 	}
 	return newListCommand(res, "review", api.Do.ReviewRequests,
-		"List all connection and directory sync requests that are waiting for the operator's review")
+		"List all connection and directory sync requests awaiting operator review")
 }

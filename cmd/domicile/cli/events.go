@@ -82,7 +82,7 @@ func newEventsTailCommand(t *target) *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&t.owner, "of", "", "organization whose events to include (default: the whole region)")
+	cmd.Flags().StringVar(&t.owner, "of", "", "limit events to this organization (default: the whole region)")
 	cmd.Flags().StringVar(&after, "after", "latest", "ID of the event to resume after")
 	cmd.Flags().BoolVar(&logs, "logs", false, "include entries from the organization's audit log and sign-in log")
 	cmd.Flags().IntVar(&last, "last", 10, "number of recent events to show first, unless --after is set")
@@ -188,7 +188,7 @@ func newWebhookCommand() *cobra.Command {
 			"Resume delivery after a given event, or skip an event that the receiver rejects"),
 		newWebhookTestCommand(resource[api.Delivery]{target: t}),
 		newActionCommand(t, "delete", do.DeleteWebhook, "Delete a webhook", "Deleted webhook %s."))
-	cmd.PersistentFlags().StringVar(&t.owner, "of", "", "organization whose events to include (default: the whole region)")
+	cmd.PersistentFlags().StringVar(&t.owner, "of", "", "organization that owns the webhook (default: the region)")
 	return cmd
 }
 

@@ -28,7 +28,7 @@ var skippedInExport = map[string]string{
 	api.Do.GetSnapshot.ID:        "the user data is in users.json and groups.json",
 	api.Do.ListUserLinks.ID:      "the links are in links.json",
 	api.Do.ListUserAttributes.ID: "the attributes are in scim-users.json",
-	api.Do.ExplainUserAccess.ID:  "can be derived from users.json and access.json",
+	api.Do.ExplainUserAccess.ID:  "the data can be derived from users.json and access.json",
 	api.Do.GetEventSource.ID:     "describes the event feed and returns no stored data",
 
 	api.Do.ListOrganizationKeyDescendants.ID: "the data is in keys.json and setup-links.json",
@@ -43,7 +43,7 @@ var skippedInExport = map[string]string{
 	api.Do.SaveAudit.ID:              csvOfLog,
 	api.Do.SaveSignIns.ID:            csvOfLog,
 	api.Do.SaveSyncLog.ID:            csvOfLog,
-	api.Do.ListEvents.ID:             "events are intended for applications and expire after a few days. See the logs for who made each change",
+	api.Do.ListEvents.ID:             "events are meant for applications and expire after a few days. The logs show who made each change",
 	api.Do.GetConnectionSetup.ID:     "describes a connection that does not exist yet",
 	api.Do.CheckConnectionRequest.ID: "queries the identity provider and returns no stored data",
 }

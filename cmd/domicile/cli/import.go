@@ -54,13 +54,13 @@ func newImportCommand() *cobra.Command {
 	}
 	t.addFlags(cmd)
 	f := cmd.Flags()
-	f.BoolVar(&flags.dryRun, "dry-run", false, "show what would and would not be imported, without changing anything")
+	f.BoolVar(&flags.dryRun, "dry-run", false, "preview the import without changing anything")
 	f.StringVar(&flags.Organization, "organization", "",
 		"default organization (slug, ID or reference ID) for rows that do not specify one")
 	f.BoolVar(&flags.CreateOrganizations, "create-organizations", false,
 		"create the organizations named in a CSV file if they do not exist")
 	f.StringArrayVar(&flags.columns, "column", nil,
-		"map a field to a CSV column, as `FIELD=HEADER`; to skip a field or column, give its name with no header (NAME=)")
+		"map a field to a CSV column, as `FIELD=HEADER`; use NAME= (no header) to skip a field or column")
 	f.BoolVar(&flags.TrustEmails, "trust-emails", false,
 		"treat email addresses as verified even if the files mark them as unverified")
 	f.BoolVar(&flags.LDAPUsers, "ldap-users", false,
@@ -73,7 +73,7 @@ func newImportCommand() *cobra.Command {
 	f.StringVar(&flags.SCIM.TokenSHA256, "scim-token-sha256", "",
 		"SHA-256 hash of the organization's SCIM token, in hex or base64")
 	f.BoolVar(&flags.SCIMReferences, "scim-ids-are-yours", false,
-		"also use the IDs in SCIM lists as reference IDs; set this if the IDs come from your own database")
+		"store SCIM IDs as reference IDs too; use this if the IDs come from your own database")
 	return cmd
 }
 

@@ -59,7 +59,7 @@ func upgradeRequiredReason(person api.ImportPerson) string {
 	case person.EmailUnverified != nil && *person.EmailUnverified:
 		return "the region does not support unverified email addresses yet"
 	case person.ProviderPending:
-		return "the user's identity provider is not connected, so the user could sign in with an email code instead"
+		return "the user could bypass their identity provider with an email code, because the provider is not connected yet"
 	}
 	return ""
 }

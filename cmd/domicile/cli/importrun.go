@@ -207,7 +207,7 @@ func (r *importReport) countRejected() (n int) {
 
 func (r *importReport) rejectionError() error {
 	if n := r.countRejected(); n > 0 {
-		return fmt.Errorf("could not import %d of the rows; see above for details", n)
+		return fmt.Errorf("could not import all rows (%d failed); see above for details", n)
 	}
 	return nil
 }

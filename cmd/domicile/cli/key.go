@@ -16,17 +16,17 @@ func newKeyCommand() *cobra.Command {
 	}
 	descendants := resource[api.KeyDescendant]{
 		target: t, columns: "NAME name, KIND kind, ORGANIZATION organization, MADE BY created_by, EXPIRES expires_at, ID id",
-		emptyText: "This API key has not created any API keys or setup links that are still valid.",
+		emptyText: "No active API keys or setup links were created by this API key.",
 	}
 	cmd := newCommandGroup("key", "Manage API keys and their permissions", t,
 		newShowCommand(res, "create", do.CreateKey, "Create an API key and print it; the key is shown only once",
 			"domicile key create --name Payroll --right people:read --right teams:write --expires-in 90d"),
 		newListCommand(res, "list", do.ListKeys, "List API keys and the browsers that are signed in to the console"),
 		newListCommand(descendants, "descendants", do.ListKeyDescendants,
-			"List the API keys and setup links that an API key created, directly or through other keys"),
+			"List the API keys and setup links created directly or indirectly by an API key"),
 		newKeyRevokeCommand(descendants))
 	cmd.PersistentFlags().StringVar(&t.owner, "of", "",
-		"organization in which the API key acts as an owner (default: the key belongs to the region)")
+		"organization that the API key belongs to (default: the region)")
 	return cmd
 }
 
@@ -74,7 +74,7 @@ func newSetupLinkCommand() *cobra.Command {
 		firstRows: "url",
 	}
 	return newCommandGroup("setup-link",
-		"Manage setup links, which let outside administrators connect their identity provider without an account", t,
+		"Manage setup links, which let outside administrators connect an identity provider without needing an account", t,
 		newShowCommand(res, "create", do.CreateSetupLink, "Create a setup link and print it; the link is shown only once",
 			"domicile setup-link create acme --name it@acme.example --step sign-in --step domains"),
 		newListCommand(res, "list", do.ListSetupLinks, ""),

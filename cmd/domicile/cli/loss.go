@@ -92,8 +92,8 @@ func newLossRestoreCommand(t *target) *cobra.Command {
 	groups := cmd.Flags().StringArray("group", nil,
 		"restore only access that was lost through the group with this ID or name (repeatable)")
 	since := cmd.Flags().String("since", "",
-		"restore only access that was lost at or after this date or time, as shown by 'domicile loss get'")
-	until := cmd.Flags().String("until", "", "restore only access that was lost up to this date (inclusive) or time")
+		"restore only access lost at or after this date or time (see 'domicile loss get')")
+	until := cmd.Flags().String("until", "", "restore only access lost up to and including this date or time")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ids, err := t.resolveUsers(cmd, args[0], append(args[2:], *people...)...)
 		if err != nil {
@@ -133,7 +133,7 @@ func parseTimeFlag(flag, value string, normalize func(string) (string, error)) (
 func newLossEndCommand(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use:   "end ORGANIZATION LOSS-ID [ID|NAME|EMAIL...]",
-		Short: "Revoke the access that was restored from a loss, for all users or only the specified ones",
+		Short: "Revoke previously restored access for all users, or only for the specified ones",
 		Args:  ValidateArgs(cobra.MinimumNArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ids, err := t.resolveUsers(cmd, args[0], args[2:]...)

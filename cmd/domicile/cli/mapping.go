@@ -20,7 +20,7 @@ func newMappingCommand() *cobra.Command {
 		newShowCommand(res, "get", api.Do.GetAccess, "Show the active group mappings"),
 		newMappingExportCommand(t), newMappingPreviewCommand(t), newMappingApplyCommand(t), newMappingHistoryCommand(t),
 		newMappingUndoCommand(t), newMappingTakeOverCommand(res),
-		newMappingWaitCommand(t, "wait", "Receive groups, but do not apply the group mappings until you run 'domicile mapping activate'", true),
+		newMappingWaitCommand(t, "wait", "Postpone applying the group mappings until you run 'domicile mapping activate'; groups still sync", true),
 		newMappingWaitCommand(t, "activate", "Preview the effect of the group mappings, then activate them", false))
 }
 
@@ -71,7 +71,7 @@ func newMappingTakeOverCommand(res resource[api.Access]) *cobra.Command {
 	return &cobra.Command{
 		Use:     "take-over ORGANIZATION [GROUP...]",
 		Short:   "Replace deleted groups in the group mappings with new groups of the same name",
-		Long:    "Use this command if the identity provider deleted a group and created it again without its externalId.\nWithout GROUP, all such groups are replaced.",
+		Long:    "Use this command if the identity provider deleted a group and re-created it without the original externalId.\nIf GROUP is omitted, all such groups are replaced.",
 		Args:    ValidateArgs(cobra.MinimumNArgs(1)),
 		Example: "domicile mapping take-over acme IT",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -83,7 +83,7 @@ func newMappingTakeOverCommand(res resource[api.Access]) *cobra.Command {
 func newMappingExportCommand(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use:     "export ORGANIZATION",
-		Short:   "Export the group mappings for both modes, in the format that 'domicile mapping apply' reads",
+		Short:   "Export the automatic and manual group mappings in the format that 'domicile mapping apply' reads",
 		Args:    ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile mapping export acme > acme.json",
 		RunE: func(cmd *cobra.Command, args []string) error {

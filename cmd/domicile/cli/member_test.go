@@ -72,7 +72,7 @@ func TestMemberList_showsFullDisksAndIssuers(t *testing.T) {
 func TestMemberKeep_requiresConfirmationAndExcludesOtherNodes(t *testing.T) {
 	nodes := admintest.NewFakeCluster("us-1", "us-2", "us-3")
 	s := newShell(t, func(p *services.Parts) { p.Operator = nodes })
-	s.assertError(1, "no decision is needed", "member", "keep", "us-2", "--yes")
+	s.assertError(1, "this node's data has not diverged", "member", "keep", "us-2", "--yes")
 	nodes.SetDivergence("us-1", directory.DivergenceDisputed)
 	nodes.SetDivergence("us-2", directory.DivergenceDisputed)
 	s.assertError(2, "add --yes", "member", "keep", "us-2")

@@ -31,7 +31,7 @@ func newMemberScaleCommand(t *target) *cobra.Command {
 		Use:   "scale STATEFULSET REPLICAS",
 		Short: "Prepare a region on Kubernetes for a change in the number of pods",
 		Args:  ValidateArgs(cobra.ExactArgs(2)),
-		Long:  "The Helm chart runs this command in a pod before it scales the StatefulSet. When scaling down, the command removes\nthe nodes whose pods will be deleted. When scaling up, it deletes the old volumes of previously removed nodes and\nallows those nodes to rejoin. When scaling to 0, every node stays in the region and keeps its volume.\nIf the command is interrupted, run it again.",
+		Long:  "The Helm chart runs this command in a pod before it scales the StatefulSet. When scaling down, the command removes\nthe nodes whose pods will be deleted. When scaling up, it deletes the old volumes of previously removed nodes and\nallows those nodes to rejoin. Scaling to 0 removes no nodes or volumes.\nIf the command is interrupted, run it again.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			replicas, err := strconv.Atoi(args[1])
 			if err != nil || replicas != 0 && (replicas < minReplicas || replicas > maxReplicas) {

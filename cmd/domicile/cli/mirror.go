@@ -28,7 +28,7 @@ type mirrorFlags struct{ file, name string }
 
 func (s *mirrorFlags) openDatabase() (*mirror.Database, error) {
 	if strings.Contains(s.file, "://") {
-		return nil, Usagef("--to-file must be a file that contains the URL. Do not pass the URL itself, because command lines are visible to other users")
+		return nil, Usagef("--to-file must name a file that contains the URL. The URL itself is not accepted because other users can see command-line arguments")
 	}
 	if !mirror.SchemaName.MatchString(s.name) {
 		return nil, Usagef("--schema must contain only lowercase letters, digits and underscores, and be at most 63 characters long (for example, domicile_eu)")
@@ -119,7 +119,7 @@ func newMirrorStatusCommand(t *target, schema *mirrorFlags) *cobra.Command {
 			return err
 		},
 	}
-	durationVar(cmd.Flags(), &limit, "max-behind", "fail if the tables may lag by more than this duration, for example 1m")
+	durationVar(cmd.Flags(), &limit, "max-behind", "maximum allowed lag, such as 1m; fail if the tables may be further behind")
 	return cmd
 }
 

@@ -67,7 +67,7 @@ func readMoveFile[T any](cmd *cobra.Command, file string) (*T, error) {
 	}
 	value := new(T)
 	if json.Unmarshal(data, value) != nil {
-		return nil, fmt.Errorf("%s is not the expected file; this step needs a file produced by the other cluster", file)
+		return nil, fmt.Errorf("%s has an unexpected format; specify the file that the other cluster produced for this step", file)
 	}
 	return value, nil
 }
@@ -98,7 +98,7 @@ func newTableWithTasks(rows [][]string, tasks []api.MoveTask) table {
 func newMoveDestinationCommand(t *target) *cobra.Command {
 	o := api.Do.GetDestination
 	cmd := newOperationCommand("destination", o.Spec,
-		"Print the information that another cluster needs to move an organization to this one",
+		"Print the information needed to move an organization to this cluster",
 		func(cmd *cobra.Command, args []string, in any) error {
 			destination, err := callOperation(t, cmd, o, args, in)
 			if err != nil {
@@ -119,9 +119,9 @@ func newMoveArchiveCommand(t *target) *cobra.Command {
 	}
 	out := cmd.Flags().String("out", "", "output `file`, or - for standard output")
 	since := cmd.Flags().String("since", "",
-		"write only the changes since this archive `file`, which the destination cluster must already have imported")
+		"write only the changes since the archive in `file`; import that archive into the destination cluster first")
 	copyFor := cmd.Flags().String("copy-for", "",
-		"write a test copy without personal data; to create `file`, run 'domicile move destination' on the test region")
+		"write a test copy without personal data for the region described in `file` (the output of 'domicile move destination')")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		var order api.ArchiveOrder
 		if *out == "" {
@@ -178,7 +178,7 @@ func newMoveImportCommand(t *target) *cobra.Command {
 		Use:     "import FILE",
 		Short:   "Upload an archive, and create the organization if the archive is final or a test copy",
 		Args:    ValidateArgs(cobra.ExactArgs(1)),
-		Long:    "If the archive was created before the organization was frozen, the archive is only uploaded and checked. If the\ncommand is interrupted, run it again.",
+		Long:    "Only a final archive (one written after the organization was frozen) or a test copy creates the organization.\nAn earlier archive is just uploaded and checked. If the command is interrupted, run it again.",
 		Example: "domicile move import final.archive --receipt acme.receipt",
 	}
 	slug := cmd.Flags().String("slug", "", slugUsage)

@@ -51,7 +51,7 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 				cmd.PrintErrf("%d steps done, %d left\n", total.Applied, total.Remaining)
 			}
 		})
-	cmd.Long = "Restores what was manually deleted or changed since the backup, including invited users, teams, group mappings, roles\nand connections. Changes made by the identity provider are kept. Anything that was revoked, replaced, disabled or\nwithheld is restored only if you pass its ID with --also. The command shows a preview first.\nTo restore a deleted organization, specify its slug or ID. It is first restored to its state when it was deleted.\nIf the command is interrupted, run it again to apply the remaining steps."
+	cmd.Long = "Restores items that were manually deleted or changed since the backup, including invited users, teams, group mappings,\nroles and connections. Changes made by the identity provider are kept. An item that was revoked, replaced, disabled or\nwithheld is restored only if you pass its ID with --also. The command shows a preview first.\nTo restore a deleted organization, specify its slug or ID. The command then starts by undoing the deletion.\nIf the command is interrupted, run it again to apply the remaining steps."
 	cmd.Example = "domicile org restore acme --from 2026-12-22T20:00:00Z --dry-run\n" +
 		"domicile org restore acme --from us-20261222T200000Z.backup --only teams --only rules\n" +
 		"domicile org restore acme"
@@ -141,13 +141,13 @@ func (t *target) printRestoreSteps(cmd *cobra.Command, r *api.Recovered, doneLab
 	}
 	cmd.PrintErrf("Backup: %s. Users who gain access: %d. Users who lose access: %d.\n", r.Backup.Name, r.Gain, r.Lose)
 	if len(r.Doubts) > 0 {
-		cmd.PrintErrln("No copy was saved when the organization was deleted, so changes made since the backup are unknown. Note the following:")
+		cmd.PrintErrln("The backup may be out of date, and no copy of the organization was saved when it was deleted. Review these warnings:")
 	}
 	for _, doubt := range r.Doubts {
 		cmd.PrintErrln("  - " + sanitize(doubt))
 	}
 	if r.Remaining > 0 {
-		cmd.PrintErrf("The preview is INCOMPLETE because it timed out with %d steps remaining. The counts do not include those steps. Use --only to preview one part at a time.\n", r.Remaining)
+		cmd.PrintErrf("The preview is INCOMPLETE because it timed out. The counts omit the remaining %d steps. Use --only to preview one part at a time.\n", r.Remaining)
 	}
 	return nil
 }

@@ -106,7 +106,7 @@ func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string)
 		return report, err
 	}
 	if doubt != nil && doubt.Serious {
-		return report, fmt.Errorf("nothing was restored because backup %s may come from a region that was accidentally started without data. Choose a backup explicitly with --from %s or --from %[1]s", found.Name, doubt.Older.Name)
+		return report, fmt.Errorf("nothing was restored because backup %s may come from a region that was accidentally started without data. Use --from %s to restore an older backup, or --from %[1]s to restore this one anyway", found.Name, doubt.Older.Name)
 	}
 	err = l.read(cmd, found.Name, func(r *backupReader) error {
 		summary, err := node.Restore(cmd.Context(), cfg, found.Name, r, newWarningLogger(cmd.ErrOrStderr()))

@@ -23,7 +23,7 @@ type claimGuard struct {
 
 func (g *claimGuard) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringSliceVar(&g.claims, "unless-claims", nil,
-		"when running in a Kubernetes pod, fail if a volume claim with one of these `names` exists")
+		"fail if a volume claim with one of these `names` exists (only in a Kubernetes pod)")
 	cmd.Flags().DurationVar(&g.timeout, "claims-timeout", time.Minute,
 		"how long to keep trying to reach Kubernetes for the --unless-claims check")
 	addServiceAccountFlag(cmd, &g.account)
@@ -56,7 +56,7 @@ func (g *claimGuard) check(ctx context.Context) error {
 		}
 	}
 	if len(existing) > 0 {
-		return fmt.Errorf("nothing was restored because other nodes still have volume claims (%s). Those nodes could keep running the old region alongside the restored one. If a rollback triggered this restore, keep the claims and start the region again", strings.Join(existing, ", "))
+		return fmt.Errorf("nothing was restored because other nodes still have volume claims (%s) and could keep running the old region. If a rollback triggered this restore, keep the claims and restart the region", strings.Join(existing, ", "))
 	}
 	return nil
 }

@@ -33,6 +33,6 @@ func newRevokeRoleCommand(t *target) *cobra.Command {
 	return newOperationCommand("take-role", api.Do.TakeRole.Spec, "Remove a manually assigned role from a user",
 		func(cmd *cobra.Command, args []string, _ any) error {
 			return t.sendAndReport(cmd, api.Do.TakeRole.Spec, args, nil,
-				"%s is no longer manually assigned the role %s.", args[1], args[2])
+				"%s no longer has the manually assigned role %s.", args[1], args[2])
 		})
 }

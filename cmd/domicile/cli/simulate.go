@@ -64,7 +64,7 @@ func (f *simulateFlags) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.base, "base", "", "SCIM base `URL`, as you would enter it in the identity provider")
 	flags.StringVar(&f.token, "token", "",
-		"bearer token; prefer --token-file, because other users of this machine can see command lines")
+		"bearer token (prefer --token-file, because other users on this machine can see command-line arguments)")
 	flags.StringVar(&f.tokenFile, "token-file", "", "`file` that contains the bearer token, or - for standard input")
 	flags.IntVar(&f.users, "users", 100, "number of users in the initial cycle")
 	flags.IntVar(&f.groups, "groups", 10, "number of groups in the initial cycle")

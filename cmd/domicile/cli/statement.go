@@ -72,7 +72,7 @@ func newAuditVerifyCommand(t *target) *cobra.Command {
 	cmd.Flags().StringVar(&after, "after", "",
 		"also verify that the log has not been rewritten since this earlier export `file`")
 	cmd.Flags().StringVar(&afterCA, "after-ca", "",
-		"CA `file` for the earlier export; needed if the CA has been replaced or the organization has moved since that export")
+		"CA `file` for the earlier export, if the CA has since been replaced or the organization has moved")
 	return cmd
 }
 
@@ -136,9 +136,9 @@ func readSignedFile(cmd *cobra.Command, caFlag, ca, file string) (s seal.Stateme
 		return s, fmt.Errorf("%s: %w%s. Use the original file, or create a new one", file, err,
 			describeFirstChange(seal.UnverifiedText(data)))
 	case errors.Is(err, seal.ErrUnknownAuthority):
-		return s, fmt.Errorf("%s was signed under a CA that is not in %s. If the CA has since been replaced, pass the old ca.pem with %s", file, ca, caFlag)
+		return s, fmt.Errorf("%s was signed by a certificate whose CA is not in %s. If the CA has since been replaced, pass the old ca.pem with %s", file, ca, caFlag)
 	case errors.Is(err, seal.ErrRevoked):
-		return s, fmt.Errorf("%s: %w. If you received the file before the revocation, pass the ca.pem from that time with %s", file, err, caFlag)
+		return s, fmt.Errorf("%s: %w. If you received the file before the certificate was revoked, pass the ca.pem from that time with %s", file, err, caFlag)
 	}
 	return s, fmt.Errorf("%s: %w", file, err)
 }
@@ -152,7 +152,7 @@ func describeFirstChange(data []byte) string {
 	case err != nil:
 		return ": " + sanitize(err.Error())
 	}
-	return ". The hashes do not show which row changed. Either rows were removed from the start or end, rows without a hash were edited, or the hashes were replaced too"
+	return ". The changed row cannot be identified. Possible causes are rows removed from the start or end, edits to rows that have no hash, or recomputed hashes"
 }
 
 func readAuditLog(cmd *cobra.Command, caFlag, ca, file string) (seal.Statement, *auditfile.Log, error) {
@@ -168,6 +168,6 @@ func readAuditLog(cmd *cobra.Command, caFlag, ca, file string) (seal.Statement, 
 }
 
 func describeSignature(s *seal.Statement) string {
-	return fmt.Sprintf("Unchanged since it was signed by node %s of region %s, cluster %s, at %s.", s.By.Node,
+	return fmt.Sprintf("The file is unchanged since node %s (region %s, cluster %s) signed it at %s.", s.By.Node,
 		s.By.Region, s.By.Cluster, formatTimeWithSeconds(s.At))
 }

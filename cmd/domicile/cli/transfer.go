@@ -109,7 +109,7 @@ func (o *orgTransfer) move(ctx context.Context) error {
 	start := time.Now()
 	arrival, err := o.freezeAndCutOver(ctx)
 	if err != nil {
-		return fmt.Errorf("%w\nThe organization may still be frozen. Run this command again to resume the move. Alternatively, if the organization is not in the destination cluster, run 'domicile move unfreeze %s' to unfreeze it", err, o.id)
+		return fmt.Errorf("%w\nThe organization may still be frozen. Run this command again to resume the move. If the organization has not reached the destination cluster, you can run 'domicile move unfreeze %s' instead", err, o.id)
 	}
 	o.cmd.PrintErrf("Move complete; the last step took %.1f s\n", time.Since(start).Seconds())
 	return o.printImportResult(o.cmd, &arrival)

@@ -84,7 +84,7 @@ func newUserConvertCommand(t *target) *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
 		Use:   "convert ORGANIZATION ID|NAME|EMAIL… --to scim|invited",
-		Short: "Convert invited users to users managed by the identity provider, or vice versa",
+		Short: "Convert invited users to SCIM-managed users, or vice versa",
 		Args:  ValidateArgs(cobra.MinimumNArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if to != "scim" && to != "invited" {

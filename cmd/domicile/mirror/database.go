@@ -36,7 +36,7 @@ func NewDatabase(url seal.Secret, schema string) (*Database, error) {
 	}
 	config, err := pgx.ParseConfig(url.Reveal())
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
-		return nil, fmt.Errorf("cannot read a file that the URL refers to: %w", pathErr)
+		return nil, fmt.Errorf("cannot read a file referenced by the database URL: %w", pathErr)
 	} else if err != nil {
 		return nil, errors.New("the URL must have the form " + example +
 			"?sslmode=verify-full. Check the port and parameters, and make sure that the password is percent-encoded")
@@ -135,7 +135,7 @@ func (d *Database) connect(ctx context.Context) error {
 	d.conn = conn
 	if encoding := conn.PgConn().ParameterStatus("server_encoding"); encoding != "UTF8" {
 		d.Close()
-		return permanentErrorf("the database uses the encoding %s, but UTF8 is required to store user names", encoding)
+		return permanentErrorf("the database encoding is %s, but UTF8 is required to store user names", encoding)
 	}
 	return nil
 }

@@ -137,7 +137,7 @@ func checkCanJoin(cfg config.Config) error {
 	if peers := cfg.Peer; hasData(cfg) || peers.BootstrapExpect == 1 || len(peerAddresses(peers)) > 1 {
 		return nil
 	}
-	return fmt.Errorf("this node cannot create or join a region because it has no data and peer.seeds lists no other nodes. Add seeds, or change peer.bootstrap_expect from %d to 1 for a single-node region", cfg.Peer.BootstrapExpect)
+	return fmt.Errorf("this node has no data, and peer.seeds lists no other nodes, so it cannot create or join a region. Add seeds, or change peer.bootstrap_expect from %d to 1 to run a single-node region", cfg.Peer.BootstrapExpect)
 }
 
 func hasData(cfg config.Config) bool {

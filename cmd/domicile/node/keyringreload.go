@@ -148,7 +148,7 @@ func checkRemovedKeys(usage api.Keyring, dropped []string) error {
 		if len(usage.Unknown) > 0 {
 			reasons = append(reasons, "may be needed by "+strings.Join(usage.Unknown, ", "))
 		}
-		return fmt.Errorf("the new keyring is missing key %s, which is still needed (%s). Add the key back. For details, run 'domicile pki rotate-keyring --status'",
+		return fmt.Errorf("the new keyring is missing key %s, which is still needed (%s). Add the key back, or run 'domicile pki rotate-keyring --status' for details",
 			key.ID, strings.Join(reasons, "; "))
 	}
 	return nil
@@ -177,7 +177,7 @@ func checkCanActivateKey(nodes []api.NodeReport, self, key string) error {
 			key, strings.Join(lacking, ", "))
 	}
 	if len(unreachable) > 0 {
-		return fmt.Errorf("cannot confirm that the new active key %s is present on %s. Start or upgrade the unresponsive nodes, or remove them from the region",
+		return fmt.Errorf("cannot activate key %s because some nodes did not report their keys (%s). Start or upgrade those nodes, or remove them from the region",
 			key, strings.Join(unreachable, ", "))
 	}
 	return nil

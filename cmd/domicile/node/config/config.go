@@ -209,7 +209,7 @@ type Phone struct {
 func (p *Phone) validate(dev bool, errorf func(format string, args ...any)) {
 	if p.Webhook == "" {
 		if p.SecretFile != "" || len(p.AllowPrivate) > 0 {
-			errorf("phone has no effect without phone.webhook")
+			errorf("the phone settings have no effect without phone.webhook")
 		}
 		return
 	}
@@ -455,7 +455,7 @@ func parseListenAddress(address string) netip.AddrPort {
 func (m *Mail) validate(dev bool, errorf func(format string, args ...any)) {
 	if m.SMTP == "" {
 		if !reflect.DeepEqual(*m, Mail{}) {
-			errorf("mail has no effect without mail.smtp")
+			errorf("the mail settings have no effect without mail.smtp")
 		}
 		return
 	}
