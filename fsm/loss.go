@@ -69,8 +69,8 @@ func (tx *txn) appendToLoss(o *state.Organization, step directory.LossStep, targ
 	for _, user := range users {
 		fact := directory.LossFact{User: user.Number, Group: target, Step: step.Number}
 		o.AddLossFact(&loss, fact)
+		// Count only users who actually lose access.
 		if !loss.Notified && user.Active && !(fact.IsMembership() && o.Rules().Settings().Waiting) {
-			// count only users who actually lose access
 			o.AddRecentLoss(user.Number, target == directory.LostAccount, tx.now)
 		}
 	}

@@ -59,8 +59,8 @@ func (srv *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResul
 	page.Self = returnTo
 	name, email := displayNameAndEmail(principal)
 	page.CurrentUser = cmp.Or(email, name)
+	// Anyone can craft a link, so show the hint only if it is an email address.
 	if directory.EmailDomain(next.Target.Hint) != "" {
-		// anyone can craft a link, so show the hint only if it is an email address
 		page.ExpectedEmail = next.Target.Hint
 	}
 	if next.AccountChoice.ContinueRequest != "" {

@@ -118,7 +118,7 @@ func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 			b := env.newSignedInBrowser(appUserEmail)
 			env.ledger.Advance(time.Hour)
 			if name == "nothing, to the connection" {
-				// the signed-in browser gets a code right away, but a new browser must sign in
+				// The signed-in browser gets a code right away, but a new browser must sign in.
 				env.obtainCode(b, test.pairs...)
 				b = env.newBrowser()
 			}

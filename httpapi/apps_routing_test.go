@@ -259,8 +259,8 @@ func TestAccountChooser_appearsIfHintNamesAnotherUser(t *testing.T) {
 	}
 
 	a := env.clickLink(b, page, "Sign in as "+colleagueEmail)
+	// Without prompt=login, the IdP would reuse the current user's session.
 	if query := env.wantIdPRedirect(a); query.Get("login_hint") != colleagueEmail || query.Get("prompt") != "login" {
-		// without prompt=login, the IdP would reuse the current user's session
 		t.Errorf("the identity provider received %v", query)
 	}
 	env.wantCodeForUser(env.signInAndFollowRedirects(b, a, colleagueEmail), colleagueEmail)

@@ -144,8 +144,8 @@ func TestAttack51_forgedBackChannelLogoutIsRejected(t *testing.T) {
 		e.wantSignedIn(alice, false)
 		newBrowser := acme.signInWithNewBrowser("alice@acme.example")
 		e.activeNode.Store(1)
+		// The token must be accepted even though its session has already ended.
 		if a := acme.sendLogoutToken(token); a.status != http.StatusOK {
-			// the token must be accepted even though the session that it refers to has already ended
 			t.Errorf("status %d", a.status)
 		}
 		e.wantSignedIn(newBrowser, true)

@@ -154,7 +154,7 @@ func sendAsset(c *gin.Context, asset ui.Asset, found bool) error {
 	h.Set("Content-Type", asset.ContentType)
 	h.Set("Cache-Control", "public, max-age=31536000, immutable")
 	if strings.HasPrefix(asset.ContentType, "image/svg") {
-		// allow inline styles and images, but sandbox an SVG that is opened directly
+		// Allow inline styles and images, but sandbox an SVG that is opened directly.
 		h.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; img-src data:; sandbox")
 	}
 	_, _ = c.Writer.Write(asset.Body)

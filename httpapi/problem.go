@@ -142,7 +142,7 @@ func toSCIMHTTPError(err error) *httpError {
 	httpErr.challenge = scimErr.Challenge
 	httpErr.retryAfter = time.Duration(scimErr.RetryAfter) * time.Second
 	if httpErr.kind == directory.KindInternal && scimErr.Status != http.StatusInternalServerError {
-		// the SCIM engine rejected the request, so this is not an internal error
+		// The SCIM engine rejected the request, so this is not an internal error.
 		httpErr.kind, httpErr.cause = kindForStatus(scimErr.Status), nil
 	}
 	return httpErr

@@ -29,7 +29,7 @@ func (e *testEnv) sendCallback(b *oidctest.Browser, callback, method string) rep
 	u.RawQuery = ""
 	a := e.do(b, method, u.String(), values, "Sec-Fetch-Site", "cross-site", "Origin", "https://idp.example")
 	if next := a.header.Get("Location"); strings.HasPrefix(next, "/signin-oidc") {
-		// a POST without the transaction cookie is redirected to a GET
+		// A POST without the transaction cookie is redirected to a GET.
 		return e.get(b, next)
 	}
 	return a

@@ -67,7 +67,7 @@ func (u *User) PersonalName() string {
 }
 
 // MatchesSearch reports whether the case-folded search term occurs in the user name, the display name or an email
-// address. Alternative spellings also match (see Spellings).
+// address. Alternative spellings also match (see ExpandSpellings).
 func (u *User) MatchesSearch(term string) bool {
 	return ContainsSpelling(u.UserNameKey, term) || ContainsSpelling(Fold(u.DisplayName), term) ||
 		slices.ContainsFunc(u.Emails, func(email string) bool { return ContainsSpelling(email, term) })

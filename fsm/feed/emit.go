@@ -339,7 +339,7 @@ func (e *emitter) emitTeam(id directory.TeamID, before state.TeamInfo) {
 // emitGroupMembers emits events for the members that were added to or removed from each group.
 func (e *emitter) emitGroupMembers() {
 	if joined := e.changes.Joined; len(joined.Members) > 0 && len(e.changes.Members) == 0 {
-		// fast path: the list can be long and is already sorted
+		// This is the fast path for a long list, which is already sorted.
 		row := e.newMembershipEventRow(directory.GroupMemberAdded, joined.Group)
 		row.People = slices.Clone(joined.Members)
 		e.add(row)

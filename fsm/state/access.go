@@ -167,21 +167,21 @@ func (c *checker) checkAccess(v *View, o *Organization) {
 	}
 	for _, mapping := range settings.Manual.Teams {
 		_, stored := o.StoredTeam(mapping.Team)
-		c.assert(stored, "group %s is mapped to team %s, which is not stored", mapping.Group, mapping.Team)
+		c.assert(stored, "group %s is mapped to team %s, which has no stored record", mapping.Group, mapping.Team)
 	}
 	for _, old := range o.access.history {
 		c.assert(old.Version < settings.Version,
-			"earlier access settings have version %d, which is not older than the current version %d", old.Version,
+			"the access settings history contains version %d, which is not older than the current version %d", old.Version,
 			settings.Version)
 	}
 	c.assert(settings.Version <= v.seq && len(o.access.history) <= directory.MaxAccessVersions,
-		"the access settings have a future version or too many earlier versions")
+		"the access settings have a version from the future, or their history is too long")
 	groups := 0
 	for group := range o.AllGroups() {
 		if group.Source == directory.SourceSCIM {
 			groups++
 			found, ok := o.GroupByOrigin(group.Origin())
-			c.assert(ok && found == group, "group %s cannot be found by the ID of its team", group.ID)
+			c.assert(ok && found == group, "group %s cannot be looked up by its team ID", group.ID)
 		}
 	}
 	c.assertCount("groups by team", o.access.groups.Len(), groups+formerGroups.indexTree(o, formerByName).Len())

@@ -76,7 +76,7 @@ func (c *checker) checkOrganization(v *View, o *Organization) {
 	c.assert(slug.organization == o.record.ID, "slug %q does not resolve to organization %s", o.record.Slug, o.record.ID)
 	for _, domain := range o.record.Domains {
 		row, _ := v.domains.Get(nameRow{name: domain})
-		c.assert(row.organization == o.record.ID, "a domain of organization %s does not resolve to that organization",
+		c.assert(row.organization == o.record.ID, "the domain index has a missing or incorrect entry for organization %s",
 			o.record.ID)
 	}
 	c.checkUsers(o)
@@ -157,19 +157,19 @@ func (c *checker) checkGroups(o *Organization) {
 }
 
 func (c *checker) checkNumber(o *Organization, id directory.ResourceID, n directory.Number) {
-	c.assert(n > 0 && n < o.next, "number %d of %s has not been allocated", n, id)
+	c.assert(n > 0 && n < o.next, "record number %d (ID %s) was never allocated", n, id)
 }
 
 func (c *checker) checkMembers(o *Organization) {
 	for p := range o.members.All() {
 		_, hasReverse := o.memberGroups.Get(memberGroup{member: p.member, group: p.group})
-		c.assert(hasReverse, "membership of %d in group %d is missing from the reverse index", p.member, p.group)
+		c.assert(hasReverse, "membership of member %d in group %d is missing from the reverse index", p.member, p.group)
 		_, groupExists := o.GroupByNumber(p.group)
 		_, isUser := o.UserByNumber(p.member)
 		_, isGroup := o.GroupByNumber(p.member)
-		c.assert(groupExists && (isUser || isGroup), "membership of %d in group %d refers to a missing user or group",
+		c.assert(groupExists && (isUser || isGroup), "membership of member %d in group %d refers to a missing user or group",
 			p.member, p.group)
-		c.assert(p.group != p.member, "group %d is its own member", p.group)
+		c.assert(p.group != p.member, "group %d is a member of itself", p.group)
 	}
 	c.assertCount("memberships by member", o.memberGroups.Len(), o.members.Len())
 }

@@ -259,7 +259,7 @@ func (c *checker) checkFeed(v *View, o *Organization) {
 		}
 		assertIndexed(c, "events of the region", v.events.rows, row)
 		c.assert(row.Seq <= v.seq && row.Organization == o.record.ID,
-			"an event at seq %d is in the future or belongs to another organization", row.Seq)
+			"the event at seq %d is ahead of the ledger's seq or belongs to another organization", row.Seq)
 		c.assert(o.feed.droppedUpTo.Before(row.EventPosition), "an event at seq %d should have been dropped", row.Seq)
 	}
 	c.assertCount("feed size", o.feed.size, size)

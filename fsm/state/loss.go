@@ -204,10 +204,10 @@ func (c *checker) checkLosses(v *View, o *Organization) {
 		last = row
 	}
 	for loss := range o.Losses() {
-		c.assert(loss.Seq <= v.seq, "loss %d has a future seq", loss.Seq)
+		c.assert(loss.Seq <= v.seq, "loss %d is ahead of the ledger's seq", loss.Seq)
 		complete := !loss.Partial && !loss.Expired(v.at)
 		c.assert(!complete || loss.People == people[loss.Seq] && loss.Memberships == memberships[loss.Seq],
-			"the counters of loss %d do not match its facts", loss.Seq)
+			"loss %d has user or membership counts that do not match its records", loss.Seq)
 		delete(people, loss.Seq)
 	}
 	c.assertCount("missing losses that facts refer to", len(people), 0)

@@ -98,7 +98,7 @@ func (s *State) sweepMessages() {
 
 func (c *checker) checkMessages(v *View) {
 	for message := range v.Messages() {
-		c.assert(message.Seq <= v.seq && message.At <= v.at, "message %d.%d has a future seq or time", message.Seq,
+		c.assert(message.Seq <= v.seq && message.At <= v.at, "message %d.%d is ahead of the ledger's seq or time", message.Seq,
 			message.Ordinal)
 		c.assert(message.Kind != 0, "message %d.%d has no kind", message.Seq, message.Ordinal)
 	}

@@ -44,7 +44,7 @@ var noMove = new(directory.Move) // must not be modified
 
 // LatestMove returns the latest move of an organization, or a zero Move if there is none.
 func (t *tables) LatestMove(id directory.OrganizationID) *directory.Move {
-	if Moves.Count(t) > 0 { // fast path, because every command calls Move
+	if Moves.Count(t) > 0 { // fast path, because every command calls LatestMove
 		if move, ok := Moves.get(t, &directory.Move{Organization: id}); ok {
 			return move
 		}

@@ -192,7 +192,7 @@ func (c *checker) checkSyncIndex(l *syncLog) {
 		}
 		for _, key := range l.expandRow(row).SearchKeys() {
 			found, ok := l.index.mentions.Get(syncMention{key, row})
-			c.assert(ok && found.row == row, "sync log row %d is missing from the index of mentions", row.seq)
+			c.assert(ok && found.row == row, "sync log row %d is missing from the search index", row.seq)
 			mentions++
 		}
 	}

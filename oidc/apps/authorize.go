@@ -127,7 +127,7 @@ func (s *Service) resumeAuthorization(ctx context.Context, session, sealed strin
 
 // CancelAuthorization cancels a pending authorization request because the user cannot or does not want to sign in. It
 // always returns an error. Normally this is an access_denied error that redirects to the application, but it can also
-// be any error that Resume returns.
+// be any error that ResumeAuthorization returns.
 func (s *Service) CancelAuthorization(ctx context.Context, sealed string) error {
 	r, err := s.loadRequest(ctx, sealed)
 	if err == nil {

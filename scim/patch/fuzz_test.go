@@ -11,9 +11,9 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// FuzzDocument checks that every PATCH document has one of two outcomes. Either it is rejected with a SCIM error and
+// FuzzToJSONB checks that every PATCH document has one of two outcomes. Either it is rejected with a SCIM error and
 // changes nothing, or it produces a valid resource whose stored form is stable.
-func FuzzDocument(f *testing.F) {
+func FuzzToJSONB(f *testing.F) {
 	for _, body := range append(scimtest.EmbeddedSeeds(f).Patches, scimtest.FuzzSeeds(scimtest.HostileJSON())...) {
 		f.Add([]byte(body))
 	}

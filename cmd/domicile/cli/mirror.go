@@ -180,7 +180,7 @@ func (f eventFeed) FetchEvents(ctx context.Context, organization, after string, 
 	query := url.Values{"after": {after}, "page_size": {"1000"}, "wait": {strconv.Itoa(int(wait.Seconds()))}}
 	err = f.call(ctx, http.MethodGet, feedPath(organization, "?"+query.Encode()), nil, &page)
 	if status := errorStatus(err); status == http.StatusGone || status == http.StatusBadRequest {
-		// the feed position has expired or is invalid
+		// The feed position has expired or is invalid.
 		return page, mirror.ErrMissed
 	}
 	return page, err

@@ -125,7 +125,7 @@ func (in *installation) allowRejoin(ctx context.Context, node *region.Node) {
 	defer cancel()
 	for i, r := range in.regions {
 		if slices.Contains(r.Nodes, node) {
-			// fails harmlessly if the node was not removed
+			// This request fails harmlessly if the node was not removed.
 			_ = in.adminClient(i).Do(ctx, http.MethodPost, "/members/"+node.Name+"/allow", nil, nil)
 		}
 	}

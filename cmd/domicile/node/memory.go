@@ -39,8 +39,8 @@ func memoryLimit(read func(string) ([]byte, error)) float64 {
 	}
 	for {
 		text, err := read("/sys/fs/cgroup" + group + "/memory.max")
+		// The file contains "max" instead of a number if there is no limit.
 		if groupLimit, parseErr := strconv.ParseFloat(string(bytes.TrimSpace(text)), 64); err == nil && parseErr == nil {
-			// the file contains "max" if there is no limit
 			limit = min(limit, groupLimit)
 		}
 		if group == "" {
